@@ -64,7 +64,7 @@ struct Totals {
   uint64_t links = 0;
   LogPositions logs;  // Of queues.
 
-  // Local definitions that were merged after partitions, as far as recorded.
+  // Outcomes of merging local definitions after partitions, counted in the healing history.
   uint64_t healed_adopted = 0;
   uint64_t healed_renamed = 0;
   uint64_t healed_discarded = 0;
@@ -102,7 +102,7 @@ struct CriticalGroup {
 struct StrandedMember {
   cluster::GroupId group;
   raft::EntryId last;     // Of its log.
-  bool is_whole = false;  // False: entries are missing that lost nodes should have provided.
+  bool is_whole = false;  // False: the replica still waits for entries from the lost nodes.
 };
 
 }  // namespace warren::broker

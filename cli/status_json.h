@@ -1,5 +1,5 @@
-// The states of nodes and clusters in JSON, for programs: the fields of the admin API, and those of
-// RabbitMQ with the same facts.
+// Formats the status of a node or cluster as JSON. The output has the fields of the admin API, and
+// repeats values under RabbitMQ's field names.
 #pragma once
 
 #include <string>

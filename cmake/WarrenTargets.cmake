@@ -150,7 +150,7 @@ macro(_warren_check_arguments function)
   endif()
 endmacro()
 
-# Excludes the caller's sources after APART from the groups.
+# Excludes the sources in the caller's APART argument from unity builds.
 macro(_warren_compile_apart)
   if(arg_APART)
     set_source_files_properties(${arg_APART} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

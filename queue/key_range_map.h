@@ -18,10 +18,10 @@
 
 namespace warren::queue {
 
-// A set of keys, and pieces of the key space with the common value of all keys in them. Erasing a
-// key changes only the set; a piece is removed when it contains no more keys. So memory grows with
-// the number of gaps in the set plus the number of changes of the value, even if keys are erased in
-// random order.
+// Stores a set of keys and a list of pieces. A piece is a key range whose keys share one value.
+// Erasing a key changes only the set; a piece is removed when it contains no more keys. So memory
+// grows with the number of gaps in the set plus the number of changes of the value, even if keys
+// are erased in random order.
 //
 //      keys     ..###.#..####......#####.#
 //      pieces     [ v=5  ][v=7]    [ v=7  ]

@@ -22,7 +22,7 @@ void TuneLibraries();
 // In a container, the server may be process 1, which inherits orphaned processes. Lets the kernel
 // remove them when they end. Has no effect in other processes.
 void ReapOrphans();
-// Lets a process of root continue as another user, who also gets the directory with its content.
+// Switches a root process to `user`, and makes that user the owner of `directory` and its content.
 // The directory is created if necessary. Has no effect in processes of other users, or if `user` is
 // empty. Returns NOT_FOUND if there is no such user. Call before the first thread is started.
 absl::Status ContinueAs(const std::string& user, const std::string& directory);
@@ -44,7 +44,7 @@ class Signals {
 };
 
 // While this object exists, SIGTERM and SIGINT end the process with status 0 although they are
-// blocked. For work that ignores signals and can be interrupted at any time, such as a start.
+// blocked. Use it for work that does not check for signals and is safe to abort, such as startup.
 // SIGHUP remains pending. Has its own thread, which calls `before` before the process ends.
 class EndAtSignal {
  public:

@@ -55,8 +55,8 @@ class Series {
       : start_(start_nanos), last_at_(start_nanos), before_(before), seen_(before) {}
 
   const Interval& Add(const Sample& sample);  // Requires: `sample` is later than the previous one.
-  // Adds a sample after the measured time. It affects only the latencies, not the rates. Without
-  // late messages, the latencies of a broker that blocks for a while would be too low.
+  // Adds a sample taken after the measured time; it affects the latencies, but not the rates.
+  // Omitting these late messages would understate the latencies of a broker that stalls.
   void AddLate(const Sample& sample);
   // Removes the time after `at_nanos`. Call it if the run has ended because no more messages
   // arrived.

@@ -34,14 +34,14 @@ namespace warren::broker {
 // at-least-once: the source queue keeps the message until all target queues have confirmed it. If a
 // target queue refuses it, or if there is no target queue, the source queue retries later.
 //
-// A message is not published to a queue from which it would return automatically (queue::Deaths).
+// A target queue is skipped if it would close a dead-letter cycle without a reject (queue::Deaths).
 //
-// While a target queue has no room, dead letters for it wait here. When kRoomBytes wait, further
-// ones wait in the logs of their source queues, so that a burst loses nothing. If the leader of a
-// source queue changes, at-most-once dead letters in its log are dropped. A target that has
-// accepted nothing for kStuckAfter does not delay other targets any more: up to kWaitingBytesMax
-// wait for it and similar targets. Further at-most-once dead letters for them are dropped, and
-// further at-least-once ones are retried by their source queues.
+// While a target queue has no room, dead letters for it wait here. Beyond kRoomBytes, further ones
+// stay in the logs of their source queues, so that a burst loses nothing. If the leader of a source
+// queue changes, at-most-once dead letters in its log are dropped. A target is stuck if it has
+// accepted nothing for kStuckAfter; its dead letters then do not count towards kRoomBytes. Once
+// kWaitingBytesMax bytes wait in total, new dead letters for stuck targets are dropped
+// (at-most-once) or retried by their source queues (at-least-once).
 //
 // Stored queues, policies and messages may come from another version of Warren. Invalid data never
 // stops the process: the dead letter is published or dropped.
@@ -70,8 +70,8 @@ class DeadLetterPublisher final : public QueuePublisher {
     base::Logger logger;
   };
   DeadLetterPublisher() = default;
-  // Starts publishing. There is no room before this call: a queue can get a leader while the broker
-  // is still starting.
+  // Starts publishing. HasRoom() returns false until this call, because a queue can get a leader
+  // while the broker is still starting.
   void Begin(Platform platform);
 
   // Returns whether queues may pass further dead letters.

@@ -31,7 +31,7 @@ class Machine final : public log::LogListener {
           std::unique_ptr<log::SimulatedDisk> disk);
   ~Machine() override;
 
-  // Sets how the life that begins with the next Open() will end.
+  // Sets the failure that will end the process after the next Open().
   void Arm(const Ending& ending);
   absl::Status Open(log::Recovery* recovery);
   log::LogEngine& engine() { return *engine_; }

@@ -14,8 +14,8 @@ namespace warren::cluster {
 
 // Create one per start of the process. Call Observe() whenever the observed state has changed, and
 // at NextDeadline(), and execute the returned orders in sequence. The first ChangeServiceState
-// arrives when the node has a majority, or has had none for `provisional_after`. Until then, it may
-// serve clients.
+// arrives when the node has a majority, or has had none for `provisional_after`. Until that order,
+// the node may serve clients.
 //
 //   mode                 with a majority      without one
 //   pause_minority       serves               is fenced
@@ -26,15 +26,15 @@ namespace warren::cluster {
 // reached if it is reachable through another node. In the modes that fence, a node is fenced from
 // its start until it has had a majority once.
 //
-// A node has a majority while it holds the lease, after its catalog has caught up with the changes
-// from before the lease. The lease expires before the other nodes continue without this one.
+// A node has a majority if it holds the lease and its catalog has applied all changes made before
+// the lease began. The lease expires before the other nodes continue without this one.
 //
 // This class does not close connections, send messages, wait, or modify overlays.
 //
 // Thread safety: use it on one thread at a time.
 class PartitionGuard {
  public:
-  // Requires: `policy` has no faults.
+  // Requires: `policy` is valid, that is, policy.Faults() is empty.
   PartitionGuard(PartitionPolicy policy, NodeId self, Incarnation life,
                  PartitionPlantedBug bug = PartitionPlantedBug::kNone);
 

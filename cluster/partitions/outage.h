@@ -10,7 +10,7 @@
 
 namespace warren::cluster {
 
-// Kept until the next outage. The nodes that were connected during it determine the winning side.
+// Kept until the next outage. The merge uses together() to determine the winning side.
 // Thread safety: a plain value.
 class Outage {
  public:

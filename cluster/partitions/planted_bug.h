@@ -22,7 +22,7 @@ enum class PartitionPlantedBug : uint8_t {
   kOldRoundAccepted,   // Overlays of an abandoned healing count in the next one.
   kNameNotChecked,     // An adopted object replaces an existing object with the same name.
   kDiscardedSilently,  // Transient queues are deleted without a report.
-  kOldAnswerAccepted,  // An answer from an earlier lease shows that the catalog has caught up.
+  kOldAnswerAccepted,  // A catch-up answer from an earlier lease is accepted as current.
 };
 inline constexpr std::array<std::string_view, 11> kPartitionPlantedBugNames = {
     "none",

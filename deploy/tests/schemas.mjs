@@ -1,7 +1,7 @@
 // Validates Kubernetes objects against the schemas of their kinds: schemas.mjs PACKAGES FILE.json...
 // PACKAGES is the folder node_modules with the schemas; each file contains a list of objects. Prints each error, and
-// exits with 1 if there are any. The schemas ignore unknown fields, but Kubernetes drops them. So a field that the
-// validation has not read is also an error.
+// exits with 1 if there are any. The schemas accept unknown fields, which Kubernetes would drop. To detect such fields,
+// this script also reports each field that the validation has not read.
 import fs from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
@@ -11,7 +11,7 @@ const packages = path.resolve(process.argv[2]);
 async function kindOf(object) {
   const group = object.apiVersion.includes("/") ? object.apiVersion : `./${object.apiVersion}`;
   const name = group.startsWith("monitoring.coreos.com") ? "@kubernetes-models/prometheus-operator" : "kubernetes-models";
-  // By its file: the packages export their modules for newer versions of Node.js alone.
+  // Imports by file path, because the packages' exports work only with newer versions of Node.js.
   const module = await import(pathToFileURL(path.join(packages, name, group, `${object.kind}.js`)));
   return module[object.kind];
 }

@@ -9,8 +9,8 @@
 namespace warren::server {
 
 // Returns a warning for each file with Erlang terms in `folder`, which contains rabbitmq.conf, and
-// one for enabled plugins that Warren does not have. `plugins_file` lists the enabled plugins; if
-// it is empty, the file enabled_plugins in the folder does.
+// one for enabled plugins that Warren does not have. `plugins_file` is the path of the list of
+// enabled plugins; an empty path means enabled_plugins in `folder`.
 std::vector<Remark> WarningsAboutRabbitMqFiles(const std::string& folder,
                                                const std::string& plugins_file);
 
