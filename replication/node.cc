@@ -202,7 +202,7 @@ absl::Status Node::RecoverGroups() {
       found[ShardOfGroup(group.group)].push_back(&group);
     }
   }
-  WARREN_RETURN_IF_ERROR(removed_groups_.Open(log_.get(), own));
+  WARREN_RETURN_IF_ERROR(removed_groups_.Open(log_.get(), own, identity_.incarnation));
   std::vector<absl::Status> results(shards_.size());
   std::vector<absl::Notification> done(shards_.size());
   for (ShardNo shard = 0; shard < shards(); ++shard) {

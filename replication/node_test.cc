@@ -195,6 +195,26 @@ TEST(NodeTest, AllNodesMayRestartAtOnce) {
   EXPECT_EQ(cluster.Drain(3, kGroup, 1000).seen.size(), 1000u);
 }
 
+// The new replica of the second node could vote. So it helped to elect the third node, which lacked
+// the messages, and they were lost.
+TEST(NodeTest, ReplicaThatReplacesALostOneDoesNotVote) {
+  TestCluster cluster(3);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  cluster.Stop(3);
+  ASSERT_EQ(cluster.Publish(1, kGroup, 100).confirmed, 100u);
+  cluster.Stop(1);
+  cluster.Stop(2);
+  cluster.LoseLog(2);
+  cluster.Start(2);
+  cluster.Start(3);
+  EXPECT_THAT(
+      cluster[3].DeclareQueue(GroupId(kGroup), cluster.All(), {}, {.patience = absl::Seconds(3)}),
+      StatusIs(absl::StatusCode::kDeadlineExceeded));
+  cluster.Start(1);
+  EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
+  EXPECT_THAT(cluster.Ready(2, kGroup), ::warren::testing::IsOkAndHolds(100u));
+}
+
 TEST(NodeTest, RemovedQueueStaysRemoved) {
   TestCluster cluster(3);
   ASSERT_THAT(cluster.Declare(kGroup), IsOk());

@@ -62,6 +62,17 @@ class CatalogClusterTest : public ::testing::Test {
     return now == voters;
   }
 
+  // Returns whether the node has a replica that has forgotten nothing.
+  static bool MayVote(CatalogNode& node, cluster::GroupId id) {
+    bool may_vote = false;
+    node.node().Do(node.node().ShardOfGroup(id), [&](replication::Shard& shard) {
+      const replication::Group* const group = shard.Find(id);
+      may_vote = group != nullptr && group->core() != nullptr && !group->Members().empty() &&
+                 !group->core()->GetStatus().hard_state.amnesiac;
+    });
+    return may_vote;
+  }
+
   std::shared_ptr<const cluster::Queue> Declare(CatalogNode& node, cluster::DeclareQueue command) {
     const auto result = node.Declare(std::move(command));
     if (const auto* const error = std::get_if<amqp::ReplyError>(&result)) {
@@ -194,6 +205,24 @@ TEST_F(CatalogClusterTest, NodeThatMissedADeclarationGetsItsMember) {
   nodes_[0].reset();
   nodes_[2]->Publish(*queue, 5);
   EXPECT_EQ(std::get<QueueDeclared>(nodes_[1]->LookAt(queue)).messages, 10u);
+}
+
+TEST_F(CatalogClusterTest, NodeThatHasLostItsLogGetsItsMembersAgain) {
+  const auto old = Declare(*nodes_[0], Quorum("old"));
+  ASSERT_NE(old, nullptr);
+  nodes_[0]->Publish(*old, 5);
+  nodes_[2]->Stop();
+  nodes_[2]->LoseLog();
+  nodes_[2]->Join(*nodes_[0]);
+  ASSERT_TRUE(CatalogNode::Await(
+      [&] { return MayVote(*nodes_[2], kCatalogGroup) && MayVote(*nodes_[2], old->group); }));
+  nodes_[1]->Stop();
+  // A new queue needs the vote of the node.
+  const auto later = Declare(*nodes_[0], Quorum("later"));
+  ASSERT_NE(later, nullptr);
+  nodes_[2]->Publish(*later, 5);
+  nodes_[2]->Publish(*old, 5);
+  EXPECT_EQ(std::get<QueueDeclared>(nodes_[2]->LookAt(old)).messages, 10u);
 }
 
 // Otherwise the queue would have two members, and would be unavailable when the next node restarts.

@@ -27,6 +27,8 @@ void QueueReconciler::Start() {
           return RunSoon([this] { Start(); });
         }
         is_current_ = true;
+        // The groups that this node had before its start are in the catalog, or were deleted.
+        platform_.shard->SetFirstNewGroup(platform_.catalog->catalog()->state().next_group());
         DropTransientExchanges();
         LookAtGroups();
       });

@@ -142,7 +142,8 @@ absl::Status Node::RecoverGroups(const log::Recovery& recovery) {
   for (const log::RecoveredGroup& group : recovery.groups) {
     if (group.group == replication::kNodeGroup) own = &group;
   }
-  WARREN_RETURN_IF_ERROR(process_->removed_groups->Open(process_->log.get(), own));
+  WARREN_RETURN_IF_ERROR(
+      process_->removed_groups->Open(process_->log.get(), own, Incarnation(life_)));
   for (const log::RecoveredGroup& group : recovery.groups) {
     if (group.group == replication::kNodeGroup) continue;
     WARREN_RETURN_IF_ERROR(shard(ShardOfGroup(group.group)).Recover(group));

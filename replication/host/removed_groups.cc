@@ -7,24 +7,48 @@
 #include "base/status_macros.h"
 
 namespace warren::replication {
+namespace {
 
-absl::Status RemovedGroups::Open(log::LogStore* log, const log::RecoveredGroup* found) {
+constexpr uint64_t kLost = uint64_t{1} << 63;  // Above the numbers of all groups.
+
+}  // namespace
+
+// The group is created before all others. So if it is missing, others may be missing, too. If the
+// log is damaged and may lack groups, it has marked the group as amnesiac.
+absl::Status RemovedGroups::Open(log::LogStore* log, const log::RecoveredGroup* found,
+                                 Incarnation incarnation) {
   const absl::MutexLock lock(&mutex_);
   log_ = log;
+  const bool has_lost =
+      found == nullptr ? incarnation > Incarnation(1) : found->hard_state.amnesiac;
   if (found == nullptr) {
     raft::Recovered first;
-    return log_->Create(kNodeGroup, first, {});
+    first.hard_state.amnesiac = has_lost;
+    WARREN_RETURN_IF_ERROR(log_->Create(kNodeGroup, first, {}));
+  } else if (found->snapshot != nullptr) {
+    version_ = found->snapshot->last.id.index;
+    WARREN_ASSIGN_OR_RETURN(gone_, base::IntervalSet::Deserialize(found->snapshot->state.view()),
+                            "the list of removed groups");
   }
-  if (found->snapshot == nullptr) return absl::OkStatus();
-  version_ = found->snapshot->last.id.index;
-  WARREN_ASSIGN_OR_RETURN(gone_, base::IntervalSet::Deserialize(found->snapshot->state.view()),
-                          "the list of removed groups");
+  if (has_lost) gone_.InsertRange(kLost, base::IntervalSet::kPositionMax);
   return absl::OkStatus();
 }
 
 bool RemovedGroups::Holds(GroupId group) const {
   const absl::MutexLock lock(&mutex_);
   return !base::IsPlanted<HostBug::kGroupRevived>(bug_) && gone_.Contains(group.value());
+}
+
+bool RemovedGroups::MayHaveLost(GroupId group) const {
+  const absl::MutexLock lock(&mutex_);
+  return gone_.Contains(kLost + group.value());
+}
+
+void RemovedGroups::SetFirstNew(GroupId first) {
+  const absl::MutexLock lock(&mutex_);
+  const uint64_t found = gone_.EraseRange(kLost + first.value(), base::IntervalSet::kPositionMax);
+  // If the log has no room now, the next record of a removed group contains the change.
+  if (found > 0) Write(gone_).IgnoreError();
 }
 
 absl::Status RemovedGroups::RecordRemoved(GroupId group) {
@@ -51,8 +75,13 @@ void RemovedGroups::Add(GroupId group) {
 // Writes all recorded groups and `group`.
 absl::Status RemovedGroups::WriteWith(GroupId group) {
   base::IntervalSet gone = gone_;
-  gone.UnionWith(removed_at_restart_);
   gone.Insert(group.value());
+  return Write(std::move(gone));
+}
+
+// Writes `gone` and the groups that are removed at the next start.
+absl::Status RemovedGroups::Write(base::IntervalSet gone) {
+  gone.UnionWith(removed_at_restart_);
   auto snapshot = std::make_shared<raft::Snapshot>();
   snapshot->last = {.id = {.index = version_ + 1, .term = raft::Term(1)}, .time = {}};
   snapshot->terms = raft::TermRuns(snapshot->last.id);
@@ -60,6 +89,7 @@ absl::Status RemovedGroups::WriteWith(GroupId group) {
   snapshot->state = base::Bytes::Adopt(gone.Serialize());
   log::Write write;
   write.group = kNodeGroup;
+  write.hard_state = raft::HardState();  // Not amnesiac: `gone` contains the lost groups.
   write.install = std::move(snapshot);
   WARREN_RETURN_IF_ERROR(log_->Submit(std::move(write)));
   version_ = version_ + 1;

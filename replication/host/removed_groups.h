@@ -1,4 +1,4 @@
-// RemovedGroups: the numbers of removed groups.
+// RemovedGroups: the numbers of removed and lost groups.
 #pragma once
 
 #include "absl/base/thread_annotations.h"
@@ -24,15 +24,25 @@ inline constexpr GroupId kNodeGroup(UINT64_MAX);
 // node must not create it again (docs/decisions/0017).
 //
 // All numbers are written each time. Consecutive ones take almost no space. So the application
-// should also add the groups that were only on other nodes. Thread safety: any thread.
+// should also add the groups that were only on other nodes.
+//
+// If a node loses its log but not its identity, it may have lost any group. A replica that is
+// created again must not vote like a new one (docs/decisions/0015). Only this node knows of the
+// loss, so it decides, not the node that orders the creation. Thread safety: any thread.
 class RemovedGroups {
  public:
   explicit RemovedGroups(HostBug bug) : bug_(bug) {}
 
-  // `found` is the recovered state of kNodeGroup. If it is null, the group is created.
-  absl::Status Open(log::LogStore* log, const log::RecoveredGroup* found);
+  // `found` is the recovered state of kNodeGroup. If it is null, the group is created. A node that
+  // was started before has then lost its log.
+  absl::Status Open(log::LogStore* log, const log::RecoveredGroup* found, Incarnation incarnation);
 
   bool Holds(GroupId group) const;
+  // Returns whether this node may have had a replica of the group that it has lost.
+  bool MayHaveLost(GroupId group) const;
+  // Call after each start of the node, when the application knows that all groups from `first` on
+  // were created after the start. Until then, a node that has lost its log may have lost any group.
+  void SetFirstNew(GroupId first);
   // Records a removed group. Returns RESOURCE_EXHAUSTED if the log has no room at present.
   absl::Status RecordRemoved(GroupId group);
   // Records a group that counts as removed after the next restart of the node. RecordRemoved() then
@@ -43,10 +53,12 @@ class RemovedGroups {
 
  private:
   absl::Status WriteWith(GroupId group) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Write(base::IntervalSet gone) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const HostBug bug_;
   log::LogStore* log_ = nullptr;
   mutable absl::Mutex mutex_;
+  // Removed groups, and lost ones at their number + kLost.
   base::IntervalSet gone_ ABSL_GUARDED_BY(mutex_);
   // Recorded as removed for the next start, but still in use.
   base::IntervalSet removed_at_restart_ ABSL_GUARDED_BY(mutex_);

@@ -15,7 +15,7 @@ TEST(RemovedGroupsTest, RemovedGroupsAreRememberedAfterARestart) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
     EXPECT_FALSE(removed_groups.Holds(GroupId(7)));
     ASSERT_THAT(removed_groups.RecordRemoved(GroupId(7)), IsOk());
     ASSERT_THAT(removed_groups.RecordRemoved(GroupId(9)), IsOk());
@@ -25,7 +25,8 @@ TEST(RemovedGroupsTest, RemovedGroupsAreRememberedAfterARestart) {
   for (int restart = 0; restart < 3; ++restart) {
     ASSERT_THAT(log.Open(), IsOk());
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value())), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(2)),
+                IsOk());
     EXPECT_TRUE(removed_groups.Holds(GroupId(7)));
     EXPECT_FALSE(removed_groups.Holds(GroupId(8)));
     EXPECT_TRUE(removed_groups.Holds(GroupId(9)));
@@ -40,7 +41,7 @@ TEST(RemovedGroupsTest, RemovalsRecordedInAdvanceTakeEffectAfterARestart) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
     ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(7)), IsOk());
     ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(8)), IsOk());
     ASSERT_THAT(removed_groups.RecordRemoved(GroupId(100)), IsOk());
@@ -51,7 +52,8 @@ TEST(RemovedGroupsTest, RemovalsRecordedInAdvanceTakeEffectAfterARestart) {
   }
   ASSERT_THAT(log.Open(), IsOk());
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value())), IsOk());
+  ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(2)),
+              IsOk());
   EXPECT_TRUE(removed_groups.Holds(GroupId(7)));
   EXPECT_TRUE(removed_groups.Holds(GroupId(8)));
   EXPECT_FALSE(removed_groups.Holds(GroupId(9)));
@@ -63,7 +65,7 @@ TEST(RemovedGroupsTest, GroupsOfOtherNodesFillTheGaps) {
   ASSERT_THAT(log.Open(), IsOk());
   {
     RemovedGroups removed_groups(HostBug::kNone);
-    ASSERT_THAT(removed_groups.Open(&*log, nullptr), IsOk());
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
     for (uint64_t group = 3; group <= 300; group += 3) {
       removed_groups.Add(GroupId(group - 2));
       removed_groups.Add(GroupId(group - 1));
@@ -75,7 +77,7 @@ TEST(RemovedGroupsTest, GroupsOfOtherNodesFillTheGaps) {
   const log::RecoveredGroup* const found = log.Recovered(kNodeGroup.value());
   EXPECT_LT(found->snapshot->state.size(), 30u);
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, found), IsOk());
+  ASSERT_THAT(removed_groups.Open(&*log, found, Incarnation(2)), IsOk());
   EXPECT_TRUE(removed_groups.Holds(GroupId(1)));
   EXPECT_TRUE(removed_groups.Holds(GroupId(300)));
 }
@@ -84,7 +86,7 @@ TEST(RemovedGroupsTest, RemovingAGroupRecordedInAdvanceWritesNothing) {
   log::LogFixture log;
   ASSERT_THAT(log.Open(), IsOk());
   RemovedGroups removed_groups(HostBug::kNone);
-  ASSERT_THAT(removed_groups.Open(&*log, nullptr), IsOk());
+  ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
   ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(7)), IsOk());
   ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(7)), IsOk());
   log.WriteAll();
@@ -94,6 +96,56 @@ TEST(RemovedGroupsTest, RemovingAGroupRecordedInAdvanceWritesNothing) {
   log.WriteAll();
   EXPECT_EQ(log.listener.completions.size(), writes);
   EXPECT_TRUE(removed_groups.Holds(GroupId(7)));
+}
+
+TEST(RemovedGroupsTest, NodeThatHasLostItsLogMayHaveLostAllOlderGroups) {
+  log::LogFixture log;
+  ASSERT_THAT(log.Open(), IsOk());
+  {
+    RemovedGroups removed_groups(HostBug::kNone);
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(5)), IsOk());
+    EXPECT_TRUE(removed_groups.MayHaveLost(GroupId(7)));
+    log.WriteAll();
+  }
+  ASSERT_THAT(log.Open(), IsOk());
+  {
+    RemovedGroups removed_groups(HostBug::kNone);
+    ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(6)),
+                IsOk());
+    EXPECT_TRUE(removed_groups.MayHaveLost(GroupId(9))) << "it is not known yet which are new";
+    ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(6)), IsOk());
+    removed_groups.SetFirstNew(GroupId(9));
+    EXPECT_TRUE(removed_groups.MayHaveLost(GroupId(8)));
+    EXPECT_FALSE(removed_groups.MayHaveLost(GroupId(9)));
+    log.WriteAll();
+  }
+  ASSERT_THAT(log.Open(), IsOk());
+  RemovedGroups removed_groups(HostBug::kNone);
+  ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(7)),
+              IsOk());
+  EXPECT_TRUE(removed_groups.MayHaveLost(GroupId(8)));
+  EXPECT_FALSE(removed_groups.MayHaveLost(GroupId(9)));
+  EXPECT_TRUE(removed_groups.Holds(GroupId(6)));
+  EXPECT_FALSE(removed_groups.Holds(GroupId(8)));
+}
+
+TEST(RemovedGroupsTest, OnlyALossCausesDoubts) {
+  log::LogFixture log;
+  ASSERT_THAT(log.Open(), IsOk());
+  {
+    RemovedGroups removed_groups(HostBug::kNone);
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+    EXPECT_FALSE(removed_groups.MayHaveLost(GroupId(7)));
+    log.WriteAll();
+  }
+  ASSERT_THAT(log.Open(), IsOk());
+  log::RecoveredGroup found = *log.Recovered(kNodeGroup.value());
+  for (const bool is_damaged : {false, true}) {
+    found.hard_state.amnesiac = is_damaged;
+    RemovedGroups removed_groups(HostBug::kNone);
+    ASSERT_THAT(removed_groups.Open(&*log, &found, Incarnation(2)), IsOk());
+    EXPECT_EQ(removed_groups.MayHaveLost(GroupId(7)), is_damaged);
+  }
 }
 
 }  // namespace

@@ -257,9 +257,15 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
   if (spec.durability == Durability::kInMemory) {
     WARREN_RETURN_IF_ERROR(platform_.removed_groups->RecordRemovedAtRestart(spec.group));
   }
+  // A lost replica may have voted and acknowledged entries, so the new one must not vote yet. If
+  // the other members have no entries either, they can elect a leader without it.
+  const bool may_be_old =
+      spec.voters.size() > 1 && platform_.removed_groups->MayHaveLost(spec.group);
   WARREN_ASSIGN_OR_RETURN(
       std::unique_ptr<Group> group,
-      Group::Begin(spec, config_.group, this, platform_.machines, platform_.bug));
+      may_be_old
+          ? Group::BeginAmnesiac(spec.group, config_.group, this, platform_.machines, platform_.bug)
+          : Group::Begin(spec, config_.group, this, platform_.machines, platform_.bug));
   Add(std::move(group));
   return absl::OkStatus();
 }

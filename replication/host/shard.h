@@ -110,6 +110,10 @@ class Shard final : public GroupPorts, public SessionHost {
   // Call when a group was removed from all its members, which may be other nodes. Optional; see
   // RemovedGroups.
   void AddRemoved(GroupId group) { platform_.removed_groups->Add(group); }
+  // Call after each start of the node, when all groups from `first` on are known to be newer than
+  // the start; see RemovedGroups. Until then, if the node has lost its log, the replicas that it
+  // creates cannot vote before the group has a leader.
+  void SetFirstNewGroup(GroupId first) { platform_.removed_groups->SetFirstNew(first); }
 
   // ---- Sessions and requests
 

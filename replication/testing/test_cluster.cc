@@ -94,6 +94,13 @@ void TestCluster::Wipe(uint64_t node) {
   std::filesystem::remove_all(DirectoryOf(node));
 }
 
+void TestCluster::LoseLog(uint64_t node) {
+  WARREN_CHECK(!IsUp(node));
+  for (const char* const folder : {"/log", "/store"}) {
+    std::filesystem::remove_all(DirectoryOf(node) + folder);
+  }
+}
+
 absl::Status TestCluster::Declare(uint64_t group, const queue::QueueConfig& config,
                                   std::vector<NodeId> members, Durability durability) {
   if (members.empty()) members = All();

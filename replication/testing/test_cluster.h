@@ -37,7 +37,8 @@ class TestCluster {
   // Returns the result of Node::Open(). Requires: the node is stopped.
   absl::Status TryStart(uint64_t node);
   void Stop(uint64_t node);
-  void Wipe(uint64_t node);  // Deletes the node's data. Requires: the node is stopped.
+  void Wipe(uint64_t node);     // Deletes the node's data. Requires: the node is stopped.
+  void LoseLog(uint64_t node);  // The same, except for the node's identity.
   bool IsUp(uint64_t node) const { return nodes_[node - 1] != nullptr; }
   Node& operator[](uint64_t node) { return *nodes_[node - 1]; }
   std::string DirectoryOf(uint64_t node) const;

@@ -1,6 +1,7 @@
 #include "broker/catalog/testing/catalog_node.h"
 
 #include <cstdlib>
+#include <filesystem>
 #include <utility>
 
 #include "absl/synchronization/notification.h"
@@ -142,6 +143,13 @@ void CatalogNode::Stop() {
   members_.reset();
   reconciler_.reset();
   publisher_.reset();
+}
+
+void CatalogNode::LoseLog() {
+  WARREN_CHECK(node_ == nullptr);
+  for (const char* const folder : {"node/log", "node/store"}) {
+    std::filesystem::remove_all(directory_.File(folder));
+  }
 }
 
 void CatalogNode::SetLeaver(replication::NodeId leaver) {

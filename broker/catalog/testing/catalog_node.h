@@ -43,6 +43,8 @@ class CatalogNode final : public replication::QueueEvents {
   void Join(CatalogNode& other);
   replication::PeerAddress address() const;
   void Stop();
+  // Deletes the data of all groups, but not the node's identity. Requires: the node is stopped.
+  void LoseLog();
 
   replication::Node& node() { return *node_; }
   CatalogHost& host() { return *host_; }
