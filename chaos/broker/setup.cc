@@ -90,6 +90,7 @@ void DrawFaults(base::Rng& rng, BrokerSetup& setup) {
   set(FaultKind::kGarbage, 10, Seconds(1), Seconds(4));
   set(FaultKind::kStale, 10, Seconds(1), Seconds(4));
   set(FaultKind::kCutFile, 10, Seconds(2), Seconds(6));
+  set(FaultKind::kLostLog, 6, Seconds(3), Seconds(8));
   setup.drift_ppm_max = rng.OneIn(2) ? 500 : 0;
   setup.move_every = rng.OneIn(2) && setup.nodes > 3 ? Seconds(2) : Duration(0);
   setup.downtime_max = DrawBetween(rng, Milliseconds(200), Seconds(4));

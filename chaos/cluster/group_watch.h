@@ -52,8 +52,6 @@ class GroupWatch {
   void OnForgot(NodeId node);
   // Returns whether the node was a member when the group was removed.
   bool WasMember(GroupId group, NodeId node) const;
-  // Returns whether the node has ever had a replica of the group.
-  bool WasOn(GroupId group, NodeId node) const;
   // Compares with the digest of the first member that applied the entry.
   void CompareDigest(NodeId node, GroupId group, raft::Index index, uint64_t digest);
 
@@ -66,7 +64,6 @@ class GroupWatch {
     std::map<raft::Index, Applied> entries;
     std::map<raft::Index, std::pair<uint64_t, NodeId>> digests;
     std::map<raft::Term, NodeId> leaders;
-    std::set<NodeId> seen_on;
     std::set<NodeId> removed;
     raft::NodeSet members_when_removed;
     raft::Index last;                      // The last index that any member has applied.

@@ -71,6 +71,7 @@ void Placement::Start() { Tick(); }
 void Placement::Tick() {
   for (auto& [id, info] : world_->groups()) {
     if (!info.is_ready || info.is_removed) continue;
+    info.has_moved = info.has_moved || info.wanted != info.plan.members;
     Move(info);
     if (!info.is_being_removed) world_->MakeWhereMissing(info);
   }

@@ -82,6 +82,9 @@ std::unique_ptr<replication::StateMachine> World::MakeMachine(Node& node,
   return std::make_unique<WatchedMachine>(setup_.queues, node.id(), group, this);
 }
 
+// Like broker::QueueReconciler, which asks the catalog.
+void World::OnStarted(Node& node) { node.shard(0).SetFirstNewGroup(NextGroup()); }
+
 void World::OnPass(Node& node, replication::Shard& shard) {
   shard.ForEachGroup([&](const replication::Group& group) { watch_.Look(node, group); });
 }
@@ -122,8 +125,12 @@ void World::CalmDown() {
 
 // ---- Groups
 
+GroupId World::NextGroup() const {
+  return GroupId(groups_.empty() ? 1 : groups_.rbegin()->first.value() + 1);
+}
+
 GroupId World::MakeGroup(const GroupPlan& plan) {
-  const GroupId id(groups_.empty() ? 1 : groups_.rbegin()->first.value() + 1);
+  const GroupId id = NextGroup();
   groups_.emplace(
       id, GroupInfo{.id = id, .plan = plan, .wanted = plan.members, .members = plan.members});
   books_.emplace(id, std::make_unique<MessageBook>(id, plan.is_strict, &timeline_));
@@ -161,10 +168,10 @@ replication::GroupSpec World::SpecOf(const GroupInfo& info) {
 }
 
 void World::MakeWhereMissing(const GroupInfo& info) {
+  if (info.has_moved) return;
   for (const NodeId member : info.plan.members) {
     Node& node = *Find(member);
-    if (!node.IsUp() || node.IsPaused() || watch_.WasOn(info.id, member)) continue;
-    if (!info.members.Contains(member) || node.Find(info.id) != nullptr) continue;
+    if (!node.IsUp() || node.IsPaused() || node.Find(info.id) != nullptr) continue;
     node.Do(node.ShardOfGroup(info.id), [spec = SpecOf(info)](replication::Shard& shard) {
       shard.CreateGroup(spec).IgnoreError();
     });

@@ -24,9 +24,10 @@ namespace warren::cluster_sim {
 struct GroupInfo {
   GroupId id;
   GroupPlan plan;
-  raft::NodeSet wanted;   // The intended members (placement.h).
-  raft::NodeSet members;  // The members according to the last leader.
-  bool is_ready = false;  // It was created, and its leader has answered.
+  raft::NodeSet wanted;    // The intended members (placement.h).
+  raft::NodeSet members;   // The members according to the last leader.
+  bool has_moved = false;  // Its members have changed since its creation.
+  bool is_ready = false;   // It was created, and its leader has answered.
   bool is_removed = false;
   bool is_being_removed = false;
   uint64_t tries = 0;
@@ -69,8 +70,9 @@ class World final : public node_sim::NodeOwner {
   std::map<GroupId, GroupInfo>& groups() { return groups_; }
   GroupId MakeGroup(const GroupPlan& plan);
   void RemoveGroup(GroupId group);
-  // Creates the group on its initial members that were down when it was created elsewhere. In a
-  // real cluster, the catalog does this.
+  // Creates the group on its initial members that do not have it: they were down when it was
+  // created elsewhere, or have lost their log. In a real cluster, broker::QueueReconciler does
+  // this.
   void MakeWhereMissing(const GroupInfo& info);
   // The running member that leads in the latest term. Null: none.
   struct Leader {
@@ -85,6 +87,7 @@ class World final : public node_sim::NodeOwner {
 
   std::unique_ptr<replication::StateMachine> MakeMachine(Node& node, replication::GroupKind kind,
                                                          replication::GroupHandle* group) override;
+  void OnStarted(Node& node) override;
   void OnPass(Node& node, replication::Shard& shard) override;
   void OnProcessEnds(Node& node) override;
   void OnCannotOpen(Node& node) override;
@@ -92,6 +95,7 @@ class World final : public node_sim::NodeOwner {
   void CalmDown();
 
  private:
+  GroupId NextGroup() const;
   void TryMake(GroupId group);
   static replication::GroupSpec SpecOf(const GroupInfo& info);
   void TryRemove(GroupId group);

@@ -37,7 +37,26 @@ Node* Faults::PickFor(FaultKind kind) {
   const auto found = std::find_if(nodes_.begin(), nodes_.end(), [](const auto& node) {
     return node->id() == kFrailNode && node->IsUp() && !node->IsPaused();
   });
-  return found == nodes_.end() ? nullptr : found->get();
+  if (found == nodes_.end()) return nullptr;
+  return kind != FaultKind::kLostLog || CanLoseLog(**found) ? found->get() : nullptr;
+}
+
+// Returns whether all other replicas of the node's groups can vote. A group of three would
+// otherwise have no majority that remembers its promises.
+bool Faults::CanLoseLog(Node& node) const {
+  bool can_lose = true;
+  const auto look = [&](const replication::Group& group) {
+    const raft::NodeSet members = group.Members();
+    for (const auto& other : nodes_) {
+      if (other.get() == &node || !members.Contains(other->id())) continue;
+      const replication::Group* const replica =
+          other->IsUp() ? other->Find(group.group()) : nullptr;
+      can_lose = can_lose && replica != nullptr && replica->core() != nullptr &&
+                 !replica->core()->GetStatus().hard_state.amnesiac;
+    }
+  };
+  for (ShardNo shard = 0; shard < node.shards(); ++shard) node.shard(shard).ForEachGroup(look);
+  return can_lose;
 }
 
 void Faults::RestartLater(Node& node) {
@@ -95,6 +114,10 @@ void Faults::StrikeDisk(FaultKind kind, Node& node) {
 }
 
 void Faults::StrikeData(FaultKind kind, Node& node) {
+  if (kind == FaultKind::kLostLog) {
+    node.Kill();
+    return node.LoseLog();
+  }
   const auto damage =
       static_cast<Damage>(static_cast<size_t>(kind) - static_cast<size_t>(FaultKind::kBitFlip));
   node.SetDamaged();

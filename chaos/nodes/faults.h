@@ -39,12 +39,13 @@ enum class FaultKind : uint8_t {
   kGarbage,  // A block is overwritten.
   kStale,    // A block has its previous content again.
   kCutFile,  // The segment loses its end.
+  kLostLog,  // The node loses its log, but not its identity. Not while another replica cannot vote.
 };
-inline constexpr std::array<std::string_view, 23> kFaultNames = {
+inline constexpr std::array<std::string_view, 24> kFaultNames = {
     "crash",     "power_loss", "blackout",    "pause",        "partition",   "one_way",
     "break",     "slow_link",  "partial",     "mute",         "flap",        "stall",
     "slow_disk", "full_disk",  "failed_read", "failed_write", "failed_sync", "clock_step",
-    "clock_far", "bit_flip",   "garbage",     "stale",        "cut_file",
+    "clock_far", "bit_flip",   "garbage",     "stale",        "cut_file",    "lost_log",
 };
 inline constexpr size_t kFaults = kFaultNames.size();
 
@@ -72,6 +73,7 @@ class Faults {
   using Links = std::vector<std::pair<NodeId, NodeId>>;  // From, to.
 
   Node* PickFor(FaultKind kind);
+  bool CanLoseLog(Node& node) const;
   void StrikeNode(FaultKind kind, Node& node);
   void StrikeDisk(FaultKind kind, Node& node);
   void StrikeData(FaultKind kind, Node& node);
