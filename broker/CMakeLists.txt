@@ -1,28 +1,5 @@
-# What connections ask of queues and of the catalog: interfaces, for both sides.
-warren_library(
-  NAME broker_ports
-  DEPS warren::amqp warren::catalog warren::replication warren::base absl::any_invocable absl::status)
-
-# Messages as they lie in queues.
-warren_library(
-  NAME broker_message
-  SOURCES message.cc message_position.cc
-  DEPS warren::amqp warren::base warren::queue absl::status absl::statusor absl::strings)
-
-warren_add_folders(routing topology access publishing consuming protocol queues catalog dead_letters testing events)
-
-# How much of everything there may be.
-warren_library(
-  NAME broker_limits
-  SOURCES alarms.cc connection_counts.cc memory_in_use.cc resource_monitor.cc
-  DEPS
-    warren::replication absl::btree absl::status absl::statusor absl::strings
-    absl::synchronization absl::time)
-
-warren_test(
-  NAME broker_limits_tests
-  SOURCES alarms_test.cc connection_counts_test.cc memory_in_use_test.cc resource_monitor_test.cc
-  DEPS warren::broker_limits warren::test_support)
+warren_add_folders(
+  ports messages limits routing topology access publishing consuming protocol queues catalog dead_letters testing events)
 
 warren_library(
   NAME broker

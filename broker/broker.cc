@@ -9,8 +9,8 @@
 #include "absl/synchronization/notification.h"
 
 #include "base/status_macros.h"
-#include "broker/alarms.h"
 #include "broker/await_until.h"
+#include "broker/limits/alarms.h"
 #include "broker/standing_alone.h"
 
 namespace warren::broker {

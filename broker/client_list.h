@@ -14,12 +14,12 @@
 
 #include "base/clock.h"
 #include "base/logging.h"
-#include "broker/alarms.h"
 #include "broker/clients/client.h"
 #include "broker/clients/client_registry.h"
 #include "broker/clients/rows.h"
-#include "broker/connection_counts.h"
 #include "broker/events/connection_events.h"
+#include "broker/limits/alarms.h"
+#include "broker/limits/connection_counts.h"
 #include "cluster/catalog/change.h"
 
 namespace warren::broker {

@@ -10,9 +10,9 @@
 #include "absl/time/time.h"
 
 #include "base/secret.h"
-#include "broker/alarms.h"
 #include "broker/events/system_exchanges.h"
-#include "broker/planted_bug.h"
+#include "broker/limits/alarms.h"
+#include "broker/ports/planted_bug.h"
 #include "broker/queues/session_links.h"
 #include "broker/vhost_defaults.h"
 #include "cluster/access/password.h"

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_chain.h"
-#include "broker/connection_counts.h"
+#include "broker/limits/connection_counts.h"
 #include "replication/host/shard.h"
 
 namespace warren::broker {

@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "broker/queue_port.h"
+#include "broker/ports/queue_port.h"
 #include "broker/routing/recent_history.h"
 #include "broker/topology/topology.h"
 #include "cluster/catalog/change.h"

@@ -5,7 +5,7 @@
 
 #include "broker/await_until.h"
 #include "broker/broker.h"
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 #include "raft/quorum.h"
 
 namespace warren::broker {

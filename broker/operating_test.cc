@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 
 #include "broker/broker.h"
-#include "broker/message.h"
+#include "broker/messages/message.h"
 #include "broker/testing/node_client.h"
 #include "replication/log/disk/testing/temp_dir.h"
 #include "tests/support/status_matchers.h"

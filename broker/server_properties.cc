@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/rabbitmq_version.h"
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 
 namespace warren::broker {
 namespace {

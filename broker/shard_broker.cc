@@ -6,8 +6,8 @@
 #include "broker/authorizer.h"
 #include "broker/catalog/queue_types.h"
 #include "broker/cluster_name.h"
-#include "broker/home_node.h"
 #include "broker/ineffective_settings.h"
+#include "broker/ports/home_node.h"
 #include "broker/protocol/reply_to.h"
 #include "broker/server_properties.h"
 

@@ -7,9 +7,9 @@
 
 #include "absl/time/time.h"
 
-#include "broker/alarms.h"
 #include "broker/clients/rows.h"
-#include "broker/metrics.h"
+#include "broker/limits/alarms.h"
+#include "broker/ports/metrics.h"
 #include "cluster/catalog/records.h"
 #include "queue/inspection.h"
 

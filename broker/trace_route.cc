@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
-#include "broker/message.h"
+#include "broker/messages/message.h"
 
 namespace warren::broker {
 namespace {

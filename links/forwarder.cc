@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 
 namespace warren::links {
 

@@ -25,7 +25,8 @@ enum class AckMode : uint8_t {
   kNoAck,      // Never: the source treats each message as acknowledged on delivery.
 };
 
-// Returns whether the broker at this end supports message positions (broker/message_position.h).
+// Returns whether the broker at this end supports message positions
+// (broker/messages/message_position.h).
 bool SupportsPositions(const LinkRun& run, End end);
 // Requests message positions from the source if both brokers support them. The destination then
 // stores each message once, even if the link fails between the confirm and the acknowledgement.

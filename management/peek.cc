@@ -8,7 +8,7 @@
 #include "absl/strings/numbers.h"
 
 #include "amqp/properties.h"
-#include "broker/message.h"
+#include "broker/messages/message.h"
 #include "cluster/access/permissions.h"
 #include "cluster/definitions/table_json.h"
 #include "management/queue_rows.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/access/authorizer.h"
-#include "broker/peer.h"
+#include "broker/ports/peer.h"
 #include "management/columns.h"
 #include "management/url.h"
 #include "net/http/http_handler.h"

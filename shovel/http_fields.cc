@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 #include "cluster/definitions/table_json.h"
 
 namespace warren::shovel {

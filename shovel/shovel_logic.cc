@@ -7,7 +7,7 @@
 
 #include "amqp/client/error.h"
 #include "base/text.h"
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 #include "cluster/definitions/table_json.h"
 #include "shovel/publish_properties.h"
 

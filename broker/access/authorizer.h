@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/peer.h"
+#include "broker/ports/peer.h"
 #include "broker/topology/topology.h"
 #include "cluster/access/permissions.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "broker/home_node.h"
+#include "broker/ports/home_node.h"
 #include "fmt/format.h"
 
 namespace warren::broker {

@@ -11,9 +11,9 @@
 #include "base/monotonic_time.h"
 #include "broker/catalog/catalog_host.h"
 #include "broker/catalog/queue_reconciler.h"
-#include "broker/directory.h"
-#include "broker/metrics.h"
-#include "broker/queue_port.h"
+#include "broker/ports/directory.h"
+#include "broker/ports/metrics.h"
+#include "broker/ports/queue_port.h"
 #include "replication/sharded_node.h"
 
 namespace warren::broker {

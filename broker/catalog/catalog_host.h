@@ -21,7 +21,7 @@
 #include "broker/catalog/catalog_machine.h"
 #include "broker/catalog/overlay_host.h"
 #include "broker/catalog/topology_publisher.h"
-#include "broker/planted_bug.h"
+#include "broker/ports/planted_bug.h"
 #include "cluster/catalog/command.h"
 #include "cluster/partitions/service_state.h"
 #include "replication/sharded_node.h"

@@ -13,7 +13,7 @@
 #include "base/ring.h"
 #include "broker/catalog/apply_progress.h"
 #include "broker/catalog/catalog_call.h"
-#include "broker/planted_bug.h"
+#include "broker/ports/planted_bug.h"
 #include "cluster/catalog/catalog.h"
 #include "cluster/catalog/change.h"
 #include "cluster/partitions/healing.h"

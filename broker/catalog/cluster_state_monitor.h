@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/logging.h"
-#include "broker/alarms.h"
 #include "broker/catalog/catalog_host.h"
+#include "broker/limits/alarms.h"
 #include "replication/host/shard.h"
 #include "replication/sharded_node.h"
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/catalog/queue_types.h"
-#include "broker/home_node.h"
+#include "broker/ports/home_node.h"
 #include "cluster/catalog/effective_config.h"
 #include "cluster/placement/placement.h"
 #include "fmt/format.h"

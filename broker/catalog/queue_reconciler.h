@@ -16,8 +16,8 @@
 #include "base/callback.h"
 #include "base/logging.h"
 #include "broker/catalog/catalog_host.h"
-#include "broker/directory.h"
-#include "broker/planted_bug.h"
+#include "broker/ports/directory.h"
+#include "broker/ports/planted_bug.h"
 #include "cluster/catalog/catalog.h"
 #include "replication/sharded_node.h"
 

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "broker/clients/reply_router.h"
 #include "broker/clients/rows.h"
-#include "broker/peer.h"
+#include "broker/ports/peer.h"
 
 namespace warren::broker {
 

@@ -8,8 +8,8 @@
 #include "absl/time/time.h"
 
 #include "amqp/packed_table.h"
-#include "broker/metrics.h"
-#include "broker/peer.h"
+#include "broker/ports/metrics.h"
+#include "broker/ports/peer.h"
 
 namespace warren::broker {
 

@@ -11,7 +11,7 @@
 
 #include "amqp/packed_table.h"
 #include "broker/consuming/unacked_deliveries.h"
-#include "broker/queue_port.h"
+#include "broker/ports/queue_port.h"
 #include "queue/command.h"
 
 namespace warren::broker {
@@ -40,7 +40,7 @@ class Consumer final : public QueueConsumer {
     int32_t priority = 0;
     uint32_t prefetch = 0;
     std::optional<queue::Span> timeout;
-    bool wants_positions = false;  // See broker/message_position.h.
+    bool wants_positions = false;  // See broker/messages/message_position.h.
     amqp::PackedTable arguments;   // As received, for operators.
   };
   Consumer(Subscriber* subscriber, std::shared_ptr<QueueLink> link, Options options);

@@ -16,8 +16,8 @@
 #include "broker/consuming/channel_prefetch.h"
 #include "broker/consuming/consumer.h"
 #include "broker/consuming/unacked_deliveries.h"
-#include "broker/metrics.h"
-#include "broker/queue_port.h"
+#include "broker/ports/metrics.h"
+#include "broker/ports/queue_port.h"
 
 namespace warren::broker {
 

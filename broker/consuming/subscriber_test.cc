@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "broker/message.h"
+#include "broker/messages/message.h"
 #include "broker/testing/in_memory_broker.h"
 
 namespace warren::broker {

@@ -9,7 +9,7 @@
 #include "absl/container/btree_map.h"
 
 #include "amqp/types.h"
-#include "broker/queue_port.h"
+#include "broker/ports/queue_port.h"
 
 namespace warren::broker {
 

@@ -17,10 +17,10 @@
 #include "base/logging.h"
 #include "base/monotonic_time.h"
 #include "broker/dead_letters/death_headers.h"
-#include "broker/message.h"
-#include "broker/metrics.h"
+#include "broker/messages/message.h"
+#include "broker/ports/metrics.h"
+#include "broker/ports/queue_port.h"
 #include "broker/publishing/message_router.h"
-#include "broker/queue_port.h"
 #include "broker/topology/topology.h"
 #include "replication/session/dead_letter_sink.h"
 

@@ -8,7 +8,7 @@
 
 #include "gtest/gtest.h"
 
-#include "broker/message.h"
+#include "broker/messages/message.h"
 #include "broker/testing/in_memory_broker.h"
 #include "broker/testing/test_client.h"
 #include "cluster/catalog/catalog.h"

@@ -9,12 +9,12 @@
 
 #include "base/clock.h"
 #include "base/logging.h"
-#include "broker/alarms.h"
 #include "broker/events/connection_events.h"
 #include "broker/events/event_exchange.h"
 #include "broker/events/firehose.h"
 #include "broker/events/system_exchanges.h"
 #include "broker/events/system_publisher.h"
+#include "broker/limits/alarms.h"
 #include "broker/topology/topology.h"
 #include "cluster/catalog/change.h"
 

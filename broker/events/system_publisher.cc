@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "amqp/properties.h"
-#include "broker/message.h"
+#include "broker/messages/message.h"
 
 namespace warren::broker {
 namespace {

@@ -12,9 +12,9 @@
 #include "absl/functional/any_invocable.h"
 
 #include "base/bytes_chain.h"
-#include "broker/metrics.h"
+#include "broker/ports/metrics.h"
+#include "broker/ports/queue_port.h"
 #include "broker/publishing/message_router.h"
-#include "broker/queue_port.h"
 #include "broker/topology/topology.h"
 
 namespace warren::broker {

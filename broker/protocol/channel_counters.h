@@ -1,6 +1,6 @@
 #pragma once
 
-#include "broker/metrics.h"
+#include "broker/ports/metrics.h"
 
 namespace warren::broker {
 

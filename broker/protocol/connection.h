@@ -21,7 +21,7 @@
 #include "base/monotonic_time.h"
 #include "broker/clients/client.h"
 #include "broker/clients/rows.h"
-#include "broker/peer.h"
+#include "broker/ports/peer.h"
 #include "broker/protocol/output_queue.h"
 #include "broker/protocol/platform.h"
 

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
-#include "broker/home_node.h"
+#include "broker/ports/home_node.h"
 #include "broker/protocol/channel_impl.h"
 #include "broker/protocol/given_name.h"
 

@@ -21,13 +21,13 @@
 #include "broker/clients/client_registry.h"
 #include "broker/clients/reply_router.h"
 #include "broker/clients/tracer.h"
-#include "broker/directory.h"
-#include "broker/latencies.h"
-#include "broker/metrics.h"
-#include "broker/planted_bug.h"
+#include "broker/ports/directory.h"
+#include "broker/ports/latencies.h"
+#include "broker/ports/metrics.h"
+#include "broker/ports/planted_bug.h"
+#include "broker/ports/queue_port.h"
 #include "broker/protocol/unfinished_bodies.h"
 #include "broker/publishing/message_router.h"
-#include "broker/queue_port.h"
 #include "broker/topology/topology.h"
 
 namespace warren::broker {

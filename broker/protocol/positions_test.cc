@@ -4,7 +4,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 #include "broker/testing/in_memory_broker.h"
 #include "broker/testing/test_client.h"
 #include "queue/producer_table.h"

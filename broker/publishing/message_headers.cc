@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
-#include "broker/message.h"
+#include "broker/messages/message.h"
 #include "cluster/catalog/refusals.h"
 
 namespace warren::broker {

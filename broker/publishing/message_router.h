@@ -11,7 +11,7 @@
 
 #include "amqp/properties.h"
 #include "base/bytes_chain.h"
-#include "broker/message.h"
+#include "broker/messages/message.h"
 #include "broker/publishing/exchange_traffic.h"
 #include "broker/routing/recent_history.h"
 #include "broker/topology/route_buffer.h"

@@ -6,7 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 
-#include "broker/queue_port.h"
+#include "broker/ports/queue_port.h"
 
 namespace warren::broker {
 

@@ -9,7 +9,7 @@
 
 #include "amqp/methods.h"
 #include "base/text.h"
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 
 namespace warren::broker {
 namespace {

@@ -14,11 +14,11 @@
 #include "amqp/reply.h"
 #include "base/bytes_chain.h"
 #include "broker/access/access_cache.h"
-#include "broker/metrics.h"
+#include "broker/ports/metrics.h"
+#include "broker/ports/queue_port.h"
 #include "broker/publishing/message_headers.h"
 #include "broker/publishing/message_router.h"
 #include "broker/publishing/publish_links.h"
-#include "broker/queue_port.h"
 #include "broker/topology/topology.h"
 
 namespace warren::broker {

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "base/check.h"
-#include "broker/home_node.h"
+#include "broker/ports/home_node.h"
 
 namespace warren::broker {
 

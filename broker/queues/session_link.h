@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 
 #include "base/ring.h"
-#include "broker/queue_port.h"
+#include "broker/ports/queue_port.h"
 #include "broker/queues/publish_runs.h"
 #include "broker/queues/queue_traffic.h"
 #include "broker/queues/unreachable_nodes.h"

@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 
 #include "base/monotonic_time.h"
-#include "broker/queue_port.h"
+#include "broker/ports/queue_port.h"
 #include "broker/queues/session_link.h"
 
 namespace warren::broker {

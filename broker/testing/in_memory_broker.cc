@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 
 namespace warren::broker::testing {
 

@@ -8,7 +8,7 @@
 
 #include "absl/functional/any_invocable.h"
 
-#include "broker/directory.h"
+#include "broker/ports/directory.h"
 #include "broker/testing/machine_links.h"
 #include "broker/topology/topology.h"
 #include "cluster/catalog/catalog.h"

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "broker/queue_port.h"
+#include "broker/ports/queue_port.h"
 #include "broker/testing/machine_links.h"
 #include "queue/machine.h"
 

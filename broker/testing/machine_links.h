@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/queue_port.h"
+#include "broker/ports/queue_port.h"
 #include "queue/machine.h"
 #include "replication/session/dead_letter_sink.h"
 

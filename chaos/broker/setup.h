@@ -7,7 +7,7 @@
 #include <string>
 
 #include "broker/config.h"
-#include "broker/planted_bug.h"
+#include "broker/ports/planted_bug.h"
 #include "chaos/nodes/faults.h"
 #include "chaos/nodes/setup.h"
 #include "cluster/partitions/policy.h"

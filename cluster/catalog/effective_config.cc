@@ -222,7 +222,7 @@ EffectiveConfig MakeConfig(QueueType type, const Table& arguments, const Table& 
   SetDeduplication(from, &config);
   // As long as the sequences of a producer are known, it needs no new epoch. A link to another
   // cluster may have nothing to send for weeks, and cannot choose one: see
-  // broker/message_position.h.
+  // broker/messages/message_position.h.
   config.producers.expires = config.producers.forgotten;
   return effective;
 }

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 #include "broker/testing/in_memory_broker.h"
 #include "broker/testing/test_client.h"
 #include "federation/exchange_link.h"

@@ -6,7 +6,7 @@
 
 #include "amqp/properties.h"
 #include "broker/client_id.h"
-#include "broker/message.h"
+#include "broker/messages/message.h"
 #include "cluster/catalog/pattern.h"
 #include "cluster/definitions/table_json.h"
 #include "proto/admin.grpc.pb.h"

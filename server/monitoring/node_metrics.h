@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 
 #include "base/histogram.h"
-#include "broker/latencies.h"
+#include "broker/ports/latencies.h"
 #include "broker/totals.h"
 #include "replication/log/log_store.h"
 #include "server/monitoring/metrics_text.h"

@@ -26,7 +26,7 @@
 #include "base/bytes_chain.h"
 #include "base/check.h"
 #include "base/monotonic_time.h"
-#include "broker/message.h"
+#include "broker/messages/message.h"
 #include "broker/testing/in_memory_broker.h"
 #include "tests/fuzz/exercise.h"
 #include "tests/fuzz/session_client.h"

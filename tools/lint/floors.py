@@ -34,15 +34,6 @@ MAY_INCLUDE = {
 # (folder, included folder): allowed includes that cause cycles. Never add an entry: move the code that both
 # folders need to a lower folder. Lint reports entries that are no longer needed.
 CYCLES_LEFT = [
-    ("broker/access", "broker"),
-    ("broker/catalog", "broker"),
-    ("broker/clients", "broker"),
-    ("broker/consuming", "broker"),
-    ("broker/dead_letters", "broker"),
-    ("broker/events", "broker"),
-    ("broker/protocol", "broker"),
-    ("broker/publishing", "broker"),
-    ("broker/queues", "broker"),
     ("chaos/sim/faults", "chaos/sim"),
     ("chaos/sim/oracles", "chaos/sim"),
 ]

@@ -11,7 +11,7 @@
 #include "broker/catalog/catalog_replica_reconciler.h"
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/catalog/topology_publisher.h"
-#include "broker/metrics.h"
+#include "broker/ports/metrics.h"
 #include "replication/log/disk/testing/temp_dir.h"
 #include "replication/node.h"
 #include "replication/session/queue_events.h"

@@ -7,7 +7,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/synchronization/mutex.h"
 
-#include "broker/alarms.h"
+#include "broker/limits/alarms.h"
 
 namespace warren::broker {
 

@@ -1,4 +1,4 @@
-#include "broker/message.h"
+#include "broker/messages/message.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 #include "amqp/wire.h"
 #include "base/coding.h"
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 
 namespace warren::broker {
 namespace {

@@ -1,4 +1,4 @@
-#include "broker/message_position.h"
+#include "broker/messages/message_position.h"
 
 #include <cstdint>
 

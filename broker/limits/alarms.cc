@@ -1,4 +1,4 @@
-#include "broker/alarms.h"
+#include "broker/limits/alarms.h"
 
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/control_group.h"
-#include "broker/memory_in_use.h"
+#include "broker/limits/memory_in_use.h"
 
 namespace warren::broker {
 namespace {

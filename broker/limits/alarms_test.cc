@@ -1,4 +1,4 @@
-#include "broker/alarms.h"
+#include "broker/limits/alarms.h"
 
 #include <filesystem>
 #include <fstream>

@@ -7,9 +7,9 @@
 
 #include "base/clock.h"
 #include "base/logging.h"
-#include "broker/alarm_state.h"
-#include "broker/alarms.h"
-#include "broker/memory_in_use.h"
+#include "broker/limits/alarm_state.h"
+#include "broker/limits/alarms.h"
+#include "broker/limits/memory_in_use.h"
 
 namespace warren::broker {
 

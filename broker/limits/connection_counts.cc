@@ -1,4 +1,4 @@
-#include "broker/connection_counts.h"
+#include "broker/limits/connection_counts.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "broker/memory_in_use.h"
+#include "broker/limits/memory_in_use.h"
 
 #include <malloc.h>
 

@@ -1,4 +1,4 @@
-#include "broker/resource_monitor.h"
+#include "broker/limits/resource_monitor.h"
 
 #include <utility>
 

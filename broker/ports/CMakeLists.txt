@@ -1,0 +1,3 @@
+warren_library(
+  NAME broker_ports
+  DEPS warren::amqp warren::catalog warren::replication warren::base absl::any_invocable absl::status)
