@@ -12,19 +12,19 @@ warren_library(
     client_list.cc
     count_exchange.cc
     exchange_history.cc
-    furnish.cc
-    furnish_check.cc
+    catalog_changes.cc
+    bootstrap_check.cc
     authorizer.cc
     ineffective_settings.cc
-    last_resort.cc
+    majority_recovery.cc
     maintenance.cc
-    operating.cc
+    operations.cc
     partition_handler.cc
     member_list.cc
     server_properties.cc
     shard_broker.cc
     shard_report.cc
-    standing_alone.cc
+    standalone_transport.cc
     trace_route.cc
     vhost_defaults.cc
   DEPS
@@ -41,8 +41,8 @@ warren_library(
 warren_test(
   NAME broker_tests
   SOURCES
-    broker_test.cc client_id_test.cc client_list_test.cc count_exchange_test.cc furnish_test.cc authorizer_test.cc
-    ineffective_settings_test.cc operating_test.cc member_list_test.cc partition_handler_test.cc
+    broker_test.cc client_id_test.cc client_list_test.cc count_exchange_test.cc bootstrap_test.cc authorizer_test.cc
+    ineffective_settings_test.cc operations_test.cc member_list_test.cc partition_handler_test.cc
     server_properties_test.cc
   DEPS
     warren::broker warren::broker_node_client warren::broker_test_client warren::broker_testing warren::log_disk_testing warren::replication_testing

@@ -11,7 +11,7 @@
 #include "base/status_macros.h"
 #include "broker/await_until.h"
 #include "broker/limits/alarms.h"
-#include "broker/standing_alone.h"
+#include "broker/standalone_transport.h"
 
 namespace warren::broker {
 
@@ -103,13 +103,13 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   platform.other_machines = [this](replication::GroupKind kind, replication::GroupHandle* group) {
     return core_->MakeMachine(kind, group);
   };
-  if (!platform.transport) platform.transport = StandingAlone();
+  if (!platform.transport) platform.transport = StandaloneTransport();
   WARREN_ASSIGN_OR_RETURN(node_, replication::Node::Open(std::move(node), std::move(platform)));
   MakeWriter();
   core_->BeginShards(node_.get());
   AwaitShards();
   WARREN_RETURN_IF_ERROR(StartCatalog());
-  WARREN_RETURN_IF_ERROR(Furnish());
+  WARREN_RETURN_IF_ERROR(RunBootstrap());
   // The alarms must be known before the first client publishes.
   const ShardNo home = core_->catalog().shard();
   node_->Do(home, [this, home](Shard&) { on(home).Tick(); });

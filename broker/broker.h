@@ -116,7 +116,7 @@ class Broker {
   std::vector<ConsumerRow> ListConsumers();
   std::vector<ChannelCountersRow> ListChannelCounters();
 
-  // ---- Operations on queues: operating.cc
+  // ---- Operations on queues: operations.cc
 
   // Returns the number of purged messages.
   absl::StatusOr<uint64_t> PurgeQueue(const QueuePointer& queue);
@@ -145,7 +145,7 @@ class Broker {
   // FAILED_PRECONDITION if this node does not lead the catalog.
   absl::Status LetGo(replication::NodeId leaver);
 
-  // ---- Recovery after the permanent loss of a majority: last_resort.cc
+  // ---- Recovery after the permanent loss of a majority: majority_recovery.cc
 
   std::vector<StrandedMember> ListStranded(const std::vector<replication::NodeId>& lost);
   // Makes this node's replicas the only members of their groups, which may lose data: read
@@ -171,9 +171,9 @@ class Broker {
   bool HandOver(absl::Duration within);
   std::vector<replication::NodeId> HomeAndOthers();
 
-  // furnish.cc
+  // catalog_changes.cc
   void MakeWriter();
-  absl::Status Furnish();
+  absl::Status RunBootstrap();
   absl::Status SubmitAsItIs(cluster::Command command);
   cluster::Outcome Ask(cluster::Command command);
 

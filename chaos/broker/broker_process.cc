@@ -92,12 +92,12 @@ void BrokerProcess::Start() {
     if (!begun.ok()) return GiveUp(begun);
     core_->BeginQueues([this] {
       core_->BeginDeadLetters();
-      Post(0, [this](Shard&) { Furnish(); });
+      Post(0, [this](Shard&) { RunBootstrap(); });
     });
   });
 }
 
-void BrokerProcess::Furnish() {
+void BrokerProcess::RunBootstrap() {
   const std::shared_ptr<const broker::Topology> now = core_->publisher().Get();
   absl::StatusOr<std::optional<broker::CatalogStep>> next = bootstrap_->Next(*now);
   if (!next.ok()) return GiveUp(next.status());
@@ -107,7 +107,7 @@ void BrokerProcess::Furnish() {
                           [this, step = **std::move(next)](const cluster::Outcome& outcome) {
                             const absl::Status status = writer_->Check(step, outcome);
                             if (!status.ok()) return GiveUp(status);
-                            Furnish();
+                            RunBootstrap();
                           });
 }
 

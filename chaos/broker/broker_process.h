@@ -78,7 +78,7 @@ class BrokerProcess final : public replication::ShardedNode {
 
   // broker_process.cc
   static broker::BrokerConfig ConfigOf(const BrokerSetup& setup, NodeId self);
-  void Furnish();
+  void RunBootstrap();
   void Serve();
   void TickForEver(ShardNo shard);
   void LookForEver();

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/status_macros.h"
+#include "broker/bootstrap_check.h"
 #include "broker/config.h"
-#include "broker/furnish_check.h"
 #include "net/tls_context.h"
 #include "replication/transport/grpc/tls.h"
 #include "server/cluster/formation.h"
@@ -21,7 +21,7 @@ absl::Status CheckTlsFiles(const std::optional<replication::TlsFiles>& files) {
 
 absl::Status CheckCatalog(const Config& config) {
   WARREN_ASSIGN_OR_RETURN(const broker::BrokerConfig broker, BrokerConfigOf(config, ""));
-  return broker::CheckFurnishing(broker);
+  return broker::CheckBootstrap(broker);
 }
 
 }  // namespace

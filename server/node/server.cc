@@ -6,7 +6,7 @@
 
 #include "base/descriptor_limit.h"
 #include "base/status_macros.h"
-#include "broker/standing_alone.h"
+#include "broker/standalone_transport.h"
 #include "replication/transport/grpc/over_grpc.h"
 #include "server/cluster/formation.h"
 #include "server/cluster/pending_reset.h"
@@ -134,7 +134,7 @@ absl::Status RunningServer::OpenBroker() {
   node.clock = platform_.clock;
   node.logger = platform_.log;
   node.failed = platform_.failed;
-  node.transport = broker::StandingAlone();
+  node.transport = broker::StandaloneTransport();
   for (ShardPart& shard : shards_) {
     WARREN_ASSIGN_OR_RETURN(shard.loop, net::Loop::Make(platform_.clock));
     shard.sockets = std::make_unique<net::SocketShard>(shard.loop.get(), &plan_, &shard.factory);

@@ -6,6 +6,6 @@
 namespace warren::broker {
 
 // Returns a transport without peers, port, streams and threads.
-replication::TransportFactory StandingAlone();
+replication::TransportFactory StandaloneTransport();
 
 }  // namespace warren::broker

@@ -1,4 +1,4 @@
-#include "broker/furnish_check.h"
+#include "broker/bootstrap_check.h"
 
 #include <memory>
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace warren::broker {
 
-absl::Status CheckFurnishing(const BrokerConfig& config) {
+absl::Status CheckBootstrap(const BrokerConfig& config) {
   BrokerConfig alone = config;
   alone.cluster = {};
   const CatalogWriter writer({.config = &alone,

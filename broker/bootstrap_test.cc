@@ -24,9 +24,9 @@ NamePattern MatchingVhosts(const std::string& pattern) {
   return *cluster::Pattern::Compile(pattern);
 }
 
-class FurnishTest : public ::testing::Test {
+class BootstrapTest : public ::testing::Test {
  protected:
-  FurnishTest() {
+  BootstrapTest() {
     config_.alarms.disk_free_absolute = 0;
     config_.alarms.memory_relative = 0;
   }
@@ -59,7 +59,7 @@ class FurnishTest : public ::testing::Test {
   std::unique_ptr<Broker> broker_;
 };
 
-TEST_F(FurnishTest, NewNodeHasTheDefaultUserAndVhost) {
+TEST_F(BootstrapTest, NewNodeHasTheDefaultUserAndVhost) {
   AddDefaultUser();
   Restart();
   EXPECT_TRUE(MayLogIn("admin", "p", "main"));
@@ -68,7 +68,7 @@ TEST_F(FurnishTest, NewNodeHasTheDefaultUserAndVhost) {
   EXPECT_TRUE(MayLogIn("admin", "q", "main"));
 }
 
-TEST_F(FurnishTest, NoDefaultUserIfDefinitionsContainUsers) {
+TEST_F(BootstrapTest, NoDefaultUserIfDefinitionsContainUsers) {
   AddDefaultUser();
   config_.definitions = {{.source = "f", .json = R"({"users": [{"name": "ann", "tags": ""}]})"}};
   Restart();
@@ -77,7 +77,7 @@ TEST_F(FurnishTest, NoDefaultUserIfDefinitionsContainUsers) {
   EXPECT_NE(broker_->topology()->FindUser("ann"), nullptr);
 }
 
-TEST_F(FurnishTest, DefaultUserIsAddedIfDefinitionsContainNone) {
+TEST_F(BootstrapTest, DefaultUserIsAddedIfDefinitionsContainNone) {
   AddDefaultUser();
   config_.definitions = {{.source = "f", .json = R"({"vhosts": [{"name": "v"}]})"}};
   Restart();
@@ -85,7 +85,7 @@ TEST_F(FurnishTest, DefaultUserIsAddedIfDefinitionsContainNone) {
   EXPECT_TRUE(MayLogIn("admin", "p", "main"));
 }
 
-TEST_F(FurnishTest, NewVhostsGetMatchingDefaults) {
+TEST_F(BootstrapTest, NewVhostsGetMatchingDefaults) {
   VhostDefaults& defaults = config_.vhost_defaults;
   defaults.limits = {{MatchingVhosts("^team-"), {.max_connections = {}, .max_queues = 7}},
                      {MatchingVhosts(".*"), {.max_connections = {}, .max_queues = 9}}};
@@ -114,7 +114,7 @@ TEST_F(FurnishTest, NewVhostsGetMatchingDefaults) {
   EXPECT_TRUE(MayLogIn("bob", "changed", "team-b"));
 }
 
-TEST_F(FurnishTest, TheFirstNodeNamesTheCluster) {
+TEST_F(BootstrapTest, TheFirstNodeNamesTheCluster) {
   const auto name = [this] { return ClusterName(*broker_->topology(), "none"); };
   config_.node_name = config_.cluster_name = "warren@a";
   Restart();
@@ -137,7 +137,7 @@ constexpr const char* kWithStream = R"({
     {"source": "amq.fanout", "vhost": "/", "destination": "s", "destination_type": "queue"},
     {"source": "amq.fanout", "vhost": "/", "destination": "q", "destination_type": "queue"}]})";
 
-TEST_F(FurnishTest, StreamsAreSkippedDuringImport) {
+TEST_F(BootstrapTest, StreamsAreSkippedDuringImport) {
   config_.definitions = {{.source = "f", .json = kWithStream}};
   Restart();
   EXPECT_EQ(broker_->ListQueues().size(), 1u);
@@ -147,7 +147,7 @@ TEST_F(FurnishTest, StreamsAreSkippedDuringImport) {
   EXPECT_EQ(broker_->ListQueues().size(), 1u);
 }
 
-TEST_F(FurnishTest, UnchangedDefinitionsCanBeImportedOnce) {
+TEST_F(BootstrapTest, UnchangedDefinitionsCanBeImportedOnce) {
   config_.definitions = {{.source = "f", .json = R"({"vhosts": [{"name": "v"}]})"}};
   config_.definitions_digest = "abc";
   Restart();

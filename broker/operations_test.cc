@@ -21,9 +21,9 @@ using ::warren::testing::IsOk;
 using ::warren::testing::StatusIs;
 
 // A broker with a queue "q" that contains "one" and "two".
-class OperatingTest : public ::testing::Test {
+class OperationsTest : public ::testing::Test {
  protected:
-  OperatingTest() {
+  OperationsTest() {
     BrokerConfig config;
     config.first_users.push_back(
         {.name = "guest", .password = base::Secret("guest"), .tags = {"administrator"}});
@@ -41,7 +41,7 @@ class OperatingTest : public ::testing::Test {
     EXPECT_THAT(opened.status(), IsOk());
     if (opened.ok()) broker_ = *std::move(opened);
   }
-  ~OperatingTest() override { client_.reset(); }
+  ~OperationsTest() override { client_.reset(); }
 
   void SetUp() override {
     ASSERT_NE(broker_, nullptr);
@@ -61,7 +61,7 @@ class OperatingTest : public ::testing::Test {
   std::unique_ptr<testing::NodeClient> client_;
 };
 
-TEST_F(OperatingTest, PeekDoesNotRemoveMessages) {
+TEST_F(OperationsTest, PeekDoesNotRemoveMessages) {
   const auto second = broker_->PeekQueue(*Queue(), 1);
   ASSERT_THAT(second, IsOk());
   EXPECT_EQ(ParseMessage(second->content)->body, "two");
@@ -69,7 +69,7 @@ TEST_F(OperatingTest, PeekDoesNotRemoveMessages) {
   EXPECT_EQ(broker_->Collect().ready, 2u);
 }
 
-TEST_F(OperatingTest, PurgedQueueCanBeDeletedAsEmpty) {
+TEST_F(OperationsTest, PurgedQueueCanBeDeletedAsEmpty) {
   const DeleteConditions if_empty{.if_empty = true};
   EXPECT_THAT(broker_->DeleteQueue(Queue(), if_empty),
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("not empty")));
@@ -80,7 +80,7 @@ TEST_F(OperatingTest, PurgedQueueCanBeDeletedAsEmpty) {
   EXPECT_EQ(broker_->topology()->FindVhost("/")->FindQueue("q"), nullptr);
 }
 
-TEST_F(OperatingTest, ChannelsAndConsumersAreListed) {
+TEST_F(OperationsTest, ChannelsAndConsumersAreListed) {
   client_->Call<amqp::BasicQosOk>(amqp::BasicQos{.prefetch_count = 7});
   client_->Call<amqp::BasicConsumeOk>(amqp::BasicConsume{.queue = "q", .consumer_tag = "c"});
   client_->Expect<amqp::BasicDeliver>();
@@ -100,7 +100,7 @@ TEST_F(OperatingTest, ChannelsAndConsumersAreListed) {
   EXPECT_TRUE(consumers[0].active);
 }
 
-TEST_F(OperatingTest, QueueTrafficIsCountedUntilDeletion) {
+TEST_F(OperationsTest, QueueTrafficIsCountedUntilDeletion) {
   const auto traffic = [this] {
     QueueTraffic sum;
     for (const QueueTrafficRow& row : broker_->ListQueueTraffic()) sum += row.traffic;
@@ -121,7 +121,7 @@ TEST_F(OperatingTest, QueueTrafficIsCountedUntilDeletion) {
   EXPECT_THAT(broker_->ListQueueTraffic(), SizeIs(0));
 }
 
-TEST_F(OperatingTest, ConnectionReportsItsTraffic) {
+TEST_F(OperationsTest, ConnectionReportsItsTraffic) {
   const std::vector<ConnectionRow> rows = broker_->ListConnections();
   ASSERT_THAT(rows, SizeIs(1));
   EXPECT_EQ(rows[0].state, "running");
@@ -130,7 +130,7 @@ TEST_F(OperatingTest, ConnectionReportsItsTraffic) {
   EXPECT_GT(rows[0].sent_bytes, 100u);
 }
 
-TEST_F(OperatingTest, ConnectionsAreClosedWithAReason) {
+TEST_F(OperationsTest, ConnectionsAreClosedWithAReason) {
   EXPECT_EQ(
       broker_->CloseConnections([](const Client& each) { return each.user() == "ann"; }, "not you"),
       0u);
@@ -139,7 +139,7 @@ TEST_F(OperatingTest, ConnectionsAreClosedWithAReason) {
               HasSubstr("maintenance"));
 }
 
-TEST_F(OperatingTest, NewAlarmLimitsApplyImmediately) {
+TEST_F(OperationsTest, NewAlarmLimitsApplyImmediately) {
   testing::NodeClient publisher(broker_.get(), testing::NodeClient::Options{});
   ASSERT_TRUE(publisher.Open());
   const auto set_limit = [this](std::optional<uint64_t> bytes) {
@@ -152,14 +152,14 @@ TEST_F(OperatingTest, NewAlarmLimitsApplyImmediately) {
   publisher.Expect<amqp::ConnectionUnblocked>();
 }
 
-TEST_F(OperatingTest, GroupOfAQueueIsShown) {
+TEST_F(OperationsTest, GroupOfAQueueIsShown) {
   const auto view = broker_->LookAtGroup(Queue()->group);
   ASSERT_TRUE(view.has_value());
   EXPECT_TRUE(view->leads);
   EXPECT_FALSE(broker_->LookAtGroup(replication::GroupId(999'999)).has_value());
 }
 
-TEST_F(OperatingTest, BrokerCanStopWhileQueuesAreDeleted) {
+TEST_F(OperationsTest, BrokerCanStopWhileQueuesAreDeleted) {
   for (const char* const queue : {"a", "b", "c", "d"}) {
     client_->Call<amqp::QueueDeclareOk>(amqp::QueueDeclare{.queue = queue, .exclusive = true});
   }

@@ -1,4 +1,4 @@
-#include "broker/standing_alone.h"
+#include "broker/standalone_transport.h"
 
 #include <memory>
 #include <utility>
@@ -21,7 +21,7 @@ class NoTransport final : public replication::Transport {
 
 }  // namespace
 
-replication::TransportFactory StandingAlone() {
+replication::TransportFactory StandaloneTransport() {
   return [](const replication::NodeIdentity&, replication::TransportListener*)
              -> absl::StatusOr<std::unique_ptr<replication::Transport>> {
     return std::make_unique<NoTransport>();

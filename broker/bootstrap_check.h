@@ -8,6 +8,6 @@ namespace warren::broker {
 
 // Applies the initial configuration (users, virtual hosts, limits, policies, definitions) to a
 // catalog in memory. Returns the error with which a new node would fail to start.
-absl::Status CheckFurnishing(const BrokerConfig& config);
+absl::Status CheckBootstrap(const BrokerConfig& config);
 
 }  // namespace warren::broker

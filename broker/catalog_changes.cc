@@ -49,7 +49,7 @@ void Broker::MakeWriter() {
 }
 
 // Adds the configured records to the catalog.
-absl::Status Broker::Furnish() {
+absl::Status Broker::RunBootstrap() {
   Bootstrap bootstrap(writer_.get());
   while (true) {
     const std::shared_ptr<const Topology> now = topology();
