@@ -1,6 +1,6 @@
 warren_library(
   NAME broker_catalog
-  SOURCES catalog_call.cc catalog_directory.cc catalog_host.cc catalog_machine.cc replica_reconciler.cc catalog_replica_reconciler.cc member_replacer.cc cluster_state_monitor.cc overlay_file.cc overlay_host.cc queue_reconciler.cc queue_reconciler_start.cc queue_types.cc
+  SOURCES catalog_call.cc catalog_directory.cc catalog_host.cc catalog_machine.cc replica_reconciler.cc catalog_replica_reconciler.cc member_replacer.cc cluster_state_monitor.cc overlay_file.cc overlay_host.cc queue_reconciler.cc queue_reconciler_start.cc queue_states.cc queue_types.cc
   DEPS
     warren::broker_ports warren::broker_limits warren::topology warren::catalog warren::partitions warren::placement warren::replication warren::log_disk warren::amqp warren::base
     absl::any_invocable absl::btree absl::flat_hash_map absl::flat_hash_set absl::status absl::synchronization
@@ -14,7 +14,7 @@ warren_library(
 
 warren_test(
   NAME broker_catalog_tests
-  SOURCES catalog_call_test.cc catalog_directory_test.cc cluster_test.cc replica_reconciler_test.cc member_replacer_test.cc overlay_host_test.cc queue_reconciler_test.cc topology_publisher_test.cc
+  SOURCES catalog_call_test.cc catalog_directory_test.cc cluster_test.cc replica_reconciler_test.cc member_replacer_test.cc overlay_host_test.cc queue_reconciler_test.cc queue_states_test.cc topology_publisher_test.cc
   DEPS
     warren::broker_catalog warren::broker_catalog_testing warren::broker_queues warren::replication_testing
     warren::test_support)

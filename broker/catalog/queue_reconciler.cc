@@ -51,9 +51,9 @@ amqp::ReplyError NotNow(const cluster::Queue& queue, std::string_view what) {
 void QueueReconciler::Begin(Platform platform) {
   platform_ = std::move(platform);
   news_.resize(platform_.node->shards());
-  for (const auto& [group, queue] : queues_) {
-    news_[platform_.node->ShardOfGroup(group)].push_back({.queue = queue, .gone = false});
-  }
+  queues_.ForEachRecord([this](const QueuePointer& queue) {
+    news_[platform_.node->ShardOfGroup(queue->group)].push_back({.queue = queue, .gone = false});
+  });
   begun_ = true;
   TellShards();
   trusted_ = Trusted();
@@ -66,15 +66,10 @@ void QueueReconciler::RunSoon(absl::AnyInvocable<void()> task) {
                        [task = std::move(task)](Shard&) mutable { task(); });
 }
 
-const QueueReconciler::QueuePointer* QueueReconciler::FindQueue(GroupId group) const {
-  const auto found = queues_.find(group);
-  return found == queues_.end() ? nullptr : &found->second;
-}
-
 // ---- Changes of the catalog -------------------------------------------------------------------
 
 void QueueReconciler::OnRestored(std::span<const cluster::Change> changes) {
-  queues_.clear();
+  queues_.ClearRecords();
   loads_.clear();
   for (const cluster::Change& change : changes) Note(change);
   if (!begun_) return;
@@ -87,7 +82,7 @@ void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
   std::vector<GroupId> made;
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) {
-      if (!queues_.contains(put->queue->group)) made.push_back(put->queue->group);
+      if (queues_.FindRecord(put->queue->group) == nullptr) made.push_back(put->queue->group);
     }
     Note(change);
   }
@@ -96,17 +91,18 @@ void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
   platform_.follow(changes);
   if (!is_current_) return;  // Queues and groups will be compared later.
   for (const GroupId group : made) {
-    const QueuePointer* queue = FindQueue(group);
+    const QueuePointer* queue = queues_.FindRecord(group);
     if (queue == nullptr) continue;
-    if (IsOurs((*queue)->members)) Create(*queue, Origin::kDeclared);
+    if (IsResponsibleFor((*queue)->members)) Create(*queue, Origin::kDeclared);
     const auto& owner = (*queue)->owner;
     if (owner && owner->node == platform_.shard->self()) platform_.check_owner(*owner);
   }
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) {
-      if (put->config_changed && IsOurs(put->queue->members)) Configure(put->queue->group);
+      if (put->config_changed && IsResponsibleFor(put->queue->members))
+        Configure(put->queue->group);
     } else if (const auto* deleted = std::get_if<cluster::GroupToDelete>(&change)) {
-      if (IsOurs(deleted->tombstone.members)) Bury(deleted->tombstone);
+      if (IsResponsibleFor(deleted->tombstone.members)) DeleteGroup(deleted->tombstone);
     }
   }
 }
@@ -121,14 +117,13 @@ void QueueReconciler::Note(const cluster::Change& change) {
     loads_[queue.members.front()].homes += more;
   };
   if (const auto* put = std::get_if<cluster::QueuePut>(&change)) {
-    QueuePointer& known = queues_[put->queue->group];
+    const QueuePointer previous = queues_.SetRecord(put->queue->group, put->queue);
     // Removes the previous record from the counts.
-    if (known != nullptr) count(*known, UINT64_MAX);
-    known = put->queue;
-    count(*known, 1);
+    if (previous != nullptr) count(*previous, UINT64_MAX);
+    count(*put->queue, 1);
     tell(put->queue, false);
   } else if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
-    if (queues_.erase(gone->queue->group) > 0) count(*gone->queue, UINT64_MAX);
+    if (queues_.SetRecord(gone->queue->group, nullptr) != nullptr) count(*gone->queue, UINT64_MAX);
     deleted_.push_back(gone->queue->group);
     // Entries that are replayed at startup were already counted before.
     if (is_current_) ++stats_.queues_gone;
@@ -144,7 +139,7 @@ void QueueReconciler::TellShards() {
 
 // ---- Responsible nodes ------------------------------------------------------------------------
 
-bool QueueReconciler::IsOurs(const std::vector<NodeId>& members) const {
+bool QueueReconciler::IsResponsibleFor(const std::vector<NodeId>& members) const {
   for (const NodeId member : members) {
     if (member == platform_.shard->self()) return true;
     const bool leaves_it = !base::IsPlanted<PlantedBug::kQueueCreatedTwice>(platform_.planted_bug);
@@ -172,7 +167,7 @@ void QueueReconciler::Tick() {
   std::vector<NodeId> trusted = Trusted();
   if (trusted == trusted_) return;
   trusted_ = std::move(trusted);
-  LookAtGroups();
+  CollectGroups();
 }
 
 // Returns this node and, if the queue may be a quorum queue, others; for queues of other types the
@@ -212,12 +207,12 @@ void QueueReconciler::Declare(cluster::DeclareQueue command, DeclaredFn done) {
           return done(amqp::Refuse(amqp::ReplyCode::kInternalError,
                                    "the queue could not be created, or was deleted immediately"));
         }
-        const auto creating = creating_.find(outcome.queue->group);
+        Creating* const creating = queues_.Find<Creating>(outcome.queue->group);
         // All nodes know the queue when the answer arrives, so the responsible node may already
         // have created the group.
         const bool is_at_home = outcome.queue->members.front() == platform_.shard->self();
-        if (creating != creating_.end()) {
-          creating->second.waiting.emplace_back(std::move(done), outcome.made);
+        if (creating != nullptr) {
+          creating->waiting.emplace_back(std::move(done), outcome.made);
         } else if (outcome.made && !(is_at_home && is_current_)) {
           AwaitLeader(outcome.queue, std::move(done), outcome.made);
         } else {
@@ -244,9 +239,7 @@ void QueueReconciler::AwaitLeader(const QueuePointer& queue, DeclaredFn done, bo
 
 void QueueReconciler::Create(const QueuePointer& queue, Origin origin) {
   const GroupId group = queue->group;
-  const auto [at, is_first] =
-      creating_.try_emplace(group, Creating{.queue = queue, .origin = origin, .waiting = {}});
-  if (!is_first) return;
+  if (!queues_.Begin(group, Creating{.queue = queue, .origin = origin})) return;
   replication::GroupSpec spec;
   spec.group = group;
   const QueueMachineType& type = TypeOf(queue->type);
@@ -269,13 +262,13 @@ void QueueReconciler::Create(const QueuePointer& queue, Origin origin) {
 }
 
 QueueReconciler::Creating QueueReconciler::TakeCreating(GroupId group) {
-  Creating creating = std::move(creating_.extract(group).mapped());
-  if (auto deleted = bury_when_created_.extract(group)) Bury(std::move(deleted.mapped()));
+  Creating creating = queues_.End<Creating>(group).value();
+  if (creating.tombstone) DeleteGroup(*creating.tombstone);
   return creating;
 }
 
 void QueueReconciler::OnCreated(GroupId group, const absl::Status& status) {
-  if (!creating_.contains(group)) return;
+  if (queues_.Find<Creating>(group) == nullptr) return;
   if (status.ok()) {
     ++stats_.created;
     Creating creating = TakeCreating(group);
@@ -306,7 +299,7 @@ void QueueReconciler::OnCreated(GroupId group, const absl::Status& status) {
 // Deletes the record, unless the group may exist on other members that are unreachable, with
 // messages. In that case, Tick() retries when they are back.
 void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
-  const Creating& creating = creating_.at(group);
+  const Creating& creating = *queues_.Find<Creating>(group);
   const cluster::Queue& queue = *creating.queue;
   // The queue was deleted at the same time, which is normal.
   const bool was_deleted = absl::IsFailedPrecondition(status);
@@ -338,23 +331,17 @@ void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
 
 // Sends one command at a time, so that a repeated old command does not overtake a new one.
 void QueueReconciler::Configure(GroupId group) {
-  const QueuePointer* queue = FindQueue(group);
-  if (queue == nullptr) return;
-  const auto [at, first] = configuring_.try_emplace(group, false);
-  if (!first) {
-    at->second = true;
-    return;
-  }
+  const QueuePointer* queue = queues_.FindRecord(group);
+  if (queue == nullptr || !queues_.BeginConfiguring(group)) return;
   platform_.shard->Ask(
       group, (*queue)->members, queue::Configure{.config = (*queue)->config}, kAskPatience,
       [this, group](const Reply& reply) {
-        const auto asked = configuring_.extract(group);
+        const bool is_outdated = queues_.EndConfiguring(group);
         const bool lost = reply.code == absl::StatusCode::kDeadlineExceeded;
         if (reply.code != absl::StatusCode::kOk) {  // Repeated, or the queue was deleted.
           logger_.Info("queue.configure_failed", {{"group", group.value()}, {"why", reply.text}});
         }
-        if (lost || (!asked.empty() && asked.mapped()))
-          RunSoon([this, group] { Configure(group); });
+        if (lost || is_outdated) RunSoon([this, group] { Configure(group); });
       });
 }
 
@@ -383,11 +370,11 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
             if (const auto* counted = std::get_if<replication::Counted>(&reply.answer)) {
               messages = counted->messages;
             }
-            removed_.insert(queue->group);
+            queues_.Begin(queue->group, QueueStates::DeletingRecord{});
             break;
           // The group was deleted before; the record may still exist.
           case absl::StatusCode::kNotFound:
-            removed_.insert(queue->group);
+            queues_.Begin(queue->group, QueueStates::DeletingRecord{});
             break;
           case absl::StatusCode::kFailedPrecondition:
             return done(
@@ -406,7 +393,7 @@ void QueueReconciler::DeleteRecord(const QueuePointer& queue, uint64_t messages,
       cluster::DeleteQueue{.vhost = queue->vhost, .name = queue->name, .group = queue->group},
       [this, group = queue->group, messages,
        done = std::move(done)](cluster::Outcome outcome) mutable {
-        const bool was_removed = removed_.erase(group) > 0;
+        const bool was_removed = queues_.End<QueueStates::DeletingRecord>(group).has_value();
         if (outcome.error) {
           if (was_removed) to_delete_.push_back(group);
           return done(*std::move(outcome.error));
@@ -416,7 +403,7 @@ void QueueReconciler::DeleteRecord(const QueuePointer& queue, uint64_t messages,
 }
 
 void QueueReconciler::DeleteIfUnused(GroupId group) {
-  const QueuePointer* queue = FindQueue(group);
+  const QueuePointer* queue = queues_.FindRecord(group);
   if (queue == nullptr || !started_) return;
   if (platform_.catalog->CannotDelete(**queue)) {
     to_delete_.push_back(group);
@@ -425,18 +412,18 @@ void QueueReconciler::DeleteIfUnused(GroupId group) {
   Delete(*queue, {.if_unused = true, .if_empty = false}, [](const auto&) {});
 }
 
-void QueueReconciler::Bury(cluster::Tombstone tombstone) {
+void QueueReconciler::DeleteGroup(cluster::Tombstone tombstone) {
   const GroupId group = tombstone.group;
-  if (removed_.erase(group) > 0) return Forget(group);
-  if (creating_.contains(group)) {
-    bury_when_created_.emplace(group, std::move(tombstone));
+  if (queues_.End<QueueStates::DeletingRecord>(group)) return DeleteTombstone(group);
+  if (Creating* const creating = queues_.Find<Creating>(group)) {
+    creating->tombstone = std::move(tombstone);
     return;
   }
-  if (!burying_.insert(group).second) return;
+  if (!queues_.Begin(group, QueueStates::DeletingGroup{})) return;
   const ShardNo home = platform_.node->ShardOfGroup(group);
   platform_.node->Post(home, [this, tombstone = std::move(tombstone)](Shard& shard) mutable {
     const auto answer = [this, tombstone](const absl::Status& status) {
-      RunSoon([this, tombstone, status] { OnBuried(tombstone, status); });
+      RunSoon([this, tombstone, status] { OnGroupDeleted(tombstone, status); });
     };
     // The group existed only in memory before a restart, or was never created.
     const bool alone = tombstone.members.size() <= 1;
@@ -446,15 +433,16 @@ void QueueReconciler::Bury(cluster::Tombstone tombstone) {
   });
 }
 
-void QueueReconciler::OnBuried(const cluster::Tombstone& tombstone, const absl::Status& status) {
-  burying_.erase(tombstone.group);
+void QueueReconciler::OnGroupDeleted(const cluster::Tombstone& tombstone,
+                                     const absl::Status& status) {
+  queues_.End<QueueStates::DeletingGroup>(tombstone.group);
   if (status.ok() || absl::IsNotFound(status)) {
     ++stats_.deleted;
-    return Forget(tombstone.group);
+    return DeleteTombstone(tombstone.group);
   }
   logger_.Info("queue.delete_failed",
                {{"group", tombstone.group.value()}, {"why", status.ToString()}});
-  Bury(tombstone);
+  DeleteGroup(tombstone);
 }
 
 // Each node records the numbers of all deleted queues: those of its own queues alone would have a
@@ -470,7 +458,7 @@ void QueueReconciler::RecordDeleted() {
   });
 }
 
-void QueueReconciler::Forget(GroupId group) {
+void QueueReconciler::DeleteTombstone(GroupId group) {
   to_forget_.push_back(group);
   if (to_forget_.size() > 1) return;
   RunSoon([this] {

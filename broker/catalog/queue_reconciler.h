@@ -6,7 +6,6 @@
 #include <memory>
 #include <span>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -16,6 +15,7 @@
 #include "base/callback.h"
 #include "base/logging.h"
 #include "broker/catalog/catalog_host.h"
+#include "broker/catalog/queue_states.h"
 #include "broker/ports/directory.h"
 #include "broker/ports/planted_bug.h"
 #include "cluster/catalog/catalog.h"
@@ -89,11 +89,8 @@ class QueueReconciler final : public CatalogListener {
   };
   void Begin(Platform platform);
 
-  struct Declared {
-    std::shared_ptr<const cluster::Queue> queue;
-    bool made = false;
-  };
-  using DeclaredFn = base::Callback<void(DirectoryResult<Declared>)>;
+  using Declared = DeclaredQueue;
+  using DeclaredFn = QueueStates::DeclaredFn;
   void Declare(cluster::DeclareQueue command, DeclaredFn done);
   using DeletedFn = base::Callback<void(DirectoryResult<MessagesGone>)>;
   void Delete(const std::shared_ptr<const cluster::Queue>& queue, DeleteConditions conditions,
@@ -114,16 +111,8 @@ class QueueReconciler final : public CatalogListener {
  private:
   using GroupId = cluster::GroupId;
   using QueuePointer = std::shared_ptr<const cluster::Queue>;
-  enum class Origin : uint8_t {
-    kDeclared,  // Just declared, so it has not been used.
-    kMissing,   // This node has no replica, but other members may have one, with messages.
-  };
-  struct Creating {
-    QueuePointer queue;
-    Origin origin = Origin::kDeclared;
-    // The flag tells whether the declaration has created the queue.
-    std::vector<std::pair<DeclaredFn, bool>> waiting;
-  };
+  using Origin = QueueStates::Origin;
+  using Creating = QueueStates::Creating;
   struct Found {  // A group on this node.
     GroupId group;
     bool is_empty = false;                     // Nothing was ever received.
@@ -135,26 +124,25 @@ class QueueReconciler final : public CatalogListener {
   void Note(const cluster::Change& change);
   void TellShards();
   std::vector<cluster::NodeId> Trusted() const;  // Returns the reachable members of the cluster.
-  bool IsOurs(const std::vector<cluster::NodeId>& members) const;
+  bool IsResponsibleFor(const std::vector<cluster::NodeId>& members) const;
   std::vector<cluster::NodeId> Place(const cluster::DeclareQueue& command) const;
   void Create(const QueuePointer& queue, Origin origin);
   void AwaitLeader(const QueuePointer& queue, DeclaredFn done, bool made);
   void DeleteRecord(const QueuePointer& queue, uint64_t messages, DeletedFn done);
   void OnCreated(GroupId group, const absl::Status& status);
   void OnNotCreated(GroupId group, const absl::Status& status);
-  // Removes the entry from creating_ when the creation has succeeded or failed.
+  // Call when the creation has succeeded or failed.
   Creating TakeCreating(GroupId group);
   void Configure(GroupId group);
-  void Bury(cluster::Tombstone tombstone);
-  void OnBuried(const cluster::Tombstone& tombstone, const absl::Status& status);
-  void Forget(GroupId group);
+  void DeleteGroup(cluster::Tombstone tombstone);
+  void OnGroupDeleted(const cluster::Tombstone& tombstone, const absl::Status& status);
+  void DeleteTombstone(GroupId group);
   void RecordDeleted();
-  const QueuePointer* FindQueue(GroupId group) const;
   void RunSoon(absl::AnyInvocable<void()> task);
 
   // queue_reconciler_start.cc: reconciles queues and groups at startup.
   void Start();
-  void LookAtGroups();
+  void CollectGroups();
   void Compare();
   void HandleUnknown(const Found& found);
   void CheckOwners();
@@ -170,19 +158,13 @@ class QueueReconciler final : public CatalogListener {
   bool is_current_ = false;
   ReconcilerStats stats_;
 
-  absl::flat_hash_map<GroupId, QueuePointer> queues_;
+  QueueStates queues_;
   std::vector<std::vector<QueueNews>> news_;  // Changes to report, by shard.
-  absl::flat_hash_map<GroupId, Creating> creating_;
-  absl::flat_hash_map<GroupId, cluster::Tombstone> bury_when_created_;
-  // The flag tells whether to configure the group again afterwards.
-  absl::flat_hash_map<GroupId, bool> configuring_;
-  absl::flat_hash_set<GroupId> burying_;
-  absl::flat_hash_set<GroupId> removed_;  // The record is being deleted.
-  std::vector<GroupId> to_forget_;
-  std::vector<GroupId> deleted_;  // Deleted queues that this node has not recorded yet.
+  std::vector<GroupId> to_forget_;            // Tombstones for the next ForgetGroups command.
+  std::vector<GroupId> deleted_;              // Deleted queues that this node has not recorded yet.
   std::vector<Found> found_;
   absl::flat_hash_set<GroupId> quarantined_;
-  size_t shards_to_hear_ = 0;
+  size_t shards_awaited_ = 0;
   // Queues that are unused or have lost their group. Deleted when there is a majority again.
   std::vector<GroupId> to_delete_;
   struct Load {

@@ -30,7 +30,7 @@ void QueueReconciler::Start() {
         // The groups that this node had before its start are in the catalog, or were deleted.
         platform_.shard->SetFirstNewGroup(platform_.catalog->catalog()->state().next_group());
         DropTransientExchanges();
-        LookAtGroups();
+        CollectGroups();
       });
 }
 
@@ -46,9 +46,9 @@ void QueueReconciler::DropTransientExchanges() {
   }
 }
 
-void QueueReconciler::LookAtGroups() {
-  if (shards_to_hear_ > 0) return;
-  shards_to_hear_ = platform_.node->shards();
+void QueueReconciler::CollectGroups() {
+  if (shards_awaited_ > 0) return;
+  shards_awaited_ = platform_.node->shards();
   for (ShardNo no = 0; no < platform_.node->shards(); ++no) {
     platform_.node->Post(no, [this](Shard& shard) {
       std::vector<Found> found;
@@ -63,7 +63,7 @@ void QueueReconciler::LookAtGroups() {
       });
       RunSoon([this, found = std::move(found)]() mutable {
         std::move(found.begin(), found.end(), std::back_inserter(found_));
-        if (--shards_to_hear_ == 0) Compare();
+        if (--shards_awaited_ == 0) Compare();
       });
     });
   }
@@ -76,24 +76,24 @@ void QueueReconciler::Compare() {
   for (const Found& found : found_) {
     here.insert(found.group);
     if (found.group < cluster::kFirstQueueGroup || deleted.contains(found.group)) continue;
-    const QueuePointer* queue = FindQueue(found.group);
+    const QueuePointer* queue = queues_.FindRecord(found.group);
     if (queue == nullptr) {
       HandleUnknown(found);
     } else if (found.config.has_value() && *found.config != (*queue)->config &&
-               IsOurs((*queue)->members)) {
+               IsResponsibleFor((*queue)->members)) {
       Configure(found.group);
     } else if (!found.was_led && (*queue)->members.size() > 1 && !(*queue)->has_moved &&
-               IsOurs((*queue)->members)) {
+               IsResponsibleFor((*queue)->members)) {
       // The creation was interrupted, for example by a power failure: other members do not have the
       // group, so it cannot elect a leader.
       missing.push_back(*queue);
     }
   }
   found_ = {};
-  for (const auto& [group, queue] : queues_) {
-    const bool is_missing = !here.contains(group) && !queue->has_moved;
-    if (is_missing && IsOurs(queue->members)) missing.push_back(queue);
-  }
+  queues_.ForEachRecord([&](const QueuePointer& queue) {
+    const bool is_missing = !here.contains(queue->group) && !queue->has_moved;
+    if (is_missing && IsResponsibleFor(queue->members)) missing.push_back(queue);
+  });
   std::sort(missing.begin(), missing.end(), [](const QueuePointer& a, const QueuePointer& b) {
     // Not in the order of the hash table, so that runs of the simulator are reproducible.
     return a->group < b->group;
@@ -101,7 +101,7 @@ void QueueReconciler::Compare() {
   for (const QueuePointer& queue : missing) Create(queue, Origin::kMissing);
   CheckOwners();
   for (const auto& [group, tombstone] : deleted) {
-    if (IsOurs(tombstone.members)) Bury(tombstone);
+    if (IsResponsibleFor(tombstone.members)) DeleteGroup(tombstone);
   }
   FinishStart();
 }
@@ -121,20 +121,20 @@ void QueueReconciler::HandleUnknown(const Found& found) {
 
 void QueueReconciler::CheckOwners() {
   absl::btree_set<cluster::ExclusiveOwner> owners;  // In order, as above.
-  for (const auto& [group, queue] : queues_) {
+  queues_.ForEachRecord([&](const QueuePointer& queue) {
     if (queue->owner && queue->owner->node == platform_.shard->self()) owners.insert(*queue->owner);
-  }
+  });
   for (const cluster::ExclusiveOwner& owner : owners) platform_.check_owner(owner);
 }
 
 // Called when the missing queues were created.
 void QueueReconciler::FinishStart() {
-  if (!starting_ || !is_current_ || shards_to_hear_ > 0 || !creating_.empty()) return;
+  if (!starting_ || !is_current_ || shards_awaited_ > 0 || queues_.creations() > 0) return;
   starting_ = false;
   started_ = true;
-  logger_.Info(
-      "catalog.ready",
-      {{"queues", queues_.size()}, {"made", stats_.created}, {"quarantined", stats_.quarantined}});
+  logger_.Info("catalog.ready", {{"queues", queues_.records()},
+                                 {"made", stats_.created},
+                                 {"quarantined", stats_.quarantined}});
   platform_.started();
 }
 
