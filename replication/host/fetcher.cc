@@ -146,6 +146,13 @@ void Fetcher::OnNodeLost(NodeId node) {
   }
 }
 
+bool Fetcher::Lacks(raft::Index index) const {
+  return wanted_.Contains(index.value()) ||
+         std::any_of(asked_.begin(), asked_.end(), [index](const auto& request) {
+           return request.second.indexes.Contains(index.value());
+         });
+}
+
 base::IntervalSet Fetcher::Unobtainable() const {
   if (!asked_.empty() || !storing_.empty()) return {};
   for (const Source& source : sources_) {

@@ -53,6 +53,8 @@ class Fetcher {
   // Call when the connection to `node` is lost: pending requests to it will not be answered.
   void OnNodeLost(NodeId node);
 
+  // Returns whether the entry is missing and has not been received yet.
+  bool Lacks(raft::Index index) const;
   // Returns true if all missing entries have been stored.
   bool IsDone() const { return wanted_.empty() && asked_.empty() && storing_.empty(); }
   // Returns the remaining missing entries if every source has reported that it does not have them,

@@ -83,6 +83,17 @@ TEST_F(FetcherTest, RemainingEntriesAreRequestedAgain) {
   EXPECT_EQ(sent_[0].request.indexes, Set({{11, 13}}));
 }
 
+TEST_F(FetcherTest, EntryIsLackingUntilItIsReceived) {
+  Fetcher fetcher = Make(config_, Set({{10, 11}}));
+  EXPECT_TRUE(fetcher.Lacks(raft::Index(10)));
+  EXPECT_FALSE(fetcher.Lacks(raft::Index(12)));
+  Poll(fetcher);
+  EXPECT_TRUE(fetcher.Lacks(raft::Index(10)));
+  Answer(fetcher, {Entry(10)}, {}, 10);
+  EXPECT_FALSE(fetcher.Lacks(raft::Index(10)));
+  EXPECT_TRUE(fetcher.Lacks(raft::Index(11)));
+}
+
 TEST_F(FetcherTest, EntriesMissingOnOneMemberAreRequestedFromAnother) {
   Fetcher fetcher = Make(config_, Set({{10, 10}}));
   Poll(fetcher);

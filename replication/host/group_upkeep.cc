@@ -271,6 +271,8 @@ void Group::OnFetch(NodeId from, const FetchRequest& request) {
         pending.answer.dead.InsertRange(index, index);
         continue;
       }
+      // Searching the log for many missing entries could take longer than the sender waits.
+      if (fetcher_ != nullptr && fetcher_->Lacks(at)) continue;
       batch.push_back(at);
       if (batch.size() == kReadBatch) pending.batches.push_back(std::exchange(batch, {}));
     }
