@@ -17,6 +17,11 @@ constexpr size_t kReadBatch = 8;
 // A learner that lacks at most this many entries may become a voter.
 constexpr uint64_t kPromoteWithin = 64;
 
+// A replica without a snapshot has received its state from a leader, so it is not the only member.
+bool IsOnlyMember(const log::RecoveredGroup& found) {
+  return found.snapshot != nullptr && found.snapshot->membership.AllMembers().size() <= 1;
+}
+
 }  // namespace
 
 // ---- Snapshots
@@ -202,23 +207,19 @@ void Group::MaybeAcceptLoss() {
   if (lost.empty()) return;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok()) return Fail(found.status());
-  const bool alone =
-      found->snapshot == nullptr || found->snapshot->membership.AllMembers().size() <= 1;
   const bool all_uncommitted = *lost.First() > found->base.id.index.value();
-  if (!alone && !all_uncommitted) return;
+  if (!IsOnlyMember(*found) && !all_uncommitted) return;
   if (const absl::Status status = AcceptLoss(*found); !status.ok()) return Fail(status);
 }
 
 absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
-  const bool alone =
-      found.snapshot == nullptr || found.snapshot->membership.AllMembers().size() <= 1;
   Log().Error("group.entries_lost", {{"entries", found.missing.size()},
                                      {"first", found.missing.First().value_or(0)},
                                      {"last", found.missing.Last().value_or(0)}});
   PendingWrite pending;
   pending.write.group = id_;
   const auto above = found.missing.NextRun(found.base.id.index.value() + 1);
-  if (!alone && above.has_value()) {
+  if (!IsOnlyMember(found) && above.has_value()) {
     pending.write.hard_state = found.hard_state;
     pending.write.hard_state->amnesiac = true;
     pending.write.truncate_from = raft::Index(above->first);
