@@ -259,6 +259,26 @@ TEST(NodeTest, IsolatedLeaderIsReplaced) {
   EXPECT_THAT(cluster.Ready(leader, kGroup), ::warren::testing::IsOkAndHolds(200u));
 }
 
+// The remaining voters could never have elected a leader, because only a leader creates replicas.
+TEST(NodeTest, VoterStaysWhileAnotherOneHasNoReplica) {
+  TestCluster cluster(3);
+  cluster.Stop(3);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_TRUE(cluster.MakeLeader(1, kGroup));
+  const auto remove_second = [&] {
+    raft::Outcome outcome = raft::Outcome::kNotLeader;
+    cluster[1].Do(cluster[1].ShardOfGroup(GroupId(kGroup)), [&](Shard& shard) {
+      outcome = shard.Find(GroupId(kGroup))->RemoveMember(NodeId(2)).outcome;
+    });
+    return outcome;
+  };
+  ASSERT_EQ(cluster.Publish(1, kGroup, 10).confirmed, 10u);
+  EXPECT_EQ(remove_second(), raft::Outcome::kRefused);
+  cluster.Start(3);
+  EXPECT_TRUE(TestCluster::Await([&] { return remove_second() == raft::Outcome::kDone; }));
+  EXPECT_EQ(cluster.Publish(1, kGroup, 10).confirmed, 10u);
+}
+
 TEST(NodeTest, NewMemberIsALearnerBeforeItReplacesAnother) {
   TestCluster cluster(4);
   ASSERT_THAT(cluster.Declare(kGroup, {}, {NodeId(1), NodeId(2), NodeId(3)}), IsOk());

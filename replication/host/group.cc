@@ -365,7 +365,7 @@ raft::StepResult Group::TransferLeadership(NodeId to) {
 
 // Groups in memory always have one member, because no other member could rely on it.
 raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
-  if (!IsRunning() || durability_ == Durability::kInMemory)
+  if (!IsRunning() || durability_ == Durability::kInMemory || PreventsElections(change))
     return {.outcome = raft::Outcome::kRefused, .first = {}};
   ports_->Touch(id_);
   return Step(raft::ProposeConfigChange{.change = change, .clock = Clock()});

@@ -116,6 +116,7 @@ class Group final : public GroupHandle {
   // ---- Operations for operators and replica placement
 
   raft::StepResult TransferLeadership(NodeId to);
+  // Returns kRefused if the group could not elect a leader after the change; try again later.
   raft::StepResult ChangeMembers(const raft::ConfigChange& change);
   // Adds a learner, and makes it a voter when it has almost caught up, provided that this member
   // still leads then, and that the group has fewer than `voters_max` voters. Repeating the call
@@ -198,6 +199,7 @@ class Group final : public GroupHandle {
   // group_upkeep.cc: snapshots, memory and missing entries.
   void MaybeSnapshot();
   void MaybePromote();
+  bool PreventsElections(const raft::ConfigChange& change) const;
   bool HoldsMuchDead() const;
   void TakeSnapshot();
   void TrimMemory();

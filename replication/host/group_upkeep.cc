@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "raft/quorum.h"
 #include "replication/host/group.h"
 
 namespace warren::replication {
@@ -107,6 +108,29 @@ void Group::MaybePromote() {
     if (result.outcome == raft::Outcome::kDone) to_promote_.Erase(peer.node);
     return;  // One change at a time.
   }
+}
+
+// A voter that has never answered may have no replica, and an amnesiac does not vote. Both need a
+// leader to recover. So a working voter is removed only if a majority of the others can vote.
+bool Group::PreventsElections(const raft::ConfigChange& change) const {
+  if (core_->role().role != raft::Role::kLeader) return false;
+  raft::NodeSet can_vote = {self()};
+  for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
+    if (peer.progress.match > raft::Index() && !peer.progress.amnesiac) can_vote.Insert(peer.node);
+  }
+  raft::NodeSet voters = core_->membership().voters;
+  bool removes_working_voter = false;
+  for (const auto& [type, node] : change.changes) {
+    if (type == raft::MemberChangeType::kAddVoter) {
+      voters.Insert(node);
+    } else if (voters.Erase(node) && can_vote.Contains(node) && ports_->Trusts(node)) {
+      removes_working_voter = true;
+    }
+  }
+  const auto left = std::count_if(voters.begin(), voters.end(),
+                                  [&can_vote](NodeId voter) { return can_vote.Contains(voter); });
+  return removes_working_voter && !voters.empty() &&
+         static_cast<size_t>(left) < raft::MajorityOf(voters.size());
 }
 
 // ---- Memory
