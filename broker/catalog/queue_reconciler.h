@@ -133,6 +133,7 @@ class QueueReconciler final : public CatalogListener {
   void OnNotCreated(GroupId group, const absl::Status& status);
   // Call when the creation has succeeded or failed.
   Creating TakeCreating(GroupId group);
+  void RetryLeaderless();
   void Configure(GroupId group);
   void DeleteGroup(cluster::Tombstone tombstone);
   void OnGroupDeleted(const cluster::Tombstone& tombstone, const absl::Status& status);
@@ -145,6 +146,7 @@ class QueueReconciler final : public CatalogListener {
   void CollectGroups();
   void Compare();
   void HandleUnknown(const Found& found);
+  static bool HasHadLeader(const replication::Group& group);
   void CheckOwners();
   void DropTransientExchanges();
   void FinishStart();
@@ -162,6 +164,9 @@ class QueueReconciler final : public CatalogListener {
   std::vector<std::vector<QueueNews>> news_;  // Changes to report, by shard.
   std::vector<GroupId> to_forget_;            // Tombstones for the next ForgetGroups command.
   std::vector<GroupId> deleted_;              // Deleted queues that this node has not recorded yet.
+  // Replicated groups that this node has created since the last tick, and during the tick before.
+  std::vector<GroupId> just_created_;
+  std::vector<GroupId> awaiting_leader_;
   std::vector<Found> found_;
   absl::flat_hash_set<GroupId> quarantined_;
   size_t shards_awaited_ = 0;

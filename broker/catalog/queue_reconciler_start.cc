@@ -46,6 +46,11 @@ void QueueReconciler::DropTransientExchanges() {
   }
 }
 
+// The first entry of a log is written when the group is created, all others by leaders.
+bool QueueReconciler::HasHadLeader(const replication::Group& group) {
+  return group.core() == nullptr || group.core()->last().index > raft::Index(1);
+}
+
 void QueueReconciler::CollectGroups() {
   if (shards_awaited_ > 0) return;
   shards_awaited_ = platform_.node->shards();
@@ -56,8 +61,7 @@ void QueueReconciler::CollectGroups() {
         Found& each = found.emplace_back();
         each.group = group.group();
         each.is_empty = group.Members().empty();
-        // The first entry of a log is written when the group is created, all others by leaders.
-        each.was_led = group.core() == nullptr || group.core()->last().index > raft::Index(1);
+        each.was_led = HasHadLeader(group);
         const QueueMachineType* const type = FindTypeOf(group);
         if (type != nullptr) each.config = type->config(*group.machine());
       });
