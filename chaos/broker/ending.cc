@@ -27,7 +27,11 @@ void ForEachQueue(const cluster::State& state, Visit visit) {
 bool Ending::Await(std::string_view rule, std::string (Ending::*what_is_missing)() const) {
   node_sim::Timeline& timeline = world_->timeline();
   std::string missing;
-  for (const Time end = timeline.now() + kPatience; timeline.now() < end;) {
+  size_t owed = world_->ledger().owed().size();
+  for (Time end = timeline.now() + kPatience; timeline.now() < end;) {
+    // A consumer with a small prefetch on a slow network needs minutes to drain its queue.
+    const size_t owed_before = std::exchange(owed, world_->ledger().owed().size());
+    if (owed < owed_before) end = timeline.now() + kPatience;
     missing = AbsentNode();
     if (missing.empty()) missing = (this->*what_is_missing)();
     if (missing.empty()) return true;

@@ -214,6 +214,8 @@ void Node::FillDisk(uint64_t bytes_free) {
 }
 
 void Node::FailDisk(log::DiskOperation operation) {
+  // The log treats data as damaged if a second attempt to read it also fails.
+  if (disk_fails_ && operation == log::DiskOperation::kRead) return;
   disk_->FailNext(operation, absl::InternalError("Input/output error"), "/segment-");
   disk_fails_ = true;
 }
