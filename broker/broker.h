@@ -152,6 +152,8 @@ class Broker {
   // raft::GoOnAlone first. Returns when the replicas lead, with one result per group in the same
   // order.
   std::vector<absl::Status> GoOnAlone(const std::vector<replication::GroupId>& groups);
+  // Calls replication::Group::ResumeVoting() for all replicas. Returns how many of them vote again.
+  size_t ResumeVoting();
   // Removes the lost nodes from the cluster, with the queues that existed only on them.
   absl::Status ForgetLost(const std::vector<replication::NodeId>& lost);
 

@@ -88,6 +88,14 @@ std::vector<absl::Status> Broker::GoOnAlone(const std::vector<GroupId>& groups) 
   return results;
 }
 
+size_t Broker::ResumeVoting() {
+  size_t resumed = 0;
+  for (ShardNo shard = 0; shard < shards(); ++shard) {
+    node_->Do(shard, [&resumed](Shard& owner) { resumed += owner.ResumeVoting(); });
+  }
+  return resumed;
+}
+
 absl::Status Broker::ForgetLost(const std::vector<NodeId>& lost) {
   for (const NodeId node : lost) {
     absl::Status forgotten;

@@ -215,6 +215,30 @@ TEST(NodeTest, ReplicaThatReplacesALostOneDoesNotVote) {
   EXPECT_THAT(cluster.Ready(2, kGroup), ::warren::testing::IsOkAndHolds(100u));
 }
 
+TEST(NodeTest, OperatorEndsADeadlockOfAmnesiacs) {
+  TestCluster cluster(3);
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_TRUE(cluster.MakeLeader(1, kGroup));
+  ASSERT_EQ(cluster.Publish(1, kGroup, 100).confirmed, 100u);
+  ASSERT_TRUE(cluster.WaitUntilAlike(kGroup));
+  const auto resume_voting = [&cluster](uint64_t node) {
+    size_t resumed = 0;
+    cluster[node].Do(cluster[node].ShardOfGroup(GroupId(kGroup)),
+                     [&resumed](Shard& shard) { resumed = shard.ResumeVoting(); });
+    return resumed > 0;
+  };
+  for (const uint64_t node : {1u, 2u, 3u}) cluster.Stop(node);
+  for (const uint64_t node : {2u, 3u}) cluster.LoseLog(node);
+  for (const uint64_t node : {1u, 2u, 3u}) cluster.Start(node);
+  EXPECT_THAT(
+      cluster[1].DeclareQueue(GroupId(kGroup), cluster.All(), {}, {.patience = absl::Seconds(3)}),
+      StatusIs(absl::StatusCode::kDeadlineExceeded));
+  EXPECT_FALSE(resume_voting(1));
+  ASSERT_TRUE(TestCluster::Await([&] { return resume_voting(2); })) << cluster.Describe(kGroup);
+  EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
+  EXPECT_THAT(cluster.Ready(3, kGroup), ::warren::testing::IsOkAndHolds(100u));
+}
+
 TEST(NodeTest, RemovedQueueStaysRemoved) {
   TestCluster cluster(3);
   ASSERT_THAT(cluster.Declare(kGroup), IsOk());

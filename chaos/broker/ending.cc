@@ -35,12 +35,29 @@ bool Ending::Await(std::string_view rule, std::string (Ending::*what_is_missing)
     missing = AbsentNode();
     if (missing.empty()) missing = (this->*what_is_missing)();
     if (missing.empty()) return true;
+    ResumeVoting();
     timeline.Run(kLookEvery);
     if (!timeline.verdict().IsClean()) return false;
   }
   timeline.Violated(std::string(rule),
                     fmt::format("after {} s {}", kPatience.count() / 1'000'000, missing));
   return false;
+}
+
+// Follows docs/clusters.md: if a node has lost data and another node logs group.cannot_vote, the
+// operator runs resume_voting on the latter.
+void Ending::ResumeVoting() {
+  const auto& nodes = world_->nodes();
+  const auto is_damaged = [](const auto& node) { return node->IsDamaged(); };
+  const auto is_up = [](const auto& node) { return node->IsUp(); };
+  if (std::none_of(nodes.begin(), nodes.end(), is_damaged)) return;
+  if (!std::all_of(nodes.begin(), nodes.end(), is_up)) return;
+  for (const auto& node : nodes) {
+    if (node->IsDamaged()) continue;
+    for (replication::ShardNo shard = 0; shard < node->shards(); ++shard) {
+      node->Do(shard, [](replication::Shard& owner) { owner.ResumeVoting(); });
+    }
+  }
 }
 
 void Ending::Run() {

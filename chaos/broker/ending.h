@@ -37,6 +37,7 @@ class Ending {
   std::string UnsettledQueue() const;
   std::string StrayGroup() const;
 
+  void ResumeVoting();
   bool Await(std::string_view rule, std::string (Ending::*what_is_missing)() const);
 
   World* const world_;

@@ -163,6 +163,13 @@ CommandGroup ClusterCommands() {
                  .columns = {"name", "vhost", "type", "goes_on_at", "result"},
                  .if_none = "no queue depends on these nodes"},
                 &Recovery::RecoverMajority),
+          Changes({.name = "resume_voting",
+                   .help = "Let this node's replicas vote again after it has logged "
+                           "group.cannot_vote. Use it on a node whose disk was not damaged. If two "
+                           "nodes have lost data of a queue, confirmed messages can be lost.",
+                   .done = "the replicas vote again; the node's log names their queues",
+                   .is_harmful = true},
+                  &Recovery::ResumeVoting),
       }};
 }
 

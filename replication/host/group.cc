@@ -17,6 +17,8 @@ namespace {
 
 constexpr size_t kRehearsalBytes = size_t{1} << 20;  // Bytes per read.
 
+constexpr absl::Duration kAmnesiaReportedAfter = absl::Seconds(10);
+
 // The seed for election timeouts: different for each member and each start.
 uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
   return base::Rng(group.value(), node.value()).Fork(incarnation.value()).Next();
@@ -289,6 +291,7 @@ void Group::Tick() {
   if (base::IsPlanted<HostBug::kLastCommitNeverSent>(bug_) && idle) return;
   ports_->Touch(id_);
   Step(raft::Tick{});
+  WatchAmnesia();
   if (eager_ticks_ > 0 && --eager_ticks_ % kEagerInterval == 0) {
     const raft::Role role = core_->role().role;
     const bool leaderless = core_->leader().IsNone() || suspected_;
@@ -303,6 +306,18 @@ void Group::Tick() {
     Step(raft::SnapshotReport{.peer = sent.peer, .delivered = false});
     return true;
   });
+}
+
+// Only a leader can end amnesia, and amnesiacs cannot elect one. An operator must end this
+// deadlock, so it is reported.
+void Group::WatchAmnesia() {
+  if (!leader().IsNone() || !core_->GetStatus().hard_state.amnesiac) {
+    return leaderless_amnesia_.reset();
+  }
+  const base::MonotonicTime now = ports_->clock().Now();
+  if (!leaderless_amnesia_) leaderless_amnesia_ = LeaderlessAmnesia{.since = now};
+  if (now - leaderless_amnesia_->since < kAmnesiaReportedAfter) return;
+  if (!std::exchange(leaderless_amnesia_->is_reported, true)) Log().Warning("group.cannot_vote");
 }
 
 void Group::OnDeadline() {
@@ -394,10 +409,13 @@ raft::StepResult Group::RemoveMember(NodeId node) {
                         .context = {}});
 }
 
-raft::StepResult Group::EndAmnesia() {
-  if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
+bool Group::ResumeVoting() {
+  if (!IsRunning() || !leaderless_amnesia_ || !leaderless_amnesia_->is_reported) return false;
+  leaderless_amnesia_.reset();
   ports_->Touch(id_);
-  return Step(raft::EndAmnesia{});
+  if (Step(raft::EndAmnesia{}).outcome != raft::Outcome::kDone) return false;
+  Log().Warning("group.resumes_voting");
+  return true;
 }
 
 raft::StepResult Group::GoOnAlone() {

@@ -123,7 +123,10 @@ class Group final : public GroupHandle {
   // continues the operation. The limit of the last call applies to all learners.
   raft::StepResult AddMember(NodeId node, size_t voters_max = SIZE_MAX);
   raft::StepResult RemoveMember(NodeId node);
-  raft::StepResult EndAmnesia();
+  // For a group with too many amnesiacs to elect a leader: lets this replica vote again, although
+  // the group may then lose entries. Returns false, and does nothing, unless the replica is an
+  // amnesiac that has been without a leader for ten seconds.
+  bool ResumeVoting();
   // For the permanent loss of a majority. Read raft::GoOnAlone first.
   raft::StepResult GoOnAlone();
 
@@ -178,6 +181,7 @@ class Group final : public GroupHandle {
   void Fail(const absl::Status& why);
   void AnswerMembers(NodeId asker, const Request& request);
   raft::StepResult Step(const raft::Event& event);
+  void WatchAmnesia();
   void CampaignIfAhead(const raft::Message& message);
   raft::LogTime WallTime() const;
   void StartLogClock();
@@ -269,6 +273,11 @@ class Group final : public GroupHandle {
   bool suspected_ = false;  // The leader is suspected.
   // Remaining ticks with a short election timeout, if this replica is first in line to lead.
   uint32_t eager_ticks_ = 0;
+  struct LeaderlessAmnesia {
+    base::MonotonicTime since;
+    bool is_reported = false;
+  };
+  std::optional<LeaderlessAmnesia> leaderless_amnesia_;
   std::optional<bool> quorum_;  // The last value passed to the core.
   raft::NodeSet reached_;
   raft::NodeSet to_promote_;  // Learners that will become voters.

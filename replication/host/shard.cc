@@ -279,6 +279,12 @@ void Shard::Add(std::unique_ptr<Group> group) {
   Touch(id);
 }
 
+size_t Shard::ResumeVoting() {
+  size_t resumed = 0;
+  for (const GroupId id : awake_) resumed += groups_.at(id).group->ResumeVoting() ? 1 : 0;
+  return resumed;
+}
+
 Group* Shard::Find(GroupId group) {
   const auto found = groups_.find(group);
   return found == groups_.end() ? nullptr : found->second.group.get();

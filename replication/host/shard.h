@@ -114,6 +114,8 @@ class Shard final : public GroupPorts, public SessionHost {
   // the start; see RemovedGroups. Until then, if the node has lost its log, the replicas that it
   // creates cannot vote before the group has a leader.
   void SetFirstNewGroup(GroupId first) { platform_.removed_groups->SetFirstNew(first); }
+  // Calls Group::ResumeVoting() for all groups. Returns how many replicas vote again.
+  size_t ResumeVoting();
 
   // ---- Sessions and requests
 

@@ -114,6 +114,23 @@ class RecoveryAdmin final : public api::RecoveryAdmin::Service {
                     [](const api::Recovered& row) { return row; });
   }
 
+  grpc::Status ResumeVoting(ServerContext* call, const api::ResumeVotingRequest*,
+                            api::Done*) override {
+    const MemberList member_list = admin_.LookAtNodes();
+    for (const MemberList::Node& node : member_list.nodes()) {
+      if (node.is_up) continue;
+      return Refuse(absl::StrCat(node.name,
+                                 " is down: start it, because it may have more data than the "
+                                 "others. If it is permanently lost, use recover_majority"));
+    }
+    if (admin_.broker().ResumeVoting() == 0) {
+      return Refuse(
+          "no replica on this node needs this; run the command on a node that has logged "
+          "group.cannot_vote");
+    }
+    return admin_.Done(*call, {.event = "node.voting_resumed"}, absl::OkStatus());
+  }
+
   grpc::Status ListStranded(ServerContext*, const api::ListStrandedRequest* request,
                             grpc::ServerWriter<api::StrandedGroup>* writer) override {
     std::vector<NodeId> lost;

@@ -152,6 +152,9 @@ class ClusterTest(unittest.TestCase):
         self.assertIn("is running", self.ctl("a", "forget_cluster_node", "b", code=69))
         self.assertIn("is running", self.ctl("a", "recover_majority", "b,c", "--for-good", code=69))
 
+    def test_healthy_replicas_need_no_permission_to_vote(self):
+        self.assertIn("no replica on this node needs this", self.ctl("a", "resume_voting", code=69))
+
 
 class ClusterAlarmTest(unittest.TestCase):
     programs = None
