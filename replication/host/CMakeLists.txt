@@ -9,6 +9,7 @@ warren_library(
     fetcher.cc
     removed_groups.cc
     group.cc
+    group_members.cc
     group_output.cc
     group_spec.cc
     group_upkeep.cc

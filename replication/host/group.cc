@@ -17,8 +17,6 @@ namespace {
 
 constexpr size_t kRehearsalBytes = size_t{1} << 20;  // Bytes per read.
 
-constexpr absl::Duration kAmnesiaReportedAfter = absl::Seconds(10);
-
 // The seed for election timeouts: different for each member and each start.
 uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
   return base::Rng(group.value(), node.value()).Fork(incarnation.value()).Next();
@@ -308,18 +306,6 @@ void Group::Tick() {
   });
 }
 
-// Only a leader can end amnesia, and amnesiacs cannot elect one. An operator must end this
-// deadlock, so it is reported.
-void Group::WatchAmnesia() {
-  if (!leader().IsNone() || !core_->GetStatus().hard_state.amnesiac) {
-    return leaderless_amnesia_.reset();
-  }
-  const base::MonotonicTime now = ports_->clock().Now();
-  if (!leaderless_amnesia_) leaderless_amnesia_ = LeaderlessAmnesia{.since = now};
-  if (now - leaderless_amnesia_->since < kAmnesiaReportedAfter) return;
-  if (!std::exchange(leaderless_amnesia_->is_reported, true)) Log().Warning("group.cannot_vote");
-}
-
 void Group::OnDeadline() {
   if (!leading_) return;
   ports_->Touch(id_);
@@ -368,60 +354,6 @@ void Group::SuspectLeader() {
   if (!core_->membership().IsVoter(self())) return;
   eager_ticks_ = kEagerTicks;
   Step(raft::Campaign{});
-}
-
-// ---- Operations for operators and replica placement
-
-raft::StepResult Group::TransferLeadership(NodeId to) {
-  if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
-  ports_->Touch(id_);
-  return Step(raft::TransferLeadership{to});
-}
-
-// Groups in memory always have one member, because no other member could rely on it.
-raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
-  if (!IsRunning() || durability_ == Durability::kInMemory || PreventsElections(change))
-    return {.outcome = raft::Outcome::kRefused, .first = {}};
-  ports_->Touch(id_);
-  return Step(raft::ProposeConfigChange{.change = change, .clock = Clock()});
-}
-
-raft::StepResult Group::AddMember(NodeId node, size_t voters_max) {
-  if (!IsRunning() || !leading_) return {.outcome = raft::Outcome::kNotLeader, .first = {}};
-  voters_max_ = voters_max;
-  if (core_->membership().IsVoter(node)) return {};
-  raft::StepResult result;
-  if (!core_->membership().IsLearner(node)) {
-    result =
-        ChangeMembers({.transition = raft::Transition::kAuto,
-                       .changes = {{.type = raft::MemberChangeType::kAddLearner, .node = node}},
-                       .context = {}});
-  }
-  if (result.outcome == raft::Outcome::kDone && to_promote_.Insert(node)) ports_->Touch(id_);
-  return result;
-}
-
-raft::StepResult Group::RemoveMember(NodeId node) {
-  if (!IsRunning() || !leading_) return {.outcome = raft::Outcome::kNotLeader, .first = {}};
-  to_promote_.Erase(node);
-  return ChangeMembers({.transition = raft::Transition::kAuto,
-                        .changes = {{.type = raft::MemberChangeType::kRemove, .node = node}},
-                        .context = {}});
-}
-
-bool Group::ResumeVoting() {
-  if (!IsRunning() || !leaderless_amnesia_ || !leaderless_amnesia_->is_reported) return false;
-  leaderless_amnesia_.reset();
-  ports_->Touch(id_);
-  if (Step(raft::EndAmnesia{}).outcome != raft::Outcome::kDone) return false;
-  Log().Warning("group.resumes_voting");
-  return true;
-}
-
-raft::StepResult Group::GoOnAlone() {
-  if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
-  ports_->Touch(id_);
-  return Step(raft::GoOnAlone{.clock = Clock()});
 }
 
 // ---- State

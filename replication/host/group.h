@@ -181,10 +181,14 @@ class Group final : public GroupHandle {
   void Fail(const absl::Status& why);
   void AnswerMembers(NodeId asker, const Request& request);
   raft::StepResult Step(const raft::Event& event);
-  void WatchAmnesia();
   void CampaignIfAhead(const raft::Message& message);
   raft::LogTime WallTime() const;
   void StartLogClock();
+
+  // group_members.cc: changes of members, and recovery by an operator.
+  void MaybePromote();
+  bool PreventsElections(const raft::ConfigChange& change) const;
+  void WatchAmnesia();
 
   // group_output.cc: execution of the core's outputs.
   void Leave();
@@ -202,8 +206,6 @@ class Group final : public GroupHandle {
 
   // group_upkeep.cc: snapshots, memory and missing entries.
   void MaybeSnapshot();
-  void MaybePromote();
-  bool PreventsElections(const raft::ConfigChange& change) const;
   bool HoldsMuchDead() const;
   void TakeSnapshot();
   void TrimMemory();

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
-#include "raft/quorum.h"
 #include "replication/host/group.h"
 
 namespace warren::replication {
@@ -14,9 +13,6 @@ namespace {
 
 // Number of entries that are read at once for another member, before their size is checked.
 constexpr size_t kReadBatch = 8;
-
-// A learner that lacks at most this many entries may become a voter.
-constexpr uint64_t kPromoteWithin = 64;
 
 // A replica without a snapshot has received its state from a leader, so it is not the only member.
 bool IsOnlyMember(const log::RecoveredGroup& found) {
@@ -83,54 +79,6 @@ void Group::TakeSnapshot() {
   pending.taken = std::move(snapshot);
   writes_.Push(std::move(pending));
   Submit();
-}
-
-// ---- New members
-
-// A learner that has nearly all entries will soon have the rest. If the learner was created by a
-// message, it is amnesiac until every voter has confirmed that it has forgotten nothing. As a voter
-// that may not vote, it could leave the group without a majority while another member is
-// unavailable.
-void Group::MaybePromote() {
-  if (to_promote_.empty()) return;
-  if (!leading_) return to_promote_.Clear();
-  if (core_->membership().voters.size() >= voters_max_) return;
-  for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
-    // A learner that has never answered may not exist, even if the log is short.
-    const bool answers = peer.progress.match > raft::Index();
-    const bool near = answers && peer.progress.match + kPromoteWithin >= core_->commit();
-    const bool may_vote = near && !peer.progress.amnesiac;
-    if (!peer.progress.learner || !may_vote || !to_promote_.Contains(peer.node)) continue;
-    const raft::StepResult result =
-        ChangeMembers({.transition = raft::Transition::kAuto,
-                       .changes = {{.type = raft::MemberChangeType::kAddVoter, .node = peer.node}},
-                       .context = {}});
-    if (result.outcome == raft::Outcome::kDone) to_promote_.Erase(peer.node);
-    return;  // One change at a time.
-  }
-}
-
-// A voter that has never answered may have no replica, and an amnesiac does not vote. Both need a
-// leader to recover. So a working voter is removed only if a majority of the others can vote.
-bool Group::PreventsElections(const raft::ConfigChange& change) const {
-  if (core_->role().role != raft::Role::kLeader) return false;
-  raft::NodeSet can_vote = {self()};
-  for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
-    if (peer.progress.match > raft::Index() && !peer.progress.amnesiac) can_vote.Insert(peer.node);
-  }
-  raft::NodeSet voters = core_->membership().voters;
-  bool removes_working_voter = false;
-  for (const auto& [type, node] : change.changes) {
-    if (type == raft::MemberChangeType::kAddVoter) {
-      voters.Insert(node);
-    } else if (voters.Erase(node) && can_vote.Contains(node) && ports_->Trusts(node)) {
-      removes_working_voter = true;
-    }
-  }
-  const auto left = std::count_if(voters.begin(), voters.end(),
-                                  [&can_vote](NodeId voter) { return can_vote.Contains(voter); });
-  return removes_working_voter && !voters.empty() &&
-         static_cast<size_t>(left) < raft::MajorityOf(voters.size());
 }
 
 // ---- Memory

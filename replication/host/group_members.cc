@@ -1,0 +1,130 @@
+// Group: changes of the leader and of the members, and recovery by an operator.
+#include <algorithm>
+#include <utility>
+
+#include "raft/quorum.h"
+#include "replication/host/group.h"
+
+namespace warren::replication {
+namespace {
+
+constexpr absl::Duration kAmnesiaReportedAfter = absl::Seconds(10);
+
+// A learner that lacks at most this many entries may become a voter.
+constexpr uint64_t kPromoteWithin = 64;
+
+}  // namespace
+
+raft::StepResult Group::TransferLeadership(NodeId to) {
+  if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
+  ports_->Touch(id_);
+  return Step(raft::TransferLeadership{to});
+}
+
+// Groups in memory always have one member, because no other member could rely on it.
+raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
+  if (!IsRunning() || durability_ == Durability::kInMemory || PreventsElections(change))
+    return {.outcome = raft::Outcome::kRefused, .first = {}};
+  ports_->Touch(id_);
+  return Step(raft::ProposeConfigChange{.change = change, .clock = Clock()});
+}
+
+raft::StepResult Group::AddMember(NodeId node, size_t voters_max) {
+  if (!IsRunning() || !leading_) return {.outcome = raft::Outcome::kNotLeader, .first = {}};
+  voters_max_ = voters_max;
+  if (core_->membership().IsVoter(node)) return {};
+  raft::StepResult result;
+  if (!core_->membership().IsLearner(node)) {
+    result =
+        ChangeMembers({.transition = raft::Transition::kAuto,
+                       .changes = {{.type = raft::MemberChangeType::kAddLearner, .node = node}},
+                       .context = {}});
+  }
+  if (result.outcome == raft::Outcome::kDone && to_promote_.Insert(node)) ports_->Touch(id_);
+  return result;
+}
+
+raft::StepResult Group::RemoveMember(NodeId node) {
+  if (!IsRunning() || !leading_) return {.outcome = raft::Outcome::kNotLeader, .first = {}};
+  to_promote_.Erase(node);
+  return ChangeMembers({.transition = raft::Transition::kAuto,
+                        .changes = {{.type = raft::MemberChangeType::kRemove, .node = node}},
+                        .context = {}});
+}
+
+// A learner that has nearly all entries will soon have the rest. If the learner was created by a
+// message, it is amnesiac until every voter has confirmed that it has forgotten nothing. As a voter
+// that may not vote, it could leave the group without a majority while another member is
+// unavailable.
+void Group::MaybePromote() {
+  if (to_promote_.empty()) return;
+  if (!leading_) return to_promote_.Clear();
+  if (core_->membership().voters.size() >= voters_max_) return;
+  for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
+    // A learner that has never answered may not exist, even if the log is short.
+    const bool answers = peer.progress.match > raft::Index();
+    const bool near = answers && peer.progress.match + kPromoteWithin >= core_->commit();
+    const bool may_vote = near && !peer.progress.amnesiac;
+    if (!peer.progress.learner || !may_vote || !to_promote_.Contains(peer.node)) continue;
+    const raft::StepResult result =
+        ChangeMembers({.transition = raft::Transition::kAuto,
+                       .changes = {{.type = raft::MemberChangeType::kAddVoter, .node = peer.node}},
+                       .context = {}});
+    if (result.outcome == raft::Outcome::kDone) to_promote_.Erase(peer.node);
+    return;  // One change at a time.
+  }
+}
+
+// A voter that has never answered may have no replica, and an amnesiac does not vote. Both need a
+// leader to recover. So a working voter is removed only if a majority of the others can vote.
+bool Group::PreventsElections(const raft::ConfigChange& change) const {
+  if (core_->role().role != raft::Role::kLeader) return false;
+  raft::NodeSet can_vote = {self()};
+  for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
+    if (peer.progress.match > raft::Index() && !peer.progress.amnesiac) can_vote.Insert(peer.node);
+  }
+  raft::NodeSet voters = core_->membership().voters;
+  bool removes_working_voter = false;
+  for (const auto& [type, node] : change.changes) {
+    if (type == raft::MemberChangeType::kAddVoter) {
+      voters.Insert(node);
+    } else if (voters.Erase(node) && can_vote.Contains(node) && ports_->Trusts(node)) {
+      removes_working_voter = true;
+    }
+  }
+  const auto left = std::count_if(voters.begin(), voters.end(),
+                                  [&can_vote](NodeId voter) { return can_vote.Contains(voter); });
+  return removes_working_voter && !voters.empty() &&
+         static_cast<size_t>(left) < raft::MajorityOf(voters.size());
+}
+
+// ---- Recovery by an operator
+
+// Only a leader can end amnesia, and amnesiacs cannot elect one. An operator must end this
+// deadlock, so it is reported.
+void Group::WatchAmnesia() {
+  if (!leader().IsNone() || !core_->GetStatus().hard_state.amnesiac) {
+    return leaderless_amnesia_.reset();
+  }
+  const base::MonotonicTime now = ports_->clock().Now();
+  if (!leaderless_amnesia_) leaderless_amnesia_ = LeaderlessAmnesia{.since = now};
+  if (now - leaderless_amnesia_->since < kAmnesiaReportedAfter) return;
+  if (!std::exchange(leaderless_amnesia_->is_reported, true)) Log().Warning("group.cannot_vote");
+}
+
+bool Group::ResumeVoting() {
+  if (!IsRunning() || !leaderless_amnesia_ || !leaderless_amnesia_->is_reported) return false;
+  leaderless_amnesia_.reset();
+  ports_->Touch(id_);
+  if (Step(raft::EndAmnesia{}).outcome != raft::Outcome::kDone) return false;
+  Log().Warning("group.resumes_voting");
+  return true;
+}
+
+raft::StepResult Group::GoOnAlone() {
+  if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
+  ports_->Touch(id_);
+  return Step(raft::GoOnAlone{.clock = Clock()});
+}
+
+}  // namespace warren::replication
