@@ -43,6 +43,14 @@ if(WARREN_TOGETHER AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage -Wno-maybe-uninitialized)
 endif()
 
+# g++ spends a tenth of its time on its garbage collector. With 3 GiB for each core, it need not collect.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR memory_mib_per_core "${memory_mib} / ${cores}")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND memory_mib_per_core GREATER 3072)
+  add_compile_options(--param=ggc-min-heapsize=2097152)
+endif()
+
 if(WARREN_FUZZ AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "Fuzzing needs clang: use the preset 'fuzz'.")
 endif()

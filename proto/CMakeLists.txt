@@ -8,7 +8,7 @@ protobuf_generate(
   PROTOC_OUT_DIR "${PROJECT_BINARY_DIR}/proto")
 set_target_properties(warren_proto PROPERTIES UNITY_BUILD OFF)  # Their static names are the same.
 target_include_directories(warren_proto SYSTEM PUBLIC "${PROJECT_BINARY_DIR}")
-target_compile_options(warren_proto PRIVATE -w)
+target_compile_options(warren_proto PRIVATE -w -g0)
 target_link_libraries(warren_proto PUBLIC protobuf::libprotobuf)
 add_library(warren::proto ALIAS warren_proto)
 
