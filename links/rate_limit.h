@@ -33,8 +33,8 @@ class RateLimit {
   base::MonotonicTime next_;  // When the next message may be sent if there are no bursts.
 };
 
-// Returns the prefetch count for a link: `prefetch`, but at most `per_second`, unless that is 0 (no
-// rate limit). A `prefetch` of 0 counts as 1000, because the link would otherwise hold the
+// Returns the prefetch count for a link: the smaller of `prefetch` and `per_second`. A `per_second`
+// of 0 means no limit. A `prefetch` of 0 counts as 1000, because the link would otherwise hold the
 // whole source queue in memory while the destination is slow or refuses messages.
 inline uint16_t PrefetchFor(uint32_t per_second, uint16_t prefetch) {
   const uint32_t wanted = prefetch == 0 ? 1000 : prefetch;

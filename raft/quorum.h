@@ -29,7 +29,7 @@ Index CommittedIndex(const NodeSet& voters, AckedFn&& acked) {
     const std::optional<Index> index = acked(voter);
     reached.push_back(index.value_or(Index()));
   }
-  // In ascending order, the first value that a majority has reached.
+  // Returns the smallest of the MajorityOf() largest values.
   std::sort(reached.begin(), reached.end());
   return reached[reached.size() - MajorityOf(reached.size())];
 }

@@ -195,8 +195,8 @@ TEST(NodeTest, AllNodesMayRestartAtOnce) {
   EXPECT_EQ(cluster.Drain(3, kGroup, 1000).seen.size(), 1000u);
 }
 
-// The new replica of the second node could vote. So it helped to elect the third node, which lacked
-// the messages, and they were lost.
+// Regression test: the new replica on node 2 was allowed to vote. It helped to elect node 3, which
+// lacked the messages, so they were lost.
 TEST(NodeTest, ReplicaThatReplacesALostOneDoesNotVote) {
   TestCluster cluster(3);
   ASSERT_THAT(cluster.Declare(kGroup), IsOk());
@@ -283,7 +283,7 @@ TEST(NodeTest, IsolatedLeaderIsReplaced) {
   EXPECT_THAT(cluster.Ready(leader, kGroup), ::warren::testing::IsOkAndHolds(200u));
 }
 
-// The remaining voters could never have elected a leader, because only a leader creates replicas.
+// Without node 2, no leader could be elected: node 3 has no replica, and only a leader creates one.
 TEST(NodeTest, VoterStaysWhileAnotherOneHasNoReplica) {
   TestCluster cluster(3);
   cluster.Stop(3);

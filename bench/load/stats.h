@@ -67,8 +67,8 @@ class Series {
   Counters total() const { return seen_ - before_; }
   double Seconds() const { return static_cast<double>(last_at_ - start_) / 1e9; }
 
-  // The median of a rate over all intervals. If there are enough, omits the first one, in which
-  // connections warm up, and a last one that is shorter.
+  // The median of a rate over all intervals. Omits the first interval (the warm-up) if there are
+  // at least three. Omits the last interval if it is much shorter than the longest.
   double Median(double Interval::*rate) const;
   double Mean(uint64_t Counters::*count) const;
 

@@ -164,7 +164,7 @@ class QueueReconciler final : public CatalogListener {
   std::vector<std::vector<QueueNews>> news_;  // Changes to report, by shard.
   std::vector<GroupId> to_forget_;            // Tombstones for the next ForgetGroups command.
   std::vector<GroupId> deleted_;              // Deleted queues that this node has not recorded yet.
-  // Replicated groups that this node has created since the last tick, and during the tick before.
+  // Replicated groups that this node has created: in the current tick, and in the previous one.
   std::vector<GroupId> just_created_;
   std::vector<GroupId> awaiting_leader_;
   std::vector<Found> found_;

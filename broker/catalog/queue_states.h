@@ -90,7 +90,7 @@ class QueueStates {
   // ---- Configuration. It is independent of the operation: a command that configures a missing
   // group must not prevent the group's creation.
 
-  // Returns false if a command is pending. EndConfiguring() then returns true.
+  // Returns false if a command is already pending; EndConfiguring() will then request another.
   bool BeginConfiguring(GroupId group);
   // Returns whether the queue must be configured again. Requires: a command is pending.
   bool EndConfiguring(GroupId group);

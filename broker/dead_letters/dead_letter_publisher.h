@@ -34,7 +34,7 @@ namespace warren::broker {
 // at-least-once: the source queue keeps the message until all target queues have confirmed it. If a
 // target queue refuses it, or if there is no target queue, the source queue retries later.
 //
-// A target queue is skipped if it would close a dead-letter cycle without a reject (queue::Deaths).
+// A target queue is skipped if the message would cycle forever; see queue::Deaths::IsCycle().
 //
 // While a target queue has no room, dead letters for it wait here. Beyond kRoomBytes, further ones
 // stay in the logs of their source queues, so that a burst loses nothing. If the leader of a source

@@ -41,8 +41,8 @@ Node* Faults::PickFor(FaultKind kind) {
   return kind != FaultKind::kLostLog || CanLoseLog(**found) ? found->get() : nullptr;
 }
 
-// Returns whether all other replicas of the node's groups can vote. A group of three would
-// otherwise have no majority that remembers its promises.
+// Returns whether all other replicas of the node's groups can vote. If one cannot, losing this log
+// would leave a group of three without a majority that can vote.
 bool Faults::CanLoseLog(Node& node) const {
   bool can_lose = true;
   const auto look = [&](const replication::Group& group) {

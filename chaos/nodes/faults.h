@@ -39,7 +39,7 @@ enum class FaultKind : uint8_t {
   kGarbage,  // A block is overwritten.
   kStale,    // A block has its previous content again.
   kCutFile,  // The segment loses its end.
-  kLostLog,  // The node loses its log, but not its identity. Not while another replica cannot vote.
+  kLostLog,  // The node loses its log, but not its identity. Only if all other replicas can vote.
 };
 inline constexpr std::array<std::string_view, 24> kFaultNames = {
     "crash",     "power_loss", "blackout",    "pause",        "partition",   "one_way",

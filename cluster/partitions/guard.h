@@ -19,7 +19,7 @@ namespace warren::cluster {
 //
 //   mode                 with a majority      without one
 //   pause_minority       serves               is fenced
-//   pause_if_all_down    in both cases: as autoheal if it reaches a listed node, otherwise fenced
+//   pause_if_all_down    like autoheal if it reaches a listed node; else fenced, even with majority
 //   autoheal, ignore     serves               is kReduced, after a delay kProvisional
 //
 // A partial partition does not fence nodes that have a majority. A listed node also counts as

@@ -21,7 +21,7 @@ raft::StepResult Group::TransferLeadership(NodeId to) {
   return Step(raft::TransferLeadership{to});
 }
 
-// Groups in memory always have one member, because no other member could rely on it.
+// A group in memory always has one member: other members could not rely on a log in memory.
 raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
   if (!IsRunning() || durability_ == Durability::kInMemory || PreventsElections(change))
     return {.outcome = raft::Outcome::kRefused, .first = {}};
@@ -53,8 +53,8 @@ raft::StepResult Group::RemoveMember(NodeId node) {
 }
 
 // A learner that has nearly all entries will soon have the rest. If the learner was created by a
-// message, it is amnesiac until every voter has confirmed that it has forgotten nothing. As a voter
-// that may not vote, it could leave the group without a majority while another member is
+// message, it is amnesiac until it has heard from every voter, and is not promoted before that. An
+// amnesiac voter cannot vote, so the group could be left without a majority while another member is
 // unavailable.
 void Group::MaybePromote() {
   if (to_promote_.empty()) return;

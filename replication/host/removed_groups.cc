@@ -13,8 +13,8 @@ constexpr uint64_t kLost = uint64_t{1} << 63;  // Above the numbers of all group
 
 }  // namespace
 
-// The group is created before all others. So if it is missing, others may be missing, too. If the
-// log is damaged and may lack groups, it has marked the group as amnesiac.
+// kNodeGroup is created before all other groups. So if it is missing, others may be missing, too.
+// If damage may have destroyed groups, the log's recovery has marked kNodeGroup as amnesiac.
 absl::Status RemovedGroups::Open(log::LogStore* log, const log::RecoveredGroup* found,
                                  Incarnation incarnation) {
   const absl::MutexLock lock(&mutex_);

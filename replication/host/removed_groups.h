@@ -27,21 +27,21 @@ inline constexpr GroupId kNodeGroup(UINT64_MAX);
 // should also add the groups that were only on other nodes.
 //
 // If a node loses its log but not its identity, it may have lost any group. A replica that is
-// created again must not vote like a new one (docs/decisions/0015). Only this node knows of the
-// loss, so it decides, not the node that orders the creation. Thread safety: any thread.
+// created again must not vote like a new one (docs/decisions/0015). This node makes that decision,
+// because the node that orders the creation cannot detect the loss. Thread safety: any thread.
 class RemovedGroups {
  public:
   explicit RemovedGroups(HostBug bug) : bug_(bug) {}
 
-  // `found` is the recovered state of kNodeGroup. If it is null, the group is created. A node that
-  // was started before has then lost its log.
+  // `found` is the recovered state of kNodeGroup. If it is null, Open() creates that group. Null
+  // at any start except the first means that the node has lost its log.
   absl::Status Open(log::LogStore* log, const log::RecoveredGroup* found, Incarnation incarnation);
 
   bool Holds(GroupId group) const;
-  // Returns whether this node may have had a replica of the group that it has lost.
+  // Returns whether this node may have lost a replica of the group.
   bool MayHaveLost(GroupId group) const;
-  // Call after each start of the node, when the application knows that all groups from `first` on
-  // were created after the start. Until then, a node that has lost its log may have lost any group.
+  // Declares that groups numbered `first` or higher did not exist when the node started. Call after
+  // each start. Before this call, MayHaveLost() is true for all groups if the log was lost.
   void SetFirstNew(GroupId first);
   // Records a removed group. Returns RESOURCE_EXHAUSTED if the log has no room at present.
   absl::Status RecordRemoved(GroupId group);
@@ -58,7 +58,7 @@ class RemovedGroups {
   const HostBug bug_;
   log::LogStore* log_ = nullptr;
   mutable absl::Mutex mutex_;
-  // Removed groups, and lost ones at their number + kLost.
+  // The number of each removed group, and number + kLost for each group that may be lost.
   base::IntervalSet gone_ ABSL_GUARDED_BY(mutex_);
   // Recorded as removed for the next start, but still in use.
   base::IntervalSet removed_at_restart_ ABSL_GUARDED_BY(mutex_);

@@ -110,9 +110,9 @@ class Shard final : public GroupPorts, public SessionHost {
   // Call when a group was removed from all its members, which may be other nodes. Optional; see
   // RemovedGroups.
   void AddRemoved(GroupId group) { platform_.removed_groups->Add(group); }
-  // Call after each start of the node, when all groups from `first` on are known to be newer than
-  // the start; see RemovedGroups. Until then, if the node has lost its log, the replicas that it
-  // creates cannot vote before the group has a leader.
+  // Declares that groups numbered `first` or higher did not exist when the node started. Call after
+  // each start; see RemovedGroups. Before this call, a node that has lost its log creates replicas
+  // as amnesiacs: they cannot vote until their group has a leader.
   void SetFirstNewGroup(GroupId first) { platform_.removed_groups->SetFirstNew(first); }
   // Calls Group::ResumeVoting() for all groups. Returns how many replicas vote again.
   size_t ResumeVoting();
