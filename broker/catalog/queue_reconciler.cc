@@ -27,6 +27,9 @@ constexpr absl::Duration kAskPatience = absl::Seconds(30);
 // A queue that does not delete itself within this time may have no majority. As in RabbitMQ.
 constexpr absl::Duration kDeletePatience = absl::Seconds(5);
 
+// Interval of the search for groups without a leader. Ordinary elections take less time.
+constexpr uint64_t kLeaderlessTicks = 5;
+
 // Returns whether the preferred leader should be the node with the fewest queues, instead of the
 // node where the queue is declared.
 std::optional<bool> WantsBalance(const amqp::Table& arguments) {
@@ -161,7 +164,7 @@ std::vector<NodeId> QueueReconciler::Trusted() const {
 void QueueReconciler::Tick() {
   if (!started_) return;
   RecordDeleted();
-  RetryLeaderless();
+  if (++ticks_ % kLeaderlessTicks == 0) CollectLeaderless();
   if (!platform_.catalog->is_alone()) {
     for (const GroupId group : std::exchange(to_delete_, {})) DeleteIfUnused(group);
   }
@@ -281,7 +284,6 @@ void QueueReconciler::OnCreated(GroupId group, const absl::Status& status) {
     // The group has no leader yet. This node has created it and need not wait for an election
     // timeout.
     if (queue.members.size() > 1) {
-      just_created_.push_back(group);
       platform_.node->Post(platform_.node->ShardOfGroup(group), [group](Shard& shard) {
         if (replication::Group* const made = shard.Find(group)) made->StandForElection();
       });
@@ -327,22 +329,6 @@ void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
         if (outcome.error && was_deleted) to_delete_.push_back(group);
         finish();
       });
-}
-
-// A creation succeeds when a majority has replicas. But one of them may be unable to vote, and a
-// member that missed the creation gets no replica while there is no leader. So the creation is
-// repeated until the group has had a leader.
-void QueueReconciler::RetryLeaderless() {
-  const auto create_again = [this](GroupId group) {
-    const QueuePointer* const queue = queues_.FindRecord(group);
-    if (queue != nullptr && !(*queue)->has_moved) Create(*queue, Origin::kMissing);
-  };
-  for (const GroupId group : std::exchange(awaiting_leader_, std::exchange(just_created_, {}))) {
-    platform_.node->Post(platform_.node->ShardOfGroup(group), [=, this](Shard& shard) {
-      const replication::Group* const here = shard.Find(group);
-      if (here != nullptr && !HasHadLeader(*here)) RunSoon([=] { create_again(group); });
-    });
-  }
 }
 
 // ---- Configuring queues -----------------------------------------------------------------------

@@ -133,7 +133,6 @@ class QueueReconciler final : public CatalogListener {
   void OnNotCreated(GroupId group, const absl::Status& status);
   // Call when the creation has succeeded or failed.
   Creating TakeCreating(GroupId group);
-  void RetryLeaderless();
   void Configure(GroupId group);
   void DeleteGroup(cluster::Tombstone tombstone);
   void OnGroupDeleted(const cluster::Tombstone& tombstone, const absl::Status& status);
@@ -141,12 +140,13 @@ class QueueReconciler final : public CatalogListener {
   void RecordDeleted();
   void RunSoon(absl::AnyInvocable<void()> task);
 
-  // queue_reconciler_start.cc: reconciles queues and groups at startup.
+  // queue_reconciler_start.cc: compares queues and groups, at startup and later.
   void Start();
   void CollectGroups();
   void Compare();
   void HandleUnknown(const Found& found);
-  static bool HasHadLeader(const replication::Group& group);
+  void CollectLeaderless();
+  void CreateMissingReplicas(std::vector<GroupId> groups);
   void CheckOwners();
   void DropTransientExchanges();
   void FinishStart();
@@ -164,9 +164,9 @@ class QueueReconciler final : public CatalogListener {
   std::vector<std::vector<QueueNews>> news_;  // Changes to report, by shard.
   std::vector<GroupId> to_forget_;            // Tombstones for the next ForgetGroups command.
   std::vector<GroupId> deleted_;              // Deleted queues that this node has not recorded yet.
-  // Replicated groups that this node has created: in the current tick, and in the previous one.
-  std::vector<GroupId> just_created_;
-  std::vector<GroupId> awaiting_leader_;
+  // By shard: the groups that had no leader at the last search, in ascending order.
+  std::vector<std::vector<GroupId>> leaderless_;
+  uint64_t ticks_ = 0;
   std::vector<Found> found_;
   absl::flat_hash_set<GroupId> quarantined_;
   size_t shards_awaited_ = 0;

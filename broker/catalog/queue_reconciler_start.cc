@@ -1,5 +1,6 @@
-// QueueReconciler: reconciles queues and groups when the node starts.
+// QueueReconciler: compares queues and groups, at startup and later.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/container/btree_set.h"
@@ -46,11 +47,6 @@ void QueueReconciler::DropTransientExchanges() {
   }
 }
 
-// The first entry of a log is written when the group is created, all others by leaders.
-bool QueueReconciler::HasHadLeader(const replication::Group& group) {
-  return group.core() == nullptr || group.core()->last().index > raft::Index(1);
-}
-
 void QueueReconciler::CollectGroups() {
   if (shards_awaited_ > 0) return;
   shards_awaited_ = platform_.node->shards();
@@ -61,7 +57,8 @@ void QueueReconciler::CollectGroups() {
         Found& each = found.emplace_back();
         each.group = group.group();
         each.is_empty = group.Members().empty();
-        each.was_led = HasHadLeader(group);
+        // The first entry of a log is written when the group is created, all others by leaders.
+        each.was_led = group.core() == nullptr || group.core()->last().index > raft::Index(1);
         const QueueMachineType* const type = FindTypeOf(group);
         if (type != nullptr) each.config = type->config(*group.machine());
       });
@@ -108,6 +105,42 @@ void QueueReconciler::Compare() {
     if (IsResponsibleFor(tombstone.members)) DeleteGroup(tombstone);
   }
   FinishStart();
+}
+
+void QueueReconciler::CollectLeaderless() {
+  leaderless_.resize(platform_.node->shards());
+  for (ShardNo no = 0; no < platform_.node->shards(); ++no) {
+    platform_.node->Post(no, [this, no](Shard& shard) {
+      RunSoon([this, no, now = shard.GroupsWithoutLeader()] {
+        const std::vector<GroupId> before = std::exchange(leaderless_[no], now);
+        std::vector<GroupId> both;
+        std::ranges::set_intersection(before, now, std::back_inserter(both));
+        CreateMissingReplicas(std::move(both));
+      });
+    });
+  }
+}
+
+// A member that missed the creation of a group gets its replica from the leader. But the group may
+// need this member to elect a leader, because another member has lost its log and cannot vote.
+void QueueReconciler::CreateMissingReplicas(std::vector<GroupId> groups) {
+  const auto may_create = [this](GroupId group) {
+    const QueuePointer* const queue = queues_.FindRecord(group);
+    return queue != nullptr && !(*queue)->has_moved && (*queue)->members.size() > 1 &&
+           std::ranges::all_of((*queue)->members,
+                               [this](auto member) { return platform_.shard->Trusts(member); });
+  };
+  if (platform_.catalog->is_alone() || std::ranges::none_of(groups, may_create)) return;
+  // An outdated catalog could create replicas on former members, which would elect a second leader.
+  // This command changes nothing, but the catalog is up to date when it has been executed.
+  platform_.catalog->SubmitHere(
+      cluster::ForgetGroups{.groups = {}},
+      [this, may_create, groups = std::move(groups)](const cluster::Outcome& outcome) {
+        if (outcome.error) return;
+        for (const GroupId group : groups) {
+          if (may_create(group)) Create(*queues_.FindRecord(group), Origin::kMissing);
+        }
+      });
 }
 
 // The catalog has no queue for the group.

@@ -23,8 +23,8 @@ namespace warren::cluster {
 //   autoheal, ignore     serves               is kReduced, after a delay kProvisional
 //
 // A partial partition does not fence nodes that have a majority. A listed node also counts as
-// reached if it is reachable through another node. In the modes that fence, a node is fenced from
-// its start until it has had a majority once.
+// reached if it is reachable through another node. In the modes that fence, service_state() is
+// kStarting until the node has had a majority once. Clients are affected only by the order.
 //
 // A node has a majority if it holds the lease and its catalog has applied all changes made before
 // the lease began. The lease expires before the other nodes continue without this one.

@@ -279,6 +279,15 @@ void Shard::Add(std::unique_ptr<Group> group) {
   Touch(id);
 }
 
+// A group without a leader is always awake, so idle groups cost no time here.
+std::vector<GroupId> Shard::GroupsWithoutLeader() const {
+  std::vector<GroupId> found;
+  for (const GroupId id : awake_) {
+    if (groups_.at(id).group->leader().IsNone()) found.push_back(id);
+  }
+  return found;
+}
+
 size_t Shard::ResumeVoting() {
   size_t resumed = 0;
   for (const GroupId id : awake_) resumed += groups_.at(id).group->ResumeVoting() ? 1 : 0;

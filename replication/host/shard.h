@@ -114,6 +114,7 @@ class Shard final : public GroupPorts, public SessionHost {
   // each start; see RemovedGroups. Before this call, a node that has lost its log creates replicas
   // as amnesiacs: they cannot vote until their group has a leader.
   void SetFirstNewGroup(GroupId first) { platform_.removed_groups->SetFirstNew(first); }
+  std::vector<GroupId> GroupsWithoutLeader() const;  // In ascending order.
   // Calls Group::ResumeVoting() for all groups. Returns how many replicas vote again.
   size_t ResumeVoting();
 
