@@ -127,7 +127,7 @@ class CapturesTest : public ApiTest {
   }
 
   // Creates the objects that existed when the responses were captured.
-  void RunBootstrap() {
+  void CreateCapturedObjects() {
     const auto put = [this](const std::string& path, const std::string& body) {
       const Reply reply = Put(path, body);
       ASSERT_TRUE(reply.status == 201 || reply.status == 204) << path << ": " << reply.text;
@@ -249,7 +249,7 @@ class CapturesTest : public ApiTest {
 };
 
 TEST_F(CapturesTest, ObjectsHaveRabbitMqsFields) {
-  RunBootstrap();
+  CreateCapturedObjects();
   const std::map<std::string, int> expected = {
       // Newer versions of RabbitMQ answer the same.
       {"GET /api/connections/nosuch/channels admin ", 404},
@@ -281,7 +281,7 @@ TEST_F(CapturesTest, ObjectsHaveRabbitMqsFields) {
 }
 
 TEST_F(CapturesTest, ResponsesToChangesMatchRabbitMq) {
-  RunBootstrap();
+  CreateCapturedObjects();
   const std::string long_name(300, 'x');
   const std::map<std::string, int> expected = {
       // Newer versions of RabbitMQ answer the same.

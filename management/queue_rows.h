@@ -64,8 +64,8 @@ class QueueReports {
   mutable std::optional<Report> traffic_;
 };
 
-// Creates the objects of queues for responses. Borrows the arguments of the constructor. If its
-// argument `only` is set, Make() must not be called for other queues.
+// Creates the JSON object that describes a queue in responses. Borrows the arguments of the
+// constructor. If `only` is set, Make() must not be called for other queues.
 class QueueRows {
  public:
   QueueRows(const Context& context, const Request& request, const cluster::Queue* only = nullptr)

@@ -76,8 +76,8 @@ class KeyRangeMap {
     return std::prev(pieces_.upper_bound(key))->second.value;
   }
 
-  // A prefix of `keys`. Either none of its keys is in the set (no value), or all are in the set and
-  // have this value. The keys after it may have the same value.
+  // FirstPart() returns a prefix of its argument. Either no key of the prefix is in the set (no
+  // value), or all are in the set and have this value. The next keys may have the same value.
   struct Part {
     KeyRange keys;
     std::optional<Value> value;

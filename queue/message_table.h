@@ -161,8 +161,8 @@ class MessageTable {
   // Calls visit(place, count) for the part of `keys` in each chunk.
   using Visit = absl::FunctionRef<void(const Place&, uint64_t)>;
   void ForEachPart(KeyRange keys, Visit visit) const;
-  // Returns the longest run of positions that begins at `place` and has a constant step. The
-  // positions are encoded as numbers. The run does not extend beyond the chunk.
+  // Returns the longest run of positions that begins at `place` and has a constant step, within
+  // one chunk. MessageChunk::PositionOf() converts the run's values to positions.
   static Column::Stretch PositionsAt(const Place& place);
 
   void SealOpenChunk();

@@ -40,7 +40,7 @@ class QueueStates {
   struct Creating {
     QueuePointer queue;
     Origin origin = Origin::kDeclared;
-    // Declarations that wait for the group, each with DeclaredQueue::made.
+    // The declarations that wait for the group: the callback, and whether it created the queue.
     std::vector<std::pair<DeclaredFn, bool>> waiting = {};
     // Set if the queue was deleted during the creation.
     std::optional<cluster::Tombstone> tombstone = {};

@@ -36,9 +36,9 @@ namespace warren::broker {
 //
 // A target queue is skipped if the message would cycle forever; see queue::Deaths::IsCycle().
 //
-// While a target queue has no room, dead letters for it wait here. Beyond kRoomBytes, further ones
-// stay in the logs of their source queues, so that a burst loses nothing. If the leader of a source
-// queue changes, at-most-once dead letters in its log are dropped. A target is stuck if it has
+// While a target queue has no room, dead letters for it wait here. Once kRoomBytes wait, new ones
+// stay in the logs of their source queues, so that a burst loses nothing. At-most-once dead letters
+// that wait in such a log are dropped if the queue's leader changes. A target is stuck if it has
 // accepted nothing for kStuckAfter; its dead letters then do not count towards kRoomBytes. Once
 // kWaitingBytesMax bytes wait in total, new dead letters for stuck targets are dropped
 // (at-most-once) or retried by their source queues (at-least-once).

@@ -82,7 +82,7 @@ std::unique_ptr<replication::StateMachine> World::MakeMachine(Node& node,
   return std::make_unique<WatchedMachine>(setup_.queues, node.id(), group, this);
 }
 
-// Like broker::QueueReconciler, which asks the catalog.
+// In a real cluster, broker::QueueReconciler does this, with the catalog's next group number.
 void World::OnStarted(Node& node) { node.shard(0).SetFirstNewGroup(NextGroup()); }
 
 void World::OnPass(Node& node, replication::Shard& shard) {

@@ -24,7 +24,7 @@ namespace warren::cluster {
 //
 // A partial partition does not fence nodes that have a majority. A listed node also counts as
 // reached if it is reachable through another node. In the modes that fence, service_state() is
-// kStarting until the node has had a majority once. Clients are affected only by the order.
+// kStarting until the first majority, but only a ChangeServiceState order disconnects clients.
 //
 // A node has a majority if it holds the lease and its catalog has applied all changes made before
 // the lease began. The lease expires before the other nodes continue without this one.

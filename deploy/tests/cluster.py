@@ -104,7 +104,7 @@ def _suffer(pods):
 
 
 def _stop_at_once(pods, kubectl):
-    """With the label, a pod stops although queues need it because another pod is missing."""
+    """Kills one pod, so that queues need a second pod. With the label warren/stop-now, the second pod stops anyway."""
     pods.pods[2].kill()
     _read_manual("Why does a pod stay in the state Terminating?", kubectl)
     pods.pods[1].delete()

@@ -1,8 +1,8 @@
 """Simulates the parts of Kubernetes that a StatefulSet needs. Pods run with podman, from the rendered template, each on
 a separate host.
 
-Simulates of the kubelet: volumes, environment, names of pods, security context, probes, preStop and grace period. Of the
-controllers: ordinals, rolling updates, scaling, and a service that leads to pods that are ready.
+Simulated functions of the kubelet: volumes, environment, pod names, security context, probes, preStop, grace period.
+Simulated functions of the controllers: ordinals, rolling updates, scaling, and a service that routes to ready pods.
 """
 
 import http.client
@@ -162,8 +162,8 @@ class Pod(Container):
 
 
 class StatefulSet:
-    """The set of rendered manifests, and the service in front of it. `user` is the name and the password for AMQP;
-    by default those of the chart's secret."""
+    """The StatefulSet that the rendered manifests define, and its service. `user` is the name and the password for
+    AMQP; by default those of the chart's secret."""
 
     def __init__(self, manifests, network, folder, image, user=None):
         self.manifests = manifests

@@ -139,7 +139,7 @@ def try_broker(start):
     _, two, three = nodes.values()
 
     # "ok" means that a majority has created the queue. Nodes that have just started may not be connected
-    # yet. The queue is declared on each node, so that all have a replica, and each may fail.
+    # yet. Declaring the queue on each node ensures that all have a replica before one of them is killed.
     for node in nodes.values():
         node.expect("declare orders", "ok")
     two.expect("get orders", "empty")

@@ -47,7 +47,7 @@ bool RemovedGroups::MayHaveLost(GroupId group) const {
 void RemovedGroups::SetFirstNew(GroupId first) {
   const absl::MutexLock lock(&mutex_);
   const uint64_t found = gone_.EraseRange(kLost + first.value(), base::IntervalSet::kPositionMax);
-  // If the log has no room now, the next record of a removed group contains the change.
+  // If the log has no room now, the change is stored when the next removal is recorded.
   if (found > 0) Write(gone_).IgnoreError();
 }
 

@@ -33,8 +33,8 @@ class RemovedGroups {
  public:
   explicit RemovedGroups(HostBug bug) : bug_(bug) {}
 
-  // `found` is the recovered state of kNodeGroup. If it is null, Open() creates that group. Null
-  // at any start except the first means that the node has lost its log.
+  // `found` is the recovered state of kNodeGroup. If it is null, Open() creates that group. If it
+  // is null although the node has started before, the node has lost its log.
   absl::Status Open(log::LogStore* log, const log::RecoveredGroup* found, Incarnation incarnation);
 
   bool Holds(GroupId group) const;

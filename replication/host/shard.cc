@@ -258,7 +258,7 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
     WARREN_RETURN_IF_ERROR(platform_.removed_groups->RecordRemovedAtRestart(spec.group));
   }
   // A lost replica may have voted and acknowledged entries, so the new one must not vote yet. If
-  // the other members have no entries either, they can elect a leader without it.
+  // the group is in fact new, the other members can elect a leader without this replica.
   const bool may_be_old =
       spec.voters.size() > 1 && platform_.removed_groups->MayHaveLost(spec.group);
   WARREN_ASSIGN_OR_RETURN(

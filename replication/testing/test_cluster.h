@@ -38,7 +38,7 @@ class TestCluster {
   absl::Status TryStart(uint64_t node);
   void Stop(uint64_t node);
   void Wipe(uint64_t node);     // Deletes the node's data. Requires: the node is stopped.
-  void LoseLog(uint64_t node);  // The same, except for the node's identity.
+  void LoseLog(uint64_t node);  // Like Wipe(), but keeps the node's identity.
   bool IsUp(uint64_t node) const { return nodes_[node - 1] != nullptr; }
   Node& operator[](uint64_t node) { return *nodes_[node - 1]; }
   std::string DirectoryOf(uint64_t node) const;
