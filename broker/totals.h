@@ -85,8 +85,8 @@ struct QueueRow {
   LogPositions log;
 };
 
-// Returns how many members the queue lacks in a cluster with this number of nodes. Members on
-// unavailable nodes count; those that are still copying the queue do not.
+// Returns how many members the queue lacks in a cluster with this number of nodes. A member on an
+// unavailable node counts as present. A member that is still copying the queue counts as missing.
 inline uint64_t MissingMembers(const cluster::Queue& queue, uint64_t voters, uint64_t nodes) {
   const uint64_t target = std::min<uint64_t>(queue.target_group_size, nodes);
   return target > voters ? target - voters : 0;

@@ -9,7 +9,7 @@ namespace warren::cli {
 
 // Returns all commands in the order of the help.
 const std::vector<CommandGroup>& AllCommands();
-// Returns the commands of rabbitmq-plugins, such as `list`. warrenctl does not have them.
+// Returns the commands that the program has when it is run as rabbitmq-plugins, such as `list`.
 const std::vector<CommandGroup>& AllPluginCommands();
 
 // Each group has a file in commands/.

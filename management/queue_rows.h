@@ -32,9 +32,9 @@ class VisibleVhosts {
 };
 
 // Lengths and message counters of queues. A queue's leader knows its length, and the nodes of its
-// clients have the counters. Requests these data from all nodes when they are needed for the first
-// time, so a list of names needs no requests. `only`: limits the data to one queue. Borrows the
-// arguments of the constructor.
+// clients have the counters. This class fetches the data from all nodes on first use. So listing
+// only the names of queues contacts no other node. `only`: limits the data to one queue. Borrows
+// the arguments of the constructor.
 class QueueReports {
  public:
   QueueReports(const Context& context, const Request& request, const cluster::Queue* only = nullptr)

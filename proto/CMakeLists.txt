@@ -6,14 +6,15 @@ protobuf_generate(
   LANGUAGE cpp
   OUT_VAR generated
   PROTOC_OUT_DIR "${PROJECT_BINARY_DIR}/proto")
-set_target_properties(warren_proto PROPERTIES UNITY_BUILD OFF)  # Their static names are the same.
+# No unity build, because the generated files define static objects with the same names.
+set_target_properties(warren_proto PROPERTIES UNITY_BUILD OFF)
 target_include_directories(warren_proto SYSTEM PUBLIC "${PROJECT_BINARY_DIR}")
 target_compile_options(warren_proto PRIVATE -w -g0)
 target_link_libraries(warren_proto PUBLIC protobuf::libprotobuf)
 add_library(warren::proto ALIAS warren_proto)
 
-# Contracts with a gRPC service. They are a separate library, so that users of the catalog do not
-# link gRPC.
+# Each .proto file that defines a gRPC service is a separate library, so that users of the catalog
+# do not link gRPC.
 set(generated_services)
 foreach(contract IN ITEMS admin peer_call)
   set(target warren_${contract}_proto)
@@ -37,7 +38,7 @@ foreach(contract IN ITEMS admin peer_call)
   add_library(warren::${contract}_proto ALIAS ${target})
   list(APPEND generated_services ${messages} ${service})
 endforeach()
-target_link_libraries(warren_peer_call_proto PUBLIC warren_proto)  # For the imported contracts.
+target_link_libraries(warren_peer_call_proto PUBLIC warren_proto)  # For the files that it imports.
 
 # Needed by clang-tidy.
 add_custom_target(proto_generated DEPENDS ${generated} ${generated_services})

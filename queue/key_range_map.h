@@ -1,5 +1,5 @@
-// KeyRangeMap: a set of keys with a value for each, for values that are equal for long runs of
-// keys.
+// KeyRangeMap: a map from keys to values. It needs little memory if long runs of keys have the same
+// value.
 #pragma once
 
 #include <algorithm>

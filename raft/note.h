@@ -76,7 +76,7 @@ enum class NoteKind : uint8_t {
   kLeaderForgotten,       // peer.
   kForgetRefused,         // Refused because reads rely on the leader's lease.
   kReadNoLeader,
-  // peer, index: this member has acknowledged entries up to `index`, and lacks some of them.
+  // peer (the leader), index: our log ends before `index`, which we had acknowledged.
   kAmnesiaFound,
   kAmnesiaCured,
 };

@@ -1,4 +1,4 @@
-// Machine: a simulated node that runs only a log: its disk, its clock and its process.
+// Machine: a simulated node with a disk, a clock and a process. The process runs only a log.
 #pragma once
 
 #include <cstdint>
@@ -54,7 +54,7 @@ class Machine final : public log::LogListener {
   // no lock. Simulates a concurrent writer thread.
   void set_meanwhile(std::function<void()> meanwhile) { meanwhile_ = std::move(meanwhile); }
 
-  // The error that the log's listener has found.
+  // The first error that OnCompleted() or OnFailed() has detected.
   const std::optional<std::string>& fault() const { return fault_; }
 
   void OnCompleted(std::span<const log::Completion> completions) override;

@@ -20,7 +20,7 @@ namespace warren::cluster {
 //   mode                 with a majority      without one
 //   pause_minority       serves               is fenced
 //   pause_if_all_down    like autoheal if it reaches a listed node; else fenced, even with majority
-//   autoheal, ignore     serves               is kReduced, after a delay kProvisional
+//   autoheal, ignore     serves               is kReduced at first, and kProvisional after a delay
 //
 // A partial partition does not fence nodes that have a majority. A listed node also counts as
 // reached if it is reachable through another node. In the modes that fence, service_state() is

@@ -42,7 +42,7 @@ for (const file of process.argv.slice(3)) {
       const Kind = await kindOf(object);
       const unread = new Set();
       const parts = Object.entries(object).map(([key, each]) => [key, watched(each, key, unread)]);
-      // The constructor copies what it is given, field by field.
+      // Does not pass the object to the constructor, which would copy each field and so mark it as read.
       Object.assign(new Kind(), Object.fromEntries(parts)).validate();
       if (unread.size > 0) throw new Error(`there is no field ${[...unread].join(", ")}`);
     } catch (error) {
