@@ -159,11 +159,11 @@ class CyclesTest(LintTest):
         self.assertEqual(self.faults(files), [])
 
     def test_unnecessary_exceptions_are_reported(self):
-        up = '#include "broker/peer.h"\n'
-        down = '#include "broker/access/authorizer.h"\n'
-        files = {"broker/access/authorizer.h": up, "broker/peer.h": "", "broker/broker.h": down}
+        up = '#include "chaos/sim/world.h"\n'
+        down = '#include "chaos/sim/faults/fault.h"\n'
+        files = {"chaos/sim/faults/fault.h": up, "chaos/sim/world.h": "", "chaos/sim/nemesis.h": down}
         self.assertEqual(self.faults(files), [])
-        files["broker/broker.h"] = ""
+        files["chaos/sim/nemesis.h"] = ""
         self.assertEqual(self.faults(files), ["tools/lint/floors.py:1 [cycles]"])
 
 
