@@ -45,6 +45,7 @@ TEST(BrokerSimTest, NodesMergeWhatTheyDefinedAlone) {
   for (const auto mode : {cluster::PartitionMode::kAutoheal, cluster::PartitionMode::kIgnore}) {
     BrokerSetup setup = DrawSetup(1);
     setup.nodes = 3;
+    setup.every = {};  // If a node could lose data, users would declare only quorum queues.
     setup.partitions.mode = mode;
     World world(setup, nullptr);
     ASSERT_TRUE(world.Prepare());
