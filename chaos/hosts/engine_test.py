@@ -18,6 +18,7 @@ import power
 import scenario
 import selection
 import wire
+from checks import slowdown
 from faults import partition
 from ledger import Ledger, Reception
 from links import between
@@ -211,6 +212,20 @@ class LinkTest(unittest.TestCase):
         link.judge([{"type": "queue", "status": "error"}], 19)
         link.judge(running, 30)
         self.assertEqual(record.false_running, {(10, "l-queue"): 4, (15, "l-queue"): 3})
+
+
+class SlowdownTest(unittest.TestCase):
+    def percent(self, waits):
+        return slowdown.measure(types.SimpleNamespace(record=types.SimpleNamespace(waits=waits)))[0]
+
+    def test_growing_waits_are_measured(self):
+        self.assertEqual(self.percent([0.01] * 80 + [0.03] * 20), 200)
+
+    def test_single_waits_and_times_without_confirms_are_ignored(self):
+        self.assertEqual(self.percent([0.01] * 99 + [1.0] + [0] * 50), 0)
+
+    def test_very_short_waits_are_equal(self):
+        self.assertEqual(self.percent([0.001] * 80 + [0.004] * 20), 0)
 
 
 class PartitionTest(unittest.TestCase):
