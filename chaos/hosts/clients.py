@@ -46,19 +46,20 @@ class Publisher(Worker):
     `goes_to` is the queue in which consumers find the messages, if it is not the one they are sent to. Without an
     `exchange`, they are sent to the queue itself."""
 
-    def __init__(self, nodes, first, ledger, queue, rate=0, window=100, goes_to=None, exchange=""):
+    def __init__(self, nodes, first, ledger, queue, rate=0, window=100, goes_to=None, exchange="", priority=None):
         super().__init__(nodes, first)
         self._ledger, self._queue, self._goes_to = ledger, queue, goes_to or queue
         self._rate, self._window = rate, window
-        self._name = f"publisher {first}"
-        head = wire.encode_header(ledger.body_bytes, {"delivery-mode": 2})
+        self.name = f"publisher {first}"
+        properties = {"delivery-mode": 2} if priority is None else {"delivery-mode": 2, "priority": priority}
+        head = wire.encode_header(ledger.body_bytes, properties)
         body = wire.frame(wire.BODY, 1, bytes(ledger.body_bytes))
         self._before = (wire.method_frame(1, "basic.publish", {"exchange": exchange, "routing-key": queue})
                         + wire.frame(wire.HEADER, 1, head) + body[:7])
 
     async def work(self, channel):
         await channel.ask("confirm.select", {}, "confirm.select-ok")
-        stream = self._ledger.open_stream(self._goes_to, self._name)
+        stream = self._ledger.open_stream(self._goes_to, self.name)
         waiting = {}  # Delivery tag -> when it was published. The message number is the tag - 1.
 
         def confirm(tag, multiple, accepted):
