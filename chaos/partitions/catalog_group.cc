@@ -24,8 +24,10 @@ CatalogGroup::CatalogGroup(World& world)
 void CatalogGroup::Start() { Tick(); }
 
 void CatalogGroup::Propose(size_t from, decltype(LogEntry::what) what) {
-  const bool is_step = std::holds_alternative<cluster::HealingEntry>(what);
-  if (is_step && rng_.OneIn(kStragglersOneIn)) stragglers_.push_back(what);
+  if (const auto* const step = std::get_if<cluster::HealingEntry>(&what)) {
+    if (rng_.OneIn(kStragglersOneIn)) stragglers_.push_back(what);
+    if (std::holds_alternative<cluster::HandOverOverlay>(*step)) hand_overs_.push_back(what);
+  }
   world_.timeline.In(DrawUpTo(rng_, world_.setup.delay_max), [this, from, what = std::move(what)] {
     const bool is_known = leader_.has_value() && world_.AreInContact(from, *leader_);
     if (is_known) Receive(*leader_, what);
@@ -93,6 +95,12 @@ void CatalogGroup::Commit(const decltype(LogEntry::what)& what) {
     std::swap(stragglers_[rng_.Below(stragglers_.size())], stragglers_.back());
     Receive(*leader_, stragglers_.back());
     stragglers_.pop_back();
+  }
+  // Few stragglers wait until the next round, in which an old hand-over could do harm.
+  const bool awaits_hand_overs =
+      std::holds_alternative<cluster::Healing::Stopping>(truth_.healing().phase());
+  if (awaits_hand_overs && !hand_overs_.empty() && rng_.OneIn(kStragglersOneIn)) {
+    Receive(*leader_, hand_overs_[rng_.Below(hand_overs_.size())]);
   }
   if (truth_.healing().history().size() > decided) {
     world_.service.Decided(truth_.healing().history().back());

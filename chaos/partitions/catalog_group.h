@@ -45,6 +45,7 @@ class CatalogGroup {
   std::optional<size_t> leader_;
   std::vector<LogEntry> log_;
   std::vector<decltype(LogEntry::what)> stragglers_;
+  std::vector<decltype(LogEntry::what)> hand_overs_;  // Of all rounds; some are repeated later.
   Replica truth_;
 };
 

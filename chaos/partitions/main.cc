@@ -11,7 +11,7 @@ int main(int argc, char** argv) {
       "Simulates network partitions of clusters and their healing. Each seed runs in one thread.";
   program.figures = "partition.sim";
   program.bugs = cluster::kPartitionPlantedBugNames;
-  program.planted_seeds_max = 2000;  // Late overlays of an abandoned healing are rare.
+  program.planted_seeds_max = 2000;
   program.run = [](uint64_t seed, size_t bug, const sim::SeedTrace& trace) {
     partition_sim::PartitionSetup setup = partition_sim::DrawSetup(seed);
     setup.bug = static_cast<cluster::PartitionPlantedBug>(bug);
