@@ -66,26 +66,27 @@ export function logout(why = "", notifiesOtherTabs = true) {
   if (notifiesOtherTabs) channel?.postMessage({ kind: "logout" });
 }
 
-function askOtherTabs(): Promise<string | null> {
+// Resolves when another tab has sent its token. Stays pending while no other tab is logged in.
+function askOtherTabs(): Promise<string> {
   return new Promise((resolve) => {
-    if (!channel) return resolve(null);
-    const give = (value: string | null) => {
-      channel.removeEventListener("message", listen);
-      resolve(value);
-    };
     const listen = (event: MessageEvent) => {
-      if (event.data?.kind === "token") give(event.data.token);
+      if (event.data?.kind !== "token") return;
+      channel?.removeEventListener("message", listen);
+      resolve(event.data.token);
     };
-    channel.addEventListener("message", listen);
-    channel.postMessage({ kind: "ask" });
-    setTimeout(() => give(null), 150);
+    channel?.addEventListener("message", listen);
+    channel?.postMessage({ kind: "ask" });
   });
 }
 
-// Logs in again after a reload, or in a new tab.
+// Logs in again after a reload, or in a new tab. If the other tabs answer late, the login form is shown until then.
 export async function restore(): Promise<void> {
-  const known = sessionStorage.getItem(KEY) ?? (await askOtherTabs());
-  if (known) await check(known);
+  const stored = sessionStorage.getItem(KEY);
+  if (stored) return void (await check(stored));
+  const answer = askOtherTabs();
+  const early = await Promise.race([answer, new Promise<void>((done) => setTimeout(done, 150))]);
+  if (early) await check(early);
+  else void answer.then((late) => token ?? check(late));
 }
 
 channel?.addEventListener("message", (event) => {

@@ -57,6 +57,23 @@ story(
 );
 
 story(
+  "a new tab is logged in even if the other tab answers late",
+  async ({ page, open, context, cluster }) => {
+    await open("#/queues");
+    await title(page, "Queues");
+    await page.evaluate(() => {
+      const post = BroadcastChannel.prototype.postMessage;
+      BroadcastChannel.prototype.postMessage = function (message) {
+        setTimeout(() => post.call(this, message), 1000);
+      };
+    });
+    const other = await context.newPage();
+    await other.goto(`${cluster.nodes[0].url}/#/exchanges`);
+    await title(other, "Exchanges");
+  },
+);
+
+story(
   "a password that is changed ends the session",
   async ({ page, open, call }) => {
     await call("PUT", "/api/users/temporary", { password: "first", tags: "monitoring" });
