@@ -61,8 +61,14 @@ absl::Status Broker::TransferLeadership(const cluster::Queue& queue, NodeId to) 
   raft::Outcome outcome = raft::Outcome::kNotLeader;
   const auto ask = [&](Shard& shard) {
     replication::Group* const group = shard.Find(queue.group);
-    if (group == nullptr || !group->leads()) return;
-    outcome = to == shard.self() ? raft::Outcome::kDone : group->TransferLeadership(to).outcome;
+    if (group == nullptr || !group->leads()) {
+      outcome = raft::Outcome::kNotLeader;
+    } else if (to == shard.self()) {
+      outcome = raft::Outcome::kDone;
+    } else {
+      // A transfer blocks publishers, so it is not started if the target is unreachable.
+      outcome = shard.Trusts(to) ? group->TransferLeadership(to).outcome : raft::Outcome::kRefused;
+    }
   };
   node_->Do(node_->ShardOfGroup(queue.group), ask);
   if (outcome == raft::Outcome::kNotLeader) {
@@ -71,12 +77,14 @@ absl::Status Broker::TransferLeadership(const cluster::Queue& queue, NodeId to) 
   }
   if (outcome != raft::Outcome::kDone) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "queue '", queue.name, "' has no member on that node that could become its leader"));
+        "queue '", queue.name, "' has no running member on that node that could become its leader"));
   }
   if (to == node_->identity().node) return absl::OkStatus();
+  // A member that was just added ignores the request until it has applied its own promotion and may
+  // vote. The leader then cancels the transfer, so it is requested again.
   const bool is_over = AwaitUntil(kTransferPatience, [&] {
-    const auto view = LookAtGroup(queue.group);
-    return !view || !view->leads;
+    node_->Do(node_->ShardOfGroup(queue.group), ask);
+    return outcome == raft::Outcome::kNotLeader;
   });
   return is_over ? absl::OkStatus()
                  : absl::UnavailableError(absl::StrCat("the new leader of queue '", queue.name,

@@ -100,6 +100,16 @@ class ClusterTest(unittest.TestCase):
         self.assertIn("no other member", kept[0]["result"])
         self.assertIn("warren@a", self.ctl("a", "add_member", "small", "d", code=65))
 
+    def test_a_member_can_lead_as_soon_as_it_was_added(self):
+        """The new member ignores a request to lead in about one of three rounds."""
+        self.declare("a", "moved")
+        for _ in range(6):
+            self.ctl("a", "delete_member", "moved", "c")
+            self.ctl("a", "add_member", "moved", "c")
+            for node in "ca":
+                self.ctl("a", "transfer_leadership", "moved", node)
+                self.assertEqual(self.leader("moved"), f"warren@{node}")
+
     def test_leaders_are_spread(self):
         for number in range(6):
             self.declare("a", f"spread-{number}")
