@@ -55,6 +55,11 @@ absl::Status LogEngine::Impl::Open(Recovery* recovery) {
     for (const auto& [no, group] : groups_.groups()) {
       raft::HardState forgetful = group->hard_state();
       forgetful.amnesiac = true;
+      // The frame with the latest term may be lost, although entries of that term remain.
+      if (forgetful.term < group->Last().term) {
+        forgetful.term = group->Last().term;
+        forgetful.vote = {};
+      }
       group->SetHardState(forgetful);
     }
   }

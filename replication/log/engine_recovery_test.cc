@@ -174,6 +174,19 @@ TEST_F(LogRecoveryTest, LogWithoutAWatermarkFileIsNotTrusted) {
   EXPECT_TRUE(log_.recovery.whole) << log_.recovery.why_not_whole;
 }
 
+// The entries lack the hard state with their term, as if its frame were lost.
+TEST_F(LogRecoveryTest, ALostTermIsTakenFromTheLastEntry) {
+  ASSERT_THAT(log_.Append(7, MakeEntries(10, 11, 5)), IsOk());
+  log_.WriteAll();
+  log_.Close();
+  std::filesystem::remove(Folder() + "/watermark");
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_THAT(log_.Open(), IsOk());
+    EXPECT_TRUE(log_.Recovered(7)->hard_state.amnesiac);
+    EXPECT_EQ(log_.Recovered(7)->hard_state.term, raft::Term(5));
+  }
+}
+
 TEST_F(LogRecoveryTest, SegmentWithoutHeadersIsSetAside) {
   log_.Close();
   const std::string path = Folder() + "/segment-000001.log";
