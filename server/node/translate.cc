@@ -284,6 +284,8 @@ replication::NodeConfig NodeConfigOf(const Config& config) {
   to.shards = static_cast<replication::ShardNo>(config.node.shards);
   to.log.segment_bytes = static_cast<uint32_t>(config.storage.segment_bytes);
   to.log.round_bytes_max = std::min(to.log.round_bytes_max, size_t{to.log.segment_bytes} / 8);
+  size_t& write_bytes_max = to.host.group.write_bytes_max;
+  write_bytes_max = std::min(write_bytes_max, size_t{to.log.segment_bytes} / 8);
   to.log.segments_kept = config.storage.segments_kept;
   to.log.segments_max = config.storage.segments_max;
   to.log.memory_bytes = config.storage.memory_bytes;

@@ -136,5 +136,11 @@ TEST(TranslateTest, TranslatedConfigurationIsValid) {
   EXPECT_THAT(NodeConfigOf(Completed({})).Faults(), IsEmpty());
 }
 
+TEST(TranslateTest, SmallSegmentsAreValid) {
+  Config config = Completed({});
+  config.storage.segment_bytes = 6 << 20;
+  EXPECT_THAT(NodeConfigOf(config).Faults(), IsEmpty());
+}
+
 }  // namespace
 }  // namespace warren::server
