@@ -115,19 +115,22 @@ void ExchangeLink::Consume() {
                         [this] { ChooseSuffix(); }));
 }
 
+// If a set-up was interrupted, both exchanges exist, and either one may be the one that works. So
+// neither is deleted before the other has all bindings.
 void ExchangeLink::ChooseSuffix() {
-  channels_->ProbeExchange(ExchangeName('A'), [this](bool exists) {
-    suffix_ = exists ? 'B' : 'A';
-    DeclareExchange();
+  is_bound_ = false;
+  bound_.clear();
+  channels_->ProbeExchange(ExchangeName('A'), [this](bool has_a) {
+    suffix_ = has_a ? 'B' : 'A';
+    if (!has_a) return DeclareExchange();
+    channels_->ProbeExchange(ExchangeName('B'), [this](bool has_b) {
+      if (!has_b) return DeclareExchange();
+      Bind([this] { ChooseSuffix(); });  // The second round removes outdated bindings of B.
+    });
   });
 }
 
 void ExchangeLink::DeclareExchange() {
-  amqp::client::Channel& commands = channels_->commands();
-  // An interrupted set-up may have left this exchange, with outdated bindings.
-  commands.DeleteExchange(ExchangeName(suffix_), {},
-                          channels_->OrFail(absl::StrCat("cannot delete the internal exchange '",
-                                                         ExchangeName(suffix_), "'")));
   ExchangeSpec spec(ExchangeName(suffix_), "x-federation-upstream");
   spec.internal = true;
   spec.auto_delete = true;
@@ -139,8 +142,8 @@ void ExchangeLink::DeclareExchange() {
     spec.arguments.Set("x-downstream-name", data_->cluster);
     spec.arguments.Set("x-downstream-vhost", data_->vhost);
   }
-  commands.DeclareExchange(spec, [this](const absl::StatusOr<Reply>& reply) {
-    if (reply.ok()) return Bind();
+  channels_->commands().DeclareExchange(spec, [this](const absl::StatusOr<Reply>& reply) {
+    if (reply.ok()) return Bind([this] { FinishSetUp(); });
     if (IsError(reply.status(), amqp::ReplyCode::kCommandInvalid) ||
         IsError(reply.status(), amqp::ReplyCode::kPreconditionFailed)) {
       features_->lacks_exchange_type = true;  // The next attempt declares a fanout.
@@ -151,21 +154,24 @@ void ExchangeLink::DeclareExchange() {
   });
 }
 
-void ExchangeLink::Bind() {
+// Binds the chosen exchange, and then deletes the other one.
+void ExchangeLink::Bind(LinkChannels::Next next) {
   amqp::client::Channel& commands = channels_->commands();
   commands.Bind(BindingSpec(ExchangeName(suffix_), queue_, ""),
                 channels_->OrFail(absl::StrCat("cannot bind the upstream queue '", queue_, "'")));
   is_bound_ = true;
   UpdateBindings();
   const char old = suffix_ == 'A' ? 'B' : 'A';
-  commands.DeleteExchange(
-      ExchangeName(old), {},
-      channels_->OrFail(
-          absl::StrCat("cannot delete the internal exchange '", ExchangeName(old), "'"), [this] {
-            next_check_ = run_->Now() + kCheckInterval;
-            run_->SetRunning();
-            OnWake();
-          }));
+  commands.DeleteExchange(ExchangeName(old), {},
+                          channels_->OrFail(absl::StrCat("cannot delete the internal exchange '",
+                                                         ExchangeName(old), "'"),
+                                            std::move(next)));
+}
+
+void ExchangeLink::FinishSetUp() {
+  next_check_ = run_->Now() + kCheckInterval;
+  run_->SetRunning();
+  OnWake();
 }
 
 // ---- Bindings -----------------------------------------------------------------------------------

@@ -62,7 +62,8 @@ class ExchangeLink final : public links::LinkLogic {
   void Consume();
   void ChooseSuffix();
   void DeclareExchange();
-  void Bind();
+  void Bind(LinkChannels::Next next);
+  void FinishSetUp();
 
   amqp::Table QueueArguments() const;
   void UpdateBindings();

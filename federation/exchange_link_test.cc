@@ -139,6 +139,35 @@ TEST_F(ExchangeLinkTest, ANewLinkDeliversWaitingMessagesAndReplacesBindings) {
   EXPECT_EQ(west_.server.Ready("q"), 1u);
 }
 
+// The exchange B works, and an interrupted set-up has left the exchange A without bindings.
+class InterruptedSetUpTest : public ExchangeLinkTest {
+ protected:
+  InterruptedSetUpTest() {
+    west_.Bind("x", "q", "old");
+    for (int connection = 0; connection < 2; ++connection) {
+      west_.LinkExchange(&east_, "x", {});
+      west_.incoming.clear();
+    }
+    east_.DeclareExchange("federation: x -> west A");
+  }
+};
+
+TEST_F(InterruptedSetUpTest, ASecondFailureKeepsTheBindings) {
+  east_.server.authorizer.Forbid(broker::Right::kRead, "x");
+  EXPECT_FALSE(west_.LinkExchange(&east_, "x", {}).run->is_running);
+  Publish("old");
+  EXPECT_EQ(east_.server.Ready("federation: x -> west") + west_.server.Ready("q"), 1u);
+}
+
+TEST_F(InterruptedSetUpTest, TheNextSetUpRemovesOutdatedBindings) {
+  west_.Bind("x", "q", "new");
+  west_.client->Call<amqp::QueueUnbindOk>(
+      1, amqp::QueueUnbind{.queue = "q", .exchange = "x", .routing_key = "old"});
+  ASSERT_TRUE(west_.LinkExchange(&east_, "x", {}).run->is_running);
+  ASSERT_THAT(east_.BindingsFrom("x"), SizeIs(1));
+  EXPECT_EQ(east_.BindingsFrom("x").front()->key, "new");
+}
+
 TEST_F(ExchangeLinkTest, EachMessageArrivesOnceWhateverFails) {
   constexpr int kSteps = 3000;
   west_.Bind("x", "q", "#");
