@@ -16,21 +16,20 @@ constexpr absl::Duration kTimeout = absl::Seconds(5);  // For the answer of the 
 // Sends requests on the node's first shard, whose thread stores the answers.
 class BrokerDemand final : public QueueDemand {
  public:
-  BrokerDemand(broker::Broker* broker, const cluster::Queue& queue)
-      : broker_(*broker), group_(queue.group), members_(queue.members) {}
+  BrokerDemand(replication::ShardedNode* node, const cluster::Queue& queue)
+      : node_(*node), group_(queue.group), members_(queue.members) {}
 
   void Refresh() override {
     if (state_->is_asking.exchange(true)) return;
-    broker_.node().Post(
-        0, [state = state_, group = group_, members = members_](replication::Shard& shard) {
-          shard.Ask(group, members, replication::GetStats{}, kTimeout,
-                    [state](const replication::Reply& reply) {
-                      const auto* const stats = std::get_if<replication::QueueStats>(&reply.answer);
-                      state->exists =
-                          stats != nullptr && HasDemand(stats->counts.ready, stats->consumers);
-                      state->is_asking = false;
-                    });
-        });
+    node_.Post(0, [state = state_, group = group_, members = members_](replication::Shard& shard) {
+      shard.Ask(group, members, replication::GetStats{}, kTimeout,
+                [state](const replication::Reply& reply) {
+                  const auto* const stats = std::get_if<replication::QueueStats>(&reply.answer);
+                  state->exists =
+                      stats != nullptr && HasDemand(stats->counts.ready, stats->consumers);
+                  state->is_asking = false;
+                });
+    });
   }
   bool latest() const override { return state_->exists; }
 
@@ -40,13 +39,18 @@ class BrokerDemand final : public QueueDemand {
     std::atomic<bool> exists = false;
   };
 
-  broker::Broker& broker_;
+  replication::ShardedNode& node_;
   const replication::GroupId group_;
   const std::vector<replication::NodeId> members_;
   const std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
 }  // namespace
+
+std::unique_ptr<QueueDemand> ObserveDemand(replication::ShardedNode* node,
+                                           const cluster::Queue& queue) {
+  return std::make_unique<BrokerDemand>(node, queue);
+}
 
 FederationProvider::Platform PlatformOf(broker::Broker* broker, std::string configured_name) {
   FederationProvider::Platform platform;
@@ -62,7 +66,7 @@ FederationProvider::Platform PlatformOf(broker::Broker* broker, std::string conf
     return bindings;
   };
   platform.observe_demand = [broker](const cluster::Queue& queue) {
-    return std::make_unique<BrokerDemand>(broker, queue);
+    return ObserveDemand(&broker->node(), queue);
   };
   return platform;
 }

@@ -8,7 +8,8 @@ warren_library(
 
 warren_library(
   NAME links
-  SOURCES endpoint.cc http_poster.cc in_process_handshake.cc in_process_stream.cc link_run.cc link_runner.cc link_supervisor.cc
+  SOURCES endpoint.cc http_poster.cc in_process_handshake.cc in_process_stream.cc link_lease.cc link_run.cc
+    link_runner.cc link_supervisor.cc
   DEPS
     warren::links_core warren::broker warren::net_http warren::base_logging absl::status absl::statusor
     absl::strings absl::synchronization absl::time Boost::headers)

@@ -8,33 +8,33 @@
 
 namespace warren::links {
 
-std::set<LinkId> Assignment::Update(const std::vector<LinkId>& links,
-                                    const std::vector<replication::NodeId>& nodes,
-                                    base::MonotonicTime now) {
-  const bool may_run = std::find(nodes.begin(), nodes.end(), self_) != nodes.end();
-  const std::vector<replication::NodeId> owners =
-      may_run ? PlaceLinks(links, nodes) : std::vector<replication::NodeId>(links.size());
-  std::map<LinkId, base::MonotonicTime> mine_from;
-  std::set<LinkId> running;
-  next_change_ = base::MonotonicTime(absl::InfiniteDuration());
-  for (size_t i = 0; i < links.size(); ++i) {
-    if (owners[i] != self_) continue;
-    const bool is_new = !is_first_ && !known_.contains(links[i]);
-    const auto before = mine_from_.find(links[i]);
-    const base::MonotonicTime from = before != mine_from_.end()
-                                         ? before->second
-                                         : now + (is_new ? absl::ZeroDuration() : kHandover);
-    mine_from.emplace(links[i], from);
-    if (from <= now) {
-      running.insert(links[i]);
-    } else {
-      next_change_ = std::min(next_change_, from);
-    }
+bool Assignment::Update(const std::vector<LinkId>& links,
+                        const std::vector<replication::NodeId>& nodes, base::MonotonicTime now) {
+  const base::MonotonicTime before = std::exchange(now_, now);
+  if (links != links_ || nodes != nodes_) {
+    links_ = links;
+    nodes_ = nodes;
+    Place();
+    return true;
   }
-  mine_from_ = std::move(mine_from);
-  known_ = std::set<LinkId>(links.begin(), links.end());
-  is_first_ = false;
-  return running;
+  return std::any_of(start_at_.begin(), start_at_.end(),
+                     [&](const auto& link) { return before < link.second && link.second <= now; });
+}
+
+void Assignment::Place() {
+  const std::map<LinkId, base::MonotonicTime> before = std::exchange(start_at_, {});
+  if (std::find(nodes_.begin(), nodes_.end(), self_) == nodes_.end()) return;
+  const std::vector<replication::NodeId> owners = PlaceLinks(links_, nodes_);
+  for (size_t i = 0; i < links_.size(); ++i) {
+    if (owners[i] != self_) continue;
+    const auto kept = before.find(links_[i]);
+    start_at_.emplace(links_[i], kept != before.end() ? kept->second : now_ + handover_);
+  }
+}
+
+bool Assignment::MayRun(const LinkId& link) const {
+  const auto found = start_at_.find(link);
+  return found != start_at_.end() && found->second <= now_;
 }
 
 }  // namespace warren::links

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -13,31 +12,35 @@
 namespace warren::links {
 
 // Decides which links this node runs. No link runs on two nodes at the same time: when PlaceLinks()
-// moves a link, the old node stops it immediately, and the new node starts it after half a second.
-// A new link starts immediately, because no other node can run it.
+// moves a link, the old node stops it immediately, and the new node waits before it starts it.
 //
 // A plain value. Deterministic.
 class Assignment {
  public:
-  static constexpr absl::Duration kHandover = absl::Milliseconds(500);
+  // `handover`: the time to wait; see LinkLease::Handover().
+  Assignment(replication::NodeId self, absl::Duration handover)
+      : self_(self), handover_(handover) {}
 
-  explicit Assignment(replication::NodeId self) : self_(self) {}
-
-  // Returns the links that this node must run now. Call it again when an argument has changed, and
-  // at next_change().
+  // Call regularly. Returns true if Owns() or MayRun() may have changed since the previous call.
   // `links`: all links of the cluster, sorted. `nodes`: the nodes that may run links; empty if this
   // node must not run links.
-  std::set<LinkId> Update(const std::vector<LinkId>& links,
-                          const std::vector<replication::NodeId>& nodes, base::MonotonicTime now);
-  // Returns when this node may start further links; infinite if there are none.
-  base::MonotonicTime next_change() const { return next_change_; }
+  bool Update(const std::vector<LinkId>& links, const std::vector<replication::NodeId>& nodes,
+              base::MonotonicTime now);
+
+  bool Owns(const LinkId& link) const { return start_at_.contains(link); }
+  // Returns true if this node owns the link and has waited for the handover.
+  bool MayRun(const LinkId& link) const;
 
  private:
+  void Place();
+
   const replication::NodeId self_;
-  bool is_first_ = true;
-  std::set<LinkId> known_;
-  std::map<LinkId, base::MonotonicTime> mine_from_;  // When this node may start each of its links.
-  base::MonotonicTime next_change_{absl::InfiniteDuration()};
+  const absl::Duration handover_;
+  // The arguments of the latest Update().
+  std::vector<LinkId> links_;
+  std::vector<replication::NodeId> nodes_;
+  base::MonotonicTime now_;
+  std::map<LinkId, base::MonotonicTime> start_at_;  // For each link of this node.
 };
 
 }  // namespace warren::links

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
@@ -48,44 +49,59 @@ TEST(PlacementTest, FewLinksMoveWhenANodeIsLost) {
 
 class AssignmentTest : public ::testing::Test {
  protected:
+  static constexpr absl::Duration kHandover = absl::Seconds(1);
+
   void Pass(absl::Duration span) { now_ = now_ + span; }
+  // Returns the links that the node may run.
   std::set<LinkId> Update(Assignment* node, const std::vector<NodeId>& nodes,
                           const std::vector<LinkId>& links) {
-    return node->Update(links, nodes, now_);
+    node->Update(links, nodes, now_);
+    std::set<LinkId> running;
+    for (const LinkId& link : links) {
+      if (node->MayRun(link)) running.insert(link);
+    }
+    return running;
   }
   base::MonotonicTime now_{absl::Seconds(1)};
 };
 
 TEST_F(AssignmentTest, ALinkNeverRunsOnTwoNodes) {
   const std::vector<LinkId> links = Links(30);
-  Assignment a(kNodes[0]);
-  Assignment b(kNodes[1]);
+  Assignment a(kNodes[0], kHandover);
+  Assignment b(kNodes[1], kHandover);
   Update(&a, {kNodes[0]}, links);
-  Pass(Assignment::kHandover);
-  EXPECT_EQ(a.next_change(), now_);
+  Pass(kHandover);
   EXPECT_THAT(Update(&a, {kNodes[0]}, links), SizeIs(30));
-  EXPECT_EQ(a.next_change(), base::MonotonicTime(absl::InfiniteDuration()));
   // The second node joins, and detects this before the first node does.
   const std::vector<NodeId> both = {kNodes[0], kNodes[1]};
   EXPECT_THAT(Update(&b, both, links), IsEmpty());
-  Pass(Assignment::kHandover / 2);
+  Pass(kHandover / 2);
   const std::set<LinkId> left = Update(&a, both, links);
   EXPECT_THAT(Update(&b, both, links), IsEmpty());
-  Pass(Assignment::kHandover / 2);
+  Pass(kHandover / 2);
   const std::set<LinkId> taken = Update(&b, both, links);
   EXPECT_EQ(left.size() + taken.size(), 30);
   for (const LinkId& link : taken) EXPECT_FALSE(left.contains(link));
 }
 
-TEST_F(AssignmentTest, ANewLinkStartsImmediately) {
-  Assignment node(kNodes[0]);
-  Update(&node, {kNodes[0]}, Links(1));
-  EXPECT_THAT(Update(&node, {kNodes[0]}, Links(2)), SizeIs(1));
+TEST_F(AssignmentTest, OnlyChangesAreReported) {
+  Assignment node(kNodes[0], kHandover);
+  EXPECT_TRUE(node.Update(Links(1), {kNodes[0]}, now_));
+  EXPECT_TRUE(node.Owns(Links(1).front()));
+  EXPECT_FALSE(node.Update(Links(1), {kNodes[0]}, now_ + kHandover / 2));
+  EXPECT_TRUE(node.Update(Links(1), {kNodes[0]}, now_ + kHandover));
+  EXPECT_FALSE(node.Update(Links(1), {kNodes[0]}, now_ + 2 * kHandover));
+}
+
+TEST_F(AssignmentTest, WithoutAHandoverALinkStartsImmediately) {
+  Assignment node(kNodes[0], absl::ZeroDuration());
+  EXPECT_THAT(Update(&node, {kNodes[0]}, Links(2)), SizeIs(2));
 }
 
 TEST_F(AssignmentTest, ANodeThatMayNotRunLinksStopsThem) {
-  Assignment node(kNodes[0]);
-  Update(&node, {kNodes[0]}, {});
+  Assignment node(kNodes[0], kHandover);
+  Update(&node, {kNodes[0]}, Links(3));
+  Pass(kHandover);
   EXPECT_THAT(Update(&node, {kNodes[0]}, Links(3)), SizeIs(3));
   EXPECT_THAT(Update(&node, {}, Links(3)), IsEmpty());
   // Another node may have taken them over.

@@ -1,10 +1,10 @@
 #include "links/link_supervisor.h"
 
 #include <algorithm>
-#include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <condition_variable>
 #include <functional>
 #include <future>
@@ -25,6 +25,7 @@
 #include "base/timed_wait.h"
 #include "links/assignment.h"
 #include "links/in_process_stream.h"
+#include "links/link_lease.h"
 #include "links/link_runner.h"
 
 namespace warren::links {
@@ -33,20 +34,20 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr absl::Duration kWatchInterval = absl::Milliseconds(100);
-constexpr absl::Duration kMembersInterval = absl::Milliseconds(200);
 constexpr absl::Duration kUpdateTimeout = absl::Seconds(1);
 constexpr absl::Duration kStopAllTimeout = absl::Seconds(6);
 constexpr absl::Duration kCloseTimeout = absl::Seconds(1);
 
-// Has two threads. The watcher reads the catalog and decides which links this node runs; it may
-// wait for shards. The other thread runs the links and never waits.
+// Has two threads. The watcher reads the definitions from the catalog; it may wait for shards. The
+// other thread selects this node's links, runs them, and never waits.
 class LinkSupervisorImpl final : public LinkSupervisor {
  public:
   LinkSupervisorImpl(Platform platform, std::vector<LinkProvider*> providers)
       : platform_(std::move(platform)),
         providers_(std::move(providers)),
-        self_(platform_.broker->node().identity().node),
-        work_(context_.get_executor()) {
+        work_(context_.get_executor()),
+        lease_(&platform_.broker->core()),
+        assignment_(platform_.broker->node().identity().node, lease_.Handover()) {
     links_ = {.context = &context_,
               .clock = platform_.clock,
               .log = platform_.log,
@@ -74,7 +75,8 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     watcher_thread_ = std::thread([this] {
       base::NameThisThread("links watcher");
       do {
-        UpdateLinks();
+        HandleFinished();
+        ReadDefinitions();
       } while (AwaitNextUpdate());
     });
   }
@@ -102,13 +104,28 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     HandleFinished();
   }
 
-  void SetServing(bool serves) override { serves_ = serves; }
+  void SetServing(bool serves) override {
+    asio::post(context_, [this, serves] {
+      serves_ = serves;
+      Select();
+    });
+  }
 
   std::vector<LinkStatus> List() override {
     AwaitDefinitions();
     std::vector<LinkStatus> list;
     OnContext([&] {
-      for (const auto& [id, runner] : runners_) list.push_back(runner->status());
+      for (const LinkSpec& spec : definitions_.specs) {
+        if (const auto runner = runners_.find(spec.id); runner != runners_.end()) {
+          list.push_back(runner->second->status());
+        } else if (assignment_.Owns(spec.id)) {  // The link waits for its handover.
+          LinkStatus& status = list.emplace_back();
+          status.id = spec.id;
+          status.state = spec.is_paused ? LinkState::kPaused : LinkState::kStarting;
+          status.since = platform_.clock->WallNow();
+          status.data = spec.data;
+        }
+      }
     });
     return list;
   }
@@ -129,7 +146,11 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   }
 
  private:
-  using Specs = std::vector<LinkSpec>;
+  struct Definitions {
+    std::vector<LinkSpec> specs;  // All links of the cluster and of this node, sorted.
+    std::vector<LinkId> shared;   // The links that are distributed over the nodes.
+    std::set<LinkId> all;
+  };
 
   // Runs the task on the links' thread and waits for it.
   template <typename Task>
@@ -165,62 +186,24 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     return !stops_;
   }
 
-  // Starts and stops links as the catalog and the state of this node require.
-  void UpdateLinks() {
-    HandleFinished();
-    const base::MonotonicTime now = platform_.clock->Now();
-    const bool is_changed = ReadDefinitions();
-    ReadMembers(now);
-    // This node's lease ends before other nodes consider it down and start its links.
-    const bool may_run = serves_ && platform_.broker->node().HoldsLease();
-    const Nodes nodes = may_run ? nodes_ : Nodes();
-    const bool is_due = now >= assignment_.next_change();
-    if (!is_changed && !is_due && nodes == assigned_to_ && may_run == could_run_) return;
-    const std::set<LinkId> mine = assignment_.Update(ids_, nodes, now);
-    assigned_to_ = nodes;
-    could_run_ = may_run;
-    auto specs = std::make_shared<Specs>();
-    std::set<LinkId> defined;
-    for (const LinkSpec& spec : specs_) {
-      defined.insert(spec.id);
-      const bool is_mine = spec.is_node_local ? may_run : mine.contains(spec.id);
-      if (is_mine) specs->push_back(spec);
-    }
-    asio::post(context_, [this, specs, defined = std::move(defined), may_run] {
-      // Without a lease, this node does not learn that a deleted link was defined again.
-      EndRemovals([&](const LinkId& link) { return !may_run || defined.contains(link); });
-      Apply(*specs, defined);
-    });
-  }
-
-  // Returns true if the definitions may have changed.
-  bool ReadDefinitions() {
+  void ReadDefinitions() {
     const std::shared_ptr<const broker::Topology> topology = platform_.broker->topology();
-    if (topology->version() == seen_version_) return false;
-    seen_version_ = topology->version();
-    specs_.clear();
+    if (std::exchange(seen_version_, topology->version()) == topology->version()) return;
+    Definitions read;
     for (LinkProvider* const provider : providers_) {
-      for (LinkSpec& spec : provider->List(topology)) specs_.push_back(std::move(spec));
+      for (LinkSpec& spec : provider->List(topology)) read.specs.push_back(std::move(spec));
     }
-    std::sort(specs_.begin(), specs_.end(),
+    std::sort(read.specs.begin(), read.specs.end(),
               [](const LinkSpec& a, const LinkSpec& b) { return a.id < b.id; });
-    ids_.clear();
-    for (const LinkSpec& spec : specs_) {
-      if (!spec.is_node_local && spec.make_logic != nullptr) ids_.push_back(spec.id);
+    for (const LinkSpec& spec : read.specs) {
+      read.all.insert(spec.id);
+      if (!spec.is_node_local && spec.make_logic != nullptr) read.shared.push_back(spec.id);
     }
-    return true;
-  }
-
-  void ReadMembers(base::MonotonicTime now) {
-    if (ids_.empty() || now < members_again_) return;
-    members_again_ = now + kMembersInterval;
-    nodes_.clear();
-    bool is_member = false;
-    for (const broker::Broker::MemberView& member : platform_.broker->ListMembers()) {
-      is_member = is_member || member.record.node == self_;
-      if (member.is_up && !member.record.drained) nodes_.push_back(member.record.node);
-    }
-    if (!is_member) nodes_.push_back(self_);  // A node without a cluster.
+    asio::post(context_, [this, read = std::move(read)]() mutable {
+      definitions_ = std::move(read);
+      has_new_definitions_ = true;
+      Select();
+    });
   }
 
   void HandleFinished() {
@@ -250,14 +233,39 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     if (platform_.changed != nullptr) platform_.changed(status, change);
   }
 
-  void Apply(const Specs& wanted, const std::set<LinkId>& defined) {
+  // Starts and stops links as the definitions and the leases of this node require. Repeats itself
+  // while there are links.
+  void Select() {
+    if (is_stopped_) return;
+    const bool may_run = serves_ && platform_.broker->node().HoldsLease();
+    const std::vector<cluster::NodeId> nodes =
+        may_run ? lease_.Nodes() : std::vector<cluster::NodeId>();
+    const bool has_moved = assignment_.Update(definitions_.shared, nodes, platform_.clock->Now());
+    if (has_moved || has_new_definitions_ || may_run != may_run_) {
+      has_new_definitions_ = false;
+      may_run_ = may_run;
+      // Without a lease, this node does not learn that a deleted link was defined again.
+      EndRemovals([&](const LinkId& link) { return !may_run || definitions_.all.contains(link); });
+      Apply();
+    }
+    if (may_run && !definitions_.shared.empty()) lease_.Renew();
+    if (definitions_.specs.empty() && removals_.empty()) return;
+    select_timer_.expires_after(absl::ToChronoNanoseconds(LinkLease::kRenewInterval));
+    select_timer_.async_wait([this](const boost::system::error_code& error) {
+      if (!error) Select();
+    });
+  }
+
+  void Apply() {
     std::map<LinkId, const LinkSpec*> left;
-    for (const LinkSpec& spec : wanted) left[spec.id] = &spec;
+    for (const LinkSpec& spec : definitions_.specs) {
+      if (spec.is_node_local ? may_run_ : assignment_.MayRun(spec.id)) left[spec.id] = &spec;
+    }
     for (auto runner = runners_.begin(); runner != runners_.end();) {
       const auto found = left.find(runner->first);
       const LinkSpec& running = runner->second->spec();
       if (found == left.end() || found->second->revision != running.revision) {
-        const bool is_deleted = !defined.contains(runner->first);
+        const bool is_deleted = !definitions_.all.contains(runner->first);
         if (is_deleted) Report(runner->second->status(), LinkChange::kDeleted);
         if (is_deleted && running.removal != nullptr) {
           removals_[runner->first] = LinkRunner::Start(&removal_links_, *running.removal);
@@ -299,6 +307,9 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   void StopAll() {
     auto done = std::make_shared<base::Notification>();
     asio::post(context_, [this, done] {
+      is_stopped_ = true;
+      select_timer_.cancel();
+      definitions_ = {};
       all_stopped_ = [done] { done->Notify(); };
       ++stopping_;  // Prevents a call of all_stopped_ before StopRunner() was called for all links.
       EndRemovals([](const LinkId&) { return true; });
@@ -312,25 +323,22 @@ class LinkSupervisorImpl final : public LinkSupervisor {
 
   const Platform platform_;
   const std::vector<LinkProvider*> providers_;
-  const cluster::NodeId self_;
-  std::atomic<bool> serves_ = false;
 
   // ---- The watcher's thread
-  using Nodes = std::vector<cluster::NodeId>;
   std::optional<uint64_t> seen_version_;
-  Specs specs_;              // All links of the cluster and of this node, sorted.
-  std::vector<LinkId> ids_;  // The links of the cluster, which are distributed over the nodes.
-  Nodes nodes_;              // The nodes that may run links.
-  base::MonotonicTime members_again_;
-  Assignment assignment_{self_};
-  // At the latest update:
-  Nodes assigned_to_;
-  bool could_run_ = false;
 
   // ---- The links' thread
   asio::io_context context_{1};
   base::Notification has_run_;  // The context has no more work.
   asio::executor_work_guard<asio::io_context::executor_type> work_;
+  asio::steady_timer select_timer_{context_};
+  LinkLease lease_;
+  Assignment assignment_;
+  Definitions definitions_;
+  bool has_new_definitions_ = false;
+  bool serves_ = false;
+  bool may_run_ = false;  // At the latest Select().
+  bool is_stopped_ = false;
   LinkPlatform links_;
   LinkPlatform removal_links_;
   std::map<LinkId, std::shared_ptr<LinkRunner>> runners_;

@@ -32,9 +32,9 @@ class LinkProvider {
 
 // Runs the links of this node on a separate thread, the links' thread.
 //
-// Each link runs on one node of the cluster (links/placement.h). If a node loses its lease, is
-// drained or stops serving clients, it stops its links, and other nodes start them half a second
-// later.
+// Each link runs on one node of the cluster (links/placement.h). If a node loses its lease
+// (links/link_lease.h), is drained or stops serving clients, it stops its links. Other nodes start
+// them within two seconds.
 //
 // Threads: any.
 class LinkSupervisor {
@@ -62,8 +62,9 @@ class LinkSupervisor {
   // until links have stopped.
   virtual void SetServing(bool serves) = 0;
 
-  // Returns the links that this node runs, sorted. First waits, for a second at most, until changed
-  // definitions have taken effect: links with an old definition then move no more messages.
+  // Returns the links that this node runs or will soon start, sorted. First waits, for a second at
+  // most, until changed definitions have taken effect: links with an old definition then move no
+  // more messages.
   virtual std::vector<LinkStatus> List() = 0;
   // Restarts the link with all its workers. Returns NOT_FOUND if this node runs none of them.
   virtual absl::Status Restart(const LinkId& link) = 0;

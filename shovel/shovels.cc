@@ -43,6 +43,30 @@ void AddLinks(const ShovelData& shovel, const std::string& revision,
 
 }  // namespace
 
+std::vector<links::LinkSpec> DynamicShovels(const broker::Topology& topology,
+                                            const std::string& cluster_name,
+                                            const base::Logger& log) {
+  std::vector<links::LinkSpec> specs;
+  ShovelData shovel;
+  shovel.cluster_name = cluster_name;
+  topology.ForEachVhost([&](const broker::VhostView& vhost) {
+    vhost.ForEachParameter(kComponent, [&](const cluster::Parameter& parameter) {
+      absl::StatusOr<cluster::ShovelKeys> keys = cluster::ParseShovel(parameter);
+      if (!keys.ok()) {  // Possible only if a newer version of Warren has stored the parameter.
+        return log.Error("shovel.invalid", {{"vhost", parameter.vhost},
+                                            {"shovel", parameter.name},
+                                            {"why", keys.status().ToString()}});
+      }
+      shovel.vhost = parameter.vhost;
+      shovel.name = parameter.name;
+      shovel.keys = *std::move(keys);
+      shovel.user = parameter.user;
+      AddLinks(shovel, RevisionOf(parameter), &specs);
+    });
+  });
+  return specs;
+}
+
 Shovels::Shovels(broker::Broker* broker, std::string cluster_name,
                  std::vector<StaticShovel> static_shovels, base::Logger log)
     : broker_(*broker),
@@ -52,27 +76,10 @@ Shovels::Shovels(broker::Broker* broker, std::string cluster_name,
 
 std::vector<links::LinkSpec> Shovels::List(
     const std::shared_ptr<const broker::Topology>& topology) {
-  std::vector<links::LinkSpec> specs;
   ShovelData shovel;
   shovel.cluster_name = broker::ClusterName(*topology, cluster_name_);
-  topology->ForEachVhost([&](const broker::VhostView& vhost) {
-    vhost.ForEachParameter(kComponent, [&](const cluster::Parameter& parameter) {
-      absl::StatusOr<cluster::ShovelKeys> keys = cluster::ParseShovel(parameter);
-      if (!keys.ok()) {  // Possible only if a newer version of Warren has stored the parameter.
-        return log_.Error("shovel.invalid", {{"vhost", parameter.vhost},
-                                             {"shovel", parameter.name},
-                                             {"why", keys.status().ToString()}});
-      }
-      shovel.vhost = parameter.vhost;
-      shovel.name = parameter.name;
-      shovel.keys = *std::move(keys);
-      shovel.user = parameter.user;
-      AddLinks(shovel, RevisionOf(parameter), &specs);
-    });
-  });
   shovel.type = kStatic;
-  shovel.vhost = "";
-  shovel.user = "";
+  std::vector<links::LinkSpec> specs = DynamicShovels(*topology, shovel.cluster_name, log_);
   for (const StaticShovel& configured : static_shovels_) {
     shovel.name = configured.name;
     shovel.keys = configured.keys;

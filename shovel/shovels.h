@@ -20,6 +20,11 @@ struct StaticShovel {
   cluster::ShovelKeys keys;
 };
 
+// Returns the links of the cluster's dynamic shovels, and logs invalid definitions.
+std::vector<links::LinkSpec> DynamicShovels(const broker::Topology& topology,
+                                            const std::string& cluster_name,
+                                            const base::Logger& log);
+
 // Provides the links of all shovels: the dynamic shovels of the cluster (runtime parameters of the
 // component "shovel"), and the static shovels in the configuration file of this node.
 //

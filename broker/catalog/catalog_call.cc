@@ -15,6 +15,7 @@ namespace {
 // Values of the first byte of a call.
 constexpr char kProposal = 1;
 constexpr char kSeen = 2;
+constexpr char kRoster = 3;
 
 constexpr uint64_t kTextBytesMax = 64 * 1024;
 
@@ -36,9 +37,12 @@ base::Bytes EncodeSeen(raft::Index index) {
   return base::Bytes::Adopt(std::move(bytes));
 }
 
+base::Bytes EncodeRosterRequest() { return base::Bytes::Adopt(std::string(1, kRoster)); }
+
 absl::StatusOr<CatalogCall> DecodeCatalogCall(const base::Bytes& bytes) {
   if (bytes.empty()) return Malformed();
   if (bytes.data()[0] == kProposal) return CatalogProposal{bytes.Slice(1, bytes.size() - 1)};
+  if (bytes.size() == 1 && bytes.data()[0] == kRoster) return RosterRequest{};
   base::Reader reader(bytes.view().substr(1));
   const std::optional<uint64_t> index = reader.Varint64();
   if (bytes.data()[0] != kSeen || !index || !reader.AtEnd()) return Malformed();
@@ -84,6 +88,27 @@ absl::StatusOr<CatalogReply> DecodeCatalogReply(std::string_view bytes) {
     error.text = std::string(reader.LengthPrefixed(kTextBytesMax).value_or(std::string_view()));
   }
   if (!reader.AtEnd()) return Malformed();
+  return reply;
+}
+
+// Varints for the index and for each node.
+base::Bytes EncodeRosterReply(const RosterReply& reply) {
+  std::string bytes;
+  base::PutVarint64(&bytes, reply.index.value());
+  for (const replication::NodeId node : reply.nodes) base::PutVarint64(&bytes, node.value());
+  return base::Bytes::Adopt(std::move(bytes));
+}
+
+absl::StatusOr<RosterReply> DecodeRosterReply(std::string_view bytes) {
+  base::Reader reader(bytes);
+  const std::optional<uint64_t> index = reader.Varint64();
+  if (!index) return Malformed();
+  RosterReply reply{.index = raft::Index(*index), .nodes = {}};
+  while (!reader.AtEnd()) {
+    const std::optional<uint64_t> node = reader.Varint64();
+    if (!node) return Malformed();
+    reply.nodes.emplace_back(*node);
+  }
   return reply;
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "absl/status/statusor.h"
 
@@ -26,11 +27,14 @@ struct CatalogProposal {
 struct CatalogSeen {
   raft::Index index;
 };
-using CatalogCall = std::variant<CatalogProposal, CatalogSeen>;
+// Asks the catalog's leader to keep the sender on its LinkRoster. The answer is a RosterReply.
+struct RosterRequest {};
+using CatalogCall = std::variant<CatalogProposal, CatalogSeen, RosterRequest>;
 
 base::Bytes EncodeProposal(const cluster::Command& command);
 base::Bytes EncodeProposal(const cluster::HealingEntry& entry);
 base::Bytes EncodeSeen(raft::Index index);
+base::Bytes EncodeRosterRequest();
 absl::StatusOr<CatalogCall> DecodeCatalogCall(const base::Bytes& bytes);
 
 // The result of a command: a cluster::Outcome that contains the id of the queue's group instead of
@@ -48,5 +52,14 @@ struct CatalogReply {
 CatalogReply ReplyOf(raft::Index index, cluster::Outcome outcome);
 base::Bytes EncodeCatalogReply(const CatalogReply& reply);
 absl::StatusOr<CatalogReply> DecodeCatalogReply(std::string_view bytes);
+
+struct RosterReply {
+  raft::Index index;  // The last entry that the leader has applied.
+  std::vector<replication::NodeId> nodes;
+  friend bool operator==(const RosterReply&, const RosterReply&) = default;
+};
+
+base::Bytes EncodeRosterReply(const RosterReply& reply);
+absl::StatusOr<RosterReply> DecodeRosterReply(std::string_view bytes);
 
 }  // namespace warren::broker

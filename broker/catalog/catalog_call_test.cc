@@ -6,6 +6,7 @@
 #include "gtest/gtest.h"
 
 #include "broker/catalog/apply_progress.h"
+#include "broker/catalog/link_roster.h"
 #include "cluster/catalog/codec.h"
 
 namespace warren::broker {
@@ -42,6 +43,28 @@ TEST(CatalogCallTest, DecodesEncodedReplies) {
   for (size_t size = 0; size < whole.size(); ++size) {
     EXPECT_FALSE(DecodeCatalogReply(whole.view().substr(0, size)).ok()) << size;
   }
+}
+
+TEST(CatalogCallTest, DecodesRosters) {
+  EXPECT_TRUE(std::holds_alternative<RosterRequest>(*DecodeCatalogCall(EncodeRosterRequest())));
+  const RosterReply reply{.index = Index(7), .nodes = {NodeId(3), NodeId(1'000'000)}};
+  const base::Bytes whole = EncodeRosterReply(reply);
+  EXPECT_EQ(*DecodeRosterReply(whole.view()), reply);
+  EXPECT_FALSE(DecodeRosterReply(whole.view().substr(0, whole.size() - 1)).ok());
+  EXPECT_FALSE(DecodeRosterReply("").ok());
+}
+
+TEST(LinkRosterTest, ListsANodeUntilItsLeaseEnds) {
+  const auto lease = static_cast<uint64_t>(absl::ToInt64Microseconds(LinkRoster::kLease));
+  const raft::LogTime begin(1000);
+  LinkRoster roster;
+  roster.Begin({NodeId(1), NodeId(2), NodeId(3)}, begin);
+  roster.Renew(NodeId(2), begin + 1);
+  roster.OnSuspected(NodeId(2));  // It may use its lease, so it stays.
+  roster.OnSuspected(NodeId(3));
+  EXPECT_EQ(roster.Nodes(begin + 1), (std::vector{NodeId(1), NodeId(2)}));
+  EXPECT_EQ(roster.Nodes(begin + lease), std::vector{NodeId(2)});
+  EXPECT_TRUE(roster.Nodes(begin + lease + 1).empty());
 }
 
 TEST(ApplyProgressTest, WaitsForAllReachableMembers) {

@@ -104,6 +104,15 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done) {
   asked_.emplace(*id, std::move(done));
 }
 
+void CatalogHost::RenewLinkLease(absl::Duration patience, RosterFn done) {
+  node_->Post(shard_, [this, patience, done = std::move(done)](Shard& shard) mutable {
+    shard.Ask(kCatalogGroup, Members(), replication::MachineCall{EncodeRosterRequest()}, patience,
+              [this, done = std::move(done)](const Reply& reply) mutable {
+                OnRoster(reply, std::move(done));
+              });
+  });
+}
+
 void CatalogHost::SetServiceState(cluster::ServiceState service_state) {
   service_state_ = service_state;
   const bool is_cut_off = is_alone() || service_state == cluster::ServiceState::kMinority ||
@@ -211,12 +220,24 @@ void CatalogHost::OnReply(const Reply& reply, DoneFn done) {
   const auto decoded = answer == nullptr ? absl::InternalError("unexpected kind of answer")
                                          : DecodeCatalogReply(answer->bytes.view());
   if (!decoded.ok()) return done(Failed("the catalog's leader sent an invalid answer"));
-  if (machine_ != nullptr && machine_->told() >= decoded->index) {
-    return Finish(*decoded, std::move(done));
-  }
-  waiting_.emplace(decoded->index, [this, reply = *decoded, done = std::move(done)]() mutable {
+  WhenApplied(decoded->index, [this, reply = *decoded, done = std::move(done)]() mutable {
     Finish(reply, std::move(done));
   });
+}
+
+void CatalogHost::OnRoster(const Reply& reply, RosterFn done) {
+  const auto* const answer = std::get_if<replication::MachineAnswer>(&reply.answer);
+  if (reply.code != absl::StatusCode::kOk || answer == nullptr) return done(std::nullopt);
+  absl::StatusOr<RosterReply> roster = DecodeRosterReply(answer->bytes.view());
+  if (!roster.ok()) return done(std::nullopt);
+  WhenApplied(roster->index, [nodes = std::move(roster->nodes), done = std::move(done)]() mutable {
+    done(std::move(nodes));
+  });
+}
+
+void CatalogHost::WhenApplied(raft::Index index, WaitingFn then) {
+  if (machine_ != nullptr && machine_->told() >= index) return then();
+  waiting_.emplace(index, std::move(then));
 }
 
 void CatalogHost::Finish(const CatalogReply& reply, DoneFn done) const {

@@ -72,6 +72,11 @@ class CatalogHost final : public CatalogListener {
   // unknown whether the command was executed.
   void Submit(replication::ShardNo asker, cluster::Command command, DoneFn done);
   void SubmitHere(const cluster::Command& command, DoneFn done);
+  // Keeps this node on the leader's LinkRoster. Calls `done` on the catalog's shard with the nodes
+  // of the roster, when this node's catalog is as recent as the leader's was. Passes nullopt if the
+  // leader does not answer within `patience`. Thread safety: any thread.
+  using RosterFn = base::Callback<void(std::optional<std::vector<replication::NodeId>>)>;
+  void RenewLinkLease(absl::Duration patience, RosterFn done);
   // Sets how the node handles commands while it cannot reach a majority:
   //
   //   Commands that would change nothing are confirmed.
@@ -119,6 +124,8 @@ class CatalogHost final : public CatalogListener {
 
   std::vector<replication::NodeId> Members() const;
   void OnReply(const replication::Reply& reply, DoneFn done);
+  void OnRoster(const replication::Reply& reply, RosterFn done);
+  void WhenApplied(raft::Index index, WaitingFn then);
   void Finish(const CatalogReply& reply, DoneFn done) const;
   void AnswerAlone(const cluster::Command& command, DoneFn done);
   void RefuseAsked();

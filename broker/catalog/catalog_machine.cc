@@ -81,9 +81,20 @@ void CatalogMachine::OnMessage(NodeId from, NodeId leader, replication::SessionM
                        .answer = {}});
     return;
   }
+  if (std::holds_alternative<RosterRequest>(*decoded)) return AnswerWithRoster(asker);
   const base::Bytes& command = std::get<CatalogProposal>(*decoded).command;
   asked_.push_back(
       {.payload = {.bytes = command, .crc = base::Crc32c(command.view())}, .asker = asker});
+}
+
+void CatalogMachine::AnswerWithRoster(const Asker& asker) {
+  roster_.Renew(asker.node, group_->Clock());
+  RosterReply reply{.index = applied_, .nodes = roster_.Nodes(group_->Clock())};
+  std::erase_if(reply.nodes, [&members = catalog_->state().members()](NodeId node) {
+    const auto member = members.find(node);
+    return member == members.end() || member->second->drained;
+  });
+  Answer(asker, absl::StatusCode::kOk, "", replication::MachineAnswer{EncodeRosterReply(reply)});
 }
 
 void CatalogMachine::Answer(const Asker& asker, absl::StatusCode code, std::string_view text,
@@ -190,7 +201,9 @@ std::optional<raft::LogTime> CatalogMachine::NextDeadline() const {
 
 void CatalogMachine::OnNode(NodeId node, NodeNews news, replication::Incarnation) {
   if (news == NodeNews::kTrusted) spread_.OnNode(node, true);
-  if (news == NodeNews::kSuspected) spread_.OnNode(node, false);
+  if (news != NodeNews::kSuspected) return;
+  spread_.OnNode(node, false);
+  roster_.OnSuspected(node);
 }
 
 // ---- Applying -----------------------------------------------------------------------------------
@@ -282,6 +295,7 @@ uint64_t CatalogMachine::Digest() const {
 
 void CatalogMachine::StartLeading(raft::Term) {
   leads_ = true;
+  roster_.Begin(group_->Members(), group_->Clock());
   spread_.Clear();
   spread_.OnApplied(group_->self(), applied_);
 }

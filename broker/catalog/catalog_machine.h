@@ -13,6 +13,7 @@
 #include "base/ring.h"
 #include "broker/catalog/apply_progress.h"
 #include "broker/catalog/catalog_call.h"
+#include "broker/catalog/link_roster.h"
 #include "broker/ports/planted_bug.h"
 #include "cluster/catalog/catalog.h"
 #include "cluster/catalog/change.h"
@@ -105,6 +106,7 @@ class CatalogMachine final : public replication::StateMachine {
   cluster::Outcome NotUnderstood(const raft::Entry& entry, const absl::Status& why);
   void TakeSteps(std::vector<cluster::Step> steps);
   void Propose();
+  void AnswerWithRoster(const Asker& asker);
   void Answer(const Asker& asker, absl::StatusCode code, std::string_view text,
               replication::Answer answer = {});
   void TellFollowers();
@@ -128,6 +130,7 @@ class CatalogMachine final : public replication::StateMachine {
   base::Ring<UnderWay> under_way_;
   std::deque<Answered> answers_;  // Ordered by entry.
   ApplyProgress spread_;
+  LinkRoster roster_;
   std::vector<cluster::Change> changes_;  // Changes in this pass.
   std::optional<raft::LogTime> retry_at_;
 };

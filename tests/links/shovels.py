@@ -7,6 +7,7 @@ usage: shovels.py --server WARREND --binary WARRENCTL [TEST...]
 import base64
 import collections
 import json
+import os
 import pathlib
 import signal
 import subprocess
@@ -15,6 +16,7 @@ import urllib.error
 import urllib.request
 
 import clusters  # First: it adds the folders of the other modules.
+import command
 import rabbitmq
 import server as servers
 from clusters import Cluster, LinkTest
@@ -166,6 +168,46 @@ class PairTest(ShovelTest):
         self.assertNotIn("secret", json.dumps(row))
 
 
+class AccessTest(ShovelTest):
+    def test_the_author_of_a_shovel_needs_permissions(self):
+        self.home = Cluster(self.addCleanup, "one")
+        self.home.ctl("add_user", "ann", "secret")
+        # As the HTTP API stores it, and as it is exported.
+        self.home.ctl("import_definitions", stdin=json.dumps({"parameters": [{
+            "vhost": "/", "component": "shovel", "name": "s", "user": "ann", "value": {
+                "src-uri": "amqp://", "src-queue": "in", "dest-uri": "amqp://", "dest-queue": "out",
+                "reconnect-delay": 1}}]}))
+        self.await_status(termination_reason="user 'ann'")
+        self.home.ctl("set_permissions", "ann", "", "", "")
+        self.await_status(termination_reason="ACCESS_REFUSED")
+        self.home.ctl("set_permissions", "ann", ".*", ".*", ".*")
+        self.await_status(state="running")
+
+
+class NodesTest(ShovelTest):
+    def test_a_local_shovel_waits_while_its_destination_is_down(self):
+        nodes = self.enterContext(servers.started_cluster(clusters.programs.server, ["a", "b", "c"]))
+
+        def ctl(node, *words):
+            return command.run(clusters.programs.binary, nodes[node][1], *words)
+
+        self.queue(self.client(nodes["a"][0]), "in", queue_type="classic")
+        self.queue(self.client(nodes["c"][0]), "out", queue_type="classic")
+        ctl("a", "set_parameter", "shovel", "s", json.dumps({
+            "src-protocol": "local", "src-uri": "amqp://", "src-queue": "in", "reconnect-delay": 1,
+            "dest-protocol": "local", "dest-uri": "amqp://", "dest-queue": "out"}))
+        self.await_that(lambda: "running" in ctl("a", "shovel_status", "state"), "the shovel runs")
+        pid = int(json.loads(ctl("c", "status", "--formatter", "json"))["pid"])
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            self.await_that(lambda: "down" in ctl("a", "list_queues", "state"), "the destination is down")
+            self.publish(nodes["a"][0], "in", [*numbers(100), LAST])
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        self.await_that(lambda: "out\t101" in ctl("a", "list_queues", "-q"), "all messages have arrived")
+        self.assertCountEqual(self.bodies(nodes["a"][0], "out"), numbers(100))
+
+
 class TlsTest(ShovelTest):
     def test_the_certificate_of_the_destination_is_verified(self):
         folder = tempfile.TemporaryDirectory(prefix="warren-test-")
@@ -284,6 +326,14 @@ class ManagementTest(ShovelTest):
         self.await_that(lambda: self.api("GET", "shovels/%2F")[1][0]["state"] == "paused", "the shovel is paused")
         self.assertEqual(self.api("DELETE", "shovels/vhost/%2F/s")[0], 204)
         self.await_that(lambda: not self.api("GET", "shovels")[1], "the shovel is gone")
+
+        exchanges = {"src-uri": "amqp://", "src-exchange": "amq.direct", "src-exchange-key": "k",
+                     "dest-uri": "amqp://", "dest-exchange": "amq.fanout"}
+        self.assertEqual(self.api("PUT", "parameters/shovel/%2F/x", {"value": exchanges})[0], 201)
+        row = self.await_that(lambda: next((row for row in self.api("GET", "shovels/%2F")[1]
+                                            if row["state"] == "running"), None), "the shovel of exchanges runs")
+        self.assertEqual((row["src_exchange"], row["src_exchange_key"], row["dest_exchange"]),
+                         ("amq.direct", "k", "amq.fanout"))
 
         status, answer = self.api("PUT", "parameters/shovel/%2F/s", {"value": {"src-queue": "q"}})
         self.assertEqual(status, 400)
