@@ -90,12 +90,17 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   if (platform_.clock == nullptr) platform_.clock = &system_clock_;
   core_ = std::make_unique<BrokerCore>(
       &config_, node.shards,
-      CorePlatform{
-          .clock = platform_.clock,
-          .logger = logger_,
-          .random = Random,
-          .read_resources = [directory = node.directory] { return ReadResources(directory); },
-          .disk = {.directory = node.directory}});
+      CorePlatform{.clock = platform_.clock,
+                   .logger = logger_,
+                   .random = Random,
+                   .read_resources =
+                       [directory = node.directory, bug = config_.planted_bug] {
+                         if (base::IsPlanted<PlantedBug::kDescriptorLeaked>(bug)) {
+                           static_cast<void>(open(directory.c_str(), O_RDONLY | O_CLOEXEC));
+                         }
+                         return ReadResources(directory);
+                       },
+                   .disk = {.directory = node.directory}});
   node.peers = config_.cluster.peers;
   replication::NodePlatform platform = platform_;
   platform.dead_letters = core_.get();
@@ -216,6 +221,9 @@ Totals Broker::Collect() {
   totals.nodes = ListMembers().size();
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard&) { on(shard).AddTo(&totals); });
+    for (Slice slice; !slice.is_last();) {
+      node_->Do(shard, [&](Shard&) { on(shard).AddQueuesTo(&totals, &slice); });
+    }
   }
   node_->Do(core_->catalog().shard(), [&](Shard&) {
     totals.groups_quarantined = core_->queues().stats().quarantined;
@@ -255,7 +263,11 @@ template <typename Row>
 std::vector<Row> Broker::ListOf() {
   std::vector<Row> rows;
   for (ShardNo shard = 0; shard < shards(); ++shard) {
-    node_->Do(shard, [&](Shard&) { on(shard).AddTo(&rows); });
+    for (Slice slice; !slice.is_last();) {
+      std::vector<Row> part;  // The shard must not spend its time on growing the whole list.
+      node_->Do(shard, [&](Shard&) { on(shard).AddTo(&part, &slice); });
+      std::move(part.begin(), part.end(), std::back_inserter(rows));
+    }
   }
   return rows;
 }

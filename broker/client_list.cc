@@ -121,11 +121,12 @@ void ClientList::OnChanges(const std::vector<cluster::Change>& changes) {
   if (rights) ForEach([](Client& client) { client.OnPermissionsChanged(); });
 }
 
-void ClientList::AddTo(std::vector<ConnectionRow>* rows) const {
-  for (const auto& [id, entry] : clients_) {
+void ClientList::AddTo(std::vector<ConnectionRow>* rows, Slice* slice) const {
+  slice->Step(clients_, [rows](const Entry& entry) -> size_t {
     rows->push_back(entry.client->Describe());
     rows->back().since = entry.since;
-  }
+    return 1;
+  });
 }
 
 uint64_t ClientList::DisconnectIf(absl::FunctionRef<bool(const Client&)> which,

@@ -17,6 +17,7 @@
 #include "broker/clients/client.h"
 #include "broker/clients/client_registry.h"
 #include "broker/clients/rows.h"
+#include "broker/clients/slice.h"
 #include "broker/events/connection_events.h"
 #include "broker/limits/alarms.h"
 #include "broker/limits/connection_counts.h"
@@ -52,13 +53,18 @@ class ClientList final : public ClientRegistry {
   void OnChanges(const std::vector<cluster::Change>& changes);
   // Disconnects the clients for which `which` returns true, and returns their number.
   uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason);
-  void AddTo(std::vector<ConnectionRow>* rows) const;
+  // Not in slices: a channel that closes between two of them would be counted twice or not at all.
   void AddTo(Counters* counters) const {
     for (const auto& [id, entry] : clients_) entry.client->AddTo(counters);
   }
+  void AddTo(std::vector<ConnectionRow>* rows, Slice* slice) const;
   template <typename Row>  // ChannelRow, ConsumerRow, ChannelCountersRow
-  void AddTo(std::vector<Row>* rows) const {
-    for (const auto& [id, entry] : clients_) entry.client->AddTo(rows);
+  void AddTo(std::vector<Row>* rows, Slice* slice) const {
+    slice->Step(clients_, [rows](const Entry& entry) {
+      const size_t before = rows->size();
+      entry.client->AddTo(rows);
+      return rows->size() - before;
+    });
   }
 
   // ---- ClientRegistry

@@ -1,5 +1,6 @@
 #include "broker/client_list.h"
 
+#include <deque>
 #include <memory>
 #include <string>
 #include <utility>
@@ -130,11 +131,26 @@ TEST_F(ClientListTest, ClientsOfAnyProtocolAreTreatedAlike) {
   EXPECT_EQ(bob.disconnected, "why");
 
   std::vector<ConnectionRow> connections;
-  list_.AddTo(&connections);
+  Slice slice;
+  list_.AddTo(&connections, &slice);
   std::vector<ConsumerRow> consumers;
-  list_.AddTo(&consumers);
+  slice = {};
+  list_.AddTo(&consumers, &slice);
   EXPECT_EQ(connections.size(), 2u);
   EXPECT_EQ(consumers.size(), 2u);
+}
+
+TEST_F(ClientListTest, LongListsAreProducedInSlices) {
+  std::deque<OtherClient> clients;
+  for (uint64_t id = 1; id <= 5000; ++id) list_.Add(&clients.emplace_back(id, "ann", "/"));
+  std::vector<ConnectionRow> rows;
+  for (Slice slice; !slice.is_last();) {
+    const size_t before = rows.size();
+    list_.AddTo(&rows, &slice);
+    ASSERT_LE(rows.size() - before, Slice::kWorkMax);
+  }
+  ASSERT_EQ(rows.size(), clients.size());
+  for (size_t i = 0; i < rows.size(); ++i) ASSERT_EQ(rows[i].id, i + 1);
 }
 
 }  // namespace

@@ -76,8 +76,9 @@ absl::Status Broker::TransferLeadership(const cluster::Queue& queue, NodeId to) 
         absl::StrCat("queue '", queue.name, "': this node is not its leader"));
   }
   if (outcome != raft::Outcome::kDone) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "queue '", queue.name, "' has no running member on that node that could become its leader"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("queue '", queue.name,
+                     "' has no running member on that node that could become its leader"));
   }
   if (to == node_->identity().node) return absl::OkStatus();
   // A member that was just added ignores the request until it has applied its own promotion and may

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
+#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -118,16 +118,18 @@ class ShardBroker {
   // Call on the catalog's shard when the limits of alarms have changed.
   void CheckResourcesNow() { resource_monitor_->CheckNow(shard_->Now()); }
 
-  void AddTo(Totals* totals) const;
+  void AddTo(Totals* totals) const;  // Without the totals of queues.
   void AddTo(Latencies* latencies) const;
-  void AddTo(std::vector<QueueRow>* rows) const;
-  void AddTo(std::vector<QueueTrafficRow>* rows) const;
-  void AddTo(std::vector<ExchangeTrafficRow>* rows) const;
   // Adds the groups led by this shard that would have no majority without the node.
   void AddTo(std::vector<CriticalGroup>* rows, replication::NodeId without) const;
+  // The following functions add the next slice. Call them until it is the last one.
+  void AddQueuesTo(Totals* totals, Slice* slice) const;
+  void AddTo(std::vector<QueueRow>* rows, Slice* slice) const;
+  void AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice) const;
+  void AddTo(std::vector<ExchangeTrafficRow>* rows, Slice* slice) const;
   template <typename Row>  // ConnectionRow, ChannelRow, ConsumerRow, ChannelCountersRow
-  void AddTo(std::vector<Row>* rows) const {
-    clients_.AddTo(rows);
+  void AddTo(std::vector<Row>* rows, Slice* slice) const {
+    clients_.AddTo(rows, slice);
   }
   uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason) {
     return clients_.DisconnectIf(which, reason);
@@ -174,7 +176,7 @@ class ShardBroker {
   DeadLetterPublisher dead_letters_;
   bool serves_ = false;  // The catalog and the groups are reconciled.
   // The queues whose groups are on this shard.
-  absl::flat_hash_map<replication::GroupId, std::shared_ptr<const cluster::Queue>> queues_;
+  absl::btree_map<replication::GroupId, std::shared_ptr<const cluster::Queue>> queues_;
 
   SystemEventPublisher event_publisher_;
   ClientList clients_;

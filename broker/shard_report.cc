@@ -33,23 +33,25 @@ LogPositions PositionsOf(const replication::Group& group) {
 
 }  // namespace
 
-// Requires: totals->nodes is set.
 void ShardBroker::AddTo(Totals* totals) const {
   totals->counters += counters_;
   clients_.AddTo(&totals->counters);
   totals->connections += clients_.size();
   totals->links += links_->links();
   totals->groups += shard_->groups();
-  shard_->ForEachGroup([this, totals](const replication::Group& group) {
-    const QueueMachineType* const type = FindTypeOf(group);
-    if (type == nullptr) return;
+}
+
+// Requires: totals->nodes is set.
+void ShardBroker::AddQueuesTo(Totals* totals, Slice* slice) const {
+  slice->Step(queues_, [this, totals](const QueuePointer& queue) -> size_t {
+    const replication::Group* const found = shard_->Find(queue->group);
+    const QueueMachineType* const type = found == nullptr ? nullptr : FindTypeOf(*found);
+    if (type == nullptr) return 0;
+    const replication::Group& group = *found;
     totals->logs += PositionsOf(group);
     // The leader counts for all replicas: sums over the nodes count each message once.
-    if (!group.leads()) return;
-    const auto queue = FindQueue(group.group());
-    const bool is_short =
-        queue != nullptr && MissingMembers(*queue, VotersOf(group), totals->nodes) > 0;
-    totals->short_of_members += is_short ? 1 : 0;
+    if (!group.leads()) return 0;
+    totals->short_of_members += MissingMembers(*queue, VotersOf(group), totals->nodes) > 0 ? 1 : 0;
     const queue::Counts counts = type->counts(*group.machine());
     totals->consumers += counts.consumers;
     totals->ready += counts.ready;
@@ -59,6 +61,7 @@ void ShardBroker::AddTo(Totals* totals) const {
     totals->delayed += counts.delayed + counts.retrying;
     totals->dead_letters += counts.dead_letters;
     totals->oldest_age = std::max(totals->oldest_age, OldestAge(group, counts));
+    return 1;
   });
 }
 
@@ -86,31 +89,33 @@ void ShardBroker::AddTo(std::vector<CriticalGroup>* rows, replication::NodeId wi
   });
 }
 
-void ShardBroker::AddTo(std::vector<QueueTrafficRow>* rows) const {
+void ShardBroker::AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice) const {
   const std::shared_ptr<const Topology>& topology = topology_->Current();
-  links_->AddTo(rows, [&topology](const cluster::Queue& queue) {
+  links_->AddTo(rows, slice, [&topology](const cluster::Queue& queue) {
     const VhostView* const vhost = topology->FindVhost(queue.vhost);
     const QueuePointer* const now = vhost == nullptr ? nullptr : vhost->FindQueue(queue.name);
     return now != nullptr && (*now)->group == queue.group;
   });
 }
 
-void ShardBroker::AddTo(std::vector<QueueRow>* rows) const {
-  for (const auto& [id, queue] : queues_) {
+void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
+  slice->Step(queues_, [this, rows](const QueuePointer& queue) -> size_t {
     QueueRow& row = rows->emplace_back();
     row.queue = queue;
-    const replication::Group* group = shard_->Find(id);
+    const replication::Group* group = shard_->Find(queue->group);
     const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
-    if (type == nullptr) continue;
+    if (type == nullptr) return 1;
     row.counts = type->counts(*group->machine());
     row.voters = VotersOf(*group);
     row.serves = group->leads();
     if (row.serves) row.oldest_age = OldestAge(*group, row.counts);
     row.log = PositionsOf(*group);
-  }
+    return 1;
+  });
 }
 
-void ShardBroker::AddTo(std::vector<ExchangeTrafficRow>* rows) const {
+void ShardBroker::AddTo(std::vector<ExchangeTrafficRow>* rows, Slice* slice) const {
+  slice->Finish();
   const std::shared_ptr<const Topology>& topology = topology_->Current();
   router_->counters().AddTo(rows, [&topology](const cluster::Exchange& exchange) {
     const VhostView* const vhost = topology->FindVhost(exchange.vhost);

@@ -89,11 +89,17 @@ void SessionLinks::LookForAbsences() {
   for (const auto& link : retired_) link->GiveUpIfAway();
 }
 
-void SessionLinks::AddTo(std::vector<QueueTrafficRow>* rows, ExistsFn exists) {
-  absl::erase_if(traffic_, [&exists](const auto& each) { return !exists(*each.second.queue); });
-  for (const auto& [group, counted] : traffic_) {
-    rows->push_back({.queue = counted.queue, .traffic = *counted.traffic});
-  }
+void SessionLinks::AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice, ExistsFn exists) {
+  std::vector<replication::GroupId> deleted;
+  slice->Step(traffic_, [&](const Counted& counted) -> size_t {
+    if (exists(*counted.queue)) {
+      rows->push_back({.queue = counted.queue, .traffic = *counted.traffic});
+    } else {
+      deleted.push_back(counted.queue->group);
+    }
+    return 1;
+  });
+  for (const replication::GroupId group : deleted) traffic_.erase(group);
 }
 
 void SessionLinks::Tick() {

@@ -6,11 +6,13 @@
 #include <memory>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 
 #include "base/monotonic_time.h"
+#include "broker/clients/slice.h"
 #include "broker/ports/queue_port.h"
 #include "broker/queues/session_link.h"
 
@@ -61,7 +63,7 @@ class SessionLinks final : public QueueLinks {
   // Adds the traffic of each queue. Removes the counters of queues for which `exists` returns
   // false.
   using ExistsFn = absl::FunctionRef<bool(const cluster::Queue&)>;
-  void AddTo(std::vector<QueueTrafficRow>* rows, ExistsFn exists);
+  void AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice, ExistsFn exists);
 
  private:
   struct Kept {
@@ -87,7 +89,7 @@ class SessionLinks final : public QueueLinks {
   LinkContext context_;
   absl::flat_hash_map<replication::GroupId, Kept> links_;
   // For all queues that were used here; their counters outlive the links.
-  absl::flat_hash_map<replication::GroupId, Counted> traffic_;
+  absl::btree_map<replication::GroupId, Counted> traffic_;
   std::vector<Idle> newly_idle_;  // Idle since the last Tick(), which sets the time.
   std::deque<Idle> idle_;  // The longest idle ones first. Links that are in use again are skipped.
   uint64_t last_idle_ = 0;
