@@ -4,6 +4,7 @@ warren_library(
   SOURCES
     call.cc
     columns.cc
+    commands/backup_commands.cc
     commands/cluster_commands.cc
     commands/connection_commands.cc
     commands/control_commands.cc
@@ -30,6 +31,7 @@ warren_library(
     local_nodes.cc
     manual.cc
     memory_unit.cc
+    message_file.cc
     node.cc
     output.cc
     port_probe.cc

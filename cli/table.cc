@@ -7,8 +7,8 @@ const std::vector<CommandGroup>& AllCommands() {
       NodeCommands(),       ControlCommands(),    ClusterCommands(),     HealthCommands(),
       DiagnosticCommands(), UserCommands(),       PermissionCommands(),  VhostCommands(),
       PolicyCommands(),     ParameterCommands(),  QueueCommands(),       ReplicaCommands(),
-      RoutingCommands(),    ConnectionCommands(), DefinitionsCommands(), ShovelCommands(),
-      FederationCommands(), HelpCommands()};
+      RoutingCommands(),    ConnectionCommands(), DefinitionsCommands(), BackupCommands(),
+      ShovelCommands(),     FederationCommands(), HelpCommands()};
   return *table;
 }
 

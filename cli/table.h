@@ -28,6 +28,7 @@ CommandGroup ReplicaCommands();
 CommandGroup RoutingCommands();
 CommandGroup ConnectionCommands();
 CommandGroup DefinitionsCommands();
+CommandGroup BackupCommands();
 CommandGroup ShovelCommands();
 CommandGroup FederationCommands();
 CommandGroup HelpCommands();

@@ -232,6 +232,12 @@ LocalClient::Refusal LocalClient::Publish(std::string_view exchange, std::string
                                           const amqp::Properties& properties, std::string_view body,
                                           bool* routed) {
   if (Refusal refusal = Call<amqp::ConfirmSelectOk>(amqp::ConfirmSelect{})) return refusal;
+  PublishAhead(exchange, routing_key, properties, body);
+  return AwaitConfirms(routed);
+}
+
+void LocalClient::PublishAhead(std::string_view exchange, std::string_view routing_key,
+                               const amqp::Properties& properties, std::string_view body) {
   std::string bytes;
   amqp::BasicPublish publish;
   publish.exchange = exchange;
@@ -240,7 +246,7 @@ LocalClient::Refusal LocalClient::Publish(std::string_view exchange, std::string
   amqp::AppendMethodFrame(&bytes, kChannel, publish);
   amqp::AppendContentHeaderFrame(&bytes, kChannel, amqp::kBasicClass, body.size(),
                                  properties.Encode());
-  const bool has_body = !body.empty();
+  has_sent_body_ = has_sent_body_ || !body.empty();
   const size_t frame_max =
       wire_->frame_bytes_max() == 0 ? body.size() : wire_->frame_bytes_max() - amqp::kFrameOverhead;
   while (!body.empty()) {
@@ -248,8 +254,13 @@ LocalClient::Refusal LocalClient::Publish(std::string_view exchange, std::string
     body.remove_prefix(std::min(frame_max, body.size()));
   }
   Send(bytes);
+  unconfirmed_.insert(++published_);
+}
+
+LocalClient::Refusal LocalClient::AwaitConfirms(bool* routed) {
+  const bool has_body = std::exchange(has_sent_body_, false);
   *routed = true;
-  while (true) {
+  while (!unconfirmed_.empty()) {
     const std::optional<amqp::FrameView> frame = Next();
     if (!frame) return NoAnswer();
     if (frame->type != amqp::FrameType::kMethod) continue;
@@ -258,12 +269,17 @@ LocalClient::Refusal LocalClient::Publish(std::string_view exchange, std::string
     // The broker has accepted a message without a body before it blocks the connection.
     if (!has_body && std::holds_alternative<amqp::ConnectionBlocked>(*method)) continue;
     if (std::holds_alternative<amqp::BasicReturn>(*method)) *routed = false;
-    if (std::holds_alternative<amqp::BasicAck>(*method)) return std::nullopt;
+    if (const auto* const ack = std::get_if<amqp::BasicAck>(&*method)) {
+      const auto end = unconfirmed_.upper_bound(ack->delivery_tag);
+      unconfirmed_.erase(
+          ack->multiple ? unconfirmed_.begin() : unconfirmed_.lower_bound(ack->delivery_tag), end);
+    }
     if (std::holds_alternative<amqp::BasicNack>(*method)) {
       return amqp::Refuse(ReplyCode::kPreconditionFailed, "a queue refused the message");
     }
     if (Refusal refusal = RefusalIn(*method)) return refusal;
   }
+  return std::nullopt;
 }
 
 LocalClient::Refusal LocalClient::Get(std::string_view queue, std::optional<Message>* message) {

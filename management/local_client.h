@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -47,6 +48,12 @@ class LocalClient {
   // queue has received the message.
   Refusal Publish(std::string_view exchange, std::string_view routing_key,
                   const amqp::Properties& properties, std::string_view body, bool* routed);
+  // Publishes a message without waiting. Requires: confirm.select was called.
+  void PublishAhead(std::string_view exchange, std::string_view routing_key,
+                    const amqp::Properties& properties, std::string_view body);
+  // Waits until all published messages are confirmed. Sets `routed` to whether each of them has
+  // reached a queue.
+  Refusal AwaitConfirms(bool* routed);
 
   struct Message {
     uint64_t delivery_tag = 0;
@@ -87,7 +94,10 @@ class LocalClient {
   bool is_open_ = false;
   // The timeout for each frame. A queue without a majority does not answer.
   absl::Duration timeout_ = absl::Seconds(30);
-  std::string frame_;  // The last frame.
+  uint64_t published_ = 0;
+  std::set<uint64_t> unconfirmed_;  // The numbers of published messages.
+  bool has_sent_body_ = false;      // Since the last AwaitConfirms().
+  std::string frame_;               // The last frame.
 };
 
 }  // namespace warren::management

@@ -8,6 +8,7 @@ warren_library(
   SOURCES
     admin/admin_port.cc
     admin/admin_server.cc
+    admin/backup_admin.cc
     admin/certificates.cc
     admin/connection_admin.cc
     admin/control_admin.cc

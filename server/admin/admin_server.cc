@@ -21,8 +21,8 @@ std::vector<std::unique_ptr<grpc::Service>> MakeServices(const AdminContext* adm
   for (auto* const make :
        {MakeNodeAdmin, MakeControlAdmin, MakeUserAdmin, MakePermissionAdmin, MakeVhostAdmin,
         MakePolicyAdmin, MakeParameterAdmin, MakeQueueAdmin, MakeReplicaAdmin, MakeRoutingAdmin,
-        MakeConnectionAdmin, MakeDefinitionsAdmin, MakeRecoveryAdmin, MakeMembershipAdmin,
-        MakeReportAdmin, MakeShovelAdmin, MakeFederationAdmin}) {
+        MakeConnectionAdmin, MakeDefinitionsAdmin, MakeBackupAdmin, MakeRecoveryAdmin,
+        MakeMembershipAdmin, MakeReportAdmin, MakeShovelAdmin, MakeFederationAdmin}) {
     services.push_back(make(admin));
   }
   return services;

@@ -25,6 +25,7 @@ std::unique_ptr<grpc::Service> MakeQueueAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeReplicaAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeRoutingAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeConnectionAdmin(const AdminContext* admin);
+std::unique_ptr<grpc::Service> MakeBackupAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeDefinitionsAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeReportAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeShovelAdmin(const AdminContext* admin);

@@ -25,6 +25,7 @@ from diagnostics import DiagnosticsTest
 from membership import MembershipTest
 import server as servers
 import wire
+from backup import BackupTest
 from client import Client
 
 _binary = None
@@ -398,8 +399,8 @@ def main():
     arguments = parser.parse_args()
     _binary = os.path.abspath(arguments.binary)
     cases = [NodeTest, UserTest, VhostTest, FederationTest, QueueTest, ConnectionTest, ClusterTest,
-             ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, EveryCommandTest]
-    for case in (ClusterTest, ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest):
+             ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, BackupTest, EveryCommandTest]
+    for case in (ClusterTest, ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, BackupTest):
         case.programs = (arguments.server, _binary)
     loader = unittest.TestLoader()
     suite = unittest.TestSuite()
