@@ -1,5 +1,7 @@
 #include "broker/broker.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <random>
 #include <thread>

@@ -108,7 +108,7 @@ struct BrokerConfig {
   // Timeout for the steps before clients are accepted. Does not include the recovery of the log.
   absl::Duration start_patience = absl::Minutes(1);
 
-  PlantedBug planted_bug = PlantedBug::kNone;  // Set by the simulator only.
+  PlantedBug planted_bug = PlantedBug::kNone;  // Set by tests only.
 };
 
 }  // namespace warren::broker

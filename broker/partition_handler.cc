@@ -15,7 +15,7 @@ PartitionHandler::PartitionHandler(cluster::PartitionPolicy policy, Platform pla
     : platform_(std::move(platform)),
       core_(*platform_.core),
       guard_(std::move(policy), core_.shared().node->identity().node,
-             core_.shared().node->identity().incarnation) {}
+             core_.shared().node->identity().incarnation, platform_.planted_bug) {}
 
 void PartitionHandler::Look() {
   const SharedState& shared = core_.shared();

@@ -25,6 +25,7 @@ class PartitionHandler {
     std::function<bool()> holds_lease;
     // Called with each new state. Must return after the clients of a fenced node were disconnected.
     std::function<void(cluster::ServiceState)> serve;
+    cluster::PartitionPlantedBug planted_bug = cluster::PartitionPlantedBug::kNone;
   };
   // Create it when the broker serves clients.
   PartitionHandler(cluster::PartitionPolicy policy, Platform platform);

@@ -58,6 +58,9 @@ std::optional<uint64_t> SocketsMax(const NodeLimits& limits) {
 UnfinishedLimits UnfinishedLimitsOf(const BrokerConfig& config,
                                     const absl::StatusOr<Resources>& resources, size_t shards) {
   constexpr uint64_t kShardBytesMax = uint64_t{1} << 30;
+  if (base::IsPlanted<PlantedBug::kUnfinishedUnlimited>(config.planted_bug)) {
+    return {.connection_bytes_max = kShardBytesMax, .shard_bytes_max = kShardBytesMax};
+  }
   const uint64_t memory_max =
       resources.ok() ? LimitsOf(config.alarms, *resources).memory_used_max : 0;
   const uint64_t two_messages = 2 * config.connections.message_bytes_max;

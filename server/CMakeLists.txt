@@ -42,6 +42,7 @@ warren_library(
     node/data_directory.cc
     node/link_events.cc
     node/loop_heartbeats.cc
+    node/planted_bug.cc
     node/preflight.cc
     node/server.cc
     node/server_metrics.cc
@@ -79,7 +80,7 @@ warren_library(
   NAME server_command_line
   COLD
   SOURCES command_line.cc file_watch.cc process.cc service_notifier.cc
-  DEPS absl::status absl::strings absl::synchronization absl::time CLI11::CLI11)
+  DEPS warren::base absl::status absl::strings absl::synchronization absl::time CLI11::CLI11)
 
 warren_test(
   NAME server_command_line_tests

@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include "CLI/CLI.hpp"
+#include "base/planted_bug.h"
+#include "server/node/planted_bug.h"
 
 namespace warren::server {
 namespace {
@@ -70,6 +72,13 @@ std::variant<CommandLine, EndOfProgram> ParseCommandLine(int argc, const char* c
                                      "Create an administrator, or change its password, and exit. "
                                      "The password is the first line of standard input")
                           ->type_name("NAME");
+  if constexpr (base::kHasPlantedBugs) {
+    app.add_option("--planted-bug", line.planted_bug,
+                   "For tests of warren-chaos: run with a known bug, which may lose messages")
+        ->check(CLI::IsMember(
+            std::vector<std::string>(kPlantedBugNames.begin(), kPlantedBugNames.end())))
+        ->type_name("NAME");
+  }
   app.add_flag("--version", shows_version, "Print the version, and exit");
   check->excludes(print)->excludes(admin)->excludes(document);
   print->excludes(admin)->excludes(document);

@@ -14,6 +14,7 @@ struct CommandLine {
   std::string config_file;             // Also for --check-config.
   std::vector<std::string> overrides;  // From --set: "key=value".
   std::string admin;                   // The user name for --bootstrap-admin.
+  std::string planted_bug;             // See server/node/planted_bug.h. Empty: none.
   bool development = false;
   bool detached = false;  // Run in the background.
 };

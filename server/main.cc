@@ -252,6 +252,7 @@ int Serve(const CommandLine& line, const Config& config,
     ServerPlatform platform = PlatformOf(log);
     platform.settings = settings;
     platform.heartbeats = heartbeats;
+    platform.planted_bug = line.planted_bug;
     platform.restart_for_reset = [&begins_anew] {
       begins_anew = true;
       Signals::Wake();
@@ -332,6 +333,9 @@ int Main(int argc, const char* const* argv) {
   if (makes_admin) return BootstrapAdmin(line, password, config, log);
   for (const SettingsOfSource& each : SettingsBySource(assembled.effective)) {
     log.logger().Info("config.read", {{"from", each.source}, {"settings", each.settings}});
+  }
+  if (!line.planted_bug.empty()) {
+    log.logger().Warning("server.planted_bug", {{"bug", line.planted_bug}});
   }
   return Serve(line, config, assembled.effective, log, signals);
 }

@@ -1,4 +1,4 @@
-// Mistakes that can be switched on to verify that the broker simulator finds them.
+// Mistakes that can be switched on to verify that the tests find them.
 #pragma once
 
 #include <array>
@@ -9,7 +9,7 @@
 
 namespace warren::broker {
 
-// Each is checked in the one place where the mistake would be. Only the simulator sets them.
+// Each is checked in the one place where the mistake would be. Only tests set them.
 enum class PlantedBug : uint8_t {
   kNone,
   kBindingLostInFailover,   // The catalog's leader confirms a binding before it is committed.
@@ -17,7 +17,11 @@ enum class PlantedBug : uint8_t {
   kExclusiveQueueStays,     // If a connection breaks, its exclusive queues remain.
   kQueueCreatedTwice,       // Each member of a queue creates its own group.
   kPermissionsCheckedOnce,  // The first result of a permission check is used forever.
+  // Only real processes show the following bugs: see server/node/planted_bug.h.
+  kUnfinishedUnlimited,  // Messages whose last frame never arrives may use any amount of memory.
+  kDescriptorLeaked,     // Each check of the free disk space leaves a file descriptor open.
 };
+// The bugs that the simulator must find.
 inline constexpr std::array<std::string_view, 6> kPlantedBugNames = {
     "none",
     "binding-lost-in-failover",

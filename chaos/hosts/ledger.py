@@ -156,7 +156,7 @@ class Reception:
             if self._is_exact:
                 self._judge_repetition(stream, number, redelivered)
             elif not redelivered:
-                ledger.counts["repeated"] += 1  # Another copy of the message.
+                ledger.fault("repeated", f"a second copy of {stream.name(number)} has arrived")
         if not redelivered and self._is_exact:
             last = self._last.get(stream.number, -1)
             if number <= last:

@@ -119,7 +119,7 @@ class Nemesis:
             time.sleep(_STEP)
         healed = max(states[-1][0] for states in self._record.states.values())
         for entry in entries:
-            entry.healed = max(0, healed - end)
+            entry.healed = max(0.0, healed - end)
 
     def _all_serve(self, since):
         """Returns whether all nodes have been seen serving after this time."""

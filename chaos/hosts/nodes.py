@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import resource
 import shutil
 import signal
 import struct
@@ -20,6 +21,7 @@ from player import Server
 
 _USER, _PASSWORD = "chaos", "chaos-password"
 _FILLER = "filler"  # A file that occupies the rest of a disk.
+_ERROR_EXIT = 1  # The exit code of a node that has logged an error and stopped.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -167,6 +169,23 @@ class Node(Member):
     def free_disk(self):
         (self._data / _FILLER).unlink(missing_ok=True)
 
+    @contextlib.contextmanager
+    def without_descriptors(self):
+        """While the block runs, the process gets no new file descriptors. It may stop if its log needs one."""
+        pid, self._may_fail = self._process.pid, True
+        before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+        used = {int(name) for name in os.listdir(f"/proc/{pid}/fd")}
+        lowest_free = min(set(range(len(used) + 1)) - used)
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (lowest_free, before[1]))
+        try:
+            yield
+        finally:
+            if self.runs():
+                resource.prlimit(pid, resource.RLIMIT_NOFILE, before)
+                self._may_fail = False
+            elif self._process.returncode != _ERROR_EXIT:
+                self._has_crashed = True
+
     def freeze(self):
         self._is_frozen = True
         self._process.send_signal(signal.SIGSTOP)
@@ -298,9 +317,10 @@ class Cluster(Group):
             if row["name"] not in queues or row["type"] != "quorum":
                 continue
             members = first.ctl("quorum_status", row["name"]) or []
-            logs = {member["Node Name"]: member["Last Log Index"] for member in members}
+            logs = {member["Node Name"]: (member["Term"], member["Last Log Index"]) for member in members}
             if row["missing_members"] or len(set(logs.values())) != 1:
-                found.append(f"'{row['name']}' lacks {row['missing_members']} replicas; last log index: {logs}")
+                found.append(f"'{row['name']}' lacks {row['missing_members']} replicas; "
+                             f"term and last index: {logs}")
         return found
 
     def leader(self, queue):

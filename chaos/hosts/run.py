@@ -89,7 +89,7 @@ def show_list(what):
         "scenarios": lambda: {name: scenario.read(path)[0].title.split(":")[0]
                               for name, path in selection.files().items()},
         "suites": lambda: {name: f"{len(members)} members" for name, members in selection.suites().items()},
-        "cases": lambda: {name: selection.Case(name, play).title for name, play in selection.cases.ALL.items()},
+        "cases": lambda: {name: selection.case(name).title for name in selection.cases.ALL},
         **{kind: lambda kind=kind: {name: plugins.summary(module) for name, module in plugins.find(kind).items()}
            for kind in ("faults", "loads", "checks")},
     }
@@ -198,7 +198,7 @@ def _prepare(options, chosen):
 def _durations(options, chosen):
     """Yields each scenario or case with the time for its faults."""
     end = time.monotonic() + (options.within or 0)
-    left = sum(each.schedule.lasts for each in chosen if isinstance(each, scenario.Scenario))
+    left = sum(each.weight for each in chosen if isinstance(each, scenario.Scenario))
     for each in chosen:
         if isinstance(each, selection.Case):
             yield each, None
@@ -206,9 +206,9 @@ def _durations(options, chosen):
         lasts = options.lasts or each.schedule.lasts
         if options.within:
             # The part of the remaining time that belongs to this scenario, start and end included.
-            share = max(0, end - time.monotonic()) * each.schedule.lasts / left
+            share = max(0, end - time.monotonic()) * each.weight / left
             lasts = max(_LEAST, share - _OVERHEAD)
-            left -= each.schedule.lasts
+            left -= each.weight
         yield each, lasts
 
 

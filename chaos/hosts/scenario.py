@@ -24,6 +24,7 @@ _CLUSTER = {
 }
 _SCHEDULE = {
     "lasts": Duration(60, "time in which faults are injected"),
+    "weight": Duration(0, "used instead of `lasts` when --within divides its time between scenarios"),
     "calm": Duration(3, "time without a fault between two faults, after all nodes serve again"),
     "order": Choice("in turn", "how the next fault is chosen",
                     {"in turn": "as they stand in the file", "random": "by the seed"}),
@@ -64,6 +65,10 @@ class Scenario:
     faults: list
     expect: dict  # Name of a check -> bound; None if the figure is only reported.
     must_fail: list  # Checks whose bounds must not hold: the scenario shows that they find something.
+
+    @property
+    def weight(self):
+        return self.schedule.weight or self.schedule.lasts
 
     @property
     def settings(self):

@@ -4,6 +4,7 @@ import dataclasses
 import pathlib
 
 import cases
+import planted
 import scenario
 from options import near
 
@@ -18,10 +19,14 @@ class Case:
 
     name: str
     play: object
+    title: str
 
-    @property
-    def title(self):
-        return " ".join((self.play.__doc__ or "").split("\n\n")[0].split()) or self.name.replace("_", " ")
+
+def case(name):
+    if name in planted.ALL:
+        return Case(name, planted.ALL[name].play, planted.ALL[name].title)
+    play = cases.ALL[name]
+    return Case(name, play, " ".join((play.__doc__ or "").split("\n\n")[0].split()) or name.replace("_", " "))
 
 
 def files():
@@ -38,7 +43,7 @@ def suites():
             found.setdefault(name.split("/")[0], []).append(name)
     for name, members in cases.SUITES.items():
         found.setdefault(name, []).extend(members)
-    return found
+    return found | {"planted": list(planted.ALL)}
 
 
 def select(name):
@@ -47,8 +52,8 @@ def select(name):
         if not pathlib.Path(name).is_file():
             raise Unknown(f"there is no file {name}")
         return scenario.read(name)
-    if name in cases.ALL:
-        return [Case(name, cases.ALL[name])]
+    if name in cases.ALL or name in planted.ALL:
+        return [case(name)]
     if name in suites():
         return [each for member in suites()[name] for each in select(member)]
     known = files()

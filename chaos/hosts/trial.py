@@ -46,6 +46,10 @@ class Trial:
         return self._load.ledger
 
     @property
+    def has_links(self):
+        return self.record.false_running is not None
+
+    @property
     def passed(self):
         return self.trouble is None and all(verdict.passed for verdict in self.verdicts)
 
@@ -119,7 +123,7 @@ class Trial:
         found.update({f"faults.{kind}": kinds.count(kind) for kind in sorted(set(kinds))})
         found["lost"] = self.ledger.lost()[0] if self._load else 0
         found.update({name: counts.get(name, 0) for name in ("unexpected", "duplicated")})
-        if record.false_running is not None:
+        if self.has_links:
             found["duplicated"] = counts.get("repeated", 0)
             found["false_running.worst"] = max(record.false_running.values(), default=0.0)
         found["confirm_gap.worst"] = max((gap[0] for gap in record.gaps), default=0.0)
@@ -134,7 +138,7 @@ class Trial:
         return {
             "scenario": self.scenario.name, "title": self.scenario.title, "about": self.scenario.about,
             "seed": self.seed, "passed": self.passed, "trouble": self.trouble,
-            "must_fail": self.scenario.must_fail, "prefix": "chaos" if record.false_running is None else "links",
+            "must_fail": self.scenario.must_fail, "prefix": "links" if self.has_links else "chaos",
             "subject": self.cluster.subject, "nodes": [node.name for node in self.cluster.nodes],
             "began": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(record.wall)),
             "seconds": round(record.now(), 1), "bucket": BUCKET,

@@ -25,7 +25,8 @@ PartitionController::PartitionController(const ClusterSettings& settings, Platfo
       handler_(PolicyOf(settings),
                {.core = &platform_.broker->core(),
                 .holds_lease = [this] { return platform_.broker->node().HoldsLease(); },
-                .serve = [this](cluster::ServiceState service_state) { Serve(service_state); }}),
+                .serve = [this](cluster::ServiceState service_state) { Serve(service_state); },
+                .planted_bug = platform_.planted_bug}),
       records_from_(platform_.clock->Now() + kSettling) {}
 
 void PartitionController::Start() {

@@ -26,6 +26,7 @@ class PartitionController {
     PartitionLog* partitions = nullptr;  // Receives the observations.
     // Called on the controller's thread; see broker::PartitionHandler::Platform.
     std::function<void(cluster::ServiceState)> serve;
+    cluster::PartitionPlantedBug planted_bug = cluster::PartitionPlantedBug::kNone;
   };
   PartitionController(const ClusterSettings& settings, Platform platform);
   ~PartitionController() { Stop(); }

@@ -11,6 +11,7 @@
 #include "server/cluster/formation.h"
 #include "server/cluster/pending_reset.h"
 #include "server/node/data_directory.h"
+#include "server/node/planted_bug.h"
 #include "server/node/running_server.h"
 #include "server/node/translate.h"
 
@@ -141,6 +142,7 @@ absl::Status RunningServer::OpenBroker() {
     node.waiters.push_back(shard.loop.get());
   }
   replication::NodeConfig node_config = NodeConfigOf(config_);
+  PlantBug(platform_.planted_bug, &broker_config, &node_config);
   const FormationPlatform forming{
       .clock = platform_.clock, .log = platform_.log, .random = Random64};
   WARREN_ASSIGN_OR_RETURN(std::optional<Formation> formed, CompleteReset(config_, forming));
@@ -230,7 +232,8 @@ absl::Status RunningServer::Serve() {
                            .clock = platform_.clock,
                            .log = platform_.log,
                            .partitions = &partitions_,
-                           .serve = [this](cluster::ServiceState as) { SetServiceState(as); }});
+                           .serve = [this](cluster::ServiceState as) { SetServiceState(as); },
+                           .planted_bug = PartitionBugOf(platform_.planted_bug)});
   partition_controller_->Start();
   return absl::OkStatus();
 }

@@ -34,6 +34,7 @@ struct ServerPlatform {
   // called while Start() is waiting; then Start() fails.
   std::function<void()> restart_for_reset{};
   std::shared_ptr<LoopHeartbeats> heartbeats = std::make_shared<LoopHeartbeats>();
+  std::string planted_bug{};  // See planted_bug.h.
 };
 
 // Thread safety: one thread, the owner's.

@@ -6,5 +6,5 @@ BOUND = AtMost(0)
 
 
 def measure(trial):
-    crashed = [node.name for node in trial.cluster.nodes if node.crashed()]
-    return len(crashed), crashed
+    crashed = [node for node in trial.cluster.nodes if node.crashed()]
+    return len(crashed), [f"{node.name}\n{node.last_words()}".strip() for node in crashed]

@@ -1,6 +1,6 @@
 """Messages that came again although their queue had certainly applied the acknowledgement.
 
-`ledger.py` explains how a client can know that."""
+`ledger.py` explains how a client can know that. With links, counts the messages that a link has stored twice."""
 
 from bounds import AtMost
 
@@ -8,4 +8,5 @@ BOUND = AtMost(0)
 
 
 def measure(trial):
-    return trial.ledger.counts["duplicated"], trial.ledger.examples["duplicated"]
+    kind = "repeated" if trial.has_links else "duplicated"
+    return trial.ledger.counts[kind], trial.ledger.examples[kind]

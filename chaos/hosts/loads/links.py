@@ -58,7 +58,7 @@ class Link:
 
 class Receiver(Consumer):
     def __init__(self, site, link):
-        # Links deliver at least once, and in any order after a failure.
+        # Links may reorder messages after a failure.
         super().__init__(site.clusters[1], 0, site.ledger, link.queue, site.options.prefetch, is_exact=False)
         self._link, self._record = link, site.record
 

@@ -24,7 +24,7 @@ def verdicts(report):
 def figures(reports):
     """Prints figures over all runs, for tables of results."""
     runs = [report for report in reports if "counts" in report and not report["must_fail"]]
-    played = [report for report in reports if "measured" in report]
+    played = [report for report in reports if "measured" in report and not report["scenario"].startswith("planted/")]
     totals, worst, times = {}, 0.0, {}
     for report in runs:
         for name, value in report["figures"].items():
