@@ -122,7 +122,7 @@ bool AmqpClient::OnHandshake(const amqp::Method& method) {
   } else if (const auto* tune = std::get_if<amqp::ConnectionTune>(&method)) {
     TellConnection(amqp::ConnectionTuneOk{
         .channel_max = tune->channel_max, .frame_max = tune->frame_max, .heartbeat = 0});
-    TellConnection(amqp::ConnectionOpen{.virtual_host = "/"});
+    TellConnection(amqp::ConnectionOpen{.virtual_host = vhost_});
   } else if (std::holds_alternative<amqp::ConnectionOpenOk>(method)) {
     OpenChannel();
   } else if (std::holds_alternative<amqp::ChannelOpenOk>(method)) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 
@@ -52,6 +53,7 @@ class AmqpClient final : public ClientEnd {
                std::string password);
   bool IsConnected() const { return handle_ != nullptr; }
   bool IsOpen() const { return is_open_; }
+  void SetVhost(std::string vhost) { vhost_ = std::move(vhost); }  // For further connections.
   void OpenChannel();
   void Close();  // Sends connection.close; OnLost() follows.
   void Break();  // Without connection.close and without OnLost().
@@ -97,6 +99,7 @@ class AmqpClient final : public ClientEnd {
   std::weak_ptr<BrokerProcess> process_;
   SocketId socket_ = 0;
   ClientHandle handle_;  // Null: not connected.
+  std::string vhost_ = "/";
   std::string name_;
   std::string password_;
   std::string received_;

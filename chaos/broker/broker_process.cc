@@ -9,6 +9,9 @@ namespace {
 
 constexpr uint64_t kPlenty = uint64_t{1} << 40;
 
+// As long as the random ids of real clusters. The positions of messages contain it.
+constexpr char kClusterId[] = "0123456789abcdef0123456789abcdef";
+
 // Labels of events. Different from the labels of nodes and of the network.
 constexpr uint64_t kTickLabel = 601;
 constexpr uint64_t kDiskLabel = 602;
@@ -42,7 +45,7 @@ BrokerProcess::BrokerProcess(Node* node, const BrokerSetup& setup, node_sim::Tim
       rng_(timeline->MakeRng(node_sim::RngUse::kProcess, node->id().value() << 16 | node->life())),
       secrets_(rng_.Fork(1)),
       config_(ConfigOf(setup, node->id())),
-      identity_({.cluster = config_.cluster_name,
+      identity_({.cluster = kClusterId,
                  .node = node->id(),
                  .name = config_.cluster.name,
                  .incarnation = replication::Incarnation(node->life())}),

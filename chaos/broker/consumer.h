@@ -10,7 +10,7 @@ namespace warren::broker_sim {
 
 // Acknowledges or requeues each message after a while, or disconnects without settling it. At the
 // end of a run, it acknowledges all messages.
-class Consumer final : public User {
+class Consumer : public User {
  public:
   Consumer(World* world, uint64_t number, std::string queue)
       : User(world, number), queue_(std::move(queue)) {}

@@ -31,7 +31,7 @@ bool Ending::Await(std::string_view rule, std::string (Ending::*what_is_missing)
   for (Time end = timeline.now() + kPatience; timeline.now() < end;) {
     // A consumer with a small prefetch on a slow network needs minutes to drain its queue.
     const size_t owed_before = std::exchange(owed, world_->ledger().owed().size());
-    if (owed < owed_before) end = timeline.now() + kPatience;
+    if (are_users_finished_ && owed < owed_before) end = timeline.now() + kPatience;
     missing = AbsentNode();
     if (missing.empty()) missing = (this->*what_is_missing)();
     if (missing.empty()) return true;
@@ -65,6 +65,7 @@ void Ending::Run() {
   if (!Await("NodesServe", &Ending::AbsentNode)) return;
   if (!Await("DefinitionsAreMerged", &Ending::UnmergedNode)) return;
   world_->FinishUsers();
+  are_users_finished_ = true;
   if (!Await("ClientsAreAnswered", &Ending::WaitingUser)) return;
   std::set<std::string> owing;
   for (const auto& [queue, message] : world_->ledger().owed()) owing.insert(queue);

@@ -41,6 +41,7 @@ class Ending {
   bool Await(std::string_view rule, std::string (Ending::*what_is_missing)() const);
 
   World* const world_;
+  bool are_users_finished_ = false;
 };
 
 }  // namespace warren::broker_sim

@@ -10,13 +10,18 @@ int main(int argc, char** argv) {
       "Simulates clusters of brokers and their clients, each in one thread from one seed.";
   program.figures = "broker.sim";
   program.bugs = broker::kPlantedBugNames;
-  program.run = [](uint64_t seed, size_t bug, const sim::SeedTrace& trace) {
-    broker_sim::BrokerSetup setup = broker_sim::DrawSetup(seed);
-    setup.broker.planted_bug = static_cast<broker::PlantedBug>(bug);
-    return broker_sim::Simulate(setup, trace);
+  program.faults = node_sim::kFaultNames;
+  static constexpr auto kSetupOf = [](const sim::SeedChoice& choice) {
+    broker_sim::BrokerSetup setup = broker_sim::DrawSetup(choice.seed);
+    setup.broker.planted_bug = static_cast<broker::PlantedBug>(choice.bug);
+    sim::DisableFaults(choice, node_sim::kFaultNames, setup.every);
+    return setup;
   };
-  program.describe = [](uint64_t seed) {
-    return broker_sim::Describe(broker_sim::DrawSetup(seed));
+  program.run = [](const sim::SeedChoice& choice, const sim::SeedTrace& trace) {
+    return broker_sim::Simulate(kSetupOf(choice), trace);
+  };
+  program.describe = [](const sim::SeedChoice& choice) {
+    return broker_sim::Describe(kSetupOf(choice));
   };
   return sim::RunSeedProgram(program, argc, argv);
 }

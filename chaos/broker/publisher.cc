@@ -38,20 +38,20 @@ void Publisher::Act() {
   if (is_finishing_) return;
   ActLater([this] { Act(); });
   if (unconfirmed_.size() >= kUnconfirmedMax || !client_.IsOpen()) return;
-  for (uint64_t count = rng_.Between(1, 4); count > 0; --count) {
-    switch (rng_.Below(4)) {
-      case 0: {
-        const std::vector<std::string> queues = LastingQueues();
-        const std::string& queue = queues[rng_.Below(queues.size())];
-        Publish("", queue, {queue});
-        break;
-      }
-      case 1:
-        Publish(kToSome, "", {"quorum-0", kSmallQueue});
-        break;
-      default:
-        Publish(kToAll, "", LastingQueues());
+  for (uint64_t count = rng_.Between(1, 4); count > 0; --count) PublishAny();
+}
+
+void Publisher::PublishAny() {
+  switch (rng_.Below(4)) {
+    case 0: {
+      const std::vector<std::string> queues = LastingQueues();
+      const std::string& queue = queues[rng_.Below(queues.size())];
+      return Publish("", queue, {queue});
     }
+    case 1:
+      return Publish(kToSome, "", {"quorum-0", kSmallQueue});
+    default:
+      return Publish(kToAll, "", LastingQueues());
   }
 }
 

@@ -25,7 +25,7 @@ class Unconfirmed {
   std::map<uint64_t, MessageId> messages_;
 };
 
-class Publisher final : public User {
+class Publisher : public User {
  public:
   Publisher(World* world, uint64_t number) : User(world, number), unconfirmed_(world) {}
 
@@ -37,9 +37,13 @@ class Publisher final : public User {
     unconfirmed_.Resolve(last, multiple, is_stored);
   }
 
+ protected:
+  virtual void PublishAny();  // Chooses an exchange and a routing key, and calls Publish().
+  // `queues` must deliver the message if it is confirmed.
+  void Publish(std::string_view exchange, std::string_view key, std::vector<std::string> queues);
+
  private:
   void Act();
-  void Publish(std::string_view exchange, std::string_view key, std::vector<std::string> queues);
 
   Unconfirmed unconfirmed_;
 };

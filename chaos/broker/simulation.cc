@@ -29,6 +29,12 @@ sim::SeedResult Simulate(const BrokerSetup& setup, const sim::SeedTrace& trace) 
     timeline.Run(setup.chaos);
     if (timeline.verdict().IsClean()) Ending(&world).Run();
   }
+  return ResultOf(world);
+}
+
+sim::SeedResult ResultOf(World& world) {
+  const BrokerSetup& setup = world.setup();
+  node_sim::Timeline& timeline = world.timeline();
   sim::SeedResult result;
   result.violation = timeline.verdict().first();
   result.hash = timeline.hash();

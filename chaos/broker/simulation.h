@@ -6,6 +6,11 @@
 
 namespace warren::broker_sim {
 
+class World;
+
 sim::SeedResult Simulate(const BrokerSetup& setup, const sim::SeedTrace& trace = nullptr);
+
+// Returns the verdict and the figures of a run that has ended.
+sim::SeedResult ResultOf(World& world);
 
 }  // namespace warren::broker_sim

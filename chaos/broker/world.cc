@@ -165,17 +165,9 @@ bool World::Prepare() {
   return all_serve && Order(FirstDeclarations());
 }
 
-template <typename UserT>
-UserT* World::Add(std::unique_ptr<UserT> user) {
-  UserT* const added = user.get();
-  users_.push_back(std::move(user));
-  added->Start();
-  return added;
-}
-
 void World::AddConsumer(const std::string& queue) {
   if (consumers_.contains(queue)) return;
-  consumers_[queue] = Add(std::make_unique<Consumer>(this, users_.size(), queue));
+  AddConsumer(queue, std::make_unique<Consumer>(this, users_.size(), queue));
 }
 
 void World::StartUsers() {

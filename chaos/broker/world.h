@@ -75,6 +75,23 @@ class World final : public node_sim::NodeOwner {
   const std::vector<const ExclusiveUser*>& exclusive_users() const { return exclusive_users_; }
   void AddConsumer(const std::string& queue);  // Has no effect if the queue has a consumer.
 
+  // ---- For simulations that add their own users and definitions
+
+  template <typename UserT>
+  UserT* Add(std::unique_ptr<UserT> user) {
+    UserT* const added = user.get();
+    users_.push_back(std::move(user));
+    added->Start();
+    return added;
+  }
+  void AddConsumer(const std::string& queue, std::unique_ptr<User> consumer) {
+    consumers_[queue] = Add(std::move(consumer));
+  }
+  // Runs until the condition holds. If that takes too long, reports a violation and returns false.
+  bool Await(std::string_view rule, const node_sim::Timeline::Condition& holds);
+  // Executes a command through the first node. Returns false if it failed.
+  bool Order(cluster::Command command);
+
   // ---- NodeOwner
 
   std::vector<NodeId> Peers() const override { return admitted_; }
@@ -88,11 +105,6 @@ class World final : public node_sim::NodeOwner {
   bool Explains(const Node& node, std::string_view event) const override;
 
  private:
-  template <typename UserT>
-  UserT* Add(std::unique_ptr<UserT> user);
-  bool Await(std::string_view rule, const node_sim::Timeline::Condition& holds);
-  // Executes a command through the first node. Returns false if it failed.
-  bool Order(cluster::Command command);
   cluster::Batch FirstDeclarations() const;
   void Schedule(node_sim::FaultKind kind);
   void MoveQueues();

@@ -10,13 +10,18 @@ int main(int argc, char** argv) {
   program.about = "Simulates clusters with replicated queues. Each seed runs in one thread.";
   program.figures = "cluster.sim";
   program.bugs = cluster_sim::kPlantedBugNames;
-  program.run = [](uint64_t seed, size_t bug, const sim::SeedTrace& trace) {
-    cluster_sim::ClusterSetup setup = cluster_sim::DrawSetup(seed);
-    cluster_sim::Plant(static_cast<cluster_sim::PlantedBug>(bug), setup);
-    return cluster_sim::Simulate(setup, trace);
+  program.faults = cluster_sim::kFaultNames;
+  static constexpr auto kSetupOf = [](const sim::SeedChoice& choice) {
+    cluster_sim::ClusterSetup setup = cluster_sim::DrawSetup(choice.seed);
+    cluster_sim::Plant(static_cast<cluster_sim::PlantedBug>(choice.bug), setup);
+    sim::DisableFaults(choice, cluster_sim::kFaultNames, setup.every);
+    return setup;
   };
-  program.describe = [](uint64_t seed) {
-    return cluster_sim::Describe(cluster_sim::DrawSetup(seed));
+  program.run = [](const sim::SeedChoice& choice, const sim::SeedTrace& trace) {
+    return cluster_sim::Simulate(kSetupOf(choice), trace);
+  };
+  program.describe = [](const sim::SeedChoice& choice) {
+    return cluster_sim::Describe(kSetupOf(choice));
   };
   return sim::RunSeedProgram(program, argc, argv);
 }

@@ -12,13 +12,13 @@ int main(int argc, char** argv) {
   program.figures = "partition.sim";
   program.bugs = cluster::kPartitionPlantedBugNames;
   program.planted_seeds_max = 2000;
-  program.run = [](uint64_t seed, size_t bug, const sim::SeedTrace& trace) {
-    partition_sim::PartitionSetup setup = partition_sim::DrawSetup(seed);
-    setup.bug = static_cast<cluster::PartitionPlantedBug>(bug);
+  program.run = [](const sim::SeedChoice& choice, const sim::SeedTrace& trace) {
+    partition_sim::PartitionSetup setup = partition_sim::DrawSetup(choice.seed);
+    setup.bug = static_cast<cluster::PartitionPlantedBug>(choice.bug);
     return partition_sim::Simulate(setup, trace);
   };
-  program.describe = [](uint64_t seed) {
-    return partition_sim::Describe(partition_sim::DrawSetup(seed));
+  program.describe = [](const sim::SeedChoice& choice) {
+    return partition_sim::Describe(partition_sim::DrawSetup(choice.seed));
   };
   return sim::RunSeedProgram(program, argc, argv);
 }

@@ -5,6 +5,7 @@ warren_library(
     beats.cc
     configs_in_play.cc
     crash_report.cc
+    failed_seeds.cc
     disk.cc
     disk_image.cc
     faults/bit_rot.cc
@@ -55,6 +56,8 @@ warren_library(
     absl::any_invocable
     absl::inlined_vector
     fmt::fmt
+    absl::status
+    absl::statusor
     absl::strings
     absl::time
     CLI11::CLI11
@@ -73,6 +76,7 @@ warren_test(
     disk_image_test.cc
     disk_test.cc
     event_queue_test.cc
+    failed_seeds_test.cc
     machine_test.cc
     message_pool_test.cc
     network_test.cc

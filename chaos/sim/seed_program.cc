@@ -6,6 +6,8 @@
 #include <utility>
 #include <variant>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 
 #include "CLI/CLI.hpp"
@@ -13,6 +15,7 @@
 #include "chaos/seed_runs/planted_search.h"
 #include "chaos/seed_runs/program.h"
 #include "chaos/sim/crash_report.h"
+#include "chaos/sim/failed_seeds.h"
 #include "chaos/sim/report.h"
 #include "chaos/sim/seed_pool.h"
 #include "fmt/format.h"
@@ -50,6 +53,13 @@ uint64_t Tally::Of(std::string_view name) const {
   return found == counts_.end() ? 0 : found->value;
 }
 
+void DisableFaults(const SeedChoice& choice, std::span<const std::string_view> names,
+                   std::span<Duration> every) {
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (absl::c_linear_search(choice.without, names[i])) every[i] = Duration(0);
+  }
+}
+
 namespace {
 
 using seed_runs::EarlyExit;
@@ -61,6 +71,9 @@ struct SeedOptions {
   std::string seeds;
   std::string duration;
   std::optional<std::string> planted;
+  std::vector<std::string> without;
+  std::string store;
+  std::string replay;
   size_t threads = 1;
   bool go_on = false;
   bool trace = false;
@@ -81,6 +94,10 @@ class SeedProgramRun {
       return Refuse("--seeds and --for cannot be used with --seed or --planted");
     }
     if (options_.trace && !options_.seed.has_value()) return Refuse("--trace requires --seed");
+    if (!options_.without.empty() && !options_.seed.has_value()) {
+      return Refuse("--without requires --seed");
+    }
+    if (!options_.replay.empty()) return Replay();
     std::vector<size_t> bugs;
     if (options_.planted.has_value()) {
       auto chosen = seed_runs::ChosenBugs(program_.bugs, *options_.planted);
@@ -89,7 +106,9 @@ class SeedProgramRun {
     }
     if (!options_.seed.has_value()) return bugs.empty() ? RunMany() : SearchPlanted(bugs);
     if (bugs.size() > 1) return Refuse("--seed can be used with only one planted bug");
-    return RunOne(*options_.seed, bugs.empty() ? 0 : bugs.front());
+    return RunOne({.seed = *options_.seed,
+                   .bug = bugs.empty() ? 0 : bugs.front(),
+                   .without = options_.without});
   }
 
  private:
@@ -101,6 +120,17 @@ class SeedProgramRun {
     app.add_option("--for", options_.duration, "Run seeds from 1 for this time (default: 10s)");
     seed_runs::DeclarePlanted(app, options_.planted);
     seed_runs::DeclareThreads(app, options_.threads);
+    if (!program_.faults.empty()) {
+      app.add_option("--without", options_.without, "With --seed: disable these kinds of faults")
+          ->delimiter(',')
+          ->check(CLI::IsMember(
+              std::vector<std::string>(program_.faults.begin(), program_.faults.end())));
+    }
+    app.add_option("--store", options_.store, "Append failing seeds to this file, reduced")
+        ->type_name("FILE");
+    app.add_option("--replay", options_.replay, "Run the seeds that --store has written")
+        ->type_name("FILE")
+        ->excludes("--seed", "--seeds", "--for", "--planted", "--store");
     app.add_flag("--go-on", options_.go_on, "Continue after a violation");
     app.add_flag("--trace", options_.trace, "With --seed: print all events");
     app.add_flag("--verbose", options_.verbose,
@@ -116,23 +146,57 @@ class SeedProgramRun {
         seed_runs::Refuse(program_.name, fmt::format("./dev {} --help", program_.command), why));
   }
 
-  std::string Explain(uint64_t seed, const Violation& violation) const {
-    return fmt::format("violation: {}\n  {}\n  seed {}, commit {}\n{}  repeat with: {}\n",
-                       violation.rule, violation.details, seed, CommitName(),
-                       program_.describe(seed), RepeatCommand(seed));
+  std::string CommandOf(const SeedChoice& choice) const {
+    std::string command = RepeatCommand(choice.seed);
+    if (choice.bug != 0) command += fmt::format(" --planted {}", program_.bugs[choice.bug]);
+    if (!choice.without.empty()) command += " --without " + absl::StrJoin(choice.without, ",");
+    return command;
   }
 
-  int RunOne(uint64_t seed, size_t bug) const {
-    const CrashReport report(seed);
-    if (options_.verbose) std::cout << program_.describe(seed) << std::flush;
+  std::string Explain(const SeedChoice& choice, const Violation& violation) const {
+    return fmt::format("violation: {}\n  {}\n  seed {}, commit {}\n{}  repeat with: {}\n",
+                       violation.rule, violation.details, choice.seed, CommitName(),
+                       program_.describe(choice), CommandOf(choice));
+  }
+
+  // Prints the failure, then its reduced form, and stores that if the user has asked for it.
+  void ReportFailure(const SeedChoice& choice, const Violation& violation) const {
+    std::cout << Explain(choice, violation) << std::flush;
+    const SeedChoice reduced = Reduce(program_, choice, violation.rule);
+    if (reduced.without != choice.without) {
+      std::cout << fmt::format("reduced to:\n{}  repeat with: {}\n", program_.describe(reduced),
+                               CommandOf(reduced));
+    }
+    if (options_.store.empty()) return;
+    const absl::Status stored = StoreSeed(options_.store, reduced, violation.rule);
+    if (!stored.ok()) std::cerr << program_.name << ": " << stored.message() << "\n";
+  }
+
+  int RunOne(const SeedChoice& choice) const {
+    const CrashReport report(choice.seed);
+    if (options_.verbose) std::cout << program_.describe(choice) << std::flush;
     SeedTrace trace;
     // Flushed line by line: a failed check ends the process.
     if (options_.trace) trace = [](std::string_view line) { std::cout << line << std::endl; };
-    const SeedResult result = program_.run(seed, bug, trace);
-    std::cout << fmt::format("seed {} hash {:016x}\n", seed, result.hash);
+    const SeedResult result = program_.run(choice, trace);
+    std::cout << fmt::format("seed {} hash {:016x}\n", choice.seed, result.hash);
     if (!result.violation.has_value()) return 0;
-    std::cout << Explain(seed, *result.violation);
+    if (options_.store.empty()) {
+      std::cout << Explain(choice, *result.violation);
+    } else {
+      ReportFailure(choice, *result.violation);
+    }
     return seed_runs::kExitViolation;
+  }
+
+  int Replay() const {
+    const absl::StatusOr<std::vector<SeedChoice>> stored = LoadSeeds(options_.replay, program_);
+    if (!stored.ok()) return Refuse(std::string(stored.status().message()));
+    uint64_t failed = 0;
+    for (const SeedChoice& choice : *stored) failed += RunOne(choice) == 0 ? 0 : 1;
+    std::cout << FigureOf("replayed", uint64_t{stored->size()}, "runs")
+              << FigureOf("violations", failed, "violations");
+    return failed == 0 ? 0 : seed_runs::kExitViolation;
   }
 
   int RunMany() const {
@@ -147,7 +211,7 @@ class SeedProgramRun {
     std::map<uint64_t, uint64_t> hashes;
     const auto run = [&](uint64_t seed, const KeepResult& keep) {
       const CrashReport report(seed);
-      const SeedResult result = program_.run(seed, 0, nullptr);
+      const SeedResult result = program_.run({.seed = seed}, nullptr);
       keep([&] {
         ++runs;
         simulated += result.simulated;
@@ -180,7 +244,7 @@ class SeedProgramRun {
       std::cout << FigureOf(count.name, count.value, count.unit);
     }
     for (const Tally::Times& times : tally.times()) std::cout << FiguresOf(times);
-    for (const auto& [seed, violation] : failures) std::cout << Explain(seed, violation);
+    for (const auto& [seed, violation] : failures) ReportFailure({.seed = seed}, violation);
     return failures.empty() ? 0 : seed_runs::kExitViolation;
   }
 
@@ -200,7 +264,7 @@ class SeedProgramRun {
 
   seed_runs::ChildTask TrialOf(uint64_t seed, size_t bug) const {
     return [this, seed, bug](uint64_t& /*step*/) -> std::optional<std::string> {
-      const SeedResult result = program_.run(seed, bug, nullptr);
+      const SeedResult result = program_.run({.seed = seed, .bug = bug}, nullptr);
       if (!result.violation.has_value()) return std::nullopt;
       return fmt::format("{}: {}", result.violation->rule, result.violation->details);
     };

@@ -50,16 +50,28 @@ struct SeedResult {
 
 using SeedTrace = std::function<void(std::string_view line)>;
 
+// Determines a run.
+struct SeedChoice {
+  uint64_t seed = 0;
+  size_t bug = 0;                      // Position in SeedProgram::bugs.
+  std::vector<std::string> without{};  // Kinds of faults that are disabled.
+};
+
+// Disables the kinds of faults that the choice leaves out. `every` has an interval for each name.
+void DisableFaults(const SeedChoice& choice, std::span<const std::string_view> names,
+                   std::span<Duration> every);
+
 struct SeedProgram {
-  std::string_view name;                   // "warren-broker-sim"
-  std::string_view command;                // The arguments of ./dev: "sim broker"
-  std::string_view about;                  // The first line of the help.
-  std::string_view figures;                // The prefix of all figures: "broker.sim"
-  std::span<const std::string_view> bugs;  // Names of planted bugs; the first one means none.
-  uint64_t planted_seeds_max = 1000;       // Maximum number of seeds to try for each bug.
+  std::string_view name;                     // "warren-broker-sim"
+  std::string_view command;                  // The arguments of ./dev: "sim broker"
+  std::string_view about;                    // The first line of the help.
+  std::string_view figures;                  // The prefix of all figures: "broker.sim"
+  std::span<const std::string_view> bugs;    // Names of planted bugs; the first one means none.
+  uint64_t planted_seeds_max = 1000;         // Maximum number of seeds to try for each bug.
+  std::span<const std::string_view> faults;  // The kinds of faults that a choice can disable.
   // Called by several threads.
-  std::function<SeedResult(uint64_t seed, size_t bug, const SeedTrace& trace)> run;
-  std::function<std::string(uint64_t seed)> describe;  // Describes the setup of the seed.
+  std::function<SeedResult(const SeedChoice& choice, const SeedTrace& trace)> run;
+  std::function<std::string(const SeedChoice& choice)> describe;  // Describes the setup of a run.
 };
 
 // The body of main(). --help lists the options.

@@ -1,0 +1,21 @@
+// One run of the link simulator. It checks the rules of the broker simulator, and these:
+//
+//   ALinkRunsOnOneNode              at all times, among the processes that are not paused
+//   LinksStoreMessagesOnce          no destination receives a second copy of a message
+//   ConfirmedMessagesAreDelivered   at the destination, if the source has confirmed them
+//   AllLinksRun                     before the first fault, and again after the last one
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "chaos/links/setup.h"
+#include "chaos/sim/seed_program.h"
+
+namespace warren::link_sim {
+
+LinkSetup DrawSetup(uint64_t seed);
+std::string Describe(const LinkSetup& setup);
+sim::SeedResult Simulate(const LinkSetup& setup, const sim::SeedTrace& trace = nullptr);
+
+}  // namespace warren::link_sim

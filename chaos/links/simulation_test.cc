@@ -1,0 +1,37 @@
+#include "chaos/links/simulation.h"
+
+#include "gtest/gtest.h"
+
+namespace warren::link_sim {
+namespace {
+
+TEST(LinkSimTest, FixedSeedsHaveNoViolations) {
+  sim::Tally tally;
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    const sim::SeedResult result = Simulate(DrawSetup(seed));
+    EXPECT_FALSE(result.violation.has_value())
+        << "seed " << seed << ": " << result.violation->rule << ": " << result.violation->details;
+    tally.Add(result.tally);
+  }
+  // The runs contain enough events to find faults.
+  EXPECT_GT(tally.Of("confirmed"), 500u);
+  EXPECT_GT(tally.Of("fault.link_connection"), 5u);
+  EXPECT_GT(tally.Of("fault.definition"), 3u);
+}
+
+TEST(LinkSimTest, ASeedDeterminesItsRun) {
+  EXPECT_EQ(Simulate(DrawSetup(5)).hash, Simulate(DrawSetup(5)).hash);
+}
+
+TEST(LinkSimTest, ALinkRunsOnOneNodeInAPartialPartition) {
+  LinkSetup setup = DrawSetup(1);
+  setup.cluster.every = {};
+  setup.cluster.every[static_cast<size_t>(node_sim::FaultKind::kPartial)] = Seconds(2);
+  setup.cluster.chaos = Seconds(20);
+  EXPECT_FALSE(Simulate(setup).violation.has_value());
+  setup.planted_bug = PlantedBug::kOwnViewOfNodes;
+  EXPECT_EQ(Simulate(setup).violation.value_or(sim::Violation()).rule, "ALinkRunsOnOneNode");
+}
+
+}  // namespace
+}  // namespace warren::link_sim
