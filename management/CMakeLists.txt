@@ -20,6 +20,7 @@ warren_library(
     connections.cc
     definitions.cc
     document.cc
+    example.cc
     exchange_types.cc
     exchanges.cc
     features.cc
@@ -79,6 +80,7 @@ add_subdirectory(testing)
 warren_test(
   NAME management_tests
   SOURCES
+    access_test.cc
     accounts_test.cc
     api_test.cc
     binding_hash_test.cc
@@ -86,6 +88,7 @@ warren_test(
     captures_test.cc
     columns_test.cc
     document_test.cc
+    example_test.cc
     list_test.cc
     live_updates_test.cc
     login_test.cc
@@ -101,4 +104,4 @@ warren_test(
     trace_format_test.cc
     traces_test.cc
     url_test.cc
-  DEPS warren::management warren::management_testing)
+  DEPS warren::management warren::management_testing PkgConfig::RE2)

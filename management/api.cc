@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
 #include "base/text.h"
@@ -143,7 +145,13 @@ net::HttpResponse Api::Serve(const Route& route, Request request) const {
   }
   const std::string wrong_range = request.ReadSampleRanges();
   if (!wrong_range.empty()) return BadRequest(wrong_range);
-  net::HttpResponse response = route.handler(context_, request);
+  std::set<std::string> missing_nodes;
+  Context context = context_;
+  context.missing_nodes = &missing_nodes;
+  net::HttpResponse response = route.handler(context, request);
+  if (!missing_nodes.empty()) {
+    response.headers.Add("x-warren-missing-nodes", absl::StrJoin(missing_nodes, ", "));
+  }
   if (route.method != "GET") LogChange(request, response);
   return response;
 }

@@ -121,116 +121,6 @@ TEST_F(ApiTest, HostileRequestsAreRefusedOrHarmless) {
   EXPECT_EQ(Get("/api/whoami").status, 200);
 }
 
-// The expected permissions of each route, from RabbitMQ's reference. One letter for each tag that
-// has access: p policymaker, m monitoring, u management, n no login.
-TEST_F(ApiTest, RoutesCheckTheUsersTags) {
-  const std::vector<std::pair<const char*, const char*>> expected = {
-      {"GET /api/overview", "pmu"},
-      {"GET /api/whoami", "pmu"},
-      {"GET /api/cluster-name", "pmu"},
-      {"GET /api/feature-flags", "pmu"},
-      {"GET /api/extensions", "pmu"},
-      {"GET /api/nodes", "m"},
-      {"GET /api/nodes/warren@node1", "m"},
-      {"GET /api/nodes/warren@node1/memory", "m"},
-      {"GET /api/definitions", ""},
-      {"GET /api/definitions/orders", ""},
-      {"GET /api/parameters", "p"},
-      {"GET /api/parameters/shovel", "p"},
-      {"GET /api/parameters/shovel/orders", "p"},
-      {"GET /api/global-parameters", "p"},
-      {"GET /api/policies", "pmu"},
-      {"GET /api/policies/orders", "pmu"},
-      {"GET /api/operator-policies", "pmu"},
-      {"GET /api/operator-policies/orders", "pmu"},
-      {"GET /api/vhost-limits", "pmu"},
-      {"GET /api/vhost-limits/orders", "pmu"},
-      {"GET /api/user-limits", ""},
-      {"GET /api/connections", "pmu"},
-      {"GET /api/channels", "pmu"},
-      {"GET /api/consumers", "pmu"},
-      {"GET /api/consumers/orders", "pmu"},
-      {"GET /api/exchanges", "pmu"},
-      {"GET /api/exchanges/orders", "pmu"},
-      {"GET /api/exchanges/orders/amq.direct", "pmu"},
-      {"GET /api/exchanges/%2F", "m"},
-      {"GET /api/queues", "pmu"},
-      {"GET /api/queues/orders", "pmu"},
-      {"GET /api/queues/%2F", "m"},
-      {"GET /api/bindings", "pmu"},
-      {"GET /api/bindings/orders", "pmu"},
-      {"GET /api/vhosts", "pmu"},
-      {"GET /api/vhosts/orders", ""},
-      {"GET /api/users", ""},
-      {"GET /api/users/admin", ""},
-      {"GET /api/users/admin/permissions", ""},
-      {"GET /api/users/admin/queues", "pmu"},
-      {"GET /api/config/effective", ""},
-      {"GET /api/traces", ""},
-      {"GET /api/trace-files", ""},
-      {"GET /api/stream/connections", "pmu"},
-      {"GET /api/stream/consumers/%2F", "m"},
-      {"GET /api/deprecated-features/used", "pmu"},
-      {"GET /api/health/checks/reached-target-cluster-size", "pmun"},
-      {"GET /api/auth/attempts/warren@node1", "m"},
-      {"DELETE /api/auth/attempts/warren@node1", ""},
-      {"GET /api/nodes/warren@node1/memory/relative", "m"},
-      {"DELETE /api/reset", ""},
-      {"GET /api/users/without-permissions", ""},
-      {"GET /api/permissions", ""},
-      {"GET /api/permissions/orders/manager", ""},
-      {"GET /api/topic-permissions", ""},
-      {"GET /api/health/checks/alarms", "pmu"},
-      {"GET /api/health/checks/is-in-service", "pmun"},
-      {"GET /api/health/checks/below-node-connection-limit", "pmun"},
-      {"GET /api/health/checks/ready-to-serve-clients", "pmun"},
-      {"GET /api/version", "pmun"},
-      {"GET /api/aliveness-test/orders", "pu"},
-      {"PUT /api/cluster-name", ""},
-      {"PUT /api/vhosts/new", ""},
-      {"PUT /api/users/new", ""},
-      {"PUT /api/permissions/orders/manager", ""},
-      {"PUT /api/policies/orders/p", "p"},
-      {"PUT /api/policies/%2F/p", ""},
-      {"PUT /api/operator-policies/orders/p", ""},
-      {"PUT /api/vhost-limits/orders/max-queues", ""},
-      {"GET /api/parameters/vhost-limits/orders/limits", "p"},
-      {"PUT /api/parameters/vhost-limits/orders/limits", ""},
-      {"PUT /api/user-limits/manager/max-channels", ""},
-      {"PUT /api/queues/orders/manager.q", "pu"},
-      {"PUT /api/exchanges/orders/manager.x", "pu"},
-      {"POST /api/definitions", ""},
-      {"POST /api/rebalance/queues", ""},
-      {"POST /api/queues/orders/q/actions", ""},
-      {"POST /api/users/bulk-delete", ""},
-      {"DELETE /api/vhosts/nosuch", ""},
-      {"DELETE /api/queues/%2F/nosuch", ""},
-  };
-  const std::vector<std::pair<char, std::string>> users = {
-      {'p', "policymaker"}, {'m', "monitor"}, {'u', "manager"}, {'n', ""}};
-  for (const auto& [request, tags] : expected) {
-    const std::string_view text = request;
-    const size_t space = text.find(' ');
-    for (const auto& [letter, user] : users) {
-      const Reply reply = Ask({.method = std::string(text.substr(0, space)),
-                               .path = std::string(text.substr(space + 1)),
-                               .user = user,
-                               .body = "{}"});
-      const bool is_let_in = std::string_view(tags).find(letter) != std::string_view::npos;
-      const bool is_hidden = reply.text == R"({"error":"not_found","reason":"Not Found"})";
-      EXPECT_EQ(reply.status != 401 && !is_hidden, is_let_in)
-          << request << " by '" << user << "': " << reply.status << " " << reply.text;
-    }
-    EXPECT_NE(Ask({.method = std::string(text.substr(0, space)),
-                   .path = std::string(text.substr(space + 1)),
-                   .user = "app",
-                   .body = "{}"})
-                      .status == 401,
-              std::string_view(tags).find('n') != std::string_view::npos)
-        << request << " by a user without a tag";
-  }
-}
-
 TEST_F(ApiTest, VhostsWithoutPermissionAreHidden) {
   for (const char* const path : {"/api/queues/%2F", "/api/exchanges/%2F/amq.direct",
                                  "/api/bindings/%2F", "/api/vhost-limits/%2F"}) {
@@ -258,13 +148,17 @@ TEST_F(ApiTest, OverviewHasTheFieldsForMonitoringAgents) {
   EXPECT_EQ(other.body.at("object_totals").at("exchanges"), 7);
 }
 
-TEST_F(ApiTest, UnresponsiveNodesAreOmitted) {
+TEST_F(ApiTest, UnresponsiveNodesAreOmittedAndNamed) {
   host_.others = {{.node = "warren@node2", .text = std::nullopt},
                   {.node = "warren@node3", .text = "{broken"},
                   {.node = "warren@node4", .text = R"([5,{"connections":7,"message_stats":5}])"}};
   const Reply reply = Get("/api/overview");
   EXPECT_EQ(reply.status, 200);
   EXPECT_EQ(reply.body.at("object_totals").at("connections"), 7);
+  EXPECT_EQ(Get("/api/connections").headers.Get("x-warren-missing-nodes"),
+            "warren@node2, warren@node3");
+  host_.others = {};
+  EXPECT_FALSE(Get("/api/connections").headers.Has("x-warren-missing-nodes"));
 }
 
 TEST_F(ApiTest, BrowsersLogInWithAForm) {

@@ -106,6 +106,8 @@ void Compare(const std::string& path, const json::value& theirs, const json::val
 // Other differences exist because Warren only returns the requested columns.
 bool IsOnPurpose(std::string_view path, std::string_view difference) {
   if (path == "/api/definitions/orders") return difference.ends_with(".vhost is missing");
+  if (path == "/api/login") return true;  // Newer versions return an object.
+  if (difference == ".login_session_timeout is missing") return true;  // There are no sessions.
   // Without TLS there is no certificate that could expire.
   if (path.starts_with("/api/health/checks/certificate-")) return true;
   if (path.starts_with("/api/health/")) return difference == ".protocol is missing";
@@ -318,6 +320,35 @@ TEST_F(CapturesTest, ResponsesToChangesMatchRabbitMq) {
     Put("/api/queues/scratch/q1", R"({"durable":true})");
     Put("/api/queues/scratch/q2", R"({"durable":true})");
     absl::StrAppend(&report, ReplayFile(absl::StrCat("write/", file, ".json"), expected));
+  }
+  EXPECT_EQ(report, "");
+}
+
+TEST_F(CapturesTest, QueriesAndOtherRequestsMatchRabbitMq) {
+  CreateCapturedObjects();
+  for (int number = 0; number < 30; ++number) {
+    Put(absl::StrCat("/api/queues/a%2Fb/page.", absl::Dec(number, absl::kZeroPad2)),
+        R"({"durable":true})");
+  }
+  std::map<std::string, int> expected = {
+      // Newer versions of RabbitMQ answer the same.
+      {"GET /api/queues/orders?sort=name&sort_reverse=yes&columns=name admin ", 200},
+      // There is no user guest, and there are no streams.
+      {"GET /api/whoami guest ", 401},
+      {"PUT /api/feature-flags/stream_queue/enable admin {}", 400},
+      // RabbitMQ has failed to start this trace.
+      {R"(PUT /api/traces/scratch/t1 admin {"format":"text","pattern":"#"})", 201},
+      {"DELETE /api/trace-files/t1.log admin ", 204}};
+  // Other handlers serve pages and redirects: see StaticFilesTest and PathPrefixHandlerTest.
+  for (const char* const page : {"/", "/api", "/api/", "/api/index.html", "/cli/",
+                                 "/cli/index.html", "/cli/rabbitmqadmin", "/doc/stats.html"}) {
+    expected[absl::StrCat("GET ", page, " admin ")] = 404;
+  }
+  std::string report;
+  for (const char* const file :
+       {"query/columns", "query/name-filter", "query/pagination", "query/rates", "query/sort",
+        "http", "cors", "write/misc", "write/connections"}) {
+    absl::StrAppend(&report, ReplayFile(absl::StrCat(file, ".json"), expected));
   }
   EXPECT_EQ(report, "");
 }

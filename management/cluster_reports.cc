@@ -20,6 +20,12 @@ ClusterReport Collect(const Context& context, const ReportRequest& request) {
       if (row.is_object()) report.rows.push_back(std::move(row));
     }
   }
+  if (context.missing_nodes == nullptr) return report;
+  context.missing_nodes->insert(report.missing.begin(), report.missing.end());
+  const broker::MemberList members = context.Nodes();
+  for (const broker::MemberList::Node& node : members.nodes()) {
+    if (!node.is_up) context.missing_nodes->insert(node.name);
+  }
   return report;
 }
 

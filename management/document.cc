@@ -4,6 +4,7 @@
 #include "absl/strings/str_replace.h"
 
 #include "base/text.h"
+#include "management/example.h"
 
 namespace warren::management {
 namespace {
@@ -36,9 +37,26 @@ Each node answers for the whole cluster. This page is generated from the routes 
   every 5 seconds. `msg_rates`, `data_rates` and `node_stats` work in the same way for messages, bytes and nodes.
 - For health checks, the column *function* contains a statement. The status is 200 if it is true, and otherwise 503 with
   the reason.
+- While a node is down or does not answer, responses lack its connections and the counts of its queues. The response
+  header `x-warren-missing-nodes` then lists such nodes.
 
-| method | path | access | function |
-|---|---|---|---|
+**Versions of RabbitMQ.** Where they differ, Warren follows 4.3. The exceptions keep older clients working:
+
+- Warren keeps routes that 4.x has removed: `/api/auth`, the health check `node-is-mirror-sync-critical`, and the
+  download of `/cli/rabbitmqadmin`.
+- Lists of queues contain all fields, as in 3.12. RabbitMQ 4 returns most of them only from `/api/queues/detailed`.
+- Queues that are neither durable nor exclusive are permitted, unless the configuration denies this deprecated feature.
+
+Unlike RabbitMQ, Warren refuses a body above the size limit with the status 413 instead of 400.
+
+**Examples** use this shell function:
+
+```sh
+api() { curl -sS -u admin:PASSWORD -X "$1" "http://localhost:15672/api$2" ${3:+-H content-type:application/json -d "$3"}; }
+```
+
+| method | path | access | function | example |
+|---|---|---|---|---|
 )";
 
 const char* NameOf(Access access) {
@@ -61,6 +79,14 @@ const char* NameOf(Access access) {
   return "";
 }
 
+std::string CommandOf(const Route& route) {
+  const Example example = ExampleOf(route);
+  std::string path = example.path.substr(sizeof("/api") - 1);
+  if (path.find_first_of("?(") != std::string::npos) path = absl::StrCat("'", path, "'");
+  const std::string body = example.body.empty() ? "" : absl::StrCat(" '", example.body, "'");
+  return absl::StrCat("api ", base::Text(route.method), " ", path, body);
+}
+
 }  // namespace
 
 std::string DocumentRoutes(const RouteTable& table) {
@@ -68,7 +94,8 @@ std::string DocumentRoutes(const RouteTable& table) {
   for (const Route& route : table.routes()) {
     const std::string path = absl::StrReplaceAll(base::Text(route.path), {{"?}", "}"}});
     absl::StrAppend(&text, "| ", base::Text(route.method), " | `", path, "` | ",
-                    NameOf(route.access), " | ", base::Text(route.summary), " |\n");
+                    NameOf(route.access), " | ", base::Text(route.summary), " | `",
+                    CommandOf(route), "` |\n");
   }
   return text;
 }

@@ -6,10 +6,12 @@ usage: run.py --server WARREND [TEST...]
 
 import argparse
 import base64
+import contextlib
 import http.client
 import json
 import os
 import pathlib
+import signal
 import sys
 import unittest
 import urllib.parse
@@ -101,6 +103,33 @@ class ClientsTest(unittest.TestCase):
             self.assertEqual(ask("GET", f"/health/checks/{check}")[0], 200, check)
 
 
+class NodeDownTest(unittest.TestCase):
+    """The last test: it suspends the node b."""
+
+    def test_a_missing_node_is_marked(self):
+        ask("PUT", "/queues/%2F/on-b", {"durable": True, "arguments": {"x-queue-type": "classic"}}, node="b")
+        self.assertIsNone(_missing_nodes())
+        pid = int(ask("GET", "/nodes/warren@b")[1]["os_pid"])
+        os.kill(pid, signal.SIGSTOP)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        self.assertEqual(_missing_nodes(), "warren@b")  # It does not answer, or already counts as down.
+        for _ in range(100):
+            if not ask("GET", "/nodes/warren@b")[1]["running"]:
+                break
+        self.assertEqual(_missing_nodes(), "warren@b")
+        self.assertEqual({row["name"]: row["running"] for row in ask("GET", "/nodes")[1]},
+                         {"warren@a": True, "warren@b": False, "warren@c": True})
+        self.assertEqual(ask("GET", "/queues/%2F/on-b")[1]["state"], "down")
+        self.assertEqual(ask("GET", "/nodes/warren@b/memory"), (200, {"memory": "not_available"}))
+
+
+def _missing_nodes():
+    login = base64.b64encode(":".join(servers.ADMIN).encode()).decode()
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", _ports["a"], timeout=30)) as connection:
+        connection.request("GET", "/api/connections", headers={"Authorization": f"Basic {login}"})
+        return connection.getresponse().getheader("x-warren-missing-nodes")
+
+
 def main():
     parser = argparse.ArgumentParser(description="The management HTTP API of a cluster.")
     parser.add_argument("--server", required=True, help="warrend")
@@ -111,7 +140,8 @@ def main():
     if arguments.tests:
         suite.addTests(loader.loadTestsFromNames(arguments.tests, sys.modules[__name__]))
     else:
-        suite.addTests(loader.loadTestsFromTestCase(case) for case in (ClientsTest, OwnAdminTest, RabbitAdminTest))
+        suite.addTests(loader.loadTestsFromTestCase(case)
+                       for case in (ClientsTest, OwnAdminTest, RabbitAdminTest, NodeDownTest))
     _ports.update({name: servers.free_port() for name in "abc"})
     settings = {name: {"warren.management.enabled": "true", "management.tcp.ip": "127.0.0.1",
                        "management.tcp.port": port} for name, port in _ports.items()}

@@ -1,0 +1,129 @@
+// Requests every route as a user with each tag, with and without permissions in the vhost.
+#include <re2/re2.h>
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+
+#include "base/text.h"
+#include "management/testing/test_api.h"
+
+namespace warren::management::testing {
+namespace {
+
+// The users that RabbitMQ admits. A letter stands for a tag: a administrator, m monitoring,
+// p policymaker, u management, x a user without a tag, n no login. An upper-case letter means that
+// the user also needs permissions in the vhost.
+constexpr char kEverybody[] = "ampuxn";
+constexpr char kAnyTag[] = "ampu";
+constexpr char kMonitors[] = "am";
+constexpr char kAdministrators[] = "a";
+constexpr char kVhostReaders[] = "amPU";
+constexpr char kVhostUsers[] = "AMPU";
+
+// Patterns for "METHOD PATH" without "/api". The first match applies. Arguments in paths name
+// objects that do not exist or that belong to another user.
+const std::pair<const char*, const char*> kExpected[] = {
+    {"GET /(version|auth)|DELETE /login", kEverybody},
+    {"POST /login", ""},  // Its credentials are in the body, and the test sends none.
+    {"GET /health/checks/(is-in-service|below-.*|ready-to-.*|reached-.*)", kEverybody},
+    {"GET /(health/checks/|healthchecks/).*", kAnyTag},
+    {"GET /(overview|whoami|cluster-name|extensions|feature-flags|deprecated-features.*|live)",
+     kAnyTag},
+    {"GET /(nodes|auth/attempts|shovels|federation-links|cluster-events).*", kMonitors},
+    {"GET /(vhosts|queues|queues/detailed|exchanges|bindings|raft-groups)", kAnyTag},
+    {"GET /(policies|operator-policies|vhost-limits|consumers|stream/[a-z]+)", kAnyTag},
+    {"GET /(connections|channels).*|GET /users/{user}/queues|DELETE /connections/{name}", kAnyTag},
+    {"GET /user-limits/{user}", kMonitors},
+    {"GET /(policies|operator-policies)/{vhost}/{name}|(PUT|DELETE) /policies/.*", "aP"},
+    {"(PUT|DELETE) /parameters/vhost-limits/.*", kAdministrators},
+    {".* /parameters/.*{vhost\\??}.*|(PUT|DELETE) /(shovels|federation-links)/.*", "aP"},
+    {".* /(global-)?parameters.*", "ap"},
+    {"GET /vhosts/{vhost}/(connections|channels)", kVhostReaders},
+    {"GET /(queues|exchanges|bindings|policies|operator-policies|vhost-limits)/.*/messages",
+     kVhostUsers},
+    {"GET /(queues|exchanges|bindings|policies|operator-policies|vhost-limits)/.*", kVhostReaders},
+    {"GET /(consumers|stream|raft-groups)/.*|POST /exchanges/.*/route", kVhostReaders},
+    {".* /queues/(quorum/.*|.*/actions)", kAdministrators},
+    {".* /(queues|exchanges|bindings|aliveness-test)/.*", kVhostUsers},
+    {".*", kAdministrators},
+};
+
+std::string_view Admitted(const Route& route) {
+  const std::string request = absl::StrCat(base::Text(route.method), " ",
+                                           base::Text(route.path.substr(sizeof("/api") - 1)));
+  for (const auto& [pattern, admitted] : kExpected) {
+    if (RE2::FullMatch(request, pattern)) return admitted;
+  }
+  return "";
+}
+
+struct TestUser {
+  char tag = 'n';
+  bool has_permissions = false;
+  std::string name{};
+};
+
+class AccessTest : public ApiTest {
+ protected:
+  void CreateUsers() {
+    const std::pair<char, const char*> tags[] = {{'a', "administrator"},
+                                                 {'m', "monitoring"},
+                                                 {'p', "policymaker"},
+                                                 {'u', "management"},
+                                                 {'x', ""}};
+    for (const auto& [letter, tag] : tags) {
+      for (const bool has_permissions : {false, true}) {
+        const std::string name = absl::StrCat(tag, has_permissions ? "-inside" : "-outside");
+        Put("/api/users/" + name, absl::StrCat(R"({"password":"example","tags":")", tag, "\"}"));
+        users_.push_back({.tag = letter, .has_permissions = has_permissions, .name = name});
+      }
+    }
+    users_.emplace_back();
+  }
+
+  // Does nothing if the vhost exists.
+  void CreateVhost() const {
+    if (Put("/api/vhosts/guarded", "{}").status != 201) return;
+    for (const TestUser& user : users_) {
+      if (!user.has_permissions) continue;
+      Put("/api/permissions/guarded/" + user.name,
+          R"({"configure":".*","write":".*","read":".*"})");
+    }
+  }
+
+  std::vector<TestUser> users_;
+};
+
+TEST_F(AccessTest, EveryRouteAdmitsTheSameUsersAsRabbitMq) {
+  CreateUsers();
+  CreateVhost();
+  const RouteTable table;
+  for (const Route& route : table.routes()) {
+    std::string path(route.path);
+    RE2::GlobalReplace(&path, "{vhost\\??}", "guarded");
+    RE2::GlobalReplace(&path, "{[a-z]+}", "other");
+    const std::string_view admitted = Admitted(route);
+    for (const TestUser& user : users_) {
+      const auto has = [admitted](int letter) {
+        return admitted.find(static_cast<char>(letter)) != std::string_view::npos;
+      };
+      const bool expected = has(user.tag) || (user.has_permissions && has(user.tag - 'a' + 'A'));
+      // The body is invalid, so that admitted requests create nothing.
+      const Reply reply =
+          Ask({.method = std::string(route.method), .path = path, .user = user.name, .body = "["});
+      const bool is_hidden = reply.text == R"({"error":"not_found","reason":"Not Found"})";
+      const bool is_refused = reply.status == 401 || is_hidden;
+      EXPECT_EQ(!is_refused, expected) << route.method << " " << route.path << " by '" << user.name
+                                       << "': " << reply.status << " " << reply.text;
+      if (route.method == "DELETE" && route.path.starts_with("/api/vhosts/")) CreateVhost();
+    }
+  }
+}
+
+}  // namespace
+}  // namespace warren::management::testing
