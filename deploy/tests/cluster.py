@@ -1,6 +1,7 @@
 """Three pods from the rendered manifests, under load: first start, upgrade, scaling, killed pod, drained host, lost
 volume."""
 
+import json
 import shutil
 import sys
 import tempfile
@@ -60,14 +61,27 @@ def _look(kubectl):
         _read_manual(heading, kubectl)
 
 
+def _replicas(pods, queue):
+    """Returns the names of the pods with a replica of the queue."""
+    rows = json.loads(pods.pods[0].ctl("quorum_status", queue, "--formatter", "json"))
+    return sorted(row["Node Name"].removeprefix("warren@") for row in rows)
+
+
+def _leaders(pods):
+    return {row["leader"] for row in json.loads(pods.pods[0].ctl("list_queues", "leader", "--formatter", "json"))}
+
+
 def _scale(pods, kubectl):
-    """Scales from three pods to five and back."""
+    """Scales from three pods to five and back. There are three queues."""
     _read_manual("Scale up", kubectl)
     _await_votes(pods)
+    assert _replicas(pods, "scaled") == [f"warren-{ordinal}" for ordinal in range(5)], _replicas(pods, "scaled")
+    await_that(lambda: len(_leaders(pods)) == 3, 60, "each queue has its leader on another pod")
     for line in documents.commands("kubernetes.md", "Scale down"):
         kubectl.shell(line)
     for line in documents.commands("kubernetes.md", "Scale down"):
         kubectl.shell(line.replace("4", "3"))
+    assert _replicas(pods, "scaled") == [f"warren-{ordinal}" for ordinal in range(3)], _replicas(pods, "scaled")
 
 
 def _upgrade(pods, image):
@@ -104,8 +118,12 @@ def _suffer(pods):
 
 
 def _stop_at_once(pods, kubectl):
-    """Kills one pod, so that queues need a second pod. With the label warren/stop-now, the second pod stops anyway."""
+    """Kills one pod, so that queues need a second pod, which therefore cannot be evacuated. With the label
+    warren/stop-now, the second pod stops anyway."""
     pods.pods[2].kill()
+    await_that(lambda: not all(pods.members().values()), 20, "the killed pod counts as down")
+    assert not pods.pods[1].succeeds("warrenctl", "evacuate"), "scaling down would lose the majority"
+    assert "warren-1" in _replicas(pods, "scaled")
     _read_manual("Why does a pod stay in the state Terminating?", kubectl)
     pods.pods[1].delete()
     for ordinal in (1, 2):

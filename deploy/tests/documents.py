@@ -38,6 +38,6 @@ def unread():
 
 
 def mentioned():
-    """Returns the commands of warrenctl that the text mentions outside of code blocks."""
+    """Returns the commands of warrenctl that the text mentions outside of code blocks, with their arguments."""
     texts = [re.sub(r"```.*?```", "", (_DOCS / page).read_text(encoding="utf-8"), flags=re.DOTALL) for page in _PAGES]
-    return sorted({name for text in texts for name in re.findall(r"`warrenctl ([a-z_]+)", text)})
+    return sorted({line for text in texts for line in re.findall(r"`(warrenctl [^`]+)`", text)})

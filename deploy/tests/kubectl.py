@@ -28,7 +28,7 @@ class Kubectl:
         program, action, *words = shlex.split(line)
         if program == "helm":
             assert action == "install", line
-            assert objects_of([self._tools / "helm/helm", "template", *words], cwd=_ROOT)
+            assert objects_of([self._tools / "helm", "template", *words], cwd=_ROOT)
             return ""
         assert program == "kubectl", line
         return getattr(self, f"_{action.replace('-', '_')}")(*words)
@@ -45,7 +45,7 @@ class Kubectl:
 
     def _apply(self, option, folder):
         assert option == "-k"
-        objects = objects_of([self._tools / "kubectl/kubectl", "kustomize", folder], cwd=_ROOT)
+        objects = objects_of([self._tools / "kubectl", "kustomize", folder], cwd=_ROOT)
         if Manifests(objects).all("Job"):
             self._start(objects)
         return ""
@@ -97,6 +97,12 @@ class Kubectl:
         ports = self._pods.manifests.one("Service", service.removeprefix("service/"))["spec"]["ports"]
         assert int(port) in [each["port"] for each in ports]
         assert "<html" in self._pods.pods[0].read_page(int(port), "/")
+        return ""
+
+    def _rollout(self, action, kind, _):
+        assert (action, kind) == ("status", "statefulset")
+        for pod in self._pods.pods.values():
+            pod.await_ready()
         return ""
 
     def _scale(self, kind, _, replicas):

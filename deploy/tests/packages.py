@@ -8,6 +8,9 @@ from debian_machine import DebianMachine
 from machine import need, run
 
 _ADMIN = "rabbitmqadmin --username alice --password secret"
+# Commands in the text of the manuals that need a cluster or further arguments. Their tests are in cluster.py and in
+# tests/warrenctl.
+_NEED_MORE = {"change_password", "evacuate", "forget_cluster_node", "prepare_to_stop", "recover_majority", "trace_route"}
 
 
 def _later(options, folder):
@@ -49,17 +52,58 @@ def _manage(machine):
         machine.shell(line)
     admin("declare queue name=kept queue_type=quorum")
     admin("publish routing_key=kept payload=one")
-    lines = documents.commands("operations.md", "Backup")
-    saved = next(at for at, line in enumerate(lines) if line.startswith("tar --create")) + 2
-    for line in lines[:saved]:
-        machine.shell(line)
-    admin("purge queue name=kept")
-    admin("delete user name=alice")
-    for line in lines[saved:]:
-        machine.shell(line)
-    assert "one" in admin("get queue=kept")
-    for name in documents.mentioned():
-        machine.run("warrenctl", "help", name)
+    for heading, restore in (("Back up definitions and messages", "warrenctl import_definitions"),
+                             ("Back up the data directory", "systemctl stop")):
+        lines = documents.commands("operations.md", heading)
+        saved = max(at for at, line in enumerate(lines) if line.startswith(restore))
+        for line in lines[:saved]:
+            machine.shell(line)
+        admin("delete queue name=kept")
+        admin("delete user name=alice")
+        for line in lines[saved:]:
+            machine.shell(line)
+        assert "one" in admin("get queue=kept")
+    for line in documents.mentioned():
+        name = line.split()[1]
+        machine.shell(f"warrenctl help {name}" if name in _NEED_MORE else line)
+
+
+def _upgrade_in_a_cluster(machine, later):
+    """The service is one of three nodes. The others serve clients during its upgrade. While one of them is down, an
+    upgrade does not restart the service."""
+    def settings(number):
+        seeds = "".join(f"cluster_formation.classic_config.nodes.{each + 1} = 127.0.0.1:{26000 + each}\n"
+                        for each in range(3))
+        return (f"{seeds}node_name = n{number}\nwarren.cluster.listener = 127.0.0.1:{26000 + number}\n"
+                f"warren.cluster.secret = a-secret-for-the-test\nlisteners.tcp.default = {5672 + number}\n"
+                f"management.tcp.port = {15672 + number}\nprometheus.tcp.port = {15692 + number}\n"
+                f"data_dir = {'/var/lib/warren/cluster' if number == 0 else f'/tmp/n{number}'}\n")
+
+    def upgrade():
+        """Returns whether the service was restarted."""
+        before = machine.journal().count("server.ready")
+        machine.run("dpkg", "--install", "--force-confold", *(f"/tmp/{archive}" for archive in later))
+        return machine.journal().count("server.ready") > before
+
+    machine.run("systemctl", "stop", "warren")
+    for number in (1, 2):
+        (machine.root / f"tmp/n{number}.conf").write_text(settings(number))
+        machine.run("warrend", "--detached", "--config", f"/tmp/n{number}.conf")
+    (machine.root / "etc/warren/warren.conf").write_text(settings(0))
+    machine.run("systemctl", "start", "warren")
+    for number in (1, 2):
+        machine.run("warrenctl", "-n", f"/tmp/n{number}", "await_startup")
+    await_that(lambda: machine.run("warrenctl", "list_critical_queues", "--silent") == "", 30, "all nodes vote")
+    assert upgrade()
+    for number in (1, 2):
+        logs = [path.read_text() for path in (machine.root / f"tmp/n{number}").rglob("*.log") if path.parent.name != "store"]
+        assert any("server.ready" in log for log in logs), "the log of the node was not found"
+        assert not any("node.clients_refused" in log for log in logs), f"n{number} has refused clients"
+    machine.run("warrenctl", "-n", "/tmp/n2", "shutdown")
+    await_that(lambda: machine.run("warrenctl", "list_critical_queues", "--silent") != "", 30, "the service is needed")
+    assert not upgrade()
+    machine.run("warrenctl", "-n", "/tmp/n1", "shutdown")
+    machine.run("systemctl", "stop", "warren")
 
 
 def _check_notifications(machine):
@@ -93,6 +137,8 @@ def _play(options, machine):
     machine.run("systemctl", "is-active", "warren")
     assert "alice" in machine.run("warrenctl", "list_users")
 
+    _upgrade_in_a_cluster(machine, later)
+
     # Without this file, the server reads RabbitMQ's.
     (machine.root / "etc/warren/warren.conf").unlink()
     machine.run("dpkg", "--install", "/tmp/warren-later.deb")
@@ -108,6 +154,7 @@ def _play(options, machine):
 def _check_unit(root):
     """Checks the unit file with the systemd of this machine, if there is one."""
     if shutil.which("systemd-analyze") is None:
+        print("packages: the check of the unit file is skipped: systemd-analyze is not installed")
         return
     unit = root / "tmp" / "warren.service"
     text = (root / "lib/systemd/system/warren.service").read_text()

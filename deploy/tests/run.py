@@ -30,7 +30,7 @@ from machine import Skipped
 
 def test_manifests(options):
     """Checks all objects of the chart and the overlays with schemas and the checklist."""
-    helm, kubectl = options.tools / "tools/helm/helm", options.tools / "tools/kubectl/kubectl"
+    helm, kubectl = options.tools / "bin/helm", options.tools / "bin/kubectl"
     subprocess.run([helm, "lint", "--quiet", manifests.CHART], check=True)
     sets = manifests.all_sets(helm, kubectl)
     folder = options.folder / "rendered"
@@ -69,8 +69,8 @@ def test_compose(options):
 def test_cluster(options):
     """Three pods, from the overlay for production."""
     name, older = image.build(options), image.build_older(options)
-    tools = options.tools / "tools"
-    objects = manifests.from_overlay(tools / "kubectl/kubectl", "production") + manifests.new_secrets()
+    tools = options.tools / "bin"
+    objects = manifests.from_overlay(tools / "kubectl", "production") + manifests.new_secrets()
     return cluster.play(objects, older, name, tools)
 
 
@@ -81,7 +81,7 @@ _WITH_HOSTS = {"image", "rabbitmq", "compose", "cluster"}  # Parts that need a n
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev deploy test", description=__doc__)
-    parser.add_argument("--tools", type=pathlib.Path, required=True, help="the folder with node_modules and tools")
+    parser.add_argument("--tools", type=pathlib.Path, required=True, help="the folder with node_modules, bin/helm and bin/kubectl")
     parser.add_argument("--packages", type=pathlib.Path, required=True, help="the folder with the Debian packages")
     parser.add_argument("--folder", type=pathlib.Path, required=True, help="where to write")
     parser.add_argument("parts", nargs="*", metavar="PART", help=", ".join(PARTS))
