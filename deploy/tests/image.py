@@ -96,7 +96,7 @@ def _like_rabbitmq(options):
     conf.write_text("heartbeat = 17\n")
     conf.chmod(0o644)
     addition = pathlib.Path(options.folder, "20-limits.conf")
-    addition.write_text("channel_max = 99\n")
+    addition.write_text("frame_max = 65536\n")
     addition.chmod(0o644)
     mounted = ["--read-only", "--memory", "300m", "--volume", f"{conf}:/etc/rabbitmq/rabbitmq.conf:ro",
                "--volume", f"{addition}:/etc/rabbitmq/conf.d/{addition.name}:ro"]
@@ -109,9 +109,9 @@ def _like_rabbitmq(options):
         assert "shop" in container.execute("rabbitmqctl", "list_vhosts")
         assert "rabbit@queue-1" in container.execute("rabbitmqctl", "status")
         assert container.setting("heartbeat") == "17s" or container.setting("heartbeat") == "17"
-        assert container.setting("channel_max") == "99"
+        assert container.setting("frame_max") in ("65536", "64KiB")
         container.execute("rabbitmq-plugins", "enable", "rabbitmq_shovel")
-        assert "rabbitmq_shovel" in container.execute("rabbitmq-plugins", "list", "--enabled")
+        assert "rabbitmq_shovel" in container.execute("rabbitmq-plugins", "list", "-e")
         assert container.setting("loopback_users.guest") == "false"  # As in RabbitMQ's image.
         limit = json.loads(container.execute("warrenctl", "status", "--formatter", "json"))["memory"]["limit_bytes"]
         assert int(limit) < 300 << 20, limit

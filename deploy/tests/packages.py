@@ -77,7 +77,7 @@ def _upgrade_in_a_cluster(machine, later):
         return (f"{seeds}node_name = n{number}\nwarren.cluster.listener = 127.0.0.1:{26000 + number}\n"
                 f"warren.cluster.secret = a-secret-for-the-test\nlisteners.tcp.default = {5672 + number}\n"
                 f"management.tcp.port = {15672 + number}\nprometheus.tcp.port = {15692 + number}\n"
-                f"data_dir = {'/var/lib/warren/cluster' if number == 0 else f'/tmp/n{number}'}\n")
+                f"data_dir = {'/var/lib/warren' if number == 0 else f'/tmp/n{number}'}\n")
 
     def upgrade():
         """Returns whether the service was restarted."""
@@ -86,8 +86,9 @@ def _upgrade_in_a_cluster(machine, later):
         return machine.journal().count("server.ready") > before
 
     machine.run("systemctl", "stop", "warren")
+    machine.shell("mv /var/lib/warren /tmp/standalone && install -d -o warren -g warren /var/lib/warren")
     for number in (1, 2):
-        (machine.root / f"tmp/n{number}.conf").write_text(settings(number))
+        (machine.root / f"tmp/n{number}.conf").write_text(settings(number) + f"log.file = /tmp/n{number}.log\n")
         machine.run("warrend", "--detached", "--config", f"/tmp/n{number}.conf")
     (machine.root / "etc/warren/warren.conf").write_text(settings(0))
     machine.run("systemctl", "start", "warren")
@@ -96,14 +97,14 @@ def _upgrade_in_a_cluster(machine, later):
     await_that(lambda: machine.run("warrenctl", "list_critical_queues", "--silent") == "", 30, "all nodes vote")
     assert upgrade()
     for number in (1, 2):
-        logs = [path.read_text() for path in (machine.root / f"tmp/n{number}").rglob("*.log") if path.parent.name != "store"]
-        assert any("server.ready" in log for log in logs), "the log of the node was not found"
-        assert not any("node.clients_refused" in log for log in logs), f"n{number} has refused clients"
+        log = (machine.root / f"tmp/n{number}.log").read_text()
+        assert "server.ready" in log and "node.clients_refused" not in log, log
     machine.run("warrenctl", "-n", "/tmp/n2", "shutdown")
     await_that(lambda: machine.run("warrenctl", "list_critical_queues", "--silent") != "", 30, "the service is needed")
     assert not upgrade()
     machine.run("warrenctl", "-n", "/tmp/n1", "shutdown")
     machine.run("systemctl", "stop", "warren")
+    machine.shell("rm -r /var/lib/warren && mv /tmp/standalone /var/lib/warren")
 
 
 def _check_notifications(machine):
