@@ -9,6 +9,7 @@ OPTIONS = {
     "publishers": Count(2, "number of publishers", at_least=1),
     "consumers": Count(2, "number of consumers of dead letters", at_least=1),
     "rate": Count(200, "messages per second in all", at_least=1),
+    "members": Count(0, "initial replicas of both queues; 0: as many as usual"),
 }
 
 
@@ -16,6 +17,8 @@ async def prepare(site):
     options = site.options
     source, target = f"{site.prefix}-source", f"{site.prefix}-dead"
     quorum = {"x-queue-type": wire.Value("S", "quorum")}
+    if options.members:
+        quorum["x-quorum-initial-group-size"] = wire.Value("I", options.members)
     await site.declare(target, quorum)
     await site.declare(source, {
         **quorum,
