@@ -223,6 +223,11 @@ Totals Broker::Collect() {
   totals.nodes = ListMembers().size();
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard&) { on(shard).AddTo(&totals); });
+    Counters counters;
+    for (Slice slice; !slice.is_last();) {
+      node_->Do(shard, [&](Shard&) { on(shard).SumCounters(&counters, &slice); });
+    }
+    totals.counters += counters;
     for (Slice slice; !slice.is_last();) {
       node_->Do(shard, [&](Shard&) { on(shard).AddQueuesTo(&totals, &slice); });
     }

@@ -129,6 +129,13 @@ void ClientList::AddTo(std::vector<ConnectionRow>* rows, Slice* slice) const {
   });
 }
 
+void ClientList::AddTo(Counters* counters, Slice* slice) const {
+  slice->Step(clients_, [counters](const Entry& entry) -> size_t {
+    entry.client->AddTo(counters);
+    return 1;
+  });
+}
+
 uint64_t ClientList::DisconnectIf(absl::FunctionRef<bool(const Client&)> which,
                                   std::string_view reason) {
   uint64_t closed = 0;

@@ -53,10 +53,7 @@ class ClientList final : public ClientRegistry {
   void OnChanges(const std::vector<cluster::Change>& changes);
   // Disconnects the clients for which `which` returns true, and returns their number.
   uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason);
-  // Not in slices: a channel that closes between two of them would be counted twice or not at all.
-  void AddTo(Counters* counters) const {
-    for (const auto& [id, entry] : clients_) entry.client->AddTo(counters);
-  }
+  void AddTo(Counters* counters, Slice* slice) const;
   void AddTo(std::vector<ConnectionRow>* rows, Slice* slice) const;
   template <typename Row>  // ChannelRow, ConsumerRow, ChannelCountersRow
   void AddTo(std::vector<Row>* rows, Slice* slice) const {

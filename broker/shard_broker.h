@@ -118,11 +118,12 @@ class ShardBroker {
   // Call on the catalog's shard when the limits of alarms have changed.
   void CheckResourcesNow() { resource_monitor_->CheckNow(shard_->Now()); }
 
-  void AddTo(Totals* totals) const;  // Without the totals of queues.
+  void AddTo(Totals* totals) const;  // Without counters and queues.
   void AddTo(Latencies* latencies) const;
   // Adds the groups led by this shard that would have no majority without the node.
   void AddTo(std::vector<CriticalGroup>* rows, replication::NodeId without) const;
   // The following functions add the next slice. Call them until it is the last one.
+  void SumCounters(Counters* sum, Slice* slice);  // `sum` is only for this shard.
   void AddQueuesTo(Totals* totals, Slice* slice) const;
   void AddTo(std::vector<QueueRow>* rows, Slice* slice) const;
   void AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice) const;
@@ -169,6 +170,7 @@ class ShardBroker {
   base::Logger logger_;
   replication::Shard* shard_ = nullptr;
   Counters counters_;
+  Counters reported_;  // The latest result of SumCounters().
   std::unique_ptr<TopologyReader> topology_;
   std::unique_ptr<SessionLinks> links_;
   std::unique_ptr<CatalogDirectory> directory_;

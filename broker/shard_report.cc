@@ -34,11 +34,21 @@ LogPositions PositionsOf(const replication::Group& group) {
 }  // namespace
 
 void ShardBroker::AddTo(Totals* totals) const {
-  totals->counters += counters_;
-  clients_.AddTo(&totals->counters);
   totals->connections += clients_.size();
   totals->links += links_->links();
   totals->groups += shard_->groups();
+}
+
+// A channel that closes before its slice is missing in this sum, because it moves its counts to
+// counters_. The next sum contains it again. Until then, the counters must not decrease.
+void ShardBroker::SumCounters(Counters* sum, Slice* slice) {
+  if (slice->is_first()) *sum = counters_;
+  clients_.AddTo(sum, slice);
+  if (!slice->is_last()) return;
+  for (const CounterName& each : kCounterNames) {
+    reported_.*each.counter = std::max(reported_.*each.counter, sum->*each.counter);
+  }
+  *sum = reported_;
 }
 
 // Requires: totals->nodes is set.

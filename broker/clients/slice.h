@@ -25,6 +25,7 @@ class Slice {
   }
   // For a list that is always produced in one step.
   void Finish() { is_last_ = true; }
+  bool is_first() const { return next_ == 0; }
   bool is_last() const { return is_last_; }
 
  private:
