@@ -3,10 +3,12 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <functional>
 #include <random>
 #include <thread>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 
@@ -61,6 +63,22 @@ BrokerConfig Complete(BrokerConfig config, replication::NodeConfig* node) {
 uint64_t Random() {
   static thread_local std::random_device device;
   return (uint64_t{device()} << 32) | device();
+}
+
+// Calls `step` on the shard until the slice is the last one, and waits for that. The shard serves
+// its clients between two steps.
+void DoInSlices(replication::Node& node, ShardNo shard, absl::FunctionRef<void(Slice*)> step) {
+  Slice slice;
+  absl::Notification done;
+  std::function<void()> post_step = [&] {
+    node.Post(shard, [&](Shard&) {
+      step(&slice);
+      if (slice.is_last()) return done.Notify();
+      post_step();
+    });
+  };
+  post_step();
+  done.WaitForNotification();
 }
 
 }  // namespace
@@ -224,13 +242,9 @@ Totals Broker::Collect() {
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard&) { on(shard).AddTo(&totals); });
     Counters counters;
-    for (Slice slice; !slice.is_last();) {
-      node_->Do(shard, [&](Shard&) { on(shard).SumCounters(&counters, &slice); });
-    }
+    DoInSlices(*node_, shard, [&](Slice* slice) { on(shard).SumCounters(&counters, slice); });
     totals.counters += counters;
-    for (Slice slice; !slice.is_last();) {
-      node_->Do(shard, [&](Shard&) { on(shard).AddQueuesTo(&totals, &slice); });
-    }
+    DoInSlices(*node_, shard, [&](Slice* slice) { on(shard).AddQueuesTo(&totals, slice); });
   }
   node_->Do(core_->catalog().shard(), [&](Shard&) {
     totals.groups_quarantined = core_->queues().stats().quarantined;
@@ -268,13 +282,16 @@ Latencies Broker::CollectLatencies() {
 
 template <typename Row>
 std::vector<Row> Broker::ListOf() {
-  std::vector<Row> rows;
+  std::vector<std::vector<Row>> parts;  // A shard must not spend its time on growing one long list.
   for (ShardNo shard = 0; shard < shards(); ++shard) {
-    for (Slice slice; !slice.is_last();) {
-      std::vector<Row> part;  // The shard must not spend its time on growing the whole list.
-      node_->Do(shard, [&](Shard&) { on(shard).AddTo(&part, &slice); });
-      std::move(part.begin(), part.end(), std::back_inserter(rows));
-    }
+    DoInSlices(*node_, shard, [&](Slice* slice) { on(shard).AddTo(&parts.emplace_back(), slice); });
+  }
+  size_t size = 0;
+  for (const std::vector<Row>& part : parts) size += part.size();
+  std::vector<Row> rows;
+  rows.reserve(size);
+  for (std::vector<Row>& part : parts) {
+    std::move(part.begin(), part.end(), std::back_inserter(rows));
   }
   return rows;
 }

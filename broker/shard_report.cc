@@ -71,7 +71,7 @@ void ShardBroker::AddQueuesTo(Totals* totals, Slice* slice) const {
     totals->delayed += counts.delayed + counts.retrying;
     totals->dead_letters += counts.dead_letters;
     totals->oldest_age = std::max(totals->oldest_age, OldestAge(group, counts));
-    return 1;
+    return 0;
   });
 }
 
