@@ -34,7 +34,7 @@ class LinkProvider {
 //
 // Each link runs on one node of the cluster (links/placement.h). If a node loses its lease
 // (links/link_lease.h), is drained or stops serving clients, it stops its links. Other nodes start
-// them within two seconds.
+// them in about two seconds.
 //
 // Threads: any.
 class LinkSupervisor {
