@@ -8,7 +8,7 @@ warren_library(
 
 warren_test(
   NAME shovel_tests
-  SOURCES http_fields_test.cc shovel_logic_test.cc shovels_test.cc
+  SOURCES http_fields_test.cc http_forwarder_test.cc shovel_logic_test.cc shovels_test.cc
   DEPS
     warren::shovel warren::links_testing warren::broker_node_client warren::log_disk_testing
     warren::test_support)

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,75 +11,16 @@
 #include "gtest/gtest.h"
 
 #include "base/rng.h"
-#include "links/testing/test_run.h"
+#include "shovel/testing/shovel_test.h"
 
 namespace warren::shovel {
 namespace {
 
 namespace client = amqp::client;
-using broker::testing::InMemoryBroker;
-using links::testing::MemoryClient;
-using links::testing::TestRun;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-class ShovelLogicTest : public ::testing::Test {
- protected:
-  // Starts a shovel with these keys, in addition to the URIs.
-  std::unique_ptr<TestRun> Start(const std::string& keys) {
-    cluster::Parameter parameter;
-    parameter.name = "s";
-    parameter.value_json = R"({"src-uri": "amqp://", "dest-uri": "amqp://", )" + keys + "}";
-    auto parsed = cluster::ParseShovel(parameter);
-    EXPECT_TRUE(parsed.ok()) << parsed.status().ToString();
-    if (!parsed.ok()) return nullptr;
-    auto data = std::make_shared<ShovelData>();
-    data->vhost = "/";
-    data->name = "s";
-    data->cluster_name = "c";
-    data->keys = *std::move(parsed);
-    auto run = std::make_unique<TestRun>(&source_, &destination_);
-    run->Begin(std::make_unique<ShovelLogic>(std::move(data)));
-    return run;
-  }
-
-  void OnChannel(InMemoryBroker* broker, const std::function<void(client::Channel&)>& task) {
-    MemoryClient client(broker);
-    const auto channel = client.session().OpenChannel(nullptr);
-    ASSERT_TRUE(channel.ok());
-    task(**channel);
-    while (client.Pump()) {
-    }
-  }
-  void Declare(InMemoryBroker* broker, const std::string& queue) {
-    OnChannel(broker, [&](client::Channel& channel) {
-      channel.DeclareQueue(client::QueueSpec(queue), nullptr);
-    });
-  }
-  void Publish(const std::string& exchange, const std::string& key, int count = 1,
-               const amqp::Properties& properties = {}) {
-    const std::string encoded = properties.Encode();
-    OnChannel(&source_, [&](client::Channel& channel) {
-      for (int i = 0; i < count; ++i) {
-        (void)channel.Publish({.exchange = exchange, .routing_key = key, .properties = encoded},
-                              base::Bytes::Copy("body"));
-      }
-    });
-  }
-  // Takes the first message from a queue at the destination.
-  client::Delivery Get(const std::string& queue) {
-    client::Delivery found;
-    OnChannel(&destination_, [&](client::Channel& channel) {
-      channel.Get(queue, client::AckMode::kAutomatic, [&found](auto got) {
-        if (got.ok() && got->has_value()) found = **got;
-      });
-    });
-    return found;
-  }
-
-  InMemoryBroker source_;
-  InMemoryBroker destination_;
-};
+class ShovelLogicTest : public testing::ShovelTest {};
 
 TEST_F(ShovelLogicTest, DeclaresMissingQueuesAndMovesMessages) {
   const auto run = Start(R"("src-queue": "in", "dest-queue": "out")");
@@ -437,68 +377,6 @@ TEST_F(ShovelLogicTest, TheRateIsLimited) {
   // Only a second's worth of messages is on the way.
   EXPECT_LE(run->counters().forwarded + source_.Ready("in"), 100);
   EXPECT_GE(run->counters().forwarded + source_.Ready("in"), 80);
-}
-
-// ---- HTTP servers
-
-constexpr char kToHttp[] =
-    R"("src-queue": "in", "dest-protocol": "http", "dest-uri": "http://h/hook")";
-
-TEST_F(ShovelLogicTest, PostsMessagesOneByOneAndAcknowledgesAcceptedOnes) {
-  Declare(&source_, "in");
-  Publish("", "in", 3);
-  const auto run = Start(kToHttp);
-  EXPECT_TRUE(run->is_running);
-  ASSERT_EQ(run->posts.size(), 1);
-  EXPECT_THAT(run->posts[0].first, HasSubstr("AMQP-Routing-Key: in\r\n"));
-  EXPECT_EQ(run->posts[0].second, "body");
-  run->Answer(200);
-  run->Answer(204);
-  EXPECT_EQ(run->posts.size(), 3);
-  EXPECT_EQ(run->counters().settled, 2);
-  run->Cut(links::End::kSource);
-  EXPECT_EQ(source_.Ready("in"), 1);
-}
-
-// Even for errors such as 404: if the path in the definition is wrong, the queue must keep its
-// messages.
-TEST_F(ShovelLogicTest, PostsAMessageAgainUntilTheServerAcceptsIt) {
-  Declare(&source_, "in");
-  Publish("", "in", 2);
-  const auto run = Start(kToHttp);
-  const std::vector<absl::StatusOr<int>> failures = {503, 404, 401,
-                                                     429, 302, absl::UnavailableError("refused")};
-  absl::Duration delay = HttpForwarder::kDelayMin;
-  for (size_t i = 0; i < failures.size(); ++i) {
-    run->Answer(failures[i]);
-    EXPECT_EQ(run->posts.size(), i + 1);
-    run->Pass(delay - absl::Milliseconds(1));
-    EXPECT_EQ(run->posts.size(), i + 1);
-    for (int second = 0; second < 2; ++second) run->Pass(absl::Seconds(1));
-    EXPECT_EQ(run->posts.size(), i + 2);
-    delay = delay * 2;
-  }
-  EXPECT_EQ(run->counters().refused, failures.size());
-  EXPECT_EQ(run->logic().Describe().at("reason").as_string(), "refused");
-  run->Answer(201);
-  EXPECT_FALSE(run->logic().Describe().contains("reason"));
-  EXPECT_EQ(run->counters().settled, 1);
-}
-
-TEST_F(ShovelLogicTest, AMessageThatTheServerRefusesPermanentlyIsDeadLettered) {
-  Declare(&source_, "dead");
-  OnChannel(&source_, [](client::Channel& channel) {
-    client::QueueSpec queue("in");
-    queue.arguments = {{"x-dead-letter-exchange", ""}, {"x-dead-letter-routing-key", "dead"}};
-    channel.DeclareQueue(queue, nullptr);
-  });
-  Publish("", "in", 2);
-  const auto run = Start(kToHttp);
-  run->Answer(422);
-  run->Answer(200);
-  EXPECT_EQ(source_.Ready("dead"), 1);
-  run->Cut(links::End::kSource);
-  EXPECT_EQ(source_.Ready("in"), 0);
 }
 
 TEST_F(ShovelLogicTest, ReportsTheLengthOfTheSourceQueue) {
