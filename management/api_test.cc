@@ -247,5 +247,18 @@ TEST_F(ApiTest, FailedHealthChecksReturnTheReason) {
   EXPECT_EQ(alarms.body.at("alarms").at(0).at("resource"), "memory");
 }
 
+TEST_F(ApiTest, OldHealthCheckFailsWhileClientsAreRefused) {
+  const auto statuses = [this] {
+    return std::pair(Get("/api/healthchecks/node").status,
+                     Get("/api/healthchecks/node/warren@node1").status);
+  };
+  EXPECT_EQ(statuses(), std::pair(200, 200));
+  host_.why_not_ready = "the node is in a minority";
+  EXPECT_EQ(statuses(), std::pair(503, 503));
+  host_.why_not_ready.clear();
+  broker_->ChangeAlarmLimits([](broker::AlarmConfig* limits) { limits->memory_absolute = 0; });
+  EXPECT_EQ(statuses(), std::pair(503, 503));
+}
+
 }  // namespace
 }  // namespace warren::management::testing

@@ -46,8 +46,9 @@ Each node answers for the whole cluster. This page is generated from the routes 
   download of `/cli/rabbitmqadmin`.
 - Lists of queues contain all fields, as in 3.12. RabbitMQ 4 returns most of them only from `/api/queues/detailed`.
 - Queues that are neither durable nor exclusive are permitted, unless the configuration denies this deprecated feature.
+- `/api/healthchecks/node` checks the node, as in RabbitMQ 3. In RabbitMQ 4 it always succeeds.
 
-Unlike RabbitMQ, Warren refuses a body above the size limit with the status 413 instead of 400.
+On a node with more than 1,000 queues, the sums of messages and consumers in `/api/overview` are up to 6 seconds old.
 
 **Examples** use this shell function:
 

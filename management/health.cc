@@ -243,11 +243,27 @@ HttpResponse CheckMetadata(const Context& context, const Request& request) {
   return CheckMetadataStore(context, request);
 }
 
-HttpResponse CheckNode(const Context& context, const Request& request) {
-  for (const auto& [name, value] : request.arguments) {
-    if (context.Nodes().Find(value) == nullptr) return NotFound();
+// `totals`: a node's row in the totals report.
+HttpResponse CheckTotals(const json::value& totals) {
+  const std::string why_not = TextAt(totals.get_object(), "why_not_ready");
+  if (!why_not.empty()) return Failed(why_not);
+  json::array alarms = AlarmsIn(json::array(1, totals));
+  if (alarms.empty()) return Ok();
+  return Failed("There are alarms in effect on the node", {{"alarms", std::move(alarms)}});
+}
+
+HttpResponse CheckThisNode(const Context& context, const Request&) {
+  return CheckTotals(context.reporter.Report({.report = kTotalsReport}).front());
+}
+
+HttpResponse CheckNamedNode(const Context& context, const Request& request) {
+  const broker::MemberList members = context.Nodes();
+  const broker::MemberList::Node* const node = members.Find(request.Argument("node"));
+  if (node == nullptr) return NotFound();
+  for (const json::value& row : Collect(context, {.report = kTotalsReport}).rows) {
+    if (members.Find(TextAt(row.get_object(), "node")) == node) return CheckTotals(row);
   }
-  return Ok();
+  return Failed(absl::StrCat("The node ", node->name, " is stopped or does not answer"));
 }
 
 // Succeeds if the user can open a channel.
@@ -299,8 +315,10 @@ void AddHealthRoutes(Routes* routes) {
       "The node accepts clients and has not reached its limit on connections");
   add("/api/health/checks/reached-target-cluster-size", Access::kPublic, CheckClusterSize,
       "As many nodes are running as cluster_formation.target_cluster_size_hint says");
-  add("/api/healthchecks/node", kUsers, CheckNode, "Deprecated: always succeeds");
-  add("/api/healthchecks/node/{node}", kUsers, CheckNode, "Deprecated: always succeeds");
+  add("/api/healthchecks/node", kUsers, CheckThisNode,
+      "This node accepts clients and has no alarm");
+  add("/api/healthchecks/node/{node}", kUsers, CheckNamedNode,
+      "The node runs, accepts clients and has no alarm");
   add("/api/aliveness-test/{vhost}", Access::kVhost, TestAliveness,
       "A client can open a channel in the virtual host");
 }

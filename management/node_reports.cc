@@ -134,7 +134,6 @@ json::array ReportNode(const ReportSource& source, const json::object& details) 
   node["name"] = Text(facts.name);
   node["type"] = "disc";
   node["running"] = true;
-  const std::string why_not_ready = source.host.WhyNotReady();
   bool is_drained = false;
   for (const broker::Broker::MemberView& member : source.broker.ListMembers()) {
     if (member.record.node == source.broker.node().identity().node)
@@ -203,6 +202,7 @@ json::array ReportTotals(const ReportSource& source, const json::object& details
       {"amqp091", json::array{totals.counters.logins_accepted, totals.counters.logins_refused}},
       {"http", json::array{http.accepted, http.refused}}};
   row["alarms"] = json::object{{"memory", totals.alarms.memory}, {"disk", totals.alarms.disk}};
+  row["why_not_ready"] = Text(source.host.WhyNotReady());
   row["listeners"] = Listeners(source.host.Listeners(), source.host.facts().name);
   row["contexts"] = HttpContexts(source.host.Listeners(), source.host.facts().name);
   row["node"] = Text(source.host.facts().name);

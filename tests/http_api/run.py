@@ -8,21 +8,26 @@ import argparse
 import base64
 import contextlib
 import http.client
+import itertools
 import json
 import os
 import pathlib
 import signal
+import subprocess
 import sys
+import time
 import unittest
 import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "amqp_scenarios"))
+import captures
 import decoders
 import server as servers
 from admin import AdminTest, OwnAdminTest, RabbitAdminTest
 from client import Client
 
 _ports = {}  # Of the HTTP API, by node.
+_warrenctl = {}  # The command line that calls it, by node.
 _PREFIXES = {"c": "/rabbit"}  # management.path_prefix
 
 
@@ -103,11 +108,50 @@ class ClientsTest(unittest.TestCase):
             self.assertEqual(ask("GET", f"/health/checks/{check}")[0], 200, check)
 
 
-class NodeDownTest(unittest.TestCase):
+class CapturesTest(unittest.TestCase):
+    def compare(self, capture, node="a"):
+        with self.subTest(path=capture["path"], node=node):
+            status, answer = ask(capture["request"]["method"], capture["path"], node=node)
+            self.assertEqual(status, capture["status"], answer)
+            self.assertEqual(captures.differences(capture["body"], answer), [], answer)
+
+    def wait_until(self, condition):
+        deadline = time.monotonic() + 30
+        while not condition():
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.05)  # A pause between two checks.
+
+
+class LimitsTest(CapturesTest):
+    def test_answers_during_an_alarm(self):
+        captured = captures.read("alarm.json")
+        self.addCleanup(self._set_watermark, "0.6", health=200)
+        self._set_watermark("absolute", "1MB", health=503)
+        for capture in captured:
+            if capture["path"].startswith("/overview"):  # Warren only returns the requested columns.
+                capture["body"]["queue_totals"] = {"messages": 0}
+            self.compare(capture, node="c" if capture.get("note") == "asked on rabbit@node2" else "a")
+
+    def _set_watermark(self, *value, health):
+        subprocess.run([*_warrenctl["c"], "set_vm_memory_high_watermark", *value], check=True, capture_output=True)
+        self.wait_until(lambda: ask("GET", "/health/checks/alarms")[0] == health)
+
+    def test_bodies_above_the_limit(self):
+        captured = captures.read("write/too-large.json")
+        for capture in captured:
+            with self.subTest(path=capture["path"]):
+                answer = ask(capture["request"]["method"], capture["path"], headers={"Content-Length": str(21 * 2**20)})
+                # On routes other than publish, RabbitMQ fails with the status 500.
+                self.assertEqual(answer, (400, captured[0]["body"]))
+
+
+class NodeDownTest(CapturesTest):
     """The last test: it suspends the node b."""
 
     def test_a_missing_node_is_marked(self):
         ask("PUT", "/queues/%2F/on-b", {"durable": True, "arguments": {"x-queue-type": "classic"}}, node="b")
+        ask("PUT", "/queues/%2F/quorum", {"durable": True, "arguments": {"x-queue-type": "quorum"}})
+        self.wait_until(lambda: ask("GET", "/health/checks/node-is-quorum-critical")[0] == 200)
         self.assertIsNone(_missing_nodes())
         pid = int(ask("GET", "/nodes/warren@b")[1]["os_pid"])
         os.kill(pid, signal.SIGSTOP)
@@ -121,6 +165,13 @@ class NodeDownTest(unittest.TestCase):
                          {"warren@a": True, "warren@b": False, "warren@c": True})
         self.assertEqual(ask("GET", "/queues/%2F/on-b")[1]["state"], "down")
         self.assertEqual(ask("GET", "/nodes/warren@b/memory"), (200, {"memory": "not_available"}))
+        self.assertEqual(ask("GET", "/healthchecks/node/warren@b")[0], 503)
+        with self.subTest("captures"):
+            self.wait_until(lambda: ask("GET", "/health/checks/node-is-quorum-critical")[0] == 503)
+            # The later captures are from a minority, in which Warren refuses clients by default.
+            for capture in itertools.takewhile(lambda each: "no majority" not in each.get("note", ""),
+                                               captures.read("node-down.json")):
+                self.compare(capture)
 
 
 def _missing_nodes():
@@ -141,13 +192,15 @@ def main():
         suite.addTests(loader.loadTestsFromNames(arguments.tests, sys.modules[__name__]))
     else:
         suite.addTests(loader.loadTestsFromTestCase(case)
-                       for case in (ClientsTest, OwnAdminTest, RabbitAdminTest, NodeDownTest))
+                       for case in (ClientsTest, OwnAdminTest, RabbitAdminTest, LimitsTest, NodeDownTest))
     _ports.update({name: servers.free_port() for name in "abc"})
     settings = {name: {"warren.management.enabled": "true", "management.tcp.ip": "127.0.0.1",
                        "management.tcp.port": port} for name, port in _ports.items()}
     for name, prefix in _PREFIXES.items():
         settings[name]["management.path_prefix"] = prefix
     with servers.started_cluster(os.path.abspath(arguments.server), list("abc"), settings) as nodes:
+        program = str(pathlib.Path(arguments.server).resolve().with_name("warrenctl"))
+        _warrenctl.update({name: [program, "-n", data] for name, (_, data) in nodes.items()})
         AdminTest.server = ("127.0.0.1", _ports["a"], *servers.ADMIN)
         client = Client(nodes["a"][0])
         try:
