@@ -237,14 +237,23 @@ std::vector<replication::NodeId> Broker::HomeAndOthers() {
 }
 
 Totals Broker::Collect() {
+  QueueSums sums;
+  const uint64_t nodes = ListMembers().size();
+  for (ShardNo shard = 0; shard < shards(); ++shard) {
+    DoInSlices(*node_, shard, [&](Slice* slice) { on(shard).AddTo(&sums, nodes, slice); });
+  }
+  return Collect(sums);
+}
+
+Totals Broker::Collect(const QueueSums& of_queues) {
   Totals totals;
+  totals.of_queues = of_queues;
   totals.nodes = ListMembers().size();
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard&) { on(shard).AddTo(&totals); });
     Counters counters;
     DoInSlices(*node_, shard, [&](Slice* slice) { on(shard).SumCounters(&counters, slice); });
     totals.counters += counters;
-    DoInSlices(*node_, shard, [&](Slice* slice) { on(shard).AddQueuesTo(&totals, slice); });
   }
   node_->Do(core_->catalog().shard(), [&](Shard&) {
     totals.groups_quarantined = core_->queues().stats().quarantined;

@@ -102,7 +102,10 @@ class Broker {
   // Publishes an event if the event exchange is enabled and has bindings. Does not wait.
   void PublishEvent(Event event);
 
+  // Visits every queue, which takes about a microsecond for each.
   Totals Collect();
+  // Visits no queue: uses sums from an earlier result.
+  Totals Collect(const QueueSums& of_queues);
   Latencies CollectLatencies();
   std::vector<QueueRow> ListQueues();
   // Returns the traffic between clients of this node and queues on any node. A queue has a row for

@@ -93,7 +93,7 @@ TEST_F(BrokerTest, MessageIsDeliveredOnAnotherShardAndSurvivesARestart) {
   Consume(consumer, "q");
   EXPECT_EQ(consumer.Expect<amqp::BasicDeliver>().routing_key, "q");
   EXPECT_EQ(consumer.TakeContent().body, "kept");
-  EXPECT_TRUE(Await([&] { return broker_->Collect().ready == 0; }));
+  EXPECT_TRUE(Await([&] { return broker_->Collect().of_queues.ready == 0; }));
 }
 
 TEST_F(BrokerTest, UnknownUsersAreRefused) {
@@ -225,7 +225,7 @@ TEST_F(BrokerTest, AtLeastOnceDeadLettersWaitForTheirExchange) {
            {"x-message-ttl", int64_t{1}}});
   client.Publish("", "source", "waits");
   EXPECT_TRUE(Await([&] { return broker_->Collect().counters.dead_letters_unroutable > 0; }));
-  EXPECT_EQ(broker_->Collect().dead_letters, 1u);
+  EXPECT_EQ(broker_->Collect().of_queues.dead_letters, 1u);
   amqp::ExchangeDeclare declare;
   declare.exchange = "later";
   declare.type = "fanout";
@@ -237,7 +237,7 @@ TEST_F(BrokerTest, AtLeastOnceDeadLettersWaitForTheirExchange) {
   Consume(client, "target");
   client.Expect<amqp::BasicDeliver>();
   EXPECT_EQ(client.TakeContent().body, "waits");
-  EXPECT_TRUE(Await([&] { return broker_->Collect().dead_letters == 0; }));
+  EXPECT_TRUE(Await([&] { return broker_->Collect().of_queues.dead_letters == 0; }));
 }
 
 TEST_F(BrokerTest, AutomaticDeadLetterCyclesEnd) {
@@ -341,9 +341,9 @@ TEST_F(BrokerTest, TotalsIncludeAllShards) {
     Declare(client, shard == 0 ? "a" : "b");
     client.Publish("", shard == 0 ? "a" : "b", "12345");
   }
-  EXPECT_TRUE(Await([&] { return broker_->Collect().ready == 2; }));
+  EXPECT_TRUE(Await([&] { return broker_->Collect().of_queues.ready == 2; }));
   const Totals totals = broker_->Collect();
-  EXPECT_EQ(totals.ready_bytes, 10u);
+  EXPECT_EQ(totals.of_queues.ready_bytes, 10u);
   EXPECT_EQ(totals.connections, 2u);
   EXPECT_EQ(totals.channels, 2u);
   EXPECT_EQ(totals.counters.published, 2u);

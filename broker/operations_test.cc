@@ -66,7 +66,7 @@ TEST_F(OperationsTest, PeekDoesNotRemoveMessages) {
   ASSERT_THAT(second, IsOk());
   EXPECT_EQ(ParseMessage(second->content)->body, "two");
   EXPECT_THAT(broker_->PeekQueue(*Queue(), 2), StatusIs(absl::StatusCode::kNotFound));
-  EXPECT_EQ(broker_->Collect().ready, 2u);
+  EXPECT_EQ(broker_->Collect().of_queues.ready, 2u);
 }
 
 TEST_F(OperationsTest, PurgedQueueCanBeDeletedAsEmpty) {

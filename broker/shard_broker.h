@@ -123,8 +123,8 @@ class ShardBroker {
   // Adds the groups led by this shard that would have no majority without the node.
   void AddTo(std::vector<CriticalGroup>* rows, replication::NodeId without) const;
   // The following functions add the next slice. Call them until it is the last one.
-  void SumCounters(Counters* sum, Slice* slice);  // `sum` is only for this shard.
-  void AddQueuesTo(Totals* totals, Slice* slice) const;
+  void SumCounters(Counters* sum, Slice* slice);                    // `sum` is only for this shard.
+  void AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const;  // `nodes`: of the cluster.
   void AddTo(std::vector<QueueRow>* rows, Slice* slice) const;
   void AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice) const;
   void AddTo(std::vector<ExchangeTrafficRow>* rows, Slice* slice) const;

@@ -51,26 +51,24 @@ void ShardBroker::SumCounters(Counters* sum, Slice* slice) {
   *sum = reported_;
 }
 
-// Requires: totals->nodes is set.
-void ShardBroker::AddQueuesTo(Totals* totals, Slice* slice) const {
-  slice->Step(queues_, [this, totals](const QueuePointer& queue) -> size_t {
+void ShardBroker::AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const {
+  slice->Step(queues_, [&](const QueuePointer& queue) -> size_t {
     const replication::Group* const found = shard_->Find(queue->group);
     const QueueMachineType* const type = found == nullptr ? nullptr : FindTypeOf(*found);
     if (type == nullptr) return 0;
     const replication::Group& group = *found;
-    totals->logs += PositionsOf(group);
-    // The leader counts for all replicas: sums over the nodes count each message once.
+    sums->logs += PositionsOf(group);
     if (!group.leads()) return 0;
-    totals->short_of_members += MissingMembers(*queue, VotersOf(group), totals->nodes) > 0 ? 1 : 0;
+    sums->short_of_members += MissingMembers(*queue, VotersOf(group), nodes) > 0 ? 1 : 0;
     const queue::Counts counts = type->counts(*group.machine());
-    totals->consumers += counts.consumers;
-    totals->ready += counts.ready;
-    totals->ready_bytes += counts.ready_bytes;
-    totals->unacknowledged += counts.leased;
-    totals->unacknowledged_bytes += counts.leased_bytes;
-    totals->delayed += counts.delayed + counts.retrying;
-    totals->dead_letters += counts.dead_letters;
-    totals->oldest_age = std::max(totals->oldest_age, OldestAge(group, counts));
+    sums->consumers += counts.consumers;
+    sums->ready += counts.ready;
+    sums->ready_bytes += counts.ready_bytes;
+    sums->unacknowledged += counts.leased;
+    sums->unacknowledged_bytes += counts.leased_bytes;
+    sums->delayed += counts.delayed + counts.retrying;
+    sums->dead_letters += counts.dead_letters;
+    sums->oldest_age = std::max(sums->oldest_age, OldestAge(group, counts));
     return 0;
   });
 }
@@ -125,9 +123,8 @@ void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
 }
 
 void ShardBroker::AddTo(std::vector<ExchangeTrafficRow>* rows, Slice* slice) const {
-  slice->Finish();
   const std::shared_ptr<const Topology>& topology = topology_->Current();
-  router_->counters().AddTo(rows, [&topology](const cluster::Exchange& exchange) {
+  router_->counters().AddTo(rows, slice, [&topology](const cluster::Exchange& exchange) {
     const VhostView* const vhost = topology->FindVhost(exchange.vhost);
     return vhost != nullptr && vhost->FindExchange(exchange.name) != nullptr;
   });

@@ -35,34 +35,38 @@ struct LogPositions {
   }
 };
 
-// The sums of all shards at about the same time.
-struct Totals {
-  Counters counters;
-
-  uint64_t nodes = 1;  // Number of nodes in the cluster.
-
-  uint64_t connections = 0;
-  uint64_t channels = 0;
-  uint64_t consumers = 0;  // Of queues on this node.
-  uint64_t queues = 0;
-  // Quorum queues led by this node with too few members; see MissingMembers().
-  uint64_t short_of_members = 0;
-  uint64_t exchanges = 0;
-  uint64_t vhosts = 0;
-  uint64_t users = 0;
-
+// The sums of the queues that have their leader on this node. So sums over all nodes count each
+// message once.
+struct QueueSums {
+  uint64_t consumers = 0;
   uint64_t ready = 0;
   uint64_t ready_bytes = 0;
   uint64_t unacknowledged = 0;
   uint64_t unacknowledged_bytes = 0;
   uint64_t delayed = 0;
-  uint64_t dead_letters = 0;  // Kept until their target queue confirms them.
-  absl::Duration oldest_age;  // Of the oldest ready message.
+  uint64_t dead_letters = 0;      // Kept until their target queue confirms them.
+  absl::Duration oldest_age;      // Of the oldest ready message.
+  uint64_t short_of_members = 0;  // Quorum queues with too few members; see MissingMembers().
+  LogPositions logs;              // Also of the followers on this node.
+};
+
+// The sums of all shards at about the same time.
+struct Totals {
+  Counters counters;
+  QueueSums of_queues;
+
+  uint64_t nodes = 1;  // Number of nodes in the cluster.
+
+  uint64_t connections = 0;
+  uint64_t channels = 0;
+  uint64_t queues = 0;
+  uint64_t exchanges = 0;
+  uint64_t vhosts = 0;
+  uint64_t users = 0;
 
   uint64_t groups = 0;              // Replicas on this node.
   uint64_t groups_quarantined = 0;  // Those without a queue in the catalog.
   uint64_t links = 0;
-  LogPositions logs;  // Of queues.
 
   // Outcomes of merging local definitions after partitions, counted in the healing history.
   uint64_t healed_adopted = 0;

@@ -73,7 +73,7 @@ warren_library(
   DEPS
     warren::access warren::amqp warren::base_logging warren::broker warren::catalog
     warren::definitions warren::federation warren::links warren::net_http warren::parameters warren::shovel absl::flat_hash_map absl::hash
-    absl::status absl::strings absl::synchronization absl::time Boost::json OpenSSL::Crypto ZLIB::ZLIB)
+    absl::inlined_vector absl::status absl::strings absl::synchronization absl::time Boost::json OpenSSL::Crypto ZLIB::ZLIB)
 
 add_subdirectory(testing)
 
@@ -100,6 +100,7 @@ warren_test(
     samples_test.cc
     shovel_routes_test.cc
     static_files_test.cc
+    statistics_test.cc
     trace_folder_test.cc
     trace_format_test.cc
     traces_test.cc

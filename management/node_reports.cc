@@ -126,7 +126,7 @@ json::array Peers(const ReportSource& source) {
 
 json::array ReportNode(const ReportSource& source, const json::object& details) {
   const NodeFacts& facts = source.host.facts();
-  const broker::Totals totals = source.broker.Collect();
+  const broker::Totals totals = source.statistics.CurrentTotals();
   const Trends trends = NodeTrends(source, details, kNodeRange);
   const ProcessFacts process = source.host.Process();
   const log::LogStats log = source.broker.node().LogStatistics();
@@ -175,7 +175,7 @@ json::array ReportNode(const ReportSource& source, const json::object& details) 
 }
 
 json::array ReportTotals(const ReportSource& source, const json::object& details) {
-  const broker::Totals totals = source.broker.Collect();
+  const broker::Totals totals = source.statistics.CurrentTotals();
   const Trends lengths = NodeTrends(source, details, kLengthsRange);
   const Trends rates = NodeTrends(source, details, kMessagesRange);
   json::object churn;
@@ -188,14 +188,14 @@ json::array ReportTotals(const ReportSource& source, const json::object& details
   row["message_stats"] = std::move(messages);
   row["connections"] = totals.connections;
   row["channels"] = totals.channels;
-  row["consumers"] = totals.consumers;
-  row["ready"] = totals.ready;
-  row["unacknowledged"] = totals.unacknowledged;
+  row["consumers"] = totals.of_queues.consumers;
+  row["ready"] = totals.of_queues.ready;
+  row["unacknowledged"] = totals.of_queues.unacknowledged;
   PutDetails(&row, "ready", lengths.Of([](const Sample& sample) {
-    return static_cast<double>(sample.all_queues.ready);
+    return static_cast<double>(sample.totals.of_queues.ready);
   }));
   PutDetails(&row, "unacknowledged", lengths.Of([](const Sample& sample) {
-    return static_cast<double>(sample.all_queues.unacknowledged);
+    return static_cast<double>(sample.totals.of_queues.unacknowledged);
   }));
   const LoginCheck::Counts http = source.logins.counts();
   row["logins"] = json::object{

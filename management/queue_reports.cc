@@ -1,4 +1,5 @@
 // Reports of queues and exchanges.
+#include <algorithm>
 #include <array>
 #include <boost/json/array.hpp>
 #include <optional>
@@ -34,9 +35,9 @@ constexpr std::array<std::pair<const char*, uint64_t broker::QueueTraffic::*>, 8
      {"redeliver", &broker::QueueTraffic::redelivered}}};
 
 // Like PutDetails(), but omits a rate of 0 to keep the report short. AddMissingRates() restores it.
-void PutNonzeroDetails(json::object* object, const std::string& name, json::object details) {
-  if (details.size() == 1 && details.begin()->value() == json::value(0.0)) return;
-  PutDetails(object, name, std::move(details));
+void PutNonzeroDetails(json::object* object, const char* name, const Trends& trends,
+                       Trends::ValueFn value) {
+  if (!trends.IsOnlyZeroRate(value)) PutDetails(object, name, trends.Of(value));
 }
 
 // Returns the queue that the request is about; nullopt: all queues.
@@ -48,36 +49,50 @@ std::optional<cluster::GroupId> OnlyQueue(const json::object& details) {
   return error ? std::nullopt : std::optional(cluster::GroupId(id));
 }
 
+// Omits numbers that are 0, as most numbers of most queues are. NumberAt() restores them.
+json::object DescribeCounts(const queue::Counts& counts) {
+  const std::array<std::pair<json::string_view, uint64_t>, 12> numbers = {
+      {{"total", counts.total()},
+       {"total_bytes", counts.total_bytes()},
+       {"ready", counts.ready},
+       {"ready_bytes", counts.ready_bytes},
+       {"unacknowledged", counts.leased},
+       {"unacknowledged_bytes", counts.leased_bytes},
+       {"persistent", counts.persistent},
+       {"persistent_bytes", counts.persistent_bytes},
+       {"dead_letters", counts.dead_letters},
+       {"dead_letter_bytes", counts.dead_letters_bytes},
+       {"delayed", counts.delayed + counts.retrying},
+       {"consumers", counts.consumers}}};
+  const auto is_used = [](const auto& each) { return each.second != 0; };
+  json::object object;
+  object.reserve(static_cast<size_t>(std::ranges::count_if(numbers, is_used)) + 2);  // Group, node.
+  for (const auto& each : numbers) {
+    if (is_used(each)) object.emplace(each.first, each.second);
+  }
+  return object;
+}
+
 json::array ReportQueues(const ReportSource& source, const json::object& details) {
   const std::optional<cluster::GroupId> only = OnlyQueue(details);
   const std::vector<broker::QueueRow> queues = source.broker.ListQueues();
   const Trends trends = ObjectTrends(source, details, kLengthsRange, only ? 1 : queues.size());
+  const json::value node = Text(source.host.facts().name);
   json::array rows;
   for (const broker::QueueRow& row : queues) {
-    if (!row.serves || (only && row.queue->group != *only)) continue;
-    const queue::Counts& counts = row.counts;
-    const auto trend = [&](uint64_t Sample::QueueLengths::*length) {
-      return trends.Of(
-          [&](const Sample& sample) { return ValueIn(sample.queues, row.queue->group, length); });
+    const cluster::GroupId group = row.queue->group;
+    if (!row.serves || (only && group != *only)) continue;
+    json::object object = DescribeCounts(row.counts);
+    object.emplace("group", group.value());
+    object.emplace("node", node);
+    const auto put_trend = [&](const char* name, uint64_t Sample::QueueLengths::*length) {
+      PutNonzeroDetails(&object, name, trends, [&](const Sample& sample) {
+        return ValueIn(sample.queues, group, length);
+      });
     };
-    json::object& object =
-        rows.emplace_back(json::object{{"group", row.queue->group.value()},
-                                       {"node", Text(source.host.facts().name)},
-                                       {"total", counts.total()},
-                                       {"total_bytes", counts.total_bytes()},
-                                       {"ready", counts.ready},
-                                       {"ready_bytes", counts.ready_bytes},
-                                       {"unacknowledged", counts.leased},
-                                       {"unacknowledged_bytes", counts.leased_bytes},
-                                       {"persistent", counts.persistent},
-                                       {"persistent_bytes", counts.persistent_bytes},
-                                       {"dead_letters", counts.dead_letters},
-                                       {"dead_letter_bytes", counts.dead_letters_bytes},
-                                       {"delayed", counts.delayed + counts.retrying},
-                                       {"consumers", counts.consumers}})
-            .get_object();
-    PutNonzeroDetails(&object, "ready", trend(&Sample::QueueLengths::ready));
-    PutNonzeroDetails(&object, "unacknowledged", trend(&Sample::QueueLengths::unacknowledged));
+    put_trend("ready", &Sample::QueueLengths::ready);
+    put_trend("unacknowledged", &Sample::QueueLengths::unacknowledged);
+    rows.push_back(std::move(object));
   }
   return rows;
 }
@@ -95,9 +110,9 @@ json::array ReportTraffic(const ReportSource& source, const json::object& detail
     for (const auto& [name, counter] : kTraffic) {
       row[name] = each.second.*counter;
       const auto count = counter;
-      PutNonzeroDetails(&row, name, trends.Of([&each, count](const Sample& sample) {
+      PutNonzeroDetails(&row, name, trends, [&each, count](const Sample& sample) {
         return ValueIn(sample.traffic, each.first, count);
-      }));
+      });
     }
     rows.push_back(std::move(row));
   }
@@ -133,8 +148,7 @@ json::array ReportExchanges(const ReportSource& source, const json::object& deta
   for (const broker::ExchangeTrafficRow& row : source.broker.ListExchangeTraffic()) {
     Counted& counted = exchanges[ExchangeKey(*row.exchange)];
     counted.exchange = row.exchange;
-    counted.traffic.published += row.traffic.published;
-    counted.traffic.routed += row.traffic.routed;
+    counted.traffic += row.traffic;
   }
   const Trends trends = ObjectTrends(source, details, kMessagesRange, exchanges.size());
   json::array rows;

@@ -27,10 +27,12 @@ std::optional<cluster::GroupId> GroupOf(const json::value& row) {
 
 // Adds the numbers in the leader's report with RabbitMQ's names.
 void PutLengths(const json::object& report, Fields* fields) {
-  const auto whole = [](double number) { return static_cast<int64_t>(number); };
-  fields->Put("messages", whole(NumberAt(report, "total")));
-  fields->Put("messages_ready", whole(NumberAt(report, "ready")));
-  fields->Put("messages_unacknowledged", whole(NumberAt(report, "unacknowledged")));
+  const auto put = [&](std::string_view name, std::string_view in_report) {
+    fields->Put(name, [&] { return static_cast<int64_t>(NumberAt(report, in_report)); });
+  };
+  put("messages", "total");
+  put("messages_ready", "ready");
+  put("messages_unacknowledged", "unacknowledged");
   const auto details = [&report](std::initializer_list<const char*> names) {
     json::object sum;
     for (const char* const name : names) AddNumbers(ObjectAt(report, name), &sum);
@@ -43,18 +45,17 @@ void PutLengths(const json::object& report, Fields* fields) {
   fields->Put("messages_ready_details", [&] { return details({"ready_details"}); });
   fields->Put("messages_unacknowledged_details",
               [&] { return details({"unacknowledged_details"}); });
-  fields->Put("messages_persistent", whole(NumberAt(report, "persistent")));
+  put("messages_persistent", "persistent");
   fields->Put("messages_ram", 0);
-  fields->Put("messages_delayed", whole(NumberAt(report, "delayed")));
-  fields->Put("message_bytes", whole(NumberAt(report, "total_bytes")));
-  fields->Put("message_bytes_ready", whole(NumberAt(report, "ready_bytes")));
-  fields->Put("message_bytes_unacknowledged", whole(NumberAt(report, "unacknowledged_bytes")));
-  fields->Put("message_bytes_persistent", whole(NumberAt(report, "persistent_bytes")));
+  put("messages_delayed", "delayed");
+  put("message_bytes", "total_bytes");
+  put("message_bytes_ready", "ready_bytes");
+  put("message_bytes_unacknowledged", "unacknowledged_bytes");
+  put("message_bytes_persistent", "persistent_bytes");
   fields->Put("message_bytes_ram", 0);
-  const auto consumers = whole(NumberAt(report, "consumers"));
-  fields->Put("consumers", consumers);
+  put("consumers", "consumers");
   // Not measured. In RabbitMQ, 1 means that consumers are always ready for the next message.
-  const double capacity = consumers > 0 ? 1.0 : 0.0;
+  const auto capacity = [&report] { return NumberAt(report, "consumers") > 0 ? 1.0 : 0.0; };
   fields->Put("consumer_capacity", capacity);
   fields->Put("consumer_utilisation", capacity);
   // Not measured. Message bodies are stored in the node's log, not in the queue.
@@ -91,6 +92,7 @@ const QueueReports::Report& QueueReports::Get(std::string_view kind,
   json::object details = request_.sample_ranges;
   if (only_ != nullptr) details[kOnlyGroup] = only_->group.value();
   made.report = Collect(context_, {.report = kind, .details = std::move(details)});
+  made.by_group.reserve(made.report.rows.size());
   for (const json::value& row : made.report.rows) {
     if (const auto group = GroupOf(row)) made.by_group[*group].push_back(&row.get_object());
   }
@@ -145,8 +147,6 @@ void QueueRows::PutMembers(const cluster::Queue& queue, const json::object* repo
 json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns) const {
   Fields fields(columns);
   const json::object* const report = reports_.Find(queue);
-  const std::string home =
-      queue.members.empty() ? std::string() : nodes_.NameOf(queue.members.front());
   fields.Put("name", queue.name);
   fields.Put("vhost", queue.vhost);
   fields.Put("type", cluster::QueueTypeName(queue.type));
@@ -154,10 +154,13 @@ json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns
   fields.Put("auto_delete", queue.auto_delete);
   fields.Put("exclusive", queue.owner.has_value());
   fields.Put("arguments", [&] { return cluster::TableToJson(queue.arguments.Unpack()); });
-  fields.Put("node", report == nullptr ? home : TextAt(*report, "node"));
+  fields.Put("node", [&]() -> json::value {
+    if (report != nullptr) return Text(TextAt(*report, "node"));
+    return Text(queue.members.empty() ? std::string() : nodes_.NameOf(queue.members.front()));
+  });
   fields.Put("state", report == nullptr ? "down" : "running");
-  fields.Put("policy", TextOrNull(queue.policy));
-  fields.Put("operator_policy", TextOrNull(queue.operator_policy));
+  fields.Put("policy", [&] { return TextOrNull(queue.policy); });
+  fields.Put("operator_policy", [&] { return TextOrNull(queue.operator_policy); });
   fields.Put("effective_policy_definition", [&] {
     const broker::VhostView* const vhost = topology_->FindVhost(queue.vhost);
     return vhost == nullptr ? json::object() : cluster::TableToJson(vhost->EffectivePolicy(queue));

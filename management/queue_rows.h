@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 
 #include "broker/topology/topology.h"
 #include "management/cluster_reports.h"
@@ -53,7 +54,7 @@ class QueueReports {
   // used the queue.
   struct Report {
     ClusterReport report;
-    absl::flat_hash_map<cluster::GroupId, std::vector<const json::object*>> by_group;
+    absl::flat_hash_map<cluster::GroupId, absl::InlinedVector<const json::object*, 1>> by_group;
   };
   const Report& Get(std::string_view kind, std::optional<Report>* report) const;
 

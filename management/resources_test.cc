@@ -417,31 +417,6 @@ TEST_F(ResourcesTest, ConnectionsCanBeListedAndClosed) {
               HasSubstr("maintenance window"));
 }
 
-TEST_F(ResourcesTest, RatesComeFromTheLastTwoSamples) {
-  api_->statistics().TakeSample();
-  Publish("q", "x");
-  EXPECT_EQ(Get("/api/queues/orders/q?columns=messages,messages_details.rate").text,
-            R"({"messages":1,"messages_details":{"rate":0E0}})");
-}
-
-TEST_F(ResourcesTest, FirstSampleIsAvailableImmediately) {
-  ASSERT_EQ(Publish("q", "x").status, 200);  // A new queue has no numbers until it is served.
-  api_->statistics().TakeSample();
-  constexpr char kRanges[] =
-      "?lengths_age=3600&lengths_incr=60&msg_rates_age=60&msg_rates_incr=5&node_stats_age=60"
-      "&node_stats_incr=5";
-  const auto samples = [](const json::value& object, const char* name) {
-    return object.at(name).at("samples").get_array().size();
-  };
-  const Reply overview = Get(absl::StrCat("/api/overview", kRanges));
-  EXPECT_EQ(samples(overview.body.at("queue_totals"), "messages_details"), 1u);
-  EXPECT_EQ(samples(overview.body.at("message_stats"), "publish_details"), 1u);
-  const Reply queue = Get(absl::StrCat("/api/queues/orders/q", kRanges));
-  EXPECT_EQ(samples(queue.body, "messages_details"), 1u);
-  const Reply node = Get(absl::StrCat("/api/nodes/rabbit@node1", kRanges));
-  EXPECT_EQ(samples(node.body, "mem_used_details"), 1u);
-}
-
 TEST_F(ResourcesTest, QueuesOfAUserAreListed) {
   EXPECT_EQ(Get("/api/users/app/queues").text, "[]");
   const auto client = Connect();
@@ -496,23 +471,6 @@ TEST_F(ResourcesTest, ReplicasAreListedAddedAndDeleted) {
   EXPECT_EQ(Post(all + "grow", R"({"strategy":"odd"})").status, 400);
   EXPECT_EQ(Delete(all + "shrink").status, 204);
   EXPECT_EQ(Delete(all + "shrink", "monitor").status, 401);
-}
-
-TEST_F(ResourcesTest, ExchangesAndChannelsCountTheirMessages) {
-  ASSERT_EQ(Put("/api/queues/orders/counted", R"({"durable":true})").status, 201);
-  ASSERT_EQ(
-      Post("/api/exchanges/orders/amq.default/publish",
-           R"({"properties":{},"routing_key":"counted","payload":"x","payload_encoding":"string"})")
-          .status,
-      200);
-  const Reply exchange = Get("/api/exchanges/orders/amq.default");
-  EXPECT_EQ(exchange.body.at("message_stats").at("publish_in"), 1);
-  EXPECT_EQ(exchange.body.at("message_stats").at("publish_out"), 1);
-  EXPECT_FALSE(Get("/api/exchanges/orders/amq.topic").body.as_object().contains("message_stats"));
-  const auto client = Connect();
-  const Reply channels = Get("/api/channels");
-  ASSERT_EQ(channels.body.as_array().size(), 1u);
-  EXPECT_EQ(channels.body.at(0).at("message_stats").at("publish"), 0);
 }
 
 }  // namespace

@@ -46,13 +46,12 @@ struct Sample {
 
   // Counters and gauges of the whole node.
   broker::Totals totals;
+
+  // Counters and gauges of each object.
   struct QueueLengths {
     uint64_t ready = 0;
     uint64_t unacknowledged = 0;
   };
-  QueueLengths all_queues;  // Queues whose leader is this node.
-
-  // Counters and gauges of each object.
   absl::flat_hash_map<cluster::GroupId, QueueLengths> queues;  // Queues whose leader is this node.
   absl::flat_hash_map<cluster::GroupId, broker::QueueTraffic> traffic;  // Of this node's clients.
   struct Traffic {

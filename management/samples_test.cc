@@ -17,7 +17,7 @@ constexpr int64_t kStart = 1'200'000'000;
 std::shared_ptr<const Sample> SampleAt(int64_t seconds, size_t objects = 0) {
   auto sample = std::make_shared<Sample>();
   sample->time = absl::FromUnixSeconds(kStart + seconds);
-  sample->all_queues.ready = static_cast<uint64_t>(seconds);
+  sample->totals.of_queues.ready = static_cast<uint64_t>(seconds);
   for (size_t i = 0; i < objects; ++i) sample->connections[i] = {};
   return sample;
 }
@@ -29,7 +29,7 @@ std::vector<int64_t> TimesOf(const Samples& samples) {
   return times;
 }
 
-double Ready(const Sample& sample) { return static_cast<double>(sample.all_queues.ready); }
+double Ready(const Sample& sample) { return static_cast<double>(sample.totals.of_queues.ready); }
 
 TEST(SamplesTest, OldSamplesBecomeFewer) {
   Samples samples;

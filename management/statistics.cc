@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "base/thread_name.h"
@@ -55,6 +56,7 @@ void Statistics::Stop() {
 }
 
 void Statistics::TakeSample() {
+  const base::MonotonicTime begin = clock_.Now();
   Sample sample;
   const int64_t interval = absl::ToInt64Seconds(kInterval);
   sample.time = absl::FromUnixSeconds(absl::ToUnixSeconds(clock_.WallNow()) / interval * interval);
@@ -64,8 +66,6 @@ void Statistics::TakeSample() {
     if (!row.serves) continue;
     sample.queues[row.queue->group] = {.ready = row.counts.ready,
                                        .unacknowledged = row.counts.leased};
-    sample.all_queues.ready += row.counts.ready;
-    sample.all_queues.unacknowledged += row.counts.leased;
     if (row.counts.ready > 0) {
       ages.push_back(static_cast<uint64_t>(absl::ToInt64Nanoseconds(row.oldest_age)));
     }
@@ -84,14 +84,11 @@ void Statistics::TakeSample() {
     }
   }
   for (const broker::ExchangeTrafficRow& row : broker_.ListExchangeTraffic()) {
-    broker::ExchangeTraffic& traffic = sample.exchanges[ExchangeKey(*row.exchange)];
-    traffic.published += row.traffic.published;
-    traffic.routed += row.traffic.routed;
+    sample.exchanges[ExchangeKey(*row.exchange)] += row.traffic;
   }
   Sample node_sample;
   node_sample.time = sample.time;
   node_sample.totals = sample.totals;
-  node_sample.all_queues = sample.all_queues;
   // The new lists are made before the mutex is locked, and the old ones are destroyed after it is
   // unlocked. Only one thread at a time takes samples.
   std::shared_ptr<const Samples> of_node =
@@ -103,9 +100,22 @@ void Statistics::TakeSample() {
     const absl::MutexLock lock(&mutex_);
     node_samples_.swap(of_node);
     object_samples_.swap(of_objects);
+    sampled_at_ = begin;
     for (const uint64_t age : ages) message_ages_.Record(age);
   }
   if (observer_) observer_(newest);
+}
+
+broker::Totals Statistics::CurrentTotals() const {
+  std::optional<broker::QueueSums> sums;
+  {
+    const absl::MutexLock lock(&mutex_);
+    const bool is_recent = !node_samples_->empty() && clock_.Now() - sampled_at_ <= kSumsAgeMax;
+    if (is_recent && node_samples_->back()->totals.groups > replicas_visited_max_) {
+      sums = node_samples_->back()->totals.of_queues;
+    }
+  }
+  return sums ? broker_.Collect(*sums) : broker_.Collect();
 }
 
 base::Histogram Statistics::message_ages() const {

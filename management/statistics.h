@@ -1,6 +1,7 @@
 // Statistics: samples of this node's counters over the last day.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <thread>
@@ -24,9 +25,14 @@ namespace warren::management {
 class Statistics {
  public:
   static constexpr absl::Duration kInterval = absl::Seconds(5);
+  // Limits for CurrentTotals().
+  static constexpr uint64_t kReplicasVisitedMax = 1000;
+  static constexpr absl::Duration kSumsAgeMax = absl::Seconds(6);  // A little more than kInterval.
 
-  // Borrows both. Takes samples on its own thread between Start() and Stop().
-  Statistics(broker::Broker* broker, const base::Clock* clock) : broker_(*broker), clock_(*clock) {}
+  // Borrows the pointers. Takes samples on its own thread between Start() and Stop().
+  Statistics(broker::Broker* broker, const base::Clock* clock,
+             uint64_t replicas_visited_max = kReplicasVisitedMax)
+      : broker_(*broker), clock_(*clock), replicas_visited_max_(replicas_visited_max) {}
   ~Statistics() { Stop(); }
   // Rounds the interval up to a multiple of kInterval.
   void Start(absl::Duration interval = kInterval);
@@ -37,6 +43,10 @@ class Statistics {
     observer_ = std::move(observer);
   }
 
+  // Returns the node's totals. If the node has more than `replicas_visited_max` replicas, takes the
+  // sums of the queues from the last sample, unless that sample is older than kSumsAgeMax. So a
+  // request for metrics does not visit thousands of queues. All other numbers are current.
+  broker::Totals CurrentTotals() const;
   // Returns samples of the last day. They only contain the counters of the whole node.
   std::shared_ptr<const Samples> node_samples() const;
   // Returns samples of the last hour, which also contain the counters of each queue, connection and
@@ -49,12 +59,14 @@ class Statistics {
  private:
   broker::Broker& broker_;
   const base::Clock& clock_;
+  const uint64_t replicas_visited_max_;
   std::function<void(std::shared_ptr<const Sample>)> observer_;
   mutable absl::Mutex mutex_;
   std::shared_ptr<const Samples> node_samples_ ABSL_GUARDED_BY(mutex_) =
       std::make_shared<const Samples>();
   std::shared_ptr<const Samples> object_samples_ ABSL_GUARDED_BY(mutex_) =
       std::make_shared<const Samples>();
+  base::MonotonicTime sampled_at_ ABSL_GUARDED_BY(mutex_);
   base::Histogram message_ages_ ABSL_GUARDED_BY(mutex_);
   base::Notification stopped_;
   std::thread thread_;

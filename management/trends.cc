@@ -49,7 +49,7 @@ void Trends::PutSamples(ValueFn value, json::object* details) const {
 
 json::object Trends::Of(ValueFn value) const {
   json::object details{{"rate", LatestRate(value)}};
-  if (range_ && !samples_->empty()) PutSamples(value, &details);
+  if (HasSamples()) PutSamples(value, &details);
   return details;
 }
 

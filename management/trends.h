@@ -36,8 +36,11 @@ class Trends {
   // `value` returns the value of the counter or gauge in a sample.
   using ValueFn = absl::FunctionRef<double(const Sample&)>;
   json::object Of(ValueFn value) const;
+  // Returns whether Of() would return {"rate": 0.0}.
+  bool IsOnlyZeroRate(ValueFn value) const { return !HasSamples() && LatestRate(value) == 0; }
 
  private:
+  bool HasSamples() const { return range_ && !samples_->empty(); }
   double LatestRate(ValueFn value) const;
   void PutSamples(ValueFn value, json::object* details) const;
 

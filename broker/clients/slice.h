@@ -23,8 +23,6 @@ class Slice {
     is_last_ = at == map.end();
     if (!is_last_) next_ = NumberOf(at->first);
   }
-  // For a list that is always produced in one step.
-  void Finish() { is_last_ = true; }
   bool is_first() const { return next_ == 0; }
   bool is_last() const { return is_last_; }
 

@@ -1,13 +1,12 @@
 #include "broker/protocol/confirms.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace warren::broker {
 
-uint64_t Confirms::Begin(uint32_t queues) {
-  Message message;
-  message.waits_for = queues;
-  pending_.PushBack(message);
+uint64_t Confirms::Begin(uint32_t queues, std::shared_ptr<ExchangeTraffic> exchange) {
+  pending_.PushBack({.waits_for = queues, .exchange = std::move(exchange)});
   if (queues == 0) {
     Decide(last());
   } else {
@@ -17,6 +16,8 @@ uint64_t Confirms::Begin(uint32_t queues) {
 }
 
 void Confirms::Decide(uint64_t number) {
+  const Message& message = pending_[number - first_];
+  if (!message.refused && message.exchange != nullptr) ++message.exchange->confirmed;
   has_news_ = true;
   if (number == decided_to_) {
     ++decided_to_;
@@ -53,7 +54,7 @@ Confirms::Told Confirms::Tell(SendFn ack, SendFn nack) {
     untold = 0;
   };
   while (!pending_.empty() && pending_.front().waits_for == 0) {
-    const Message message = pending_.front();
+    const Message& message = pending_.front();
     if (!message.told) {
       if (message.refused != refused) end_run(first_ - 1);
       refused = message.refused;

@@ -1,11 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 
 #include "base/ring.h"
+#include "broker/publishing/exchange_traffic.h"
 
 namespace warren::broker {
 
@@ -21,8 +23,8 @@ namespace warren::broker {
 class Confirms {
  public:
   // Returns the number of the next message, starting with 1. If `queues` is 0, the message is
-  // confirmed immediately.
-  uint64_t Begin(uint32_t queues);
+  // confirmed immediately. `exchange` counts the confirm; it may be null.
+  uint64_t Begin(uint32_t queues, std::shared_ptr<ExchangeTraffic> exchange = nullptr);
   // Records the result of one queue for the messages `first` to `last`. Ignores messages that are
   // not pending.
   void Resolve(uint64_t first, uint64_t last, bool took);
@@ -45,6 +47,7 @@ class Confirms {
     uint32_t waits_for = 0;  // Number of queues without a result.
     bool refused = false;
     bool told = false;
+    std::shared_ptr<ExchangeTraffic> exchange;
   };
 
   void Decide(uint64_t number);

@@ -1,5 +1,6 @@
 #include "broker/protocol/confirms.h"
 
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -26,6 +27,18 @@ std::vector<std::string> Tell(Confirms& confirms) {
   };
   confirms.Tell(say("ack"), say("nack"));
   return said;
+}
+
+TEST(ConfirmsTest, ExchangesCountOnlyConfirmedMessages) {
+  const auto exchange = std::make_shared<ExchangeTraffic>();
+  Confirms confirms;
+  confirms.Begin(2, exchange);
+  confirms.Begin(1, exchange);
+  confirms.Resolve(2, 2, false);
+  confirms.Resolve(1, 1, true);
+  EXPECT_EQ(exchange->confirmed, 0u);
+  confirms.Resolve(1, 1, true);
+  EXPECT_EQ(exchange->confirmed, 1u);
 }
 
 TEST(ConfirmsTest, OrderedOutcomesAreConfirmedTogether) {

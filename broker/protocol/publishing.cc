@@ -1,4 +1,5 @@
 // Channel: basic.publish.
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -46,14 +47,16 @@ void Channel::OnMessage() {
 void Channel::Publish(RoutingResult&& routed) {
   const size_t queues = routed.queue_count();
   const IncomingMessage& message = content_.message();
+  const std::shared_ptr<ExchangeTraffic>& exchange = publisher_.exchange_traffic();
   if (queues == 0) {
     ++(message.mandatory ? counters_->unroutable_returned : counters_->unroutable_dropped);
+    ++(message.mandatory ? exchange->unroutable_returned : exchange->unroutable_dropped);
   }
   if (mode_ == Mode::kTransaction) return KeepForCommit(std::move(routed));
   if (queues == 0 && message.mandatory) ReturnMessage(message);
   PublishTicket ticket;
   if (mode_ == Mode::kConfirm) {
-    ticket = PublishTicket(confirms_.Begin(static_cast<uint32_t>(queues)));
+    ticket = PublishTicket(confirms_.Begin(static_cast<uint32_t>(queues), exchange));
     if (queues == 0) {
       FlushLater();
     } else {

@@ -3,17 +3,26 @@
 namespace warren::broker {
 
 std::shared_ptr<ExchangeTraffic> ExchangeCounters::Find(const ExchangePointer& exchange) {
-  Counted& counted = exchanges_[{exchange->vhost, exchange->name}];
+  const auto [number, is_new] = numbers_.try_emplace({exchange->vhost, exchange->name});
+  if (is_new) number->second = ++last_number_;
+  Counted& counted = exchanges_[number->second];
   counted.exchange = exchange;
-  if (counted.traffic == nullptr) counted.traffic = std::make_shared<ExchangeTraffic>();
+  if (is_new) counted.traffic = std::make_shared<ExchangeTraffic>();
   return counted.traffic;
 }
 
-void ExchangeCounters::AddTo(std::vector<ExchangeTrafficRow>* rows, ExistsFn exists) {
-  absl::erase_if(exchanges_,
-                 [&exists](const auto& each) { return !exists(*each.second.exchange); });
-  for (const auto& [name, counted] : exchanges_) {
-    rows->push_back({.exchange = counted.exchange, .traffic = *counted.traffic});
+void ExchangeCounters::AddTo(std::vector<ExchangeTrafficRow>* rows, Slice* slice, ExistsFn exists) {
+  std::vector<ExchangePointer> deleted;
+  slice->Step(exchanges_, [&](const Counted& counted) -> size_t {
+    if (exists(*counted.exchange)) {
+      rows->push_back({.exchange = counted.exchange, .traffic = *counted.traffic});
+    } else {
+      deleted.push_back(counted.exchange);
+    }
+    return 1;
+  });
+  for (const ExchangePointer& exchange : deleted) {
+    exchanges_.erase(numbers_.extract({exchange->vhost, exchange->name}).mapped());
   }
 }
 

@@ -104,6 +104,9 @@ class Publisher final : public QueuePublisher {
   // too expensive, refuse the message with TooExpensiveToRoute().
   RoutingResult Route(const Topology& topology, const CheckedMessage& checked);
 
+  // Returns the counters of the last message's exchange. Requires: Check() did not refuse it.
+  const std::shared_ptr<ExchangeTraffic>& exchange_traffic() const { return exchange_.traffic; }
+
   // Returns false if a queue has no room. The publisher sends the message later and then calls
   // Client::OnRoom(); the client must not publish before. Without a ticket there is no outcome.
   bool Send(RoutingResult&& routed, PublishTicket ticket);

@@ -375,10 +375,10 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     totals->set_exchanges(from.exchanges);
     totals->set_virtual_hosts(from.vhosts);
     totals->set_users(from.users);
-    totals->set_consumers(from.consumers);
-    totals->set_messages_ready(from.ready);
-    totals->set_messages_unacknowledged(from.unacknowledged);
-    totals->set_queues_short_of_members(from.short_of_members);
+    totals->set_consumers(from.of_queues.consumers);
+    totals->set_messages_ready(from.of_queues.ready);
+    totals->set_messages_unacknowledged(from.of_queues.unacknowledged);
+    totals->set_queues_short_of_members(from.of_queues.short_of_members);
   }
 
   void PutAlarms(const broker::Alarms& alarms,

@@ -26,7 +26,7 @@ void AddObjects(const NodeSnapshot& node, MetricsText* page) {
   const broker::Counters& counters = totals.counters;
   page->Gauge("connections", "Open connections.", totals.connections);
   page->Gauge("channels", "Open channels.", totals.channels);
-  page->Gauge("consumers", "Consumers of all queues.", totals.consumers);
+  page->Gauge("consumers", "Consumers of all queues.", totals.of_queues.consumers);
   page->Gauge("queues", "Queues.", totals.queues);
   page->Gauge("exchanges", "Exchanges.", totals.exchanges);
   page->Gauge("vhosts", "Virtual hosts.", totals.vhosts);
@@ -50,22 +50,23 @@ void AddObjects(const NodeSnapshot& node, MetricsText* page) {
 void AddQueueSums(const NodeSnapshot& node, MetricsText* page) {
   const broker::Totals& totals = node.totals;
   const broker::Counters& c = totals.counters;
-  page->Gauge("queue_messages_ready", "Messages ready for delivery.", totals.ready);
+  page->Gauge("queue_messages_ready", "Messages ready for delivery.", totals.of_queues.ready);
   page->Gauge("queue_messages_unacked", "Messages delivered but not acknowledged.",
-              totals.unacknowledged);
+              totals.of_queues.unacknowledged);
   page->Gauge("queue_messages_unacknowledged", "Same as queue_messages_unacked, for older alerts.",
-              totals.unacknowledged);
+              totals.of_queues.unacknowledged);
   page->Gauge("queue_messages", "Ready and unacknowledged messages.",
-              totals.ready + totals.unacknowledged);
-  page->Gauge("queue_messages_ready_bytes", "Bodies of ready messages.", totals.ready_bytes);
+              totals.of_queues.ready + totals.of_queues.unacknowledged);
+  page->Gauge("queue_messages_ready_bytes", "Bodies of ready messages.",
+              totals.of_queues.ready_bytes);
   page->Gauge("queue_messages_unacked_bytes", "Bodies of unacknowledged messages.",
-              totals.unacknowledged_bytes);
+              totals.of_queues.unacknowledged_bytes);
   page->Gauge("queue_messages_bytes", "Bodies of ready and unacknowledged messages.",
-              totals.ready_bytes + totals.unacknowledged_bytes);
+              totals.of_queues.ready_bytes + totals.of_queues.unacknowledged_bytes);
   page->Family("warren_queue_oldest_message_age_seconds", Type::kGauge,
                "Age of the oldest ready message of all queues.");
-  page->Value(absl::ToDoubleSeconds(totals.oldest_age));
-  page->Gauge("queue_consumers", "Consumers of all queues.", totals.consumers);
+  page->Value(absl::ToDoubleSeconds(totals.of_queues.oldest_age));
+  page->Gauge("queue_consumers", "Consumers of all queues.", totals.of_queues.consumers);
   page->Counter("queue_messages_published_total", "Copies of messages that queues received.",
                 c.routed);
   page->Counter("queue_messages_delivered_ack_total",
@@ -105,7 +106,7 @@ void AddChannelSums(const NodeSnapshot& node, MetricsText* page) {
 
 // Sums over the Raft groups of queues, also by the names that RabbitMQ had before 4.2.
 void AddRaftSums(const NodeSnapshot& node, MetricsText* page) {
-  const broker::LogPositions& logs = node.totals.logs;
+  const broker::LogPositions& logs = node.totals.of_queues.logs;
   page->Gauge("raft_term", "Sum of the Raft terms of all queues.", logs.term);
   page->Gauge("raft_term_total", "Same as raft_term.", logs.term);
   page->Counter("raft_commit_index", "Committed entries.", logs.committed);
@@ -227,7 +228,7 @@ void AddGlobalCounters(const NodeSnapshot& node, MetricsText* page) {
   counter("global_messages_acknowledged_total", "Messages acknowledged.", c.acknowledged);
   page->Gauge("global_publishers", "Open channels that have published messages.",
               c.publishers_begun - c.publishers_ended, {kProtocol});
-  page->Gauge("global_consumers", "Consumers.", node.totals.consumers, {kProtocol});
+  page->Gauge("global_consumers", "Consumers.", node.totals.of_queues.consumers, {kProtocol});
 
   const auto dead = [page](std::string_view name, std::string_view help, uint64_t value) {
     page->Counter(name, help, value, {{"dead_letter_strategy", "all"}});
@@ -298,7 +299,7 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
               node.totals.groups_quarantined);
   page->Gauge("warren_queues_short_of_members",
               "Quorum queues led by this node that have fewer members than their target size.",
-              node.totals.short_of_members);
+              node.totals.of_queues.short_of_members);
   page->Family("warren_healed_things", Type::kGauge,
                "Definitions created without a majority, by the result of healing.");
   page->Value(node.totals.healed_adopted, {{"fate", "adopted"}});

@@ -123,7 +123,7 @@ TEST(NodeMetricsTest, CountersAreInTheirFamilies) {
   node.totals.counters.delivered = 1;
   node.totals.counters.delivered_auto = 2;
   node.totals.counters.got = 3;
-  node.totals.ready = 9;
+  node.totals.of_queues.ready = 9;
   node.totals.alarms.disk = true;
   broker::CountSize(&node.totals.counters, 100);
   for (const uint64_t bytes : {101u, 200u, 1000u}) broker::CountSize(&node.totals.counters, bytes);

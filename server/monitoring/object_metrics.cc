@@ -187,10 +187,19 @@ void AddQueues(const ObjectSelection& selection, const ObjectSnapshot& objects, 
 // ---- Exchanges ----------------------------------------------------------------------------------
 
 using ExchangeRow = broker::ExchangeTrafficRow;
-constexpr std::array<Figure<ExchangeRow>, 2> kExchangeFigures = {{
+constexpr std::array<Figure<ExchangeRow>, 5> kExchangeFigures = {{
     {kExchanges, "exchange_messages_published_total", Type::kCounter,
      "Messages published to the exchange.",
      [](const ExchangeRow& row) { return Number(row.traffic.published); }},
+    {kExchanges, "exchange_messages_confirmed_total", Type::kCounter,
+     "Messages published to the exchange and confirmed.",
+     [](const ExchangeRow& row) { return Number(row.traffic.confirmed); }},
+    {kExchanges, "exchange_messages_unroutable_returned_total", Type::kCounter,
+     "Unroutable messages that were returned to their publisher.",
+     [](const ExchangeRow& row) { return Number(row.traffic.unroutable_returned); }},
+    {kExchanges, "exchange_messages_unroutable_dropped_total", Type::kCounter,
+     "Unroutable messages that were dropped.",
+     [](const ExchangeRow& row) { return Number(row.traffic.unroutable_dropped); }},
     {kExchanges, "warren_exchange_messages_routed_total", Type::kCounter,
      "Copies of messages routed to queues.",
      [](const ExchangeRow& row) { return Number(row.traffic.routed); }},
@@ -393,10 +402,7 @@ ObjectSnapshot CollectObjects(const ObjectSelection& selection, broker::Broker* 
   if (wants(kExchanges)) {
     objects.exchanges = Combine(
         broker->ListExchangeTraffic(), [](const ExchangeRow& row) { return row.exchange.get(); },
-        [](ExchangeRow* sum, const ExchangeRow& row) {
-          sum->traffic.published += row.traffic.published;
-          sum->traffic.routed += row.traffic.routed;
-        });
+        [](ExchangeRow* sum, const ExchangeRow& row) { sum->traffic += row.traffic; });
     std::erase_if(objects.exchanges,
                   [&](const ExchangeRow& row) { return !selection.HasVhost(row.exchange->vhost); });
   }

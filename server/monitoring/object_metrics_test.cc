@@ -68,6 +68,25 @@ TEST_F(ObjectMetricsTest, EachQueueIsReportedByItsLeader) {
   EXPECT_THAT(page, HasSubstr("rabbitmq_channel_messages_published_total{channel=\""));
 }
 
+TEST_F(ObjectMetricsTest, ExchangesHaveRabbitMqsCounters) {
+  auto exchange = std::make_shared<cluster::Exchange>();
+  exchange->vhost = "/";
+  exchange->name = "x";
+  objects_.exchanges.push_back(
+      {.exchange = exchange,
+       .traffic = {
+           .published = 9, .confirmed = 4, .unroutable_returned = 2, .unroutable_dropped = 3}});
+  const std::string page = DetailedMetrics(node_, Select("family=exchange_metrics"), objects_);
+  const auto line = [](const std::string& name, const std::string& value) {
+    return HasSubstr("\nrabbitmq_detailed_exchange_messages_" + name +
+                     R"(_total{vhost="/",exchange="x"} )" + value + "\n");
+  };
+  EXPECT_THAT(page, line("published", "9"));
+  EXPECT_THAT(page, line("confirmed", "4"));
+  EXPECT_THAT(page, line("unroutable_returned", "2"));
+  EXPECT_THAT(page, line("unroutable_dropped", "3"));
+}
+
 TEST_F(ObjectMetricsTest, NoFamilyIsThereTwice) {
   std::istringstream lines(PerObjectMetrics(node_, objects_));
   std::set<std::string> families;

@@ -60,12 +60,13 @@ std::vector<std::string> StatsdLines(std::string_view prefix, const StatsdSample
   Lines lines(Escaped(prefix));
   lines.Gauge("overview.object_totals.connections", totals.connections);
   lines.Gauge("overview.object_totals.channels", totals.channels);
-  lines.Gauge("overview.object_totals.consumers", totals.consumers);
+  lines.Gauge("overview.object_totals.consumers", totals.of_queues.consumers);
   lines.Gauge("overview.object_totals.queues", totals.queues);
   lines.Gauge("overview.object_totals.exchanges", totals.exchanges);
-  lines.Gauge("overview.queue_totals.messages", totals.ready + totals.unacknowledged);
-  lines.Gauge("overview.queue_totals.messages_ready", totals.ready);
-  lines.Gauge("overview.queue_totals.messages_unacknowledged", totals.unacknowledged);
+  lines.Gauge("overview.queue_totals.messages",
+              totals.of_queues.ready + totals.of_queues.unacknowledged);
+  lines.Gauge("overview.queue_totals.messages_ready", totals.of_queues.ready);
+  lines.Gauge("overview.queue_totals.messages_unacknowledged", totals.of_queues.unacknowledged);
   for (const management::MessageCounter& each : management::kMessageCounters) {
     lines.Counter(absl::StrCat("overview.message_stats.", each.name), totals.counters.*each.counter,
                   before.*each.counter);

@@ -59,7 +59,7 @@ NodeSnapshot RunningServer::TakeSnapshot() {
     snapshot.sockets.received_bytes += counters.received_bytes;
     snapshot.sockets.sent_bytes += counters.sent_bytes;
   }
-  snapshot.totals = broker_->Collect();
+  snapshot.totals = management_->statistics().CurrentTotals();
   snapshot.log = broker_->node().LogStatistics();
   snapshot.latencies = broker_->CollectLatencies();
   snapshot.message_ages = management_->statistics().message_ages();
