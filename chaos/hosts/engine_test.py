@@ -24,7 +24,7 @@ from ledger import Ledger, Reception
 from links import between
 from loads import links
 from nemesis import Nemesis, groups
-from record import Record
+from record import Fault, Record
 from reports import junit, page
 
 
@@ -212,6 +212,15 @@ class LinkTest(unittest.TestCase):
         link.judge([{"type": "queue", "status": "error"}], 19)
         link.judge(running, 30)
         self.assertEqual(record.false_running, {(10, "l-queue"): 4, (15, "l-queue"): 3})
+
+
+class RecordTest(unittest.TestCase):
+    def test_the_time_until_a_node_is_fenced_is_never_negative(self):
+        record = Record()
+        record.faults.append(Fault(kind="kill", begin=10, struck=10))
+        record.state("n0", "fenced", 9.99)
+        record.state("n1", "fenced", 10.5)
+        self.assertEqual(record.faults[0].fenced, [0, 0.5])
 
 
 class SlowdownTest(unittest.TestCase):

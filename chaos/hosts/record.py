@@ -71,7 +71,8 @@ class Record:
         if not self.states[node] or self.states[node][-1][1] != state:
             self.states[node].append((seen, state))
             if state == "fenced" and self.faults and self.faults[-1].end is None:
-                self.faults[-1].fenced.append(seen - self.faults[-1].struck)
+                # The monitor may have begun its check just before the fault.
+                self.faults[-1].fenced.append(max(0.0, seen - self.faults[-1].struck))
         self._seen[node] = seen
 
     def latest(self):
