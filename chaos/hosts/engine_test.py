@@ -12,6 +12,7 @@ import unittest
 
 sys.path.insert(1, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "amqp_scenarios"))
 import amqp
+import load
 import nodes
 import plugins
 import power
@@ -212,6 +213,22 @@ class LinkTest(unittest.TestCase):
         link.judge([{"type": "queue", "status": "error"}], 19)
         link.judge(running, 30)
         self.assertEqual(record.false_running, {(10, "l-queue"): 4, (15, "l-queue"): 3})
+
+
+class LeftMessagesTest(unittest.TestCase):
+    def left(self, *rounds):
+        """Each round: the length of the queue, and whether consumers then get a message for the first time."""
+        lengths, news = (iter(each) for each in zip(*rounds))
+        ended = types.SimpleNamespace(_await_empty=lambda _: {"q": next(lengths)},
+                                      _receive_late_messages=lambda _: next(news))
+        return load.Load.left(ended)["q"]
+
+    def test_messages_that_arrive_late_do_not_count(self):
+        self.assertEqual(self.left((40, True), (0, False)), 0)
+
+    def test_messages_that_were_acknowledged_count(self):
+        self.assertEqual(self.left((3, False), (0, False)), 3)
+        self.assertEqual(self.left((40, True), (2, False), (0, False)), 2)
 
 
 class RecordTest(unittest.TestCase):

@@ -10,6 +10,9 @@ import amqp
 import clients
 from ledger import Ledger
 
+_QUIET = 0.5  # Seconds without a delivery, after which consumers stop.
+_LATE_ROUNDS_MAX = 3
+
 
 class Failed(Exception):
     """The load could not begin."""
@@ -87,11 +90,48 @@ class Load:
                 drained = time.monotonic() - began
                 break
             time.sleep(0.1)
-        for consumer in self._consumers:
-            consumer.stops = True
+        self._stop_consumers()
         return drained
 
     def left(self, patience=10):
+        """Returns {queue: number of messages} that remain although the consumers have finished.
+
+        An unconfirmed message may reach its queue after that, for example when a partition ends. This is no fault, so
+        the consumers run again. If they only get messages that they had acknowledged, the earlier numbers count."""
+        found = self._await_empty(patience)
+        for _ in range(_LATE_ROUNDS_MAX):
+            if not any(found.values()) or not self._receive_late_messages(patience):
+                break
+            found = self._await_empty(patience)
+        return found
+
+    def _receive_late_messages(self, patience):
+        """Runs the consumers until the queues are empty. Returns whether a message came for the first time."""
+        before = self.ledger.counts["received"]
+        self._call(self._restart_consumers)
+        self._await_empty(patience)
+        self._stop_consumers()
+        return self.ledger.counts["received"] > before
+
+    def _restart_consumers(self):
+        ended = [each for each in self._consumers if isinstance(each, (clients.Consumer, clients.Poller))
+                 and each in self._tasks and self._tasks[each].done()]
+        for consumer in ended:
+            consumer.stops = False
+        self._run(ended)
+
+    def _stop_consumers(self, patience=10):
+        """Waits for a pause in the deliveries, because a consumer that closes cannot acknowledge any more."""
+        end, deliveries = time.monotonic() + patience, None
+        while time.monotonic() < end:
+            before, deliveries = deliveries, (self.ledger.counts["received"], self.ledger.counts["redelivered"])
+            if deliveries == before:
+                break
+            time.sleep(_QUIET)
+        for consumer in self._consumers:
+            consumer.stops = True
+
+    def _await_empty(self, patience):
         """Returns {queue: number of messages}, when all are empty or after `patience`. Acknowledgements
         of the last messages may still be under way."""
         end = time.monotonic() + patience
