@@ -1,14 +1,17 @@
 """Tests of the parts of warren-chaos that need no cluster: ./dev test chaos.engine"""
 
 import asyncio
+import contextlib
 import os
 import pathlib
 import struct
 import subprocess
 import sys
 import tempfile
+import threading
 import types
 import unittest
+import unittest.mock
 
 sys.path.insert(1, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "amqp_scenarios"))
 import amqp
@@ -213,6 +216,25 @@ class LinkTest(unittest.TestCase):
         link.judge([{"type": "queue", "status": "error"}], 19)
         link.judge(running, 30)
         self.assertEqual(record.false_running, {(10, "l-queue"): 4, (15, "l-queue"): 3})
+
+
+class LoadTest(unittest.TestCase):
+    def test_a_client_that_misses_its_cancellation_is_ended(self):
+        async def run():
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.Event().wait()
+            await asyncio.Event().wait()
+
+        async def prepare(_):
+            return [], [unittest.mock.Mock(is_late=False, run=run)]
+
+        part = types.SimpleNamespace(kind="stubborn", options=None, module=types.SimpleNamespace(prepare=prepare))
+        running = load.Load([part], [], Record())
+        running.start()
+        closing = threading.Thread(target=running.close, daemon=True)
+        closing.start()
+        closing.join(20)
+        self.assertFalse(closing.is_alive())
 
 
 class LeftMessagesTest(unittest.TestCase):

@@ -177,6 +177,9 @@ class Load:
         return self._have_published() and self.ledger.lost()[0] == 0
 
     async def _cancel(self):
-        for task in self._tasks.values():
-            task.cancel()
+        # Before Python 3.12, asyncio.wait_for() drops a cancellation that coincides with its result.
+        while running := [task for task in self._tasks.values() if not task.done()]:
+            for task in running:
+                task.cancel()
+            await asyncio.wait(running, timeout=0.1)
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
