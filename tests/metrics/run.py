@@ -80,6 +80,8 @@ class MetricsTest(unittest.TestCase):
         loaded = dashboards.load()
         if not loaded:
             self.skipTest(f"{dashboards.FOLDER} is not here")
+        # The first choice of a variable depends on the targets that Prometheus has read: three nodes in two jobs.
+        self.await_values({"all targets": "count(rabbitmq_identity_info) == 6"})
         for name, dashboard in loaded.items():
             with self.subTest(dashboard=name):
                 self.await_all({"the variables": lambda of=dashboard: dashboards.variables(of, _prometheus)})
