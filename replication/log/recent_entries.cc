@@ -49,6 +49,18 @@ void RecentEntries::Evict(FrameNo written, absl::FunctionRef<GroupState*(GroupNo
     for (size_t i = 0; i < count; ++i) bytes_ -= raft::AccountedBytes(ring[i]);
     ring.PopFront(count);
   }
+  DropInvalidTurns(find);
+}
+
+// If groups are destroyed before the cache is full, nothing is evicted, and their turns would pile
+// up. Each valid turn has at least one entry, so a search here removes at least half of all turns.
+void RecentEntries::DropInvalidTurns(absl::FunctionRef<GroupState*(GroupNo)> find) {
+  const size_t entries_max = bytes_ / raft::kEntryOverheadBytes;
+  if (turns_.size() <= 2 * entries_max) return;
+  std::erase_if(turns_, [find](const Turn& turn) {
+    const GroupState* const group = find(turn.group);
+    return group == nullptr || group->recent_epoch != turn.epoch;
+  });
 }
 
 }  // namespace warren::log

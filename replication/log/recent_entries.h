@@ -35,16 +35,19 @@ class RecentEntries {
   void Evict(FrameNo written, absl::FunctionRef<GroupState*(GroupNo)> find);
 
   size_t bytes() const { return bytes_; }
+  size_t TurnsForTest() const { return turns_.size(); }
 
  private:
-  // A group's entries up to `last` are in frames up to `frame`. Invalid if the group's epoch has
-  // changed because of a truncation.
+  // A group's entries up to `last` are in frames up to `frame`. Invalid if the group was destroyed,
+  // or if its epoch has changed because of a truncation.
   struct Turn {
     GroupNo group;
     raft::Index last;
     FrameNo frame;
     uint64_t epoch = 0;
   };
+
+  void DropInvalidTurns(absl::FunctionRef<GroupState*(GroupNo)> find);
 
   size_t bytes_max_;
   size_t bytes_ = 0;

@@ -57,5 +57,22 @@ TEST_F(RecentEntriesTest, TruncationFreesMemory) {
   EXPECT_EQ(recent_.bytes(), 0);
 }
 
+TEST_F(RecentEntriesTest, GroupsThatComeAndGoLeaveNothingBehind) {
+  recent_.Add(a_, MakeEntries(1, 2, 1, 100), FrameNo(1));
+  for (uint64_t frame = 2; frame <= 10'000; ++frame) {
+    recent_.Add(b_, MakeEntries(1, 1, 1, 100), FrameNo(frame));
+    recent_.Forget(b_);
+    Evict(frame);
+  }
+  EXPECT_LT(recent_.TurnsForTest(), 100);
+
+  // The entries of the group that stayed are still the first to be evicted.
+  ASSERT_EQ(a_.recent().size(), 2);
+  recent_.Add(b_, MakeEntries(1, 2, 1, 100), FrameNo(10'001));
+  Evict(10'001);
+  EXPECT_EQ(a_.recent().size(), 0);
+  EXPECT_EQ(b_.recent().size(), 2);
+}
+
 }  // namespace
 }  // namespace warren::log
