@@ -4,16 +4,18 @@ from options import Count, seconds
 
 
 class AtMost(Count):
+    """A number. None means that it could not be measured: no bound permits that."""
+
     def __init__(self, default):
         super().__init__(default, "largest value")
 
     @staticmethod
     def holds(measured, bound):
-        return measured <= bound
+        return measured is not None and measured <= bound
 
     @staticmethod
     def show(value):
-        return f"{value:,}"
+        return "not measured" if value is None else f"{value:,}"
 
     def wanted(self, bound):
         return self.show(bound) if bound == 0 else f"at most {self.show(bound)}"
@@ -33,10 +35,6 @@ class Within(AtMost):
 
     def read(self, value):
         return seconds(value)
-
-    @staticmethod
-    def holds(measured, bound):
-        return measured is not None and measured <= bound
 
     @staticmethod
     def show(value):

@@ -6,7 +6,6 @@ import http.client
 import json
 import os
 import pathlib
-import re
 import resource
 import shutil
 import signal
@@ -15,6 +14,7 @@ import subprocess
 import time
 
 import power
+import usage
 from client import Client
 from member import Group, Member
 from player import Server
@@ -239,11 +239,7 @@ class Node(Member):
         return self.resources()["memory"]
 
     def resources(self):
-        process = pathlib.Path(f"/proc/{self._process.pid}")
-        status = (process / "status").read_text(encoding="ascii")
-        return {"memory": 1024 * int(re.search(r"VmRSS:\s+(\d+) kB", status)[1]),
-                "threads": int(re.search(r"Threads:\s+(\d+)", status)[1]),
-                "files": len(os.listdir(process / "fd"))}
+        return usage.measure(self._process.pid, self._data)
 
     def use(self, programs):
         """Starts the node with the programs of another folder from now on."""

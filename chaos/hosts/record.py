@@ -18,6 +18,9 @@ class Fault:
     healed: float = None  # Seconds from the end until all nodes served again.
 
 
+Sample = collections.namedtuple("Sample", "amount node moment")
+
+
 class Record:
     """Each part has one writer: the event loop (confirms, deliveries), a monitor per node, the nemesis."""
 
@@ -39,6 +42,11 @@ class Record:
 
     def now(self):
         return time.monotonic() - self._monotonic
+
+    def peak(self, name):
+        """Returns the largest sample of the resource `name` on any node; None if there is none."""
+        return max((Sample(amount, node, moment) for (node, resource), samples in self.resources.items()
+                    if resource == name for moment, amount in samples), default=None)
 
     def confirmed(self, queue, waited):
         now = self.now()

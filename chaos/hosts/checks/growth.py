@@ -6,6 +6,8 @@ from bounds import AtMost
 
 BOUND = AtMost(None)  # Faults change all of these, so only runs without faults expect something.
 
+_STEADY = ("memory", "threads", "files")  # The size of the store rises and falls: see disk.py and store_files.py.
+
 
 def measure(trial):
     """Compares the middle fifth of the run with the last one."""
@@ -13,8 +15,8 @@ def measure(trial):
     for (node, name), samples in trial.record.resources.items():
         middle = [amount for moment, amount in samples if 0.4 * end <= moment <= 0.6 * end]
         last = [amount for moment, amount in samples if moment >= 0.8 * end]
-        if middle and last:
+        if name in _STEADY and middle and last:
             before, after = statistics.median(middle), statistics.median(last)
             found.append((round(100 * (after - before) / before), f"{name} of {node}: from {before:,.0f} to {after:,.0f}"))
     found.sort(reverse=True)
-    return max(found[0][0], 0) if found else 0, [text for _, text in found[:3]]
+    return max(found[0][0], 0) if found else None, [text for _, text in found[:3]]
