@@ -10,7 +10,8 @@ def measure(pid, data):
     """Returns {name: amount} for the process `pid` with the data folder `data`.
 
     The store keeps its files open, and merges small ones only when it has more than 32. So their number rises and falls
-    over minutes, and is counted apart from the other open files. A deleted file that is still open counts as another file.
+    over minutes, and is reported as "store-files". A file that the store has deleted but not closed is a leak,
+    and counts in "files".
     """
     process = pathlib.Path(f"/proc/{pid}")
     status = (process / "status").read_text(encoding="ascii")
