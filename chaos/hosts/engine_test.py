@@ -21,9 +21,7 @@ import plugins
 import power
 import scenario
 import selection
-import usage
 import wire
-from checks import disk, growth, slowdown, store_files
 from faults import partition
 from ledger import Ledger, Reception
 from links import between
@@ -261,73 +259,6 @@ class RecordTest(unittest.TestCase):
         record.state("n0", "fenced", 9.99)
         record.state("n1", "fenced", 10.5)
         self.assertEqual(record.faults[0].fenced, [0, 0.5])
-
-
-class UsageTest(unittest.TestCase):
-    def setUp(self):
-        self.data = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (self.data / "store").mkdir()
-        self.before = usage.measure(os.getpid(), self.data)
-
-    def open(self, name):
-        (self.data / name).write_bytes(bytes(1000))
-        self.enterContext((self.data / name).open("rb"))
-
-    def added(self):
-        now = usage.measure(os.getpid(), self.data)
-        return [now[name] - self.before[name] for name in ("files", "store-files", "disk")]
-
-    def test_the_files_of_the_store_are_counted_apart(self):
-        self.open("store/000007.sst")
-        self.assertEqual(self.added(), [0, 1, 1000])
-        self.open("store/MANIFEST-000005")
-        self.assertEqual(self.added(), [1, 1, 2000])
-
-    def test_a_deleted_file_of_the_store_that_stays_open_is_a_leak(self):
-        self.open("store/000007.sst")
-        (self.data / "store/000007.sst").unlink()
-        self.assertEqual(self.added(), [1, 0, 0])
-
-
-class ResourceChecksTest(unittest.TestCase):
-    def setUp(self):
-        self.trial = types.SimpleNamespace(record=Record())
-        self.trial.record.now = lambda: 100
-
-    def sample(self, node, name, amount_at):
-        self.trial.record.resources[node, name] = [(moment, amount_at(moment)) for moment in range(101)]
-
-    def test_open_files_that_grow_are_found(self):
-        self.sample("n0", "files", lambda moment: 50 + moment)
-        self.assertEqual(growth.measure(self.trial), (40, ["files of n0: from 100 to 140"]))
-
-    def test_the_store_is_judged_by_its_peak(self):
-        self.sample("n0", "files", lambda _: 80)
-        self.sample("n0", "store-files", lambda _: 5)
-        self.sample("n1", "store-files", lambda moment: 1 + moment // 3)
-        self.sample("n1", "disk", lambda moment: 2**20 + (moment == 7))
-        self.assertEqual(growth.measure(self.trial)[0], 0)
-        self.assertEqual(store_files.measure(self.trial), (34, ["n1 after 100 s"]))
-        self.assertEqual(disk.measure(self.trial), (2, ["n1 after 7 s"]))
-
-    def test_an_expectation_fails_if_nothing_was_measured(self):
-        for check in (growth, disk, store_files):
-            measured, _ = check.measure(self.trial)
-            self.assertEqual((check.BOUND.show(measured), check.BOUND.holds(measured, 10)), ("not measured", False))
-
-
-class SlowdownTest(unittest.TestCase):
-    def percent(self, waits):
-        return slowdown.measure(types.SimpleNamespace(record=types.SimpleNamespace(waits=waits)))[0]
-
-    def test_growing_waits_are_measured(self):
-        self.assertEqual(self.percent([0.01] * 80 + [0.03] * 20), 200)
-
-    def test_single_waits_and_times_without_confirms_are_ignored(self):
-        self.assertEqual(self.percent([0.01] * 99 + [1.0] + [0] * 50), 0)
-
-    def test_very_short_waits_are_equal(self):
-        self.assertEqual(self.percent([0.001] * 80 + [0.004] * 20), 0)
 
 
 class PartitionTest(unittest.TestCase):

@@ -1,15 +1,26 @@
-"""Follows the state and the resources of each node during a run."""
+"""Follows a run: the state and the resources of each node, the speed of this machine, and the progress."""
 
 import contextlib
+import functools
 import threading
 
-_INTERVAL, _RESOURCES_INTERVAL = 0.1, 5
+import usage
+from record import THIS_MACHINE
+
+_STATE_INTERVAL, _RESOURCES_INTERVAL, _PROGRESS_INTERVAL = 0.1, 5, 60
 
 
 class Monitor:
-    def __init__(self, nodes, record):
+    """Calls on_progress(record) once a minute."""
+
+    def __init__(self, nodes, record, on_progress):
         self._record, self._stops = record, threading.Event()
-        self._threads = [threading.Thread(target=self._follow, args=(node,), daemon=True) for node in nodes]
+        self._threads = []
+        for node in nodes:
+            self._repeat(_STATE_INTERVAL, functools.partial(self._read_state, node))
+            self._repeat(_RESOURCES_INTERVAL, functools.partial(self._measure, node.name, node.resources))
+        self._repeat(_RESOURCES_INTERVAL, functools.partial(self._measure, THIS_MACHINE, usage.measure_machine))
+        self._repeat(_PROGRESS_INTERVAL, functools.partial(on_progress, record), first_after=_PROGRESS_INTERVAL)
 
     def start(self):
         for thread in self._threads:
@@ -20,17 +31,22 @@ class Monitor:
         for thread in self._threads:
             thread.join()
 
-    def _follow(self, node):
-        measured = 0
-        while not self._stops.is_set():
-            begun = self._record.now()
-            self._record.state(node.name, node.state(), begun)
-            if begun - measured >= _RESOURCES_INTERVAL:
-                measured = begun
-                self._measure(node, begun)
-            self._stops.wait(_INTERVAL)
+    def _repeat(self, interval, action, first_after=0):
+        """Each action has its own thread, because a frozen node or a slow disk can block it."""
+        def run():
+            pause = first_after
+            while not self._stops.wait(pause):
+                action()
+                pause = interval
 
-    def _measure(self, node, now):
-        with contextlib.suppress(OSError, TypeError):  # The process may end at any time.
-            for name, amount in node.resources().items():
-                self._record.resources[node.name, name].append((now, amount))
+        self._threads.append(threading.Thread(target=run, daemon=True))
+
+    def _read_state(self, node):
+        begun = self._record.now()
+        self._record.state(node.name, node.state(), begun)
+
+    def _measure(self, source, measure):
+        now = self._record.now()
+        with contextlib.suppress(OSError, TypeError):  # A node's process may end at any time.
+            for name, amount in measure().items():
+                self._record.resources[source, name].append((now, amount))

@@ -5,6 +5,7 @@ import dataclasses
 import time
 
 BUCKET = 0.5  # Seconds per value of a series.
+THIS_MACHINE = "machine"  # In `Record.resources`, in place of a node: the machine on which this program runs.
 
 
 @dataclasses.dataclass
@@ -22,7 +23,7 @@ Sample = collections.namedtuple("Sample", "amount node moment")
 
 
 class Record:
-    """Each part has one writer: the event loop (confirms, deliveries), a monitor per node, the nemesis."""
+    """Each part has one writer: the event loop (confirms, deliveries), a thread of the monitor, the nemesis."""
 
     def __init__(self):
         self._monotonic, self.wall = time.monotonic(), time.time()

@@ -155,7 +155,7 @@ def _supported(found, brokers, options):
 def run_scenario(found, broker, options, lasts, seed):
     with subjects.cluster(found, broker, options) as cluster:
         played = trial.Trial(found, cluster, seed)
-        played.run(lasts)
+        played.run(lasts, lambda record: print(text.progress(found.name, lasts, record), file=sys.stderr))
         if played.trouble:
             played.trouble += "".join(f"\n--- {node.name}\n{node.last_words()}" for node in cluster.nodes)
         return played.report()

@@ -53,7 +53,7 @@ class Trial:
     def passed(self):
         return self.trouble is None and all(verdict.passed for verdict in self.verdicts)
 
-    def run(self, duration):
+    def run(self, duration, on_progress=lambda record: None):
         stage = Stage(self.cluster)
         monitor = None
         try:
@@ -63,7 +63,7 @@ class Trial:
                 stage.await_that(self.cluster.is_redundant, 30, "any node can be missed")
             self.record = Record()
             self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record)
-            monitor = Monitor(self.cluster.nodes, self.record)
+            monitor = Monitor(self.cluster.nodes, self.record, on_progress)
             monitor.start()
             self._load.start()
             queue = self._load.queues[0] if self._load.queues else None
@@ -149,6 +149,8 @@ class Trial:
             "faults": [dataclasses.asdict(fault) for fault in record.faults],
             "states": dict(record.states), "leaders": dict(record.leaders),
             "series": {"confirms": record.confirms, "deliveries": record.deliveries, "waits": record.waits},
+            "resources": {f"{source}.{name}": [(round(moment, 1), round(amount, 5)) for moment, amount in samples]
+                          for (source, name), samples in record.resources.items()},
         }
 
 

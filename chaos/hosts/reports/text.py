@@ -1,10 +1,22 @@
-"""Prints the results of a run as text: what failed, and figures."""
+"""A run as text: its progress, what failed, and figures."""
 
-from record import percentile
+import math
+
+from record import BUCKET, percentile
 
 
 def say(text):
     print(text, flush=True)
+
+
+def progress(name, lasts, record):
+    """Returns a line about a run that has not ended. `lasts` is its planned length in seconds."""
+    now = record.now()
+    minute = slice(max(0, int((now - 60) / BUCKET)), None)
+    recent = (f"longest wait in the last minute {max(record.waits[minute]) * 1000:,.0f} ms" if any(record.confirms[minute])
+              else "none in the last minute")
+    return (f"{name}: {now / 60:.0f} of {math.ceil(lasts / 60)} min; faults {len(record.faults)}, "
+            f"acknowledged {sum(record.confirms):,}; {recent}")
 
 
 def verdicts(report):
