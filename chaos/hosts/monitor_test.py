@@ -126,7 +126,7 @@ class ProgressTest(unittest.TestCase):
                          "soak: 2 of 60 min; faults 0, acknowledged 2,400; longest wait in the last minute 30 ms")
 
     def test_a_minute_without_confirms_is_reported(self):
-        self.assertEqual(self.line(180), "soak: 3 of 60 min; faults 0, acknowledged 2,400; none in the last minute")
+        self.assertEqual(self.line(180), "soak: 3 of 60 min; faults 0, acknowledged 2,400; no confirm in the last minute")
 
 
 if __name__ == "__main__":

@@ -29,7 +29,7 @@ def measure(pid, data):
 
 
 def measure_machine():
-    """Returns {name: seconds} of figures that do not depend on the broker.
+    """Returns {name: seconds} of figures that show how fast this machine is.
 
     "cpu": used by this program so far. "stolen": taken from an average core by the hypervisor so far.
     "sync": needed just now to write a page to the disk that has the nodes' data.

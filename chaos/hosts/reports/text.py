@@ -14,7 +14,7 @@ def progress(name, lasts, record):
     now = record.now()
     minute = slice(max(0, int((now - 60) / BUCKET)), None)
     recent = (f"longest wait in the last minute {max(record.waits[minute]) * 1000:,.0f} ms" if any(record.confirms[minute])
-              else "none in the last minute")
+              else "no confirm in the last minute")
     return (f"{name}: {now / 60:.0f} of {math.ceil(lasts / 60)} min; faults {len(record.faults)}, "
             f"acknowledged {sum(record.confirms):,}; {recent}")
 
