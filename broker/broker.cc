@@ -3,6 +3,8 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <atomic>
+#include <chrono>
 #include <functional>
 #include <random>
 #include <thread>
@@ -29,6 +31,17 @@ constexpr absl::Duration kSoon = absl::Seconds(2);
 constexpr absl::Duration kAskInterval = absl::Milliseconds(100);
 // By then, an alarm has reached the publishers of all nodes, which check once a second.
 constexpr absl::Duration kAlarmSpreads = absl::Seconds(3);
+
+// The planted bugs that the soak test must find. Called with each check of the free disk space.
+void AgeIfPlanted(PlantedBug bug, const std::string& directory) {
+  if (base::IsPlanted<PlantedBug::kDescriptorLeaked>(bug)) {
+    static_cast<void>(open(directory.c_str(), O_RDONLY | O_CLOEXEC));
+  }
+  if (base::IsPlanted<PlantedBug::kSlowerWithAge>(bug)) {
+    static std::atomic<int> checks = 0;
+    std::this_thread::sleep_for(std::chrono::milliseconds(3 * ++checks));
+  }
+}
 
 // Returns the maximum size of a log entry beyond the message's body: names, properties, and the
 // batch that it may share.
@@ -115,9 +128,7 @@ absl::Status Broker::Start(replication::NodeConfig node) {
                    .random = Random,
                    .read_resources =
                        [directory = node.directory, bug = config_.planted_bug] {
-                         if (base::IsPlanted<PlantedBug::kDescriptorLeaked>(bug)) {
-                           static_cast<void>(open(directory.c_str(), O_RDONLY | O_CLOEXEC));
-                         }
+                         AgeIfPlanted(bug, directory);
                          return ReadResources(directory);
                        },
                    .disk = {.directory = node.directory}});

@@ -20,6 +20,7 @@ enum class PlantedBug : uint8_t {
   // Only real processes show the following bugs: see server/node/planted_bug.h.
   kUnfinishedUnlimited,  // Messages whose last frame never arrives may use any amount of memory.
   kDescriptorLeaked,     // Each check of the free disk space leaves a file descriptor open.
+  kSlowerWithAge,        // Each of these checks blocks its shard 3 ms longer than the one before.
 };
 // The bugs that the simulator must find.
 inline constexpr std::array<std::string_view, 6> kPlantedBugNames = {

@@ -19,6 +19,7 @@ class Worker:
     def __init__(self, nodes, first):
         self._nodes = itertools.cycle(nodes[first % len(nodes):] + nodes[:first % len(nodes)])
         self.stops = False
+        self.pauses = False  # True: it stays connected, but sends nothing new.
         self.is_late = False  # True: it starts when all publishers have stopped.
 
     async def run(self):
@@ -38,6 +39,10 @@ class Worker:
     async def work(self, channel):
         """Uses the channel until `stops` is set or the connection is lost."""
         raise NotImplementedError
+
+    async def await_resume(self):
+        while self.pauses and not self.stops:
+            await asyncio.sleep(10 * _TICK)
 
 
 class Publisher(Worker):
@@ -74,6 +79,9 @@ class Publisher(Worker):
         channel.on_confirm = confirm
         due, before = 0.0, time.monotonic()
         while not self.stops or waiting:
+            if self.pauses:
+                await self.await_resume()
+                before = time.monotonic()
             now = time.monotonic()
             due, before = min(due + (now - before) * self._rate, self._window), now
             due -= self._send(channel, stream, waiting, int(due) if self._rate else self._window)
@@ -85,7 +93,7 @@ class Publisher(Worker):
     def _send(self, channel, stream, waiting, count):
         """Publishes up to `count` messages, as far as the window permits. Returns how many."""
         count = min(count, self._window - len(waiting))
-        if count <= 0 or self.stops:
+        if count <= 0 or self.stops or self.pauses:
             return 0
         now, parts = time.monotonic(), []
         for _ in range(count):

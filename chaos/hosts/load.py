@@ -40,10 +40,11 @@ class Load:
     def __init__(self, parts, clusters, record, body_bytes=100):
         self._parts, self._clusters = parts, clusters
         self._nodes = [node for nodes in clusters for node in nodes]
-        self._record = record
+        self.record = record
         self.ledger = Ledger(record, body_bytes)
         self.queues = []  # Names.
         self._publishers, self._consumers = [], []
+        self._paused_queues = []
         self._loop = asyncio.new_event_loop()
         self._tasks = {}  # Worker -> task
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
@@ -59,7 +60,7 @@ class Load:
     async def _start(self):
         for number, part in enumerate(self._parts):
             site = Site(self._nodes, self.ledger, part.options, f"chaos-{part.kind}-{number}",
-                        self.queues, self._clusters, self._record)
+                        self.queues, self._clusters, self.record)
             publishers, consumers = await part.module.prepare(site)
             self._publishers += publishers
             self._consumers += consumers
@@ -73,11 +74,22 @@ class Load:
         """Returns whether the cluster has confirmed something."""
         return self.ledger.counts["acknowledged"] > 0 or any(list(self.ledger.definitions.values()))
 
+    def pause(self):
+        """Stops publishing until resume(). All clients stay connected."""
+        for publisher in self._publishers:
+            publisher.pauses = True
+        self._paused_queues = self._call(self.record.publishers_stop)
+
+    def resume(self):
+        self._call(functools.partial(self.record.publishers_resume, self._paused_queues))
+        for publisher in self._publishers:
+            publisher.pauses = False
+
     def finish(self, patience):
         """Stops publishing and waits until all confirmed messages were received. Returns the seconds
         that this took; None after `patience`."""
         began = time.monotonic()
-        self._record.publishers_stop()
+        self.record.publishers_stop()
         for publisher in self._publishers:
             publisher.stops = True
         drained, late = None, [consumer for consumer in self._consumers if consumer.is_late]

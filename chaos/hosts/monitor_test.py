@@ -6,8 +6,9 @@ import tempfile
 import types
 import unittest
 
+import turns
 import usage
-from checks import disk, growth, slowdown, store_files
+from checks import disk, drift, growth, slowdown, store_files
 from record import THIS_MACHINE, Record
 from reports import text
 
@@ -75,7 +76,7 @@ class ResourceChecksTest(unittest.TestCase):
             self.assertEqual((check.BOUND.show(measured), check.BOUND.holds(measured, 10)), ("not measured", False))
 
 
-class SlowdownTest(unittest.TestCase):
+class DriftTest(unittest.TestCase):
     def percent(self, waits):
         return self.measure(waits, {})[0]
 
@@ -85,7 +86,7 @@ class SlowdownTest(unittest.TestCase):
         record.waits, record.confirms = waits, [500] * len(waits)
         for key, amount_at in amounts.items():
             record.resources[key] = [(moment, amount_at(moment)) for moment in range(101)]
-        return slowdown.measure(types.SimpleNamespace(record=record))
+        return drift.measure(types.SimpleNamespace(record=record))
 
     def test_the_details_show_whether_the_nodes_or_the_machine_became_slower(self):
         self.assertEqual(self.measure([0.01] * 160 + [0.03] * 40, {
@@ -112,6 +113,37 @@ class SlowdownTest(unittest.TestCase):
 
     def test_very_short_waits_are_equal(self):
         self.assertEqual(self.percent([0.001] * 80 + [0.004] * 20), 0)
+
+
+class SlowdownTest(unittest.TestCase):
+    def measure(self, rounds):
+        return slowdown.measure(types.SimpleNamespace(rounds=[turns.Round(*each) for each in rounds]))
+
+    def test_an_old_cluster_that_is_slower_is_found_on_a_machine_that_changes(self):
+        self.assertEqual(self.measure([(0.02, 0.01), (0.04, 0.02), (0.4, 0.2)]),
+                         (100, ["40 ms on the old cluster and 20 ms on a fresh one, in 3 rounds"]))
+
+    def test_a_machine_that_becomes_slower_is_no_slowdown(self):
+        self.assertEqual(self.measure([(0.01, 0.01), (0.2, 0.01), (0.2, 0.2)])[0], 0)
+
+    def test_nothing_is_measured_without_a_fresh_cluster(self):
+        self.assertEqual(self.measure([]), (None, []))
+
+    def test_the_turns_are_part_of_the_duration(self):
+        self.assertEqual([turns.plan(seconds) for seconds in (5, 160, 7200)], [(3, 0), (4, 120), (30, 6900)])
+
+    def test_a_turn_without_confirms_is_slow(self):
+        self.assertEqual(Record().longest_waits(range(2)), [0.5, 0.5])
+
+    def test_a_pause_is_no_gap_but_silence_after_it_is_one(self):
+        record, clock = Record(), iter([0, 0.1, 0.2, 10, 10.75])
+        record.now = lambda: next(clock)
+        record.confirmed("q", 0.01)
+        queues = record.publishers_stop()
+        record.confirmed("q", 0.01)
+        record.publishers_resume(queues)
+        record.confirmed("q", 0.75)
+        self.assertEqual(record.gaps, [(0.75, 10, "q")])
 
 
 class ProgressTest(unittest.TestCase):

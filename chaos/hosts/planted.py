@@ -57,8 +57,8 @@ class Planted:
         found.schedule.calm = min(found.schedule.calm, 2)
         for fault in found.faults:
             fault.options.node, fault.options.lasts = "leader", min(fault.options.lasts, 8)
-        with subjects.cluster(found, "warren", types.SimpleNamespace(hosts=None, bin=programs)) as cluster:
-            played = trial.Trial(found, cluster, _SEED)
+        with subjects.clusters(found, "warren", types.SimpleNamespace(hosts=None, bin=programs)) as (cluster, fresh):
+            played = trial.Trial(found, cluster, _SEED, fresh)
             played.run(self.lasts)
         failures = ["; ".join([f"{verdict.check}: {verdict.measured}", *verdict.examples[:3]])
                     for verdict in played.verdicts if not verdict.passed]
@@ -88,4 +88,5 @@ ALL = {
     "planted/hostile": Planted("unfinished-unlimited", "messages_without_an_end", 
                                r"^the memory of n0 has grown|^n0 failed another client.*no confirm"),
     "planted/soak": Planted("descriptor-leaked", "soak", r"^growth: .*files of", lasts=60),
+    "planted/soak-slowdown": Planted("slower-with-age", "soak", r"^slowdown: \d", lasts=80),
 }

@@ -23,7 +23,7 @@ def scripts():
 
 
 class RabbitNode(Member):
-    def __init__(self, folder, number, network, count, settings):
+    def __init__(self, folder, number, network, hosts, settings):
         super().__init__(f"n{number}")
         self.server = Server((network.address(number), 5672), _USER, _PASSWORD, seconds=5)
         self.erlang_name = f"rabbit@{network.address(number)}"
@@ -32,7 +32,7 @@ class RabbitNode(Member):
         self._box.mkdir()
         self._process = self._epmd = None
         lines = {f"cluster_formation.classic_config.nodes.{host + 1}": f"rabbit@{network.address(host)}"
-                 for host in range(count)}
+                 for host in hosts}
         lines.update({"cluster_formation.peer_discovery_backend": "classic_config",
                       "listeners.tcp.default": "5672", "default_user": _USER, "default_pass": _PASSWORD,
                       "disk_free_limit.absolute": "1MB", "cluster_partition_handling": "pause_minority"})
@@ -114,8 +114,8 @@ class RabbitNode(Member):
 class RabbitCluster(Group):
     subject = "RabbitMQ"
 
-    def __init__(self, folder, network, count, settings):
-        super().__init__([RabbitNode(folder, host, network, count, settings) for host in range(count)], network)
+    def __init__(self, folder, network, hosts, settings):
+        super().__init__([RabbitNode(folder, host, network, hosts, settings) for host in hosts], network)
 
     def start(self):
         """The first node creates the cluster; the others must find it."""

@@ -6,6 +6,7 @@ import time
 
 BUCKET = 0.5  # Seconds per value of a series.
 THIS_MACHINE = "machine"  # In `Record.resources`, in place of a node: the machine on which this program runs.
+_WAIT_MIN = 0.005  # Shorter waits count as this long, because they depend on the scheduler more than on the broker.
 
 
 @dataclasses.dataclass
@@ -49,6 +50,11 @@ class Record:
         return max((Sample(amount, node, moment) for (node, resource), samples in self.resources.items()
                     if resource == name for moment, amount in samples), default=None)
 
+    def longest_waits(self, buckets):
+        """Returns the longest wait of each of these buckets. A bucket without a confirm counts with its length."""
+        waits = [self.waits[bucket] if bucket < len(self.waits) else 0 for bucket in buckets]
+        return [max(wait or BUCKET, _WAIT_MIN) for wait in waits]
+
     def confirmed(self, queue, waited):
         now = self.now()
         _add(self.confirms, now, 1)
@@ -63,12 +69,17 @@ class Record:
         _add(self.deliveries, self.now(), 1)
 
     def publishers_stop(self):
-        """From now on no confirms are expected."""
+        """From now on no confirms are expected. Returns the queues that had some."""
         now = self.now()
         for queue, before in self._last_confirm.items():
             if now - before >= BUCKET:
                 self._gap(before, now, queue)
-        self._last_confirm.clear()
+        queues, self._last_confirm = list(self._last_confirm), {}
+        return queues
+
+    def publishers_resume(self, queues):
+        """From now on confirms are expected again for these queues. The pause is no gap."""
+        self._last_confirm = dict.fromkeys(queues, self.now())
 
     def _gap(self, begin, end, queue):
         self.gaps.append((end - begin, begin, queue))

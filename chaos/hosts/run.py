@@ -153,8 +153,8 @@ def _supported(found, brokers, options):
 
 
 def run_scenario(found, broker, options, lasts, seed):
-    with subjects.cluster(found, broker, options) as cluster:
-        played = trial.Trial(found, cluster, seed)
+    with subjects.clusters(found, broker, options) as (cluster, fresh):
+        played = trial.Trial(found, cluster, seed, fresh)
         played.run(lasts, lambda record: print(text.progress(found.name, lasts, record), file=sys.stderr))
         if played.trouble:
             played.trouble += "".join(f"\n--- {node.name}\n{node.last_words()}" for node in cluster.nodes)

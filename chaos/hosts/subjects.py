@@ -12,34 +12,37 @@ from proxies import ProxyNetwork
 
 
 @contextlib.contextmanager
-def cluster(scenario, broker, options):
-    """Removes the cluster when the block ends, unless it belongs to somebody else. `options` are those of the
-    command line."""
-    if scenario.cluster.addresses:
-        outside = ExternalCluster(scenario.cluster.addresses, scenario.commands)
-        try:
-            yield outside
-        finally:
-            outside.stop()
-        return
-    folder = tempfile.mkdtemp(prefix="warren-chaos-")
-    count, built = scenario.cluster.nodes, None
-    network = ProxyNetwork(count) if options.hosts == "loopback" else Network(count)
-    try:
-        if broker == "rabbitmq":
-            built = rabbitmq.RabbitCluster(folder, network, count, scenario.settings)
-        else:
-            machine, settings = _needs(scenario)
-            settings, size = {**settings, **scenario.settings}, count // scenario.cluster.clusters
-            parts = [Cluster(folder, network, size, options.bin, settings, machine, first)
-                     for first in range(0, count, size)]
-            built = parts[0] if len(parts) == 1 else SeparateClusters(parts, network)
-        yield built
-    finally:
-        if built is not None:
-            built.stop()
-        network.close()
-        shutil.rmtree(folder, ignore_errors=True)
+def clusters(scenario, broker, options):
+    """Yields the cluster under test and, if the scenario expects something of `slowdown`, a second one like it; otherwise
+    None. Both are removed when the block ends, unless they belong to somebody else. `options` are those of the command
+    line."""
+    with contextlib.ExitStack() as stack:
+        if scenario.cluster.addresses:
+            outside = ExternalCluster(scenario.cluster.addresses, scenario.commands)
+            stack.callback(outside.stop)
+            yield outside, None
+            return
+        folder = tempfile.mkdtemp(prefix="warren-chaos-")
+        stack.callback(shutil.rmtree, folder, ignore_errors=True)
+        count, needs_fresh = scenario.cluster.nodes, scenario.expect["slowdown"] is not None
+        network = (ProxyNetwork if options.hosts == "loopback" else Network)(2 * count if needs_fresh else count)
+        stack.callback(network.close)
+
+        def build(first):
+            hosts = range(first, first + count)
+            built = (rabbitmq.RabbitCluster(folder, network, hosts, scenario.settings) if broker == "rabbitmq" else
+                     _warren(scenario, folder, network, hosts, options.bin))
+            stack.callback(built.stop)
+            return built
+
+        yield build(0), build(count) if needs_fresh else None
+
+
+def _warren(scenario, folder, network, hosts, programs):
+    machine, settings = _needs(scenario)
+    settings, size = {**settings, **scenario.settings}, len(hosts) // scenario.cluster.clusters
+    parts = [Cluster(folder, network, size, programs, settings, machine, first) for first in hosts[::size]]
+    return parts[0] if len(parts) == 1 else SeparateClusters(parts, network)
 
 
 def _needs(scenario):

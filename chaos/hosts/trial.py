@@ -8,6 +8,7 @@ import time
 import amqp
 import load
 import plugins
+import turns
 from monitor import Monitor
 from nemesis import Nemesis
 from record import BUCKET, Record, percentile
@@ -31,12 +32,14 @@ class Verdict:
 class Trial:
     """One run of a scenario, and everything that checks and reports look at afterwards."""
 
-    def __init__(self, scenario, cluster, seed):
-        self.scenario, self.cluster, self.seed = scenario, cluster, seed
+    def __init__(self, scenario, cluster, seed, fresh=None):
+        """`fresh` is a second cluster. It starts near the end, and takes turns with the first one."""
+        self.scenario, self.cluster, self.seed, self._fresh = scenario, cluster, seed, fresh
         self.record = Record()
         self.left = {}  # Queue -> messages that remained at the end.
         self.existing = {}  # Queue -> whether it exists at the end, for loads that declare and delete queues.
         self.unequal = []  # Queues with replicas that differ at the end.
+        self.rounds = []  # A turns.Round for each pair of turns.
         self.verdicts = []
         self.trouble = None  # Why the run could not be finished.
         self._load = None
@@ -56,11 +59,9 @@ class Trial:
     def run(self, duration, on_progress=lambda record: None):
         stage = Stage(self.cluster)
         monitor = None
+        rounds, duration = turns.plan(duration) if self._fresh else (0, duration)
         try:
-            self.cluster.start()
-            stage.await_serving(*range(len(self.cluster)), as_unfenced=False)
-            if len(self.cluster) > 2:
-                stage.await_that(self.cluster.is_redundant, 30, "any node can be missed")
+            _start(self.cluster)
             self.record = Record()
             self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record)
             monitor = Monitor(self.cluster.nodes, self.record, on_progress)
@@ -71,6 +72,8 @@ class Trial:
             Nemesis(self.scenario, self.cluster, self.record, queue, self.seed).run(duration)
             self.cluster.recover()
             stage.await_serving(*range(len(self.cluster)), as_unfenced=False, within=60)
+            if rounds:
+                self._take_turns(rounds)
             self._load.finish(self.scenario.schedule.drain_within)
             self.left = self._load.left()
             self.existing = self._load.existing()
@@ -87,6 +90,19 @@ class Trial:
                 self._judge()
                 self._load.close()
             self._read_leaders()
+
+    def _take_turns(self, rounds):
+        self._load.pause()
+        with contextlib.closing(load.Load(self.scenario.loads, self._fresh.clusters, Record())) as fresh:
+            try:
+                _start(self._fresh)
+                fresh.start()
+                Stage(self._fresh).await_that(fresh.works, 30, "messages are confirmed")
+            except (Failed, load.Failed) as failure:
+                raise Failed(f"the fresh cluster for the check 'slowdown' does not work: {failure}") from None
+            fresh.pause()
+            self.rounds = [turns.play_round(self._load, fresh) for _ in range(rounds)]
+        self._load.resume()
 
     def _are_replicas_equal(self):
         self.unequal = self.cluster.unequal_replicas(set(self._load.queues))
@@ -149,9 +165,18 @@ class Trial:
             "faults": [dataclasses.asdict(fault) for fault in record.faults],
             "states": dict(record.states), "leaders": dict(record.leaders),
             "series": {"confirms": record.confirms, "deliveries": record.deliveries, "waits": record.waits},
+            "rounds": [each._asdict() for each in self.rounds],
             "resources": {f"{source}.{name}": [(round(moment, 1), round(amount, 5)) for moment, amount in samples]
                           for (source, name), samples in record.resources.items()},
         }
+
+
+def _start(cluster):
+    stage = Stage(cluster)
+    cluster.start()
+    stage.await_serving(*range(len(cluster)), as_unfenced=False)
+    if len(cluster) > 2:
+        stage.await_that(cluster.is_redundant, 30, "any node can be missed")
 
 
 def _latency(latencies, share):

@@ -14,9 +14,10 @@ void PlantBug(std::string_view name, broker::BrokerConfig* broker, replication::
   node->queues.planted_bug = session;
   if (name == "unfinished-unlimited")
     broker->planted_bug = broker::PlantedBug::kUnfinishedUnlimited;
-  if (name != "descriptor-leaked") return;
-  broker->planted_bug = broker::PlantedBug::kDescriptorLeaked;
-  broker->alarms.interval = absl::Milliseconds(500);  // Makes the leak visible within a minute.
+  if (name != "descriptor-leaked" && name != "slower-with-age") return;
+  broker->planted_bug = name == "descriptor-leaked" ? broker::PlantedBug::kDescriptorLeaked
+                                                    : broker::PlantedBug::kSlowerWithAge;
+  broker->alarms.interval = absl::Milliseconds(500);  // Makes the bug visible within a minute.
 }
 
 cluster::PartitionPlantedBug PartitionBugOf(std::string_view name) {

@@ -17,9 +17,10 @@ struct NodeConfig;
 namespace warren::server {
 
 // The values of `warrend --planted-bug`. The programs of the packages do not have this option.
-inline constexpr std::array<std::string_view, 6> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 7> kPlantedBugNames = {
     "fenced-late",           "confirm-before-quorum", "lease-lost-on-attach",
     "publish-applied-twice", "unfinished-unlimited",  "descriptor-leaked",
+    "slower-with-age",
 };
 
 // Each function enables the bug `name` if it belongs to this part of the server.

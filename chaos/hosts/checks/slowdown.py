@@ -1,58 +1,23 @@
-"""Percent by which the wait for confirms has grown in the second half of a run.
+"""Percent by which confirms take longer at the end of a run than on a cluster that has just started.
 
-A shared machine can become slower, too. So the details compare four more figures at the same two times. If only the
-nodes need more CPU time per message, the broker is the cause. The clients always do the same work: if they also need
-more, or the disk is slower, or the hypervisor takes more CPU time away, repeat the run on a quieter machine.
+If a scenario expects something of this check, a fresh cluster starts near the end of the run. It gets the same load, and
+the two clusters take turns of five seconds. A machine that becomes slower therefore affects both alike. The turns take
+the last quarter of the run, but at least 30 seconds and at most five minutes. With a cluster that warren-chaos has not
+started, use `drift`.
 """
 
 import statistics
 
 from bounds import AtMost
-from record import BUCKET, THIS_MACHINE
 
-BOUND = AtMost(None)  # Faults delay confirms, so only runs without faults expect something.
-
-_WAIT_MIN = 0.005  # Shorter waits count as this long, because they depend on the scheduler more than on the broker.
+BOUND = AtMost(None)  # It needs a second cluster, so only long runs expect something.
 
 
 def measure(trial):
-    """Compares the middle fifth of the time with confirms to the last fifth, by the longest wait of each half second."""
-    record = trial.record
-    buckets = [bucket for bucket, wait in enumerate(record.waits) if wait > 0]
-    fifth = len(buckets) // 5
-    if fifth == 0:
-        return 0, []
-    parts = buckets[2 * fifth:3 * fifth], buckets[-fifth:]
-    before, after = (max(statistics.median(record.waits[bucket] for bucket in part), _WAIT_MIN) for part in parts)
-    earlier, later = (_causes(record, part[0], part[-1] + 1) for part in parts)
-    details = [text.format(earlier[text], later[text]) for text in earlier if text in later]
-    return max(round(100 * (after - before) / before), 0), [f"from {before * 1000:.0f} to {after * 1000:.0f} ms", *details]
-
-
-def _causes(record, first_bucket, end_bucket):
-    """Returns {format of a detail: figure} for the figures that were measured during these buckets."""
-    begin, end = first_bucket * BUCKET, end_bucket * BUCKET
-    samples = {key: [(moment, amount) for moment, amount in series if begin <= moment <= end]
-               for key, series in record.resources.items()}
-    samples = {key: series for key, series in samples.items() if len(series) > 1}
-    messages_per_second = sum(record.confirms[first_bucket:end_bucket]) / (end - begin)
-    nodes = [_per_second(series) for (source, name), series in samples.items()
-             if name == "cpu" and source != THIS_MACHINE]
-    found = {}
-    if nodes and messages_per_second:
-        found["CPU time of all nodes per message: from {:.0f} to {:.0f} µs"] = 1e6 * sum(nodes) / messages_per_second
-    if (clients := samples.get((THIS_MACHINE, "cpu"))) and messages_per_second:
-        found["CPU time of the clients per message: from {:.0f} to {:.0f} µs"] = (
-            1e6 * _per_second(clients) / messages_per_second)
-    if syncs := samples.get((THIS_MACHINE, "sync")):
-        found["a sync of this machine's disk: from {:.1f} to {:.1f} ms"] = (
-            1000 * statistics.median(seconds for _, seconds in syncs))
-    if stolen := samples.get((THIS_MACHINE, "stolen")):
-        found["CPU time taken by the hypervisor: from {:.1f} to {:.1f} %"] = 100 * _per_second(stolen)
-    return found
-
-
-def _per_second(samples):
-    """Returns how fast a counter has risen. A node that restarts counts from 0 again, so falls are left out."""
-    rise = sum(max(after - before, 0) for (_, before), (_, after) in zip(samples, samples[1:]))
-    return rise / (samples[-1][0] - samples[0][0])
+    """Takes the median over all rounds, so that a disturbance during a few turns does not count."""
+    if not trial.rounds:
+        return None, []
+    ratio = statistics.median(each.old / each.fresh for each in trial.rounds)
+    old, fresh = (1000 * statistics.median(waits) for waits in zip(*trial.rounds))
+    return max(round(100 * (ratio - 1)), 0), [
+        f"{old:.0f} ms on the old cluster and {fresh:.0f} ms on a fresh one, in {len(trial.rounds)} rounds"]

@@ -39,6 +39,7 @@ class _Definer(Worker):
                 definitions[name] = True
                 self._kept.append(name)
             await asyncio.sleep(options.pause / 1000)
+            await self.await_resume()
             channel.check()
 
 
