@@ -13,7 +13,7 @@ from proxies import ProxyNetwork
 
 @contextlib.contextmanager
 def clusters(scenario, broker, options):
-    """Yields the cluster under test and, if the scenario expects something of `slowdown`, a second one like it; otherwise
+    """Yields the cluster under test and, if the scenario sets a limit for `slowdown`, a second one like it; otherwise
     None. Both are removed when the block ends, unless they belong to somebody else. `options` are those of the command
     line."""
     with contextlib.ExitStack() as stack:

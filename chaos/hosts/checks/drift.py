@@ -4,6 +4,8 @@ A shared machine can become slower, too; the check `slowdown` does not depend on
 more figures at the same two times. If only the nodes need more CPU time per message, the broker is the cause. The
 clients always do the same work: if they also need more, or the disk is slower, or the hypervisor takes more CPU time
 away, the machine has changed.
+
+If the run ends with turns for `slowdown`, the clients' CPU time includes the load of the fresh cluster, and is too high.
 """
 
 import statistics

@@ -1,6 +1,6 @@
 """Percent by which confirms take longer at the end of a run than on a cluster that has just started.
 
-If a scenario expects something of this check, a fresh cluster starts near the end of the run. It gets the same load, and
+If a scenario sets a limit for this check, a fresh cluster starts near the end of the run. It gets the same load, and
 the two clusters take turns of five seconds. A machine that becomes slower therefore affects both alike. The turns take
 the last quarter of the run, but at least 30 seconds and at most five minutes. With a cluster that warren-chaos has not
 started, use `drift`.
