@@ -47,6 +47,7 @@ warren_test(
     crc32c_test.cc
     data_directory_test.cc
     duration_sampler_test.cc
+    growing_timeout_test.cc
     histogram_test.cc
     identity_test.cc
     interval_set_chunk_test.cc
