@@ -19,6 +19,8 @@ if(NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
     ENVIRONMENT "CHAOS_DISK_LIBRARY=$<TARGET_FILE:warren-disk-faults>")
   add_test(NAME chaos.monitor
     COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/monitor_test.py")
+  add_test(NAME chaos.conditions
+    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/conditions_test.py")
   add_test(NAME chaos.hosts
     COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/run.py"
             run --bin $<TARGET_FILE_DIR:warrend> pause_minority_on_blocked fenced_before_the_others_act

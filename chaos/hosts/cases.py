@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import time
 
+import catch_up_cases
 import clock_cases
 import healing_cases
 import hostile_cases
@@ -482,7 +483,7 @@ def fenced_before_the_others_act(stage):
                      "virtual host" if fenced else "n0 was not fenced")
 
 
-_SOURCES = (globals(), vars(healing_cases), vars(recovery_cases), vars(clock_cases), vars(hostile_cases))
+_SOURCES = (globals(), *map(vars, (healing_cases, recovery_cases, catch_up_cases, clock_cases, hostile_cases)))
 ALL = {name: play for source in _SOURCES for name, play in list(source.items()) if getattr(play, "is_case", False)}
 
 

@@ -49,13 +49,18 @@ class Publisher(Worker):
     """Publishes persistent messages with confirms: `rate` per second, or as fast as it can if that is 0.
 
     `goes_to` is the queue in which consumers find the messages, if it is not the one they are sent to. Without an
-    `exchange`, they are sent to the queue itself."""
+    `exchange`, they are sent to the queue itself. A `pinned` publisher uses only its first node, and waits for
+    confirms without a limit."""
 
-    def __init__(self, nodes, first, ledger, queue, rate=0, window=100, goes_to=None, exchange="", priority=None):
-        super().__init__(nodes, first)
+    def __init__(self, nodes, first, ledger, queue, rate=0, window=100, goes_to=None, exchange="", priority=None,
+                 pinned=False):
+        self._only_node = nodes[first % len(nodes)] if pinned else None
+        super().__init__([self._only_node] if pinned else nodes, first)
         self._ledger, self._queue, self._goes_to = ledger, queue, goes_to or queue
         self._rate, self._window = rate, window
         self.name = f"publisher {first}"
+        # Times without confirms are measured for each route.
+        self.route = f"'{self._goes_to}'" + (f" through {self._only_node.name}" if pinned else "")
         properties = {"delivery-mode": 2} if priority is None else {"delivery-mode": 2, "priority": priority}
         head = wire.encode_header(ledger.body_bytes, properties)
         body = wire.frame(wire.BODY, 1, bytes(ledger.body_bytes))
@@ -64,7 +69,7 @@ class Publisher(Worker):
 
     async def work(self, channel):
         await channel.ask("confirm.select", {}, "confirm.select-ok")
-        stream = self._ledger.open_stream(self._goes_to, self.name)
+        stream = self._ledger.open_stream(self._goes_to, self.name, self.route)
         waiting = {}  # Delivery tag -> when it was published. The message number is the tag - 1.
 
         def confirm(tag, multiple, accepted):
@@ -85,7 +90,7 @@ class Publisher(Worker):
             now = time.monotonic()
             due, before = min(due + (now - before) * self._rate, self._window), now
             due -= self._send(channel, stream, waiting, int(due) if self._rate else self._window)
-            if waiting and now - next(iter(waiting.values())) > _CONFIRM_PATIENCE:
+            if waiting and not self._only_node and now - next(iter(waiting.values())) > _CONFIRM_PATIENCE:
                 raise amqp.Lost("no confirm")
             await asyncio.sleep(_TICK)
             channel.check()

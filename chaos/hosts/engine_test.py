@@ -2,8 +2,11 @@
 
 import asyncio
 import contextlib
+import dataclasses
+import io
 import os
 import pathlib
+import re
 import struct
 import subprocess
 import sys
@@ -19,16 +22,20 @@ import load
 import nodes
 import plugins
 import power
+import run
 import scenario
 import selection
+import trial
 import wire
+from checks import lost
 from faults import partition
 from ledger import Ledger, Reception
 from links import between
 from loads import links
+from member import Group, Member
 from nemesis import Nemesis, groups
 from record import Fault, Record
-from reports import junit, page
+from reports import junit, page, text, timeline
 
 
 class LedgerTest(unittest.TestCase):
@@ -219,13 +226,13 @@ class LinkTest(unittest.TestCase):
 
 class LoadTest(unittest.TestCase):
     def test_a_client_that_misses_its_cancellation_is_ended(self):
-        async def run():
+        async def stubborn():
             with contextlib.suppress(asyncio.CancelledError):
                 await asyncio.Event().wait()
             await asyncio.Event().wait()
 
         async def prepare(_):
-            return [], [unittest.mock.Mock(is_late=False, run=run)]
+            return [], [unittest.mock.Mock(is_late=False, run=stubborn)]
 
         part = types.SimpleNamespace(kind="stubborn", options=None, module=types.SimpleNamespace(prepare=prepare))
         running = load.Load([part], [], Record())
@@ -280,9 +287,9 @@ class PartitionTest(unittest.TestCase):
 
 
 class ScenarioTest(unittest.TestCase):
-    def read(self, text):
+    def read(self, content):
         with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
-            file.write(text)
+            file.write(content)
             file.flush()
             try:
                 return scenario.read(file.name)
@@ -294,6 +301,10 @@ class ScenarioTest(unittest.TestCase):
             "2: nodes: 0 is not a whole number from 1 on",
             "4: there is no fault 'kil'; did you mean 'kill'?",
             "7: the load 'work' has no option 'rat'; did you mean 'rate'?"])
+
+    def test_only_conditions_last_throughout(self):
+        self.assertRegex(self.read('[[fault]]\nkind = "kill"\nthroughout = true\n')[0], "has no option 'throughout'")
+        self.assertRegex(self.read('[[fault]]\nkind = "delay"\nthroughout = true\nnode = "leader"\n')[0], "^4: no node is")
 
     def test_a_file_that_is_no_toml(self):
         self.assertRegex(self.read("title = \n")[0], "^1: ")
@@ -335,8 +346,8 @@ class NemesisTest(unittest.TestCase):
         parts = [scenario.Part(fault.__name__, types.SimpleNamespace(inject=fault),
                                types.SimpleNamespace(together=True, after=0.01 * number))
                  for number, fault in enumerate(faults)]
-        plan = types.SimpleNamespace(faults=parts, schedule=None)
-        return Nemesis(plan, None, Record(), None, 1)._inject(parts)
+        plan = types.SimpleNamespace(faults=parts, conditions=[], schedule=None, expect={"unrecovered": None})
+        return Nemesis(plan, None, Record(), types.SimpleNamespace(queues=[]), 1)._inject(parts)
 
     def test_faults_of_a_group_overlap(self):
         steps = []
@@ -390,7 +401,7 @@ class NemesisTest(unittest.TestCase):
 class ReportTest(unittest.TestCase):
     def test_a_failure_is_shown_on_the_page_and_in_junit(self):
         report = {
-            "scenario": "s", "title": "T", "about": "", "seed": 1, "passed": False, "trouble": None,
+            "scenario": "s", "title": "T", "about": "", "seed": 1, "passed": False, "started": True, "trouble": None,
             "subject": "Warren", "nodes": ["n0"], "began": "2026-01-01T00:00:00Z", "seconds": 10.0, "bucket": 0.5,
             "command": "run s", "figures": {"acknowledged": 5, "lost": 1, "confirm_gap.worst": 0.1},
             "verdicts": [{"check": "lost", "wanted": "0", "measured": "1", "passed": False,
@@ -400,6 +411,61 @@ class ReportTest(unittest.TestCase):
             "series": {"confirms": [1, 2], "deliveries": [], "waits": [0.1]}}
         self.assertIn("message &lt;7&gt;", page.render([report]))
         self.assertIn('failures="1"', junit.render([report]))
+
+    def test_a_dead_node_is_not_drawn_as_leader(self):
+        record = Record()
+        for moment, state in ((0, "serving"), (3, "down"), (5, "starting"), (6, "serving")):
+            record.state("n0", state, moment)
+        leaders = record.leadership([(1, "n0"), (8, "n1")])
+        self.assertEqual(leaders, [(1, "n0"), (3, None), (8, "n1")])
+        drawn = timeline.draw({"seconds": 10, "faults": [], "nodes": ["n0", "n1"], "states": {}, "bucket": 0.5,
+                               "leaders": {"q": leaders}, "series": {"confirms": [], "deliveries": [], "waits": []}})
+        first, second = map(float, re.findall(r'class="leader [^>]* width="([\d.]+)"', drawn))
+        self.assertEqual(first, second)  # Two seconds each.
+
+    def test_a_paused_node_leads_again_if_no_other_was_elected(self):
+        record = Record()
+        for moment, state in ((0, "serving"), (3, "paused"), (4, "serving"), (6, "paused"), (9, "serving")):
+            record.state("n0", state, moment)
+        self.assertEqual(record.leadership([(1, "n0"), (7, "n1")]), [(1, "n0"), (3, None), (4, "n0"), (6, None), (7, "n1")])
+
+
+class UnfinishedRunTest(unittest.TestCase):
+    def play(self, name):
+        """Returns the report of a scenario whose only node never serves clients."""
+        [found] = selection.select(name)
+        found = dataclasses.replace(found, faults=[])
+        found.schedule.start_within = 0
+        node = Member("n0")
+        node.start, node.runs, node.serves = lambda: None, lambda: True, lambda: False
+        played = trial.Trial(found, Group([node], None), 1)
+        played.run(1)
+        return played.report() | {"command": ""}
+
+    def printed(self, report):
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            text.verdicts(report)
+            text.figures([report])
+        return output.getvalue()
+
+    def test_a_cluster_that_did_not_start_is_not_a_failed_scenario(self):
+        report = self.play("smoke")
+        self.assertEqual(self.printed(report), "smoke: NOT STARTED, so nothing was tested\n"
+                         "  not reached within 0 s: all nodes serve clients; n0 is starting\n"
+                         "figure chaos.not_started 1\n")
+        self.assertIn("1 of 1 not started", page.render([report]))
+        self.assertNotIn("messages lost", page.render([report]))
+        self.assertIn('failures="0" errors="1"', junit.render([report]))
+        self.assertEqual(run.exit_code([report]), 3)
+
+    def test_a_cluster_that_did_not_start_has_not_recovered(self):
+        self.assertIn(".unrecovered 1\n", self.printed(self.play("slow-world/dns")))
+
+    def test_losses_are_unknown_if_the_queues_were_not_drained(self):
+        played = trial.Trial(selection.select("smoke")[0], None, 1)
+        played.started_in, played._load = 1, types.SimpleNamespace(ledger=Ledger(played.record))
+        self.assertEqual(lost.measure(played), (None, []))
+        self.assertNotIn("lost", played.figures())
 
 
 if __name__ == "__main__":

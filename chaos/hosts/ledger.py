@@ -24,10 +24,10 @@ _MARGIN = 0.005  # Seconds; times are stored with less precision than they are m
 
 
 class Stream:
-    """Messages are numbered from 0. `queue` is where consumers receive them."""
+    """Messages are numbered from 0. `queue` is where consumers receive them. `route` names the way to it."""
 
-    def __init__(self, number, queue, publisher):
-        self.number, self.queue, self.publisher = number, queue, publisher
+    def __init__(self, number, queue, publisher, route):
+        self.number, self.queue, self.publisher, self.route = number, queue, publisher, route
         self.marks = bytearray()
         self.received_at = array.array("f")  # Seconds since the ledger began; 0: not yet.
         self.settled_at = array.array("f")
@@ -52,8 +52,8 @@ class Ledger:
     def now(self):
         return time.monotonic() - self._began
 
-    def open_stream(self, queue, publisher):
-        stream = Stream(len(self._streams), queue, publisher)
+    def open_stream(self, queue, publisher, route=None):
+        stream = Stream(len(self._streams), queue, publisher, route or f"'{queue}'")
         self._streams.append(stream)
         return stream
 
@@ -75,7 +75,7 @@ class Ledger:
         if accepted:
             stream.marks[number] |= _CONFIRMED
             self.counts["acknowledged"] += 1
-            self._record.confirmed(stream.queue, waited)
+            self._record.confirmed(stream.route, waited)
         else:
             stream.marks[number] |= _REFUSED
             self.counts["refused"] += 1

@@ -70,6 +70,11 @@ class Load:
         for worker in workers:
             self._tasks[worker] = self._loop.create_task(worker.run())
 
+    @property
+    def routes(self):
+        """Returns the routes on which confirms are expected; see Record."""
+        return sorted({each.route for each in self._publishers if isinstance(each, clients.Publisher)})
+
     def works(self):
         """Returns whether the cluster has confirmed something."""
         return self.ledger.counts["acknowledged"] > 0 or any(list(self.ledger.definitions.values()))

@@ -54,6 +54,9 @@ class Member:
     def last_words(self):
         return ""
 
+    def save_log(self, _):
+        """Copies the node's log into a folder, if this program has it."""
+
 
 class Group:
     """A cluster: `nodes`, and a `network` whose links can be blocked."""
@@ -98,6 +101,11 @@ class Group:
 
     def leader(self, _):
         """Returns the number of the node that leads a queue; None if it is not known."""
+
+    def log_ends(self, _):
+        """Yields (queue, {node: last index of its replica}) for these quorum queues, if the broker reports that. A queue
+        that lacks a leader or a voting replica has no such dictionary."""
+        return []
 
     def unequal_replicas(self, _):
         """Returns a line for each quorum queue that lacks replicas, or whose replicas hold different logs."""

@@ -1,11 +1,13 @@
 """Injects the faults of a scenario, as its schedule says."""
 
+import contextlib
 import heapq
 import itertools
 import random
 import time
 
-from record import Fault
+from record import Fault, Record
+from recovery import Recovery
 
 _STEP, _LONG_STEP = 0.05, 0.3
 
@@ -55,27 +57,44 @@ def groups(faults):
     return found
 
 
+@contextlib.contextmanager
+def conditions(scenario, cluster, seed):
+    """Injects the faults that last throughout a run, until the block ends. Yields a description of each."""
+    with contextlib.ExitStack() as stack:
+        entries, generator = [], random.Random(seed)
+        for part in scenario.conditions:
+            entries.append(Fault(part.kind, 0, 0))
+            steps = part.module.inject(Injection(cluster, part.options, entries[-1], Record(), None, generator))
+            next(stack.enter_context(contextlib.closing(steps)))
+        yield [f"{entry.kind}: {entry.text}" for entry in entries]
+
+
 class Nemesis:
-    def __init__(self, scenario, cluster, record, queue, seed):
-        self._groups, self._schedule = groups(scenario.faults), scenario.schedule
-        self._cluster, self._record, self._queue = cluster, record, queue
+    def __init__(self, scenario, cluster, record, load, seed):
+        self._groups = groups([fault for fault in scenario.faults if fault not in scenario.conditions])
+        self._schedule, self._awaits_recovery = scenario.schedule, scenario.expect["unrecovered"] is not None
+        self._cluster, self._record, self._load = cluster, record, load
+        self._queue = load.queues[0] if load.queues else None
         self._random = random.Random(seed)
 
     def run(self, duration):
-        """Returns when the time is over and the last fault has ended."""
+        """Returns when the time is over and the last fault has ended, or when the cluster has not recovered."""
+        once = self._schedule.order == "once"
         end = self._record.now() + duration
         calm = min(self._schedule.calm, duration / 4)  # A short run has faults, too.
         for group in self._order():
-            if self._record.now() + calm >= end:
+            if not once and self._record.now() + calm >= end:
                 break
             time.sleep(calm)
             entries = self._inject(group)
             self._await_healed(entries)
-        time.sleep(max(0, end - self._record.now()))
+            if self._awaits_recovery and not self._await_recovered(entries):
+                return
+        time.sleep(calm if once else max(0, end - self._record.now()))
 
     def _order(self):
-        if not self._groups:
-            return iter(())
+        if not self._groups or self._schedule.order == "once":
+            return self._groups
         if self._schedule.order == "random":
             return iter(lambda: self._random.choice(self._groups), None)
         return itertools.cycle(self._groups)
@@ -120,6 +139,18 @@ class Nemesis:
         healed = max(states[-1][0] for states in self._record.states.values())
         for entry in entries:
             entry.healed = max(0.0, healed - end)
+
+    def _await_recovered(self, entries):
+        """Returns whether the cluster has recovered in time."""
+        last = max(entries, key=lambda entry: entry.end)
+        recovery = Recovery(self._cluster, self._load, self._record, last.end)
+        while obstacle := recovery.obstacle():
+            if self._record.now() > last.end + self._schedule.heal_within:
+                last.unrecovered = obstacle
+                return False
+            time.sleep(_LONG_STEP)
+        last.recovered = self._record.now() - last.end
+        return True
 
     def _all_serve(self, since):
         """Returns whether all nodes have been seen serving after this time."""

@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 from links import between
+from name_server import NameServer, host_name
 
 _INSIDE = "CHAOS_HAS_OWN_NETWORK"
 
@@ -47,6 +48,7 @@ class Network:
     def __init__(self, hosts):
         self._holders = []  # One process per host, which keeps its namespace.
         self._blocked = collections.Counter()  # Link -> number of faults that block it.
+        self.name_server = None  # See use_names().
         self._tables = itertools.count(1000)  # Numbers of routing tables.
         with open("/proc/sys/net/ipv4/conf/all/rp_filter", "w", encoding="ascii") as setting:
             setting.write("0")  # Packets of a bad link come back from another device.
@@ -71,7 +73,12 @@ class Network:
 
     def peer_address(self, host):
         """Returns where other nodes reach the node of the host."""
-        return self.address(host)
+        return host_name(host) if self.name_server else self.address(host)
+
+    def use_names(self, folder):
+        """Starts a DNS server, which keeps its files in the folder. From now on, peer addresses are names."""
+        self.name_server = NameServer(folder, "10.77.0.1",
+                                      {host_name(host): self.address(host) for host in range(len(self._holders))})
 
     def inside(self, host):
         """Returns the words that run a command on the host when they precede it."""
@@ -133,6 +140,8 @@ class Network:
 
     def close(self):
         self.heal()
+        if self.name_server:
+            self.name_server.close()
         for host, holder in enumerate(self._holders):
             holder.communicate()  # The process ends with its input.
             subprocess.run(["ip", "link", "del", f"host{host}"], capture_output=True, check=False)

@@ -11,16 +11,21 @@ import shutil
 import signal
 import struct
 import subprocess
+import threading
 import time
 
+import block_device
+import certificates
 import power
 import usage
+from cgroups import Cgroup
 from client import Client
 from member import Group, Member
 from player import Server
 
 _USER, _PASSWORD = "chaos", "chaos-password"
 _FILLER = "filler"  # A file that occupies the rest of a disk.
+_DEVICE_SIZE = "8g"  # Of a block device, unless Machine.disk is set.
 _ERROR_EXIT = 1  # The exit code of a node that has logged an error and stopped.
 
 
@@ -32,14 +37,24 @@ class Machine:
     descriptors: int = None  # Maximum number of open files of a process.
     disk: str = None  # Size of a separate disk for each node, such as "200m".
     faulty_disk: bool = False  # A disk for Node.lose_unsynced() and Node.set_disk().
+    limited_cpu: bool = False  # A control group in Node.cgroups["cpu"].
+    limited_disk: bool = False  # A block device and a control group for Node.limited_disk().
+    names: bool = False  # The nodes know each other by DNS names.
+    tls: bool = False  # Each node has a certificate for its connections to the others.
+
+    @property
+    def controllers(self):
+        return ["cpu"] * self.limited_cpu + ["io"] * self.limited_disk
 
 
 class Node(Member):
     """One host with its node: the process, its files, and its state as clients and operators see it."""
 
-    def __init__(self, folder, number, network, programs, settings, machine):
+    def __init__(self, folder, number, network, programs, settings, machine, cgroups=None):
+        """`cgroups` maps controllers to the control groups of the cluster."""
         super().__init__(f"n{number}")
         self.number = number
+        self.cgroups = {controller: group.child(self.name) for controller, group in (cgroups or {}).items()}
         self.address = network.address(number)
         self._programs = programs
         self._machine = machine
@@ -47,7 +62,10 @@ class Node(Member):
         self._box = pathlib.Path(folder) / self.name
         self._box.mkdir()
         self._data = self._box / "data"
-        if machine.disk:
+        if machine.limited_disk:
+            self._data.mkdir()
+            block_device.mount(self._box / "image", self._data, machine.disk or _DEVICE_SIZE)
+        elif machine.disk:
             self._data.mkdir()
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={machine.disk}", self.name, self._data],
                            check=True)
@@ -69,11 +87,12 @@ class Node(Member):
             **({"management.tcp.ip": self.address} if network.has_proxies else {}),
             "warren.cluster.listener": f"{self.address}:25672",
             "warren.cluster.address": f"{network.peer_address(number)}:25672",
-            "warren.cluster.secret": "chaos",
+            "warren.cluster.secret": "chaos-secret-of-the-nodes",
             "default_user": _USER,
             "default_pass": _PASSWORD,
             "disk_free_limit.absolute": "1MB",
             "log.console.formatter": "json",
+            **(certificates.issue(folder, self.name) if machine.tls else {}),
             **settings,
         }.items())
         (self._box / "warren.conf").write_text(lines)
@@ -95,6 +114,8 @@ class Node(Member):
         machine = ["setpriv", "--pdeathsig", "KILL"]  # Nodes end with this program, however it ends.
         if self._machine.descriptors:
             machine += ["prlimit", f"--nofile={self._machine.descriptors}"]
+        for group in self.cgroups.values():
+            machine += group.inside()
         preloaded = []
         if self._machine.own_clock:
             preloaded.append("warren-wall-clock.so")
@@ -126,6 +147,26 @@ class Node(Member):
         control = self._disk / "control"
         with open(control, "r+b" if control.exists() else "wb") as file:
             file.write(struct.pack("=qq", int(delay * 1e6), fails))
+
+    @contextlib.contextmanager
+    def limited_disk(self, per_second):
+        """While the block runs, the disk serves this many reads and writes, and little is cached. Requires
+        Machine.limited_disk."""
+        ends, device = threading.Event(), self._data.stat().st_dev
+
+        def drop_cache():
+            while not ends.wait(1):
+                block_device.drop_cache(self._data)
+
+        self.cgroups["io"].limit_requests(device, per_second)
+        dropper = threading.Thread(target=drop_cache, daemon=True)
+        dropper.start()
+        try:
+            yield
+        finally:
+            ends.set()
+            self.cgroups["io"].limit_requests(device, None)
+            dropper.join()
 
     def lose_unsynced(self, random):
         """Removes from the disk of a killed node what was not synced. Returns the number of lost writes."""
@@ -207,7 +248,7 @@ class Node(Member):
 
     def close(self):
         self.stop()
-        if self._machine.disk:
+        if self._machine.disk or self._machine.limited_disk:
             subprocess.run(["umount", "--lazy", self._data], check=False)
 
     def crashed(self):
@@ -218,7 +259,7 @@ class Node(Member):
 
     def serves(self):
         """Returns whether the node is ready for clients, according to its health check."""
-        return self._has_health("/health/ready", 0.3)
+        return self._has_health("/health/ready", 5 if self.cgroups else 0.3)  # A limited node answers late.
 
     def is_live(self):
         """Requests the liveness check up to three times, like Kubernetes."""
@@ -270,6 +311,11 @@ class Node(Member):
                         found.append((_seconds(entry["time"]), entry))
         return found
 
+    def save_log(self, folder):
+        if self._log.exists():
+            folder.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(self._log, folder / f"{self.name}.log")
+
     def last_words(self):
         """Returns the last warnings and errors of the node's log, and its last lines."""
         if not self._log.exists():
@@ -295,8 +341,9 @@ class Cluster(Group):
         hosts = range(first, first + count)
         seeds = {f"cluster_formation.classic_config.nodes.{number}": f"{network.peer_address(host)}:25672"
                  for number, host in enumerate(hosts, 1)}
-        super().__init__([Node(folder, host, network, pathlib.Path(programs), {**seeds, **settings}, machine)
-                          for host in hosts], network)
+        self.cgroups = {controller: Cgroup.create(controller) for controller in machine.controllers}
+        super().__init__([Node(folder, host, network, pathlib.Path(programs), {**seeds, **settings}, machine,
+                               self.cgroups) for host in hosts], network)
 
     def is_redundant(self):
         return all(self.nodes[0].ctl("list_critical_queues", "--member", node.name) == []
@@ -319,6 +366,17 @@ class Cluster(Group):
                              f"term and last index: {logs}")
         return found
 
+    def log_ends(self, queues):
+        first = self.nodes[0]
+        rows = {row["name"]: row for row in first.ctl("list_queues", "name", "type", "missing_members") or []}
+        for queue in queues:
+            if queue not in rows or rows[queue]["missing_members"]:
+                yield queue, None
+            elif rows[queue]["type"] == "quorum":
+                ends = {member["Node Name"]: member["Last Log Index"] if member["Membership"] == "voter" else None
+                        for member in first.ctl("quorum_status", queue) or []}
+                yield queue, ends if all(isinstance(end, int) for end in ends.values()) else None
+
     def leader(self, queue):
         for node in self.nodes:
             rows = node.ctl("list_queues", "name", "leader", patience=2) if node.runs() else None
@@ -333,6 +391,8 @@ class Cluster(Group):
         for node in self.nodes:
             with contextlib.suppress(ProcessLookupError):
                 node.close()
+        for group in self.cgroups.values():
+            group.remove()
 
     def cut(self, *sides):
         """Cuts all links between these groups of nodes. Each group is a list of numbers."""

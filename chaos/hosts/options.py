@@ -74,6 +74,15 @@ class Share(Option):
         return float(value)
 
 
+class Amount(Option):
+    form = "a number above 0"
+
+    def read(self, value):
+        if not isinstance(value, (int, float)) or isinstance(value, bool) or value <= 0:
+            raise ValueError(f"{value!r} is not a number above 0, such as 0.5")
+        return float(value)
+
+
 class Choice(Option):
     """One of a few words, each with its explanation."""
 

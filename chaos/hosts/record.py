@@ -2,6 +2,8 @@
 
 import collections
 import dataclasses
+import itertools
+import math
 import time
 
 BUCKET = 0.5  # Seconds per value of a series.
@@ -18,6 +20,8 @@ class Fault:
     text: str = ""
     fenced: list = dataclasses.field(default_factory=list)  # Seconds until a node stopped serving.
     healed: float = None  # Seconds from the end until all nodes served again.
+    recovered: float = None  # Seconds from the end until the cluster had recovered; see checks/unrecovered.py.
+    unrecovered: str = None  # What the cluster lacked when the time for that was over.
 
 
 Sample = collections.namedtuple("Sample", "amount node moment")
@@ -32,14 +36,14 @@ class Record:
         self.waits = []  # The longest wait for a confirm per bucket.
         self.latencies = collections.Counter()  # Milliseconds -> confirms.
         self.states = collections.defaultdict(list)  # Node -> [(seconds, state)]
-        self.leaders = collections.defaultdict(list)  # Queue -> [(seconds, node)]
+        self.leaders = collections.defaultdict(list)  # Queue -> [(seconds, node or None)]
         self.resources = collections.defaultdict(list)  # (node, name) -> [(seconds, amount)]
         self.faults = []
-        self.gaps = []  # (seconds, begin, queue), for each time without confirms of half a second.
+        self.gaps = []  # (seconds, begin, route), for each time without confirms of half a second.
         # (begin, link) -> seconds, for each time in which a link was reported as running although messages waited and
         # none arrived. None: there are no links.
         self.false_running = None
-        self._last_confirm = {}  # Queue -> time
+        self._last_confirm = {}  # Route -> time. A route is a queue, or a queue and the node of a pinned publisher.
         self._seen = {}  # Node -> when its state was last determined.
 
     def now(self):
@@ -55,34 +59,37 @@ class Record:
         waits = [self.waits[bucket] if bucket < len(self.waits) else 0 for bucket in buckets]
         return [max(wait or BUCKET, _WAIT_MIN) for wait in waits]
 
-    def confirmed(self, queue, waited):
+    def confirmed(self, route, waited):
         now = self.now()
         _add(self.confirms, now, 1)
         _most(self.waits, now, waited)
         self.latencies[round(waited * 1000)] += 1
-        before = self._last_confirm.get(queue, now)
+        before = self._last_confirm.get(route, now)
         if now - before >= BUCKET:
-            self._gap(before, now, queue)
-        self._last_confirm[queue] = now
+            self._gap(before, now, route)
+        self._last_confirm[route] = now
+
+    def is_confirmed_since(self, route, moment):
+        return self._last_confirm.get(route, -1) > moment
 
     def received(self):
         _add(self.deliveries, self.now(), 1)
 
     def publishers_stop(self):
-        """From now on no confirms are expected. Returns the queues that had some."""
+        """From now on no confirms are expected. Returns the routes that had some."""
         now = self.now()
-        for queue, before in self._last_confirm.items():
+        for route, before in self._last_confirm.items():
             if now - before >= BUCKET:
-                self._gap(before, now, queue)
-        queues, self._last_confirm = list(self._last_confirm), {}
-        return queues
+                self._gap(before, now, route)
+        routes, self._last_confirm = list(self._last_confirm), {}
+        return routes
 
-    def publishers_resume(self, queues):
-        """From now on confirms are expected again for these queues. The pause is no gap."""
-        self._last_confirm = dict.fromkeys(queues, self.now())
+    def publishers_resume(self, routes):
+        """From now on confirms are expected again for these routes. The pause is no gap."""
+        self._last_confirm = dict.fromkeys(routes, self.now())
 
-    def _gap(self, begin, end, queue):
-        self.gaps.append((end - begin, begin, queue))
+    def _gap(self, begin, end, route):
+        self.gaps.append((end - begin, begin, route))
         for bucket in range(int(begin / BUCKET), int(end / BUCKET) + 1):
             _most(self.waits, bucket * BUCKET, end - begin)
 
@@ -98,6 +105,23 @@ class Record:
     def latest(self):
         """Returns (state, when it was last seen) for each node."""
         return [(states[-1][1], self._seen[node]) for node, states in list(self.states.items())]
+
+    def leadership(self, elections):
+        """Returns [(seconds, node)] for a queue whose elections are [(seconds, node)]. The node is None while the last
+        elected one is dead or paused. A node that has died leads again only after another election."""
+        changes, elections = [], sorted(elections)
+        for (begin, node), (end, _) in zip(elections, [*elections[1:], (math.inf, None)]):
+            changes.append((begin, node))
+            for (_, before), (moment, state) in itertools.pairwise([(0, None), *self.states.get(node, [])]):
+                if not begin < moment < end:
+                    continue
+                # The monitor can miss a short time in which a node is down.
+                if state == "down" or state == "starting" and before not in (None, "down"):
+                    changes.append((moment, None))
+                    break
+                if "paused" in (before, state):
+                    changes.append((moment, None if state == "paused" else node))
+        return changes
 
     def during(self, moment):
         """Returns the end of a sentence about something that began at this time."""

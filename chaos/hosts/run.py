@@ -4,6 +4,7 @@
   warren-chaos list                    what can be run: scenarios, suites, cases; faults, loads, checks
   warren-chaos run smoke               many faults in 100 seconds
   warren-chaos run partitions hostile  suites
+  warren-chaos run slow-world          recovery with a slow network, DNS, CPU and disk
   warren-chaos run my-test.toml        a scenario of your own; docs/chaos.md describes the format
   warren-chaos show smoke              what a scenario does; also: show partition, show work, show lost
 
@@ -37,7 +38,7 @@ import subjects
 import trial
 from options import seconds
 from reports import comparison, junit, page, text
-from stage import Failed
+from stage import Failed, NotStarted
 
 
 _LEAST = 15  # Seconds with faults that a scenario has at least.
@@ -56,7 +57,8 @@ def parse(arguments):
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
     run = commands.add_parser("run", help="run scenarios, and report",
-                              description="Runs scenarios one after the other. Exits with 1 if one fails.")
+                              description="Runs scenarios one after the other. Exits with 1 if one fails, and otherwise "
+                                          "with 3 if a cluster did not start.")
     run.add_argument("names", nargs="+", metavar="SCENARIO", help="a name from `list`, or a .toml file")
     run.add_argument("--nodes", type=int, metavar="N", help="size of the cluster, instead of the scenario's")
     run.add_argument("--for", type=_duration, metavar="TIME", dest="lasts",
@@ -65,7 +67,7 @@ def parse(arguments):
                      help="repeats the choices of a run: order and targets of faults; default: a new one")
     run.add_argument("--repeat", type=int, default=1, metavar="TIMES", help="run each scenario so often")
     run.add_argument("--report", metavar="FOLDER",
-                     help="write index.html, report.json and junit.xml there")
+                     help="write index.html, report.json, junit.xml and the logs of failed scenarios there")
     run.add_argument("--against", choices=["rabbitmq"],
                      help="run each scenario with RabbitMQ, too, and print a table of both")
     run.add_argument("--within", type=_duration, metavar="TIME",
@@ -109,14 +111,15 @@ def show_one(name):
                 wanted = "nothing, only reported" if default is None else module.BOUND.wanted(default)
                 print(f"\nExpected unless a scenario says otherwise: {wanted}")
             else:
-                extra = scenario.ALL_FAULTS if kind == "faults" else {}
-                print("\n".join(["\nOptions:", *scenario.explain({**module.OPTIONS, **extra})]))
+                known = scenario.options_of_fault(module) if kind == "faults" else module.OPTIONS
+                print("\n".join(["\nOptions:", *scenario.explain(known)]))
             return
     for each in selection.select(name):
         print(f"{each.name}: {each.title}")
         if isinstance(each, scenario.Scenario):
             print(each.about)
-            print(f"  {each.cluster.nodes} nodes, faults for {each.schedule.lasts:g} s, {each.schedule.order}")
+            length = "" if each.schedule.order == "once" else f" for {each.schedule.lasts:g} s,"
+            print(f"  {each.cluster.nodes} nodes, faults{length} {each.schedule.order}")
             for part in each.loads + each.faults:
                 given = ", ".join(f"{key} {value}" for key, value in vars(part.options).items() if value)
                 print(f"  {part.kind}: {given}")
@@ -126,13 +129,13 @@ def show_one(name):
 
 
 def run_case(case, programs):
-    began, trouble, measured = time.time(), None, {}
+    began, trouble, measured, started = time.time(), None, {}, True
     try:
         measured = case.play(programs)
     except Failed as failure:
-        trouble = str(failure)
+        trouble, started = str(failure), not isinstance(failure, NotStarted)
     return {"scenario": case.name, "title": case.title, "about": "", "passed": trouble is None,
-            "trouble": trouble, "subject": "Warren", "verdicts": [], "seconds": time.time() - began,
+            "started": started, "trouble": trouble, "subject": "Warren", "verdicts": [], "seconds": time.time() - began,
             "began": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(began)),
             "figures": {f"{name}.worst": max(values) for name, values in measured.items() if values},
             "measured": measured}
@@ -140,15 +143,18 @@ def run_case(case, programs):
 
 def _supported(found, brokers, options):
     """Returns the scenario with the cluster's size from the command line, and without the faults that one of the
-    brokers does not support."""
+    brokers does not support. Returns None if such a fault is a condition of the whole scenario."""
     if options.nodes:
         found = dataclasses.replace(found, cluster=types.SimpleNamespace(**vars(found.cluster) | {"nodes": options.nodes}))
         if mistakes := scenario.too_small(found):
             raise selection.Unknown(f"{found.name}: {mistakes[0][1]}")
-    missing = {kind for broker in brokers for kind in subjects.unsupported(found, broker, options.hosts)}
-    if missing:
-        print(f"warren-chaos: {found.name}: without {', '.join(sorted(missing))}, which this cluster does not support",
-              file=sys.stderr)
+    missing = {kind: why for broker in brokers for kind, why in subjects.unsupported(found, broker, options.hosts).items()}
+    for condition in found.conditions:
+        if condition.kind in missing:
+            text.say(f"{found.name}: skipped, because {condition.kind} is not supported: {missing[condition.kind]}")
+            return None
+    for kind, why in sorted(missing.items()):
+        print(f"warren-chaos: {found.name}: without {kind}: {why}", file=sys.stderr)
     return dataclasses.replace(found, faults=[fault for fault in found.faults if fault.kind not in missing])
 
 
@@ -158,6 +164,9 @@ def run_scenario(found, broker, options, lasts, seed):
         played.run(lasts, lambda record: print(text.progress(found.name, lasts, record), file=sys.stderr))
         if played.trouble:
             played.trouble += "".join(f"\n--- {node.name}\n{node.last_words()}" for node in cluster.nodes)
+        if options.report and not played.passed:
+            for node in cluster.nodes:
+                node.save_log(pathlib.Path(options.report, "logs", f"{found.name}-{seed}"))
         return played.report()
 
 
@@ -220,7 +229,7 @@ def _play(each, options, lasts):
     seed = random.randrange(1 << 32) if options.seed is None else options.seed
     brokers = ["warren", *([options.against] if options.against else [])]
     supported = _supported(each, brokers, options)
-    for broker in brokers:
+    for broker in brokers if supported else ():
         nodes_given = f" --nodes {options.nodes}" if options.nodes else ""
         yield run_scenario(supported, broker, options, lasts, seed) | {
             "command": f"warren-chaos run {each.name}{nodes_given} --for {lasts:.0f}s --seed {seed}"}
@@ -245,7 +254,13 @@ def run(options):
     text.figures([report for report in reports if report["subject"] != "RabbitMQ"])
     if options.against:
         text.say(comparison.table(reports))
-    return 0 if all(report["passed"] for report in reports if report["subject"] != "RabbitMQ") else 1
+    return exit_code([report for report in reports if report["subject"] != "RabbitMQ"])
+
+
+def exit_code(reports):
+    if any(report["started"] and not report["passed"] for report in reports):
+        return 1
+    return 0 if all(report["started"] for report in reports) else 3
 
 
 def main(arguments):

@@ -19,6 +19,7 @@ FOLDER = pathlib.Path(__file__).resolve().parent / "scenarios"
 _CLUSTER = {
     "nodes": Count(3, "number of nodes that are started", at_least=1),
     "clusters": Count(1, "number of separate clusters that the nodes form; the load 'links' needs two", at_least=1),
+    "tls": Flag(False, "the nodes of Warren use TLS between each other"),
     "settings": Text("", "lines of the nodes' configuration file"),
     "addresses": Texts([], "a running cluster: amqp://user:password@host:port of each node"),
 }
@@ -27,14 +28,20 @@ _SCHEDULE = {
     "weight": Duration(0, "used instead of `lasts` when --within divides its time between scenarios"),
     "calm": Duration(3, "time without a fault between two faults, after all nodes serve again"),
     "order": Choice("in turn", "how the next fault is chosen",
-                    {"in turn": "as they stand in the file", "random": "by the seed"}),
+                    {"in turn": "as they stand in the file", "random": "by the seed",
+                     "once": "as they stand in the file; the run ends after the last one, whatever `lasts` is"}),
+    "start-within": Duration(60, "time in which the cluster must form"),
     "heal-within": Duration(60, "time after a fault in which all nodes must serve again"),
     "drain-within": Duration(60, "time at the end in which all messages must be received"),
 }
 # Options of every fault.
-ALL_FAULTS = {
+_ALL_FAULTS = {
     "together": Flag(False, "injected together with the fault before it in the file"),
     "after": Duration(0, "how much later than that one"),
+}
+# Options of the faults that set IS_CONDITION. Their `inject` yields once.
+_CONDITIONS = {
+    "throughout": Flag(False, "begins before the nodes start, and lasts until all other faults have ended"),
 }
 _PATH = r"(cluster|schedule|expect|load|fault)(\.[1-9]\d*)?\.[a-z-]+"  # In the `set` of a variant.
 _TOP = ("title", "about", "cluster", "schedule", "commands", "load", "fault", "expect", "must-fail", "variant")
@@ -69,6 +76,11 @@ class Scenario:
     @property
     def weight(self):
         return self.schedule.weight or self.schedule.lasts
+
+    @property
+    def conditions(self):
+        """Returns the faults that last throughout the run."""
+        return [fault for fault in self.faults if getattr(fault.options, "throughout", False)]
 
     @property
     def settings(self):
@@ -137,7 +149,7 @@ class _Reader:
                 self.wrong(f"{what}{near(kind, list(known))}", table, index, "kind")
                 continue
             rest = {name: value for name, value in fields.items() if name != "kind"}
-            options = {**(ALL_FAULTS if table == "fault" else {}), **known[kind].OPTIONS}
+            options = options_of_fault(known[kind]) if table == "fault" else known[kind].OPTIONS
             options = self.options(options, rest, f"the {table} '{kind}'", table, index)
             found.append(Part(kind, known[kind], options))
         return found
@@ -173,7 +185,15 @@ class _Reader:
             self.wrong(f"there is no check '{check}'{near(check, list(made.expect))}", "", 0, "must-fail")
         for index, message in too_small(made):
             self.wrong(message, "fault", index)
+        for index, fault in enumerate(made.faults):
+            if fault in made.conditions and getattr(fault.options, "node", "any") != "any":
+                self.wrong("no node is a leader or a follower before the cluster starts; leave out `node` or "
+                           "`throughout`", "fault", index, "node")
         return made
+
+
+def options_of_fault(module):
+    return {**module.OPTIONS, **_ALL_FAULTS, **(_CONDITIONS if getattr(module, "IS_CONDITION", False) else {})}
 
 
 def too_small(scenario):

@@ -19,6 +19,10 @@ class Failed(Exception):
     """The cluster does not behave as the case expects."""
 
 
+class NotStarted(Failed):
+    """The cluster has not formed, so the case was not played."""
+
+
 class Stage:
     def __init__(self, cluster):
         self.cluster = cluster
@@ -45,13 +49,13 @@ class Stage:
         """Waits until all nodes vote, which takes a second or two after they have joined."""
         time.sleep(3)
 
-    def await_that(self, holds, within, what):
+    def await_that(self, holds, within, what, every=_LOOK):
         """Waits until holds() is true. Returns the seconds that this took."""
         begun = time.monotonic()
         while not holds():
             if time.monotonic() - begun > within:
                 raise Failed(f"not reached within {within} s: {what}")
-            time.sleep(_LOOK)
+            time.sleep(every)
         return time.monotonic() - begun
 
     def await_fenced(self, *numbers, within=10):
@@ -134,13 +138,13 @@ def case(nodes, settings=None, machine=Machine()):
             folder = tempfile.mkdtemp(prefix="warren-chaos-")
             network = Network(nodes)
             cluster = Cluster(folder, network, nodes, programs, settings or {}, machine)
-            stage = Stage(cluster)
+            stage, kind_of_failure = Stage(cluster), NotStarted
             try:
                 cluster.start()
                 stage.await_serving(*range(nodes), as_unfenced=False)
                 if nodes > 2:
                     stage.await_votes()
-                stage.began = time.time()
+                stage.began, kind_of_failure = time.time(), Failed
                 play(stage)
                 network.heal()
                 stage.await_serving(*range(nodes), as_unfenced=False)
@@ -148,7 +152,7 @@ def case(nodes, settings=None, machine=Machine()):
             except (Failed, *TROUBLE) as failure:
                 logs = "\n".join(f"--- {node.name}\n{node.last_words()}" for node in cluster.nodes)
                 what = str(failure) if isinstance(failure, Failed) else repr(failure)
-                raise Failed(f"{what}\n{logs}") from None
+                raise kind_of_failure(f"{what}\n{logs}") from None
             finally:
                 for witness in stage.witnesses:
                     witness.publisher.stop()

@@ -4,6 +4,8 @@ import contextlib
 import shutil
 import tempfile
 
+import block_device
+import cgroups
 import rabbitmq
 from external import ExternalCluster
 from network import Network
@@ -27,6 +29,8 @@ def clusters(scenario, broker, options):
         count, needs_fresh = scenario.cluster.nodes, scenario.expect["slowdown"] is not None
         network = (ProxyNetwork if options.hosts == "loopback" else Network)(2 * count if needs_fresh else count)
         stack.callback(network.close)
+        if _needs(scenario)[0].names:
+            network.use_names(folder)
 
         def build(first):
             hosts = range(first, first + count)
@@ -47,7 +51,7 @@ def _warren(scenario, folder, network, hosts, programs):
 
 def _needs(scenario):
     """Returns the machine and the settings that the faults of a scenario need."""
-    machine, settings = {}, {}
+    machine, settings = {"tls": scenario.cluster.tls}, {}
     for fault in scenario.faults:
         machine.update(getattr(fault.module, "MACHINE", {}))
         settings.update(getattr(fault.module, "SETTINGS", {}))
@@ -55,16 +59,25 @@ def _needs(scenario):
 
 
 def unsupported(scenario, broker, hosts):
-    """Returns the faults of a scenario that this cluster does not support."""
+    """Returns {kind: reason} for the faults of a scenario that this cluster does not support."""
+    return {fault.kind: why for fault in scenario.faults if (why := _why_unsupported(fault, scenario, broker, hosts))}
+
+
+def _why_unsupported(fault, scenario, broker, hosts):
     if scenario.cluster.addresses:
-        return [fault.kind for fault in scenario.faults
-                if not set(getattr(fault.module, "COMMANDS", ["?"])) <= set(scenario.commands)]
+        has_commands = set(getattr(fault.module, "COMMANDS", ["?"])) <= set(scenario.commands)
+        return None if has_commands else "[commands] has no commands for it"
+    machine = Machine(**getattr(fault.module, "MACHINE", {}))
+    if broker == "rabbitmq" and (hasattr(fault.module, "MACHINE") or fault.kind in ("damage", "wipe", "leave")):
+        return "it is not available for RabbitMQ"
     if hosts == "loopback":
         # The proxies are between the nodes of a cluster, not between clusters.
         absent = {"partition", "flapping", "delay", "loss", "reset"} if scenario.cluster.clusters > 1 else ()
-        return [fault.kind for fault in scenario.faults
-                if fault.kind in absent or "disk" in getattr(fault.module, "MACHINE", {})]
-    if broker == "rabbitmq":
-        return [fault.kind for fault in scenario.faults if hasattr(fault.module, "MACHINE")
-                or fault.kind in ("damage", "wipe", "leave")]
-    return []
+        if fault.kind in absent or machine.disk or machine.limited_disk or machine.names:
+            return "it needs namespaces"
+    if getattr(fault.options, "shared", False) and scenario.cluster.clusters > 1:
+        return "separate clusters cannot share a limit"
+    for controller in machine.controllers:
+        if why := cgroups.unavailable(controller):
+            return why
+    return block_device.unavailable() if machine.limited_disk else None

@@ -1,5 +1,6 @@
 """Plays one scenario: a cluster, its clients, the faults, and the verdicts."""
 
+import collections
 import contextlib
 import dataclasses
 import subprocess
@@ -7,10 +8,10 @@ import time
 
 import amqp
 import load
+import nemesis
 import plugins
 import turns
 from monitor import Monitor
-from nemesis import Nemesis
 from record import BUCKET, Record, percentile
 from stage import Failed, Stage
 
@@ -42,6 +43,9 @@ class Trial:
         self.rounds = []  # A turns.Round for each pair of turns.
         self.verdicts = []
         self.trouble = None  # Why the run could not be finished.
+        self.started_in = None  # Seconds until the cluster confirmed the first message. None: it never did.
+        self._conditions = []  # Descriptions.
+        self._is_drained = False  # The consumers have had their time to receive all messages.
         self._load = None
 
     @property
@@ -56,25 +60,33 @@ class Trial:
     def passed(self):
         return self.trouble is None and all(verdict.passed for verdict in self.verdicts)
 
+    def lost(self):
+        """Returns the number of lost messages, and examples. The number is None if the run has ended before the
+        consumers could receive everything."""
+        return self.ledger.lost() if self._is_drained else (None, [])
+
     def run(self, duration, on_progress=lambda record: None):
         stage = Stage(self.cluster)
         monitor = None
         rounds, duration = turns.plan(duration) if self._fresh else (0, duration)
         try:
-            _start(self.cluster)
-            self.record = Record()
-            self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record)
-            monitor = Monitor(self.cluster.nodes, self.record, on_progress)
-            monitor.start()
-            self._load.start()
-            queue = self._load.queues[0] if self._load.queues else None
-            stage.await_that(self._load.works, 30, "messages are confirmed")
-            Nemesis(self.scenario, self.cluster, self.record, queue, self.seed).run(duration)
+            with nemesis.conditions(self.scenario, self.cluster, self.seed) as self._conditions:
+                began, patience = time.monotonic(), self.scenario.schedule.start_within
+                _start(self.cluster, patience)
+                self.record = Record()
+                self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record)
+                monitor = Monitor(self.cluster.nodes, self.record, on_progress)
+                monitor.start()
+                self._load.start()
+                stage.await_that(self._load.works, patience, "messages are confirmed")
+                self.started_in = time.monotonic() - began
+                nemesis.Nemesis(self.scenario, self.cluster, self.record, self._load, self.seed).run(duration)
             self.cluster.recover()
             stage.await_serving(*range(len(self.cluster)), as_unfenced=False, within=60)
             if rounds:
                 self._take_turns(rounds)
             self._load.finish(self.scenario.schedule.drain_within)
+            self._is_drained = True
             self.left = self._load.left()
             self.existing = self._load.existing()
             with contextlib.suppress(Failed):
@@ -86,8 +98,9 @@ class Trial:
         finally:
             if monitor is not None:
                 monitor.stop()
-            if self._load is not None:
+            if self.started_in is not None:
                 self._judge()
+            if self._load is not None:
                 self._load.close()
             self._read_leaders()
 
@@ -95,7 +108,7 @@ class Trial:
         self._load.pause()
         with contextlib.closing(load.Load(self.scenario.loads, self._fresh.clusters, Record())) as fresh:
             try:
-                _start(self._fresh)
+                _start(self._fresh, self.scenario.schedule.start_within)
                 fresh.start()
                 Stage(self._fresh).await_that(fresh.works, 30, "messages are confirmed")
             except (Failed, load.Failed) as failure:
@@ -121,28 +134,39 @@ class Trial:
 
     def _read_leaders(self):
         """Finds out from the nodes' logs which node led each queue, and when."""
+        elections = collections.defaultdict(list)
         for node in self.cluster.nodes:
             for at, entry in node.entries(_LEADER):
                 moment = at - self.record.wall
                 if 0 <= moment <= self.record.now() and entry.get("queue", "").startswith("chaos-"):
-                    self.record.leaders[entry["queue"]].append((moment, node.name))
-        for changes in self.record.leaders.values():
-            changes.sort()
+                    elections[entry["queue"]].append((moment, node.name))
+        for queue, each in elections.items():
+            self.record.leaders[queue] = self.record.leadership(each)
 
     def figures(self):
-        """Returns {name: value}, with the unit at the end of the value if there is one."""
-        record, counts = self.record, self.ledger.counts if self._load else {}
+        """Returns {name: value}, with the unit at the end of the value if there is one. A figure that was not measured
+        is left out."""
+        must_recover = self.scenario.expect["unrecovered"] is not None
+        if self.started_in is None:
+            return {"not_started": 1, **({"unrecovered": 1} if must_recover else {})}
+        record, counts = self.record, self.ledger.counts
         fences = [seconds for fault in record.faults for seconds in fault.fenced]
         heals = [fault.healed for fault in record.faults if fault.healed is not None]
         kinds = [fault.kind for fault in record.faults]
         found = {"acknowledged": counts.get("acknowledged", 0), "faults": len(kinds)}
         found.update({f"faults.{kind}": kinds.count(kind) for kind in sorted(set(kinds))})
-        found["lost"] = self.ledger.lost()[0] if self._load else 0
+        if self._is_drained:
+            found["lost"] = self.lost()[0]
         found.update({name: counts.get(name, 0) for name in ("unexpected", "duplicated")})
         if self.has_links:
             found["duplicated"] = counts.get("repeated", 0)
             found["false_running.worst"] = max(record.false_running.values(), default=0.0)
         found["confirm_gap.worst"] = max((gap[0] for gap in record.gaps), default=0.0)
+        if must_recover:
+            found["unrecovered"] = sum(fault.unrecovered is not None for fault in record.faults)
+            found["start"] = self.started_in
+            if recoveries := [fault.recovered for fault in record.faults if fault.recovered is not None]:
+                found["recovery.worst"] = max(recoveries)
         for name, values in (("fence", fences), ("heal", heals)):
             if values:
                 found[f"{name}.p50"], found[f"{name}.p99"] = percentile(values, 0.5), percentile(values, 0.99)
@@ -154,7 +178,8 @@ class Trial:
         return {
             "scenario": self.scenario.name, "title": self.scenario.title, "about": self.scenario.about,
             "seed": self.seed, "passed": self.passed, "trouble": self.trouble,
-            "must_fail": self.scenario.must_fail, "prefix": "links" if self.has_links else "chaos",
+            "started": self.started_in is not None, "conditions": self._conditions, "must_fail": self.scenario.must_fail,
+            "prefix": "slow" if self.scenario.conditions else "links" if self.has_links else "chaos",
             "subject": self.cluster.subject, "nodes": [node.name for node in self.cluster.nodes],
             "began": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(record.wall)),
             "seconds": round(record.now(), 1), "bucket": BUCKET,
@@ -171,12 +196,16 @@ class Trial:
         }
 
 
-def _start(cluster):
+def _start(cluster, patience):
     stage = Stage(cluster)
     cluster.start()
-    stage.await_serving(*range(len(cluster)), as_unfenced=False)
+    try:
+        stage.await_that(lambda: all(node.serves() for node in cluster.nodes), patience, "all nodes serve clients",
+                         every=0.1)
+    except Failed as failure:
+        raise Failed(f"{failure}; {', '.join(f'{node.name} is {node.state()}' for node in cluster.nodes)}") from None
     if len(cluster) > 2:
-        stage.await_that(cluster.is_redundant, 30, "any node can be missed")
+        stage.await_that(cluster.is_redundant, patience, "any node can be missed", every=0.1)
 
 
 def _latency(latencies, share):

@@ -114,7 +114,7 @@ put 755 "$source_root/chaos/hosts/run.py" "$chaos/run.py"
 mkdir -p "$work/$package/usr/bin"
 ln -s ../lib/warren/chaos/run.py "$work/$package/usr/bin/warren-chaos"
 put 644 "$source_root/docs/chaos.md" /usr/share/doc/warren-chaos/chaos.md
-finish net "warren (= $version), python3 (>= 3.11), iproute2, util-linux, libc6, libstdc++6" \
+finish net "warren (= $version), python3 (>= 3.11), iproute2, util-linux, openssl, libc6, libstdc++6" \
   'tests of message brokers under faults' <<'TEXT'
 warren-chaos starts a cluster of Warren or RabbitMQ, or uses a running one, and injects partitions, crashes,
 power failures and other faults while clients publish and consume. At the end it checks every message.

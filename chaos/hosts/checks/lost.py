@@ -6,4 +6,4 @@ BOUND = AtMost(0)
 
 
 def measure(trial):
-    return trial.ledger.lost()
+    return trial.lost()

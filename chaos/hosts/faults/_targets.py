@@ -1,10 +1,11 @@
 """Which nodes a fault affects: an option that many faults have."""
 
-from options import Choice
+from options import Choice, Count
 
 TARGET = Choice("any", "the first node that is affected", {
     "any": "chosen by the seed", "leader": "the node that leads the first queue",
     "follower": "another one than that"})
+NODES = Count(1, "how many are affected at once; 0: all")
 
 
 def order(fault):
@@ -15,6 +16,11 @@ def order(fault):
     if wanted != "any" and (leader := fault.cluster.leader(fault.queue)) is not None:
         numbers.sort(key=lambda number: (number == leader) != (wanted == "leader"))
     return numbers
+
+
+def several(fault):
+    """Returns the numbers of the affected nodes, for a fault with the option `nodes`."""
+    return order(fault)[:fault.options.nodes or None]
 
 
 def names(fault, numbers):

@@ -1,10 +1,13 @@
-"""Packets from and to one node are late."""
+"""Packets from and to some nodes are late."""
 
-from faults._targets import TARGET, names, order
+from faults._targets import NODES, TARGET, names, several
 from options import Duration
+
+IS_CONDITION = True
 
 OPTIONS = {
     "node": TARGET,
+    "nodes": NODES,
     "delay": Duration(0.05, "added to each packet, in each direction"),
     "jitter": Duration(0.02, "the delay varies by up to this time"),
     "lasts": Duration(5, "until packets are in time again"),
@@ -12,8 +15,8 @@ OPTIONS = {
 
 
 def inject(fault):
-    network, (victim, *others) = fault.cluster.network, order(fault)
-    options = fault.options
-    fault.tells(f"{names(fault, [victim])} by {options.delay * 1000:.0f} ms")
-    with network.bad(network.between([victim], others), options.delay, options.jitter):
+    network, victims, options = fault.cluster.network, several(fault), fault.options
+    links = {link for link in network.between(victims, range(len(fault.cluster))) if link[0] != link[1]}
+    fault.tells(f"{names(fault, victims)} by {options.delay * 1000:.0f} ms")
+    with network.bad(links, options.delay, options.jitter):
         yield options.lasts

@@ -1,19 +1,19 @@
 """Kills nodes with SIGKILL, and starts them again."""
 
-from faults._targets import TARGET, names, order
-from options import Count, Duration
+from faults._targets import NODES, TARGET, names, several
+from options import Duration
 
 COMMANDS = ("kill", "start")  # For clusters that are not started by warren-chaos.
 
 OPTIONS = {
     "node": TARGET,
-    "nodes": Count(1, "how many are killed at once; 0: all"),
+    "nodes": NODES,
     "lasts": Duration(2, "until they are started again"),
 }
 
 
 def inject(fault):
-    victims = order(fault)[:fault.options.nodes or None]
+    victims = several(fault)
     fault.tells(names(fault, victims))
     fault.cluster.kill(victims)
     try:

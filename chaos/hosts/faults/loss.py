@@ -3,6 +3,8 @@
 from faults._targets import TARGET, names, order
 from options import Duration, Share
 
+IS_CONDITION = True
+
 OPTIONS = {
     "node": TARGET,
     "share": Share(0.1, "of the packets"),

@@ -59,7 +59,8 @@ def links(shape, nodes, between):
     if shape == "bridge":
         left, right = rest[:len(rest) // 2], rest[len(rest) // 2:]
         return between(left, right), [left, right]
-    return [link for one, other in _ring(nodes) for link in ((one, other), (other, one))], [nodes]
+    # Each node is a group, so that reports show the order.
+    return [link for one, other in _ring(nodes) for link in ((one, other), (other, one))], [[node] for node in nodes]
 
 
 def inject(fault):

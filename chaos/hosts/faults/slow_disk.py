@@ -1,23 +1,26 @@
-"""Each sync of one node's disk takes longer."""
+"""Each sync of some nodes' disks takes longer."""
 
-from faults._targets import TARGET, names, order
+from faults._targets import NODES, TARGET, names, several
 from options import Duration
 
 MACHINE = {"faulty_disk": True}
+IS_CONDITION = True
 
 OPTIONS = {
     "node": TARGET,
+    "nodes": NODES,
     "delay": Duration(0.2, "added to each sync"),
-    "lasts": Duration(5, "until the disk is as fast as before"),
+    "lasts": Duration(5, "until the disks are as fast as before"),
 }
 
 
 def inject(fault):
-    victim = order(fault)[0]
-    node = fault.cluster[victim]
-    fault.tells(f"{names(fault, [victim])} by {fault.options.delay * 1000:.0f} ms")
-    node.set_disk(delay=fault.options.delay)
+    victims = several(fault)
+    fault.tells(f"{names(fault, victims)} by {fault.options.delay * 1000:.0f} ms")
+    for victim in victims:
+        fault.cluster[victim].set_disk(delay=fault.options.delay)
     try:
         yield fault.options.lasts
     finally:
-        node.set_disk()
+        for victim in victims:
+            fault.cluster[victim].set_disk()

@@ -2,12 +2,13 @@
 
 import wire
 from clients import Consumer, Poller, Publisher
-from options import Choice, Count
+from options import Choice, Count, Flag
 
 OPTIONS = {
     "type": Choice("quorum", "type of the queues", {"quorum": "replicated", "classic": "on one node"}),
     "queues": Count(2, "number of queues", at_least=1),
     "publishers": Count(2, "per queue", at_least=1),
+    "pinned": Flag(False, "each publisher stays with one node, and waits for confirms without a limit"),
     "consumers": Count(2, "per queue", at_least=1),
     "rate": Count(1000, "messages per second in all; 0: as fast as they are confirmed"),
     "window": Count(100, "messages that a publisher sends before it waits for confirms", at_least=1),
@@ -30,7 +31,8 @@ async def prepare(site):
         queue = f"{site.prefix}-{number}"
         await site.declare(queue, arguments)
         for each in range(options.publishers):
-            publishers.append(Publisher(site.nodes, number + each, site.ledger, queue, rate, options.window))
+            publishers.append(Publisher(site.nodes, number + each, site.ledger, queue, rate, options.window,
+                                        pinned=options.pinned))
         for each in range(options.consumers):
             polls = options.consume == "poll" or options.consume == "mixed" and each % 2 == 1
             consumer = (Poller(site.nodes, number + each, site.ledger, queue) if polls else

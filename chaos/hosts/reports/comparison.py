@@ -1,5 +1,7 @@
 """Writes the figures of several brokers side by side."""
 
+from reports.text import verdict
+
 _ROWS = (("acknowledged", "messages confirmed"), ("lost", "lost"), ("unexpected", "unexpected"),
          ("duplicated", "duplicated after a certain acknowledgement"), ("faults", "faults"),
          ("confirm_gap.worst", "longest time without confirms"), ("fence.p99", "minority disconnected after, p99"),
@@ -26,5 +28,5 @@ def table(reports):
         for name, text in _ROWS:
             cells = [_show(report["figures"].get(name)) for report in runs]
             lines.append(f"| {text} | {' | '.join(cells)} |")
-        lines.append("| verdict | " + " | ".join("passed" if report["passed"] else "failed" for report in runs) + " |")
+        lines.append("| verdict | " + " | ".join(map(verdict, runs)) + " |")
     return "\n".join(lines)

@@ -1,9 +1,11 @@
 """Writes the results of a run as one HTML page without any other files."""
 
+import collections
 import html
 import pathlib
 
 from reports import timeline
+from reports.text import verdict as verdict_of
 
 _CSS = pathlib.Path(__file__).with_name("page.css")
 
@@ -25,9 +27,13 @@ def _cards(report):
     cards = [("acknowledged", "messages confirmed", f"{figures.get('acknowledged', 0):,}", ""),
              ("faults", "faults injected", f"{figures.get('faults', 0):,}", "")]
     for name, text in (("lost", "messages lost"), ("unexpected", "unexpected"), ("duplicated", "duplicated")):
-        cards.append((name, text, f"{figures.get(name, 0):,}", "bad" if figures.get(name) else "good"))
+        if name in figures:
+            cards.append((name, text, f"{figures[name]:,}", "bad" if figures[name] else "good"))
+        else:
+            cards.append((name, text, "unknown", ""))
     cards.append(("gap", "longest time without confirms", _duration(figures.get("confirm_gap.worst", 0)), ""))
-    for name, text in (("fence.p99", "to disconnect a minority, p99"), ("heal.p99", "to recover, p99")):
+    for name, text in (("fence.p99", "to disconnect a minority, p99"), ("heal.p99", "to recover, p99"),
+                       ("recovery.worst", "until all replicas had caught up, at most")):
         if name in figures:
             cards.append((name, text, _duration(figures[name]), ""))
     return "".join(f'<div class="card {kind}"><b>{value}</b><span>{text}</span></div>'
@@ -63,13 +69,14 @@ def _fault_list(report):
 
 
 def _section(number, report):
-    verdict = "passed" if report["passed"] else "failed"
     parts = [f'<section id="run{number}"><div class="title"><h2>{_text(report["title"])}</h2>'
-             f'<span class="verdict {verdict}">{verdict}</span></div>',
+             f'<span class="verdict {"passed" if report["passed"] else "failed"}">{verdict_of(report)}</span></div>',
              f'<p>{_text(report["about"])}</p>']
+    if report.get("conditions"):
+        parts.append(f'<p>Throughout the run: {_text("; ".join(report["conditions"]))}.</p>')
     if report["trouble"]:
         parts.append(f'<pre>{_text(report["trouble"])}</pre>')
-    if report.get("series"):
+    if report["started"] and report.get("series"):
         parts += [f'<div class="cards">{_cards(report)}</div>', "<h3>Timeline</h3>", timeline.draw(report),
                   _fault_list(report)]
     if report["verdicts"]:
@@ -95,8 +102,8 @@ def _overview(reports):
 
 
 def render(reports):
-    failed = sum(not report["passed"] for report in reports)
-    verdict = f"{failed} of {len(reports)} failed" if failed else "passed"
+    failed = collections.Counter(verdict_of(report) for report in reports if not report["passed"])
+    verdict = ", ".join(f"{count} of {len(reports)} {kind}" for kind, count in failed.items()) or "passed"
     brokers = ", ".join(dict.fromkeys(report["subject"] for report in reports))
     sections = "".join(_section(number, report) for number, report in enumerate(reports))
     return (f'<!doctype html><html lang="en"><meta charset="utf-8"><title>warren-chaos: {verdict}</title>'

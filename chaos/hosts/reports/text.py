@@ -19,43 +19,50 @@ def progress(name, lasts, record):
             f"acknowledged {sum(record.confirms):,}; {recent}")
 
 
+def verdict(report):
+    return "passed" if report["passed"] else "failed" if report["started"] else "not started"
+
+
 def verdicts(report):
-    verdict = "ok" if report["passed"] else "FAILED"
+    if not report["started"]:
+        say(f"{report['scenario']}: NOT STARTED, so nothing was tested\n  {report['trouble']}")
+        return
+    outcome = "ok" if report["passed"] else "FAILED"
     figures = report["figures"]
     measured = ", ".join(f"{name} {value:.2f} s" if isinstance(value, float) else f"{name} {value:,}"
                          for name, value in figures.items() if "." not in name or isinstance(value, float))
-    say(f"{report['scenario']}: {verdict}, {report['seconds']:.1f} s{'; ' * bool(measured)}{measured}")
+    say(f"{report['scenario']}: {outcome}, {report['seconds']:.1f} s{'; ' * bool(measured)}{measured}")
     if report["trouble"]:
         say(f"  {report['trouble']}")
-    for verdict in report["verdicts"]:
-        if not verdict["passed"]:
-            say("\n    ".join([f"  {verdict['check']}: {verdict['measured']}, expected {verdict['wanted']}",
-                                *verdict["examples"]]))
+    for each in report["verdicts"]:
+        if not each["passed"]:
+            say("\n    ".join([f"  {each['check']}: {each['measured']}, expected {each['wanted']}", *each["examples"]]))
 
 
 def figures(reports):
     """Prints figures over all runs, for tables of results."""
     runs = [report for report in reports if "counts" in report and not report["must_fail"]]
     played = [report for report in reports if "measured" in report and not report["scenario"].startswith("planted/")]
-    totals, worst, times = {}, 0.0, {}
+    totals, worst, times = {}, {}, {}
     for report in runs:
+        group = "slow" if report["prefix"] == "slow" else "chaos"  # Times in a slow world are not comparable.
         for name, value in report["figures"].items():
             if isinstance(value, int):
                 name = f"{report['prefix']}.{name}"
                 totals[name] = totals.get(name, 0) + value
-        worst = max(worst, report["figures"]["confirm_gap.worst"])
+            elif name.endswith(".worst") or name == "start":
+                name = f"{'links' if name == 'false_running.worst' else group}.{name.removesuffix('.worst')}.worst"
+                worst[name] = max(worst.get(name, 0), value)
         for fault in report["faults"]:
-            times.setdefault("fence", []).extend(fault["fenced"])
-            times.setdefault("heal", []).extend([fault["healed"]] if fault["healed"] is not None else [])
+            times.setdefault(f"{group}.fence", []).extend(fault["fenced"])
+            times.setdefault(f"{group}.heal", []).extend([fault["healed"]] if fault["healed"] is not None else [])
     for name, value in totals.items():
         say(f"figure {name} {value}")
-    if runs:
-        say(f"figure chaos.confirm_gap.worst {worst:.3f} s")
-    if claims := [report["figures"]["false_running.worst"] for report in runs if report["prefix"] == "links"]:
-        say(f"figure links.false_running.worst {max(claims):.3f} s")
+    for name, value in worst.items():
+        say(f"figure {name} {value:.3f} s")
     for name, values in times.items():
         for share in (50, 99) if values else ():
-            say(f"figure chaos.{name}.p{share} {percentile(values, share / 100):.3f} s")
+            say(f"figure {name}.p{share} {percentile(values, share / 100):.3f} s")
     if played:
         say(f"figure partition.cases {len(played)}")
         say(f"figure partition.failed {sum(not report['passed'] for report in played)}")

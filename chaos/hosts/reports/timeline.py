@@ -105,6 +105,8 @@ def _leaders(drawing, report, queues_max=4):
     for queue in queues[:queues_max]:
         drawing.label(queue.removeprefix("chaos-"))
         for begin, end, node in _spans(report["leaders"][queue], report["seconds"]):
+            if node is None:
+                continue
             number = report["nodes"].index(node) % 7
             drawing.bar(begin, end, f"leader leader{number}", f"{node} leads {queue} from {clock(begin)} on", node)
         drawing.next_lane()
