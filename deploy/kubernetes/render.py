@@ -5,6 +5,7 @@ usage: render.py HELM [FOLDER]      FOLDER: where to write; deploy/kubernetes by
 """
 
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -19,15 +20,13 @@ _SETTINGS = ["auth.existingPasswordSecret=warren-default-user", "auth.existingSe
 
 def _documents(helm):
     settings = [word for setting in _SETTINGS for word in ("--set", setting)]
-    text = subprocess.run([helm, "template", "warren", str(_CHART), *settings], check=True,
+    text = subprocess.run([helm, "template", "warren", str(_CHART), "--no-hooks", *settings], check=True,
                           capture_output=True, text=True).stdout
+    text = re.sub(r"warren-config-\w+", "warren-config", text)  # Kustomize appends a hash of its own.
     for document in text.split("\n---\n"):
         lines = [line for line in document.removeprefix("---\n").split("\n")
                  if not line.startswith("# Source: ")
-                 # Only Helm needs these lines. Kustomize adds labels and replaces pods in another way.
-                 and "app.kubernetes.io/managed-by" not in line and "checksum/config" not in line
-                 and "# Pods are replaced, one after the other" not in line
-                 and not (line == "      annotations:")]
+                 and "app.kubernetes.io/managed-by" not in line]
         yield "\n".join(lines).strip() + "\n"
 
 
@@ -40,7 +39,7 @@ def main(helm, folder=_HERE):
         described = yaml.safe_load(document)
         if described is None:
             continue
-        if described["kind"] == "ConfigMap":
+        if described["metadata"]["name"] == "warren-config":
             for name, text in described["data"].items():
                 (base / name).write_text(text)
         elif described["apiVersion"].startswith("monitoring."):

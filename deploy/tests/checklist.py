@@ -15,6 +15,7 @@ def item_01_pods_start_in_parallel(pods):
 
 def item_02_pods_find_each_other_before_they_are_ready(pods):
     assert pods.headless["spec"]["publishNotReadyAddresses"] is True
+    assert pods.one("Service", "warren-0")["spec"]["publishNotReadyAddresses"] is True
     assert pods.set["serviceName"] == pods.headless["metadata"]["name"]
 
 
@@ -51,15 +52,9 @@ def item_08_a_pod_stops_when_queues_can_do_without_it(pods):
     assert command[:2] == ["warrenctl", "prepare_to_stop"]
 
 
-def item_09_the_wait_can_be_ended(pods):
-    command = pods.node["lifecycle"]["preStop"]["exec"]["command"]
-    path = command[command.index("--unless-file") + 1]
-    mounts = {mount["name"]: mount["mountPath"] for mount in pods.node["volumeMounts"]}
-    volume = next(each for each in pods.pod["volumes"] if each["name"] == "pod-info")
-    item = volume["downwardAPI"]["items"][0]
-    assert path == f"{mounts['pod-info']}/{item['path']}"
-    assert "warren/stop-now" in item["fieldRef"]["fieldPath"]
-    assert "warren/stop-now=yes" in (DEPLOY.parent / "docs" / "kubernetes.md").read_text()
+def item_09_clients_do_not_reach_the_metrics(pods):
+    """The metrics need no login, and the service for clients may be a load balancer."""
+    assert "prometheus" not in [port["targetPort"] for port in pods.one("Service", "warren")["spec"]["ports"]]
 
 
 def item_10_the_wait_is_not_cut_short(pods):
@@ -165,15 +160,18 @@ def item_25_a_minority_serves_nobody(pods):
     assert "cluster_partition_handling = pause_minority" in pods.settings
 
 
-def item_26_nodes_are_found_by_names_that_are_looked_up_again(pods):
-    """A node that joins resolves the names again until a node answers: see PresentSeeds."""
+def item_26_a_node_keeps_its_address_when_its_pod_is_replaced(pods):
     address = next(each for each in pods.node["env"] if each["name"].endswith("CLUSTER__ADDRESS"))["value"]
-    assert address == f"$(WARREN_NODE_NAME).{pods.headless['metadata']['name']}.$(POD_NAMESPACE).svc:25672"
+    assert address == "$(WARREN_NODE_NAME):25672"
+    for ordinal in range(pods.set["replicas"]):
+        service = pods.one("Service", f"warren-{ordinal}")["spec"]
+        assert service["selector"] == {"statefulset.kubernetes.io/pod-name": f"warren-{ordinal}"}
+        assert "clusterIP" not in service
 
 
 def item_27_scaling_is_explained(_pods):
     page = (DEPLOY.parent / "docs" / "kubernetes.md").read_text().split("## Scale down")[1]
-    steps = [page.index(word) for word in ("warrenctl evacuate", "--replicas=4", "forget_cluster_node", "delete pvc")]
+    steps = [page.index(word) for word in ("warrenctl evacuate", "replicaCount=4", "forget_cluster_node", "delete pvc")]
     assert steps == sorted(steps)
 
 

@@ -27,18 +27,13 @@ class Container:
 
     def __init__(self, name, names, network, host, folder, neighbours):
         self.name, self.names = name, names
-        self._network = network
-        self.move(host)
+        self.address, self._namespace = network.address(host), network.namespace(host)
         self.folder = pathlib.Path(folder, name)
         self.folder.mkdir(parents=True, exist_ok=True)
         self.runs = False
         self._neighbours = neighbours
         self._container = f"warren-deploy-{name}"
         neighbours.append(self)
-
-    def move(self, host):
-        """Chooses the host of the next start."""
-        self.address, self._namespace = self._network.address(host), self._network.namespace(host)
 
     def _write_hosts(self):
         """Writes the names of this host and of all running neighbours. Overwrites the existing file, because the
@@ -79,10 +74,6 @@ class Container:
             return answer.read().decode()
         finally:
             connection.close()
-
-    def wait(self, seconds=300):
-        """Returns the exit code when the container has ended."""
-        return int(podman("wait", self._container, seconds=seconds))
 
     def stop(self, grace):
         """Sends SIGTERM, and after `grace` seconds SIGKILL."""

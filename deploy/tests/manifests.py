@@ -31,7 +31,7 @@ HELM_VALUES = {
                "image.pullSecrets={one,two}", "podAntiAffinityPreset=soft", "priorityClassName=high",
                "podLabels.team=a", "podAnnotations.note=b", "nodeSelector.disk=ssd", "service.type=LoadBalancer",
                "livenessProbe.enabled=false", "fullnameOverride=rabbit", "networkPolicy.clients[0].podSelector.matchLabels.app=shop",
-               "extraEnvVars[0].name=A", "extraEnvVars[0].value=b"],
+               "clustering.timeoutFactor=4", "extraEnvVars[0].name=A", "extraEnvVars[0].value=b"],
 }
 
 
@@ -75,9 +75,14 @@ def all_sets(helm, kubectl):
     return sets
 
 
-def new_secrets():
-    """Returns the secrets that the overlays need."""
-    return objects_of([DEPLOY / "kubernetes" / "new-secrets"])
+def check_size_hints(sets):
+    """Checks that each set of pods tells its nodes how many they are."""
+    for name, objects in sets.items():
+        pods = Manifests(objects)
+        if pods.all("StatefulSet"):
+            hint = next(each for each in pods.node["env"] if each["name"].endswith("TARGET_CLUSTER_SIZE_HINT"))
+            source = hint["valueFrom"]["configMapKeyRef"]
+            assert pods.one("ConfigMap", source["name"])["data"][source["key"]] == str(pods.set["replicas"]), name
 
 
 def check_base(helm, folder):
@@ -128,7 +133,8 @@ class Manifests:
     @property
     def settings(self):
         """The text of all configuration files."""
-        return "".join(text for config in self.all("ConfigMap") for text in config["data"].values())
+        return "".join(text for config in self.all("ConfigMap") if "-config-" in config["metadata"]["name"]
+                       for text in config["data"].values())
 
     @property
     def headless(self):

@@ -6,14 +6,15 @@ import tempfile
 
 import yaml
 
+import kubernetes
 import network
 from client import Client
 from compose import Project
 from containers import await_that
+from load import Load
 from manifests import Manifests
 from player import Server
-from pods import StatefulSet
-from witness import Witness, ask, publish
+from witness import ask, publish
 
 _FILES = pathlib.Path(__file__).with_name("rabbitmq")
 _DURABLE = {"queue": "kept", "durable": True, "arguments": {}}
@@ -41,32 +42,54 @@ def _play_compose(folder, hosts, image):
         assert (project.volume("rabbitmq-log") / "rabbit.log").stat().st_size > 0
 
 
-def _play_set(file, claim, folder, hosts, image):
-    """The pods of a StatefulSet become one cluster. Their data is on the volume of `claim`."""
-    objects = [each for each in yaml.safe_load_all((_FILES / file).read_text()) if each]
-    pods = StatefulSet(Manifests(objects), hosts, folder, image, user=("shop", "secret"))
-    try:
-        pods.scale(3)
-        assert list(pods.members().values()) == [True] * 3, pods.members()
-        assert (pods.folder / pods.pods[0].name / claim / "warren" / "identity").exists(), "the data is not on the volume"
-        witness = Witness([pods], "kept")
-        witness.start()
-        await_that(lambda: witness.count() > 0, 20, "a message is confirmed")
-        pods.update(image)
-        assert not witness.judge(), "messages are lost"
-    except BaseException as failure:
-        logs = "".join(f"\n--- {pod.name}\n{pod.log()}" for pod in pods.pods.values())
-        raise AssertionError(f"{failure!r}{logs}") from failure
-    finally:
-        pods.close()
-
-
-def play(image):
-    folder, hosts = tempfile.mkdtemp(prefix="warren-rabbitmq-"), network.Network(3)
+def play_compose(image):
+    folder, hosts = tempfile.mkdtemp(prefix="warren-rabbitmq-"), network.Network(1)
     try:
         _play_compose(folder, hosts, image)
-        _play_set("statefulset.yaml", "data", folder, hosts, image)
-        _play_set("operator.yaml", "persistence", folder, hosts, image)
     finally:
         hosts.close()
         shutil.rmtree(folder, ignore_errors=True)
+
+
+def _objects(file):
+    """Returns the objects of a file with Warren's image and more frequent probes, and a service for the load."""
+    text = (_FILES / file).read_text().replace("rabbitmq:4-management", "warren:0.1.0")
+    found = Manifests([each for each in yaml.safe_load_all(text) if each])
+    for probe in found.node.keys() & {"startupProbe", "readinessProbe"}:
+        found.node[probe].update(initialDelaySeconds=0, periodSeconds=3)
+    return [*found.objects, {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "clients"},
+                             "spec": {"selector": found.set["selector"]["matchLabels"], "ports": [{"port": 5672}]}}]
+
+
+def _play_set(pods, file):
+    """The pods become one cluster, and keep their messages when all of them are replaced."""
+    def is_one_cluster():
+        try:
+            return all(list(pods.members(name).values()) == [True] * 3 for name in pods.pods())
+        except AssertionError:  # A pod passes these readiness probes before it has joined.
+            return False
+
+    pods.apply(_objects(file))
+    pods.await_pods()
+    kubernetes.await_that(is_one_cluster, 300, "the pods are one cluster")
+    pods.shell(f"kubectl exec {pods.name}-0 -- test -e /var/lib/rabbitmq/mnesia/warren/identity")  # On the volume.
+    with Load(pods.get("services/clients")["spec"]["clusterIP"], ("shop", "secret")) as load:
+        load.await_confirms()
+        pods.shell(f"kubectl rollout restart statefulset {pods.name}")
+        pods.await_pods(600)
+        kubernetes.await_that(is_one_cluster, 300, "the new pods are one cluster")
+        load.await_confirms()
+        assert load.lost_at_last() == 0, "messages are lost"
+
+
+def rabbitmq_statefulset(cluster, watched):
+    """The pods start one after the other, and have no hint of their number."""
+    _play_set(watched(kubernetes.Namespace(cluster, "tutorial", "rabbitmq", "baseline")), "statefulset.yaml")
+
+
+def rabbitmq_operator(cluster, watched):
+    """The pods of RabbitMQ's cluster operator, and the command that it runs in them to reconcile plugins."""
+    pods = watched(kubernetes.Namespace(cluster, "operator", "shop-server", "baseline"))
+    _play_set(pods, "operator.yaml")
+    said = pods.shell("kubectl exec shop-server-0 -- rabbitmq-plugins set rabbitmq_management rabbitmq_stream")
+    assert "rabbitmq_stream" in said, said

@@ -16,12 +16,12 @@ _ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(_ROOT / "tests" / "amqp_scenarios"), str(_ROOT / "chaos" / "hosts")]
 # pylint: disable=wrong-import-position
 import checklist
-import cluster
 import documents
 import image
 import library
 import manifests
 import network
+import on_kubernetes
 import packages
 import rabbitmq_files
 import three_nodes
@@ -40,6 +40,7 @@ def test_manifests(options):
                    check=True)
     manifests.check_base(helm, folder)
     manifests.check_values(helm)
+    manifests.check_size_hints(sets)
     passed = {}
     for source in ("overlay tls", "helm, production"):
         passed[source] = 0
@@ -55,8 +56,8 @@ def test_manifests(options):
 
 
 def test_rabbitmq(options):
-    """A compose file and a StatefulSet that were written for RabbitMQ's image."""
-    rabbitmq_files.play(image.build(options))
+    """A compose file that was written for RabbitMQ's image."""
+    rabbitmq_files.play_compose(image.build(options))
     return {}
 
 
@@ -66,32 +67,48 @@ def test_compose(options):
     return {}
 
 
-def test_cluster(options):
-    """Three pods, from the overlay for production."""
-    name, older = image.build(options), image.build_older(options)
-    tools = options.tools / "bin"
-    objects = manifests.from_overlay(tools / "kubectl", "production") + manifests.new_secrets()
-    return cluster.play(objects, older, name, tools)
-
-
 PARTS = {"manifests": test_manifests, "packages": packages.test, "library": library.test, "image": image.test,
-         "rabbitmq": test_rabbitmq, "compose": test_compose, "cluster": test_cluster}
-_WITH_HOSTS = {"image", "rabbitmq", "compose", "cluster"}  # Parts that need a network of their own.
+         "rabbitmq": test_rabbitmq, "compose": test_compose, "kubernetes": on_kubernetes.test}
+_WITH_HOSTS = {"image", "rabbitmq", "compose"}  # Parts that need a network of their own.
 
 
-def main():
+def _options():
     parser = argparse.ArgumentParser(prog="./dev deploy test", description=__doc__)
     parser.add_argument("--tools", type=pathlib.Path, required=True, help="the folder with node_modules, bin/helm and bin/kubectl")
     parser.add_argument("--packages", type=pathlib.Path, required=True, help="the folder with the Debian packages")
     parser.add_argument("--folder", type=pathlib.Path, required=True, help="where to write")
+    parser.add_argument("--kubernetes", type=pathlib.Path, required=True, help="the folder with the programs of Kubernetes")
+    parser.add_argument("--steps", type=lambda text: text.split(","), metavar="STEP,...",
+                        help=f"only these steps of the part kubernetes: {', '.join(on_kubernetes.STEPS)}")
+    parser.add_argument("--keep", action="store_true", help="leave Kubernetes running, for ./dev deploy run")
+    parser.add_argument("--up", action="store_true", help="run no test, but start Kubernetes and install the chart")
     parser.add_argument("parts", nargs="*", metavar="PART", help=", ".join(PARTS))
-    options = parser.parse_args()
+    options = parser.parse_intermixed_args()
     unknown = set(options.parts) - PARTS.keys()
     if unknown:
         parser.error(f"there is no part {', '.join(unknown)}; there are {', '.join(PARTS)}")
+    if unknown := set(options.steps or ()) - set(on_kubernetes.STEPS):
+        parser.error(f"there is no step {', '.join(unknown)}; there are {', '.join(on_kubernetes.STEPS)}")
+    if options.steps and not options.parts:
+        options.parts = ["kubernetes"]
     options.folder.mkdir(parents=True, exist_ok=True)
-    for name in ("tools", "packages", "folder"):  # Programs are started in other folders.
+    for name in ("tools", "packages", "folder", "kubernetes"):  # Programs are started in other folders.
         setattr(options, name, getattr(options, name).resolve())
+    return options
+
+
+def _up(options):
+    try:
+        on_kubernetes.up(options)
+    except (Skipped, AssertionError) as reason:
+        return f"error: Kubernetes with Warren did not start: {reason}"
+    return 0
+
+
+def main():
+    options = _options()
+    if options.up:
+        return _up(options)
     _enter_own_network(options)
     failed = is_incomplete = False
     for name in options.parts or PARTS:

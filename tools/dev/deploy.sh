@@ -44,18 +44,24 @@ command_package() {
 
 deploy_help() {
   cat <<'HELP'
-usage: ./dev deploy test [PART...]
-       ./dev deploy render
+usage: ./dev deploy test [PART...] [--steps STEP,...] [--keep]
+       ./dev deploy up | down | run COMMAND... | render
 
 test    tests all parts of deploy/ and runs the commands of its manuals. Or only these parts:
-          manifests  checks the Helm chart and the Kubernetes overlays with schemas and a checklist
-          packages   installs, upgrades and removes the Debian packages in a folder
-          library    builds an example with the package libwarren-dev
-          image      builds the container image, and runs it like RabbitMQ's image
-          rabbitmq   starts a compose file and a StatefulSet that were written for RabbitMQ's image
-          compose    starts deploy/compose without Grafana, and checks its configuration files
-          cluster    starts, upgrades and scales three pods from the manifests under load and with faults
+          manifests   checks the Helm chart and the Kubernetes overlays with schemas and a checklist
+          packages    installs, upgrades and removes the Debian packages in a folder
+          library     builds an example with the package libwarren-dev
+          image       builds the container image, and runs it like RabbitMQ's image
+          rabbitmq    starts a compose file that was written for RabbitMQ's image
+          compose     starts deploy/compose without Grafana, and checks its configuration files
+          kubernetes  on a real Kubernetes: installs, upgrades and scales the chart under load and with faults, and
+                      starts the overlays and manifests that were written for RabbitMQ.
+                      --steps: only these steps, such as scale,drain. --keep: leave Kubernetes running
         Tests that this machine does not support are skipped with a message.
+up      starts a real Kubernetes with five hosts on this machine, and installs the chart. Needs root, micromamba, and
+        cgroups of version 1
+run     runs a command, such as kubectl, helm or bash, in the network of that Kubernetes
+down    ends that Kubernetes
 render  regenerates the kustomize base after a change of the chart
 HELP
 }
@@ -84,26 +90,49 @@ deploy_tools() {
   cp "$sources/package-lock.json" "$folder/.installed"
 }
 
+# Installs Kubernetes into FOLDER. Debian 12 does not have it. Without micromamba, the tests skip it.
+kubernetes_programs() {
+  local -a wanted=(kubernetes-{server,node,client}=1.34.3 kubernetes-helm=4 etcd coredns)
+  if [[ $(cat "$1/.installed" 2>/dev/null) == "${wanted[*]}" ]]; then return; fi
+  if ! command -v micromamba >/dev/null; then
+    say "there is no micromamba, which installs Kubernetes from conda-forge"
+    return
+  fi
+  rm -rf "$1"
+  quietly conda-kubernetes micromamba create --yes --prefix "$1" --override-channels --channel conda-forge "${wanted[@]}" ||
+    fail "micromamba could not install Kubernetes; see the errors above"
+  echo "${wanted[*]}" >"$1/.installed"
+}
+
 command_deploy() {
-  local action=${1:-help}
+  local action=${1:-help} folder="$root/build/deploy"
+  local programs="$folder/kubernetes-programs"
   shift || true
   case $action in
     test | render) ;;
+    up) set -- --up kubernetes ;;
+    run | down)
+      if [[ $action == run && $# == 0 ]]; then fail "run needs a command" "For example: ./dev deploy run kubectl get pods"; fi
+      PATH="$programs/bin:$PATH" exec "$root/deploy/local/cluster" "$action" "$folder/kubernetes" "$@"
+      ;;
     help | -h | --help) deploy_help && return ;;
     *) fail "unknown action '$action'" "To list the actions: ./dev deploy --help" ;;
   esac
   ensure_installed python3-yaml
   deploy_tools
-  local tools="$root/build/deploy/tools"
   if [[ $action == render ]]; then
-    "$root/deploy/kubernetes/render.py" "$tools/bin/helm"
+    "$root/deploy/kubernetes/render.py" "$folder/tools/bin/helm"
     return
+  fi
+  if [[ $# == 0 || $* == *kubernetes* || $* == *--* ]]; then
+    ensure_installed containerd containernetworking-plugins iptables procps
+    kubernetes_programs "$programs"
   fi
   if [[ $* != manifests ]]; then
     ensure_installed mmdebstrap podman runc catatonit iproute2 openssl
     command_package >/dev/null
   fi
   # Debian's Python has the required modules.
-  exec /usr/bin/python3 "$root/deploy/tests/run.py" --tools "$tools" --packages "$root/build/dist" \
-    --folder "$root/build/deploy" "$@"
+  exec /usr/bin/python3 "$root/deploy/tests/run.py" --tools "$folder/tools" --packages "$root/build/dist" \
+    --kubernetes "$programs/bin" --folder "$folder" "$@"
 }

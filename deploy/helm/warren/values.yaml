@@ -37,10 +37,14 @@ auth:
     # A secret with the keys tls.crt, tls.key and ca.crt. If set, connections between nodes use TLS. The certificate
     # must be valid for the names of all pods: warren-0, warren-1, ...
     peerSecret: ""
+    # To add peerSecret to a running cluster, upgrade three times: with accept, with connect, and with require.
+    peerMode: require
 
 clustering:
   # What a node does when it cannot reach a majority: pause_minority, autoheal or ignore. See docs/clusters.md.
   partitionHandling: pause_minority
+  # For slow networks: multiplies the times of the failure detector and of the leases. A failover takes as much longer.
+  timeoutFactor: 1
 
 # Lines to add to the configuration, in the syntax of rabbitmq.conf.
 extraConfiguration: ""
@@ -60,7 +64,7 @@ persistence:
   enabled: true
   storageClass: ""   # Use a class with SSDs and allowVolumeExpansion. Empty: the cluster's default class.
   accessModes: [ReadWriteOnce]
-  size: 8Gi
+  size: 8Gi          # To change it later: docs/kubernetes.md
   annotations: {}
 persistentVolumeClaimRetentionPolicy:
   whenDeleted: Retain
@@ -69,11 +73,15 @@ persistentVolumeClaimRetentionPolicy:
 resources:
   requests: {cpu: "1", memory: 1Gi}
   limits: {memory: 1Gi}
+# For the pods that check the configuration before an upgrade, and the cluster in `helm test`.
+hookResources:
+  requests: {cpu: 100m, memory: 128Mi}
+  limits: {memory: 128Mi}
 
 service:
   type: ClusterIP
   annotations: {}
-  ports: {amqp: 5672, amqpTls: 5671, manager: 15672, managerTls: 15671, metrics: 15692}
+  ports: {amqp: 5672, amqpTls: 5671, manager: 15672, managerTls: 15671}
 
 # For the web UI and the HTTP API.
 ingress:
@@ -115,8 +123,8 @@ containerSecurityContext:
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
 
-startupProbe: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 30}
-readinessProbe: {periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 3}
+startupProbe: {periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 300}
+readinessProbe: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3}
 # Fails only if an event loop hangs; never because other nodes are missing.
 livenessProbe: {enabled: true, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
 

@@ -51,7 +51,20 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
 automountServiceAccountToken: false
 ---
-# For clients.
+# The number of nodes that must answer before a cluster is created. It is apart from the configuration, so that scaling
+# restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: warren-size
+  labels:
+    app.kubernetes.io/name: warren
+    app.kubernetes.io/instance: warren
+    app.kubernetes.io/version: "0.1.0"
+data:
+  nodes: "3"
+---
+# For clients. The port of the metrics is not here, because it needs no login.
 apiVersion: v1
 kind: Service
 metadata:
@@ -68,9 +81,8 @@ spec:
   ports:
     - {name: amqp, port: 5672, targetPort: amqp, appProtocol: amqp}
     - {name: management, port: 15672, targetPort: management, appProtocol: http}
-    - {name: prometheus, port: 15692, targetPort: prometheus, appProtocol: http}
 ---
-# For nodes: gives each pod a DNS name. Pods need the names of other pods before they are ready.
+# For Prometheus, and for clients that need a certain pod: warren-0.warren-nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -87,8 +99,75 @@ spec:
     app.kubernetes.io/name: warren
     app.kubernetes.io/instance: warren
   ports:
-    - {name: cluster, port: 25672, targetPort: cluster}
     - {name: prometheus, port: 15692, targetPort: prometheus}
+---
+# For nodes: a service for each pod. Its name and its address exist before the pod, and remain when the pod is replaced.
+# DNS would repeat "no such name", or the address of the last pod, for 30 s. There are at least five of these services,
+# so that scaling between three and five pods needs no others.
+apiVersion: v1
+kind: Service
+metadata:
+  name: warren-0
+  labels:
+    app.kubernetes.io/name: warren
+    app.kubernetes.io/instance: warren
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: warren-0}
+  ports: [{name: cluster, port: 25672, targetPort: cluster}]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: warren-1
+  labels:
+    app.kubernetes.io/name: warren
+    app.kubernetes.io/instance: warren
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: warren-1}
+  ports: [{name: cluster, port: 25672, targetPort: cluster}]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: warren-2
+  labels:
+    app.kubernetes.io/name: warren
+    app.kubernetes.io/instance: warren
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: warren-2}
+  ports: [{name: cluster, port: 25672, targetPort: cluster}]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: warren-3
+  labels:
+    app.kubernetes.io/name: warren
+    app.kubernetes.io/instance: warren
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: warren-3}
+  ports: [{name: cluster, port: 25672, targetPort: cluster}]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: warren-4
+  labels:
+    app.kubernetes.io/name: warren
+    app.kubernetes.io/instance: warren
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: warren-4}
+  ports: [{name: cluster, port: 25672, targetPort: cluster}]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -122,10 +201,10 @@ spec:
         app.kubernetes.io/instance: warren
     spec:
       serviceAccountName: warren
+      terminationGracePeriodSeconds: 604800
       automountServiceAccountToken: false
       # Otherwise a service named warren creates variables such as WARREN_PORT, which Warren reads as settings.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 604800
       securityContext:
         fsGroup: 999
         fsGroupChangePolicy: OnRootMismatch
@@ -171,11 +250,14 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: WARREN_NODE_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # The pod's own service. The first search domain completes the name, so one DNS lookup is enough.
             - name: WARREN_WARREN__CLUSTER__ADDRESS
-              value: $(WARREN_NODE_NAME).warren-nodes.$(POD_NAMESPACE).svc:25672
+              value: $(WARREN_NODE_NAME):25672
             # Pods have this label since Kubernetes 1.35. With older versions the value is empty.
             - name: WARREN_WARREN__CLUSTER__ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            - name: WARREN_CLUSTER_FORMATION__TARGET_CLUSTER_SIZE_HINT
+              valueFrom: {configMapKeyRef: {name: warren-size, key: nodes}}
           ports:
             - {name: amqp, containerPort: 5672}
             - {name: management, containerPort: 15672}
@@ -184,15 +266,15 @@ spec:
           # The node also answers while it recovers its data, so a long recovery does not cause a restart.
           startupProbe:
             httpGet: {path: /health/live, port: prometheus}
-            failureThreshold: 30
-            periodSeconds: 10
+            failureThreshold: 300
+            periodSeconds: 1
             timeoutSeconds: 5
           # Fails while the node starts, is drained, or cannot reach a majority. The AMQP port is not suitable for
           # this probe: it accepts connections before the node serves them.
           readinessProbe:
             httpGet: {path: /health/ready, port: prometheus}
             failureThreshold: 3
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
           livenessProbe:
             httpGet: {path: /health/live, port: prometheus}
@@ -203,12 +285,11 @@ spec:
             preStop:
               exec:
                 # Waits until queues keep their majority without this node. The log shows why it waits
-                # (node.waits_to_stop). To stop the node immediately: kubectl label pod POD warren/stop-now=yes
-                command: [warrenctl, prepare_to_stop, --unless-file, /etc/pod-info/stop-now]
+                # (node.waits_to_stop). To stop the node immediately: kubectl exec POD -- warrenctl stop_waiting
+                command: [warrenctl, prepare_to_stop]
           volumeMounts:
             - {name: data, mountPath: /var/lib/rabbitmq}
             - {name: config, mountPath: /etc/warren/conf.d, readOnly: true}
-            - {name: pod-info, mountPath: /etc/pod-info, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
@@ -222,10 +303,6 @@ spec:
               - secret:
                   name: warren-cluster
                   items: [{key: rabbitmq-erlang-cookie, path: cluster-secret}]
-        - name: pod-info
-          downwardAPI:
-            items:
-              - {path: stop-now, fieldRef: {fieldPath: "metadata.labels['warren/stop-now']"}}
         - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata:

@@ -106,6 +106,17 @@ spec:
             - {name: amqp, containerPort: 5672}
             - {name: management, containerPort: 15672}
             - {name: prometheus, containerPort: 15692}
+          # The operator has this probe in its versions 2.19.2 to 2.21.1.
+          startupProbe:
+            exec:
+              command:
+                - /bin/bash
+                - -c
+                - rabbitmqctl eval 'rabbit_nodes:reached_target_cluster_size().' | grep -q '^true$'
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 30
           readinessProbe:
             tcpSocket: {port: amqp}
             initialDelaySeconds: 10

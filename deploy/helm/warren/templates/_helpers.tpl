@@ -32,6 +32,10 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- default (printf "%s-default-user" (include "warren.fullname" .)) .Values.auth.existingPasswordSecret -}}
 {{- end -}}
 
+{{- define "warren.passwordKey" -}}
+{{- ternary .Values.auth.existingSecretPasswordKey "password" (ne .Values.auth.existingPasswordSecret "") -}}
+{{- end -}}
+
 {{- define "warren.clusterSecret" -}}
 {{- default (printf "%s-cluster" (include "warren.fullname" .)) .Values.auth.existingErlangSecret -}}
 {{- end -}}
@@ -53,5 +57,14 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- index $known.data (index . 2) | b64dec -}}
 {{- else -}}
 {{- randAlphaNum 32 -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Fails if an upgrade would remove several pods at once, as it does if `--reuse-values` is forgotten. */ -}}
+{{- define "warren.refuseLargeStep" -}}
+{{- $now := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "warren.fullname" .) | dig "spec" "replicas" 0 | int -}}
+{{- $wanted := int .Values.replicaCount -}}
+{{- if and (gt $wanted 0) (gt (sub $now $wanted) 1) -}}
+{{- fail (printf "replicaCount is %d, but the cluster has %d pods. To keep them, set replicaCount=%d. To scale down, evacuate and remove one pod at a time: docs/kubernetes.md" $wanted $now $now) -}}
 {{- end -}}
 {{- end -}}

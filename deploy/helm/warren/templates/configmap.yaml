@@ -1,47 +1,22 @@
+# Each configuration has a ConfigMap of its own. Pods are replaced, one after the other, if the name changes. Until
+# then, a pod that restarts reads the configuration that it had. So an upgrade must not delete the old ConfigMap.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "warren.fullname" . }}-config
+  name: {{ include "warren.configName" . }}
+  labels: {{- include "warren.labels" . | nindent 4 }}
+  annotations: {helm.sh/resource-policy: keep}
+immutable: true
+data:
+  10-kubernetes.conf: |
+    {{- include "warren.configuration" . | nindent 4 }}
+---
+# The number of nodes that must answer before a cluster is created. It is apart from the configuration, so that scaling
+# restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "warren.fullname" . }}-size
   labels: {{- include "warren.labels" . | nindent 4 }}
 data:
-  # All keys: docs/configuration.md
-  10-kubernetes.conf: |
-    cluster_name = {{ include "warren.fullname" . }}
-    # The first administrator. The passwords are in files of secrets, which are mounted beside this file.
-    default_user = {{ include "warren.quoted" .Values.auth.username }}
-    default_pass = $(<default-password)
-    warren.cluster.secret = $(<cluster-secret)
-    # The first pod of the set creates the cluster, and the others join it.
-    cluster_formation.peer_discovery_backend = k8s
-    warren.cluster.listener = 25672
-    cluster_partition_handling = {{ .Values.clustering.partitionHandling }}
-    queue_leader_locator = balanced
-    vm_memory_high_watermark.{{ .Values.memoryHighWatermark.type }} = {{ .Values.memoryHighWatermark.value }}
-    disk_free_limit.relative = {{ .Values.diskFreeLimit }}
-    {{- if .Values.auth.tls.enabled }}
-    listeners.ssl.default = 5671
-    ssl_options.certfile = /etc/warren/tls/tls.crt
-    ssl_options.keyfile = /etc/warren/tls/tls.key
-    ssl_options.cacertfile = /etc/warren/tls/ca.crt
-    {{- if .Values.auth.tls.failIfNoPeerCert }}
-    ssl_options.verify = verify_peer
-    ssl_options.fail_if_no_peer_cert = true
-    {{- end }}
-    {{- if .Values.auth.tls.only }}
-    listeners.tcp = none
-    management.ssl.port = 15671
-    management.ssl.certfile = /etc/warren/tls/tls.crt
-    management.ssl.keyfile = /etc/warren/tls/tls.key
-    {{- end }}
-    {{- end }}
-    {{- if .Values.auth.tls.peerSecret }}
-    warren.cluster.certfile = /etc/warren/peer-tls/tls.crt
-    warren.cluster.keyfile = /etc/warren/peer-tls/tls.key
-    warren.cluster.cacertfile = /etc/warren/peer-tls/ca.crt
-    {{- end }}
-    {{- if .Values.loadDefinition.enabled }}
-    load_definitions = /etc/warren/definitions/load_definition.json
-    {{- end }}
-    {{- with .Values.extraConfiguration }}
-    {{- . | nindent 4 }}
-    {{- end }}
+  nodes: {{ .Values.replicaCount | default 3 | quote }}

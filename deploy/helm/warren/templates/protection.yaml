@@ -30,6 +30,7 @@ spec:
     - ports: [{port: management}]
       {{- with .Values.networkPolicy.operators }}
       from: {{- toYaml . | nindent 8 }}
+        - podSelector: {matchLabels: {warren/test: {{ $name }}}}
       {{- end }}
     - ports: [{port: prometheus}]
       {{- with .Values.networkPolicy.monitoring }}

@@ -1,6 +1,6 @@
 {{- $name := include "warren.fullname" . }}
 {{- $ports := .Values.service.ports }}
-# For clients.
+# For clients. The port of the metrics is not here, because it needs no login.
 apiVersion: v1
 kind: Service
 metadata:
@@ -24,9 +24,8 @@ spec:
     {{- else }}
     - {name: management, port: {{ $ports.manager }}, targetPort: management, appProtocol: http}
     {{- end }}
-    - {name: prometheus, port: {{ $ports.metrics }}, targetPort: prometheus, appProtocol: http}
 ---
-# For nodes: gives each pod a DNS name. Pods need the names of other pods before they are ready.
+# For Prometheus, and for clients that need a certain pod: warren-0.warren-nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -39,5 +38,21 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "warren.selector" . | nindent 4 }}
   ports:
-    - {name: cluster, port: 25672, targetPort: cluster}
     - {name: prometheus, port: 15692, targetPort: prometheus}
+{{- range $ordinal := until (max 5 .Values.replicaCount | int) }}
+---
+{{- if eq $ordinal 0 }}
+# For nodes: a service for each pod. Its name and its address exist before the pod, and remain when the pod is replaced.
+# DNS would repeat "no such name", or the address of the last pod, for 30 s. There are at least five of these services,
+# so that scaling between three and five pods needs no others.
+{{- end }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-{{ $ordinal }}
+  labels: {{- include "warren.labels" $ | nindent 4 }}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $ordinal }}}
+  ports: [{name: cluster, port: 25672, targetPort: cluster}]
+{{- end }}

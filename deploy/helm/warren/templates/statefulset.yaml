@@ -1,4 +1,5 @@
 {{- $name := include "warren.fullname" . }}
+{{- include "warren.refuseLargeStep" . }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -31,34 +32,13 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      annotations:
-        # Pods are replaced, one after the other, if the configuration changes.
-        checksum/config: {{ include (print $.Template.BasePath "/configmap.yaml") . | sha256sum }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      automountServiceAccountToken: false
-      # Otherwise a service named warren creates variables such as WARREN_PORT, which Warren reads as settings.
-      enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
-      {{- end }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
-      {{- end }}
-      securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "warren.podSettings" . | nindent 6 }}
       affinity:
         {{- if .Values.affinity }}
         {{- toYaml .Values.affinity | nindent 8 }}
@@ -93,18 +73,9 @@ spec:
           securityContext: {{- toYaml .Values.containerSecurityContext | nindent 12 }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           env:
-            - name: POD_NAMESPACE
-              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            - name: WARREN_NODE_NAME
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - name: WARREN_WARREN__CLUSTER__ADDRESS
-              value: $(WARREN_NODE_NAME).{{ $name }}-nodes.$(POD_NAMESPACE).svc:25672
-            # Pods have this label since Kubernetes 1.35. With older versions the value is empty.
-            - name: WARREN_WARREN__CLUSTER__ZONE
-              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-            {{- with .Values.extraEnvVars }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+            {{- include "warren.environment" . | nindent 12 }}
+            - name: WARREN_CLUSTER_FORMATION__TARGET_CLUSTER_SIZE_HINT
+              valueFrom: {configMapKeyRef: {name: {{ $name }}-size, key: nodes}}
           ports:
             {{- if not .Values.auth.tls.only }}
             - {name: amqp, containerPort: 5672}
@@ -133,25 +104,11 @@ spec:
             preStop:
               exec:
                 # Waits until queues keep their majority without this node. The log shows why it waits
-                # (node.waits_to_stop). To stop the node immediately: kubectl label pod POD warren/stop-now=yes
-                command: [warrenctl, prepare_to_stop, --unless-file, /etc/pod-info/stop-now]
+                # (node.waits_to_stop). To stop the node immediately: kubectl exec POD -- warrenctl stop_waiting
+                command: [warrenctl, prepare_to_stop]
           volumeMounts:
             - {name: data, mountPath: /var/lib/rabbitmq}
-            - {name: config, mountPath: /etc/warren/conf.d, readOnly: true}
-            - {name: pod-info, mountPath: /etc/pod-info, readOnly: true}
-            - {name: tmp, mountPath: /tmp}
-            {{- if .Values.auth.tls.enabled }}
-            - {name: tls, mountPath: /etc/warren/tls, readOnly: true}
-            {{- end }}
-            {{- if .Values.auth.tls.peerSecret }}
-            - {name: peer-tls, mountPath: /etc/warren/peer-tls, readOnly: true}
-            {{- end }}
-            {{- if .Values.loadDefinition.enabled }}
-            - {name: definitions, mountPath: /etc/warren/definitions, readOnly: true}
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+            {{- include "warren.mounts" . | nindent 12 }}
         {{- with .Values.sidecars }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -160,36 +117,17 @@ spec:
           projected:
             defaultMode: 0440
             sources:
-              - configMap: {name: {{ $name }}-config}
+              - configMap: {name: {{ include "warren.configName" . }}}
               - secret:
                   name: {{ include "warren.userSecret" . }}
-                  items: [{key: {{ ternary .Values.auth.existingSecretPasswordKey "password" (ne .Values.auth.existingPasswordSecret "") }}, path: default-password}]
+                  items: [{key: {{ include "warren.passwordKey" . }}, path: default-password}]
               - secret:
                   name: {{ include "warren.clusterSecret" . }}
                   items: [{key: {{ .Values.auth.existingSecretErlangKey }}, path: cluster-secret}]
-        - name: pod-info
-          downwardAPI:
-            items:
-              - {path: stop-now, fieldRef: {fieldPath: "metadata.labels['warren/stop-now']"}}
-        - {name: tmp, emptyDir: {}}
         {{- if not .Values.persistence.enabled }}
         - {name: data, emptyDir: {}}
         {{- end }}
-        {{- if .Values.auth.tls.enabled }}
-        - name: tls
-          secret:
-            secretName: {{ required "auth.tls.existingSecret is missing: a secret with tls.crt, tls.key and ca.crt" .Values.auth.tls.existingSecret }}
-            defaultMode: 0440
-        {{- end }}
-        {{- with .Values.auth.tls.peerSecret }}
-        - {name: peer-tls, secret: {secretName: {{ . }}, defaultMode: 0440}}
-        {{- end }}
-        {{- if .Values.loadDefinition.enabled }}
-        - {name: definitions, secret: {secretName: {{ required "loadDefinition.existingSecret is missing" .Values.loadDefinition.existingSecret }}, defaultMode: 0440}}
-        {{- end }}
-        {{- with .Values.extraVolumes }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "warren.volumes" . | nindent 8 }}
   {{- if .Values.persistence.enabled }}
   volumeClaimTemplates:
     - metadata:

@@ -5,6 +5,9 @@ resources: [../../base]
 replicas:
   - {name: warren, count: 1}
 patches:
+  - target: {kind: ConfigMap, name: warren-size}
+    patch: |
+      - {op: replace, path: /data/nodes, value: "1"}
   - target: {kind: StatefulSet, name: warren}
     patch: |
       - op: replace

@@ -1,0 +1,52 @@
+{{- /* The configuration file of the nodes. All keys: docs/configuration.md */ -}}
+{{- define "warren.configuration" -}}
+cluster_name = {{ include "warren.fullname" . }}
+# The first administrator. The passwords are in files of secrets, which are mounted beside this file.
+default_user = {{ include "warren.quoted" .Values.auth.username }}
+default_pass = $(<default-password)
+warren.cluster.secret = $(<cluster-secret)
+# The first pod of the set creates the cluster when all pods have answered that they are empty.
+cluster_formation.peer_discovery_backend = k8s
+warren.cluster.listener = 25672
+cluster_partition_handling = {{ .Values.clustering.partitionHandling }}
+{{- if gt (int .Values.clustering.timeoutFactor) 1 }}
+warren.cluster.timeout_factor = {{ .Values.clustering.timeoutFactor }}
+{{- end }}
+queue_leader_locator = balanced
+vm_memory_high_watermark.{{ .Values.memoryHighWatermark.type }} = {{ .Values.memoryHighWatermark.value }}
+disk_free_limit.relative = {{ .Values.diskFreeLimit }}
+{{- if .Values.auth.tls.enabled }}
+listeners.ssl.default = 5671
+ssl_options.certfile = /etc/warren/tls/tls.crt
+ssl_options.keyfile = /etc/warren/tls/tls.key
+ssl_options.cacertfile = /etc/warren/tls/ca.crt
+{{- if .Values.auth.tls.failIfNoPeerCert }}
+ssl_options.verify = verify_peer
+ssl_options.fail_if_no_peer_cert = true
+{{- end }}
+{{- if .Values.auth.tls.only }}
+listeners.tcp = none
+management.ssl.port = 15671
+management.ssl.certfile = /etc/warren/tls/tls.crt
+management.ssl.keyfile = /etc/warren/tls/tls.key
+{{- end }}
+{{- end }}
+{{- if .Values.auth.tls.peerSecret }}
+warren.cluster.certfile = /etc/warren/peer-tls/tls.crt
+warren.cluster.keyfile = /etc/warren/peer-tls/tls.key
+warren.cluster.cacertfile = /etc/warren/peer-tls/ca.crt
+{{- if ne .Values.auth.tls.peerMode "require" }}
+warren.cluster.tls_mode = {{ .Values.auth.tls.peerMode }}
+{{- end }}
+{{- end }}
+{{- if .Values.loadDefinition.enabled }}
+load_definitions = /etc/warren/definitions/load_definition.json
+{{- end }}
+{{- with .Values.extraConfiguration }}
+{{ . }}
+{{- end }}
+{{- end -}}
+
+{{- define "warren.configName" -}}
+{{ include "warren.fullname" . }}-config-{{ include "warren.configuration" . | sha256sum | trunc 10 }}
+{{- end -}}

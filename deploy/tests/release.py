@@ -1,0 +1,95 @@
+"""A release of the Helm chart on the real Kubernetes."""
+
+import base64
+import contextlib
+import http.client
+import json
+
+from kubernetes import HOSTS, Namespace, await_that
+
+UPGRADE = "helm upgrade warren deploy/helm/warren --reuse-values"
+
+
+class Release(Namespace):
+    """The release `warren` in the namespace `default`, as in the manual."""
+
+    def __init__(self, kubernetes):
+        super().__init__(kubernetes, "default", "warren")
+        self.load = None
+
+    def secrets(self):
+        return [self.get(f"secrets/{name}")["data"] for name in ("warren-default-user", "warren-cluster")]
+
+    def user(self):
+        data = self.get("secrets/warren-default-user")["data"]
+        return [base64.b64decode(data[key]).decode() for key in ("username", "password")]
+
+    def address(self):
+        return self.get("services/warren")["spec"]["clusterIP"]
+
+    def host_of(self, pod):
+        return self.pods()[pod]["spec"]["nodeName"]
+
+    def volume_of(self, pod):
+        return self.get(f"persistentvolumeclaims/data-{pod}")["spec"]["volumeName"]
+
+    def identities(self):
+        """Returns values that change when a pod is replaced."""
+        return {name: pod["metadata"]["uid"] for name, pod in self.pods().items()}
+
+    def ctl(self, pod, command):
+        return json.loads(self.shell(f"kubectl exec {pod} -- warrenctl {command} --formatter json 2>/dev/null"))
+
+    def setting(self, pod, key):
+        return next(row["value"] for row in self.ctl(pod, "environment") if row["key"] == key)
+
+    def replicas(self, queue):
+        """Returns the names of the pods with a replica of the queue."""
+        return sorted(row["Node Name"].removeprefix("warren@") for row in self.ctl("warren-0", f"quorum_status {queue}"))
+
+    def _api(self, pod, path):
+        """Returns the answer of a pod's HTTP API, or None if it is not a success."""
+        login = base64.b64encode(":".join(self.user()).encode()).decode()
+        with contextlib.closing(http.client.HTTPConnection(pod["status"]["podIP"], 15672, timeout=10)) as connection:
+            try:
+                connection.request("GET", f"/api/{path}", headers={"Authorization": f"Basic {login}"})
+                answer = connection.getresponse()
+                return json.load(answer) if answer.status == 200 else None
+            except (OSError, http.client.HTTPException):
+                return None
+
+    def await_whole(self):
+        """Waits until all pods are one cluster, and every queue can do without any one of them."""
+        pods = self.await_pods()
+        expected = {f"warren@{name}": True for name in pods}
+        for name, pod in pods.items():
+            await_that(lambda: {each["name"]: each["running"] for each in self._api(pod, "nodes") or []} == expected, 120,
+                       f"{name} knows exactly the nodes {list(expected)}, and they run")
+            await_that(lambda: self._api(pod, "health/checks/node-is-quorum-critical"), 120, f"queues can do without {name}")
+
+    def await_waiting(self, pod):
+        await_that(lambda: "node.waits_to_stop" in self.log(pod), 120, f"{pod} waits to stop")
+
+    def await_gone(self, seconds=120):
+        await_that(lambda: not self.pods(), seconds, "all pods are gone")
+
+    @contextlib.contextmanager
+    def cordoned(self):
+        """No new pod can start while the `with` block runs."""
+        self.shell(f"kubectl cordon {' '.join(HOSTS)}")
+        yield
+        self.shell(f"kubectl uncordon {' '.join(HOSTS)}")
+
+    def crash(self, pod):
+        """Ends the processes of a pod at once, and waits until Kubernetes has started them again."""
+        def restarts():
+            return self.pods()[pod]["status"]["containerStatuses"][0]["restartCount"]
+
+        before = restarts()
+        self.kill(pod)
+        await_that(lambda: restarts() > before, 120, f"{pod} restarts")
+
+    def kill(self, pod):
+        """Sends SIGKILL to the node in a pod. A process in the pod could not do that to the first process."""
+        container = self.pods()[pod]["status"]["containerStatuses"][0]["containerID"].removeprefix("containerd://")
+        self.kubernetes.on_host(self.host_of(pod), "ctr", "--namespace", "k8s.io", "tasks", "kill", "--signal", "KILL", container)
