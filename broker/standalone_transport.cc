@@ -14,6 +14,7 @@ class NoTransport final : public replication::Transport {
  public:
   void SetPeers(std::vector<replication::PeerAddress>) override {}
   bool Send(NodeId, StreamClass, base::BytesChain) override { return false; }
+  size_t message_bytes_max() const override { return SIZE_MAX; }
   size_t QueuedBytes(NodeId, StreamClass) const override { return 0; }
   std::vector<replication::StreamStats> GetStats() const override { return {}; }
   void Stop() override {}

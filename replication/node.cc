@@ -21,6 +21,18 @@ uint64_t Random() {
   return (uint64_t{device()} << 32) | device();
 }
 
+// The largest message is one that is almost full before it takes an entry of the maximum size.
+absl::Status CheckMessageSize(const NodeConfig& config, size_t message_bytes_max) {
+  constexpr size_t kHeadersBytes = size_t{64} << 10;
+  const size_t entry_bytes = config.host.group.core.entry_bytes_max;
+  const size_t largest = entry_bytes + kHeadersBytes +
+                         std::max(config.host.group.fetch_bytes, config.queues.outcome_bytes_max);
+  if (largest <= message_bytes_max) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "node: the transport's message_bytes_max is ", message_bytes_max, "; entries of ",
+      entry_bytes, " bytes (host.group.core.entry_bytes_max) need ", largest));
+}
+
 [[noreturn]] void StopTheProcess(const absl::Status&) { std::_Exit(EXIT_FAILURE); }
 
 }  // namespace
@@ -51,6 +63,10 @@ class Node::Ports final : public ShardPorts {
   bool SendToPeer(NodeId to, StreamClass stream, base::BytesChain message) override {
     Transport* const transport = transport_.load(std::memory_order_acquire);
     return transport != nullptr && transport->Send(to, stream, std::move(message));
+  }
+  size_t message_bytes_max() const override {
+    const Transport* const transport = transport_.load(std::memory_order_acquire);
+    return transport == nullptr ? SIZE_MAX : transport->message_bytes_max();
   }
   void SendToShard(ShardNo shard, ShardItem item) override {
     node_->shards_[shard % node_->shards_.size()]->Post(std::move(item));
@@ -122,6 +138,7 @@ absl::Status Node::Start() {
   WARREN_RETURN_IF_ERROR(StartShards());
   WARREN_RETURN_IF_ERROR(RecoverGroups());
   WARREN_ASSIGN_OR_RETURN(transport_, platform_.transport(identity_, dispatcher_.get()));
+  WARREN_RETURN_IF_ERROR(CheckMessageSize(config_, transport_->message_bytes_max()));
   ports_->SetTransport(transport_.get());
   transport_->SetPeers(config_.peers);
   watch_->Start(transport_.get());

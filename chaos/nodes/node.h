@@ -110,6 +110,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   void OnDisconnected(NodeId peer, StreamClass stream, const absl::Status& why) override;
 
   bool SendToPeer(NodeId to, StreamClass stream, base::BytesChain message) override;
+  size_t message_bytes_max() const override { return setup_.message_bytes_max; }
   void SendToShard(ShardNo shard, replication::ShardItem item) override;
   void Read(replication::ReadJob job) override;
 
@@ -135,6 +136,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
     std::unique_ptr<replication::Liveness> liveness;
     std::vector<NodeId> peers;
     uint64_t watch_token = 0;
+    Time reader_busy_until;  // For DiskSetup::read_per_entry.
     bool round_due = false;
     bool maintenance_due = false;
     bool failed = false;  // The log has failed.

@@ -75,7 +75,13 @@ void Node::Read(replication::ReadJob job) {
        const ShardNo shard = job.shard;
        replication::EntriesRead read =
            replication::EntryReader::Do(*process_->split_log, std::move(job));
-       if (!disk_->is_off()) Post(shard, std::move(read));
+       if (disk_->is_off()) return;
+       if (setup_.disk.read_per_entry == Duration(0)) return Post(shard, std::move(read));
+       const auto entries = static_cast<int64_t>(read.entries.ok() ? read.entries->size() : 0);
+       Time& done = process_->reader_busy_until;
+       done = std::max(done, timeline_->now()) + setup_.disk.read_per_entry * entries;
+       In(done - timeline_->now(), Label(7),
+          [this, shard, read = std::move(read)]() mutable { Post(shard, std::move(read)); });
      });
 }
 

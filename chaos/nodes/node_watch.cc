@@ -114,13 +114,7 @@ void Node::TellChanges() {
   tell(changes.restarted, NodeNews::kRestarted);
   tell(changes.trusted, NodeNews::kTrusted);
   tell(changes.suspected, NodeNews::kSuspected);
-  if (changes.reach) {
-    raft::NodeSet reached;  // The peers include this node.
-    for (const NodeId peer : process_->peers) {
-      if (liveness.Reaches(peer)) reached.Insert(peer);
-    }
-    PostToAll(replication::ReachChanged{.reached = std::move(reached)});
-  }
+  if (changes.reach) PostToAll(replication::ReachChanged{.connectivity = liveness.connectivity()});
   for (auto& [peer, beat] : beats) {
     SendToPeer(peer, StreamClass::kControl,
                replication::Wrap(EnvelopeKind::kBeat, GroupId(), 0,

@@ -39,6 +39,8 @@ struct DiskSetup {
   Duration round_max{2000};
   Duration read_min{30};
   Duration read_max{3000};
+  // If not 0, reads wait for each other, and each entry takes this additional time.
+  Duration read_per_entry{0};
   Duration maintain_max = Milliseconds(5);
 };
 
@@ -49,6 +51,7 @@ struct NodeSetup {
   log::LogConfig log;
   replication::HostBug host_bug = replication::HostBug::kNone;
 
+  size_t message_bytes_max = SIZE_MAX;  // Of the transport.
   NetworkSetup network;
   DiskSetup disk;
   Duration pass_delay_max{200};

@@ -14,6 +14,8 @@ PartitionSetup DrawSetup(uint64_t seed) {
   base::Rng rng(seed);
   PartitionSetup setup;
   setup.seed = seed;
+  // The rules name times for the factor 1. LivenessModelTest checks leases with other factors.
+  setup.liveness.timeout_factor_max = 1;
   setup.nodes = rng.Between(2, 7);
   // Modes with healing are more frequent, because they are the most complex.
   const std::array<PartitionMode, 6> modes = {

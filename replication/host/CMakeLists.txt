@@ -13,6 +13,7 @@ warren_library(
     group_output.cc
     group_spec.cc
     group_upkeep.cc
+    relay.cc
     retry_queue.cc
     identity.cc
     group_request_client.cc
@@ -40,7 +41,10 @@ warren_test(
     fetcher_test.cc
     removed_groups_test.cc
     group_spec_test.cc
+    relay_test.cc
     retry_queue_test.cc
+    election_back_off_test.cc
+    stall_watch_test.cc
     identity_test.cc
     group_request_client_test.cc
     log_clock_test.cc

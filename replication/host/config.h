@@ -44,7 +44,8 @@ struct GroupConfig {
   // Maximum size of one request for missing entries, and maximum number of concurrent requests.
   size_t fetch_bytes = size_t{512} << 10;
   uint32_t fetches_max = 4;
-  // If no answer arrives within this time, the request is sent to another member.
+  // If no answer arrives within this time, the request is sent to another member, and the time
+  // doubles. A member that has read entries for a quarter of this time answers with those.
   absl::Duration fetch_patience = absl::Seconds(2);
 };
 

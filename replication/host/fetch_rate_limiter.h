@@ -4,28 +4,43 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 
+#include "absl/container/btree_set.h"
+
 #include "base/monotonic_time.h"
+#include "raft/types.h"
 
 namespace warren::replication {
 
 // Shared by all replicas of a shard that lack entries: limits the number of concurrent requests and
 // the bytes per second. Otherwise a node that returns after days would take disk and network
 // bandwidth from the nodes that serve clients. Received bytes are counted when they arrive, and
-// delay the next request according to the rate limit. Pure.
+// delay the next request according to the rate limit.
+//
+// The replicas take turns, one request each, so a long queue does not delay the others. Pure.
 class FetchRateLimiter {
  public:
   FetchRateLimiter(uint32_t requests_max, uint64_t bytes_per_second)
       : requests_max_(requests_max), bytes_per_second_(bytes_per_second) {}
 
-  struct Room {
-    uint32_t requests = 0;
-    std::optional<base::MonotonicTime> more_at;  // Set if no request is allowed before this time.
-  };
-  Room RoomAt(base::MonotonicTime now) const {
-    if (paid_until_ > now) return {.requests = 0, .more_at = paid_until_};
-    return {.requests = requests_max_ - std::min(requests_max_, under_way_), .more_at = {}};
+  // Puts the group at the end of the line, unless it already waits.
+  void Wait(raft::GroupId group) {
+    if (waiting_.insert(group).second) line_.push_back(group);
+  }
+  // Returns the group that may send a request now, if any, and removes it from the line.
+  std::optional<raft::GroupId> NextTurn(base::MonotonicTime now) {
+    if (!NextDeadline().has_value() || paid_until_ > now) return std::nullopt;
+    const raft::GroupId group = line_.front();
+    line_.pop_front();
+    waiting_.erase(group);
+    return group;
+  }
+  // Returns the time of the next turn; nothing if no group waits, or a request must end first.
+  std::optional<base::MonotonicTime> NextDeadline() const {
+    if (line_.empty() || under_way_ >= requests_max_) return std::nullopt;
+    return paid_until_;
   }
 
   // Changes the number of pending requests by `change`: positive when requests are sent, negative
@@ -45,6 +60,8 @@ class FetchRateLimiter {
   const uint64_t bytes_per_second_;
   uint32_t under_way_ = 0;
   base::MonotonicTime paid_until_;
+  std::deque<raft::GroupId> line_;
+  absl::btree_set<raft::GroupId> waiting_;  // The groups in line_.
 };
 
 }  // namespace warren::replication

@@ -9,35 +9,45 @@ constexpr absl::Duration kSecond = absl::Seconds(1);
 
 class FetchRateLimiterTest : public ::testing::Test {
  protected:
+  static constexpr raft::GroupId kFirst{1};
+
+  FetchRateLimiterTest() { budget_.Wait(kFirst); }
+
   base::MonotonicTime now_ = base::MonotonicTime() + 1000 * kSecond;
   FetchRateLimiter budget_{4, 1'000'000};
 };
 
 TEST_F(FetchRateLimiterTest, ParallelRequestsAreLimited) {
-  EXPECT_EQ(budget_.RoomAt(now_).requests, 4u);
-  budget_.OnUnderWay(3);
-  EXPECT_EQ(budget_.RoomAt(now_).requests, 1u);
-  budget_.OnUnderWay(2);
-  EXPECT_EQ(budget_.RoomAt(now_).requests, 0u);
-  EXPECT_EQ(budget_.RoomAt(now_).more_at, std::nullopt)
+  budget_.OnUnderWay(4);
+  EXPECT_EQ(budget_.NextTurn(now_), std::nullopt);
+  EXPECT_EQ(budget_.NextDeadline(), std::nullopt)
       << "an answer permits the next request, not a certain time";
-  budget_.OnUnderWay(-4);
-  EXPECT_EQ(budget_.RoomAt(now_).requests, 3u);
+  budget_.OnUnderWay(-1);
+  EXPECT_EQ(budget_.NextTurn(now_), kFirst);
+}
+
+TEST_F(FetchRateLimiterTest, GroupsTakeTurns) {
+  budget_.Wait(raft::GroupId(2));
+  budget_.Wait(kFirst);
+  EXPECT_EQ(budget_.NextTurn(now_), kFirst);
+  budget_.Wait(kFirst);
+  EXPECT_EQ(budget_.NextTurn(now_), raft::GroupId(2));
+  EXPECT_EQ(budget_.NextTurn(now_), kFirst);
+  EXPECT_EQ(budget_.NextTurn(now_), std::nullopt);
 }
 
 TEST_F(FetchRateLimiterTest, ReceivedBytesDelayTheNextRequest) {
   budget_.OnBytes(now_, 1'100'000);
-  const FetchRateLimiter::Room room = budget_.RoomAt(now_);
-  EXPECT_EQ(room.requests, 0u);
-  EXPECT_EQ(room.more_at, now_ + kSecond) << "the limiter permits a burst of a tenth of a second";
-  EXPECT_EQ(budget_.RoomAt(*room.more_at).requests, 4u);
+  EXPECT_EQ(budget_.NextTurn(now_), std::nullopt);
+  EXPECT_EQ(budget_.NextDeadline(), now_ + kSecond)
+      << "a burst of a tenth of a second is permitted";
+  EXPECT_EQ(budget_.NextTurn(now_ + kSecond), kFirst);
 }
 
 TEST_F(FetchRateLimiterTest, ContinuousAnswersKeepToTheRate) {
   base::MonotonicTime at = now_;
   for (int i = 0; i < 100; ++i) {
-    const FetchRateLimiter::Room room = budget_.RoomAt(at);
-    if (room.more_at.has_value()) at = *room.more_at;
+    at = std::max(at, budget_.NextDeadline().value());
     budget_.OnBytes(at, 50'000);
   }
   EXPECT_GE(at - now_, absl::Milliseconds(4800));
@@ -48,7 +58,7 @@ TEST_F(FetchRateLimiterTest, PausesDoNotAccumulateCredit) {
   budget_.OnBytes(now_, 1);
   now_ = now_ + 3600 * kSecond;
   budget_.OnBytes(now_, 1'000'000);
-  EXPECT_EQ(budget_.RoomAt(now_).more_at, now_ + absl::Milliseconds(900));
+  EXPECT_EQ(budget_.NextDeadline(), now_ + absl::Milliseconds(900));
 }
 
 }  // namespace

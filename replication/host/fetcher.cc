@@ -3,91 +3,99 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
-
 namespace warren::replication {
 namespace {
 
 // Maximum number of entries in a request. The receiver limits the size of the answer.
 constexpr uint64_t kIndexesPerRequest = 512;
 
+base::IntervalSet FirstIndexes(const base::IntervalSet& all) {
+  base::IntervalSet first;
+  for (auto run = all.NextRun(0); run.has_value() && first.size() < kIndexesPerRequest;
+       run = all.NextRun(run->last + 1)) {
+    first.InsertRange(run->first,
+                      std::min(run->last, run->first + (kIndexesPerRequest - first.size()) - 1));
+  }
+  return first;
+}
+
 }  // namespace
 
+// NOLINTNEXTLINE(readability-function-size): only the simulator passes the last parameter.
 Fetcher::Fetcher(const GroupConfig& config, base::IntervalSet missing, raft::Index base,
-                 raft::TermRuns terms, const raft::NodeSet& sources)
-    : config_(config), base_(base), terms_(std::move(terms)), wanted_(std::move(missing)) {
+                 raft::TermRuns terms, const raft::NodeSet& sources, HostBug bug)
+    : config_(config),
+      base_(base),
+      terms_(std::move(terms)),
+      bug_(bug),
+      timeout_(absl::ToChronoNanoseconds(config.fetch_patience)),
+      lacking_(std::move(missing)) {
   for (const NodeId node : sources)
     sources_.push_back({.node = node, .refused = {}, .busy_until = {}});
 }
 
-uint32_t Fetcher::Poll(base::MonotonicTime now, const FetchRateLimiter::Room& room, TrustsFn trusts,
-                       SendFn send) {
-  GiveUpOnTheSilent(now);
-  uint32_t sent = 0;
-  while (sent < room.requests && asked_.size() < config_.fetches_max && !wanted_.empty()) {
-    base::IntervalSet piece;
-    Source* const source = PickSource(now, trusts, &piece);
-    if (source == nullptr) {
-      // All sources have refused or are unreachable: ask all of them again later.
-      if (asked_.empty() && !idle_since_.has_value()) idle_since_ = now;
-      if (idle_since_.has_value() && now - *idle_since_ >= config_.fetch_patience) {
-        for (Source& each : sources_) each.refused.Clear();
-        idle_since_ = now;
-        continue;
-      }
-      break;
-    }
+bool Fetcher::Poll(base::MonotonicTime now, TrustsFn trusts) {
+  EndLateRequests(now);
+  if (idle_since_.has_value() && now - *idle_since_ >= config_.fetch_patience) {
+    // All sources have refused or are unreachable: ask all of them again.
+    for (Source& each : sources_) each.refused.Clear();
     idle_since_.reset();
-    wanted_.Subtract(piece);
-    const FetchRequest request = {.number = next_number_,
-                                  .indexes = piece,
-                                  .bytes_max = config_.fetch_bytes,
-                                  .needed_above = base_};
-    asked_.emplace(next_number_++,
-                   Asked{.node = source->node, .indexes = std::move(piece), .since = now});
-    send(source->node, request);
-    ++sent;
   }
-  // Other replicas on this node use all available requests; no event reports when that changes.
-  if (room.requests == 0 && asked_.empty() && !wanted_.empty()) idle_since_ = now;
-  room_at_ = wanted_.empty() ? std::nullopt : room.more_at;
-  return sent;
+  base::IntervalSet open;
+  const bool can_ask = PickSource(now, trusts, &open).has_value();
+  if (can_ask || !asked_.empty() || lacking_.empty()) {
+    idle_since_.reset();
+  } else if (!idle_since_.has_value()) {
+    idle_since_ = now;
+  }
+  return can_ask;
+}
+
+void Fetcher::Ask(base::MonotonicTime now, uint64_t number, TrustsFn trusts, SendFn send) {
+  base::IntervalSet open;
+  const std::optional<size_t> position = PickSource(now, trusts, &open);
+  if (!position.has_value()) return;
+  next_source_ = *position + 1;
+  const NodeId node = sources_[*position].node;
+  const FetchRequest request = {.number = number,
+                                .indexes = FirstIndexes(open),
+                                .bytes_max = config_.fetch_bytes,
+                                .needed_above = base_};
+  asked_.emplace(request.number, Asked{.node = node,
+                                       .indexes = request.indexes,
+                                       .since = now,
+                                       .until = now + absl::FromChrono(timeout_.limit())});
+  send(node, request);
 }
 
 // The sources take turns, to distribute the load.
-Fetcher::Source* Fetcher::PickSource(base::MonotonicTime now, TrustsFn trusts,
-                                     base::IntervalSet* piece) {
+std::optional<size_t> Fetcher::PickSource(base::MonotonicTime now, TrustsFn trusts,
+                                          base::IntervalSet* open) const {
+  if (asked_.size() >= config_.fetches_max) return std::nullopt;
   for (size_t i = 0; i < sources_.size(); ++i) {
-    Source& source = sources_[(next_source_ + i) % sources_.size()];
+    const size_t position = (next_source_ + i) % sources_.size();
+    const Source& source = sources_[position];
     if (!trusts(source.node) || source.busy_until > now) continue;
-    base::IntervalSet open = wanted_;
-    open.Subtract(source.refused);
-    if (open.empty()) continue;
-    for (uint64_t taken = 0; taken < kIndexesPerRequest && !open.empty();) {
-      const base::IntervalSet::Run run = *open.NextRun(0);
-      const uint64_t last = std::min(run.last, run.first + (kIndexesPerRequest - taken) - 1);
-      piece->InsertRange(run.first, last);
-      open.EraseRange(run.first, last);
-      taken += last - run.first + 1;
-    }
-    next_source_ = (next_source_ + i + 1) % sources_.size();
-    return &source;
+    *open = lacking_;
+    open->Subtract(source.refused);
+    for (const auto& [number, asked] : asked_) open->Subtract(asked.indexes);
+    if (!open->empty()) return position;
   }
-  return nullptr;
+  return std::nullopt;
 }
 
-void Fetcher::GiveUpOnTheSilent(base::MonotonicTime now) {
-  for (auto at = asked_.begin(); at != asked_.end();) {
-    if (now - at->second.since < config_.fetch_patience) {
-      ++at;
-      continue;
-    }
+void Fetcher::EndLateRequests(base::MonotonicTime now) {
+  std::erase_if(asked_, [this, now](const auto& request) {
+    const Asked& asked = request.second;
+    if (now < asked.until) return false;
+    // Requests that were sent with the same timeout double it only once.
+    const bool is_current = asked.until - asked.since >= absl::FromChrono(timeout_.limit());
+    if (is_current && !base::IsPlanted<HostBug::kLateFetchDiscarded>(bug_)) timeout_.OnTimeout();
     for (Source& source : sources_) {
-      if (source.node == at->second.node) source.busy_until = now + config_.fetch_patience;
+      if (source.node == asked.node) source.busy_until = now + config_.fetch_patience;
     }
-    wanted_.UnionWith(at->second.indexes);
-    at = asked_.erase(at);
-  }
+    return true;
+  });
 }
 
 std::optional<base::MonotonicTime> Fetcher::NextDeadline() const {
@@ -95,72 +103,66 @@ std::optional<base::MonotonicTime> Fetcher::NextDeadline() const {
   const auto consider = [&first](base::MonotonicTime at) {
     if (!first.has_value() || at < *first) first = at;
   };
-  for (const auto& [number, asked] : asked_) consider(asked.since + config_.fetch_patience);
+  for (const auto& [number, asked] : asked_) consider(asked.until);
   if (idle_since_.has_value()) consider(*idle_since_ + config_.fetch_patience);
-  if (room_at_.has_value()) consider(*room_at_);
   return first;
 }
 
-std::vector<raft::Entry> Fetcher::OnAnswer(NodeId from, FetchAnswer answer) {
-  const auto found = asked_.find(answer.number);
-  if (found == asked_.end() || found->second.node != from) return {};
-  base::IntervalSet open = std::move(found->second.indexes);
-  asked_.erase(found);
+std::vector<raft::Entry> Fetcher::OnAnswer(base::MonotonicTime now, NodeId from,
+                                           FetchAnswer answer) {
+  const auto request = asked_.find(answer.number);
+  const bool is_awaited = request != asked_.end() && request->second.node == from;
+  if (!is_awaited && base::IsPlanted<HostBug::kLateFetchDiscarded>(bug_)) return {};
 
   std::vector<raft::Entry> taken;
   for (raft::Entry& entry : answer.entries) {
     const uint64_t index = entry.id.index.value();
-    if (!open.Contains(index) || terms_.TermAt(entry.id.index) != entry.id.term) continue;
-    open.EraseRange(index, index);
+    if (!lacking_.Contains(index) || terms_.TermAt(entry.id.index) != entry.id.term) continue;
+    lacking_.EraseRange(index, index);
     storing_.InsertRange(index, index);
     taken.push_back(std::move(entry));
   }
-  base::IntervalSet dead = std::move(answer.dead);
-  dead.IntersectWith(open);
-  if (!dead.empty()) dead.EraseRange(base_.value() + 1, base::IntervalSet::kPositionMax);
-  dead_ += dead.size();
-  open.Subtract(dead);
+  fetched_ += taken.size();
+  answer.dead.IntersectWith(lacking_);
+  if (!answer.dead.empty()) {
+    answer.dead.EraseRange(base_.value() + 1, base::IntervalSet::kPositionMax);
+  }
+  dead_ += answer.dead.size();
+  lacking_.Subtract(answer.dead);
+  if (is_awaited) EndRequest(now, answer);
+  return taken;
+}
+
+void Fetcher::EndRequest(base::MonotonicTime now, const FetchAnswer& answer) {
+  Asked asked = std::move(asked_.extract(answer.number).mapped());
+  if (!base::IsPlanted<HostBug::kLateFetchDiscarded>(bug_)) {
+    timeout_.OnSuccess(absl::ToChronoNanoseconds(now - asked.since));
+  }
   // Entries that the source has considered but not sent are not available there.
-  base::IntervalSet refused = open;
+  base::IntervalSet& refused = asked.indexes;
+  refused.IntersectWith(lacking_);
   if (answer.last_considered.value() < base::IntervalSet::kPositionMax) {
     refused.EraseRange(answer.last_considered.value() + 1, base::IntervalSet::kPositionMax);
   }
   for (Source& source : sources_) {
-    if (source.node == from) source.refused.UnionWith(refused);
+    if (source.node == asked.node) source.refused.UnionWith(refused);
   }
-  wanted_.UnionWith(open);
-  fetched_ += taken.size();
-  return taken;
 }
 
 void Fetcher::OnStored(const base::IntervalSet& indexes) { storing_.Subtract(indexes); }
 
 void Fetcher::OnNodeLost(NodeId node) {
-  for (auto at = asked_.begin(); at != asked_.end();) {
-    if (at->second.node != node) {
-      ++at;
-      continue;
-    }
-    wanted_.UnionWith(at->second.indexes);
-    at = asked_.erase(at);
-  }
-}
-
-bool Fetcher::Lacks(raft::Index index) const {
-  return wanted_.Contains(index.value()) ||
-         std::any_of(asked_.begin(), asked_.end(), [index](const auto& request) {
-           return request.second.indexes.Contains(index.value());
-         });
+  std::erase_if(asked_, [node](const auto& request) { return request.second.node == node; });
 }
 
 base::IntervalSet Fetcher::Unobtainable() const {
   if (!asked_.empty() || !storing_.empty()) return {};
   for (const Source& source : sources_) {
-    base::IntervalSet open = wanted_;
+    base::IntervalSet open = lacking_;
     open.Subtract(source.refused);
     if (!open.empty()) return {};
   }
-  return wanted_;
+  return lacking_;
 }
 
 }  // namespace warren::replication

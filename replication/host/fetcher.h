@@ -1,6 +1,7 @@
 // Fetcher: fetches the log entries that a replica lacks.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -8,6 +9,7 @@
 
 #include "absl/functional/function_ref.h"
 
+#include "base/growing_timeout.h"
 #include "base/interval_set.h"
 #include "base/monotonic_time.h"
 #include "raft/node_set.h"
@@ -15,7 +17,7 @@
 #include "raft/types.h"
 #include "replication/host/config.h"
 #include "replication/host/fetch_message.h"
-#include "replication/host/fetch_rate_limiter.h"
+#include "replication/host/planted_bug.h"
 #include "replication/protocol/types.h"
 
 namespace warren::replication {
@@ -28,7 +30,8 @@ namespace warren::replication {
 //        +---- no answer, or this member does not have them
 //
 // An entry is accepted only if its term is the one in `terms`. Entries that a member reports as
-// dead are not needed: they were consumed after the snapshot.
+// dead are not needed: they were consumed after the snapshot. An answer counts however late it is,
+// and each timeout doubles the next one, so slow members only make the fetch slower.
 //
 // Pure; owned by one group.
 class Fetcher {
@@ -38,29 +41,31 @@ class Fetcher {
 
   // Entries above `base` are needed for replay, even if they are dead.
   Fetcher(const GroupConfig& config, base::IntervalSet missing, raft::Index base,
-          raft::TermRuns terms, const raft::NodeSet& sources);
+          raft::TermRuns terms, const raft::NodeSet& sources, HostBug bug = HostBug::kNone);
 
-  // Sends further requests as far as `room` permits. Returns their number.
-  uint32_t Poll(base::MonotonicTime now, const FetchRateLimiter::Room& room, TrustsFn trusts,
-                SendFn send);
+  // Ends the requests that have timed out. Returns whether Ask() would send a request.
+  bool Poll(base::MonotonicTime now, TrustsFn trusts);
+  // Sends one request, if there is an entry to ask for and a member to ask. `number` must differ
+  // from that of earlier requests, also those of an earlier Fetcher of this replica.
+  void Ask(base::MonotonicTime now, uint64_t number, TrustsFn trusts, SendFn send);
   // Returns when to call Poll() next if no answer arrives.
   std::optional<base::MonotonicTime> NextDeadline() const;
 
-  // Returns the entries to store, in order. Returns none if the answer belongs to no pending
-  // request.
-  std::vector<raft::Entry> OnAnswer(NodeId from, FetchAnswer answer);
+  // Returns the entries to store, in order.
+  std::vector<raft::Entry> OnAnswer(base::MonotonicTime now, NodeId from, FetchAnswer answer);
   void OnStored(const base::IntervalSet& indexes);
   // Call when the connection to `node` is lost: pending requests to it will not be answered.
   void OnNodeLost(NodeId node);
 
   // Returns whether the entry is missing and has not been received yet.
-  bool Lacks(raft::Index index) const;
+  bool Lacks(raft::Index index) const { return lacking_.Contains(index.value()); }
   // Returns true if all missing entries have been stored.
-  bool IsDone() const { return wanted_.empty() && asked_.empty() && storing_.empty(); }
+  bool IsDone() const { return lacking_.empty() && storing_.empty(); }
   // Returns the remaining missing entries if every source has reported that it does not have them,
   // otherwise an empty set. The sources are asked again after a while.
   base::IntervalSet Unobtainable() const;
   uint32_t under_way() const { return static_cast<uint32_t>(asked_.size()); }
+  uint64_t missing() const { return lacking_.size() + storing_.size(); }
   uint64_t dead() const { return dead_; }
   uint64_t fetched() const { return fetched_; }
 
@@ -69,29 +74,33 @@ class Fetcher {
     NodeId node;
     base::IntervalSet indexes;
     base::MonotonicTime since;
+    base::MonotonicTime until;
   };
   struct Source {
     NodeId node;
     base::IntervalSet refused;  // Entries that this source does not have.
     base::MonotonicTime busy_until;
   };
-  Source* PickSource(base::MonotonicTime now, TrustsFn trusts, base::IntervalSet* piece);
-  void GiveUpOnTheSilent(base::MonotonicTime now);
+  // Returns the position of the next source to ask, and the entries that it may have.
+  std::optional<size_t> PickSource(base::MonotonicTime now, TrustsFn trusts,
+                                   base::IntervalSet* open) const;
+  void EndLateRequests(base::MonotonicTime now);
+  void EndRequest(base::MonotonicTime now, const FetchAnswer& answer);
 
   const GroupConfig& config_;
   const raft::Index base_;
   const raft::TermRuns terms_;
-  base::IntervalSet wanted_;
+  const HostBug bug_;
+  base::GrowingTimeout timeout_;
+  base::IntervalSet lacking_;  // Wanted or asked.
   base::IntervalSet storing_;
   std::map<uint64_t, Asked> asked_;
   std::vector<Source> sources_;
   size_t next_source_ = 0;
-  uint64_t next_number_ = 1;
   uint64_t dead_ = 0;
   uint64_t fetched_ = 0;
   // The time since which no source has been available.
   std::optional<base::MonotonicTime> idle_since_;
-  std::optional<base::MonotonicTime> room_at_;  // When the rate limit permits the next request.
 };
 
 }  // namespace warren::replication

@@ -37,30 +37,33 @@ class FetcherTest : public ::testing::Test {
     NodeId to;
     FetchRequest request;
   };
-  uint32_t Poll(Fetcher& fetcher, uint32_t slots = 10) {
-    return Poll(fetcher, {.requests = slots, .more_at = {}});
-  }
-  uint32_t Poll(Fetcher& fetcher, const FetchRateLimiter::Room& room) {
-    return fetcher.Poll(
-        now_, room, [this](NodeId node) { return node != distrusted_; },
-        [this](NodeId to, const FetchRequest& request) {
-          sent_.push_back({to, request});
-        });
+  // Sends at most `turns` requests, and returns their number.
+  uint32_t Poll(Fetcher& fetcher, uint32_t turns = 10) {
+    const auto trusts = [this](NodeId node) { return node != distrusted_; };
+    uint32_t sent = 0;
+    for (; sent < turns && fetcher.Poll(now_, trusts); ++sent) {
+      fetcher.Ask(now_, ++last_number_, trusts, [this](NodeId to, const FetchRequest& request) {
+        sent_.push_back({to, request});
+      });
+    }
+    return sent;
   }
   // Answers the oldest request.
   std::vector<raft::Entry> Answer(Fetcher& fetcher, std::vector<raft::Entry> entries,
                                   base::IntervalSet dead = {}, uint64_t considered = 1000) {
     const Sent sent = sent_.front();
     sent_.erase(sent_.begin());
-    return fetcher.OnAnswer(sent.to, {.number = sent.request.number,
-                                      .last_considered = raft::Index(considered),
-                                      .dead = std::move(dead),
-                                      .entries = std::move(entries)});
+    return fetcher.OnAnswer(now_, sent.to,
+                            {.number = sent.request.number,
+                             .last_considered = raft::Index(considered),
+                             .dead = std::move(dead),
+                             .entries = std::move(entries)});
   }
 
   GroupConfig config_;
   base::MonotonicTime now_{absl::Seconds(100)};
   NodeId distrusted_;
+  uint64_t last_number_ = 0;
   std::vector<Sent> sent_;
 };
 
@@ -152,12 +155,28 @@ TEST_F(FetcherTest, UnansweredRequestsTimeOut) {
   now_ = now_ + config_.fetch_patience;
   ASSERT_EQ(Poll(fetcher), 1u);
   EXPECT_NE(sent_[0].to, unanswered.to);
-  // The late answer belongs to no pending request.
-  EXPECT_THAT(fetcher.OnAnswer(unanswered.to, {.number = unanswered.request.number,
-                                               .last_considered = raft::Index(10),
-                                               .dead = {},
-                                               .entries = {Entry(10)}}),
-              IsEmpty());
+}
+
+TEST_F(FetcherTest, LateAnswerIsUsed) {
+  Fetcher fetcher = Make(config_, Set({{10, 10}}));
+  Poll(fetcher);
+  now_ = now_ + config_.fetch_patience;
+  ASSERT_EQ(Poll(fetcher), 1u);
+  EXPECT_EQ(Answer(fetcher, {Entry(10)}).size(), 1u);
+  EXPECT_THAT(Answer(fetcher, {Entry(10)}), IsEmpty()) << "an entry is stored once";
+  fetcher.OnStored(Set({{10, 10}}));
+  EXPECT_TRUE(fetcher.IsDone());
+}
+
+TEST_F(FetcherTest, EachTimeoutDoublesTheNextOne) {
+  Fetcher fetcher = Make(config_, Set({{1, 1000}}));
+  for (const int factor : {1, 2, 4}) {
+    ASSERT_EQ(Poll(fetcher), 2u);
+    EXPECT_EQ(fetcher.NextDeadline(), now_ + factor * config_.fetch_patience);
+    now_ = now_ + factor * config_.fetch_patience;
+    EXPECT_EQ(Poll(fetcher), 0u) << "both members get a pause";
+    now_ = fetcher.NextDeadline().value();
+  }
 }
 
 TEST_F(FetcherTest, SuspectedMembersAreNotAsked) {
@@ -171,16 +190,6 @@ TEST_F(FetcherTest, SuspectedMembersAreNotAsked) {
   EXPECT_EQ(sent_[1].to, NodeId(2));
 }
 
-TEST_F(FetcherTest, ContinuesWhenTheBudgetAllowsIt) {
-  Fetcher fetcher = Make(config_, Set({{1, 10}}));
-  const base::MonotonicTime more_at = now_ + absl::Milliseconds(7);
-  EXPECT_EQ(Poll(fetcher, {.requests = 0, .more_at = more_at}), 0u);
-  EXPECT_EQ(fetcher.NextDeadline(), more_at);
-  now_ = more_at;
-  EXPECT_EQ(Poll(fetcher), 1u);
-  EXPECT_GT(fetcher.NextDeadline(), more_at);
-}
-
 TEST_F(FetcherTest, KeepsToItsWindowAndSlots) {
   config_.fetches_max = 2;
   Fetcher fetcher = Make(config_, Set({{1, 5000}}));
@@ -192,15 +201,15 @@ TEST_F(FetcherTest, KeepsToItsWindowAndSlots) {
   EXPECT_TRUE(both.empty());
 }
 
-TEST_F(FetcherTest, AnswersOfOtherMembersAreIgnored) {
+TEST_F(FetcherTest, OnlyTheAskedMemberEndsARequest) {
   Fetcher fetcher = Make(config_, Set({{10, 10}}));
   Poll(fetcher);
   const NodeId other = sent_[0].to == NodeId(2) ? NodeId(3) : NodeId(2);
-  EXPECT_THAT(fetcher.OnAnswer(other, {.number = sent_[0].request.number,
-                                       .last_considered = raft::Index(10),
-                                       .dead = {},
-                                       .entries = {Entry(10)}}),
-              IsEmpty());
+  fetcher.OnAnswer(now_, other,
+                   {.number = sent_[0].request.number,
+                    .last_considered = raft::Index(10),
+                    .dead = {},
+                    .entries = {}});
   EXPECT_EQ(fetcher.under_way(), 1u);
 }
 

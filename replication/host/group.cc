@@ -27,6 +27,13 @@ uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
 constexpr uint32_t kEagerTicks = 10;
 constexpr uint32_t kEagerInterval = 2;
 
+// The election timeout grows by its usual length for each such part of a round trip. That makes it
+// more than two round trips long.
+constexpr absl::Duration kRoundTripPerTimeout = absl::Milliseconds(50);
+// A snapshot is sent again after this multiple of fetch_patience, which doubles each time.
+constexpr int kSnapshotPatience = 5;
+constexpr uint32_t kSnapshotDoublingsMax = 8;
+
 // Determines the order in which the members of a group try to become leader after a failure. The
 // order should differ between groups.
 uint64_t TurnOf(GroupId group, NodeId node) {
@@ -257,9 +264,7 @@ bool Group::MayLeave(const GroupMembers& members) const {
 
 void Group::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
   if (fetcher_ != nullptr && news != NodeNews::kTrusted) {
-    const auto before = static_cast<int>(fetcher_->under_way());
-    fetcher_->OnNodeLost(node);
-    ports_->fetch_budget().OnUnderWay(static_cast<int>(fetcher_->under_way()) - before);
+    ChangeFetcher([node](Fetcher& fetcher) { fetcher.OnNodeLost(node); });
   }
   if (fetcher_ != nullptr) ports_->Touch(id_);
   if (!IsRunning()) return;
@@ -288,8 +293,10 @@ void Group::Tick() {
   const bool idle = core_->role().role == raft::Role::kLeader && writes_.empty();
   if (base::IsPlanted<HostBug::kLastCommitNeverSent>(bug_) && idle) return;
   ports_->Touch(id_);
-  Step(raft::Tick{});
+  const base::MonotonicTime now = ports_->clock().Now();
+  if (++skipped_ticks_ >= TicksPerCoreTick(now) && now >= transfer_until_) TickCore();
   WatchAmnesia();
+  WatchMembers(now);
   if (eager_ticks_ > 0 && --eager_ticks_ % kEagerInterval == 0) {
     const raft::Role role = core_->role().role;
     const bool leaderless = core_->leader().IsNone() || suspected_;
@@ -297,13 +304,36 @@ void Group::Tick() {
       Step(raft::Campaign{});
     }
   }
-  // By now an answer would have arrived.
-  const base::MonotonicTime now = ports_->clock().Now();
-  std::erase_if(sent_snapshots_, [this, now](const SentSnapshot& sent) {
-    if (now - sent.at < config_.fetch_patience * 5) return false;
+  EndLateSnapshots(now);
+}
+
+// The core counts its timeouts in ticks, so they grow when it gets fewer ticks. A leader must not
+// be slower than its followers expect, so it uses only the factor that all nodes share.
+uint32_t Group::TicksPerCoreTick(base::MonotonicTime now) const {
+  if (base::IsPlanted<HostBug::kFixedElectionTimeout>(bug_)) return 1;
+  const Connectivity& network = ports_->connectivity();
+  if (core_->role().role == raft::Role::kLeader) return network.timeout_factor;
+  const auto for_round_trip = static_cast<uint32_t>(1 + network.round_trip / kRoundTripPerTimeout);
+  return std::max({network.timeout_factor, for_round_trip, back_off_.Factor(now)});
+}
+
+void Group::TickCore() {
+  skipped_ticks_ = 0;
+  const raft::Role before = core_->role().role;
+  Step(raft::Tick{});
+  if (before != core_->role().role && before != raft::Role::kLeader) back_off_.OnTimeout();
+}
+
+// A member acknowledges a snapshot only when it has fetched all entries, which can take any time.
+void Group::EndLateSnapshots(base::MonotonicTime now) {
+  const absl::Duration patience =
+      config_.fetch_patience * (kSnapshotPatience << snapshot_timeouts_);
+  const size_t late = std::erase_if(sent_snapshots_, [&](const SentSnapshot& sent) {
+    if (now - sent.at < patience) return false;
     Step(raft::SnapshotReport{.peer = sent.peer, .delivered = false});
     return true;
   });
+  if (late > 0) snapshot_timeouts_ = std::min(snapshot_timeouts_ + 1, kSnapshotDoublingsMax);
 }
 
 void Group::OnDeadline() {
@@ -396,11 +426,7 @@ GroupView Group::View() const {
   view.group = id_;
   view.durability = durability_;
   view.whole = fetcher_ == nullptr;
-  if (fetcher_ != nullptr) {
-    if (const auto found = ports_->log().Describe(id_); found.ok()) {
-      view.missing = found->missing.size();
-    }
-  }
+  if (fetcher_ != nullptr) view.missing = fetcher_->missing();
   view.leads = leading_;
   if (core_.has_value()) view.core = core_->GetStatus();
   if (!fault_.ok()) view.fault = fault_.ToString();

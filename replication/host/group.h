@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -19,11 +18,13 @@
 #include "raft/core.h"
 #include "raft/output.h"
 #include "replication/host/config.h"
+#include "replication/host/election_back_off.h"
 #include "replication/host/fetcher.h"
 #include "replication/host/group_ports.h"
 #include "replication/host/group_spec.h"
 #include "replication/host/log_clock.h"
 #include "replication/host/planted_bug.h"
+#include "replication/host/stall_watch.h"
 #include "replication/host/write_queue.h"
 #include "replication/log/log_store.h"
 #include "replication/protocol/state_machine.h"
@@ -85,6 +86,7 @@ class Group final : public GroupHandle {
   void OnToLeader(NodeId from, SessionMessage message);
   void OnFetch(NodeId from, const FetchRequest& request);
   void OnFetched(NodeId from, FetchAnswer answer);
+  void OnFetchTurn();  // The shard permits one request for missing entries.
   void OnCompleted();
   void OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries);
   void OnNode(NodeId node, NodeNews news, Incarnation incarnation);
@@ -145,6 +147,8 @@ class Group final : public GroupHandle {
   const raft::EntryHead& last_applied() const { return applied_; }
   // The time from proposing to applying a recent entry, measured while this member led.
   absl::Duration commit_time() const { return commit_time_; }
+  // The members that do not catch up; empty unless this replica leads.
+  const raft::NodeSet& stalled() const { return stall_watch_.stalled(); }
   bool WantsTick() const;
   std::optional<raft::LogTime> NextDeadline() const;
   std::optional<base::MonotonicTime> NextFetchDeadline() const;
@@ -181,6 +185,9 @@ class Group final : public GroupHandle {
   void Fail(const absl::Status& why);
   void AnswerMembers(NodeId asker, const Request& request);
   raft::StepResult Step(const raft::Event& event);
+  uint32_t TicksPerCoreTick(base::MonotonicTime now) const;
+  void TickCore();
+  void EndLateSnapshots(base::MonotonicTime now);
   void CampaignIfAhead(const raft::Message& message);
   raft::LogTime WallTime() const;
   void StartLogClock();
@@ -189,6 +196,7 @@ class Group final : public GroupHandle {
   void MaybePromote();
   bool PreventsElections(const raft::ConfigChange& change) const;
   void WatchAmnesia();
+  void WatchMembers(base::MonotonicTime now);
 
   // group_output.cc: execution of the core's outputs.
   void Leave();
@@ -212,11 +220,13 @@ class Group final : public GroupHandle {
   void StartFetching(base::IntervalSet missing);
   void StopFetching();
   void PollFetches();
+  void ChangeFetcher(absl::FunctionRef<void(Fetcher&)> change);
   void OnNothingMissing();
   void MaybeAcceptLoss();
   absl::Status AcceptLoss(const log::RecoveredGroup& found);
   void ServeNext(uint64_t number);
   void OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
+  void AnswerFetch(uint64_t number);
   void OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
   void OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Entry>>& entries);
   bool Repairs(uint64_t number, const absl::Status& status);
@@ -240,15 +250,17 @@ class Group final : public GroupHandle {
   bool removed_ = false;
 
   WriteQueue writes_;
-  std::unique_ptr<Fetcher> fetcher_;  // Null if nothing is missing.
-  raft::SnapshotRef installing_;      // Stored, but still incomplete.
-  uint32_t installs_under_way_ = 0;   // Not stored yet.
-  struct PendingFetch {               // A request of another member; its entries are being read.
+  std::unique_ptr<Fetcher> fetcher_;     // Null if nothing is missing.
+  base::MonotonicTime report_fetch_at_;  // When its progress is logged next.
+  raft::SnapshotRef installing_;         // Stored, but still incomplete.
+  uint32_t installs_under_way_ = 0;      // Not stored yet.
+  struct PendingFetch {                  // A request of another member; its entries are being read.
     NodeId from;
     uint64_t bytes_max = 0;
     size_t bytes = 0;
+    base::MonotonicTime answer_by;
     FetchAnswer answer;
-    std::deque<std::vector<raft::Index>> batches;
+    base::IntervalSet unread;
   };
   std::map<uint64_t, PendingFetch> serving_;
   std::map<uint64_t, raft::LoadRequest> loads_;
@@ -275,6 +287,11 @@ class Group final : public GroupHandle {
   bool suspected_ = false;  // The leader is suspected.
   // Remaining ticks with a short election timeout, if this replica is first in line to lead.
   uint32_t eager_ticks_ = 0;
+  ElectionBackOff back_off_;
+  uint32_t skipped_ticks_ = 0;
+  base::MonotonicTime transfer_until_;  // A transfer of the leadership does not time out before.
+  StallWatch stall_watch_;
+  base::MonotonicTime watch_members_at_;
   struct LeaderlessAmnesia {
     base::MonotonicTime since;
     bool is_reported = false;
@@ -288,7 +305,8 @@ class Group final : public GroupHandle {
     NodeId peer;
     base::MonotonicTime at;
   };
-  std::vector<SentSnapshot> sent_snapshots_;
+  std::vector<SentSnapshot> sent_snapshots_;  // At most one for each peer.
+  uint32_t snapshot_timeouts_ = 0;            // Since all members were last up to date.
 
   struct Recent {  // Sizes of applied entries, for managing memory and snapshots.
     raft::Index index;

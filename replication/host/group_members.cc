@@ -10,6 +10,13 @@ namespace {
 
 constexpr absl::Duration kAmnesiaReportedAfter = absl::Seconds(10);
 
+constexpr absl::Duration kWatchMembersEvery = absl::Seconds(1);
+
+// A transfer gets additional time for this number of commits, up to a limit: the group accepts no
+// messages during a transfer.
+constexpr int kCommitsPerTransfer = 3;
+constexpr absl::Duration kTransferExtensionMax = absl::Seconds(5);
+
 // A learner that lacks at most this many entries may become a voter.
 constexpr uint64_t kPromoteWithin = 64;
 
@@ -18,7 +25,14 @@ constexpr uint64_t kPromoteWithin = 64;
 raft::StepResult Group::TransferLeadership(NodeId to) {
   if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
   ports_->Touch(id_);
-  return Step(raft::TransferLeadership{to});
+  const bool is_new = leading_ && core_->GetStatus().transferee.IsNone();
+  const raft::StepResult result = Step(raft::TransferLeadership{to});
+  if (is_new && result.outcome == raft::Outcome::kDone) {
+    const absl::Duration commit = std::max(commit_time_, ports_->connectivity().round_trip);
+    transfer_until_ =
+        ports_->clock().Now() + std::min(commit * kCommitsPerTransfer, kTransferExtensionMax);
+  }
+  return result;
 }
 
 // A group in memory always has one member: other members could not rely on a log in memory.
@@ -96,6 +110,20 @@ bool Group::PreventsElections(const raft::ConfigChange& change) const {
                                   [&can_vote](NodeId voter) { return can_vote.Contains(voter); });
   return removes_working_voter && !voters.empty() &&
          static_cast<size_t>(left) < raft::MajorityOf(voters.size());
+}
+
+void Group::WatchMembers(base::MonotonicTime now) {
+  if (!leading_ || now < watch_members_at_) return;
+  watch_members_at_ = now + kWatchMembersEvery;
+  for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
+    const raft::Index match = peer.progress.match;
+    if (peer.node == self() || match >= core_->commit() || !ports_->Trusts(peer.node)) {
+      stall_watch_.Forget(peer.node);
+    } else if (stall_watch_.OnBehind(now, peer.node, match)) {
+      Log().Warning("group.member_behind",
+                    {{"peer", peer.node.value()}, {"entries", core_->commit() - match}});
+    }
+  }
 }
 
 // ---- Recovery by an operator

@@ -35,6 +35,10 @@ void Group::Pump() {
     ports_->Touch(id_);
   } else if (!core_->WantsTick()) {
     core_->ReleaseMemory();
+    // No member is behind.
+    stall_watch_.Clear();
+    sent_snapshots_.clear();
+    snapshot_timeouts_ = 0;
   }
   if (removed_) Leave();
 }
@@ -48,7 +52,15 @@ void Group::Perform() {
   if (output_.role.has_value()) {
     role_ = *output_.role;
     suspected_ = false;
-    if (!role_.leader.IsNone()) eager_ticks_ = 0;
+    if (role_.role == raft::Role::kCandidate) back_off_.OnCandidacy(ports_->clock().Now());
+    if (role_.role != raft::Role::kLeader) {
+      stall_watch_.Clear();
+      transfer_until_ = {};
+    }
+    if (!role_.leader.IsNone()) {
+      eager_ticks_ = 0;
+      back_off_.OnLeaderKnown();
+    }
     // The new leader may already be suspected; then the core must be told immediately.
     const NodeId leader = role_.leader;
     if (!leader.IsNone() && leader != self() && !ports_->Trusts(leader)) SuspectLeader();
@@ -197,6 +209,7 @@ void Group::Post(raft::Message& message) {
   const bool append = message.type == raft::MessageType::kAppend && !message.entries.empty();
   const bool sent = ports_->SendRaft(id_, message);
   if (snapshot && sent) {
+    std::erase_if(sent_snapshots_, [to](const SentSnapshot& each) { return each.peer == to; });
     sent_snapshots_.push_back({.peer = to, .at = ports_->clock().Now()});
   } else if (snapshot) {
     Step(raft::SnapshotReport{.peer = to, .delivered = false});

@@ -13,6 +13,7 @@
 #include "raft/output.h"
 #include "replication/host/fetch_message.h"
 #include "replication/host/fetch_rate_limiter.h"
+#include "replication/liveness/connectivity.h"
 #include "replication/log/log_store.h"
 #include "replication/protocol/message.h"
 #include "replication/protocol/types.h"
@@ -54,6 +55,7 @@ class GroupPorts {
   virtual void ReadSparse(GroupId group, ReadTag tag, std::vector<raft::Index> indexes) = 0;
 
   virtual bool Trusts(NodeId node) const = 0;
+  virtual const Connectivity& connectivity() const = 0;
   using NodeFn = absl::FunctionRef<void(NodeId, NodeNews, Incarnation)>;
   // Calls `tell` for each node, including this one, with kTrusted or kSuspected.
   virtual void ForEachNode(NodeFn tell) const = 0;

@@ -16,6 +16,7 @@ namespace {
 // receive the question twice, and carry it out again after another client has changed the same
 // object: a binding that was just removed would be back.
 constexpr absl::Duration kAskAgain = absl::Seconds(5);
+constexpr uint32_t kAskDoublingsMax = 8;  // Each timeout doubles kAskAgain.
 // Requests to create a group are repeated sooner, because a repetition has no effect.
 constexpr absl::Duration kCreateAgain = absl::Milliseconds(500);
 // Delay after a member has answered that it does not lead. There may be no leader at the moment: a
@@ -50,7 +51,8 @@ RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Qu
 
 void GroupRequestClient::SendTo(RequestId id, Asked& asked, NodeId to) {
   asked.asks = to;
-  asked.again_at = host_->Now() + kAskAgain;
+  asked.again_at = host_->Now() + kAskAgain * (1 << std::min(asked.timeouts, kAskDoublingsMax));
+  asked.timeout_at = asked.again_at;
   host_->Send(to, asked.group, Request{.id = id, .shard = host_->shard(), .what = asked.question});
 }
 
@@ -65,9 +67,12 @@ void GroupRequestClient::AskNext(RequestId id, Asked& asked) {
 
 void GroupRequestClient::OnReply(NodeId from, Reply reply) {
   const auto found = asked_.find(reply.id);
-  if (found == asked_.end() || found->second.asks != from) return;
+  if (found == asked_.end()) return;
   Asked& asked = found->second;
   const bool elsewhere = reply.code == absl::StatusCode::kUnavailable;
+  // A member that was asked earlier may have been slow. If it has carried out the request, that is
+  // the answer.
+  if (asked.asks != from && reply.code != absl::StatusCode::kOk) return;
   // A leader that this node cannot reach will not answer, and may soon be replaced.
   const bool is_hint = !reply.leader.IsNone() && reply.leader != from;
   if (elsewhere && is_hint && host_->Trusts(reply.leader)) {
@@ -158,6 +163,7 @@ void GroupRequestClient::AdvanceAsked() {
       at = asked_.erase(at);
       continue;
     }
+    if (!asked.asks.IsNone() && asked.timeout_at <= now) ++asked.timeouts;
     if (asked.again_at <= now) AskNext(at->first, asked);
     ++at;
   }

@@ -58,6 +58,8 @@ class GroupRequestClient {
     AnswerFn answer;
     NodeId asks;  // The member that was asked last.
     size_t next_member = 0;
+    uint32_t timeouts = 0;
+    base::MonotonicTime timeout_at;  // Of the last question.
     base::MonotonicTime again_at;
     base::MonotonicTime until;
   };

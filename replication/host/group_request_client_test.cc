@@ -172,10 +172,13 @@ TEST_F(GroupRequestClientTest, BusyLeaderIsAskedAgain) {
   EXPECT_EQ(TakeAsked().size(), 1u);
 }
 
-TEST_F(GroupRequestClientTest, NodesAreAskedInTurnAfterTimeouts) {
+TEST_F(GroupRequestClientTest, NodesAreAskedInTurnAfterGrowingTimeouts) {
   Ask();
   EXPECT_THAT(TakeAsked(), ElementsAre(1));
-  for (const uint64_t next : {2u, 3u, 1u, 2u}) {
+  absl::Duration timeout = absl::Seconds(5);
+  for (const uint64_t next : {2u, 3u}) {
+    EXPECT_EQ(request_client_.NextDeadline(), host_.Now() + timeout);
+    timeout *= 2;
     PassToDeadline();
     EXPECT_THAT(TakeAsked(), ElementsAre(next));
   }
@@ -232,16 +235,15 @@ TEST_F(GroupRequestClientTest, BadNewsAboutTheAskedNodeRepeatsTheRequest) {
   }
 }
 
-TEST_F(GroupRequestClientTest, OnlyTheAskedNodeCanAnswerOnce) {
+TEST_F(GroupRequestClientTest, LateSuccessCountsOnce) {
   Ask();
   TakeAsked();
-  Answer(2, absl::StatusCode::kOk);  // It was not asked.
-  EXPECT_THAT(answers_, IsEmpty());
   PassToDeadline();
   TakeAsked();
-  Answer(1, absl::StatusCode::kOk);  // Too late: 2 is asked now.
+  Answer(1, absl::StatusCode::kUnavailable);  // Outdated: 2 is asked now.
   EXPECT_THAT(answers_, IsEmpty());
-  Answer(2, absl::StatusCode::kOk);
+  Answer(1, absl::StatusCode::kOk);
+  EXPECT_EQ(answers_.size(), 1u);
   Answer(2, absl::StatusCode::kOk);
   EXPECT_EQ(answers_.size(), 1u);
   request_client_.OnReply(NodeId(2), ReplyOf(RequestId(999), absl::StatusCode::kOk));

@@ -11,8 +11,12 @@
 namespace warren::replication {
 namespace {
 
-// Number of entries that are read at once for another member, before their size is checked.
-constexpr size_t kReadBatch = 8;
+// Maximum number of entries in one read for another member. Deliveries wait for the same reader.
+constexpr uint64_t kReadBatch = 32;
+constexpr uint64_t kPlantedReadBatch = 8;
+// A member answers a fetch after this part of fetch_patience, with the entries that it has read.
+constexpr int kAnswerAfterPart = 4;
+constexpr absl::Duration kReportFetchEvery = absl::Seconds(10);
 
 // A replica without a snapshot has received its state from a leader, so it is not the only member.
 bool IsOnlyMember(const log::RecoveredGroup& found) {
@@ -108,7 +112,8 @@ void Group::StartFetching(base::IntervalSet missing) {
   sources.Erase(self());
   StopFetching();
   fetcher_ = std::make_unique<Fetcher>(config_, std::move(missing), found->base.id.index,
-                                       found->terms, sources);
+                                       found->terms, sources, bug_);
+  report_fetch_at_ = ports_->clock().Now() + kReportFetchEvery;
   ports_->Touch(id_);
 }
 
@@ -119,24 +124,45 @@ void Group::StopFetching() {
   fetcher_.reset();
 }
 
+void Group::ChangeFetcher(absl::FunctionRef<void(Fetcher&)> change) {
+  const auto before = static_cast<int>(fetcher_->under_way());
+  change(*fetcher_);
+  ports_->fetch_budget().OnUnderWay(static_cast<int>(fetcher_->under_way()) - before);
+}
+
 void Group::PollFetches() {
   if (fetcher_ == nullptr || !fault_.ok()) return;
-  const auto before = static_cast<int>(fetcher_->under_way());
   const base::MonotonicTime now = ports_->clock().Now();
-  fetcher_->Poll(
-      now, ports_->fetch_budget().RoomAt(now), [this](NodeId node) { return ports_->Trusts(node); },
-      [this](NodeId to, const FetchRequest& request) { ports_->SendFetch(to, id_, request); });
-  ports_->fetch_budget().OnUnderWay(static_cast<int>(fetcher_->under_way()) - before);
+  ChangeFetcher([this, now](Fetcher& fetcher) {
+    const bool can_ask = fetcher.Poll(now, [this](NodeId node) { return ports_->Trusts(node); });
+    if (can_ask) ports_->fetch_budget().Wait(id_);
+  });
+  if (now >= report_fetch_at_) {
+    report_fetch_at_ = now + kReportFetchEvery;
+    Log().Info("group.catching_up",
+               {{"fetched", fetcher_->fetched()}, {"missing", fetcher_->missing()}});
+  }
   MaybeAcceptLoss();
   if (fetcher_ != nullptr && fetcher_->IsDone()) OnNothingMissing();
+}
+
+void Group::OnFetchTurn() {
+  if (fetcher_ == nullptr || !fault_.ok()) return;
+  ports_->Touch(id_);
+  ChangeFetcher([this](Fetcher& fetcher) {
+    fetcher.Ask(
+        ports_->clock().Now(), next_read_++, [this](NodeId node) { return ports_->Trusts(node); },
+        [this](NodeId to, const FetchRequest& request) { ports_->SendFetch(to, id_, request); });
+  });
 }
 
 void Group::OnFetched(NodeId from, FetchAnswer answer) {
   if (fetcher_ == nullptr || !fault_.ok()) return;
   ports_->Touch(id_);
-  const auto before = static_cast<int>(fetcher_->under_way());
-  std::vector<raft::Entry> entries = fetcher_->OnAnswer(from, std::move(answer));
-  ports_->fetch_budget().OnUnderWay(static_cast<int>(fetcher_->under_way()) - before);
+  std::vector<raft::Entry> entries;
+  ChangeFetcher([&](Fetcher& fetcher) {
+    entries = fetcher.OnAnswer(ports_->clock().Now(), from, std::move(answer));
+  });
   size_t bytes = 0;
   for (const raft::Entry& entry : entries) bytes += raft::AccountedBytes(entry);
   ports_->fetch_budget().OnBytes(ports_->clock().Now(), bytes);
@@ -154,7 +180,7 @@ void Group::OnFetched(NodeId from, FetchAnswer answer) {
 
 void Group::OnNothingMissing() {
   Log().Info("group.repaired", {{"fetched", fetcher_->fetched()}, {"dead", fetcher_->dead()}});
-  fetcher_.reset();
+  StopFetching();
   installing_ = nullptr;
   if (!core_.has_value()) {
     if (const absl::Status status = StartWhole(); !status.ok()) return Fail(status);
@@ -222,7 +248,8 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
 }
 
 std::optional<base::MonotonicTime> Group::NextFetchDeadline() const {
-  return fetcher_ != nullptr && fault_.ok() ? fetcher_->NextDeadline() : std::nullopt;
+  if (fetcher_ == nullptr || !fault_.ok()) return std::nullopt;
+  return std::min(report_fetch_at_, fetcher_->NextDeadline().value_or(report_fetch_at_));
 }
 
 // ---- Entries that other members miss
@@ -231,10 +258,10 @@ void Group::OnFetch(NodeId from, const FetchRequest& request) {
   if (!fault_.ok()) return;
   PendingFetch pending;
   pending.from = from;
-  pending.bytes_max = request.bytes_max;
+  pending.bytes_max = std::min<uint64_t>(request.bytes_max, config_.fetch_bytes);
+  pending.answer_by = ports_->clock().Now() + config_.fetch_patience / kAnswerAfterPart;
   pending.answer.number = request.number;
   pending.answer.last_considered = raft::Index(request.indexes.Last().value_or(0));
-  std::vector<raft::Index> batch;
   for (auto run = request.indexes.NextRun(0); run.has_value();
        run = request.indexes.NextRun(run->last + 1)) {
     for (uint64_t index = run->first; index <= run->last; ++index) {
@@ -242,54 +269,53 @@ void Group::OnFetch(NodeId from, const FetchRequest& request) {
       const bool known = machine_ != nullptr && at <= applied_.id.index;
       if (known && at <= request.needed_above && !machine_->IsLive(at)) {
         pending.answer.dead.InsertRange(index, index);
-        continue;
+      } else if (fetcher_ == nullptr || !fetcher_->Lacks(at)) {
+        pending.unread.InsertRange(index, index);
       }
-      // Searching the log for many missing entries could take longer than the sender waits.
-      if (fetcher_ != nullptr && fetcher_->Lacks(at)) continue;
-      batch.push_back(at);
-      if (batch.size() == kReadBatch) pending.batches.push_back(std::exchange(batch, {}));
     }
   }
-  if (!batch.empty()) pending.batches.push_back(std::move(batch));
   const uint64_t number = next_read_++;
+  const bool has_entries = !pending.unread.empty();
   serving_.emplace(number, std::move(pending));
-  ServeNext(number);
+  has_entries ? ServeNext(number) : AnswerFetch(number);
 }
 
+// A read returns at least one entry. So an answer exceeds its limit by less than one entry.
 void Group::ServeNext(uint64_t number) {
-  const auto found = serving_.find(number);
-  PendingFetch& pending = found->second;
-  const bool full = pending.bytes >= pending.bytes_max && !pending.answer.entries.empty();
-  if (full && !pending.batches.empty()) {
-    pending.answer.last_considered = pending.batches.front().front() - 1;
-  }
-  if (full || pending.batches.empty()) {
-    ports_->SendFetched(pending.from, id_, pending.answer);
-    serving_.erase(found);
-    return;
-  }
-  ports_->ReadSparse(id_, {.purpose = ReadTag::Purpose::kFetch, .number = number},
-                     pending.batches.front());
+  const PendingFetch& pending = serving_.at(number);
+  const base::IntervalSet::Run run = *pending.unread.NextRun(0);
+  const bool is_planted = base::IsPlanted<HostBug::kFetchIgnoresSize>(bug_);
+  const uint64_t last =
+      std::min(run.last, run.first + (is_planted ? kPlantedReadBatch : kReadBatch) - 1);
+  ports_->Read(id_, {.purpose = ReadTag::Purpose::kFetch, .number = number}, raft::Index(run.first),
+               raft::Index(last), is_planted ? SIZE_MAX : pending.bytes_max - pending.bytes);
 }
 
 void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries) {
   const auto found = serving_.find(number);
   if (found == serving_.end()) return;
   PendingFetch& pending = found->second;
-  std::vector<raft::Index> batch = std::move(pending.batches.front());
-  pending.batches.pop_front();
   if (entries.ok()) {
+    pending.unread.EraseRange(0, entries->back().id.index.value());
     for (raft::Entry& entry : *entries) {
       pending.bytes += raft::AccountedBytes(entry);
       pending.answer.entries.push_back(std::move(entry));
     }
-  } else if (batch.size() > 1) {
-    // One entry is not available, so the whole read has failed. Read the two halves separately.
-    const auto middle = batch.begin() + static_cast<std::ptrdiff_t>(batch.size() / 2);
-    pending.batches.emplace_front(middle, batch.end());
-    pending.batches.emplace_front(batch.begin(), middle);
+  } else {
+    pending.unread.PopFirst();  // A read fails only if its first entry is not available.
   }
-  ServeNext(number);
+  const bool is_due = ports_->clock().Now() >= pending.answer_by &&
+                      !base::IsPlanted<HostBug::kLateFetchDiscarded>(bug_);
+  const bool is_complete = pending.unread.empty() || pending.bytes >= pending.bytes_max;
+  is_due || is_complete ? AnswerFetch(number) : ServeNext(number);
+}
+
+void Group::AnswerFetch(uint64_t number) {
+  PendingFetch pending = std::move(serving_.extract(number).mapped());
+  if (const auto next = pending.unread.First(); next.has_value()) {
+    pending.answer.last_considered = raft::Index(*next - 1);
+  }
+  ports_->SendFetched(pending.from, id_, pending.answer);
 }
 
 // ---- Results of reads

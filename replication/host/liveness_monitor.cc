@@ -19,6 +19,7 @@ constexpr size_t kItemsMax = 16'384;
 LivenessMonitor::LivenessMonitor(const LivenessConfig& config, Platform platform)
     : platform_(std::move(platform)),
       mailbox_(kItemsMax),
+      logged_{.reached = {}, .timeout_factor = config.timeout_factor},
       liveness_(config, platform_.self, platform_.incarnation,
                 platform_.clock->WallNow() - platform_.clock->Now().SinceZero()) {}
 
@@ -161,16 +162,14 @@ void LivenessMonitor::TellChanges() {
   const std::vector<uint64_t> progress = platform_.progress();
   std::vector<std::pair<NodeId, Heartbeat>> beats;
   Liveness::Changes changes;
-  raft::NodeSet reached;
+  Connectivity connectivity;
   std::vector<NodeChanged> news;
   {
     const absl::MutexLock lock(&mutex_);
     const base::MonotonicTime now = platform_.clock->Now();
     changes = liveness_.Advance(now);
     beats = liveness_.TakeBeats(now, progress);
-    for (const NodeId peer : peers_) {
-      if (liveness_.Reaches(peer)) reached.Insert(peer);
-    }
+    if (changes.reach) connectivity = liveness_.connectivity();
     const auto add = [&news, this](const std::vector<NodeId>& nodes,
                                    NodeNews what) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
       for (const NodeId node : nodes) {
@@ -187,14 +186,28 @@ void LivenessMonitor::TellChanges() {
     platform_.tell(each);
   }
   if (changes.reach) {
-    reached.Insert(platform_.self);
-    platform_.reach({.reached = std::move(reached)});
+    Log(connectivity);
+    platform_.reach({.connectivity = std::move(connectivity)});
   }
   if (changes.lease.has_value()) platform_.lease(*changes.lease);
   for (auto& [peer, beat] : beats) {
     transport_->Send(
         peer, StreamClass::kControl,
         Wrap(EnvelopeKind::kBeat, raft::GroupId(), 0, base::BytesChain(EncodeBeat(beat))));
+  }
+}
+
+void LivenessMonitor::Log(const Connectivity& now) {
+  const Connectivity before = std::exchange(logged_, now);
+  if (now.timeout_factor > before.timeout_factor) {
+    platform_.logger.Warning("node.timeouts_raised", {{"factor", now.timeout_factor}});
+  } else if (now.timeout_factor < before.timeout_factor) {
+    platform_.logger.Info("node.timeouts_lowered", {{"factor", now.timeout_factor}});
+  }
+  for (const Route& route : now.routes) {
+    if (std::ranges::find(before.routes, route) != before.routes.end()) continue;
+    platform_.logger.Warning("peer.relayed",
+                             {{"peer", NameOf(route.to)}, {"via", NameOf(route.via)}});
   }
 }
 

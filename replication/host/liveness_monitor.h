@@ -85,11 +85,13 @@ class LivenessMonitor {
   void On(const Opened& item);
   void On(const Unreachable& item);
   void TellChanges();
+  void Log(const Connectivity& now);
   void Log(const NodeChanged& change);
 
   const Platform platform_;
   Transport* transport_ = nullptr;
   base::Mailbox<Item> mailbox_;
+  Connectivity logged_;        // Used by the thread only.
   std::vector<NodeId> peers_;  // Used by the thread only.
   // Used by the thread only. Errors of the control streams.
   absl::flat_hash_map<NodeId, std::string> why_broken_;

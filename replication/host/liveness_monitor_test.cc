@@ -38,6 +38,7 @@ class Nowhere final : public Transport {
   bool Send(NodeId /*to*/, StreamClass /*stream*/, base::BytesChain /*message*/) override {
     return false;
   }
+  size_t message_bytes_max() const override { return 0; }
   size_t QueuedBytes(NodeId /*to*/, StreamClass /*stream*/) const override { return 0; }
   std::vector<StreamStats> GetStats() const override { return {}; }
   void Stop() override {}

@@ -15,9 +15,12 @@ enum class HostBug : uint8_t {
   kUncommittedDelivered,  // Entries are applied when they are appended, before they are committed.
   // An idle leader gets no ticks, although members wait for the commit index.
   kLastCommitNeverSent,
-  kGroupRevived,     // The number of a removed group is not recorded.
-  kAmnesiacCounted,  // A replica that was created by a message does not start as an amnesiac.
-  kWallClockInLog,   // Entries get the wall clock of the leader's machine.
+  kGroupRevived,          // The number of a removed group is not recorded.
+  kAmnesiacCounted,       // A replica that was created by a message does not start as an amnesiac.
+  kWallClockInLog,        // Entries get the wall clock of the leader's machine.
+  kFetchIgnoresSize,      // A member reads eight entries for a fetch before it checks their size.
+  kLateFetchDiscarded,    // A fetch has a fixed timeout, and a late answer is discarded.
+  kFixedElectionTimeout,  // The election timeout does not grow in a slow network.
 };
 
 }  // namespace warren::replication

@@ -47,7 +47,10 @@ Shard::Shard(const HostConfig& config, ShardPlatform platform)
                                      EncodeGroupSpec(spec));
                       }),
       retry_queue_(config.held_back_bytes_max),
-      held_repair_(config.held_back_bytes_max),
+      // Each request of a peer may be answered with an entry of the maximum size.
+      held_repair_(config.held_back_bytes_max +
+                   kFetchesPerShard * config.group.core.entry_bytes_max),
+      relay_(platform_.self),
       fetch_budget_(kFetchesPerShard,
                     std::max<uint64_t>(1, config.fetch_bytes_per_second / platform_.shards)) {
   reached_.Insert(self());
@@ -86,6 +89,7 @@ bool Shard::Round() {
     if (!std::exchange(slot.flush_due, true)) to_flush_.Add(id);
     Settle(slot);
   });
+  GiveFetchTurns();
   // Flush only when no group has work left, so that messages are sent together.
   if (touched_.empty() && local_.empty()) {
     to_flush_.TakeEach([this](GroupId id) {
@@ -202,6 +206,14 @@ void Shard::HoldElections() {
   }
 }
 
+void Shard::GiveFetchTurns() {
+  if (!fetch_budget_.NextDeadline().has_value()) return;
+  const base::MonotonicTime now = Now();
+  while (const auto id = fetch_budget_.NextTurn(now)) {
+    if (Group* const group = Find(*id)) group->OnFetchTurn();
+  }
+}
+
 std::optional<base::MonotonicTime> Shard::NextWakeup() const {
   const bool has_work = unfinished_ || !touched_.empty() || !local_.empty() || !opened_.empty() ||
                         !sessions_to_flush_.empty();
@@ -213,6 +225,7 @@ std::optional<base::MonotonicTime> Shard::NextWakeup() const {
   if (!awake_.empty()) consider(next_tick_);
   consider(deadlines_.Next());
   consider(fetch_deadlines_.Next());
+  consider(fetch_budget_.NextDeadline());
   consider(session_deadlines_.Next());
   consider(election_limiter_.NextDeadline());
   consider(request_client_.NextDeadline());
@@ -370,10 +383,12 @@ void Shard::CreateOnAll(GroupSpec spec, absl::Duration patience, GroupRequestCli
 
 // ---- SessionHost and GroupPorts
 
-bool Shard::Trusts(NodeId node) const {
+bool Shard::Trusts(NodeId node) const { return Hears(node) || relay_.FindRoute(node) != nullptr; }
+
+bool Shard::Hears(NodeId node) const {
   if (node == self()) return true;
   const auto found = peers_.find(node);
-  return found != peers_.end() && found->second.trusted;
+  return found != peers_.end() && found->second.heard;
 }
 
 bool Shard::IsRemoved(NodeId node) const {
@@ -384,7 +399,7 @@ bool Shard::IsRemoved(NodeId node) const {
 void Shard::ForEachNode(NodeFn tell) const {
   tell(self(), NodeNews::kTrusted, incarnation());
   for (const auto& [node, peer] : peers_) {
-    tell(node, peer.trusted ? NodeNews::kTrusted : NodeNews::kSuspected, peer.incarnation);
+    tell(node, Trusts(node) ? NodeNews::kTrusted : NodeNews::kSuspected, peer.incarnation);
   }
 }
 

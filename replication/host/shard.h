@@ -22,6 +22,7 @@
 #include "replication/host/election_rate_limiter.h"
 #include "replication/host/group.h"
 #include "replication/host/group_request_client.h"
+#include "replication/host/relay.h"
 #include "replication/host/removed_groups.h"
 #include "replication/host/retry_queue.h"
 #include "replication/host/shard_item.h"
@@ -38,6 +39,8 @@ class ShardPorts {
   virtual ~ShardPorts() = default;
   // Returns false if the message was dropped.
   virtual bool SendToPeer(NodeId to, StreamClass stream, base::BytesChain message) = 0;
+  // Returns the size of the largest message that SendToPeer() can ever accept.
+  virtual size_t message_bytes_max() const = 0;
   // `shard` is another shard of this node.
   virtual void SendToShard(ShardNo shard, ShardItem item) = 0;
   virtual void Read(ReadJob job) = 0;
@@ -97,10 +100,9 @@ class Shard final : public GroupPorts, public SessionHost {
   }
   size_t groups() const { return groups_.size(); }
   // Deletes this node's replica of a group if the group's leader confirms that this node is not a
-  // member any more. Otherwise does nothing: call it again after kLeavePatience. `members` are the
+  // member any more. Otherwise does nothing: call it again later. `members` are the
   // nodes on which the leader may be. If a leader adds this node again later, it creates a new
   // replica here.
-  static constexpr absl::Duration kLeavePatience = absl::Seconds(1);
   void LeaveGroup(GroupId group, std::vector<NodeId> members);
 
   // Deletes the replica of a removed group if it was created by a leader's message and has received
@@ -146,6 +148,12 @@ class Shard final : public GroupPorts, public SessionHost {
   // Sets the version of formats that this shard writes: all nodes must support it.
   void UseProtocol(uint32_t version) { protocol_ = version; }
 
+  // Returns whether the node's own heartbeats arrive. Trusts() also holds for nodes that are
+  // reached through another node.
+  bool Hears(NodeId node) const;
+  // Returns the factor for timeouts that the cluster uses; see LivenessConfig::timeout_factor.
+  uint32_t timeout_factor() const { return connectivity_.timeout_factor; }
+
   const HostConfig& config() const { return config_; }
   // Returns how long other nodes take to store entries of this shard, in nanoseconds.
   const base::Histogram& append_times() const { return append_timer_.times(); }
@@ -161,6 +169,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void Send(NodeId to, GroupId group, SessionMessage message) override;
   void WantsFlush(SessionId session) override { sessions_to_flush_.Add(session); }
 
+  const Connectivity& connectivity() const override { return connectivity_; }
   const base::Clock& clock() const override { return *platform_.clock; }
   std::optional<raft::LogTime> ClusterTime(base::MonotonicTime now) const override;
   log::LogStore& log() override { return *platform_.log; }
@@ -188,6 +197,7 @@ class Shard final : public GroupPorts, public SessionHost {
     bool flush_due = false;
     bool awake = false;
     bool stuck = false;
+    bool is_leaving = false;  // LeaveGroup() waits for an answer.
     size_t waiting_bytes = 0;
     // The log time at which the group must be called, and the earliest time on this node's clock at
     // which log time can reach it.
@@ -208,6 +218,9 @@ class Shard final : public GroupPorts, public SessionHost {
   void On(const ClockChanged& item);
   void On(ShardTask task) { task(*this); }
   void OnEnvelope(NodeId from, const Envelope& envelope);
+  void OnRelay(const Envelope& envelope);
+  void OnNewRoute(const Route& route, bool was_trusted);
+  void Announce(NodeId node, NodeNews news, Incarnation incarnation);
   void OnRaft(NodeId from, const Envelope& envelope);
   void OnForUnknownGroup(NodeId from, GroupId group, raft::MessageType type);
   void OnToLeader(NodeId from, GroupId group, SessionMessage message);
@@ -221,6 +234,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void Tick();
   void MeetDeadlines();
   void HoldElections();
+  void GiveFetchTurns();
   bool Round();
   void Settle(Slot& slot);
   void SetDeadline(Slot& slot, raft::LogTime deadline);
@@ -235,6 +249,8 @@ class Shard final : public GroupPorts, public SessionHost {
   // protocol are queued instead, up to a limit.
   bool SendEnvelope(NodeId to, EnvelopeKind kind, GroupId group, ShardNo shard,
                     base::BytesChain body);
+  bool Transmit(NodeId to, StreamClass stream, base::BytesChain message);
+  bool Fits(NodeId to, GroupId group, const base::BytesChain& message) const;
   void SendHeldBack();
   void ReattachSessions(NodeId node);
 
@@ -287,12 +303,15 @@ class Shard final : public GroupPorts, public SessionHost {
   WorkList<FromShard> local_;  // Messages of this shard to itself.
 
   struct Peer {
-    bool trusted = false;
+    bool heard = false;
     bool removed = false;  // From the cluster.
     Incarnation incarnation;
+    Incarnation restarted_as;  // The incarnation of the last restart that was announced.
   };
   std::map<NodeId, Peer> peers_;
-  raft::NodeSet reached_;
+  Connectivity connectivity_;
+  raft::NodeSet reached_;  // Directly or through another node.
+  Relay relay_;
   // The zero of the cluster's clock, in microseconds since 1970.
   std::optional<int64_t> clock_zero_;
   FetchRateLimiter fetch_budget_;

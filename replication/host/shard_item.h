@@ -9,9 +9,9 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
-#include "raft/node_set.h"
 #include "raft/types.h"
 #include "replication/host/group_ports.h"
+#include "replication/liveness/connectivity.h"
 #include "replication/protocol/message.h"
 #include "replication/protocol/types.h"
 #include "replication/wire/envelope.h"
@@ -51,8 +51,8 @@ struct NodeChanged {
   Incarnation incarnation;
   bool removed = false;  // With kSuspected: the node was removed from the cluster.
 };
-struct ReachChanged {  // The nodes that acknowledge this node's heartbeats, including this node.
-  raft::NodeSet reached;
+struct ReachChanged {
+  Connectivity connectivity;
 };
 // The zero of the clock for log entries; see liveness/clock_choice.h.
 struct ClockChanged {

@@ -1,6 +1,7 @@
 // Shard: processing of items, with one function for each kind.
 #include <utility>
 
+#include "absl/functional/bind_front.h"
 #include "absl/strings/str_cat.h"
 
 #include "raft/codec.h"
@@ -8,6 +9,12 @@
 #include "replication/protocol/message_codec.h"
 
 namespace warren::replication {
+namespace {
+
+// A question is repeated while it waits. It ends at all because the members may change.
+constexpr absl::Duration kLeavePatience = absl::Minutes(1);
+
+}  // namespace
 
 // ---- From other nodes
 
@@ -36,8 +43,13 @@ void Shard::OnEnvelope(NodeId from, const Envelope& envelope) {
         SendEnvelope(from, EnvelopeKind::kGroupGone, group, 0, {});
         return;
       }
-      if (!request.ok() || found == nullptr) break;
-      return found->OnFetch(from, *request);
+      if (!request.ok()) break;
+      if (found != nullptr) return found->OnFetch(from, *request);
+      // Without an answer, the request would occupy one of the sender's few turns.
+      const raft::Index last(request->indexes.Last().value_or(0));
+      return SendFetched(
+          from, group,
+          {.number = request->number, .last_considered = last, .dead = {}, .entries = {}});
     }
     case EnvelopeKind::kFetched: {
       auto answer = DecodeFetchAnswer(group, envelope.body);
@@ -59,9 +71,28 @@ void Shard::OnEnvelope(NodeId from, const Envelope& envelope) {
     case EnvelopeKind::kNote:
       if (!take_note_) break;
       return take_note_(from, envelope.body);
+    case EnvelopeKind::kRelay:
+      return OnRelay(envelope);
     case EnvelopeKind::kBeat:
       break;  // Processed by the node, not by a shard.
   }
+}
+
+void Shard::OnRelay(const Envelope& envelope) {
+  const std::optional<Relay::Arrival> arrival =
+      relay_.OnEnvelope(envelope, absl::bind_front(&ShardPorts::SendToPeer, platform_.ports));
+  if (!arrival.has_value()) return;
+  if (!arrival->message.has_value()) {
+    for (ShardNo each = 0; each < platform_.shards; ++each) {
+      platform_.ports->SendToShard(
+          each, NodeChanged{.node = arrival->origin, .news = NodeNews::kBroken, .incarnation = {}});
+    }
+    return;
+  }
+  const Envelope& message = *arrival->message;
+  const auto owner = static_cast<ShardNo>(message.shard % platform_.shards);
+  if (!IsForShard(message.kind) || owner == shard()) return OnEnvelope(arrival->origin, message);
+  platform_.ports->SendToShard(owner, FromPeer{.from = arrival->origin, .messages = {message}});
 }
 
 void Shard::OnRaft(NodeId from, const Envelope& envelope) {
@@ -115,7 +146,11 @@ void Shard::DeleteEmptyReplica(GroupId group) {
 }
 
 void Shard::LeaveGroup(GroupId group, std::vector<NodeId> members) {
+  const auto found = groups_.find(group);
+  if (found == groups_.end() || std::exchange(found->second.is_leaving, true)) return;
   Ask(group, std::move(members), GetMembers(), kLeavePatience, [this, group](const Reply& reply) {
+    if (const auto slot = groups_.find(group); slot != groups_.end())
+      slot->second.is_leaving = false;
     const auto* const answer = std::get_if<GroupMembers>(&reply.answer);
     if (answer != nullptr) DeleteReplica(group, *answer);
   });
@@ -242,34 +277,48 @@ void Shard::On(EntriesRead item) {
 
 void Shard::On(const NodeChanged& item) {
   Peer& peer = peers_[item.node];
-  if (item.news == NodeNews::kTrusted) peer.trusted = true;
-  if (item.news == NodeNews::kSuspected) peer.trusted = false;
+  if (item.news == NodeNews::kTrusted) peer.heard = true;
+  if (item.news == NodeNews::kSuspected) peer.heard = false;
   peer.removed = item.removed || (peer.removed && item.news != NodeNews::kTrusted);
   if (item.removed) {
     absl::erase_if(unsent_removals_, [&](const auto& each) { return each.first == item.node; });
   }
-  if (item.incarnation > peer.incarnation) peer.incarnation = item.incarnation;
+  const bool is_relayed = relay_.FindRoute(item.node) != nullptr;
+  if (item.news == NodeNews::kSuspected && is_relayed) return;
+  // A relay may have reported the restart before.
+  if (item.news == NodeNews::kRestarted && item.incarnation <= peer.restarted_as) return;
+  Announce(item.node, item.news, item.incarnation);
+  if (item.news == NodeNews::kTrusted || is_relayed) return;
+  // The node may have relayed messages to this one, or sent messages for this one to relay.
+  relay_.OnLoss(item.node);
+  for (const Route& route : relay_.routes()) Announce(route.to, NodeNews::kBroken, Incarnation());
+}
+
+// Tells the groups, sessions and requests.
+void Shard::Announce(NodeId node, NodeNews news, Incarnation incarnation) {
+  Peer& peer = peers_[node];
+  peer.incarnation = std::max(peer.incarnation, incarnation);
   // A restarted node is alive, but no longer leads.
-  const bool restarted = item.news == NodeNews::kRestarted;
+  const bool restarted = news == NodeNews::kRestarted;
   if (restarted) {
-    retry_queue_.Forget(item.node);
-    held_repair_.Forget(item.node);
-    interrupted_.erase(item.node);
+    peer.restarted_as = incarnation;
+    retry_queue_.Forget(node);
+    held_repair_.Forget(node);
+    interrupted_.erase(node);
   }
-  if (item.news == NodeNews::kTrusted || item.news == NodeNews::kBroken)
-    SendRemovalNotices(item.node);
-  const bool lost = restarted || item.news == NodeNews::kSuspected;
+  if (news == NodeNews::kTrusted || news == NodeNews::kBroken) SendRemovalNotices(node);
+  const bool lost = restarted || news == NodeNews::kSuspected;
   for (auto& [id, slot] : groups_) {
-    slot.group->OnNode(item.node, item.news, item.incarnation);
-    if (lost && slot.group->leader() == item.node) {
+    slot.group->OnNode(node, news, incarnation);
+    if (lost && slot.group->leader() == node) {
       election_limiter_.Add({.group = id,
-                             .leader = item.node,
+                             .leader = node,
                              .even_if_alive = restarted,
                              .used = slot.group->last_applied().time});
     }
   }
-  for (auto& [id, slot] : sessions_) slot.session->OnNode(item.node, item.news);
-  request_client_.OnNode(item.node, item.news);
+  for (auto& [id, slot] : sessions_) slot.session->OnNode(node, news);
+  request_client_.OnNode(node, news);
 }
 
 // The stream may accept nothing yet; then the notifications are sent later.
@@ -296,9 +345,34 @@ void Shard::On(const ClockChanged& item) {
 }
 
 void Shard::On(const ReachChanged& item) {
-  reached_ = item.reached;
-  reached_.Insert(self());
-  for (auto& [id, slot] : groups_) slot.group->OnReach(reached_);
+  const std::vector<Route> before = relay_.routes();
+  connectivity_ = item.connectivity;
+  relay_.SetRoutes(connectivity_.routes);
+  raft::NodeSet reached = connectivity_.reached;
+  reached.Insert(self());
+  for (const Route& route : connectivity_.routes) reached.Insert(route.to);
+  if (std::exchange(reached_, reached) != reached) {
+    for (auto& [id, slot] : groups_) slot.group->OnReach(reached_);
+  }
+  for (const Route& route : before) {
+    if (relay_.FindRoute(route.to) != nullptr) continue;
+    Announce(route.to, Hears(route.to) ? NodeNews::kBroken : NodeNews::kSuspected, Incarnation());
+  }
+  for (const Route& route : connectivity_.routes) {
+    const auto old = std::ranges::find(before, route.to, &Route::to);
+    if (old == before.end() || *old != route)
+      OnNewRoute(route, old != before.end() || Hears(route.to));
+  }
+}
+
+void Shard::OnNewRoute(const Route& route, bool was_trusted) {
+  const Incarnation known = peers_[route.to].incarnation;
+  if (known != Incarnation() && route.incarnation > known) {
+    Announce(route.to, NodeNews::kRestarted, route.incarnation);
+  }
+  if (!was_trusted) Announce(route.to, NodeNews::kTrusted, route.incarnation);
+  // Messages on the previous way are lost.
+  Announce(route.to, NodeNews::kBroken, Incarnation());
 }
 
 }  // namespace warren::replication

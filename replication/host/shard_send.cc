@@ -2,6 +2,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/bind_front.h"
+
 #include "raft/codec.h"
 #include "replication/host/shard.h"
 #include "replication/protocol/message_codec.h"
@@ -43,8 +45,9 @@ StreamClass StreamOf(EnvelopeKind kind) {
 bool Shard::SendEnvelope(NodeId to, EnvelopeKind kind, GroupId group, ShardNo shard,
                          base::BytesChain body) {
   base::BytesChain message = Wrap(kind, group, shard, std::move(body));
+  if (!Fits(to, group, message)) return false;
   const auto send = [&](NodeId peer, base::BytesChain each) {
-    return platform_.ports->SendToPeer(peer, StreamOf(kind), std::move(each));
+    return Transmit(peer, StreamOf(kind), std::move(each));
   };
   if (kind == EnvelopeKind::kToLeader || kind == EnvelopeKind::kToSession ||
       kind == EnvelopeKind::kNote) {
@@ -52,22 +55,39 @@ bool Shard::SendEnvelope(NodeId to, EnvelopeKind kind, GroupId group, ShardNo sh
   }
   // A node that has just started sends requests before its streams to the peers work.
   if (kind == EnvelopeKind::kFetch || kind == EnvelopeKind::kFetched) {
-    return held_repair_.Send(Now(), to, std::move(message), send);
+    if (held_repair_.Send(Now(), to, std::move(message), send)) return true;
+    LoggerOf(group).Warning("group.fetch_dropped", {{"peer", to.value()}});
+    return false;
   }
   return send(to, std::move(message));
+}
+
+bool Shard::Transmit(NodeId to, StreamClass stream, base::BytesChain message) {
+  return relay_.Send(to, stream, std::move(message),
+                     absl::bind_front(&ShardPorts::SendToPeer, platform_.ports));
+}
+
+// No stream would ever accept a larger message, so it must not wait in front of others.
+bool Shard::Fits(NodeId to, GroupId group, const base::BytesChain& message) const {
+  const size_t bytes_max = platform_.ports->message_bytes_max() - Relay::kOverheadBytes;
+  if (message.size() <= bytes_max) return true;
+  LoggerOf(group).Error("peer.message_too_large",
+                        {{"peer", to.value()}, {"bytes", message.size()}, {"max", bytes_max}});
+  return false;
 }
 
 // Sends the messages that the streams have not accepted before. Those to removed nodes are dropped.
 void Shard::SendHeldBack() {
   const auto send_by = [this](StreamClass stream) {
     return [this, stream](NodeId to, base::BytesChain message) {
-      return IsRemoved(to) || platform_.ports->SendToPeer(to, stream, std::move(message));
+      return IsRemoved(to) || Transmit(to, stream, std::move(message));
     };
   };
   const std::vector<NodeId> accepted =
       retry_queue_.TryAgain(Now(), send_by(StreamOf(EnvelopeKind::kToSession)));
   for (const NodeId node : accepted) ReattachSessions(node);
   held_repair_.TryAgain(Now(), send_by(StreamOf(EnvelopeKind::kFetched)));
+  relay_.SendLossNotices(absl::bind_front(&ShardPorts::SendToPeer, platform_.ports));
 }
 
 bool Shard::SendNote(NodeId to, ShardNo shard, base::BytesChain note) {
@@ -77,9 +97,9 @@ bool Shard::SendNote(NodeId to, ShardNo shard, base::BytesChain note) {
 
 bool Shard::SendRaft(GroupId group, raft::Message& message) {
   append_timer_.OnSent(group, message);
-  return platform_.ports->SendToPeer(
-      message.to, StreamOf(message),
-      Wrap(EnvelopeKind::kRaft, group, 0, raft::EncodeMessage(group, message)));
+  base::BytesChain bytes = Wrap(EnvelopeKind::kRaft, group, 0, raft::EncodeMessage(group, message));
+  return Fits(message.to, group, bytes) &&
+         Transmit(message.to, StreamOf(message), std::move(bytes));
 }
 
 void Shard::SendFetch(NodeId to, GroupId group, const FetchRequest& request) {

@@ -21,15 +21,17 @@ namespace {
 class SentToShards final : public ShardPorts {
  public:
   bool SendToPeer(NodeId, StreamClass stream, base::BytesChain message) override {
-    if (!connected) return false;
+    if (!connected || message.size() > bytes_max) return false;
     sent.push_back(stream);
     messages.push_back(message.Flatten());
     return true;
   }
+  size_t message_bytes_max() const override { return bytes_max; }
   void SendToShard(ShardNo, ShardItem item) override { items.push_back(std::move(item)); }
   void Read(ReadJob) override {}
 
   bool connected = true;
+  size_t bytes_max = SIZE_MAX;
   std::vector<StreamClass> sent;
   std::vector<base::Bytes> messages;
   std::vector<ShardItem> items;
@@ -130,6 +132,31 @@ TEST_F(ShardTest, FetchedEntriesWaitForTheirStream) {
   ASSERT_TRUE(shard_.NextWakeup().has_value());
   PassAtNextWakeup();
   EXPECT_EQ(ports_.sent, std::vector{StreamClass::kSnapshot});
+}
+
+// Such a message was retried for ever, and the answers for all other groups waited behind it.
+TEST_F(ShardTest, MessageThatIsTooLargeDoesNotBlockOthers) {
+  ports_.bytes_max = 1000;
+  FetchAnswer large;
+  large.entries.push_back({.id = {.index = raft::Index(1), .term = raft::Term(1)},
+                           .time = {},
+                           .type = raft::EntryType::kNormal,
+                           .payload = base::Bytes::Copy(std::string(1000, 'x'))});
+  shard_.SendFetched(NodeId(2), GroupId(5), large);
+  shard_.SendFetched(NodeId(2), GroupId(6), {});
+  ASSERT_EQ(ports_.messages.size(), 1u);
+  EXPECT_EQ(Open(ports_.messages[0])->group, GroupId(6));
+}
+
+TEST_F(ShardTest, NodeWithARouteIsTrustedButNotHeard) {
+  const Route route{.to = NodeId(3), .via = NodeId(2), .incarnation = Incarnation(1)};
+  shard_.Handle(ReachChanged{.connectivity = {.reached = {NodeId(2)}, .routes = {route}}});
+  EXPECT_TRUE(shard_.Trusts(NodeId(3)));
+  EXPECT_FALSE(shard_.Hears(NodeId(3)));
+  ASSERT_TRUE(shard_.SendNote(NodeId(3), 0, base::BytesChain(base::Bytes::Copy("note"))));
+  EXPECT_EQ(Open(ports_.messages.at(0))->kind, EnvelopeKind::kRelay);
+  shard_.Handle(ReachChanged{.connectivity = {.reached = {NodeId(2)}}});
+  EXPECT_FALSE(shard_.Trusts(NodeId(3)));
 }
 
 // A dropped delivery was not reported, so an idle consumer waited forever.

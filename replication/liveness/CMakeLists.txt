@@ -23,5 +23,6 @@ warren_test(
     liveness_test.cc
     published_row_test.cc
     sent_beats_test.cc
-  APART liveness_test.cc published_row_test.cc sent_beats_test.cc
+    slow_network_test.cc
+  APART slow_network_test.cc liveness_test.cc published_row_test.cc sent_beats_test.cc
   DEPS warren::liveness warren::liveness_testing warren::test_support)

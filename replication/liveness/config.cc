@@ -38,6 +38,12 @@ std::vector<std::string> LivenessConfig::Faults() const {
        absl::ZeroDuration());
   want("broken_grace", broken_grace, broken_grace < suspect_after, "less than suspect_after,",
        suspect_after);
+  if (timeout_factor < 1 || timeout_factor > timeout_factor_max ||
+      timeout_factor_max > kTimeoutFactorMax) {
+    faults.push_back(absl::StrCat("timeout_factor is ", timeout_factor, " and timeout_factor_max ",
+                                  timeout_factor_max, "; both must be from 1 to ",
+                                  kTimeoutFactorMax, ", in this order"));
+  }
   return faults;
 }
 

@@ -1,6 +1,7 @@
 // Configuration of the failure detector.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -8,8 +9,10 @@
 
 namespace warren::replication {
 
+inline constexpr uint32_t kTimeoutFactorMax = 256;
+
 // `suspect_after` and `lease` must be equal on all nodes: a node's lease is valid only if the other
-// nodes wait long enough before they suspect it.
+// nodes wait long enough before they suspect it. To change them, use `timeout_factor`.
 struct LivenessConfig {
   // How often a node sends a heartbeat to each other node. 1 ms to 10 s; shorter intervals cost CPU
   // on idle nodes.
@@ -25,6 +28,12 @@ struct LivenessConfig {
   // How long a node may be silent after its stream broke before it is suspected. Must cover the
   // time in which a healthy node opens a new stream. Less than `suspect_after`.
   absl::Duration broken_grace = absl::Milliseconds(50);
+  // Multiplies `suspect_after` and `lease`, for slow networks and machines. May differ between
+  // nodes; the cluster uses the largest value. Higher values delay the detection of failures.
+  uint32_t timeout_factor = 1;
+  // A node raises its factor up to this value while heartbeats are answered too late. From
+  // `timeout_factor` to kTimeoutFactorMax.
+  uint32_t timeout_factor_max = kTimeoutFactorMax;
 
   // Returns all faults of the configuration, not only the first one.
   std::vector<std::string> Faults() const;

@@ -19,6 +19,9 @@ struct PeerView {
   NodeId node;
   bool reachable = false;  // Heartbeats and their acknowledgements arrive, so both directions work.
   absl::Duration since;    // How long `reachable` has had this value.
+  // As reported by the node's last heartbeat.
+  bool holds_lease = false;
+  Incarnation incarnation = {};
   friend bool operator==(const PeerView&, const PeerView&) = default;
 };
 
@@ -37,6 +40,10 @@ struct Heartbeat {
   bool holds_lease = false;
   // The sender's clock when it sent the heartbeat, in microseconds; see clock_choice.h.
   absl::Time clock = absl::UnixEpoch();
+  // The sender's lease for this heartbeat is multiplied by this factor. The receiver must multiply
+  // the time until it suspects the sender by at least as much.
+  uint32_t timeout_factor = 1;
+  uint32_t wanted_factor = 1;  // The sender's own need, without that of its peers.
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
 

@@ -7,12 +7,13 @@
 
 #include "base/check.h"
 #include "base/coding.h"
+#include "replication/liveness/config.h"
 #include "replication/liveness/heartbeat.h"
 
 namespace warren::replication {
 namespace {
 
-constexpr uint8_t kVersion = 2;
+constexpr uint8_t kVersion = 3;
 constexpr uint8_t kHoldsLease = 1;
 constexpr uint64_t kIncarnationMax = std::numeric_limits<int64_t>::max();
 // Limit for durations: more than a hundred years.
@@ -56,10 +57,18 @@ const char* ReadNumbers(base::Reader* reader, Heartbeat* beat) {
   const auto number = reader->Varint64();
   const auto echo_incarnation = reader->Varint64();
   const auto echo_number = reader->Varint64();
+  const auto timeout_factor = reader->Varint64();
+  const auto wanted_factor = reader->Varint64();
   if (!reader->ok()) return "truncated";
   if ((*flags & ~kHoldsLease) != 0) return "unknown flags";
   beat->holds_lease = (*flags & kHoldsLease) != 0;
   if (*clock > kClockMax) return "the clock is out of range";
+  if (*wanted_factor < 1 || *wanted_factor > *timeout_factor ||
+      *timeout_factor > kTimeoutFactorMax) {
+    return "a timeout factor is out of range";
+  }
+  beat->timeout_factor = static_cast<uint32_t>(*timeout_factor);
+  beat->wanted_factor = static_cast<uint32_t>(*wanted_factor);
   beat->from = NodeId(*from);
   beat->clock = absl::FromUnixMicros(static_cast<int64_t>(*clock));
   beat->incarnation = Incarnation(*incarnation);
@@ -92,13 +101,17 @@ const char* ReadPeers(base::Reader* reader, std::vector<PeerView>* peers) {
   for (uint64_t i = 0; i < *count; ++i) {
     const auto node = reader->Fixed64();
     const auto view = reader->Varint64();
+    const auto incarnation = reader->Varint64();
     if (!reader->ok()) return "truncated";
     if (NodeId(*node) <= last) return "the peers are not sorted";
-    if ((*view >> 1) > kAgeMillisecondsMax) return "an age is out of range";
+    if ((*view >> 2) > kAgeMillisecondsMax) return "an age is out of range";
+    if (*incarnation > kIncarnationMax) return "an incarnation is out of range";
     last = NodeId(*node);
     peers->push_back({.node = last,
                       .reachable = (*view & 1) != 0,
-                      .since = absl::Milliseconds(static_cast<int64_t>(*view >> 1))});
+                      .since = absl::Milliseconds(static_cast<int64_t>(*view >> 2)),
+                      .holds_lease = (*view & 2) != 0,
+                      .incarnation = Incarnation(*incarnation)});
   }
   return nullptr;
 }
@@ -108,9 +121,9 @@ const char* ReadPeers(base::Reader* reader, std::vector<PeerView>* peers) {
 base::Bytes EncodeBeat(const Heartbeat& beat) {
   WARREN_CHECK(FaultOfNumbers(beat) == nullptr);
   WARREN_CHECK(beat.shard_progress.size() <= kBeatShardsMax && beat.sees.size() <= kBeatPeersMax);
-  base::BytesBuilder out(kFixedPartBytes + 6 * base::kVarint64BytesMax +
+  base::BytesBuilder out(kFixedPartBytes + 8 * base::kVarint64BytesMax +
                          beat.shard_progress.size() * base::kVarint64BytesMax +
-                         beat.sees.size() * (sizeof(uint64_t) + base::kVarint64BytesMax));
+                         beat.sees.size() * (sizeof(uint64_t) + 2 * base::kVarint64BytesMax));
   base::PutFixed8(&out, kVersion);
   base::PutFixed8(&out, beat.holds_lease ? kHoldsLease : 0);
   base::PutFixed64(&out, beat.from.value());
@@ -119,6 +132,8 @@ base::Bytes EncodeBeat(const Heartbeat& beat) {
   base::PutVarint64(&out, beat.number);
   base::PutVarint64(&out, beat.echo_incarnation.value());
   base::PutVarint64(&out, beat.echo_number);
+  base::PutVarint64(&out, beat.timeout_factor);
+  base::PutVarint64(&out, beat.wanted_factor);
   base::PutVarint64(&out, beat.shard_progress.size());
   for (const uint64_t progress : beat.shard_progress) base::PutVarint64(&out, progress);
   base::PutVarint64(&out, beat.sees.size());
@@ -127,7 +142,9 @@ base::Bytes EncodeBeat(const Heartbeat& beat) {
     WARREN_CHECK(peer.node > last);
     last = peer.node;
     base::PutFixed64(&out, peer.node.value());
-    base::PutVarint64(&out, ToAge(peer.since) << 1 | (peer.reachable ? 1 : 0));
+    base::PutVarint64(
+        &out, ToAge(peer.since) << 2 | (peer.holds_lease ? 2 : 0) | (peer.reachable ? 1 : 0));
+    base::PutVarint64(&out, peer.incarnation.value());
   }
   return out.Freeze();
 }

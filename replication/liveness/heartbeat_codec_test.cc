@@ -25,10 +25,16 @@ Heartbeat Example() {
           .echo_number = 299,
           .echo_incarnation = Incarnation(9),
           .shard_progress = {1, 128},
-          .sees = {{.node = NodeId(2), .reachable = true, .since = absl::Milliseconds(1500)},
+          .sees = {{.node = NodeId(2),
+                    .reachable = true,
+                    .since = absl::Milliseconds(1500),
+                    .holds_lease = true,
+                    .incarnation = Incarnation(7)},
                    {.node = NodeId(3), .reachable = false, .since = absl::ZeroDuration()}},
           .holds_lease = true,
-          .clock = absl::FromUnixMicros(0x0605040302)};
+          .clock = absl::FromUnixMicros(0x0605040302),
+          .timeout_factor = 4,
+          .wanted_factor = 2};
 }
 
 std::string Encoded(const Heartbeat& beat) { return std::string(EncodeBeat(beat).view()); }
@@ -41,10 +47,10 @@ std::string FromHex(std::string_view digits) {
 
 TEST(BeatCodecTest, BytesMatchTheFormat) {
   const std::string_view golden =
-      "02 01 0807060504030201 0203040506000000 "       // Holds its lease; from, clock.
-      "05 ac02 09 ab02 "                               // Numbers.
-      "02 01 8001 "                                    // Shards.
-      "02 0200000000000000 b917 0300000000000000 00";  // Peers; 2 x 1,500 + 1.
+      "03 01 0807060504030201 0203040506000000 "             // Holds its lease; from, clock.
+      "05 ac02 09 ab02 04 02 "                               // Numbers.
+      "02 01 8001 "                                          // Shards.
+      "02 0200000000000000 f32e 07 0300000000000000 00 00";  // Peers; 4 x 1,500 + 3.
   EXPECT_EQ(absl::BytesToHexString(Encoded(Example())), absl::BytesToHexString(FromHex(golden)));
 }
 
@@ -84,9 +90,9 @@ TEST(BeatCodecTest, AgesAreLimited) {
 
 TEST(BeatCodecTest, LaterVersionIsNotReportedAsDamage) {
   std::string bytes = Encoded(Example());
-  bytes[0] = 3;
+  bytes[0] = 4;
   EXPECT_THAT(DecodeBeat(bytes),
-              StatusIs(absl::StatusCode::kUnimplemented, HasSubstr("version 3")));
+              StatusIs(absl::StatusCode::kUnimplemented, HasSubstr("version 4")));
   bytes[0] = 0;
   EXPECT_THAT(DecodeBeat(bytes), StatusIs(absl::StatusCode::kDataLoss));
 }
@@ -104,22 +110,32 @@ TEST(BeatCodecTest, ImpossibleValuesAreRefused) {
     EXPECT_THAT(DecodeBeat(FromHex(digits)), StatusIs(absl::StatusCode::kDataLoss, HasSubstr(why)))
         << digits;
   };
-  refused("02 00 0000000000000000 clock 01 01 00 00 00 00", "the sender is missing");
-  refused("02 00 0100000000000000 ffffffffffffffff 01 01 00 00 00 00", "clock is out of range");
-  refused("02 02 0100000000000000 clock 01 01 00 00 00 00", "unknown flags");
-  refused("02 00 0100000000000000 clock 00 01 00 00 00 00", "incarnation");
-  refused("02 00 0100000000000000 clock 80808080808080808001 01 00 00 00 00", "incarnation");
-  refused("02 00 0100000000000000 clock 01 00 00 00 00 00", "number is 0");
-  refused("02 00 0100000000000000 clock 01 01 01 00 00 00", "the acknowledged beat is incomplete");
-  refused("02 00 0100000000000000 clock 01 01 00 01 00 00", "the acknowledged beat is incomplete");
-  refused("02 00 0100000000000000 clock 01 01 00 00 ffffffff0f 00", "too many shards");
-  refused("02 00 0100000000000000 clock 01 01 00 00 00 ffffffff0f", "too many peers");
-  refused("02 00 0100000000000000 clock 01 01 00 00 00 01 0000000000000000 00", "not sorted");
-  refused("02 00 0100000000000000 clock 01 01 00 00 00 02 0200000000000000 00 0200000000000000 00",
+  refused("03 00 0000000000000000 clock 01 01 00 00 01 01 00 00", "the sender is missing");
+  refused("03 00 0100000000000000 ffffffffffffffff 01 01 00 00 01 01 00 00",
+          "clock is out of range");
+  refused("03 02 0100000000000000 clock 01 01 00 00 01 01 00 00", "unknown flags");
+  refused("03 00 0100000000000000 clock 00 01 00 00 01 01 00 00", "incarnation");
+  refused("03 00 0100000000000000 clock 80808080808080808001 01 00 00 01 01 00 00", "incarnation");
+  refused("03 00 0100000000000000 clock 01 00 00 00 01 01 00 00", "number is 0");
+  refused("03 00 0100000000000000 clock 01 01 01 00 01 01 00 00",
+          "the acknowledged beat is incomplete");
+  refused("03 00 0100000000000000 clock 01 01 00 01 01 01 00 00",
+          "the acknowledged beat is incomplete");
+  refused("03 00 0100000000000000 clock 01 01 00 00 01 01 ffffffff0f 00", "too many shards");
+  refused("03 00 0100000000000000 clock 01 01 00 00 01 01 00 ffffffff0f", "too many peers");
+  refused("03 00 0100000000000000 clock 01 01 00 00 01 01 00 01 0000000000000000 00 00",
           "not sorted");
-  refused("02 00 0100000000000000 clock 01 01 00 00 00 01 0200000000000000 ffffffffffffffff7f",
-          "an age");
-  refused("02 00 0100000000000000 clock 8100 01 00 00 00 00",
+  refused(
+      "03 00 0100000000000000 clock 01 01 00 00 01 01 00 02 0200000000000000 00 00 "
+      "0200000000000000 00 00",
+      "not sorted");
+  refused(
+      "03 00 0100000000000000 clock 01 01 00 00 01 01 00 01 0200000000000000 ffffffffffffffff7f 00",
+      "an age");
+  refused("03 00 0100000000000000 clock 01 01 00 00 01 00 00 00", "a timeout factor");
+  refused("03 00 0100000000000000 clock 01 01 00 00 01 02 00 00", "a timeout factor");
+  refused("03 00 0100000000000000 clock 01 01 00 00 8104 01 00 00", "a timeout factor");
+  refused("03 00 0100000000000000 clock 8100 01 00 00 01 01 00 00",
           "truncated");  // Longer than necessary.
 }
 

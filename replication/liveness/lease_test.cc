@@ -214,8 +214,9 @@ TEST_F(LivenessLeaseTest, IsPublished) {
   const auto beats = liveness_.TakeBeats(At(100), {});
   ASSERT_FALSE(beats.empty());
   EXPECT_TRUE(beats[0].second.holds_lease);
-  EXPECT_THAT(beats[0].second.sees, ElementsAre(PeerView{kB, true, absl::Milliseconds(95)},
-                                                PeerView{kC, false, absl::Milliseconds(100)}));
+  EXPECT_THAT(beats[0].second.sees,
+              ElementsAre(PeerView{kB, true, absl::Milliseconds(95), false, life_},
+                          PeerView{kC, false, absl::Milliseconds(100)}));
 }
 
 TEST_F(LivenessLeaseTest, EarlierTimesCountAsTheLatestOne) {

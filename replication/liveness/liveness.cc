@@ -11,6 +11,11 @@ namespace {
 
 // If Advance() was not called for `suspect_after / kSleepPart`, heartbeats may have been missed.
 constexpr int kSleepPart = 2;
+// A route is used when it has been the only way for this number of heartbeat intervals. Nodes see a
+// failure or a start at slightly different times, and that must not create routes.
+constexpr int kBeatsBeforeRoute = 4;
+// Each measurement moves the average round trip by this part of the difference.
+constexpr int kRoundTripPart = 8;
 
 std::vector<NodeId> SortedOnce(std::vector<NodeId> nodes) {
   std::sort(nodes.begin(), nodes.end());
@@ -22,12 +27,17 @@ std::vector<NodeId> SortedOnce(std::vector<NodeId> nodes) {
 
 MonotonicTime Peer::ReachedUntil(const LivenessConfig& config) const {
   if (!Trusted()) return kLongAgo;
-  return std::min(sent.acknowledged_sent_at() + config.lease, suspicion.Deadline(config));
+  return std::min(sent.acknowledged_until(), suspicion.Deadline(config));
 }
 
 Liveness::Liveness(const LivenessConfig& config, NodeId self, Incarnation incarnation,
                    absl::Time clock)
-    : config_(config), self_(self), incarnation_(incarnation), clock_(clock) {
+    : config_(config),
+      self_(self),
+      incarnation_(incarnation),
+      clock_(clock),
+      wanted_factor_(config),
+      connectivity_{.reached = {self}, .timeout_factor = config.timeout_factor} {
   WARREN_CHECK(config.Faults().empty());
   WARREN_CHECK(!self.IsNone() && incarnation.value() != 0);
 }
@@ -41,7 +51,7 @@ void Liveness::SetPeers(std::vector<NodeId> all, std::vector<NodeId> voters, Mon
     if (node == self_ || node.IsNone()) continue;
     const auto known = peers_.find(node);
     if (known == peers_.end()) {
-      rows_changed_ |= peers.try_emplace(node, now_).second;
+      rows_changed_ |= peers.try_emplace(node, now_, Patience()).second;
     } else {
       peers.try_emplace(node, known->second);
     }
@@ -66,10 +76,12 @@ std::vector<std::pair<NodeId, Heartbeat>> Liveness::TakeBeats(
       beat.sees.resize(std::min(beat.sees.size(), kBeatPeersMax));
       beat.holds_lease = HoldsLease(now_);
       beat.clock = clock_.own() + now_.SinceZero();
+      beat.timeout_factor = connectivity_.timeout_factor;
+      beat.wanted_factor = std::min(wanted_factor_.value(), beat.timeout_factor);
     }
     // Not relative to the previous heartbeat: after a pause one heartbeat is sufficient.
     peer.next_beat_at = now_ + config_.beat_interval;
-    beat.number = peer.sent.Send(now_, now_ - config_.lease);
+    beat.number = peer.sent.Send(now_, Lease());
     beat.echo_number = peer.heard_number;
     beat.echo_incarnation = peer.incarnation;
     beats.emplace_back(node, beat);
@@ -96,9 +108,24 @@ void Liveness::OnBeat(const Heartbeat& beat, MonotonicTime now) {
   peer->clock.Hear(beat.clock - now_.SinceZero());
   // A returning peer gets a heartbeat immediately, so that it soon learns that it is reached.
   if (!peer->Trusted()) peer->next_beat_at = now_;
-  peer->suspicion.Hear(now_);
-  if (beat.echo_incarnation == incarnation_) peer->sent.Acknowledge(beat.echo_number);
+  if (beat.echo_incarnation == incarnation_) OnAcknowledged(*peer, beat);
+  peer->suspicion.Hear(now_, std::max(Patience(), config_.suspect_after * beat.timeout_factor));
+  peer->wanted_factor = beat.wanted_factor;
+  peer->heard_at = now_;
   rows_changed_ |= peer->row.Update(beat, now_);
+}
+
+void Liveness::OnAcknowledged(Peer& peer, const Heartbeat& beat) {
+  const absl::Duration lease_left = LeaseEnd() - now_;
+  const std::optional<SentBeats::Delay> delay = peer.sent.Acknowledge(beat.echo_number, now_);
+  if (!delay.has_value()) return;
+  peer.round_trip += (delay->round_trip - peer.round_trip) / kRoundTripPart;
+  // The cluster has done without this node while it was suspended. Longer timeouts would only have
+  // delayed that.
+  if (beat.holds_lease && woke_at_ > now_ - delay->waited) return;
+  // A slow peer does not matter while others keep the lease fresh.
+  wanted_factor_.OnAnswer(now_, std::min(delay->waited, Lease() - lease_left), Lease(),
+                          connectivity_.timeout_factor);
 }
 
 void Liveness::OnStreamLost(NodeId node, MonotonicTime now) {
@@ -127,26 +154,31 @@ void Liveness::OnUnreachable(NodeId node, MonotonicTime now) {
 
 Liveness::Changes Liveness::Advance(MonotonicTime now) {
   Notice(now);
-  const bool slept =
-      advanced_at_.has_value() && now_ - *advanced_at_ > config_.suspect_after / kSleepPart;
+  const bool slept = advanced_at_.has_value() && now_ - *advanced_at_ > Patience() / kSleepPart;
   advanced_at_ = now_;
   Changes changes;
+  Connectivity connectivity{.reached = {self_}};
   for (auto& [node, peer] : peers_) {
-    if (slept) peer.suspicion.GrantFullTime(now_);
+    if (slept) peer.suspicion.GrantFullTime(now_, Patience());
     if (std::exchange(peer.restarted, false)) changes.restarted.push_back(node);
     if (peer.suspicion.Judge(now_, config_)) {
       (peer.Trusted() ? changes.trusted : changes.suspected).push_back(node);
     }
     const bool reached = now_ < peer.ReachedUntil(config_);
+    if (reached) connectivity.reached.Insert(node);
     if (reached == peer.reached) continue;
     peer.reached = reached;
     peer.reached_changed_at = now_;
-    changes.reach = true;
+    rows_changed_ = true;
   }
   AdvanceLease(&changes);
+  connectivity.routes = ChooseRoutes();
+  connectivity.timeout_factor = ChooseFactor();
+  connectivity.round_trip = EstimateRoundTrip();
+  changes.reach = connectivity != connectivity_;
+  connectivity_ = std::move(connectivity);
   changes.clock = ChooseClock();
-  changes.matrix =
-      std::exchange(rows_changed_, false) || changes.reach || changes.lease.has_value();
+  changes.matrix = std::exchange(rows_changed_, false) || changes.lease.has_value();
   return changes;
 }
 
@@ -190,6 +222,7 @@ Matrix Liveness::view() const {
   own.incarnation = incarnation_;
   own.sees = OwnRow();
   own.holds_lease = HoldsLease(now_);
+  own.timeout_factor = connectivity_.timeout_factor;
   Matrix matrix;
   matrix.push_back(std::move(own));
   for (const auto& [node, peer] : peers_) matrix.push_back(peer.row.ToRow(node, now_));
@@ -200,6 +233,7 @@ Matrix Liveness::view() const {
 
 // All functions call this first, so that an expired lease is noticed before new evidence arrives.
 void Liveness::Notice(MonotonicTime now) {
+  if (now - now_ > Patience() / kSleepPart) woke_at_ = now;
   now_ = std::max(now_, now);
   if (now_ >= LeaseEnd()) lease_ = false;
 }
@@ -243,6 +277,53 @@ void Liveness::AdvanceLease(Changes* changes) {
   }
 }
 
+// A slow peer is often suspected, so its wish counts for some time after its last heartbeat.
+uint32_t Liveness::ChooseFactor() {
+  wanted_factor_.Advance(now_);
+  uint32_t factor = wanted_factor_.value();
+  for (const auto& [node, peer] : peers_) {
+    if (peer.Trusted() || now_ - peer.heard_at < TimeoutFactor::kHalvedAfter) {
+      factor = std::max(factor, peer.wanted_factor);
+    }
+  }
+  return factor;
+}
+
+// Small changes are not reported, because each report visits all groups.
+absl::Duration Liveness::EstimateRoundTrip() const {
+  absl::Duration longest;
+  for (const auto& [node, peer] : peers_) {
+    if (peer.reached) longest = std::max(longest, peer.round_trip - config_.beat_interval);
+  }
+  const absl::Duration reported = connectivity_.round_trip;
+  const absl::Duration least = config_.beat_interval / 2;
+  if (longest < least / 2) return absl::ZeroDuration();
+  return absl::AbsDuration(longest - reported) > std::max(least, reported / 3) ? longest : reported;
+}
+
+std::vector<Route> Liveness::ChooseRoutes() const {
+  std::vector<Route> routes;
+  if (!lease_) return routes;
+  const absl::Duration settled =
+      config_.beat_interval * kBeatsBeforeRoute + connectivity_.round_trip;
+  for (const auto& [to, target] : peers_) {
+    if (target.reached || now_ - target.reached_changed_at < settled) continue;
+    const auto old = std::ranges::find(connectivity_.routes, to, &Route::to);
+    std::optional<Route> chosen;
+    for (const auto& [via, relay] : peers_) {
+      const PeerView* const view = relay.reached ? relay.row.Find(to) : nullptr;
+      if (view == nullptr || !view->reachable || !view->holds_lease || view->since < settled) {
+        continue;
+      }
+      // A change of the route costs messages, so one that works is kept.
+      if (chosen.has_value() && (old == connectivity_.routes.end() || old->via != via)) continue;
+      chosen = Route{.to = to, .via = via, .incarnation = view->incarnation};
+    }
+    if (chosen.has_value()) routes.push_back(*chosen);
+  }
+  return routes;
+}
+
 std::optional<absl::Time> Liveness::ChooseClock() {
   std::vector<absl::Time> heard;
   for (const NodeId voter : voters_) {
@@ -260,8 +341,11 @@ std::vector<PeerView> Liveness::OwnRow() const {
   std::vector<PeerView> row;
   row.reserve(peers_.size());
   for (const auto& [node, peer] : peers_) {
-    row.push_back(
-        {.node = node, .reachable = peer.reached, .since = now_ - peer.reached_changed_at});
+    row.push_back({.node = node,
+                   .reachable = peer.reached,
+                   .since = now_ - peer.reached_changed_at,
+                   .holds_lease = peer.row.holds_lease(),
+                   .incarnation = peer.incarnation});
   }
   return row;
 }

@@ -12,9 +12,11 @@
 #include "base/monotonic_time.h"
 #include "replication/liveness/clock_choice.h"
 #include "replication/liveness/config.h"
+#include "replication/liveness/connectivity.h"
 #include "replication/liveness/heartbeat.h"
 #include "replication/liveness/matrix.h"
 #include "replication/liveness/peer.h"
+#include "replication/liveness/timeout_factor.h"
 
 namespace warren::replication {
 
@@ -27,6 +29,8 @@ namespace warren::replication {
 //   reach      A peer is reached if it is trusted and has acknowledged a heartbeat that was sent
 //              less than `lease` ago. So links that work in one direction only do not count.
 //   lease      Held while a majority of the voters is reached, including this node.
+//   routes     While this node holds its lease, it has a route to each peer that it does not
+//              reach, if a reached peer reports that it reaches that one, with a lease.
 //
 // Why the lease is safe: a peer that acknowledged a heartbeat received it after it was sent. So the
 // peer does not suspect this node for silence until `suspect_after` has passed since the sending.
@@ -37,6 +41,10 @@ namespace warren::replication {
 //        |-------------->|                         |                     |
 //        |<----------------- lease --------------->|                     |
 //                        |<---------------- suspect_after -------------->|
+//
+// Both times are multiplied by the largest factor that any node wants (timeout_factor.h). Nodes
+// learn of a change at different times. So each heartbeat states the factor of the lease that its
+// acknowledgement gives, and the receiver waits for at least that long.
 //
 // A broken stream usually means that the peer's process has ended, so it shortens the time until
 // suspicion. This is safe too if both processes are alive: both see the stream break. A node does
@@ -92,7 +100,7 @@ class Liveness {
     // Set if the lease was gained or lost. If it was lost and regained between two calls, this call
     // reports the loss, and the next one that the lease is held.
     std::optional<bool> lease;
-    bool reach = false;   // The set of reached nodes has changed.
+    bool reach = false;   // The result of connectivity() has changed.
     bool matrix = false;  // The result of view() has changed, apart from durations.
     // Set if log entries must use another clock. Clocks are represented as in clock_choice.h.
     std::optional<absl::Time> clock;
@@ -106,6 +114,7 @@ class Liveness {
   bool Trusts(NodeId node) const;  // Returns true for this node itself.
   bool HoldsLease(MonotonicTime now) const;
   bool Reaches(NodeId node) const;  // Returns true for this node itself.
+  const Connectivity& connectivity() const { return connectivity_; }
   // Returns 0 if no heartbeat was received.
   Incarnation IncarnationOf(NodeId node) const;
   // Durations are as of the latest time that was passed in.
@@ -115,6 +124,12 @@ class Liveness {
   void Notice(MonotonicTime now);
   bool SomethingToTell() const;
   MonotonicTime LeaseEnd() const;
+  absl::Duration Lease() const { return config_.lease * connectivity_.timeout_factor; }
+  absl::Duration Patience() const { return config_.suspect_after * connectivity_.timeout_factor; }
+  void OnAcknowledged(Peer& peer, const Heartbeat& beat);
+  uint32_t ChooseFactor();
+  absl::Duration EstimateRoundTrip() const;
+  std::vector<Route> ChooseRoutes() const;
   void AdvanceLease(Changes* changes);
   std::optional<absl::Time> ChooseClock();
   std::vector<PeerView> OwnRow() const;
@@ -126,7 +141,10 @@ class Liveness {
   const Incarnation incarnation_;
 
   ClockChoice clock_;
+  TimeoutFactor wanted_factor_;
+  Connectivity connectivity_;                 // Set by Advance().
   MonotonicTime now_ = kLongAgo;              // The latest time that was passed in.
+  MonotonicTime woke_at_ = kLongAgo;          // The end of the last long time without a call.
   std::optional<MonotonicTime> advanced_at_;  // Last Advance(); at first, when peers were set.
   absl::btree_map<NodeId, Peer> peers_;       // Without this node.
   std::vector<NodeId> voters_;                // Without duplicates.

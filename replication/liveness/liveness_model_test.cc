@@ -72,6 +72,37 @@ TEST(LivenessModelTest, PunctualPeersAreNeverSuspected) {
   }
 }
 
+TEST(LivenessModelTest, LeasesAreSafeWhileTimeoutFactorsDiffer) {
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    std::vector<LivenessConfig> configs = Alike(NodesFor(seed));
+    configs[0].timeout_factor = 2 + static_cast<uint32_t>(seed % 3);
+    ModelCluster cluster(seed, configs);
+    cluster.RunWithFaults(absl::Seconds(20));
+    ASSERT_TRUE(cluster.violations().empty())
+        << seed << ": " << absl::StrJoin(cluster.violations(), "\n");
+  }
+}
+
+TEST(LivenessModelTest, SlowClusterSettlesAndBecomesQuickAgain) {
+  for (const int delay_ms : {400, 3000}) {
+    SCOPED_TRACE(delay_ms);
+    ModelCluster cluster(1, Alike(3));
+    cluster.SlowDown(absl::Milliseconds(delay_ms));
+    cluster.RunWithoutFaults(absl::Milliseconds(delay_ms) * 40);
+    const uint64_t lost = cluster.counts().leases_lost;
+    cluster.RunWithoutFaults(absl::Minutes(3));
+    EXPECT_TRUE(cluster.AllHoldTheirLease());
+    EXPECT_EQ(cluster.counts().leases_lost, lost);
+    EXPECT_LE(cluster.LargestFactor() * 800, 12 * delay_ms) << "no more than necessary";
+
+    cluster.SlowDown(absl::ZeroDuration());
+    cluster.RunWithoutFaults(absl::Minutes(11));
+    EXPECT_EQ(cluster.LargestFactor(), 1u);
+    EXPECT_EQ(cluster.counts().leases_lost, lost);
+    EXPECT_TRUE(cluster.violations().empty()) << absl::StrJoin(cluster.violations(), "\n");
+  }
+}
+
 // Verifies the oracle: if nodes have different timeouts, leases overlap with suspicions.
 TEST(LivenessModelTest, DifferentTimeoutsAreDetected) {
   uint64_t found = 0;

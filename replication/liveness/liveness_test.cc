@@ -328,8 +328,9 @@ TEST_F(LivenessTest, MatrixShowsWhichNodesReachEachOther) {
   const MatrixRow own = Row(kSelf);
   EXPECT_EQ(own.incarnation, kLife);
   EXPECT_TRUE(own.holds_lease);
-  EXPECT_THAT(own.sees, ElementsAre(PeerView{kB, true, absl::Milliseconds(299)},
-                                    PeerView{kC, true, absl::Milliseconds(299)}));
+  EXPECT_THAT(own.sees,
+              ElementsAre(PeerView{kB, true, absl::Milliseconds(299), true, Incarnation(3)},
+                          PeerView{kC, true, absl::Milliseconds(299), false, Incarnation(3)}));
   const MatrixRow of_b = Row(kB);
   EXPECT_EQ(of_b.age, absl::Milliseconds(100));
   EXPECT_TRUE(of_b.holds_lease);

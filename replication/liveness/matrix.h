@@ -1,6 +1,7 @@
 // Matrix: which node reaches which, as far as one node knows.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -19,6 +20,7 @@ struct MatrixRow {
   // For each shard of the node: how long its progress counter has not changed, as observed by this
   // node through heartbeats. Empty in the node's own row.
   std::vector<absl::Duration> shards_still_for;
+  uint32_t timeout_factor = 1;  // That the node uses; see LivenessConfig::timeout_factor.
   friend bool operator==(const MatrixRow&, const MatrixRow&) = default;
 };
 

@@ -12,8 +12,8 @@
 namespace warren::replication {
 
 struct Peer {
-  explicit Peer(MonotonicTime now)
-      : suspicion(now), row(now), reached_changed_at(now), next_beat_at(now) {}
+  Peer(MonotonicTime now, absl::Duration patience)
+      : suspicion(now, patience), row(now), reached_changed_at(now), next_beat_at(now) {}
 
   bool Trusted() const { return suspicion.verdict() == Suspicion::Verdict::kTrusted; }
   // Returns until when the peer counts as reached if no further heartbeat arrives.
@@ -27,6 +27,10 @@ struct Peer {
   uint64_t heard_number = 0;  // The highest heartbeat number of that incarnation.
   bool restarted = false;     // Not reported yet.
   PeerClock clock;            // The clock of that incarnation.
+
+  uint32_t wanted_factor = 1;  // From its last heartbeat.
+  MonotonicTime heard_at = kLongAgo;
+  absl::Duration round_trip;  // A moving average of SentBeats::Delay::round_trip.
 
   bool reached = false;
   MonotonicTime reached_changed_at;

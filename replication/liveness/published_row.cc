@@ -16,6 +16,7 @@ bool PublishedRow::Update(const Heartbeat& beat, base::MonotonicTime now) {
   incarnation_ = beat.incarnation;
   sees_ = beat.sees;
   holds_lease_ = beat.holds_lease;
+  timeout_factor_ = beat.timeout_factor;
   if (other_life) shards_.clear();
   const size_t known = std::min(shards_.size(), beat.shard_progress.size());
   shards_.resize(beat.shard_progress.size());
@@ -26,6 +27,11 @@ bool PublishedRow::Update(const Heartbeat& beat, base::MonotonicTime now) {
   return changed;
 }
 
+const PeerView* PublishedRow::Find(NodeId node) const {
+  const auto found = std::ranges::find(sees_, node, &PeerView::node);
+  return found == sees_.end() ? nullptr : &*found;
+}
+
 MatrixRow PublishedRow::ToRow(NodeId observer, base::MonotonicTime now) const {
   MatrixRow row;
   row.observer = observer;
@@ -34,6 +40,7 @@ MatrixRow PublishedRow::ToRow(NodeId observer, base::MonotonicTime now) const {
   row.sees = sees_;
   for (PeerView& peer : row.sees) peer.since += row.age;
   row.holds_lease = holds_lease_;
+  row.timeout_factor = timeout_factor_;
   row.shards_still_for.reserve(shards_.size());
   for (const Shard& shard : shards_) row.shards_still_for.push_back(now - shard.moved_at);
   return row;

@@ -19,6 +19,9 @@ class PublishedRow {
   bool Update(const Heartbeat& beat, base::MonotonicTime now);
 
   MatrixRow ToRow(NodeId observer, base::MonotonicTime now) const;
+  // Returns the peer's view of `node` as of its last heartbeat, or null.
+  const PeerView* Find(NodeId node) const;
+  bool holds_lease() const { return holds_lease_; }
 
  private:
   struct Shard {
@@ -30,6 +33,7 @@ class PublishedRow {
   Incarnation incarnation_;
   std::vector<PeerView> sees_;  // Durations are as of heard_at_.
   bool holds_lease_ = false;
+  uint32_t timeout_factor_ = 1;
   std::vector<Shard> shards_;
 };
 

@@ -4,8 +4,9 @@
 
 namespace warren::replication {
 
-void Suspicion::Hear(MonotonicTime now) {
+void Suspicion::Hear(MonotonicTime now, absl::Duration patience) {
   patient_since_ = now;
+  patient_until_ = std::max(patient_until_, now + patience);
   lost_at_.reset();
   unreachable_ = false;
   has_new_heartbeat_ = true;
@@ -16,8 +17,9 @@ void Suspicion::LoseStream(MonotonicTime now) {
   if (!lost_at_.has_value()) lost_at_ = now;
 }
 
-void Suspicion::GrantFullTime(MonotonicTime now) {
+void Suspicion::GrantFullTime(MonotonicTime now, absl::Duration patience) {
   patient_since_ = now;
+  patient_until_ = std::max(patient_until_, now + patience);
   if (lost_at_.has_value()) lost_at_ = now;
 }
 
@@ -33,13 +35,12 @@ bool Suspicion::Judge(MonotonicTime now, const LivenessConfig& config) {
 }
 
 MonotonicTime Suspicion::Deadline(const LivenessConfig& config) const {
-  const MonotonicTime silent = patient_since_ + config.suspect_after;
   if (lost_at_.has_value()) {
-    return std::min(silent, unreachable_ ? *lost_at_ : *lost_at_ + config.broken_grace);
+    return std::min(patient_until_, unreachable_ ? *lost_at_ : *lost_at_ + config.broken_grace);
   }
   // The first connection failed, so there was never a stream that could break.
   const bool first_contact = verdict_ == Verdict::kNew && !has_new_heartbeat_;
-  return unreachable_ && first_contact ? patient_since_ : silent;
+  return unreachable_ && first_contact ? patient_since_ : patient_until_;
 }
 
 }  // namespace warren::replication

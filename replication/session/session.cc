@@ -13,7 +13,7 @@ namespace {
 // Maximum size of messages between BeginBatch() and EndBatch().
 constexpr size_t kBatchBytesMax = size_t{8} << 20;
 // Maximum number of doublings of the timeout for silent leaders.
-constexpr uint32_t kSilenceDoublings = 4;
+constexpr uint32_t kSilenceDoublings = 10;
 
 queue::Publish& Batch(queue::Command& command) { return std::get<queue::Publish>(command); }
 

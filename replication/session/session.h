@@ -35,9 +35,9 @@ struct SessionConfig {
   // write on all members, and no client waits for the outcome of a settlement.
   absl::Duration settle_patience;
   // Timeout for an answer of the leader. Doubles with each consecutive leader that does not answer,
-  // at most four times (to 16 times this value).
+  // at most ten times.
   absl::Duration patience = absl::Seconds(2);
-  // Timeout for the answer to an attachment. Doubles with each attempt, at most twice.
+  // Timeout for the answer to an attachment. Doubles with each timeout, at most ten times.
   absl::Duration attach_patience = absl::Milliseconds(500);
   // Delay between the first attempts to attach. Doubles with each further attempt.
   absl::Duration retry_min = absl::Milliseconds(5);

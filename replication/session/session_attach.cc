@@ -13,7 +13,7 @@ namespace {
 // Number of hints that are followed immediately. Later ones are delayed like other attempts.
 constexpr uint32_t kHurriedAttempts = 4;
 // Maximum number of doublings of the timeout of an attempt.
-constexpr uint32_t kPatienceDoublings = 2;
+constexpr uint32_t kPatienceDoublings = 10;
 
 std::optional<base::MonotonicTime> Earliest(
     std::initializer_list<std::optional<base::MonotonicTime>> times) {
@@ -53,7 +53,7 @@ void Session::Impl::AttachTo(NodeId target) {
   detaching_ = false;
   owed_until_.reset();
   hold_until_.reset();
-  const uint32_t doublings = std::min(attempts_, kPatienceDoublings);
+  const uint32_t doublings = std::min(attach_timeouts_, kPatienceDoublings);
   deadline_ = host_->Now() + config_.attach_patience * (1 << doublings);
   ++attempts_;
   queue::AttachSession attach{.session = id_, .epoch = epoch_, .held = {}};
@@ -141,7 +141,11 @@ void Session::Impl::Advance() {
       if (now >= deadline_) AttachTo(target_);
       return;
     case State::kAttaching:
-      if (now >= deadline_) AttachNext();
+      if (now < deadline_) return;
+      // Each attempt makes the answer to the previous one worthless. The silence of a suspected
+      // node says nothing about the time that an answer needs.
+      if (host_->Trusts(target_)) ++attach_timeouts_;
+      AttachNext();
       return;
     case State::kAttached:
       if (hold_until_ && now >= *hold_until_) Flush();

@@ -15,7 +15,7 @@ bool Session::Impl::IsAnother(const AttachedSession& attached) const {
 void Session::Impl::OnAttached(const AttachedSession& attached) {
   state_ = State::kAttached;
   known_ = epoch_;
-  attempts_ = 0;
+  attempts_ = attach_timeouts_ = 0;
   if (given_up_) return;  // Flush() detaches it.
   if (IsAnother(attached)) {
     SendDetach();

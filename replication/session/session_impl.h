@@ -133,13 +133,14 @@ class Session::Impl {
   base::MonotonicTime deadline_;
   // Used in the states kWaiting and kAttaching.
   base::MonotonicTime searching_since_;
-  uint32_t attempts_ = 0;       // Attempts to attach since the session was last attached.
-  uint32_t damaged_ = 0;        // Consecutive refusals because of damage.
-  uint32_t silences_ = 0;       // Consecutive leaders that did not answer in time.
-  SessionEpoch epoch_;          // The epoch of the last attempt.
-  SessionEpoch known_;          // The last epoch that is known to have been attached.
-  uint64_t next_sequence_ = 1;  // The next outcome's number in this epoch.
-  SessionNumber attached_at_;   // The last command that was executed when this epoch began.
+  uint32_t attempts_ = 0;         // Attempts to attach since the session was last attached.
+  uint32_t damaged_ = 0;          // Consecutive refusals because of damage.
+  uint32_t attach_timeouts_ = 0;  // Attempts since the last attachment that got no answer.
+  uint32_t silences_ = 0;         // Consecutive leaders that did not answer in time.
+  SessionEpoch epoch_;            // The epoch of the last attempt.
+  SessionEpoch known_;            // The last epoch that is known to have been attached.
+  uint64_t next_sequence_ = 1;    // The next outcome's number in this epoch.
+  SessionNumber attached_at_;     // The last command that was executed when this epoch began.
   std::optional<base::MonotonicTime> owed_until_;  // Deadline for the leader's next answer.
   // The leader was busy: send nothing before this time.
   std::optional<base::MonotonicTime> hold_until_;

@@ -10,7 +10,7 @@ namespace {
 constexpr size_t kFrameBytesMin = 1024;
 constexpr size_t kFrameBytesMax = 4 * 1024 * 1024;
 constexpr size_t kMessageBytesMin = 4 * 1024;
-constexpr size_t kMessageBytesMax = 256 * 1024 * 1024;
+constexpr size_t kMessageBytesMax = 512 * 1024 * 1024;
 constexpr absl::Duration kDelayMin = absl::Milliseconds(1);
 
 }  // namespace

@@ -23,9 +23,9 @@ struct TransportConfig {
   // so large frames are cheaper, and small ones arrive earlier.
   size_t frame_bytes_max = 256 * 1024;
   // Maximum size of a message; Send() refuses larger ones, and so does a peer. Must be equal on all
-  // nodes. Otherwise streams break when a node with a lower limit refuses a message. 4 KiB to 256
-  // MiB.
-  size_t message_bytes_max = 32 * 1024 * 1024;
+  // nodes. Otherwise streams break when a node with a lower limit refuses a message. 4 KiB to 512
+  // MiB. The default holds the largest entry that a log can store.
+  size_t message_bytes_max = 260 * 1024 * 1024;
 
   // Delay before the second attempt to open a stream. It doubles with each attempt, minus a random
   // part of up to a half. The first attempt is immediate.

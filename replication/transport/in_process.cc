@@ -57,6 +57,7 @@ class InProcessHub::Endpoint final : public Transport {
 
   void SetPeers(std::vector<PeerAddress> peers) override;
   bool Send(NodeId to, StreamClass stream, base::BytesChain message) override;
+  size_t message_bytes_max() const override { return config_.message_bytes_max; }
   size_t QueuedBytes(NodeId to, StreamClass stream) const override;
   std::vector<StreamStats> GetStats() const override;
   void Stop() override;

@@ -105,6 +105,8 @@ class Transport {
   // Returns false, and drops the message, if there is no stream, if the stream's queue is full, or
   // if the message is empty or too large (see TransportConfig).
   virtual bool Send(NodeId to, StreamClass stream, base::BytesChain message) = 0;
+  // Returns the size of the largest message that Send() accepts.
+  virtual size_t message_bytes_max() const = 0;
 
   // Returns the size of accepted messages that are not written yet.
   virtual size_t QueuedBytes(NodeId to, StreamClass stream) const = 0;

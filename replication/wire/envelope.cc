@@ -36,7 +36,7 @@ absl::StatusOr<Envelope> Open(const base::Bytes& message) {
         "envelope: version ", *version, " is unknown; this program supports ", kEnvelopeVersion));
   }
   if (*kind < static_cast<uint8_t>(EnvelopeKind::kBeat) ||
-      *kind > static_cast<uint8_t>(EnvelopeKind::kNote)) {
+      *kind > static_cast<uint8_t>(EnvelopeKind::kRelay)) {
     return absl::UnimplementedError(absl::StrCat("envelope: kind ", *kind, " is unknown"));
   }
   return Envelope{.kind = static_cast<EnvelopeKind>(*kind),

@@ -24,6 +24,7 @@ enum class EnvelopeKind : uint8_t {
   kCreateGroup = 8,  // host/group_spec.h: creates a group.
   kCreated = 9,      // The answer to it.
   kNote = 10,        // host/shard.h: a message of the application to one of the node's shards.
+  kRelay = 11,       // host/relay.h: another message, on its way through a third node.
 };
 
 // Returns whether the envelope contains the receiving shard. Otherwise the group determines it.

@@ -51,7 +51,7 @@ TEST(EnvelopeTest, LaterVersionsAndKindsAreNamed) {
   bytes[0] = 2;
   EXPECT_THAT(Open(base::Bytes::Copy(bytes)), StatusIs(absl::StatusCode::kUnimplemented));
   bytes[0] = 1;
-  for (const char kind : {'\0', '\x0b', '\xff'}) {
+  for (const char kind : {'\0', '\x0c', '\xff'}) {
     bytes[1] = kind;
     EXPECT_THAT(Open(base::Bytes::Copy(bytes)), StatusIs(absl::StatusCode::kUnimplemented));
   }

@@ -31,6 +31,15 @@ void ModelCluster::RunWithoutFaults(absl::Duration time) {
   RunUntil(now_ + absl::ToInt64Microseconds(time));
 }
 
+uint32_t ModelCluster::LargestFactor() const {
+  uint32_t largest = 0;
+  for (const Node& node : nodes_) {
+    if (!node.liveness.has_value()) continue;
+    largest = std::max(largest, node.liveness->connectivity().timeout_factor);
+  }
+  return largest;
+}
+
 bool ModelCluster::AllTrustAll() const {
   for (const Node& node : nodes_) {
     for (size_t peer = 0; peer < nodes_.size(); ++peer) {
@@ -72,7 +81,7 @@ void ModelCluster::Plan(WorldTime at, EventKind kind, size_t node, size_t peer) 
 
 // Sends an item over the stream between two nodes, in order.
 void ModelCluster::Deliver(size_t from, size_t to, Item item) {
-  const WorldTime delay = static_cast<WorldTime>(rng_.Between(100, kDelayMax));
+  const WorldTime delay = extra_delay_ + static_cast<WorldTime>(rng_.Between(100, kDelayMax));
   WorldTime& last = nodes_[from].last_arrival[to];
   last = std::max(last + 1, now_ + delay);
   Event event{.kind = EventKind::kArrive,
@@ -164,6 +173,7 @@ void ModelCluster::Step(size_t index) {
   }
   JudgeChanges(index, node.liveness->Advance(LocalTime(node)));
   node.advanced_at = LocalTime(node);
+  node.factor_max = std::max(node.factor_max, node.liveness->connectivity().timeout_factor);
   SendBeats(index);
   const MonotonicTime next = node.liveness->NextDeadline();
   if (next != kNever) {
@@ -174,7 +184,7 @@ void ModelCluster::Step(size_t index) {
 void ModelCluster::JudgeChanges(size_t index, const Liveness::Changes& changes) {
   Node& node = nodes_[index];
   const MonotonicTime now = LocalTime(node);
-  const bool slept = now - node.advanced_at > node.config.suspect_after / 2;
+  const bool slept = now - node.advanced_at > node.config.suspect_after * node.factor_max / 2;
   counts_.trusted += changes.trusted.size();
   counts_.restarted += changes.restarted.size();
   for (const NodeId peer : changes.suspected) {
@@ -229,6 +239,7 @@ void ModelCluster::Start(size_t index) {
   node.heard.assign(nodes_.size(), Heard());
   for (Heard& heard : node.heard) heard.at = now;
   node.lease_told = node.must_lose = false;
+  node.factor_max = node.config.timeout_factor;
   node.advanced_at = now;
   std::vector<NodeId> all;
   for (size_t i = 0; i < nodes_.size(); ++i) all.push_back(IdOf(i));
@@ -247,6 +258,8 @@ void ModelCluster::CheckLeases() {
     for (const Node& voter : nodes_) {
       if (!voter.liveness.has_value() || !voter.heard[i].suspected) continue;
       const Heard& heard = voter.heard[i];
+      // A restarted node does not know which factor it had promised (docs/decisions/0016).
+      if (!heard.last.has_value() && holder.factor_max > voter.config.timeout_factor) continue;
       const bool silent = LocalTime(voter) - heard.at >= voter.config.suspect_after;
       if (silent || !heard.reset) ++suspecting;
     }

@@ -43,6 +43,10 @@ class ModelCluster {
   // Breaks both streams between two nodes; they are opened again within milliseconds.
   void ResetSomeStreams();
 
+  // Adds this time to the delay of every message from now on.
+  void SlowDown(absl::Duration by) { extra_delay_ = absl::ToInt64Microseconds(by); }
+
+  uint32_t LargestFactor() const;
   bool AllTrustAll() const;
   bool AllHoldTheirLease() const;
 
@@ -86,6 +90,7 @@ class ModelCluster {
     int64_t zero = 0;     // Nanoseconds.
     int64_t pace = 1000;  // Nanoseconds of the node's clock per microsecond of the simulation.
     uint64_t life = 0;
+    uint32_t factor_max = 1;  // The largest timeout factor that the node has used.
     bool paused = false;
     WorldTime paused_at = 0;
     std::deque<Item> mailbox;  // For a paused node.
@@ -134,6 +139,7 @@ class ModelCluster {
   uint64_t order_ = 0;
   std::map<std::pair<WorldTime, uint64_t>, Event> events_;
   bool faulty_ = false;
+  WorldTime extra_delay_ = 0;
   std::vector<std::string> violations_;
   Counts counts_;
 };

@@ -76,7 +76,7 @@ void ModelCluster::Resume(size_t index) {
   Node& node = nodes_[index];
   node.paused = false;
   const absl::Duration slept = absl::Nanoseconds((now_ - node.paused_at) * node.pace);
-  if (slept >= node.config.lease) {
+  if (slept >= node.config.lease * node.factor_max) {
     if (node.liveness->HoldsLease(LocalTime(node))) Violate(index, "wakes up with a lease");
     node.must_lose = node.lease_told;
   }

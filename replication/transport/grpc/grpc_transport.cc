@@ -139,6 +139,8 @@ bool GrpcTransport::Send(NodeId to, StreamClass stream, base::BytesChain message
   return outgoing != nullptr && outgoing->Send(std::move(message));
 }
 
+size_t GrpcTransport::message_bytes_max() const { return context_.config.message_bytes_max; }
+
 size_t GrpcTransport::QueuedBytes(NodeId to, StreamClass stream) const {
   const auto outgoing = Find(to, stream);
   return outgoing == nullptr ? 0 : outgoing->QueuedBytes();

@@ -43,6 +43,7 @@ class GrpcTransport final : public Transport, private Reception {
 
   void SetPeers(std::vector<PeerAddress> peers) override;
   bool Send(NodeId to, StreamClass stream, base::BytesChain message) override;
+  size_t message_bytes_max() const override;
   size_t QueuedBytes(NodeId to, StreamClass stream) const override;
   std::vector<StreamStats> GetStats() const override;
   void Stop() override;
