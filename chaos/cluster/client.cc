@@ -68,11 +68,13 @@ void Client::Publish() {
   const WorkloadSetup& setup = world_->setup().workload;
   if (book().open() > setup.backlog_max) return;
   if (world_->workload().IsCalm() && !rng_.OneIn(20)) return;
-  const uint64_t count = rng_.Between(0, setup.batch_max);
+  const bool is_burst = setup.large_content_max > 0 && rng_.OneIn(60);
+  const uint64_t count = is_burst ? 4 : rng_.Between(0, setup.batch_max);
   for (uint64_t i = 0; i < count && has_room_; ++i) {
     const MessageName name{.producer = number_, .sequence = sequence_ + 1};
     queue::NewMessage message;
-    base::BytesChain content = book().MakeContent(name, rng_.Below(setup.content_max));
+    base::BytesChain content = book().MakeContent(
+        name, rng_.Below(is_burst ? setup.large_content_max + 1 : setup.content_max));
     message.size = static_cast<uint32_t>(content.size());
     message.persistent = true;
     const auto max_priority = world_->groups().at(plan_.group).plan.queue.max_priority;

@@ -66,6 +66,7 @@ bool Ending::Await(const std::string& rule, Duration most,
   Timeline& timeline = world_->timeline();
   // Checking is slower than most events.
   constexpr Duration kEvery = Milliseconds(20);
+  most *= world_->setup().slowness;
   for (const Time end = timeline.now() + most; timeline.now() < end;) {
     if ((this->*what_is_missing)().empty()) return true;
     timeline.Run(kEvery);

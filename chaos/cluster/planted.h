@@ -23,8 +23,11 @@ enum class PlantedBug : uint8_t {
   kGroupRevived,
   kAmnesiacCounted,
   kWallClockInLog,
+  kFetchIgnoresSize,
+  kLateFetchDiscarded,
+  kFixedElectionTimeout,
 };
-inline constexpr std::array<std::string_view, 12> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 15> kPlantedBugNames = {
     "none",
     "stale-settle-accepted",
     "publish-applied-twice",
@@ -37,6 +40,9 @@ inline constexpr std::array<std::string_view, 12> kPlantedBugNames = {
     "group-revived",
     "amnesiac-counted",
     "wall-clock-in-log",
+    "fetch-ignores-size",
+    "late-fetch-discarded",
+    "fixed-election-timeout",
 };
 
 // Enables the bug in the setup.

@@ -156,6 +156,30 @@ void DrawFaults(base::Rng& rng, bool may_lose, ClusterSetup& setup) {
   set(FaultKind::kLostLog, 3, Seconds(3), Seconds(8));
 }
 
+// The transport has room for the largest entry in an otherwise full message, and no more.
+void DrawLargeMessages(base::Rng& rng, ClusterSetup& setup) {
+  const replication::GroupConfig& group = setup.host.group;
+  if (!rng.OneIn(5)) return;
+  setup.host.group.core.message_bytes_max = 4 * kKilobyte;
+  setup.queues.outcome_bytes_max = group.fetch_bytes;
+  setup.message_bytes_max = group.core.entry_bytes_max + group.fetch_bytes + 8 * kKilobyte;
+  setup.workload.large_content_max =
+      static_cast<uint32_t>(group.core.entry_bytes_max - setup.session.batch_bytes_max - kKilobyte);
+}
+
+// Up to a hundred times the usual times, for the whole run.
+void DrawSlowness(base::Rng& rng, ClusterSetup& setup) {
+  const auto slowness = static_cast<int64_t>(rng.Between(10, 100));
+  const uint64_t kind = rng.Below(12);
+  if (kind > 2) return;
+  setup.slowness = slowness / 5;
+  if (kind != 1) setup.disk.read_per_entry = Milliseconds(3) * slowness;
+  if (kind != 0) {
+    setup.network.delay_min = Milliseconds(4) * slowness;
+    setup.network.delay_max = Milliseconds(5) * slowness;
+  }
+}
+
 }  // namespace
 
 ClusterSetup DrawSetup(uint64_t seed) {
@@ -179,6 +203,8 @@ ClusterSetup DrawSetup(uint64_t seed) {
   DrawFaults(rng, may_lose, setup);
   setup.downtime_max = sim::DrawBetween(rng, Milliseconds(100), Seconds(3));
   setup.chaos = sim::DrawBetween(rng, Seconds(4), Seconds(14));
+  DrawLargeMessages(rng, setup);
+  DrawSlowness(rng, setup);
   return setup;
 }
 
@@ -194,6 +220,10 @@ std::string Describe(const ClusterSetup& setup) {
                    group.is_strict ? ", strict" : "",
                    group.queue.single_active_consumer ? ", single active consumer" : "");
   }
+  fmt::format_to(std::back_inserter(text),
+                 "  sizes     messages up to {} bytes; reading an entry takes {} us more\n",
+                 std::max(setup.workload.content_max, setup.workload.large_content_max),
+                 setup.disk.read_per_entry.count());
   fmt::format_to(std::back_inserter(text),
                  "  network   {} to {} us, stragglers one in {}; rounds up to {} us\n"
                  "  faults   ",

@@ -71,6 +71,8 @@ struct WorkloadSetup {
   Duration act_every = Milliseconds(20);  // The interval between a client's actions.
   uint32_t batch_max = 4;
   uint32_t content_max = 300;
+  // In bursts, messages have up to this size. 0: there are no such bursts.
+  uint32_t large_content_max = 0;
   // The maximum time between a delivery and its acknowledgement.
   Duration think_max = Milliseconds(100);
   Duration session_life = Seconds(4);
@@ -87,6 +89,9 @@ struct ClusterSetup : node_sim::NodeSetup {
 
   std::array<Duration, kFaults> every{};  // The average interval of each fault. 0: never.
   Duration chaos = Seconds(10);           // The time with faults.
+  // How many times longer than usual the cluster may need for anything. The slowness of network and
+  // disks is no fault, and does not end with the faults.
+  int64_t slowness = 1;
 
   Duration Every(FaultKind kind) const { return every[static_cast<size_t>(kind)]; }
   bool Has(FaultKind kind) const { return Every(kind) != Duration(0); }

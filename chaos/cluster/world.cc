@@ -142,20 +142,21 @@ GroupId World::MakeGroup(const GroupPlan& plan) {
 void World::TryMake(GroupId id) {
   GroupInfo& info = groups_.at(id);
   if (info.is_ready) return;
-  timeline_.In(kTryEvery, 101, [this, id] { TryMake(id); });
+  timeline_.In(kTryEvery * setup_.slowness, 101, [this, id] { TryMake(id); });
   Node* const node = AnyUp(rng_);
   if (node == nullptr) return;
   replication::GroupSpec spec = SpecOf(info);
   const ShardNo shard = node->ShardOfGroup(id);
   node->Do(shard, [this, id, spec = std::move(spec)](replication::Shard& owner) {
-    owner.CreateOnAll(spec, kPatience, [this, id, &owner](const absl::Status& created) {
-      if (!created.ok()) return;
-      const GroupInfo& made = groups_.at(id);
-      owner.Ask(id, MembersOf(made), queue::Configure{.config = made.plan.queue}, kPatience,
-                [this, id](const replication::Reply& reply) {
-                  if (reply.code == absl::StatusCode::kOk) groups_.at(id).is_ready = true;
-                });
-    });
+    owner.CreateOnAll(
+        spec, kPatience * setup_.slowness, [this, id, &owner](const absl::Status& created) {
+          if (!created.ok()) return;
+          const GroupInfo& made = groups_.at(id);
+          owner.Ask(id, MembersOf(made), queue::Configure{.config = made.plan.queue},
+                    kPatience * setup_.slowness, [this, id](const replication::Reply& reply) {
+                      if (reply.code == absl::StatusCode::kOk) groups_.at(id).is_ready = true;
+                    });
+        });
   });
 }
 
