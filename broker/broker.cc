@@ -228,7 +228,7 @@ std::vector<Broker::MemberView> Broker::ListMembers() {
   node_->Do(core_->catalog().shard(), [&](Shard& shard) {
     if (core_->catalog().catalog() == nullptr) return;  // The node has not joined the cluster yet.
     for (const auto& [node, member] : core_->catalog().catalog()->state().members()) {
-      const bool is_up = node == shard.self() || shard.Trusts(node);
+      const bool is_up = shard.Hears(node);  // Calls of operators are not relayed.
       members.push_back({.record = *member, .is_up = is_up});
     }
   });

@@ -18,7 +18,10 @@ absl::Duration OldestAge(const replication::Group& group, const queue::Counts& c
 }
 
 uint64_t VotersOf(const replication::Group& group) {
-  return group.core() == nullptr ? 0 : group.core()->membership().voters.size();
+  if (group.core() == nullptr) return 0;
+  const auto works = [&group](replication::NodeId node) { return !group.stalled().Contains(node); };
+  const raft::NodeSet& voters = group.core()->membership().voters;
+  return static_cast<uint64_t>(std::count_if(voters.begin(), voters.end(), works));
 }
 
 LogPositions PositionsOf(const replication::Group& group) {
@@ -37,6 +40,7 @@ void ShardBroker::AddTo(Totals* totals) const {
   totals->connections += clients_.size();
   totals->links += links_->links();
   totals->groups += shard_->groups();
+  totals->timeout_factor = shard_->timeout_factor();
 }
 
 // A channel that closes before its slice is missing in this sum, because it moves its counts to
@@ -115,6 +119,7 @@ void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
     if (type == nullptr) return 1;
     row.counts = type->counts(*group->machine());
     row.voters = VotersOf(*group);
+    row.stalled.assign(group->stalled().begin(), group->stalled().end());
     row.serves = group->leads();
     if (row.serves) row.oldest_age = OldestAge(*group, row.counts);
     row.log = PositionsOf(*group);

@@ -55,7 +55,8 @@ struct Totals {
   Counters counters;
   QueueSums of_queues;
 
-  uint64_t nodes = 1;  // Number of nodes in the cluster.
+  uint64_t timeout_factor = 1;  // See replication::LivenessConfig::timeout_factor.
+  uint64_t nodes = 1;           // Number of nodes in the cluster.
 
   uint64_t connections = 0;
   uint64_t channels = 0;
@@ -83,14 +84,16 @@ struct Totals {
 struct QueueRow {
   std::shared_ptr<const cluster::Queue> queue;
   queue::Counts counts;
-  uint64_t voters = 0;
+  uint64_t voters = 0;                   // Without the stalled ones.
+  std::vector<cluster::NodeId> stalled;  // See replication/host/stall_watch.h.
   bool serves = false;
   absl::Duration oldest_age;  // Of the oldest ready message; zero if there is none.
   LogPositions log;
 };
 
 // Returns how many members the queue lacks in a cluster with this number of nodes. A member on an
-// unavailable node counts as present. A member that is still copying the queue counts as missing.
+// unavailable node counts as present. A member that is still copying the queue, or that does not
+// catch up, counts as missing.
 inline uint64_t MissingMembers(const cluster::Queue& queue, uint64_t voters, uint64_t nodes) {
   const uint64_t target = std::min<uint64_t>(queue.target_group_size, nodes);
   return target > voters ? target - voters : 0;

@@ -85,6 +85,10 @@ json::array ReportQueues(const ReportSource& source, const json::object& details
     json::object object = DescribeCounts(row.counts);
     object.emplace("group", group.value());
     object.emplace("node", node);
+    if (!row.stalled.empty()) {
+      json::array& stalled = object["stalled"].emplace_array();
+      for (const cluster::NodeId member : row.stalled) stalled.emplace_back(member.value());
+    }
     const auto put_trend = [&](const char* name, uint64_t Sample::QueueLengths::*length) {
       PutNonzeroDetails(&object, name, trends, [&](const Sample& sample) {
         return ValueIn(sample.queues, group, length);

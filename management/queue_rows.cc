@@ -120,10 +120,17 @@ const json::object* QueueReports::Find(const cluster::Queue& queue) const {
 
 void QueueRows::PutMembers(const cluster::Queue& queue, const json::object* report,
                            Fields* fields) const {
+  const json::value* const stalled = report == nullptr ? nullptr : report->if_contains("stalled");
+  const auto is_online = [&](cluster::NodeId member) {
+    if (stalled == nullptr || !stalled->is_array()) return nodes_.IsUp(member);
+    const json::array& all = stalled->get_array();
+    return nodes_.IsUp(member) &&
+           std::find(all.begin(), all.end(), json::value(member.value())) == all.end();
+  };
   const auto names = [&](bool online_only) {
     std::vector<std::string> sorted;
     for (const cluster::NodeId member : queue.members) {
-      if (!online_only || nodes_.IsUp(member)) sorted.push_back(nodes_.NameOf(member));
+      if (!online_only || is_online(member)) sorted.push_back(nodes_.NameOf(member));
     }
     std::sort(sorted.begin(), sorted.end());
     json::array array;

@@ -28,7 +28,7 @@ std::shared_ptr<const cluster::Queue> ReplicaReconciler::FindQuorumQueue(GroupId
 
 void ReplicaReconciler::CountSteady() {
   shard_->ForEachNode([this](NodeId node, replication::NodeNews, replication::Incarnation) {
-    const bool can_lead = shard_->Trusts(node) && !IsDrained(node) && Advantage(node) >= 0;
+    const bool can_lead = shard_->Hears(node) && !IsDrained(node) && Advantage(node) >= 0;
     uint32_t& ticks = steady_[node];
     ticks = can_lead ? ticks + 1 : 0;
   });
@@ -41,7 +41,7 @@ void ReplicaReconciler::CompareReach() {
   breadths_.clear();
   bool is_narrow = false;
   for (const replication::MatrixRow& row : matrix) {
-    if (!shard_->Trusts(row.observer)) continue;
+    if (!shard_->Hears(row.observer)) continue;
     breadths_[row.observer] = static_cast<int64_t>(reach.Breadth(row.observer));
   }
   for (const auto& [node, breadth] : breadths_) is_narrow = is_narrow || Advantage(node) > 0;
@@ -180,7 +180,7 @@ size_t ReplicaReconciler::TransferAll(absl::FunctionRef<bool(NodeId)> may_lead) 
     raft::Index match;
     for (const raft::PeerStatus& peer : status.peers) {
       const bool can_lead = peer.node != shard_->self() && !peer.progress.learner &&
-                            !peer.progress.amnesiac && shard_->Trusts(peer.node) &&
+                            !peer.progress.amnesiac && shard_->Hears(peer.node) &&
                             !IsDrained(peer.node) && may_lead(peer.node);
       if (!can_lead || peer.progress.match < match) continue;
       best = peer.node;

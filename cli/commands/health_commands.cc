@@ -100,21 +100,28 @@ absl::Status CheckLeaders(Call& call) {
   return absl::OkStatus();
 }
 
-// A new replica does not vote until it has a copy of the queue.
+// A new replica does not vote until it has a copy of the queue. One that has missed messages is not
+// online until it has them.
 absl::Status CheckNewReplicas(Call& call) {
   WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> vhosts, call.ReadVhosts());
+  std::vector<std::string> names;
   std::vector<admin::v1::ListMembersRequest> incomplete;
+  const auto has_this_node = [&call](const auto& nodes) {
+    return std::find(nodes.begin(), nodes.end(), call.node().ToText()) != nodes.end();
+  };
   for (const std::string& vhost : vhosts) {
     admin::v1::ListQueuesRequest request;
     request.set_vhost(vhost);
-    WARREN_RETURN_IF_ERROR(call.node().Read(&admin::v1::QueueAdmin::Stub::ListQueues, request,
-                                            [&](const admin::v1::Queue& queue) {
-                                              if (queue.missing_members() == 0) return;
-                                              incomplete.emplace_back().set_vhost(vhost);
-                                              incomplete.back().set_queue(queue.name());
-                                            }));
+    WARREN_RETURN_IF_ERROR(call.node().Read(
+        &admin::v1::QueueAdmin::Stub::ListQueues, request, [&](const admin::v1::Queue& queue) {
+          if (queue.missing_members() == 0) return;
+          if (has_this_node(queue.members()) && !has_this_node(queue.online())) {
+            return names.push_back(absl::StrCat(queue.name(), " in ", vhost));
+          }
+          incomplete.emplace_back().set_vhost(vhost);
+          incomplete.back().set_queue(queue.name());
+        }));
   }
-  std::vector<std::string> names;
   for (const admin::v1::ListMembersRequest& queue : incomplete) {
     WARREN_RETURN_IF_ERROR(call.node().Read(
         &admin::v1::QueueAdmin::Stub::ListMembers, queue,

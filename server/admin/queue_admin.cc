@@ -97,6 +97,11 @@ class QueueAdmin final : public api::QueueAdmin::Service {
       api::Queue& shown = rows.emplace_back(ToRow(*row.queue, member_list, admin_.facts().name));
       PutCounts(row.counts, &shown);
       if (row.queue->type != cluster::QueueType::kQuorum) continue;
+      for (const cluster::NodeId node : row.stalled) {
+        auto& online = *shown.mutable_online();
+        online.erase(std::remove(online.begin(), online.end(), member_list.NameOf(node)),
+                     online.end());
+      }
       shown.set_missing_members(
           broker::MissingMembers(*row.queue, row.voters, member_list.nodes().size()));
     }

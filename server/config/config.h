@@ -271,6 +271,7 @@ struct ClusterSettings {
   std::string key_file;
   uint32_t protocol_max = replication::kProtocolMax;
 
+  uint32_t timeout_factor = 1;                       // For the failure detector and the leases.
   absl::Duration replace_after = absl::Minutes(10);  // For replicas on unreachable nodes.
   bool balances_homes = false;                       // Place new leaders on the least busy node.
 

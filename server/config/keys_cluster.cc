@@ -2,6 +2,7 @@
 #include "absl/strings/match.h"
 
 #include "cluster/partitions/policy.h"
+#include "replication/liveness/config.h"
 #include "server/config/key_builder.h"
 
 namespace warren::server {
@@ -153,6 +154,14 @@ void AddClusterKeys(Keys* keys) {
               Place{&Config::cluster, &ClusterSettings::address});
   address.default_text = "the listener's address, or the node's name";
   keys->push_back(std::move(address));
+  keys->push_back(NumberKey(
+      {"warren.cluster.timeout_factor", kCluster,
+       "Multiplies the time after which a silent node counts as failed (1 s), and the leases that "
+       "depend on it. For slow networks and overloaded machines. The cluster uses the largest "
+       "value "
+       "of its nodes, and raises it by itself while heartbeats are answered too late."},
+      Place{&Config::cluster, &ClusterSettings::timeout_factor},
+      {.min = 1, .max = replication::kTimeoutFactorMax}));
   AddFormationKeys(keys);
   AddUpgradeKeys(keys);
   AddPlacementKeys(keys);

@@ -71,7 +71,7 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"cluster_keepalive_interval", kCluster, {}},
       {"cluster_tags.**", "clusters have no tags", {}},
       {"node_tags.**", "nodes have no tags", {}},
-      {"net_ticktime", kCluster, {}},
+      {"net_ticktime", "use warren.cluster.timeout_factor", {}},
       {"distribution.**", kCluster, {}},
       {"prevent_startup_if_node_was_reset",
        "a node without data joins its cluster as a new node",

@@ -298,8 +298,12 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
               "Groups with a member on this node that are unknown to the catalog.",
               node.totals.groups_quarantined);
   page->Gauge("warren_queues_short_of_members",
-              "Quorum queues led by this node that have fewer members than their target size.",
+              "Quorum queues led by this node that have fewer members than their target size. "
+              "A member that does not catch up is not counted.",
               node.totals.of_queues.short_of_members);
+  page->Gauge("warren_timeout_factor",
+              "Factor by which the cluster has lengthened its timeouts between nodes.",
+              node.totals.timeout_factor);
   page->Family("warren_healed_things", Type::kGauge,
                "Definitions created without a majority, by the result of healing.");
   page->Value(node.totals.healed_adopted, {{"fate", "adopted"}});
