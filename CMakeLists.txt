@@ -48,7 +48,7 @@ elseif(NOT WARREN_PLANTED_BUGS)
 endif()
 
 warren_install(raft queue replication transport_grpc)  # The last: a transport for replication.
-warren_check_planted_bugs(raft queue log log_wal session host partitions)
+warren_check_planted_bugs(raft queue log log_wal session host partitions formation)
 warren_check_headers_alone()
 if(WARREN_TOOLS)
   warren_check_census()  # It compares the whole tree.

@@ -52,6 +52,7 @@ PURE = [
     "replication/protocol",
     "replication/session",
     "cluster/catalog",
+    "cluster/formation",
     "cluster/partitions",
     "broker/routing",
     "broker/topology",

@@ -1,0 +1,47 @@
+// The inputs of cluster formation: the seeds, and what each node reports about itself.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "raft/types.h"
+
+namespace warren::cluster {
+
+struct Seeds {
+  std::vector<std::string> addresses;  // host:port; may include this node.
+  // This node is preferred as the creator of the cluster. If `expected` is not 0, the value must be
+  // the same at each start of the node.
+  bool is_first = false;
+  size_t expected = 0;  // The number of nodes that form the cluster; 0 if it is unknown.
+};
+
+struct ReportedMember {
+  raft::NodeId node;
+  std::string name;
+  std::string address;
+};
+
+struct NodeReport {
+  enum class Stage : uint8_t {
+    kEmpty,    // The node has no data.
+    kJoining,  // The node has no data, but a cluster may be admitting it.
+    kMember,
+  };
+  Stage stage = Stage::kEmpty;
+  raft::NodeId node{};  // A node without data has a new id after each start.
+  std::string name{};
+  std::string address{};
+  bool is_first = false;  // See Seeds.
+
+  // The remaining fields are set only for kMember.
+  std::string cluster{};
+  std::vector<ReportedMember> members{};
+  bool has_majority = false;  // The node has started, and reaches a majority of its cluster.
+  bool has_queues = false;
+  bool is_split_off = false;  // See SplitDetector::FindSplit().
+};
+
+}  // namespace warren::cluster
