@@ -1,7 +1,9 @@
 // Broker: changes of the catalog by the configuration at startup, and by operators.
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <random>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -13,6 +15,8 @@
 
 namespace warren::broker {
 namespace {
+
+constexpr std::chrono::seconds kBootstrapPause(1);
 
 cluster::Salt NewSalt() {
   std::random_device random;
@@ -49,13 +53,28 @@ void Broker::MakeWriter() {
 }
 
 // Adds the configured records to the catalog.
+//
+// A cluster may be slow, or lose its majority meanwhile. The node then begins again, as it would
+// after a restart, because the failed command may have been executed.
 absl::Status Broker::RunBootstrap() {
-  Bootstrap bootstrap(writer_.get());
+  std::optional<Bootstrap> bootstrap(std::in_place, writer_.get());
   while (true) {
     const std::shared_ptr<const Topology> now = topology();
-    WARREN_ASSIGN_OR_RETURN(const std::optional<CatalogStep> step, bootstrap.Next(*now));
+    WARREN_ASSIGN_OR_RETURN(const std::optional<CatalogStep> step, bootstrap->Next(*now));
     if (!step) return absl::OkStatus();
-    WARREN_RETURN_IF_ERROR(writer_->Check(*step, Ask(step->command)));
+    const cluster::Outcome outcome = Ask(step->command);
+    const BrokerConfig::Cluster& ours = config_.cluster;
+    if (!ours.IsEnabled() || !outcome.error || !absl::IsUnavailable(ToStatus(*outcome.error))) {
+      WARREN_RETURN_IF_ERROR(writer_->Check(*step, outcome));
+      continue;
+    }
+    logger_.Warning("cluster.start_retried", {{"step", step->what}, {"why", outcome.error->text}});
+    if (ours.waits) ours.waits(this);
+    if (ours.gives_up && ours.gives_up()) {
+      return absl::CancelledError("an operator has stopped waiting for a majority");
+    }
+    std::this_thread::sleep_for(kBootstrapPause);
+    bootstrap.emplace(writer_.get());
   }
 }
 
