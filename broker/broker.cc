@@ -191,14 +191,15 @@ absl::Status Broker::AwaitMajority(base::Notification* started) {
     logger_.Warning(
         "cluster.waits_for_majority",
         {{"hint",
-          "start the other nodes. If they are permanently lost, run warrenctl recover_majority. If "
-          "they have removed this node from the cluster, run warrenctl force_reset"}});
+          "start the other nodes, or repair the network; the node then continues by itself. "
+          "warrenctl check_running names the missing nodes"}});
     if (config_.cluster.waits) config_.cluster.waits(this);
   } else {
     logger_.Warning("cluster.waits_for_catalog",
                     {{"hint",
                       "the cluster that admitted this node does not answer. Start its nodes. If "
                       "they are permanently lost, empty the data directory"}});
+    if (config_.cluster.waits_for_catalog) config_.cluster.waits_for_catalog();
   }
   while (!started->WaitFor(kAskInterval)) {
     if (config_.cluster.gives_up && config_.cluster.gives_up()) {

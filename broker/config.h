@@ -99,6 +99,8 @@ struct BrokerConfig {
     // Called when the start is delayed because the catalog has no majority. Operators can then
     // inspect the broker and recover it. Called with null when the start has failed. May be empty.
     std::function<void(Broker*)> waits;
+    // Called instead if the node has not received the catalog yet. May be empty.
+    std::function<void()> waits_for_catalog{};
     // Called repeatedly during this delay. Returns whether to abort the start. May be empty.
     std::function<bool()> gives_up;
     bool IsEnabled() const { return !name.empty(); }

@@ -314,7 +314,8 @@ absl::Status Node::AwaitReady() {
     admin::v1::Pong pong;
     const absl::Status answer = Ask(&admin::v1::NodeAdmin::Stub::Ping, {}, &pong);
     if (answer.ok() && pong.ready()) return absl::OkStatus();
-    if (!answer.ok() && !absl::IsUnavailable(answer)) return answer;
+    // A starting node cancels calls when it replaces its first admin server.
+    if (!answer.ok() && !absl::IsUnavailable(answer) && !absl::IsCancelled(answer)) return answer;
     why = answer.ok() ? pong.why_not_ready() : std::string(answer.message());
     Disconnect();
     std::this_thread::sleep_for(kLookInterval);
@@ -343,7 +344,8 @@ absl::Status Node::AwaitRestart(uint64_t id) {
        Clock::now() < deadline_ && Clock::now() < heard + kSilenceMax;) {
     admin::v1::Pong pong;
     const absl::Status answer = Ask(&admin::v1::NodeAdmin::Stub::Ping, {}, &pong);
-    if (answer.ok() && pong.id() == id && pong.ready()) return absl::OkStatus();
+    if (answer.ok() && pong.id() == id && (pong.ready() || pong.is_split_off()))
+      return absl::OkStatus();
     if (answer.ok()) heard = Clock::now();
     Disconnect();
     std::this_thread::sleep_for(kLookInterval);

@@ -35,6 +35,7 @@ warren_library(
     admin/stop_advisor.cc
     admin/user_admin.cc
     admin/vhost_admin.cc
+    admin/waiting_admin.cc
     management/management_host.cc
     management/management_server.cc
     node/amqp_conversation.cc
@@ -45,6 +46,7 @@ warren_library(
     node/planted_bug.cc
     node/preflight.cc
     node/server.cc
+    node/server_formation.cc
     node/server_metrics.cc
     node/server_services.cc
     node/translate.cc
@@ -60,6 +62,9 @@ warren_library(
     cluster/peers_file.cc
     cluster/relay_service.cc
     cluster/seeds.cc
+    cluster/background_calls.cc
+    cluster/new_node.cc
+    cluster/seed_watch.cc
     monitoring/metrics_text.cc
     monitoring/monitoring_server.cc
     monitoring/node_metrics.cc
@@ -68,6 +73,7 @@ warren_library(
     monitoring/statsd_lines.cc
   DEPS
     warren::admin_proto warren::broker warren::catalog warren::definitions warren::federation
+    warren::formation
     warren::links warren::log warren::management warren::net warren::net_http warren::parameters
     warren::partitions warren::peer_call_proto warren::placement warren::replication
     warren::server_config warren::shovel warren::transport_grpc warren::ui

@@ -24,6 +24,7 @@
 #include "base/logging.h"
 #include "base/read_password.h"
 #include "base/status_macros.h"
+#include "server/cluster/background_calls.h"
 #include "server/command_line.h"
 #include "server/config/check.h"
 #include "server/config/load.h"
@@ -348,7 +349,10 @@ int main(int argc, char** argv) {
     // Disables gRPC's own output. It would write errors of peers to the standard error stream,
     // without our log's limits.
     setenv("GRPC_VERBOSITY", "NONE", 0);
-    return warren::server::Main(argc, argv);
+    const int code = warren::server::Main(argc, argv);
+    if (!warren::server::BackgroundCalls::IsAnyRunning()) return code;
+    std::fflush(nullptr);
+    std::_Exit(code);
   } catch (const std::exception& error) {
     std::fprintf(stderr, "warrend: %s\n", error.what());
     return 1;

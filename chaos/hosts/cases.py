@@ -9,6 +9,7 @@ import time
 
 import catch_up_cases
 import clock_cases
+import formation_cases
 import healing_cases
 import hostile_cases
 import recovery_cases
@@ -483,7 +484,8 @@ def fenced_before_the_others_act(stage):
                      "virtual host" if fenced else "n0 was not fenced")
 
 
-_SOURCES = (globals(), *map(vars, (healing_cases, recovery_cases, catch_up_cases, clock_cases, hostile_cases)))
+_SOURCES = (globals(), *map(vars, (
+    formation_cases, healing_cases, recovery_cases, catch_up_cases, clock_cases, hostile_cases)))
 ALL = {name: play for source in _SOURCES for name, play in list(source.items()) if getattr(play, "is_case", False)}
 
 

@@ -282,6 +282,11 @@ class Node(Member):
     def resources(self):
         return usage.measure(self._process.pid, self._data)
 
+    def configure(self, settings):
+        """Adds settings, which apply from the next start."""
+        with open(self._box / "warren.conf", "a", encoding="utf-8") as file:
+            file.writelines(f"{key} = {value}\n" for key, value in settings.items())
+
     def use(self, programs):
         """Starts the node with the programs of another folder from now on."""
         self._programs = pathlib.Path(programs).resolve()

@@ -1,3 +1,6 @@
+#include <chrono>
+#include <thread>
+
 #include "cli/building.h"
 #include "cli/status_json.h"
 #include "cli/status_text.h"
@@ -41,12 +44,42 @@ Command Resets(Command command, UnaryMethod<Membership, Request, admin::v1::Begi
     WARREN_RETURN_IF_ERROR(call.node().Ask(method, request, &reply));
     WARREN_RETURN_IF_ERROR(call.node().AwaitRestart(reply.id()));
     call.SayDone(reply);
+    admin::v1::Pong pong;
+    WARREN_RETURN_IF_ERROR(call.node().Ask(&Nodes::Ping, admin::v1::PingRequest(), &pong));
+    if (pong.is_split_off()) {
+      call.output().Remark(
+          "the node accepts no clients while its seeds belong to another cluster; join that "
+          "cluster, or restart the node with other seeds");
+    }
     return absl::OkStatus();
   };
   return command;
 }
 
 constexpr Option kForGood = {"for-good", "", "proceed even if messages or queues are lost"};
+
+Command CreateCluster() {
+  return {.name = "create_cluster",
+          .help =
+              "Create a cluster on a node that waits for missing nodes; they join when they start. "
+              "Run it on one node, and only if the missing nodes have no data. Otherwise there "
+              "will be two clusters. Fails if a running seed belongs to a cluster.",
+          .done = "the node has created a cluster",
+          .is_harmful = true,
+          .run = [](Call& call) -> absl::Status {
+            constexpr std::chrono::milliseconds kAskToCreateAgain(100);
+            while (true) {
+              admin::v1::CreateClusterReply reply;
+              WARREN_RETURN_IF_ERROR(call.node().Ask(&Membership::CreateCluster,
+                                                     admin::v1::CreateClusterRequest(), &reply));
+              if (reply.is_created()) break;
+              std::this_thread::sleep_for(kAskToCreateAgain);
+            }
+            WARREN_RETURN_IF_ERROR(call.node().AwaitReady());
+            call.SayDone(admin::v1::Done());
+            return absl::OkStatus();
+          }};
+}
 
 Command JoinCluster() {
   return Resets(
@@ -136,6 +169,7 @@ CommandGroup ClusterCommands() {
                              "messages", "why"},
                  .if_none = "no definitions had to be merged"},
                 &Nodes::ListHealings),
+          CreateCluster(),
           JoinCluster(),
           Reset(),
           ForceReset(),

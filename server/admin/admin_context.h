@@ -76,6 +76,7 @@ class AdminContext {
     std::function<absl::Status(absl::Duration within)> drain;
     std::function<absl::Status()> revive;
     std::function<bool()> is_drained;
+    std::function<bool()> is_split_off;          // The seeds belong to another cluster.
     std::function<std::string()> why_not_ready;  // Empty if clients can connect.
     // With false, new clients cannot connect; connected clients stay.
     std::function<absl::Status(bool accepts)> accept_clients;

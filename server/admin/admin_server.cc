@@ -35,15 +35,28 @@ absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::Start(
   WARREN_ASSIGN_OR_RETURN(PrivateSocket socket,
                           PrivateSocket::Prepare(admin->facts().data_directory, kAdminSocket),
                           "the admin socket");
-  std::unique_ptr<AdminServer> server(new AdminServer(std::move(admin), std::move(socket)));
-  WARREN_RETURN_IF_ERROR(server->Listen(settings));
+  std::unique_ptr<AdminServer> server(new AdminServer(std::move(socket)));
+  server->services_ = MakeServices(admin.get());
+  server->admin_ = std::move(admin);
+  const AdminContext::Platform& platform = server->admin_->platform();
+  WARREN_RETURN_IF_ERROR(server->Listen(settings, platform.clock, platform.log));
   return server;
 }
 
-AdminServer::AdminServer(std::unique_ptr<const AdminContext> admin, PrivateSocket socket)
-    : admin_(std::move(admin)), services_(MakeServices(admin_.get())), socket_(std::move(socket)) {}
+absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::StartWaiting(
+    const Config& config, const base::Clock* clock, const base::Logger& log,
+    std::unique_ptr<grpc::CallbackGenericService> service) {
+  WARREN_ASSIGN_OR_RETURN(PrivateSocket socket,
+                          PrivateSocket::Prepare(config.node.data_dir, kAdminSocket),
+                          "the admin socket");
+  std::unique_ptr<AdminServer> server(new AdminServer(std::move(socket)));
+  server->waiting_ = std::move(service);
+  WARREN_RETURN_IF_ERROR(server->Listen(config.admin, clock, log));
+  return server;
+}
 
-absl::Status AdminServer::Listen(const AdminSettings& settings) {
+absl::Status AdminServer::Listen(const AdminSettings& settings, const base::Clock* clock,
+                                 const base::Logger& log) {
   using Option = grpc::ServerBuilder::SyncServerOption;
   grpc::ServerBuilder builder;
   builder.SetSyncServerOption(Option::NUM_CQS, 1);
@@ -53,10 +66,10 @@ absl::Status AdminServer::Listen(const AdminSettings& settings) {
   // Otherwise two nodes could listen on the same port and receive calls in turn.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   for (const auto& service : services_) builder.RegisterService(service.get());
+  if (waiting_ != nullptr) builder.RegisterCallbackGenericService(waiting_.get());
   builder.AddListeningPort(socket_.address(), grpc::InsecureServerCredentials());
   if (settings.remote) {
-    WARREN_ASSIGN_OR_RETURN(
-        port_, AdminPort::Open(settings, admin_->platform().clock, admin_->platform().log));
+    WARREN_ASSIGN_OR_RETURN(port_, AdminPort::Open(settings, clock, log));
     port_->AddTo(&builder);
   }
   server_ = builder.BuildAndStart();

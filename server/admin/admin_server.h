@@ -1,11 +1,13 @@
 // AdminServer: serves the admin API.
 #pragma once
 
+#include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/server.h>
 
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -30,6 +32,10 @@ class AdminServer {
   // Errors tell the operator what to do.
   static absl::StatusOr<std::unique_ptr<AdminServer>> Start(
       const AdminSettings& settings, std::unique_ptr<const AdminContext> admin);
+  // For a node without a broker: `service` receives all calls.
+  static absl::StatusOr<std::unique_ptr<AdminServer>> StartWaiting(
+      const Config& config, const base::Clock* clock, const base::Logger& log,
+      std::unique_ptr<grpc::CallbackGenericService> service);
   // Waits for running calls. The broker must still be running.
   ~AdminServer();
 
@@ -39,11 +45,13 @@ class AdminServer {
   std::string remote() const { return port_ == nullptr ? "" : port_->address(); }
 
  private:
-  AdminServer(std::unique_ptr<const AdminContext> admin, PrivateSocket socket);
-  absl::Status Listen(const AdminSettings& settings);
+  explicit AdminServer(PrivateSocket socket) : socket_(std::move(socket)) {}
+  absl::Status Listen(const AdminSettings& settings, const base::Clock* clock,
+                      const base::Logger& log);
 
-  const std::unique_ptr<const AdminContext> admin_;
-  const std::vector<std::unique_ptr<grpc::Service>> services_;
+  std::unique_ptr<const AdminContext> admin_;
+  std::vector<std::unique_ptr<grpc::Service>> services_;
+  std::unique_ptr<grpc::CallbackGenericService> waiting_;  // Set instead of the two above.
   PrivateSocket socket_;
   std::unique_ptr<AdminPort> port_;  // For other machines; null if there is none.
   std::unique_ptr<grpc::Server> server_;

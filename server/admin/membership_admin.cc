@@ -25,6 +25,8 @@ using grpc::ServerContext;
 // Other nodes take over the queues that they can lead within milliseconds.
 constexpr absl::Duration kDrainPatience = absl::Seconds(30);
 constexpr absl::Duration kLeavePatience = absl::Seconds(20);
+// Longer than the member's own limit for its two changes of the catalog.
+constexpr absl::Duration kAdmissionPatience = absl::Seconds(90);
 
 class MembershipAdmin final : public api::MembershipAdmin::Service {
  public:
@@ -72,6 +74,11 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
     absl::Status moved = evacuation.Check();
     if (moved.ok()) moved = MoveAway(evacuation, [] { return absl::OkStatus(); });
     return admin_.Done(*call, {.event = "node.evacuated"}, moved);
+  }
+
+  grpc::Status CreateCluster(ServerContext*, const api::CreateClusterRequest*,
+                             api::CreateClusterReply*) override {
+    return {grpc::StatusCode::FAILED_PRECONDITION, "the node already belongs to a cluster"};
   }
 
   grpc::Status LetGo(ServerContext*, const api::LetGoRequest* request, api::Done*) override {
@@ -135,7 +142,8 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
 
   absl::StatusOr<join::v1::JoinReply> Join(const std::string& to,
                                            const join::v1::JoinRequest& request) const {
-    auto reply = AskToJoin(to, request, config_.cluster);
+    auto reply =
+        AskToJoin({.address = to, .patience = kAdmissionPatience}, request, config_.cluster);
     if (reply.ok()) return reply;
     return absl::Status(reply.status().code(),
                         absl::StrCat(to, " refuses to admit node '", request.node().name(),

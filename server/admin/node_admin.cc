@@ -33,6 +33,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     pong->set_version(admin_.facts().version);
     pong->set_why_not_ready(admin_.platform().why_not_ready());
     pong->set_ready(pong->why_not_ready().empty());
+    pong->set_is_split_off(admin_.platform().is_split_off());
     pong->set_id(admin_.broker().node().identity().node.value());
     pong->set_wants_to_stop(stop_advisor_.WantsToStop(admin_.platform().clock->Now()));
     return grpc::Status::OK;

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +13,7 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "proto/join.pb.h"
+#include "replication/transport/factory.h"
 #include "replication/transport/grpc/options.h"
 #include "server/config/config.h"
 
@@ -35,6 +38,10 @@ struct FormationPlatform {
 // Returns the address for other nodes: the configured one, or the node's name with its port.
 std::string AdvertisedAddress(const Config& config);
 std::optional<replication::TlsFiles> PeerTls(const ClusterSettings& settings);
+// Returns the transport between nodes. It also serves `calls`, which it borrows.
+replication::TransportFactory PeerTransport(
+    const ClusterSettings& settings, std::shared_ptr<replication::PeerAuthenticator> authenticator,
+    grpc::Service* calls, base::Logger log);
 
 uint64_t Random64();  // From the operating system.
 // Returns an id that no other node has.
@@ -46,12 +53,7 @@ Formation FoundCluster(const join::v1::Node& self, const std::function<uint64_t(
 // Returns the cluster that has admitted this node.
 Formation JoinedBy(const join::v1::JoinReply& reply, const join::v1::Node& self);
 
-// A node with existing data returns to its cluster. A new node asks the seeds in turn to admit it,
-// and retries until one does. The first seed creates the cluster if no other seed belongs to one.
-// Waits without a timeout, and logs the reason every few seconds.
-//
-// Returns FAILED_PRECONDITION if a seed permanently refuses this node; the text contains the reason
-// and what to do.
-absl::StatusOr<Formation> FormCluster(const Config& config, const FormationPlatform& platform);
+// Returns the cluster of the data in this directory; nullopt if there is no data (see new_node.h).
+absl::StatusOr<std::optional<Formation>> LoadFormation(const std::string& data_directory);
 
 }  // namespace warren::server

@@ -30,11 +30,9 @@ bool Founds(const std::vector<PeerAddress>& peers) {
                                         [] { return uint64_t{0}; }),
               IsOk());
   EXPECT_THAT(SavePeers(directory.path(), peers), IsOk());
-  Config config;
-  config.node.data_dir = directory.path();
-  const auto formed = FormCluster(config, {});
+  const auto formed = LoadFormation(directory.path());
   EXPECT_THAT(formed, IsOk());
-  return formed.ok() && formed->founds;
+  return formed.ok() && formed->has_value() && (*formed)->founds;
 }
 
 TEST(FormationTest, OnlyTheFounderCreatesTheCatalogAfterARestart) {

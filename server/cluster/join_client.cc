@@ -1,7 +1,9 @@
 #include "server/cluster/join_client.h"
 
+#include <string>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "replication/transport/grpc/grpc_status.h"
 #include "replication/transport/hello.h"
 #include "server/cluster/peer_call.h"
@@ -9,27 +11,82 @@
 namespace warren::server {
 namespace {
 
-// Before a member admits a node, it waits for a majority.
-constexpr absl::Duration kJoinPatience = absl::Seconds(5);
+using ReportStage = cluster::NodeReport::Stage;
 
-}  // namespace
-
-absl::StatusOr<join::v1::JoinReply> AskToJoin(const std::string& seed,
-                                              join::v1::JoinRequest request,
-                                              const ClusterSettings& settings) {
-  request.set_protocol_min(replication::kProtocolMin);
-  request.set_protocol_max(settings.protocol_max);
-  peer::v1::Request call;
-  *call.mutable_join() = std::move(request);
+template <typename Reply>
+absl::StatusOr<Reply> CallSeed(const cluster::SeedCall& call, const peer::v1::Request& request,
+                               const ClusterSettings& settings) {
+  const std::string& seed = call.address;
   const replication::PeerAddress to{
       .node = {}, .name = seed.substr(0, seed.rfind(':')), .address = seed};
-  const PeerReply answer = CallPeer(settings, to, kJoinPatience, call);
+  const PeerReply answer = CallPeer(settings, to, call.patience, request);
   if (!answer.status.ok()) return replication::FromGrpcStatus(answer.status);
-  join::v1::JoinReply reply;
+  Reply reply;
   if (answer.messages.size() != 1 || !reply.ParseFromString(answer.messages[0])) {
     return absl::UnavailableError("the other node sent an invalid reply");
   }
   return reply;
+}
+
+void PutReportedNode(const cluster::ReportedMember& member, join::v1::Node* node) {
+  node->set_id(member.node.value());
+  node->set_name(member.name);
+  node->set_address(member.address);
+}
+
+}  // namespace
+
+absl::StatusOr<join::v1::JoinReply> AskToJoin(const cluster::SeedCall& call,
+                                              join::v1::JoinRequest request,
+                                              const ClusterSettings& settings) {
+  request.set_protocol_min(replication::kProtocolMin);
+  request.set_protocol_max(settings.protocol_max);
+  peer::v1::Request outer;
+  *outer.mutable_join() = std::move(request);
+  return CallSeed<join::v1::JoinReply>(call, outer, settings);
+}
+
+absl::StatusOr<cluster::NodeReport> AskForReport(const cluster::SeedCall& call,
+                                                 const std::optional<cluster::NodeReport>& own,
+                                                 const ClusterSettings& settings) {
+  peer::v1::Request outer;
+  join::v1::ReportRequest* const request = outer.mutable_report();
+  if (own.has_value()) *request->mutable_from() = ToMessage(*own);
+  WARREN_ASSIGN_OR_RETURN(const auto reply, CallSeed<join::v1::Report>(call, outer, settings));
+  return FromMessage(reply);
+}
+
+join::v1::Report ToMessage(const cluster::NodeReport& report) {
+  join::v1::Report message;
+  PutReportedNode({.node = report.node, .name = report.name, .address = report.address},
+                  message.mutable_node());
+  message.set_is_empty(report.stage == ReportStage::kEmpty);
+  message.set_is_first(report.is_first);
+  message.set_cluster(report.cluster);
+  for (const auto& member : report.members) PutReportedNode(member, message.add_members());
+  message.set_has_majority(report.has_majority);
+  message.set_has_queues(report.has_queues);
+  message.set_is_split_off(report.is_split_off);
+  return message;
+}
+
+cluster::NodeReport FromMessage(const join::v1::Report& message) {
+  cluster::NodeReport report{
+      .stage = message.is_empty() ? ReportStage::kEmpty : ReportStage::kJoining,
+      .node = raft::NodeId(message.node().id()),
+      .name = message.node().name(),
+      .address = message.node().address(),
+      .is_first = message.is_first(),
+      .cluster = message.cluster(),
+      .has_majority = message.has_majority(),
+      .has_queues = message.has_queues(),
+      .is_split_off = message.is_split_off()};
+  if (!report.cluster.empty()) report.stage = ReportStage::kMember;
+  for (const join::v1::Node& member : message.members()) {
+    report.members.push_back(
+        {.node = raft::NodeId(member.id()), .name = member.name(), .address = member.address()});
+  }
+  return report;
 }
 
 }  // namespace warren::server

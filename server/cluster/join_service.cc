@@ -27,13 +27,17 @@ void JoinService::SetBroker(broker::Broker* broker) {
   broker_ = broker;
 }
 
-absl::Status JoinService::Join(const join::v1::JoinRequest& request, const std::string& from,
+absl::Status JoinService::Join(const join::v1::JoinRequest& request, const Caller& from,
                                join::v1::JoinReply* reply) {
   const absl::MutexLock lock(&mutex_);
+  // Requests wait for each other. On a slow cluster, those that have timed out would delay their
+  // own retries, or replace the member that their node has become after a restart.
+  if (from.has_gone()) return absl::CancelledError("the caller has stopped waiting");
   const absl::Status admitted = Admit(request, reply);
   if (!admitted.ok()) {
-    log_.Warning("cluster.join_refused",
-                 {{"name", request.node().name()}, {"from", from}, {"why", admitted.ToString()}});
+    log_.Warning(
+        "cluster.join_refused",
+        {{"name", request.node().name()}, {"from", from.address}, {"why", admitted.ToString()}});
   }
   return admitted;
 }

@@ -1,6 +1,7 @@
 // JoinService: admits nodes to the cluster.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -23,10 +24,13 @@ class JoinService {
   // processed.
   void SetBroker(broker::Broker* broker);
 
+  struct Caller {
+    std::string address;  // For the log.
+    std::function<bool()> has_gone;
+  };
   // Adds the node to the cluster, or only checks whether that is possible. proto/join.proto lists
-  // the errors. Requires: the caller has proven that it knows the cluster's secret. `from` is its
-  // address, for the log.
-  absl::Status Join(const join::v1::JoinRequest& request, const std::string& from,
+  // the errors. Requires: the caller has proven that it knows the cluster's secret.
+  absl::Status Join(const join::v1::JoinRequest& request, const Caller& from,
                     join::v1::JoinReply* reply);
 
  private:

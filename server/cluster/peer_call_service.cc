@@ -5,6 +5,7 @@
 
 #include "replication/transport/grpc/grpc_status.h"
 #include "replication/transport/grpc/proven_call.h"
+#include "server/cluster/join_client.h"
 
 namespace warren::server {
 
@@ -43,9 +44,18 @@ grpc::Status PeerCallService::Answer(const grpc::ServerContext& context,
   switch (request.call_case()) {
     case peer::v1::Request::kJoin: {
       join::v1::JoinReply reply;
-      const absl::Status joined = joining_.Join(request.join(), context.peer(), &reply);
+      const absl::Status joined = joining_.Join(
+          request.join(),
+          {.address = context.peer(), .has_gone = [&context] { return context.IsCancelled(); }},
+          &reply);
       if (joined.ok()) send(reply.SerializeAsString());
       return ToGrpcStatus(joined);
+    }
+    case peer::v1::Request::kReport: {
+      std::optional<cluster::NodeReport> from;
+      if (request.report().has_from()) from = FromMessage(request.report().from());
+      send(ToMessage(report_(from)).SerializeAsString());
+      return grpc::Status::OK;
     }
     case peer::v1::Request::kRelayed:
       return relay_.Call(request.relayed(), context.deadline(), send);

@@ -3,6 +3,11 @@
 
 #include <grpcpp/support/status.h>
 
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "cluster/formation/node_report.h"
 #include "proto/peer_call.grpc.pb.h"
 #include "replication/transport/grpc/peer_authenticator.h"
 #include "server/cluster/join_service.h"
@@ -18,10 +23,16 @@ class PeerCallService final : public peer::v1::PeerCalls::Service {
  public:
   static constexpr char kMethod[] = "/warren.peer.v1.PeerCalls/Call";
 
-  // Borrows all arguments.
+  // Returns this node's report without waiting. Receives the caller's report, if it has sent one.
+  using ReportFn = std::function<cluster::NodeReport(const std::optional<cluster::NodeReport>&)>;
+
+  // Borrows the pointers.
   PeerCallService(replication::PeerAuthenticator* authenticator, JoinService* joining,
-                  RelayService* relay)
-      : authenticator_(*authenticator), joining_(*joining), relay_(*relay) {}
+                  RelayService* relay, ReportFn report)
+      : authenticator_(*authenticator),
+        joining_(*joining),
+        relay_(*relay),
+        report_(std::move(report)) {}
 
   using Stream = grpc::ServerReaderWriter<peer::v1::Sealed, peer::v1::Sealed>;
   grpc::Status Call(grpc::ServerContext* context, Stream* stream) override;
@@ -33,6 +44,7 @@ class PeerCallService final : public peer::v1::PeerCalls::Service {
   replication::PeerAuthenticator& authenticator_;
   JoinService& joining_;
   RelayService& relay_;
+  const ReportFn report_;
 };
 
 }  // namespace warren::server

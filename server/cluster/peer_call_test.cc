@@ -9,6 +9,7 @@
 #include "replication/transport/grpc/testing/raw_client.h"
 #include "replication/transport/grpc/testing/test_node.h"
 #include "replication/transport/hello.h"
+#include "server/cluster/join_client.h"
 #include "server/cluster/peer_call_service.h"
 
 namespace warren::server {
@@ -23,7 +24,10 @@ class PeerCallTest : public ::testing::Test {
  protected:
   PeerCallTest() {
     node_.UseSecret("carrot");
-    service_.emplace(node_.options().authenticator.get(), &joining_, &relay_);
+    service_.emplace(node_.options().authenticator.get(), &joining_, &relay_,
+                     [](const std::optional<cluster::NodeReport>& from) {
+                       return from.value_or(cluster::NodeReport());
+                     });
     node_.options().services = {&*service_};
     node_.Start({});
   }
@@ -58,6 +62,24 @@ TEST_F(PeerCallTest, CallsWithTheSecretAreAnswered) {
             "this node is not a member of a cluster yet");
   EXPECT_EQ(Call("carrot", {}).status.error_code(), grpc::StatusCode::UNIMPLEMENTED);
   EXPECT_EQ(node_.options().authenticator->connections().size(), 0u);
+}
+
+TEST_F(PeerCallTest, ReportsAreSentInBothDirections) {
+  using Stage = cluster::NodeReport::Stage;
+  ClusterSettings settings;
+  settings.secret = base::Secret("carrot");
+  const cluster::SeedCall call{.address = node_.Address().address, .patience = absl::Seconds(60)};
+  EXPECT_EQ(AskForReport(call, std::nullopt, settings).value().stage, Stage::kEmpty);
+  cluster::NodeReport own{.stage = Stage::kJoining};
+  EXPECT_EQ(AskForReport(call, own, settings).value().stage, Stage::kJoining);
+  own = {.stage = Stage::kMember,
+         .cluster = "c",
+         .members = {{.node = raft::NodeId(7), .name = "n", .address = "n:1"}},
+         .is_split_off = true};
+  const cluster::NodeReport echo = AskForReport(call, own, settings).value();
+  EXPECT_EQ(echo.stage, Stage::kMember);
+  EXPECT_EQ(echo.members.at(0).node, raft::NodeId(7));
+  EXPECT_TRUE(echo.is_split_off);
 }
 
 TEST_F(PeerCallTest, CallsWithoutTheSecretAreRefused) {

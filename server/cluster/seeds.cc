@@ -6,8 +6,8 @@
 
 #include <algorithm>
 #include <array>
-#include <future>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -16,8 +16,11 @@
 namespace warren::server {
 namespace {
 
-// Maximum number of pods that are asked: one member is sufficient.
+using cluster::Seeds;
+
+// The number of pods that are asked if their number is unknown. One member is sufficient.
 constexpr uint64_t kOrdinalsAsked = 7;
+constexpr uint64_t kOrdinalsMax = 256;  // Limits the calls after a mistake in the hint.
 
 std::pair<std::string, std::string> HostAndPort(const std::string& address) {
   const size_t colon = address.rfind(':');
@@ -41,20 +44,23 @@ std::optional<OrdinalName> ParseOrdinal(const std::string& host) {
   return name;
 }
 
-Seeds FromOrdinals(uint64_t first, const std::string& self) {
-  Seeds seeds;
+Seeds FromOrdinals(uint64_t first, size_t expected, const std::string& self) {
+  Seeds seeds{.addresses = {}, .is_first = false, .expected = expected};
   const auto [host, port] = HostAndPort(self);
   const std::optional<OrdinalName> name = ParseOrdinal(host);
   if (!name) return seeds;
-  for (uint64_t ordinal = first; ordinal < first + kOrdinalsAsked; ++ordinal) {
+  const uint64_t count =
+      expected == 0 ? kOrdinalsAsked : std::min<uint64_t>(expected, kOrdinalsMax);
+  for (uint64_t ordinal = first; ordinal < first + count; ++ordinal) {
     seeds.addresses.push_back(absl::StrCat(name->before, ordinal, name->after, ":", port));
   }
-  seeds.founds = name->ordinal == first;
+  seeds.is_first = name->ordinal == first;
   return seeds;
 }
 
-Seeds FromDns(const std::string& name, const std::string& self, const ResolveFn& resolve) {
-  Seeds seeds;
+Seeds FromDns(const std::string& name, size_t expected, const std::string& self,
+              const ResolveFn& resolve) {
+  Seeds seeds{.addresses = {}, .is_first = false, .expected = expected};
   const auto [host, port] = HostAndPort(self);
   const std::vector<std::string> found = resolve(name);
   for (const std::string& address : found) {
@@ -62,8 +68,10 @@ Seeds FromDns(const std::string& name, const std::string& self, const ResolveFn&
     seeds.addresses.push_back(is_v6 ? absl::StrCat("[", address, "]:", port)
                                     : absl::StrCat(address, ":", port));
   }
+  // The lowest address depends on the part of the nodes that DNS shows. A name does not.
+  if (expected != 0) return seeds;
   const std::vector<std::string> own = resolve(host);
-  seeds.founds = !found.empty() && std::find(own.begin(), own.end(), found.front()) != own.end();
+  seeds.is_first = !found.empty() && std::find(own.begin(), own.end(), found.front()) != own.end();
   return seeds;
 }
 
@@ -99,48 +107,37 @@ std::string FullHostName(const std::string& host) {
   return name;
 }
 
-HostState LookUpHost(const std::string& host) {
+absl::Status CheckHost(const std::string& address) {
+  std::string host = HostAndPort(address).first;
+  if (host.size() > 2 && host.front() == '[') host = host.substr(1, host.size() - 2);
   addrinfo hints = {};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found);
-  if (error == 0) freeaddrinfo(found);
-  if (error == 0) return HostState::kKnown;
-  return error == EAI_NONAME || error == EAI_NODATA ? HostState::kUnknown : HostState::kNoAnswer;
-}
-
-PresentSeeds FindPresent(const std::vector<std::string>& addresses, const LookUpFn& look_up) {
-  std::vector<std::future<HostState>> states;
-  for (const std::string& address : addresses) {
-    std::string host = HostAndPort(address).first;
-    if (host.size() > 2 && host.front() == '[') host = host.substr(1, host.size() - 2);
-    states.push_back(std::async(std::launch::async, look_up, std::move(host)));
+  if (error == 0) {
+    freeaddrinfo(found);
+    return absl::OkStatus();
   }
-  PresentSeeds present;
-  for (size_t i = 0; i < addresses.size(); ++i) {
-    const HostState state = states[i].get();
-    if (state == HostState::kKnown) {
-      present.addresses.push_back(addresses[i]);
-    } else {
-      present.missing = addresses[i];
-      present.is_in_doubt |= state == HostState::kNoAnswer;
-    }
-  }
-  return present;
+  return error == EAI_NONAME || error == EAI_NODATA
+             ? absl::NotFoundError("DNS has no address for this host")
+             : absl::UnknownError("the DNS server does not answer");
 }
 
 Seeds LookUpSeeds(const ClusterSettings& settings, const std::string& self,
                   const ResolveFn& resolve) {
+  const size_t hint = settings.target_nodes > 1 ? settings.target_nodes : 0;
   switch (settings.discovery) {
     case Discovery::kOrdinals:
-      return FromOrdinals(settings.first_ordinal, self);
+      return FromOrdinals(settings.first_ordinal, hint, self);
     case Discovery::kDns:
-      return FromDns(settings.dns_name, self, resolve);
+      return FromDns(settings.dns_name, hint, self, resolve);
     case Discovery::kListed:
       break;
   }
   const std::vector<std::string>& listed = settings.seeds;
-  return {.addresses = listed, .founds = listed.empty() || listed.front() == self};
+  return {.addresses = listed,
+          .is_first = listed.empty() || listed.front() == self,
+          .expected = std::set(listed.begin(), listed.end()).size()};
 }
 
 }  // namespace warren::server

@@ -11,15 +11,16 @@ namespace {
 constexpr char kCluster[] = "Cluster";
 void AddFormationKeys(Keys* keys) {
   const auto place = [](auto field) { return Place{&Config::cluster, field}; };
-  Key seeds = CustomKey({"cluster_formation.classic_config.nodes.$n", kCluster,
-                         "Seed nodes, one per key. Use the same list on all nodes: the first node "
-                         "in it creates the cluster, the others join."},
-                        "a host, host:port or name@host",
-                        [](const KeyNames&, std::string_view value, Config* config) {
-                          const std::optional<std::string> seed = ParseNodeAddress(value);
-                          if (seed) config->cluster.seeds.push_back(*seed);
-                          return seed.has_value();
-                        });
+  Key seeds =
+      CustomKey({"cluster_formation.classic_config.nodes.$n", kCluster,
+                 "Seed nodes, one per key. List all nodes, in the same order on each. The "
+                 "first one creates the cluster when all have answered that they are empty."},
+                "a host, host:port or name@host",
+                [](const KeyNames&, std::string_view value, Config* config) {
+                  const std::optional<std::string> seed = ParseNodeAddress(value);
+                  if (seed) config->cluster.seeds.push_back(*seed);
+                  return seed.has_value();
+                });
   seeds.begin = [](Config* config) { config->cluster.seeds.clear(); };
   seeds.default_text = "none: the node creates a cluster";
   keys->push_back(std::move(seeds));
@@ -43,10 +44,13 @@ void AddFormationKeys(Keys* keys) {
   keys->push_back(TextKey({"cluster_formation.dns.hostname", kCluster,
                            "DNS name that resolves to all nodes, for the backend dns."},
                           place(&ClusterSettings::dns_name), "a host's name"));
-  keys->push_back(NumberKey({"cluster_formation.target_cluster_size_hint", kCluster,
-                             "The health check reached-target-cluster-size fails while fewer "
-                             "nodes are running."},
-                            place(&ClusterSettings::target_nodes), {.min = 1}));
+  keys->push_back(
+      NumberKey({"cluster_formation.target_cluster_size_hint", kCluster,
+                 "The number of nodes. With the backends k8s and dns, a cluster is created only "
+                 "when this many nodes have answered that they are empty; 1 means that the number "
+                 "is unknown. The health check reached-target-cluster-size fails while fewer "
+                 "nodes are running."},
+                place(&ClusterSettings::target_nodes), {.min = 1}));
   keys->push_back(SecretKey({"warren.cluster.secret", kCluster,
                              "Shared secret of the cluster's nodes, like RabbitMQ's Erlang cookie. "
                              "A node without it cannot join."},

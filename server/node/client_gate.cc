@@ -20,7 +20,7 @@ bool ClientGate::IsShutFor(Reason reason) const {
 }
 
 ClientGate::Position ClientGate::Now() const {
-  if (Has(Reason::kFenced) || Has(Reason::kDrained)) return Position::kShut;
+  if (Has(Reason::kSplit) || Has(Reason::kFenced) || Has(Reason::kDrained)) return Position::kShut;
   return Has(Reason::kSuspended) ? Position::kSuspended : Position::kOpen;
 }
 

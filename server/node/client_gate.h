@@ -20,7 +20,7 @@ namespace warren::server {
 class ClientGate {
  public:
   // kSuspended only refuses new clients.
-  enum class Reason : uint8_t { kFenced, kDrained, kSuspended };
+  enum class Reason : uint8_t { kSplit, kFenced, kDrained, kSuspended };
   struct Moves {
     std::function<void()> open;                        // New clients can connect.
     std::function<void()> suspend;                     // New clients cannot connect any more.
@@ -49,7 +49,7 @@ class ClientGate {
   const Moves moves_;
   absl::Mutex moving_ ABSL_ACQUIRED_BEFORE(mutex_);
   mutable absl::Mutex mutex_;
-  std::array<std::string, 3> reasons_ ABSL_GUARDED_BY(mutex_);
+  std::array<std::string, 4> reasons_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace warren::server

@@ -3,7 +3,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -21,6 +23,7 @@
 #include "server/cluster/partition_controller.h"
 #include "server/cluster/peer_call_service.h"
 #include "server/cluster/peers_file.h"
+#include "server/cluster/seed_watch.h"
 #include "server/config/assemble.h"
 #include "server/management/management_server.h"
 #include "server/monitoring/monitoring_server.h"
@@ -76,6 +79,14 @@ class RunningServer final : public Server {
   std::string WhyNotReady() const;
   std::vector<PortFacts> PortsInUse() const;
   std::string WhyNotLive() const;
+  // server_formation.cc
+  absl::StatusOr<Formation> FormCluster();
+  void WaitForCatalog();
+  absl::Status OpenWaitingAdmin(std::function<absl::Status()> create_cluster);
+  FormationPlatform Forming() const;
+  void ExplainStartBy(std::function<std::string()> explain);
+  std::string WhyStarting() const;
+  void SetSplit(const std::string& why);
   // server_metrics.cc
   absl::StatusOr<std::string> Metrics(std::string_view page, const std::string& query);
   NodeSnapshot TakeSnapshot();
@@ -92,6 +103,8 @@ class RunningServer final : public Server {
   const Config config_;
   const ServerPlatform platform_;
   const base::MonotonicTime began_;
+  mutable std::mutex start_mutex_;
+  std::function<std::string()> explain_start_;  // Guarded by start_mutex_. May be empty.
   net::HalfOpenLimiter half_open_;
   std::unique_ptr<net::TlsSlot> tls_;
   net::SocketPlan plan_;
@@ -100,6 +113,8 @@ class RunningServer final : public Server {
   std::vector<ShardPart> shards_;
   // Null if this node is not clustered.
   std::unique_ptr<PeersSaver> peers_saver_;
+  std::unique_ptr<SeedWatch> seed_watch_;
+  std::unique_ptr<AdminServer> waiting_admin_;  // Until admin_ exists.
   std::shared_ptr<replication::PeerAuthenticator> authenticator_;
   std::unique_ptr<JoinService> joining_;
   std::unique_ptr<RelayService> relay_;

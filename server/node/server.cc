@@ -7,7 +7,6 @@
 #include "base/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "broker/standalone_transport.h"
-#include "replication/transport/grpc/over_grpc.h"
 #include "server/cluster/formation.h"
 #include "server/cluster/pending_reset.h"
 #include "server/node/data_directory.h"
@@ -143,13 +142,11 @@ absl::Status RunningServer::OpenBroker() {
   }
   replication::NodeConfig node_config = NodeConfigOf(config_);
   PlantBug(platform_.planted_bug, &broker_config, &node_config);
-  const FormationPlatform forming{
-      .clock = platform_.clock, .log = platform_.log, .random = Random64};
-  WARREN_ASSIGN_OR_RETURN(std::optional<Formation> formed, CompleteReset(config_, forming));
+  WARREN_ASSIGN_OR_RETURN(std::optional<Formation> formed, CompleteReset(config_, Forming()));
   if (formed.has_value()) node_config.node = formed->node;
   if (config_.cluster.IsEnabled()) {
     if (!formed.has_value()) {
-      WARREN_ASSIGN_OR_RETURN(formed, FormCluster(config_, forming));
+      WARREN_ASSIGN_OR_RETURN(formed, FormCluster());
     }
     WARREN_RETURN_IF_ERROR(EnterCluster(*formed, &broker_config, &node_config, &node));
   }
@@ -159,6 +156,7 @@ absl::Status RunningServer::OpenBroker() {
   broker_ = *std::move(opened);
   WARREN_RETURN_IF_ERROR(RemovePendingReset(config_.node.data_dir));
   if (joining_ != nullptr) joining_->SetBroker(broker_.get());
+  if (seed_watch_ != nullptr) seed_watch_->SetBroker(broker_.get());
   return absl::OkStatus();
 }
 
@@ -169,6 +167,9 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
   // Saved before the identity.
   WARREN_RETURN_IF_ERROR(SavePeers(config_.node.data_dir, formed.peers));
   peers_saver_ = std::make_unique<PeersSaver>(config_.node.data_dir, platform_.log);
+  seed_watch_ = std::make_unique<SeedWatch>(&config_, Forming(), formed);
+  seed_watch_->Start();
+  ExplainStartBy([this] { return seed_watch_->WhyNotStarted(); });
   node->cluster = formed.cluster;
   node->node = formed.node;
   node->protocol_max = config_.cluster.protocol_max;
@@ -180,22 +181,23 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
                      .replace_after = config_.cluster.replace_after,
                      .founds = formed.founds,
                      .peers = formed.peers,
-                     .remember = [this](const auto& peers) { peers_saver_->Save(peers); },
+                     .remember =
+                         [this](const auto& peers) {
+                           peers_saver_->Save(peers);
+                           seed_watch_->SetMembers(peers);
+                         },
                      .waits = [this](broker::Broker* waiting) { OpenAdminWhileWaiting(waiting); },
+                     .waits_for_catalog = [this] { WaitForCatalog(); },
                      .gives_up = [this] { return begins_anew_.load(); }};
   authenticator_ = std::make_shared<replication::PeerAuthenticator>(config_.cluster.secret,
                                                                     platform_.clock, platform_.log);
   joining_ = std::make_unique<JoinService>(platform_.log);
   relay_ = std::make_unique<RelayService>(formed.node);
-  peer_calls_ =
-      std::make_unique<PeerCallService>(authenticator_.get(), joining_.get(), relay_.get());
-  replication::GrpcTransportOptions options;
-  options.listen_address = config_.cluster.listener.ToListenText();
-  options.tls = PeerTls(config_.cluster);
-  options.authenticator = authenticator_;
-  options.services = {peer_calls_.get()};
-  options.log = platform_.log;
-  platform->transport = replication::OverGrpc(std::move(options));
+  peer_calls_ = std::make_unique<PeerCallService>(
+      authenticator_.get(), joining_.get(), relay_.get(),
+      [this](const auto& from) { return seed_watch_->Answer(from); });
+  platform->transport =
+      PeerTransport(config_.cluster, authenticator_, peer_calls_.get(), platform_.log);
   return absl::OkStatus();
 }
 
@@ -218,8 +220,10 @@ absl::Status RunningServer::Serve() {
         });
   }
   broker_->PublishEvents(plugins_.IsEnabled(kEventsPlugin));
+  if (seed_watch_ != nullptr) seed_watch_->AwaitFirstResults();
   WARREN_RETURN_IF_ERROR(Listen());
   links_->SetServing(true);
+  if (seed_watch_ != nullptr) seed_watch_->Serve([this](const std::string& why) { SetSplit(why); });
   phase_ = Phase::kServing;
   if (!config_.statsd.host.empty()) {
     statsd_ = std::make_unique<StatsdExporter>(
@@ -384,6 +388,8 @@ absl::Status RunningServer::ReloadTls(const Config& config) {
 }
 
 void RunningServer::Stop(absl::Duration within) {
+  waiting_admin_.reset();
+  if (seed_watch_ != nullptr) seed_watch_->Stop();
   if (broker_ == nullptr) {  // The node has never served clients.
     if (monitoring_ != nullptr) monitoring_->Stop();
     return;
@@ -413,7 +419,7 @@ void RunningServer::Stop(absl::Duration within) {
 std::string RunningServer::WhyNotReady() const {
   switch (phase_.load()) {
     case Phase::kRecovering:
-      return "the node is starting";
+      return WhyStarting();
     case Phase::kStopping:
       return "the node is stopping";
     case Phase::kServing:

@@ -24,6 +24,7 @@ std::vector<std::string> LogFilesOf(const Config& config) {
 // Without a majority, the start waits until an operator decides. The admin API is needed for that.
 void RunningServer::OpenAdminWhileWaiting(broker::Broker* waiting) {
   if (waiting == nullptr) return admin_.reset();
+  if (admin_ != nullptr) return;
   const absl::Status opened = OpenAdmin(waiting);
   if (!opened.ok()) platform_.log.Error("admin.not_started", {{"why", opened.ToString()}});
 }
@@ -101,6 +102,7 @@ absl::Status RunningServer::OpenAdmin(broker::Broker* broker) {
           .drain = [this](absl::Duration within) { return Drain(within); },
           .revive = [this] { return Revive(); },
           .is_drained = [this] { return client_gate_.IsShutFor(ClientGate::Reason::kDrained); },
+          .is_split_off = [this] { return client_gate_.IsShutFor(ClientGate::Reason::kSplit); },
           .why_not_ready = [this] { return WhyNotReady(); },
           .accept_clients = [this](bool accepts) { return AcceptClients(accepts); },
           .process = platform_.process,
@@ -114,6 +116,7 @@ absl::Status RunningServer::OpenAdmin(broker::Broker* broker) {
           .restart_for_reset = [this] { BeginAnew(); },
           .config = &config_},
       std::move(facts));
+  waiting_admin_.reset();
   WARREN_ASSIGN_OR_RETURN(admin_, AdminServer::Start(config_.admin, std::move(context)));
   if (relay_ != nullptr) relay_->SetAdmin(admin_->NewChannel());
   platform_.log.Info("admin.started", {{"remote", admin_->remote()}});

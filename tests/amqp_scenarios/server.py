@@ -95,15 +95,22 @@ def started_cluster(binary, names, settings_of=None, seconds=10):
 
 
 @contextlib.contextmanager
-def started_node(binary, settings):
-    """Starts a node that a test can kill and start again."""
+def launched_node(binary, settings):
+    """Starts a node that a test can kill and start again. Does not wait until it is ready."""
     with tempfile.TemporaryDirectory(prefix="warren-test-") as folder:
         node = _Node(binary, folder, settings, {})
         try:
-            node.await_ready()
             yield node
         finally:
             node.end()
+
+
+@contextlib.contextmanager
+def started_node(binary, settings):
+    """Like launched_node(), but waits until the node is ready."""
+    with launched_node(binary, settings) as node:
+        node.await_ready()
+        yield node
 
 
 class _Node:
@@ -151,8 +158,12 @@ class _Node:
         self.process.kill()
         self.process.wait()
 
+    def log(self):
+        """Returns the output since the last start."""
+        return self._log.read_text(errors="replace")
+
     def last_words(self):
-        return self._log.read_text(errors="replace")[-4000:]
+        return self.log()[-4000:]
 
     def _failure(self, what):
         return RuntimeError(f"{what}; the end of its log:\n{self.last_words()}")

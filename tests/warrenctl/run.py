@@ -22,6 +22,7 @@ import command
 from cluster import ClusterAlarmTest, ClusterTest
 from control import ControlTest
 from diagnostics import DiagnosticsTest
+from formation import FormationTest
 from membership import MembershipTest
 import server as servers
 import wire
@@ -399,8 +400,10 @@ def main():
     arguments = parser.parse_args()
     _binary = os.path.abspath(arguments.binary)
     cases = [NodeTest, UserTest, VhostTest, FederationTest, QueueTest, ConnectionTest, ClusterTest,
-             ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, BackupTest, EveryCommandTest]
-    for case in (ClusterTest, ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, BackupTest):
+             ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, FormationTest, BackupTest,
+             EveryCommandTest]
+    for case in (ClusterTest, ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, FormationTest,
+                 BackupTest):
         case.programs = (arguments.server, _binary)
     loader = unittest.TestLoader()
     suite = unittest.TestSuite()

@@ -1,0 +1,74 @@
+// Server: the way to its cluster.
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "server/admin/waiting_admin.h"
+#include "server/cluster/new_node.h"
+#include "server/node/data_directory.h"
+#include "server/node/running_server.h"
+#include "server/node/translate.h"
+
+namespace warren::server {
+
+absl::StatusOr<Formation> RunningServer::FormCluster() {
+  WARREN_ASSIGN_OR_RETURN(std::optional<Formation> known, LoadFormation(config_.node.data_dir));
+  if (known.has_value()) return *std::move(known);
+  const auto node = std::make_shared<NewNode>(&config_, Forming());
+  ExplainStartBy([node] { return node->WhyWaiting(); });
+  auto formed = node->Form(
+      [this, &node] { return OpenWaitingAdmin([node] { return node->CreateWithoutMissing(); }); });
+  if (!absl::IsFailedPrecondition(formed.status())) return formed;
+  return ExplainDataFault(formed.status(), config_.node.data_dir);
+}
+
+// On Kubernetes, the other nodes may be unable to resolve this node's name until `ping` succeeds.
+void RunningServer::WaitForCatalog() {
+  ExplainStartBy([this] {
+    const std::string why = seed_watch_->WhyNotStarted();
+    return why.empty() ? "the node is starting, and waits for its cluster to connect to it" : why;
+  });
+  if (waiting_admin_ != nullptr) return;
+  const absl::Status opened = OpenWaitingAdmin(
+      [] { return absl::FailedPreconditionError("the node already belongs to a cluster"); });
+  if (!opened.ok()) platform_.log.Error("admin.not_started", {{"why", opened.ToString()}});
+}
+
+// It stays open until OpenAdmin() replaces it.
+absl::Status RunningServer::OpenWaitingAdmin(std::function<absl::Status()> create_cluster) {
+  WARREN_ASSIGN_OR_RETURN(
+      waiting_admin_,
+      AdminServer::StartWaiting(config_, platform_.clock, platform_.log,
+                                MakeWaitingAdmin({.name = FullNodeName(config_),
+                                                  .version = platform_.version,
+                                                  .why_waiting = [this] { return WhyStarting(); },
+                                                  .create_cluster = std::move(create_cluster),
+                                                  .stop = platform_.process.stop})));
+  return absl::OkStatus();
+}
+
+FormationPlatform RunningServer::Forming() const {
+  return {.clock = platform_.clock, .log = platform_.log, .random = Random64};
+}
+
+void RunningServer::ExplainStartBy(std::function<std::string()> explain) {
+  const std::lock_guard lock(start_mutex_);
+  explain_start_ = std::move(explain);
+}
+
+std::string RunningServer::WhyStarting() const {
+  const std::lock_guard lock(start_mutex_);
+  const std::string why = explain_start_ ? explain_start_() : "";
+  return why.empty() ? "the node is starting" : why;
+}
+
+void RunningServer::SetSplit(const std::string& why) {
+  if (why.empty()) {
+    client_gate_.Open(ClientGate::Reason::kSplit);
+  } else {
+    client_gate_.Shut(ClientGate::Reason::kSplit, why);
+  }
+}
+
+}  // namespace warren::server
