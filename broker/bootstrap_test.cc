@@ -59,6 +59,12 @@ class BootstrapTest : public ::testing::Test {
   std::unique_ptr<Broker> broker_;
 };
 
+TEST_F(BootstrapTest, SingleNodeStartsHoweverLongThatTakes) {
+  Restart();
+  config_.start_patience = absl::ZeroDuration();
+  Restart();
+}
+
 TEST_F(BootstrapTest, NewNodeHasTheDefaultUserAndVhost) {
   AddDefaultUser();
   Restart();

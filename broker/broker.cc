@@ -169,16 +169,33 @@ absl::Status Broker::StartCatalog() {
   WARREN_RETURN_IF_ERROR(begun, "the catalog");
   const auto started = std::make_shared<base::Notification>();
   core_->BeginQueues([started] { started->Notify(); });
-  // A single node does not depend on others. A clustered one waits for a majority, without a
-  // timeout.
   if (config_.cluster.IsEnabled()) {
     WARREN_RETURN_IF_ERROR(AwaitMajority(started.get()));
-  } else if (!started->WaitFor(config_.start_patience)) {
-    return absl::DeadlineExceededError(absl::StrCat("the catalog did not become available within ",
-                                                    absl::FormatDuration(config_.start_patience)));
+  } else {
+    WARREN_RETURN_IF_ERROR(AwaitOwnCatalog(started.get()));
   }
   core_->BeginDeadLetters();
   AwaitShards();
+  return absl::OkStatus();
+}
+
+// A single node that is only slow keeps waiting, because its next start would be no faster.
+absl::Status Broker::AwaitOwnCatalog(base::Notification* started) {
+  while (!started->WaitFor(config_.start_patience)) {
+    bool can_lead = false;
+    node_->Do(core_->catalog().shard(), [&](Shard& shard) {
+      const replication::Group* const group = shard.Find(kCatalogGroup);
+      can_lead = group != nullptr && group->core() != nullptr && group->Members().size() == 1 &&
+                 !group->core()->GetStatus().hard_state.amnesiac;
+    });
+    if (!can_lead) {
+      return absl::DeadlineExceededError(absl::StrCat(
+          "the catalog did not become available within ",
+          absl::FormatDuration(config_.start_patience),
+          ": it is damaged, or it belongs to a cluster and warren.cluster.listener is not set"));
+    }
+    logger_.Warning("catalog.start_slow");
+  }
   return absl::OkStatus();
 }
 

@@ -171,6 +171,7 @@ class Broker {
   absl::Status Start(replication::NodeConfig node);
   void AwaitShards();
   absl::Status StartCatalog();
+  absl::Status AwaitOwnCatalog(base::Notification* started);
   absl::Status AwaitMajority(base::Notification* started);
   // maintenance.cc. Returns false if this node still leads groups that others could lead.
   bool HandOver(absl::Duration within);

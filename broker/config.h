@@ -107,7 +107,8 @@ struct BrokerConfig {
   };
   Cluster cluster;
 
-  // Timeout for the steps before clients are accepted. Does not include the recovery of the log.
+  // Timeout for creating the catalog. A single node checks at this interval whether its start can
+  // still succeed.
   absl::Duration start_patience = absl::Minutes(1);
 
   PlantedBug planted_bug = PlantedBug::kNone;  // Set by tests only.

@@ -13,8 +13,7 @@ namespace {
 using replication::Reply;
 
 constexpr absl::Duration kPatience = absl::Seconds(30);
-// A quorum queue that does not answer within this time probably has no majority. Covers the
-// election of a leader.
+// How long a request waits for a quorum queue whose majority is unreachable.
 constexpr absl::Duration kQuorumPatience = absl::Seconds(3);
 
 amqp::ReplyError NoAnswer(const cluster::Queue& queue, const Reply& reply) {
@@ -70,9 +69,13 @@ void CatalogDirectory::InOrder(Asked request,
 }
 
 void CatalogDirectory::AskInOrder(const std::shared_ptr<const cluster::Queue>& queue,
-                                  absl::Duration patience, replication::Question question,
+                                  absl::Duration without_majority, replication::Question question,
                                   AnswerFn answer) {
-  InOrder({.queue = queue, .answer = std::move(answer), .until = platform_.shard->Now() + patience},
+  const base::MonotonicTime now = platform_.shard->Now();
+  InOrder({.queue = queue,
+           .answer = std::move(answer),
+           .until = now + kPatience,
+           .until_without_majority = now + without_majority},
           [shard = platform_.shard,
            question = std::move(question)](const std::shared_ptr<Asked>& asked) mutable {
             asked->request = shard->Ask(
@@ -81,20 +84,23 @@ void CatalogDirectory::AskInOrder(const std::shared_ptr<const cluster::Queue>& q
           });
 }
 
-// As in RabbitMQ, a quorum queue without a majority can be declared. Its counts are 0 then.
+// As in RabbitMQ, a quorum queue without a majority can be declared. Its counts are 0 then. A
+// queue that is only slow is not reported as empty.
 void CatalogDirectory::LookAtQueue(std::shared_ptr<const cluster::Queue> queue,
                                    base::Callback<void(DirectoryResult<QueueDeclared>)> done) {
   Touch(*queue);
   const bool is_quorum = queue->type == cluster::QueueType::kQuorum;
   AskInOrder(queue, is_quorum ? kQuorumPatience : kPatience, replication::GetStats{},
-             [queue, is_quorum, done = std::move(done)](const Reply& reply) mutable {
+             [queue, is_quorum, shard = platform_.shard,
+              done = std::move(done)](const Reply& reply) mutable {
                const auto* stats = std::get_if<replication::QueueStats>(&reply.answer);
                if (stats != nullptr) {
                  const auto consumers = static_cast<uint32_t>(stats->counts.consumers);
                  return done(QueueDeclared{
                      .queue = queue, .messages = stats->counts.ready, .consumers = consumers});
                }
-               if (is_quorum && reply.code == absl::StatusCode::kDeadlineExceeded) {
+               if (is_quorum && reply.code == absl::StatusCode::kDeadlineExceeded &&
+                   !HasReachableMajority(*queue, *shard)) {
                  return done(QueueDeclared{.queue = queue});
                }
                done(NoAnswer(*queue, reply));
@@ -118,10 +124,13 @@ void CatalogDirectory::DeleteQueue(std::shared_ptr<const cluster::Queue> queue,
           reconciler->Delete(queue, conditions, std::move(answer));
         });
       };
+  const base::MonotonicTime until =
+      platform_.shard->Now() + (is_conditional ? kPatience : kQuorumPatience);
   InOrder(
       {.queue = queue,
        .answer = std::move(go_on),
-       .until = platform_.shard->Now() + (is_conditional ? kPatience : kQuorumPatience),
+       .until = until,
+       .until_without_majority = until,
        .waits_for_node = true},
       [](const std::shared_ptr<Asked>& asked) { std::exchange(asked->answer, nullptr)(Reply()); });
 }
@@ -166,7 +175,9 @@ void CatalogDirectory::EndLateRequests() {
   for (const std::shared_ptr<Asked>& asked : std::exchange(asked_, {})) {
     if (asked->answer == nullptr) continue;
     const bool is_down = !asked->waits_for_node && IsDown(*asked->queue, *platform_.shard);
-    if (!is_down && now < asked->until) {
+    const bool may_wait = now < asked->until_without_majority ||
+                          HasReachableMajority(*asked->queue, *platform_.shard);
+    if (!is_down && may_wait && now < asked->until) {
       asked_.push_back(asked);
       continue;
     }

@@ -58,6 +58,7 @@ class CatalogDirectory final : public Directory {
     std::shared_ptr<const cluster::Queue> queue;
     AnswerFn answer;  // Null after the answer.
     base::MonotonicTime until;
+    base::MonotonicTime until_without_majority;  // Applies while most members are unreachable.
     bool waits_for_node = false;          // Otherwise refused while the queue's only node is down.
     replication::RequestId request = {};  // Not set until earlier commands have been executed.
   };
@@ -67,8 +68,8 @@ class CatalogDirectory final : public Directory {
   // answers requests that have no answer in time, or whose queue has had no leader for too long,
   // with DEADLINE_EXCEEDED.
   void InOrder(Asked request, absl::AnyInvocable<void(const std::shared_ptr<Asked>&)> task);
-  void AskInOrder(const std::shared_ptr<const cluster::Queue>& queue, absl::Duration patience,
-                  replication::Question question, AnswerFn answer);
+  void AskInOrder(const std::shared_ptr<const cluster::Queue>& queue,
+                  absl::Duration without_majority, replication::Question question, AnswerFn answer);
   void EndLateRequests();
   // Runs the task on the catalog's shard.
   template <typename Task>

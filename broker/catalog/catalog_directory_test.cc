@@ -153,8 +153,8 @@ class BusyLinks final : public QueueLinks {
   const bool has_leader_;
 };
 
-// A publish without an outcome, for example because the queue has no majority.
-TEST_F(CatalogDirectoryTest, QuorumQueueThatDoesNotCatchUpCanBeDeclared) {
+// A publish stays without an outcome, although most members are reachable.
+TEST_F(CatalogDirectoryTest, QuorumQueueThatDoesNotCatchUpIsNotReportedAsEmpty) {
   cluster::DeclareQueue command = QueueNamed("q");
   command.arguments.Set("x-queue-type", "quorum");
   const auto declared = node_.Declare(command);
@@ -180,7 +180,7 @@ TEST_F(CatalogDirectoryTest, QuorumQueueThatDoesNotCatchUpCanBeDeclared) {
     });
     return now;
   }));
-  EXPECT_EQ(TextOf(result), "");
+  EXPECT_NE(TextOf(result).find("does not answer"), std::string::npos) << TextOf(result);
   node_.Stop();
 }
 

@@ -88,10 +88,16 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done) {
   }
   replication::MachineCall call{EncodeProposal(command)};
   if (can_wait) {
-    owner_->Ask(kCatalogGroup, Members(), std::move(call), kSubmitPatience,
-                [this, done = std::move(done)](const Reply& reply) mutable {
-                  OnReply(reply, std::move(done));
-                });
+    owner_->Ask(
+        kCatalogGroup, Members(), std::move(call), absl::FromChrono(own_timeout_.limit()),
+        [this, asked_at = owner_->Now(), done = std::move(done)](const Reply& reply) mutable {
+          if (reply.code == absl::StatusCode::kDeadlineExceeded) {
+            own_timeout_.OnTimeout();
+          } else {
+            own_timeout_.OnSuccess(absl::ToChronoNanoseconds(owner_->Now() - asked_at));
+          }
+          OnReply(reply, std::move(done));
+        });
     return;
   }
   // The answer arrives in a later pass.

@@ -17,6 +17,7 @@
 #include "absl/time/time.h"
 
 #include "base/callback.h"
+#include "base/growing_timeout.h"
 #include "base/logging.h"
 #include "broker/catalog/catalog_machine.h"
 #include "broker/catalog/overlay_host.h"
@@ -138,6 +139,8 @@ class CatalogHost final : public CatalogListener {
   base::Logger logger_;
   OverlayDisk disk_;
   PlantedBug planted_bug_ = PlantedBug::kNone;
+  // For the commands that this node repeats until they are answered, such as that of its start.
+  base::GrowingTimeout own_timeout_{std::chrono::seconds(30), std::chrono::minutes(10)};
   std::unique_ptr<OverlayHost> own_;  // Exists as long as the machine.
   std::atomic<cluster::ServiceState> service_state_ = cluster::ServiceState::kServing;
   replication::ShardedNode* node_ = nullptr;

@@ -4,6 +4,8 @@
 #include <memory>
 #include <string>
 
+#include "absl/synchronization/notification.h"
+#include "absl/time/clock.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -361,6 +363,74 @@ TEST_F(CatalogClusterTest, QuorumQueueWithoutAMajorityCanBeDeclaredAndDeleted) {
   }));
   EXPECT_TRUE(declared);
   EXPECT_EQ(nodes_[0]->Find("q"), nullptr);
+}
+
+// The shard that does not have the catalog can be held up, while its node stays reachable.
+class SlowMembersTest : public CatalogClusterTest {
+ protected:
+  ~SlowMembersTest() override { Release(); }
+
+  // Makes sure that the next queue is not on the catalog's shard.
+  void SkipGroupsOfTheCatalogsShard() {
+    CatalogNode& first = *nodes_[0];
+    for (int i = 0;; ++i) {
+      cluster::GroupId next;
+      first.node().Do(first.host().shard(), [&](replication::Shard&) {
+        next = first.host().catalog()->state().next_group();
+      });
+      if (first.node().ShardOfGroup(next) != first.host().shard()) return;
+      static_cast<void>(first.Declare(QueueNamed("filler" + std::to_string(i))));
+    }
+  }
+  void HoldUp(CatalogNode& node) {
+    node.node().Post(node.host().shard() == 0 ? 1 : 0, [released = released_](replication::Shard&) {
+      released->WaitForNotification();
+    });
+  }
+  void Release() {
+    if (!released_->HasBeenNotified()) released_->Notify();
+  }
+
+  const std::shared_ptr<absl::Notification> released_ = std::make_shared<absl::Notification>();
+};
+
+class SlowCreationTest : public SlowMembersTest {
+ protected:
+  SlowCreationTest() { nodes_[0]->SetCreatePatience(absl::Milliseconds(100)); }
+};
+
+TEST_F(SlowCreationTest, QueueIsKeptAndCreatedLate) {
+  SkipGroupsOfTheCatalogsShard();
+  HoldUp(*nodes_[1]);
+  HoldUp(*nodes_[2]);
+  EXPECT_TRUE(std::holds_alternative<amqp::ReplyError>(nodes_[0]->Declare(Quorum("q"))));
+  const auto queue = nodes_[0]->Find("q");
+  ASSERT_NE(queue, nullptr);
+  Release();
+  nodes_[0]->Publish(*queue, 1);
+}
+
+TEST_F(SlowMembersTest, SlowQueueIsNotReportedAsEmpty) {
+  SkipGroupsOfTheCatalogsShard();
+  const auto queue = Declare(*nodes_[0], Quorum("q"));
+  ASSERT_NE(queue, nullptr);
+  nodes_[0]->Publish(*queue, 3);
+  CatalogNode& asker = *nodes_[1];
+  HoldUp(*nodes_[0]);
+  HoldUp(*nodes_[2]);
+  const auto messages = std::make_shared<std::atomic<int64_t>>(-1);
+  asker.Ask(0, [queue, messages](Directory& directory) {
+    directory.LookAtQueue(queue, [messages](const DirectoryResult<QueueDeclared>& result) {
+      const auto* const declared = std::get_if<QueueDeclared>(&result);
+      *messages = declared == nullptr ? -2 : static_cast<int64_t>(declared->messages);
+    });
+  });
+  asker.KeepQueues();
+  absl::SleepFor(absl::Seconds(3));  // The time for a queue without a majority must pass.
+  asker.KeepQueues();
+  Release();
+  ASSERT_TRUE(CatalogNode::Await([&] { return *messages != -1; }));
+  EXPECT_EQ(*messages, 3);
 }
 
 // During an upgrade, all nodes write formats that the last node with the earlier program can read.

@@ -301,13 +301,17 @@ void QueueReconciler::OnCreated(GroupId group, const absl::Status& status) {
 }
 
 // Deletes the record, unless the group may exist on other members that are unreachable, with
-// messages. In that case, Tick() retries when they are back.
+// messages. In that case, Tick() retries when they are back. Members that are only slow may still
+// create the group, so the record stays too, and the next Tick() retries.
 void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
   const Creating& creating = *queues_.Find<Creating>(group);
   const cluster::Queue& queue = *creating.queue;
   // The queue was deleted at the same time, which is normal.
   const bool was_deleted = absl::IsFailedPrecondition(status);
-  const bool may_exist = creating.origin == Origin::kMissing && !was_deleted;
+  const bool is_slow =
+      absl::IsDeadlineExceeded(status) && HasReachableMajority(queue, *platform_.shard);
+  const bool may_exist = (creating.origin == Origin::kMissing || is_slow) && !was_deleted;
+  if (is_slow) trusted_.clear();  // So that Tick() compares.
   const base::Logger log = logger_.With({{"vhost", queue.vhost}, {"queue", queue.name}});
   if (was_deleted || may_exist) {
     log.Info("queue.create_failed", {{"group", group.value()}, {"why", status.ToString()}});

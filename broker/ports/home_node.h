@@ -1,4 +1,4 @@
-// Classic queues have one replica, so they are unavailable while its node is down.
+// Whether the nodes of a queue are available. A classic queue has only one.
 #pragma once
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +12,17 @@ namespace warren::broker {
 // `host` is the shard, which knows the reachable nodes.
 inline bool IsDown(const cluster::Queue& queue, const replication::SessionHost& host) {
   return queue.type == cluster::QueueType::kClassic && !host.Trusts(queue.members.front());
+}
+
+// Returns whether most members of the queue are reachable. Such a queue that does not answer is
+// probably only slow.
+inline bool HasReachableMajority(const cluster::Queue& queue,
+                                 const replication::SessionHost& host) {
+  size_t reachable = 0;
+  for (const cluster::NodeId member : queue.members) {
+    reachable += member == host.self() || host.Trusts(member) ? 1 : 0;
+  }
+  return 2 * reachable > queue.members.size();
 }
 
 inline amqp::ReplyError HomeIsDown(const cluster::Queue& queue) {

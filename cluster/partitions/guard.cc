@@ -9,7 +9,6 @@
 namespace warren::cluster {
 namespace {
 
-constexpr absl::Duration kCatchUpAgain = absl::Seconds(1);
 constexpr absl::Duration kPlantedDelay = absl::Milliseconds(700);
 
 }  // namespace
@@ -67,8 +66,10 @@ void PartitionGuard::FollowLease(const Observation& seen) {
 void PartitionGuard::FollowCatalog(const Observation& seen, std::vector<Order>* orders) {
   if (!seen.holds_lease || seen.caught_up == catch_up_) {
     catch_up_again_ = kNever;
+    catch_up_interval_.Reset();
   } else if (catch_up_again_ == kNever || catch_up_again_ <= seen.now) {
-    catch_up_again_ = seen.now + kCatchUpAgain;
+    catch_up_again_ = seen.now + absl::FromChrono(catch_up_interval_.limit());
+    catch_up_interval_.OnTimeout();
     orders->emplace_back(CatchUp{catch_up_});
   }
 }

@@ -1,8 +1,10 @@
 // PartitionGuard: decides whether a node serves its clients during partitions.
 #pragma once
 
+#include <chrono>
 #include <vector>
 
+#include "base/growing_timeout.h"
 #include "cluster/partitions/healing_participant.h"
 #include "cluster/partitions/observation.h"
 #include "cluster/partitions/order.h"
@@ -66,7 +68,9 @@ class PartitionGuard {
   MonotonicTime provisional_at_ = kNever;  // kNever if the time has passed.
   CatchUpNumber catch_up_{1};              // Of the current or the next lease.
   MonotonicTime catch_up_again_ = kNever;  // When to repeat the order; kNever if none is pending.
-  uint64_t connections_ = 0;               // As of the last observation without a fence.
+  // Earlier orders remain valid, so frequent repetitions would only add to the load.
+  base::GrowingTimeout catch_up_interval_{std::chrono::seconds(1), std::chrono::seconds(30)};
+  uint64_t connections_ = 0;  // As of the last observation without a fence.
   Outage outage_;
   HealingParticipant healing_;
 };

@@ -158,6 +158,7 @@ TEST(PartitionGuardTest, RepeatsTheRequestToCatchUp) {
   EXPECT_THAT(orders(absl::Milliseconds(1500), true, 0), IsEmpty());
   EXPECT_EQ(guard.NextDeadline(), MonotonicTime(absl::Seconds(2)));
   EXPECT_THAT(orders(absl::Seconds(2), true, 0), catch_up(1));
+  EXPECT_EQ(guard.NextDeadline(), MonotonicTime(absl::Seconds(4)));
   // The next lease does not wait for the answer to the request of the last one.
   EXPECT_THAT(orders(absl::Milliseconds(2100), false, 0), IsEmpty());
   EXPECT_THAT(orders(absl::Milliseconds(2200), true, 0), catch_up(2));

@@ -12,7 +12,6 @@ namespace {
 constexpr absl::Duration kRepeatAfter = absl::Milliseconds(300);
 // A member that has been missing for this long may have failed; the stopped members then continue.
 constexpr absl::Duration kMissingMax = absl::Seconds(2);
-constexpr absl::Duration kRoundMax = absl::Seconds(20);
 
 bool Has(const std::vector<NodeId>& nodes, NodeId node) {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
@@ -20,6 +19,11 @@ bool Has(const std::vector<NodeId>& nodes, NodeId node) {
 
 queue::Span TimeSince(MonotonicTime now, MonotonicTime at) {
   return static_cast<queue::Span>(std::max<int64_t>(0, absl::ToInt64Microseconds(now - at)));
+}
+
+bool CanGiveUp(const Healing& healing) {
+  return std::holds_alternative<Healing::Gathering>(healing.phase()) ||
+         std::holds_alternative<Healing::Stopping>(healing.phase());
 }
 
 // The details of a claim change constantly; it still counts as the same order.
@@ -55,6 +59,10 @@ void HealingParticipant::Observe(const Observation& seen, const Outage& outage, 
   if (seen.healing.round() != round_) {
     round_ = seen.healing.round();
     round_seen_at_ = seen.now;
+    if (std::exchange(is_round_late_, false)) round_timeout_.OnTimeout();
+  }
+  if (CanGiveUp(seen.healing)) {
+    is_round_late_ = seen.now - round_seen_at_ >= absl::FromChrono(round_timeout_.limit());
   }
   std::optional<Order> owed = NextOrder(seen, outage, heals);
   if (!owed.has_value()) {
@@ -129,11 +137,8 @@ ClaimSide HealingParticipant::Claim(const Observation& seen, const Outage& outag
 }
 
 bool HealingParticipant::ShouldGiveUp(const Observation& seen) const {
-  const auto& phase = seen.healing.phase();
-  const bool can_end = std::holds_alternative<Healing::Gathering>(phase) ||
-                       std::holds_alternative<Healing::Stopping>(phase);
-  if (!can_end) return false;
-  if (seen.now - round_seen_at_ >= kRoundMax) return true;
+  if (!CanGiveUp(seen.healing)) return false;
+  if (is_round_late_) return true;
   const std::vector<NodeId> missing = seen.healing.Missing();
   const auto own = std::find_if(seen.matrix.begin(), seen.matrix.end(),
                                 [this](const auto& row) { return row.observer == self_; });

@@ -1,9 +1,11 @@
 // HealingParticipant: the contribution of one node to healing.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <vector>
 
+#include "base/growing_timeout.h"
 #include "cluster/partitions/observation.h"
 #include "cluster/partitions/order.h"
 #include "cluster/partitions/outage.h"
@@ -41,6 +43,9 @@ class HealingParticipant {
   MonotonicTime next_;
   HealingRound round_;  // The last observed round and when it was first seen.
   MonotonicTime round_seen_at_;
+  // Until a round is decided. The losing side serves no clients meanwhile, so it has a maximum.
+  base::GrowingTimeout round_timeout_{std::chrono::seconds(20), std::chrono::minutes(10)};
+  bool is_round_late_ = false;
   HealingRound handed_over_;  // During this run of the process.
 };
 

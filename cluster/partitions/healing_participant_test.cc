@@ -46,5 +46,34 @@ TEST(HealingParticipantTest, SealStaysUntilTheLogHasBeenApplied) {
   EXPECT_THAT(OrdersForSeal(healing), ElementsAre(Order(Unseal{kRound})));
 }
 
+TEST(HealingParticipantTest, ARoundThatTookTooLongGivesTheNextOneMoreTime) {
+  const Catalog catalog;
+  const replication::Matrix matrix;
+  Healing healing;
+  HealingParticipant participant(kSelf, Incarnation(1), PartitionPlantedBug::kNone);
+  const auto gives_up_at = [&](int64_t seconds) {
+    std::vector<Order> orders;
+    participant.Observe({.now = MonotonicTime(absl::Seconds(seconds)),
+                         .matrix = matrix,
+                         .holds_lease = true,
+                         .members = {},
+                         .healing = healing},
+                        Outage(), /*heals=*/true, &orders);
+    return orders == std::vector<Order>{Propose{GiveUpHealing{healing.round()}}};
+  };
+  const auto begin = [&](HealingRound round) {
+    healing.Apply(BeginHealing{.round = round, .members = {{.node = kSelf, .name = "a"}}},
+                  queue::Time(1), catalog.state());
+  };
+  begin(kRound);
+  EXPECT_FALSE(gives_up_at(0));
+  EXPECT_TRUE(gives_up_at(20));
+  healing.Apply(GiveUpHealing{kRound}, queue::Time(1), catalog.state());
+  begin(kRound + 1);
+  EXPECT_FALSE(gives_up_at(100));
+  EXPECT_FALSE(gives_up_at(139));
+  EXPECT_TRUE(gives_up_at(140));
+}
+
 }  // namespace
 }  // namespace warren::cluster
