@@ -1,17 +1,22 @@
 #include "federation/broker_platform.h"
 
 #include <atomic>
+#include <chrono>
 #include <memory>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "base/growing_timeout.h"
 #include "broker/cluster_name.h"
 
 namespace warren::federation {
 namespace {
 
-constexpr absl::Duration kTimeout = absl::Seconds(5);  // For the answer of the queue's leader.
+// For the answer of the queue's leader. The last answer counts until then. An answer that is older
+// than the maximum says nothing about the present demand.
+constexpr std::chrono::seconds kFirstDemandTimeout(5);
+constexpr std::chrono::minutes kDemandTimeoutMax(5);
 
 // Sends requests on the node's first shard, whose thread stores the answers.
 class BrokerDemand final : public QueueDemand {
@@ -22,8 +27,13 @@ class BrokerDemand final : public QueueDemand {
   void Refresh() override {
     if (state_->is_asking.exchange(true)) return;
     node_.Post(0, [state = state_, group = group_, members = members_](replication::Shard& shard) {
-      shard.Ask(group, members, replication::GetStats{}, kTimeout,
-                [state](const replication::Reply& reply) {
+      shard.Ask(group, members, replication::GetStats{}, absl::FromChrono(state->timeout.limit()),
+                [state, &shard, asked_at = shard.Now()](const replication::Reply& reply) {
+                  if (reply.code == absl::StatusCode::kDeadlineExceeded) {
+                    state->timeout.OnTimeout();
+                  } else {
+                    state->timeout.OnSuccess(absl::ToChronoNanoseconds(shard.Now() - asked_at));
+                  }
                   const auto* const stats = std::get_if<replication::QueueStats>(&reply.answer);
                   state->exists =
                       stats != nullptr && HasDemand(stats->counts.ready, stats->consumers);
@@ -37,6 +47,8 @@ class BrokerDemand final : public QueueDemand {
   struct State {  // Shared with the shard's thread.
     std::atomic<bool> is_asking = false;
     std::atomic<bool> exists = false;
+    base::GrowingTimeout timeout{kFirstDemandTimeout,
+                                 kDemandTimeoutMax};  // The shard's thread only.
   };
 
   replication::ShardedNode& node_;

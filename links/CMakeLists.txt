@@ -23,6 +23,6 @@ endif()
 
 warren_test(
   NAME links_tests
-  SOURCES assignment_test.cc attempts_test.cc endpoint_test.cc forwarder_test.cc in_flight_test.cc
-    rate_limit_test.cc throughput_test.cc
+  SOURCES assignment_test.cc attempts_test.cc endpoint_test.cc forwarder_test.cc http_poster_test.cc
+    in_flight_test.cc rate_limit_test.cc throughput_test.cc
   DEPS warren::links warren::links_testing warren::test_support)

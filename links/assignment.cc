@@ -8,6 +8,14 @@
 
 namespace warren::links {
 
+void Assignment::SetHandover(absl::Duration handover) {
+  const absl::Duration more = handover - std::exchange(handover_, handover);
+  if (more <= absl::ZeroDuration()) return;
+  for (auto& [link, start_at] : start_at_) {
+    if (now_ < start_at) start_at = start_at + more;
+  }
+}
+
 bool Assignment::Update(const std::vector<LinkId>& links,
                         const std::vector<replication::NodeId>& nodes, base::MonotonicTime now) {
   const base::MonotonicTime before = std::exchange(now_, now);

@@ -21,6 +21,9 @@ class Assignment {
   Assignment(replication::NodeId self, absl::Duration handover)
       : self_(self), handover_(handover) {}
 
+  // A longer time also applies to the links that are waiting; a shorter one does not.
+  void SetHandover(absl::Duration handover);
+
   // Call regularly. Returns true if Owns() or MayRun() may have changed since the previous call.
   // `links`: all links of the cluster, sorted. `nodes`: the nodes that may run links; empty if this
   // node must not run links.
@@ -35,7 +38,7 @@ class Assignment {
   void Place();
 
   const replication::NodeId self_;
-  const absl::Duration handover_;
+  absl::Duration handover_;
   // The arguments of the latest Update().
   std::vector<LinkId> links_;
   std::vector<replication::NodeId> nodes_;

@@ -108,5 +108,22 @@ TEST_F(AssignmentTest, ANodeThatMayNotRunLinksStopsThem) {
   EXPECT_THAT(Update(&node, {kNodes[0]}, Links(3)), IsEmpty());
 }
 
+TEST(AssignmentHandoverTest, ALongerHandoverDelaysOnlyLinksThatWait) {
+  const replication::NodeId self(1);
+  const LinkId link;
+  Assignment assignment(self, absl::Seconds(1));
+  const auto may_run_at = [&](int64_t seconds) {
+    assignment.Update({link}, {self}, base::MonotonicTime(absl::Seconds(seconds)));
+    return assignment.MayRun(link);
+  };
+  EXPECT_FALSE(may_run_at(10));
+  assignment.SetHandover(absl::Seconds(4));
+  assignment.SetHandover(absl::Seconds(1));
+  EXPECT_FALSE(may_run_at(13));
+  EXPECT_TRUE(may_run_at(14));
+  assignment.SetHandover(absl::Seconds(8));
+  EXPECT_TRUE(may_run_at(15));
+}
+
 }  // namespace
 }  // namespace warren::links

@@ -20,14 +20,21 @@ namespace warren::links {
 class Attempts {
  public:
   static constexpr absl::Duration kDelayMin = absl::Milliseconds(200);
+  // A frozen broker delays the attempt with the next URI for this long.
+  static constexpr absl::Duration kOpenTimeoutMax = absl::Minutes(5);
 
   // `sources`, `destinations`: how many URIs each end has, at least 1. `seed` selects the URIs of
   // the first attempt.
   Attempts(size_t sources, size_t destinations, absl::Duration reconnect_delay, uint64_t seed);
 
   size_t uri(End end) const { return uris_[static_cast<size_t>(end)].now; }
-  // Makes the next delay the shortest one. Call when the link runs well or an operator restarts it.
-  void Reset() { failures_ = 0; }
+  // Returns the time limit for connecting to the end. `first` is that of the first attempt. It
+  // doubles with each OnTimeout(), up to kOpenTimeoutMax.
+  absl::Duration OpenTimeout(End end, absl::Duration first) const;
+  void OnTimeout(End end) { ++uris_[static_cast<size_t>(end)].timeouts; }
+  // Makes the next delay and time limit the shortest ones. Call when the link runs well or an
+  // operator restarts it.
+  void Reset();
   // Selects the next URI of the end that has failed; of both ends if `end` is unknown. Returns the
   // delay before the next attempt, or nullopt if the link must not retry.
   std::optional<absl::Duration> OnFailed(std::optional<End> end);
@@ -36,6 +43,7 @@ class Attempts {
   struct Uris {
     size_t count = 1;
     size_t now = 0;
+    uint32_t timeouts = 0;  // Since Reset().
   };
 
   std::array<Uris, 2> uris_;

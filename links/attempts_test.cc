@@ -19,6 +19,20 @@ TEST(AttemptsTest, DelaysGrowUpToTheReconnectDelay) {
   EXPECT_EQ(attempts.OnFailed(End::kSource), absl::Milliseconds(200));
 }
 
+TEST(AttemptsTest, AnEndThatTimedOutGetsMoreTime) {
+  const absl::Duration first = absl::Seconds(15);
+  Attempts attempts(1, 1, absl::Seconds(1), 0);
+  attempts.OnTimeout(End::kSource);
+  attempts.OnFailed(End::kDestination);
+  EXPECT_EQ(attempts.OpenTimeout(End::kSource, first), 2 * first);
+  EXPECT_EQ(attempts.OpenTimeout(End::kDestination, first), first);
+  for (int i = 0; i < 100; ++i) attempts.OnTimeout(End::kSource);
+  EXPECT_EQ(attempts.OpenTimeout(End::kSource, first), Attempts::kOpenTimeoutMax);
+  EXPECT_EQ(attempts.OpenTimeout(End::kSource, absl::Hours(1)), absl::Hours(1));
+  attempts.Reset();
+  EXPECT_EQ(attempts.OpenTimeout(End::kSource, first), first);
+}
+
 TEST(AttemptsTest, ADelayOfZeroMeansNoFurtherAttempt) {
   EXPECT_EQ(Attempts(1, 1, absl::ZeroDuration(), 0).OnFailed(std::nullopt), std::nullopt);
 }

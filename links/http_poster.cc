@@ -8,20 +8,29 @@
 
 namespace warren::links {
 
-HttpPoster::HttpPoster(boost::asio::io_context* context, Server server)
-    : context_(*context), server_(std::move(server)), timer_(*context), buffer_(4096, '\0') {}
+HttpPoster::HttpPoster(boost::asio::io_context* context, Server server,
+                       absl::Duration first_timeout)
+    : context_(*context),
+      server_(std::move(server)),
+      timeout_(absl::ToChronoNanoseconds(first_timeout)),
+      timer_(*context),
+      buffer_(4096, '\0') {}
 
 void HttpPoster::Post(const HttpPost& post, OnAnswer answered) {
   request_ = std::make_shared<const std::string>(absl::StrCat(server_.head, base::Text(post.fields),
                                                               "Content-Length: ", post.body.size(),
                                                               "\r\n\r\n", base::Text(post.body)));
   answered_ = std::move(answered);
-  timer_.expires_after(absl::ToChronoNanoseconds(kTimeout));
-  timer_.async_wait(
-      [self = shared_from_this(), number = ++posts_](const boost::system::error_code& error) {
-        if (error || number != self->posts_ || self->answered_ == nullptr) return;
-        self->Finish(absl::DeadlineExceededError("the server has not answered within 30 seconds"));
-      });
+  const absl::Duration limit = absl::FromChrono(timeout_.limit());
+  server_.options.open_timeout = limit;
+  posted_at_ = std::chrono::steady_clock::now();
+  timer_.expires_after(timeout_.limit());
+  timer_.async_wait([self = shared_from_this(), number = ++posts_,
+                     limit](const boost::system::error_code& error) {
+    if (error || number != self->posts_ || self->answered_ == nullptr) return;
+    self->Finish(absl::DeadlineExceededError(
+        absl::StrCat("the server has not answered within ", absl::FormatDuration(limit))));
+  });
   is_reused_ = stream_ != nullptr;
   Send();
 }
@@ -84,6 +93,8 @@ void HttpPoster::OnRead(const absl::StatusOr<size_t>& size) {
 void HttpPoster::Finish(const absl::StatusOr<int>& answer) {
   timer_.cancel();
   ++attempt_;
+  if (answer.ok()) timeout_.OnSuccess(std::chrono::steady_clock::now() - posted_at_);
+  if (absl::IsDeadlineExceeded(answer.status())) timeout_.OnTimeout();
   if (!answer.ok()) DropConnection();
   OnAnswer answered = std::exchange(answered_, nullptr);
   answered(answer);

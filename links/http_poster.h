@@ -2,6 +2,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "amqp/client/options.h"
 #include "amqp/client/stream.h"
 #include "base/callback.h"
+#include "base/growing_timeout.h"
 #include "links/link_logic.h"
 #include "net/http/http_response_reader.h"
 
@@ -26,13 +28,15 @@ namespace warren::links {
 // Threads: only the thread that runs `context`. Call Close() before releasing the last reference.
 class HttpPoster final : public std::enable_shared_from_this<HttpPoster> {
  public:
-  static constexpr absl::Duration kTimeout = absl::Seconds(30);  // From Post() to the answer.
+  // From Post() to the answer, including the time to connect. Doubles after each timeout.
+  static constexpr absl::Duration kFirstTimeout = absl::Seconds(30);
 
   struct Server {
     amqp::client::ConnectionOptions options;  // Host, port and TLS.
     std::string head;  // The request line and the header fields that all requests have.
   };
-  HttpPoster(boost::asio::io_context* context, Server server);
+  HttpPoster(boost::asio::io_context* context, Server server,
+             absl::Duration first_timeout = kFirstTimeout);
 
   // Calls `answered` with the HTTP status, or with an error if there is no answer; never after
   // Close(). Requires: no other request waits for an answer.
@@ -48,7 +52,9 @@ class HttpPoster final : public std::enable_shared_from_this<HttpPoster> {
   void DropConnection();
 
   boost::asio::io_context& context_;
-  const Server server_;
+  Server server_;
+  base::GrowingTimeout timeout_;
+  std::chrono::steady_clock::time_point posted_at_;
   boost::asio::steady_timer timer_;
   std::shared_ptr<amqp::client::Stream> stream_;
   bool is_reused_ = false;  // The connection is from an earlier request, and may be closed by now.

@@ -56,6 +56,7 @@ std::shared_ptr<ConnectedRun> ConnectedRun::Start(const LinkPlatform* platform,
       run->FailAt(end, target.status());
       return run;
     }
+    target->options.open_timeout = attempts.OpenTimeout(end, target->options.open_timeout);
     run->At(end).target = *std::move(target);
   }
   run->Connect(End::kSource);

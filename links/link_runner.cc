@@ -110,6 +110,7 @@ class LinkRunnerImpl final : public LinkRunner,
       log_.Warning("link.given_up", {{"why", status_.last_error}});
       return platform_.finished(spec_);
     }
+    if (end && absl::IsDeadlineExceeded(why)) attempts_.OnTimeout(*end);
     const std::optional<absl::Duration> delay = attempts_.OnFailed(end);
     log_.Warning("link.failed", {{"why", status_.last_error},
                                  {"retry_in", delay.value_or(absl::InfiniteDuration())}});

@@ -240,6 +240,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     const bool may_run = serves_ && platform_.broker->node().HoldsLease();
     const std::vector<cluster::NodeId> nodes =
         may_run ? lease_.Nodes() : std::vector<cluster::NodeId>();
+    assignment_.SetHandover(lease_.Handover());
     const bool has_moved = assignment_.Update(definitions_.shared, nodes, platform_.clock->Now());
     if (has_moved || has_new_definitions_ || may_run != may_run_) {
       has_new_definitions_ = false;

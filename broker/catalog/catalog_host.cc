@@ -285,6 +285,8 @@ void CatalogHost::OnLeads(bool leads) {
 }
 
 void CatalogHost::OnPass() {
+  if (owner_ != nullptr && machine_ != nullptr)
+    machine_->SetTimeoutFactor(owner_->timeout_factor());
   PublishHealing();
   for (CatalogListener* const follower : followers_) follower->OnPass();
 }

@@ -53,6 +53,7 @@ class CatalogMachine final : public replication::StateMachine {
   // Returns the initial state of a new catalog's group (GroupSpec::state).
   static std::string InitialState();
 
+  void SetTimeoutFactor(uint32_t factor) { roster_.SetTimeoutFactor(factor); }
   bool leads() const { return leads_; }
   // The last applied entry that was reported to the listener.
   raft::Index told() const { return told_; }

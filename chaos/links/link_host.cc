@@ -41,8 +41,7 @@ LinkHost::LinkHost(const LinkSetup* setup, broker_sim::World* world, Node* node)
                                      kFirstStream | node->id().value() << 16 | life_)),
       federation_(FederationOf(&process_)),
       lease_(&process_.core()),
-      assignment_(node->id(), setup->planted_bug == PlantedBug::kNoHandover ? absl::ZeroDuration()
-                                                                            : lease_.Handover()) {
+      assignment_(node->id(), absl::ZeroDuration()) {
   node_.In(Duration(0), kTickLabel, [this] { Tick(); });
 }
 
@@ -55,6 +54,7 @@ void LinkHost::Tick() {
   for (const auto& [id, spec] : defined_) ids.push_back(id);
   const base::MonotonicTime now = node_.clock().Now();
   const bool may_run = process_.IsReady() && node_.liveness().HoldsLease(now);
+  if (setup_.planted_bug != PlantedBug::kNoHandover) assignment_.SetHandover(lease_.Handover());
   assignment_.Update(ids, may_run ? Nodes() : std::vector<NodeId>(), now);
   Apply();
   if (may_run) lease_.Renew();

@@ -19,6 +19,18 @@ TEST(LinkSimTest, FixedSeedsHaveNoViolations) {
   EXPECT_GT(tally.Of("fault.definition"), 3u);
 }
 
+// The longer round trip exceeds the lease, unless that grows with the timeout factor.
+TEST(LinkSimTest, LinksRunInASlowNetwork) {
+  for (const Duration delay : {Milliseconds(200), Milliseconds(400)}) {
+    LinkSetup setup = DrawSetup(1);
+    setup.cluster.every = {};
+    setup.cluster.chaos = Seconds(2);
+    setup.cluster.network.delay_min = setup.cluster.network.delay_max = delay;
+    const sim::Violation violation = Simulate(setup).violation.value_or(sim::Violation());
+    EXPECT_EQ(violation.rule, "") << delay.count() << " us: " << violation.details;
+  }
+}
+
 TEST(LinkSimTest, ASeedDeterminesItsRun) {
   EXPECT_EQ(Simulate(DrawSetup(5)).hash, Simulate(DrawSetup(5)).hash);
 }
