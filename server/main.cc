@@ -80,6 +80,11 @@ int CheckConfigFile(const CommandLine& line) {
   sources.only_files = true;
   Assembled assembled = LoadConfig(sources);
   if (assembled.remarks.faults.empty()) {
+    // The certificate must contain the name that the node would have in this environment.
+    sources.only_files = false;
+    if (const Assembled started = LoadConfig(sources); started.remarks.faults.empty()) {
+      assembled.config.node.name = started.config.node.name;
+    }
     CheckStart(Completed(assembled.config), &assembled.remarks);
   }
   const bool is_good = Report(assembled.remarks);

@@ -2,7 +2,7 @@ add_subdirectory(grpc)
 
 warren_library(
   NAME transport
-  SOURCES config.cc frame.cc hello.cc hello_codec.cc in_process.cc outbox.cc transport.cc
+  SOURCES config.cc connect_schedule.cc frame.cc hello.cc hello_codec.cc in_process.cc outbox.cc transport.cc
   DEPS warren::base warren::raft Threads::Threads absl::status absl::statusor absl::strings absl::time)
 
 # For the tests alone.
@@ -17,6 +17,7 @@ warren_test(
   NAME transport_tests
   SOURCES
     config_test.cc
+    connect_schedule_test.cc
     frame_test.cc
     hello_test.cc
     in_process_test.cc

@@ -56,6 +56,7 @@ std::vector<std::string> TransportConfig::Faults() const {
                     "; it must be at least reconnect_delay_min, ",
                     absl::FormatDuration(reconnect_delay_min)));
   want_delay(connect_timeout, "connect_timeout");
+  want_delay(connect_timeout_max, "connect_timeout_max");
   want_delay(keepalive_interval, "keepalive_interval");
   want_delay(keepalive_timeout, "keepalive_timeout");
   return faults;

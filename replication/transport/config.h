@@ -11,6 +11,9 @@
 
 namespace warren::replication {
 
+// No limit of a handshake between nodes grows beyond this, on the calling or the accepting side.
+inline constexpr absl::Duration kHandshakeTimeMax = absl::Minutes(5);
+
 struct TransportConfig {
   // Maximum size of the messages that wait for one peer and stream class; Send() refuses further
   // ones. Higher values tolerate longer stalls of a peer, and cost that much memory per stalled
@@ -34,11 +37,13 @@ struct TransportConfig {
   // connection waits for its next retransmission, which may take longer than the failure has
   // lasted.
   absl::Duration reconnect_delay_max = absl::Milliseconds(250);
-  // Timeout of an attempt.
+  // The first limit for establishing a TCP connection; a whole attempt has eight times as long.
+  // Both grow if the peer is slow (connect_schedule.h), up to connect_timeout_max.
   absl::Duration connect_timeout = absl::Milliseconds(500);
-  // An idle connection is checked after this interval, and closed if there is no answer within the
-  // timeout. For peers that vanish without closing their connections; heartbeats usually detect
-  // them earlier.
+  absl::Duration connect_timeout_max = kHandshakeTimeMax;
+  // An idle connection is checked after this interval. A connection is closed if the peer's kernel
+  // acknowledges nothing within the timeout, which grows if the network is slow. For hosts that
+  // vanish without closing their connections; heartbeats usually detect them earlier.
   absl::Duration keepalive_interval = absl::Milliseconds(500);
   absl::Duration keepalive_timeout = absl::Seconds(1);
 

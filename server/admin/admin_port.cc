@@ -70,8 +70,7 @@ absl::StatusOr<std::unique_ptr<AdminPort>> AdminPort::Open(const AdminSettings& 
                           "warren.admin");
   auto gate = replication::PeerConnectionGate::Open(
       settings.remote->ToListenText(),
-      {.with_tls = true,
-       .unproven = &port->unauthenticated_,
+      {.unproven = &port->unauthenticated_,
        .descriptors_max = base::DescriptorsMaxForPeers(base::DescriptorsMax()),
        .log = std::move(log),
        .clock = clock});

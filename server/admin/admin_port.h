@@ -32,7 +32,7 @@ class AdminPort {
   // Call AddTo() before the server is built, and Start() when it runs. Stop() refuses later
   // connections. This object must outlive the server.
   void AddTo(grpc::ServerBuilder* builder);
-  void Start() { gate_->Start(std::move(acceptor_)); }
+  void Start() { gate_->Start({.plaintext = nullptr, .tls = std::move(acceptor_)}); }
   void Stop() { gate_->Stop(); }
 
   std::string address() const { return address_; }  // "127.0.0.1:25673"

@@ -90,7 +90,8 @@ std::optional<replication::TlsFiles> PeerTls(const ClusterSettings& settings) {
   if (settings.certificate_file.empty()) return std::nullopt;
   return replication::TlsFiles{.certificate = settings.certificate_file,
                                .private_key = settings.key_file,
-                               .authorities = settings.ca_file};
+                               .authorities = settings.ca_file,
+                               .mode = settings.tls_mode.value_or(replication::TlsMode::kRequire)};
 }
 
 }  // namespace warren::server

@@ -1,5 +1,6 @@
 #include "server/cluster/peer_admin_clients.h"
 
+#include <algorithm>
 #include <thread>
 #include <utility>
 
@@ -31,7 +32,14 @@ std::vector<PeerAdminClients::Answer> PeerAdminClients::AskAll(const std::string
 
 Answer PeerAdminClients::Ask(const cluster::MemberRecord& member, const std::string& method,
                              const std::string& request, absl::Duration patience) const {
-  return AskNode(settings_, member, {.method = method, .request = request, .patience = patience});
+  const auto is_suspected = [this, &member] {
+    const std::vector<cluster::MemberRecord> present = Present();
+    return std::none_of(present.begin(), present.end(),
+                        [&member](const auto& each) { return each.node == member.node; });
+  };
+  return AskNode(
+      settings_, member,
+      {.method = method, .request = request, .patience = patience, .is_suspected = is_suspected});
 }
 
 Answer AskNode(const ClusterSettings& settings, const cluster::MemberRecord& member,
@@ -43,7 +51,7 @@ Answer AskNode(const ClusterSettings& settings, const cluster::MemberRecord& mem
   call->set_to(member.node.value());
   PeerReply reply =
       CallPeer(settings, {.node = member.node, .name = member.name, .address = member.address},
-               question.patience, request);
+               question.patience, request, question.is_suspected);
   return {.from = member, .status = std::move(reply.status), .messages = std::move(reply.messages)};
 }
 

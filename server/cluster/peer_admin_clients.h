@@ -3,6 +3,7 @@
 
 #include <grpcpp/support/status.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct Question {
   std::string method;  // "/warren.admin.v1.QueueAdmin/ListQueues"
   std::string request;
   absl::Duration patience;
+  std::function<bool()> is_suspected = {};  // See CallPeer().
 };
 // Calls one node. Needs no broker, so it also works while this node is leaving its cluster.
 Answer AskNode(const ClusterSettings& settings, const cluster::MemberRecord& member,
@@ -31,8 +33,8 @@ Answer AskNode(const ClusterSettings& settings, const cluster::MemberRecord& mem
 // Thread safety: any thread except a shard's; calls wait for other nodes.
 class PeerAdminClients {
  public:
-  // Timeout for an answer, which may take long. Nodes that do not respond at all are detected
-  // within two seconds.
+  // Timeout for an answer, which may take long. A call ends earlier if the node has sent nothing
+  // for two seconds and the failure detector suspects it.
   static constexpr absl::Duration kPatience = absl::Minutes(1);
 
   PeerAdminClients(broker::Broker* broker, ClusterSettings settings)

@@ -2,8 +2,12 @@
 
 #include <grpcpp/create_channel.h>
 
+#include <algorithm>
 #include <chrono>
+#include <condition_variable>
 #include <memory>
+#include <mutex>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,7 +15,9 @@
 #include "base/status_macros.h"
 #include "proto/peer_call.grpc.pb.h"
 #include "replication/transport/grpc/channel_arguments.h"
+#include "replication/transport/grpc/dialed_socket.h"
 #include "replication/transport/grpc/grpc_status.h"
+#include "replication/transport/grpc/name_resolver.h"
 #include "replication/transport/grpc/proven_call.h"
 #include "replication/transport/grpc/tls.h"
 #include "server/cluster/formation.h"
@@ -20,29 +26,82 @@
 namespace warren::server {
 namespace {
 
+using replication::DialedSocket;
+using replication::IpAddresses;
+using replication::NameResolver;
 using replication::PeerAddress;
 
-// A node that neither accepts a connection nor answers a ping within this time is considered
-// unavailable.
-constexpr absl::Duration kSilenceMax = absl::Seconds(1);
+constexpr absl::Duration kCallPingInterval = absl::Seconds(1);
+constexpr absl::Duration kCallQuietMin = absl::Seconds(2);
+constexpr absl::Duration kCallWatchInterval = absl::Milliseconds(250);
 constexpr int kReplyBytesMax = 4 * 1024 * 1024;
 
+// Returns how long the other host's kernel may be silent. It answers after one round trip, and a
+// call needs up to eight.
+absl::Duration HostSilenceLimit(absl::Duration patience) {
+  return std::max(kCallQuietMin, patience / 8);
+}
+
+absl::StatusOr<IpAddresses> AddressesOfNode(NameResolver* resolver, const PeerAddress& to) {
+  if (to.node != replication::NodeId()) {
+    if (auto known = resolver->Known(to.address); known.has_value() && known->ok()) return *known;
+  }
+  return resolver->Resolve(to.address);
+}
+
 absl::StatusOr<std::shared_ptr<grpc::Channel>> OpenChannel(const ClusterSettings& settings,
-                                                           const PeerAddress& to) {
+                                                           const IpAddresses& addresses,
+                                                           grpc::ChannelArguments arguments) {
   replication::PeerCredentials credentials = replication::PlaintextCredentials();
-  if (const auto tls = PeerTls(settings)) {
+  if (const auto tls = PeerTls(settings); replication::ConnectsWithTls(tls)) {
     WARREN_ASSIGN_OR_RETURN(credentials, replication::TlsCredentials(*tls));
   }
-  replication::TransportConfig config;
-  config.keepalive_interval = kSilenceMax;
-  config.keepalive_timeout = kSilenceMax;
-  grpc::ChannelArguments arguments = replication::ClientArguments(config, to.name);
   arguments.SetMaxReceiveMessageSize(kReplyBytesMax);
-  // gRPC also uses this as the timeout for establishing a connection.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
-                   static_cast<int>(absl::ToInt64Milliseconds(kSilenceMax)));
-  return grpc::CreateCustomChannel(to.address, credentials.client, arguments);
+  return grpc::CreateCustomChannel(replication::GrpcTarget(addresses), credentials.client,
+                                   arguments);
 }
+
+// Closes the socket of a call if the node is both quiet and suspected. Borrows its arguments.
+class QuietNodeWatch {
+ public:
+  QuietNodeWatch(DialedSocket* socket, const std::function<bool()>& is_suspected) {
+    if (is_suspected)
+      thread_ = std::thread([this, socket, &is_suspected] { Run(socket, is_suspected); });
+  }
+  ~QuietNodeWatch() { Stop(); }
+
+  // Returns whether the socket was closed.
+  bool Stop() {
+    {
+      const std::lock_guard lock(mutex_);
+      is_stopped_ = true;
+    }
+    stopped_.notify_all();
+    if (thread_.joinable()) thread_.join();
+    return has_closed_;
+  }
+
+ private:
+  void Run(DialedSocket* socket, const std::function<bool()>& is_suspected) {
+    while (!AwaitStop()) {
+      if (socket->QuietFor() < kCallQuietMin || !is_suspected()) continue;
+      has_closed_ = true;
+      socket->Close();
+      return;
+    }
+  }
+  bool AwaitStop() {
+    std::unique_lock lock(mutex_);
+    return stopped_.wait_for(lock, absl::ToChronoMilliseconds(kCallWatchInterval),
+                             [this] { return is_stopped_; });
+  }
+
+  std::mutex mutex_;
+  std::condition_variable stopped_;
+  bool is_stopped_ = false;  // Guarded by mutex_.
+  bool has_closed_ = false;
+  std::thread thread_;
+};
 
 using SealedStream = grpc::ClientReaderWriter<peer::v1::Sealed, peer::v1::Sealed>;
 
@@ -87,17 +146,52 @@ absl::StatusOr<grpc::Status> Call(const std::shared_ptr<grpc::Channel>& channel,
   return status;
 }
 
+struct PeerQuestion {
+  const peer::v1::Request& request;
+  absl::Duration patience;
+  const std::function<bool()>& is_suspected;
+};
+
+absl::StatusOr<grpc::Status> ConnectAndCall(const ClusterSettings& settings, const PeerAddress& to,
+                                            const PeerQuestion& question,
+                                            std::vector<std::string>* messages) {
+  const std::shared_ptr<NameResolver> resolver = NameResolver::OfProcess();
+  WARREN_ASSIGN_OR_RETURN(const IpAddresses addresses, AddressesOfNode(resolver.get(), to));
+  const absl::Duration patience = question.patience;
+  grpc::ChannelArguments arguments = replication::ClientArguments(
+      {.handshake = patience, .ping_interval = kCallPingInterval, .ping_timeout = 2 * patience},
+      to.name);
+  DialedSocket socket;
+  socket.Attach(HostSilenceLimit(patience), &arguments);
+  const auto channel = OpenChannel(settings, addresses, arguments);
+  if (!channel.ok()) return absl::UnavailableError(channel.status().message());
+
+  QuietNodeWatch watch(&socket, question.is_suspected);
+  auto status = Call(*channel, settings.secret, patience, question.request, messages);
+  const bool was_given_up = watch.Stop();
+  // FAILED_PRECONDITION: another node may have the address now.
+  if (!status.ok() || status->error_code() == grpc::StatusCode::FAILED_PRECONDITION) {
+    resolver->Refresh(to.address);
+  }
+  if (status.ok()) return status;
+  if (was_given_up) {
+    return absl::UnavailableError(absl::StrCat(to.address, ": the node does not respond"));
+  }
+  if (socket.UnansweredFor() >= HostSilenceLimit(patience)) {
+    return absl::DeadlineExceededError(absl::StrCat(
+        to.address, ": no answer within ", absl::FormatDuration(HostSilenceLimit(patience))));
+  }
+  return status;
+}
+
 }  // namespace
 
 PeerReply CallPeer(const ClusterSettings& settings, const PeerAddress& to, absl::Duration patience,
-                   const peer::v1::Request& request) {
+                   const peer::v1::Request& request, const std::function<bool()>& is_suspected) {
   PeerReply reply;
-  const auto channel = OpenChannel(settings, to);
-  if (!channel.ok()) {
-    reply.status = {grpc::StatusCode::UNAVAILABLE, std::string(channel.status().message())};
-    return reply;
-  }
-  const auto status = Call(*channel, settings.secret, patience, request, &reply.messages);
+  const auto status = ConnectAndCall(
+      settings, to, {.request = request, .patience = patience, .is_suspected = is_suspected},
+      &reply.messages);
   if (status.ok()) {
     reply.status = *status;
   } else if (absl::IsUnauthenticated(status.status())) {

@@ -3,6 +3,7 @@
 
 #include <grpcpp/support/status.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -23,8 +24,16 @@ struct PeerReply {
 // the status of the node, or UNAVAILABLE or DEADLINE_EXCEEDED if there is no complete reply, or
 // PERMISSION_DENIED if the node has another secret.
 //
+// All limits derive from `patience`, so a caller that retries should increase it. It does not
+// include the lookup of the name. A call to a member uses its last known address. If `to.node` is
+// unset, the name is looked up first, because an old address may belong to another node by now.
+//
+// `is_suspected` may be empty. It is called on another thread while the node has sent nothing for
+// two seconds, not even an answer to a ping. If it returns true, the call ends with UNAVAILABLE.
+//
 // With TLS, gRPC sends `to.name` as the server's name (SNI). If it is unknown, use the host.
 PeerReply CallPeer(const ClusterSettings& settings, const replication::PeerAddress& to,
-                   absl::Duration patience, const peer::v1::Request& request);
+                   absl::Duration patience, const peer::v1::Request& request,
+                   const std::function<bool()>& is_suspected = {});
 
 }  // namespace warren::server

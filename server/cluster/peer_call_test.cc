@@ -7,6 +7,7 @@
 #include "gtest/gtest.h"
 
 #include "replication/transport/grpc/testing/raw_client.h"
+#include "replication/transport/grpc/testing/slow_link.h"
 #include "replication/transport/grpc/testing/test_node.h"
 #include "replication/transport/hello.h"
 #include "server/cluster/join_client.h"
@@ -87,6 +88,24 @@ TEST_F(PeerCallTest, CallsWithoutTheSecretAreRefused) {
   EXPECT_EQ(reply.status.error_code(), grpc::StatusCode::PERMISSION_DENIED);
   EXPECT_THAT(reply.status.error_message(), HasSubstr("uses a different warren.cluster.secret"));
   EXPECT_THAT(reply.messages, IsEmpty());
+}
+
+TEST_F(PeerCallTest, SlowConnectionMayUseTheWholePatience) {
+  const replication::SlowLink link(node_.Address().address, absl::Milliseconds(1),
+                                   absl::Milliseconds(1300));
+  ClusterSettings settings;
+  settings.secret = base::Secret("carrot");
+  const PeerReply reply = CallPeer(settings, {.node = {}, .name = "b", .address = link.address()},
+                                   absl::Seconds(60), RelayedTo('b'), [] { return false; });
+  EXPECT_EQ(reply.status.error_message(), "this node is still starting");
+}
+
+TEST_F(PeerCallTest, CallToAQuietAndSuspectedNodeEndsEarly) {
+  const replication::SlowLink link(node_.Address().address, absl::Hours(1));
+  const PeerReply reply = CallPeer({}, {.node = {}, .name = "b", .address = link.address()},
+                                   absl::Seconds(60), RelayedTo('b'), [] { return true; });
+  EXPECT_EQ(reply.status.error_code(), grpc::StatusCode::UNAVAILABLE);
+  EXPECT_THAT(reply.status.error_message(), HasSubstr("does not respond"));
 }
 
 TEST_F(PeerCallTest, ReplayedCallIsRefused) {

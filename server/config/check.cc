@@ -99,6 +99,14 @@ class Checker {
       Fault("warren.cluster.certfile",
             "must be set together with warren.cluster.keyfile and warren.cluster.cacertfile");
     }
+    if (cluster.tls_mode.has_value() && !has_tls) {
+      Fault("warren.cluster.tls_mode",
+            "is set, but warren.cluster.certfile is not: set the certificate, or remove this key");
+    } else if (cluster.tls_mode.has_value() && cluster.tls_mode != replication::TlsMode::kRequire) {
+      Warning("warren.cluster.tls_mode",
+              "lets other nodes connect without TLS; set it to require when all nodes connect "
+              "with TLS");
+    }
   }
 
   void CheckListeners() {

@@ -19,6 +19,7 @@
 #include "net/http/http_limits.h"
 #include "net/settings.h"
 #include "replication/transport/hello.h"
+#include "replication/transport/tls_mode.h"
 
 namespace warren::server {
 
@@ -269,6 +270,7 @@ struct ClusterSettings {
   std::string ca_file;  // Empty: no TLS.
   std::string certificate_file;
   std::string key_file;
+  std::optional<replication::TlsMode> tls_mode;  // With a certificate, the default is kRequire.
   uint32_t protocol_max = replication::kProtocolMax;
 
   uint32_t timeout_factor = 1;                       // For the failure detector and the leases.

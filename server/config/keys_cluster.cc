@@ -70,6 +70,18 @@ void AddFormationKeys(Keys* keys) {
   keys->push_back(
       TextKey({"warren.cluster.keyfile", kCluster, "Private key of the certificate (PEM)."},
               place(&ClusterSettings::key_file), "a file"));
+  using replication::TlsMode;
+  Key mode = ChoiceKey(
+      {"warren.cluster.tls_mode", kCluster,
+       "For turning TLS between nodes on or off with rolling restarts. accept: accept TLS and "
+       "plaintext, connect with plaintext. connect: accept both, connect with TLS. require: use "
+       "only TLS. Needs certfile."},
+      place(&ClusterSettings::tls_mode),
+      Choices<TlsMode>{{"accept", TlsMode::kAccept},
+                       {"connect", TlsMode::kConnect},
+                       {"require", TlsMode::kRequire}});
+  mode.default_text = "require, if certfile is set";
+  keys->push_back(std::move(mode));
 }
 
 void AddUpgradeKeys(Keys* keys) {

@@ -15,8 +15,8 @@
 namespace warren::server {
 namespace {
 
-absl::Status CheckTlsFiles(const std::optional<replication::TlsFiles>& files) {
-  return files ? replication::TlsCredentials(*files).status() : absl::OkStatus();
+absl::Status CheckTlsFiles(const replication::TlsFiles& files) {
+  return replication::TlsCredentials(files).status();
 }
 
 absl::Status CheckCatalog(const Config& config) {
@@ -35,7 +35,14 @@ void CheckStart(const Config& config, Remarks* remarks) {
     check("", net::TlsContext::Load(config.management_tls).status());
   }
   if (config.http.TlsEndpoint()) check("", net::TlsContext::Load(config.http_tls).status());
-  if (config.cluster.IsEnabled()) check("warren.cluster", CheckTlsFiles(PeerTls(config.cluster)));
+  if (const auto tls = PeerTls(config.cluster); tls && config.cluster.IsEnabled()) {
+    const absl::Status files = CheckTlsFiles(*tls);
+    check("warren.cluster", files);
+    if (files.ok()) {
+      check("warren.cluster.certfile",
+            replication::CheckCertificateName(tls->certificate, config.node.name));
+    }
+  }
   if (const AdminSettings& admin = config.admin; admin.remote) {
     check("warren.admin", CheckTlsFiles(replication::TlsFiles{.certificate = admin.certificate_file,
                                                               .private_key = admin.key_file,

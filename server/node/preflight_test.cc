@@ -77,6 +77,20 @@ TEST(PreflightTest, InvalidCertificateIsAnError) {
   EXPECT_THAT(FaultsAtStart(config), ElementsAre(HasSubstr("docs/clusters.md")));
 }
 
+TEST(PreflightTest, PeerCertificateMustContainTheNameOfTheNode) {
+  const net::TestCertificates certificates;
+  Config config;
+  config.cluster.listener.port = 25672;
+  config.cluster.ca_file = certificates.ca();
+  config.cluster.certificate_file = certificates.client();
+  config.cluster.key_file = certificates.client_key();
+  config.node.name = "alice";  // The common name does not count beside alternative names.
+  EXPECT_THAT(FaultsAtStart(config), ElementsAre(::testing::AllOf(HasSubstr("is for alice.example"),
+                                                                  HasSubstr("Add 'alice'"))));
+  config.node.name = "alice.example";
+  EXPECT_THAT(FaultsAtStart(config), IsEmpty());
+}
+
 TEST(PreflightTest, InvalidCertificateOfTheManagementApiIsAnError) {
   const net::TestCertificates certificates;
   Config config;

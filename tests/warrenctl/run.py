@@ -24,6 +24,7 @@ from control import ControlTest
 from diagnostics import DiagnosticsTest
 from formation import FormationTest
 from membership import MembershipTest
+from peer_tls import PeerTlsTest
 import server as servers
 import wire
 from backup import BackupTest
@@ -401,9 +402,9 @@ def main():
     _binary = os.path.abspath(arguments.binary)
     cases = [NodeTest, UserTest, VhostTest, FederationTest, QueueTest, ConnectionTest, ClusterTest,
              ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, FormationTest, BackupTest,
-             EveryCommandTest]
+             PeerTlsTest, EveryCommandTest]
     for case in (ClusterTest, ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, FormationTest,
-                 BackupTest):
+                 BackupTest, PeerTlsTest):
         case.programs = (arguments.server, _binary)
     loader = unittest.TestLoader()
     suite = unittest.TestSuite()

@@ -51,6 +51,8 @@ PURE = [
     "replication/liveness",
     "replication/protocol",
     "replication/session",
+    "replication/transport/connect_schedule.h",
+    "replication/transport/connect_schedule.cc",
     "cluster/catalog",
     "cluster/formation",
     "cluster/partitions",

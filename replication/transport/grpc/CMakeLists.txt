@@ -4,10 +4,13 @@ warren_library(
     byte_buffer.cc
     call_cipher.cc
     channel_arguments.cc
+    dialed_socket.cc
     event_loop.cc
     peer_connection_gate.cc
     grpc_transport.cc
+    host_probe.cc
     incoming_stream.cc
+    name_resolver.cc
     outgoing_stream.cc
     over_grpc.cc
     peer_authenticator.cc
@@ -21,7 +24,7 @@ warren_library(
 # For the tests alone.
 warren_library(
   NAME transport_grpc_testing
-  SOURCES testing/certificates.cc testing/raw_client.cc testing/test_node.cc
+  SOURCES testing/certificates.cc testing/raw_client.cc testing/slow_link.cc testing/test_node.cc
   DEPS
     warren::base_logging warren::transport_grpc warren::transport_testing GTest::gtest OpenSSL::Crypto)
 
@@ -40,9 +43,11 @@ warren_test(
     event_loop_test.cc
     peer_connection_gate_test.cc
     grpc_transport_test.cc
+    name_resolver_test.cc
     peer_authenticator_test.cc
     peer_secret_test.cc
+    slow_peer_test.cc
     tls_test.cc
     unauthenticated_connections_test.cc
-  APART grpc_transport_test.cc peer_secret_test.cc tls_test.cc
+  APART grpc_transport_test.cc peer_secret_test.cc slow_peer_test.cc tls_test.cc
   DEPS warren::transport_grpc warren::transport_grpc_testing warren::test_support)

@@ -27,28 +27,37 @@ int Milliseconds(absl::Duration duration) {
 // KiB, regardless of the stream's window, and larger frames wait for the receiver.
 constexpr int kFindWindow = 1;
 
-std::vector<std::pair<const char*, int>> CommonArguments(const TransportConfig& config) {
+// The caller checks its connection. The accepting side only has to release connections that no
+// caller uses any more, so it can wait for very slow callers.
+constexpr absl::Duration kServerPingInterval = absl::Minutes(1);
+
+std::vector<std::pair<const char*, int>> CommonArguments(absl::Duration ping_interval,
+                                                         absl::Duration ping_timeout) {
   return {
       {GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kLookaheadBytes},
       {GRPC_ARG_HTTP2_WRITE_BUFFER_SIZE, kWriteBufferBytes},
       {GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kHttpFrameBytes},
       {GRPC_ARG_HTTP2_BDP_PROBE, kFindWindow},
-      {GRPC_ARG_KEEPALIVE_TIME_MS, Milliseconds(config.keepalive_interval)},
-      {GRPC_ARG_KEEPALIVE_TIMEOUT_MS, Milliseconds(config.keepalive_timeout)},
+      {GRPC_ARG_KEEPALIVE_TIME_MS, Milliseconds(ping_interval)},
+      {GRPC_ARG_KEEPALIVE_TIMEOUT_MS, Milliseconds(ping_timeout)},
       {GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1},
       {GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0},
-      {GRPC_ARG_HTTP2_MIN_SENT_PING_INTERVAL_WITHOUT_DATA_MS,
-       Milliseconds(config.keepalive_interval)},
+      {GRPC_ARG_HTTP2_MIN_SENT_PING_INTERVAL_WITHOUT_DATA_MS, Milliseconds(ping_interval)},
       {GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0},
   };
 }
 
 }  // namespace
 
-grpc::ChannelArguments ClientArguments(const TransportConfig& config,
-                                       const std::string& server_name) {
+grpc::ChannelArguments ClientArguments(const ClientLimits& limits, const std::string& server_name) {
   grpc::ChannelArguments arguments;
-  for (const auto& [name, value] : CommonArguments(config)) arguments.SetInt(name, value);
+  for (const auto& [name, value] : CommonArguments(limits.ping_interval, limits.ping_timeout)) {
+    arguments.SetInt(name, value);
+  }
+  // gRPC uses this as the timeout for establishing a connection. The caller's own timer must expire
+  // first.
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+                   Milliseconds(2 * limits.handshake + absl::Seconds(1)));
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // Each channel has its own connection.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);  // Ignores the environment variable http_proxy.
@@ -60,9 +69,11 @@ grpc::ChannelArguments ClientArguments(const TransportConfig& config,
 }
 
 void SetServerArguments(const TransportConfig& config, grpc::ServerBuilder* builder) {
-  for (const auto& [name, value] : CommonArguments(config)) {
+  for (const auto& [name, value] : CommonArguments(kServerPingInterval, kHandshakeTimeMax)) {
     builder->AddChannelArgument(name, value);
   }
+  builder->AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+                              Milliseconds(kHandshakeTimeMax));
   builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, 1);
   const size_t frame_bytes = std::max(config.message_bytes_max, config.frame_bytes_max) +
                              FrameOverheadMax(kFrameMessagesMax);

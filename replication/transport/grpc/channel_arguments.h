@@ -10,9 +10,14 @@
 
 namespace warren::replication {
 
+struct ClientLimits {
+  absl::Duration handshake;  // The caller must end an attempt that takes longer.
+  absl::Duration ping_interval;
+  absl::Duration ping_timeout;
+};
+
 // `server_name` is sent to the server with TLS (SNI). hello.h checks the name in the certificate.
-grpc::ChannelArguments ClientArguments(const TransportConfig& config,
-                                       const std::string& server_name);
+grpc::ChannelArguments ClientArguments(const ClientLimits& limits, const std::string& server_name);
 void SetServerArguments(const TransportConfig& config, grpc::ServerBuilder* builder);
 
 }  // namespace warren::replication

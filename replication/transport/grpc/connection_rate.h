@@ -16,8 +16,8 @@ namespace warren::replication {
 // proven that they know the cluster's secret. A host that connects as fast as it can would delay
 // this node's answers to its peers, and the node would be fenced.
 //
-// Each host may open kBurst connections at once, and then kPerSecond. That is enough for nodes that
-// start together: a node opens 3 connections to each of the others.
+// Each host may open kBurst connections at once, and then kPerSecond. Connections whose clients
+// prove the secret are refunded, so that any number of nodes can share a host.
 //
 // Thread safety: a plain value.
 class ConnectionRate {
@@ -39,6 +39,12 @@ class ConnectionRate {
     if (allowance.left < 1) return false;
     allowance.left -= 1;
     return true;
+  }
+
+  // Takes back the count of one connection.
+  void Refund(const std::string& host) {
+    const auto it = hosts_.find(host);
+    if (it != hosts_.end()) it->second.left = std::min(kBurst, it->second.left + 1);
   }
 
  private:

@@ -22,7 +22,7 @@ absl::StatusOr<std::unique_ptr<GrpcTransport>> GrpcTransport::Start(
   if (!faults.empty()) {
     return absl::InvalidArgumentError(absl::StrCat("transport: ", absl::StrJoin(faults, "; ")));
   }
-  PeerCredentials credentials = PlaintextCredentials();
+  PeerCredentials credentials;
   if (options.tls.has_value()) {
     WARREN_ASSIGN_OR_RETURN(credentials, TlsCredentials(*options.tls));
   }
@@ -31,38 +31,46 @@ absl::StatusOr<std::unique_ptr<GrpcTransport>> GrpcTransport::Start(
       transport->gate_,
       PeerConnectionGate::Open(
           options.listen_address,
-          {.with_tls = options.tls.has_value(),
-           .patience = options.config.connect_timeout,
-           .unproven = &transport->context_.authenticator->connections(),
+          {.unproven = &transport->context_.authenticator->connections(),
            .descriptors_max = base::DescriptorsMaxForPeers(base::DescriptorsMax()),
            .log = options.log,
            .clock = options.clock}));
   WARREN_RETURN_IF_ERROR(transport->StartServer(credentials, options.services));
+  if (options.tls.has_value() && options.tls->mode != TlsMode::kRequire) {
+    options.log.Warning("peer.plaintext_accepted", {{"tls_mode", Name(options.tls->mode)}});
+  }
   return transport;
 }
 
 GrpcTransport::GrpcTransport(const GrpcTransportOptions& options, TransportListener* listener,
-                             PeerCredentials credentials)
-    : context_{.self = options.self,
-               .config = options.config,
-               .with_tls = options.tls.has_value(),
-               .credentials = std::move(credentials.client),
-               .authenticator = options.authenticator != nullptr
-                                    ? options.authenticator
-                                    : std::make_shared<PeerAuthenticator>(
-                                          base::Secret(), options.clock, options.log),
-               .loop = nullptr,
-               .listener = listener,
-               .log = options.log,
-               .clock = options.clock,
-               .refusals = &refusals_} {}
+                             const PeerCredentials& tls)
+    : context_{
+          .self = options.self,
+          .config = options.config,
+          .connects_with_tls = ConnectsWithTls(options.tls),
+          .accepts_plaintext = !options.tls.has_value() || options.tls->mode != TlsMode::kRequire,
+          .credentials = ConnectsWithTls(options.tls) ? tls.client : PlaintextCredentials().client,
+          .authenticator =
+              options.authenticator != nullptr
+                  ? options.authenticator
+                  : std::make_shared<PeerAuthenticator>(base::Secret(), options.clock, options.log),
+          .resolver = options.resolver != nullptr ? options.resolver : NameResolver::OfProcess(),
+          .loop = nullptr,
+          .listener = listener,
+          .log = options.log,
+          .clock = options.clock,
+          .refusals = &refusals_} {}
 
-absl::Status GrpcTransport::StartServer(const PeerCredentials& credentials,
+absl::Status GrpcTransport::StartServer(const PeerCredentials& tls,
                                         const std::vector<grpc::Service*>& services) {
   using FromFd = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
   grpc::ServerBuilder builder;
-  auto acceptor =
-      builder.experimental().AddExternalConnectionAcceptor(FromFd::FROM_FD, credentials.server);
+  const auto accept = [&builder](const std::shared_ptr<grpc::ServerCredentials>& credentials) {
+    return builder.experimental().AddExternalConnectionAcceptor(FromFd::FROM_FD, credentials);
+  };
+  PeerConnectionGate::Acceptors acceptors;
+  if (context_.accepts_plaintext) acceptors.plaintext = accept(PlaintextCredentials().server);
+  if (tls.server != nullptr) acceptors.tls = accept(tls.server);
   SetServerArguments(context_.config, &builder);
   builder.RegisterAsyncGenericService(&service_);
   for (grpc::Service* const service : services) builder.RegisterService(service);
@@ -71,7 +79,7 @@ absl::Status GrpcTransport::StartServer(const PeerCredentials& credentials,
   server_ = builder.BuildAndStart();
   if (server_ == nullptr) return absl::InternalError("gRPC cannot start a server");
   AwaitNext();
-  gate_->Start(std::move(acceptor));
+  gate_->Start(std::move(acceptors));
   return absl::OkStatus();
 }
 
@@ -188,6 +196,7 @@ std::optional<Refusal> GrpcTransport::Receive(const std::shared_ptr<IncomingStre
     peer->incarnation = hello.from.incarnation;
     const auto i = static_cast<size_t>(hello.stream);
     older = std::exchange(peer->incoming[i], stream);
+    peer->outgoing[i]->Hurry();
     stream->LetIn(std::shared_ptr<ReceivedCounts>(peer, &peer->received[i]));
   }
   if (older != nullptr) {

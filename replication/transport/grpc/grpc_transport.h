@@ -63,10 +63,10 @@ class GrpcTransport final : public Transport, private Reception {
   using Peers = std::map<NodeId, std::shared_ptr<Peer>>;
 
   GrpcTransport(const GrpcTransportOptions& options, TransportListener* listener,
-                PeerCredentials credentials);
+                const PeerCredentials& tls);
 
-  absl::Status StartServer(const PeerCredentials& credentials,
-                           const std::vector<grpc::Service*>& services);
+  // `tls` is empty if the node has no certificate.
+  absl::Status StartServer(const PeerCredentials& tls, const std::vector<grpc::Service*>& services);
   std::shared_ptr<OutgoingStream> Find(NodeId to, StreamClass stream) const;
 
   void AwaitNext() override;

@@ -114,7 +114,7 @@ TEST(GrpcTransportTest, InvalidHelloIsRefused) {
 
 TEST(GrpcTransportTest, PeerWithoutHelloIsDisconnected) {
   TestNode b('b');
-  b.options().config.connect_timeout = absl::Milliseconds(20);
+  b.options().config.connect_timeout_max = absl::Milliseconds(20);
   b.Start({});
   RawClient client(b.Address().address);
   client.Open(kPeerMethod, base::Secret());

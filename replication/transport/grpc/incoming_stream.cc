@@ -38,7 +38,7 @@ void IncomingStream::OnOpened(bool ok) {
     return;
   }
   seal_ = *std::move(seal);
-  context_.loop->RunAfter(context_.config.connect_timeout, timeout_.Arm());
+  context_.loop->RunAfter(context_.config.connect_timeout_max, timeout_.Arm());
   call_.Read(&buffer_, read_.Arm());
 }
 
@@ -68,7 +68,9 @@ void IncomingStream::OnRead(bool ok) {
 // ---- Handshake --------------------------------------------------------------------------------
 
 CertificateNames IncomingStream::Certificate() const {
-  if (!context_.with_tls) return std::nullopt;
+  if (context_.accepts_plaintext && !UsesTls(server_context_.auth_context().get())) {
+    return std::nullopt;
+  }
   return NamesInCertificate(*server_context_.auth_context());
 }
 

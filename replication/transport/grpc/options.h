@@ -12,6 +12,7 @@
 #include "base/logging.h"
 #include "replication/transport/config.h"
 #include "replication/transport/hello.h"
+#include "replication/transport/tls_mode.h"
 
 namespace grpc {
 class Service;
@@ -19,6 +20,7 @@ class Service;
 
 namespace warren::replication {
 
+class NameResolver;
 class PeerAuthenticator;
 
 // PEM files. They are reloaded when they change. To replace certificate and key, replace both at
@@ -32,7 +34,12 @@ struct TlsFiles {
   std::string authorities;
   // How often the files are checked for changes: whole seconds, at least one.
   absl::Duration reload_interval = absl::Seconds(10);
+  TlsMode mode = TlsMode::kRequire;
 };
+
+inline bool ConnectsWithTls(const std::optional<TlsFiles>& tls) {
+  return tls.has_value() && tls->mode != TlsMode::kAccept;
+}
 
 struct GrpcTransportOptions {
   NodeIdentity self;
@@ -46,6 +53,7 @@ struct GrpcTransportOptions {
   // Additional services on the same port. Each service must call AdmitCall() (proven_call.h) before
   // it reads a message. Borrowed until the transport has stopped.
   std::vector<grpc::Service*> services;
+  std::shared_ptr<NameResolver> resolver;  // Null: NameResolver::OfProcess().
   base::Logger log;
   const base::Clock* clock = nullptr;
 };

@@ -23,7 +23,9 @@ namespace {
 
 // Interval for logging repeated failures.
 constexpr absl::Duration kReportInterval = absl::Minutes(1);
-constexpr uint32_t kDoublingsMax = 20;
+// A peer whose kernel acknowledges data may be starved, and a new connection would not help it. So
+// its process has this many attempt limits to answer a ping. That detects a failure behind a proxy.
+constexpr int kAttemptsPerPing = 5;
 constexpr int kFramesAtOnceMax = 8;
 
 // gRPC's messages start with details of the connection attempt before the actual error.
@@ -55,7 +57,7 @@ OutgoingStream::OutgoingStream(const StreamContext* context, PeerAddress peer, S
       stream_(stream),
       log_(context_.log.With({{"peer", peer_.name}, {"stream", Name(stream)}})),
       participant_(context_.loop),
-      rng_(std::random_device{}(), static_cast<uint64_t>(stream)),
+      schedule_(context_.config, base::Rng(std::random_device{}(), static_cast<uint64_t>(stream))),
       outbox_({.queued_bytes_max = context_.config.QueuedBytesMax(stream),
                .frame_bytes_max = context_.config.frame_bytes_max,
                .message_bytes_max = context_.config.message_bytes_max}) {
@@ -155,14 +157,33 @@ void OutgoingStream::WriteFrame(const std::vector<base::BytesChain>& messages) {
 void OutgoingStream::OnRetry(bool /*ok*/) { StartTry(); }
 
 void OutgoingStream::StartTry() {
+  const auto addresses = context_.resolver->Known(peer_.address);
+  if (!addresses.has_value() || !addresses->ok()) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (closed_) return;
+    }
+    if (addresses.has_value()) ReportFailure(addresses->status());
+    context_.resolver->Refresh(peer_.address);
+    RetryAfter(schedule_.OnFailure(absl::ZeroDuration()));
+    return;
+  }
   const std::lock_guard lock(mutex_);
   if (closed_) return;
   WARREN_CHECK(try_ == nullptr && !writing_);
   try_ = std::make_unique<Try>();
-  try_->channel = grpc::CreateCustomChannel(peer_.address, context_.credentials,
-                                            ClientArguments(context_.config, peer_.name));
+  try_->addresses = **addresses;
+  try_->began = context_.clock->Now();
+  grpc::ChannelArguments arguments =
+      ClientArguments({.handshake = schedule_.attempt_limit(),
+                       .ping_interval = context_.config.keepalive_interval,
+                       .ping_timeout = kAttemptsPerPing * schedule_.attempt_limit()},
+                      peer_.name);
+  try_->socket.Attach(schedule_.silence_limit(), &arguments);
+  try_->channel =
+      grpc::CreateCustomChannel(GrpcTarget(try_->addresses), context_.credentials, arguments);
   try_->timing = true;
-  context_.loop->RunAfter(context_.config.connect_timeout, timeout_.Arm());
+  context_.loop->RunAfter(schedule_.dial_limit(), timeout_.Arm());
   grpc::GenericStub stub(try_->channel);
   try_->asking = stub.PrepareUnaryCall(&try_->asking_context, kChallengeMethod,
                                        ToByteBuffer(base::BytesChain()), context_.loop->queue());
@@ -205,14 +226,25 @@ void OutgoingStream::OnStarted(bool ok) {
 
 void OutgoingStream::OnTimeout(bool ok) {
   try_->timing = false;
-  if (ok && try_->phase == Phase::kOpening) {
-    if (try_->why.ok()) {
-      try_->why = absl::UnavailableError(
-          absl::StrCat("no answer within ", absl::FormatDuration(context_.config.connect_timeout)));
-    }
-    CancelTry();
+  if (!ok || try_->phase != Phase::kOpening) {
+    OverIfFinished();
+    return;
   }
-  OverIfFinished();
+  const absl::Duration dial_left = schedule_.dial_limit() - try_->socket.UnansweredFor();
+  const absl::Duration left = schedule_.attempt_limit() - (context_.clock->Now() - try_->began);
+  if (std::min(dial_left, left) > absl::ZeroDuration()) {
+    try_->timing = true;
+    context_.loop->RunAfter(std::min(dial_left, left), timeout_.Arm());
+    return;
+  }
+  const bool is_dial = dial_left <= absl::ZeroDuration();
+  try_->exceeded = is_dial ? Exceeded::kDialLimit : Exceeded::kAttemptLimit;
+  if (try_->why.ok()) {
+    try_->why = absl::UnavailableError(absl::StrCat(
+        peer_.address, is_dial ? ": no answer within " : ": the handshake took longer than ",
+        absl::FormatDuration(is_dial ? schedule_.dial_limit() : schedule_.attempt_limit())));
+  }
+  CancelTry();
 }
 
 void OutgoingStream::Read() {
@@ -248,7 +280,7 @@ void OutgoingStream::OnReply(const base::Bytes& bytes) {
     return;
   }
   const CertificateNames certificate =
-      context_.with_tls ? NamesInCertificate(*try_->context.auth_context()) : std::nullopt;
+      context_.connects_with_tls ? NamesInCertificate(*try_->context.auth_context()) : std::nullopt;
   const auto refusal = JudgeReply(context_.self, peer_, *reply, certificate);
   if (refusal.has_value()) {
     Refuse(*refusal);
@@ -273,6 +305,9 @@ void OutgoingStream::Refuse(const Refusal& refusal) {
 void OutgoingStream::Accepted(const HelloReply& reply) {
   try_->phase = Phase::kOpen;
   try_->opened_at = context_.clock->Now();
+  schedule_.OnOpened(try_->socket.RoundTrip(), *try_->opened_at - try_->began);
+  try_->socket.SetSilenceLimit(schedule_.silence_limit());
+  probe_.Stop();
   {
     const std::lock_guard lock(mutex_);
     if (closed_) return;
@@ -281,7 +316,9 @@ void OutgoingStream::Accepted(const HelloReply& reply) {
     context_.loop->Cancel(&timeout_);
   }
   failure_.reset();
-  Note("peer.connected", {{"address", peer_.address}, {"incarnation", reply.from.incarnation}});
+  Note("peer.connected", {{"address", peer_.address},
+                          {"incarnation", reply.from.incarnation},
+                          {"tls", context_.connects_with_tls}});
   context_.listener->OnConnected(peer_.node, stream_, reply.from.incarnation);
 }
 
@@ -353,23 +390,46 @@ void OutgoingStream::Over() {
     over = std::move(try_);
     if (closed_) return;
   }
+  context_.resolver->Refresh(peer_.address);
+  using Break = ConnectSchedule::Break;
+  const absl::Duration delay =
+      opened_at.has_value()
+          ? schedule_.OnBroken(context_.clock->Now() - *opened_at,
+                               over->socket.WasRetransmitting() ? Break::kSilence : Break::kOther)
+          : ScheduleAfterFailure(*over);
   over.reset();
   if (opened_at.has_value()) {
     Note("peer.disconnected", {{"why", why.message()}});
     context_.listener->OnDisconnected(peer_.node, stream_,
                                       absl::AbortedError(std::string(why.message())));
-    // Reconnect immediately, but with a delay if the peer repeatedly breaks new streams.
-    const absl::Duration lived = context_.clock->Now() - *opened_at;
-    if (lived >= context_.config.reconnect_delay_max) {
-      failures_ = 0;
-      StartTry();
-      return;
-    }
   } else {
     ReportFailure(why);
   }
+  if (delay == absl::ZeroDuration()) {
+    StartTry();
+  } else {
+    RetryAfter(delay);
+  }
+}
+
+absl::Duration OutgoingStream::ScheduleAfterFailure(const Try& failed) {
+  // If the loop was late, the kernel may have ended the dial before the timer did.
+  if (failed.exceeded == Exceeded::kDialLimit ||
+      failed.socket.UnansweredFor() >= schedule_.silence_limit()) {
+    context_.resolver->Demote(peer_.address, failed.addresses.front());
+    const bool is_late = probe_.HasAnswer();
+    probe_.Continue(failed.addresses);
+    return schedule_.OnDialTimeout(is_late ? ConnectSchedule::Host::kAnswersLate
+                                           : ConnectSchedule::Host::kSilent);
+  }
+  probe_.Stop();
+  if (failed.exceeded == Exceeded::kAttemptLimit) return schedule_.OnAttemptTimeout();
+  return schedule_.OnFailure(context_.clock->Now() - failed.began);
+}
+
+void OutgoingStream::RetryAfter(absl::Duration delay) {
   const std::lock_guard lock(mutex_);
-  if (!closed_) context_.loop->RunAfter(NextDelay(), retry_.Arm());
+  if (!closed_) context_.loop->RunAfter(delay, retry_.Arm());
 }
 
 absl::Status OutgoingStream::WhyItFailed() const {
@@ -383,7 +443,7 @@ absl::Status OutgoingStream::WhyItFailed() const {
     return absl::UnauthenticatedError(
         absl::StrCat("this node's cluster secret differs from that of the node at ", text));
   }
-  return absl::UnavailableError(absl::StrCat(text, HintAt(text, context_.with_tls)));
+  return absl::UnavailableError(absl::StrCat(text, HintAt(text, context_.connects_with_tls)));
 }
 
 void OutgoingStream::ReportFailure(const absl::Status& why) {
@@ -412,13 +472,6 @@ void OutgoingStream::Note(base::LogName event, base::Logger::Fields fields) cons
   } else {
     log_.Debug(event, fields);
   }
-}
-
-absl::Duration OutgoingStream::NextDelay() {
-  const absl::Duration doubled =
-      context_.config.reconnect_delay_min * (int64_t{1} << std::min(failures_++, kDoublingsMax));
-  const absl::Duration delay = std::min(doubled, context_.config.reconnect_delay_max);
-  return delay - delay * static_cast<double>(rng_.Below(500)) / 1000;
 }
 
 }  // namespace warren::replication

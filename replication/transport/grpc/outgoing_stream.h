@@ -15,9 +15,11 @@
 
 #include "base/bytes_chain.h"
 #include "base/clock.h"
-#include "base/rng.h"
+#include "replication/transport/connect_schedule.h"
 #include "replication/transport/grpc/call_cipher.h"
+#include "replication/transport/grpc/dialed_socket.h"
 #include "replication/transport/grpc/event_loop.h"
+#include "replication/transport/grpc/host_probe.h"
 #include "replication/transport/grpc/stream_context.h"
 #include "replication/transport/outbox.h"
 #include "replication/transport/transport.h"
@@ -26,7 +28,8 @@ namespace warren::replication {
 
 // Opens a stream, and opens it again after failures, until it is closed. Each attempt uses its own
 // channel and TCP connection, because gRPC's channels would use their own back-off and share
-// connections between stream classes.
+// connections between stream classes. ConnectSchedule decides the delays and limits. An attempt
+// uses the last known addresses of the peer's name; each failure starts a lookup in the background.
 //
 //   waiting --timer--> opening --reply accepts--> open
 //      ^                  |                         |
@@ -48,6 +51,8 @@ class OutgoingStream : public std::enable_shared_from_this<OutgoingStream> {
   void Open();  // Call once.
   // Permanent. Does not call the listener, but one call that has already begun may still arrive.
   void Close();
+  // Ends the delay before the next attempt. Call when the peer has connected to this node.
+  void Hurry() { context_.loop->Cancel(&retry_); }
 
   bool Send(base::BytesChain message);
   size_t QueuedBytes() const;
@@ -55,8 +60,13 @@ class OutgoingStream : public std::enable_shared_from_this<OutgoingStream> {
 
  private:
   enum class Phase { kOpening, kOpen, kEnding };
+  enum class Exceeded { kNothing, kDialLimit, kAttemptLimit };
   // One attempt, from its start until gRPC has completed all its operations.
   struct Try {
+    IpAddresses addresses;
+    base::MonotonicTime began;
+    Exceeded exceeded = Exceeded::kNothing;
+    DialedSocket socket;
     std::shared_ptr<grpc::Channel> channel;
     grpc::ClientContext asking_context;
     std::unique_ptr<grpc::GenericClientAsyncResponseReader> asking;  // Requests the challenge.
@@ -93,10 +103,11 @@ class OutgoingStream : public std::enable_shared_from_this<OutgoingStream> {
   void FinishIfQuiet();
   void OverIfFinished();
   void Over();
+  absl::Duration ScheduleAfterFailure(const Try& failed);
+  void RetryAfter(absl::Duration delay);
   absl::Status WhyItFailed() const;
   void ReportFailure(const absl::Status& why);
   void Note(base::LogName event, base::Logger::Fields fields) const;
-  absl::Duration NextDelay();
   // These run on the thread that has set writing_.
   void WriteFrame(const std::vector<base::BytesChain>& messages);
   void WriteFrames();  // Writes frame_ and all that follow.
@@ -117,8 +128,8 @@ class OutgoingStream : public std::enable_shared_from_this<OutgoingStream> {
   Completion<OutgoingStream> finished_{this, &OutgoingStream::OnFinished};
 
   // For the loop only.
-  base::Rng rng_;
-  uint32_t failures_ = 0;                    // Consecutive failures.
+  ConnectSchedule schedule_;
+  HostProbe probe_;
   std::optional<absl::StatusCode> failure_;  // The last failure that the listener was told.
   base::MonotonicTime next_report_;          // When a repeated failure may be reported again.
 

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "base/secret.h"
+#include "replication/transport/config.h"
 #include "replication/transport/grpc/call_cipher.h"
 #include "replication/transport/grpc/repeated_log_filter.h"
 #include "replication/transport/grpc/unauthenticated_connections.h"
@@ -29,7 +30,7 @@ namespace warren::replication {
 // Thread safety: any thread.
 class PeerAuthenticator {
  public:
-  static constexpr absl::Duration kChallengeLife = absl::Seconds(10);
+  static constexpr absl::Duration kChallengeLife = kHandshakeTimeMax;
 
   // Borrows the clock.
   PeerAuthenticator(base::Secret secret, const base::Clock* clock, base::Logger log);

@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -27,6 +28,7 @@ namespace {
 constexpr size_t kCallersMax = 128;
 constexpr int kBacklog = 512;
 constexpr absl::Duration kPause = absl::Milliseconds(100);
+constexpr int kOverdueCheckMilliseconds = 250;
 constexpr char kTlsHandshake = 0x16;  // RFC 8446, section 5.1: the type of a record.
 
 // Sent to an HTTP/2 client without TLS. gRPC calls this "an http1.x server", and curl displays it.
@@ -44,6 +46,10 @@ std::string TextOf(const sockaddr_storage& address, socklen_t size) {
       getnameinfo(reinterpret_cast<const sockaddr*>(&address), size, host, sizeof(host), service,
                   sizeof(service), NI_NUMERICHOST | NI_NUMERICSERV);
   return error == 0 ? absl::StrCat(host, ":", service) : "unknown";
+}
+
+std::string HostOfCaller(const std::string& address) {
+  return address.substr(0, address.rfind(':'));
 }
 
 absl::Status ErrnoStatus(const std::string& what) {
@@ -117,10 +123,9 @@ PeerConnectionGate::~PeerConnectionGate() {
   close(wake_fd_);
 }
 
-void PeerConnectionGate::Start(
-    std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor) {
+void PeerConnectionGate::Start(Acceptors acceptors) {
   WARREN_CHECK(options_.unproven != nullptr);
-  acceptor_ = std::move(acceptor);
+  acceptors_ = std::move(acceptors);
   thread_ = std::thread([this] { Run(); });
 }
 
@@ -141,10 +146,11 @@ void PeerConnectionGate::Run() {
       polled.push_back({.fd = caller.fd, .events = POLLIN, .revents = 0});
     }
     const bool is_quiet = callers_.empty() && options_.unproven->size() == 0;
-    const int timeout =
-        is_quiet ? -1 : static_cast<int>(absl::ToInt64Milliseconds(options_.patience) + 1);
+    const int timeout = is_quiet ? -1 : kOverdueCheckMilliseconds;
     if (poll(polled.data(), polled.size(), timeout) < 0 && errno != EINTR) return;
     if (polled[0].revents != 0) return;
+    for (const std::string& peer : options_.unproven->TakeReleased())
+      rate_.Refund(HostOfCaller(peer));
     for (auto it = callers_.begin(); it != callers_.end();) {
       const Verdict verdict = Look(*it);
       if (verdict == Verdict::kWait) {
@@ -182,7 +188,10 @@ void PeerConnectionGate::Admit() {
     }
   }
   if (callers_.size() >= kCallersMax) CloseOldest();
-  callers_.push_back({.fd = fd, .address = TextOf(address, size), .since = options_.clock->Now()});
+  callers_.push_back({.fd = fd,
+                      .address = TextOf(address, size),
+                      .since = options_.clock->Now(),
+                      .patience = options_.unproven->patience()});
 }
 
 bool PeerConnectionGate::CloseOldest() {
@@ -196,38 +205,45 @@ PeerConnectionGate::Verdict PeerConnectionGate::Look(const Caller& caller) const
   char first = 0;
   const ssize_t got = recv(caller.fd, &first, 1, MSG_PEEK);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
-    const bool waits = options_.clock->Now() - caller.since < options_.patience;
-    return waits ? Verdict::kWait : Verdict::kGone;
+    const bool waits = options_.clock->Now() - caller.since < caller.patience;
+    return waits ? Verdict::kWait : Verdict::kOverdue;
   }
   if (got <= 0) return Verdict::kGone;
-  return (first == kTlsHandshake) == options_.with_tls ? Verdict::kHandOver : Verdict::kTurnAway;
+  return first == kTlsHandshake ? Verdict::kTls : Verdict::kPlaintext;
 }
 
 void PeerConnectionGate::Settle(const Caller& caller, Verdict verdict) {
-  const std::string host = caller.address.substr(0, caller.address.rfind(':'));
-  if (verdict == Verdict::kHandOver && rate_.Admits(host, options_.clock->Now()) &&
-      options_.unproven->Add(caller.fd, caller.address, options_.clock->Now())) {
-    grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
-    connection.listener_fd = listener_;
-    connection.fd = caller.fd;
-    acceptor_->HandleNewConnection(&connection);
-    return;
+  const base::MonotonicTime now = options_.clock->Now();
+  if (verdict == Verdict::kOverdue) options_.unproven->CountTimeout(caller.patience, now);
+  if (verdict == Verdict::kTls || verdict == Verdict::kPlaintext) {
+    const auto& acceptor = verdict == Verdict::kTls ? acceptors_.tls : acceptors_.plaintext;
+    if (acceptor == nullptr) {
+      TurnAway(caller, verdict);
+    } else if (rate_.Admits(HostOfCaller(caller.address), now) &&
+               options_.unproven->Add(caller.fd, caller.address, now)) {
+      // gRPC sets no options on such connections. Nagle's algorithm would add round trips.
+      const int on = 1;
+      setsockopt(caller.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+      grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
+      connection.listener_fd = listener_;
+      connection.fd = caller.fd;
+      acceptor->HandleNewConnection(&connection);
+      return;
+    }
   }
-  if (verdict == Verdict::kTurnAway) TurnAway(caller);
   close(caller.fd);
 }
 
-void PeerConnectionGate::TurnAway(const Caller& caller) {
-  const std::string host = caller.address.substr(0, caller.address.rfind(':'));
-  if (repeats_.Passes(host, options_.clock->Now())) {
+void PeerConnectionGate::TurnAway(const Caller& caller, Verdict protocol) {
+  const bool wants_tls = protocol == Verdict::kPlaintext;
+  if (repeats_.Passes(HostOfCaller(caller.address), options_.clock->Now())) {
     options_.log.Warning(
         "peer.refused",
         {{"address", caller.address},
-         {"reason", options_.with_tls
-                        ? "plaintext: this node requires TLS, but the caller uses plaintext"
-                        : "tls: this node uses plaintext, but the caller uses TLS"}});
+         {"reason", wants_tls ? "plaintext: this node requires TLS, but the caller uses plaintext"
+                              : "tls: this node uses plaintext, but the caller uses TLS"}});
   }
-  const std::string_view answer = options_.with_tls ? kTlsWanted : kPlaintextWanted;
+  const std::string_view answer = wants_tls ? kTlsWanted : kPlaintextWanted;
   // Read the received data. Otherwise closing would reset the connection and discard the answer.
   char unread[4096];
   while (recv(caller.fd, unread, sizeof(unread), 0) > 0) {

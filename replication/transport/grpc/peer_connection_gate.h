@@ -21,20 +21,18 @@
 namespace warren::replication {
 
 // Accepts connections, checks the first byte that arrives, and passes the connection to gRPC if the
-// protocol (TLS or plaintext) is the configured one. gRPC itself reports nothing about failed
+// protocol (TLS or plaintext) is accepted. gRPC itself reports nothing about failed
 // handshakes. This class logs the reason, and sends an answer that appears in the client's error
 // message.
 //
-// A connection without data is closed after a timeout, when there are too many of them and it is
-// the oldest, or when the process has no file descriptors left. Connections that were passed to
-// gRPC are closed if their clients do not authenticate in time (UnauthenticatedConnections).
+// UnauthenticatedConnections has the time limit for connections without data, and closes those
+// whose clients do not authenticate. The oldest connection without data is also closed when there
+// are too many of them, or when the process has no file descriptors left.
 //
 // Runs on its own thread. Stop() and the destructor wait for it.
 class PeerConnectionGate {
  public:
   struct Options {
-    bool with_tls = false;
-    absl::Duration patience = absl::Seconds(2);      // Timeout for connections without data.
     UnauthenticatedConnections* unproven = nullptr;  // Borrowed.
     // If this many descriptors are open, a new connection closes older ones; see
     // base/descriptor_limit.h.
@@ -51,8 +49,13 @@ class PeerConnectionGate {
 
   uint16_t port() const { return port_; }
 
+  // The receiver of each protocol's connections. Null: the protocol is refused.
+  struct Acceptors {
+    std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> plaintext;
+    std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> tls;
+  };
   // Starts accepting connections. Call once.
-  void Start(std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor);
+  void Start(Acceptors acceptors);
   void Stop();
 
  private:
@@ -60,8 +63,9 @@ class PeerConnectionGate {
     int fd = -1;
     std::string address;
     base::MonotonicTime since;
+    absl::Duration patience;
   };
-  enum class Verdict { kWait, kHandOver, kTurnAway, kGone };
+  enum class Verdict { kWait, kPlaintext, kTls, kOverdue, kGone };
 
   PeerConnectionGate(const Options& options, int listener, int wake_fd, uint16_t port)
       : options_(options), listener_(listener), wake_fd_(wake_fd), port_(port) {}
@@ -72,13 +76,13 @@ class PeerConnectionGate {
   bool CloseOldest();
   Verdict Look(const Caller& caller) const;
   void Settle(const Caller& caller, Verdict verdict);
-  void TurnAway(const Caller& caller);
+  void TurnAway(const Caller& caller, Verdict protocol);
 
   const Options options_;
   const int listener_;
   const int wake_fd_;  // Becomes readable to end the thread.
   const uint16_t port_;
-  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
+  Acceptors acceptors_;
   // For the thread only.
   std::deque<Caller> callers_;  // Connections without data, the oldest first.
   RepeatedLogFilter repeats_;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -76,21 +77,22 @@ class Caller {
 class PeerConnectionGateTest : public ::testing::Test {
  protected:
   void Open(bool with_tls, absl::Duration patience, uint64_t descriptors_max = UINT64_MAX) {
-    auto door = PeerConnectionGate::Open("127.0.0.1:0", {.with_tls = with_tls,
-                                                         .patience = patience,
-                                                         .unproven = &unproven_,
+    unproven_.emplace(patience);
+    auto door = PeerConnectionGate::Open("127.0.0.1:0", {.unproven = &*unproven_,
                                                          .descriptors_max = descriptors_max,
                                                          .log = base::Logger(&pipeline_),
                                                          .clock = &clock_});
     ASSERT_TRUE(door.ok()) << door.status();
     door_ = *std::move(door);
-    door_->Start(std::make_unique<Greeter>());
+    PeerConnectionGate::Acceptors acceptors;
+    (with_tls ? acceptors.tls : acceptors.plaintext) = std::make_unique<Greeter>();
+    door_->Start(std::move(acceptors));
   }
 
   base::SystemClock clock_;
   RecordedLog log_;
   base::LogPipeline pipeline_{{}, &log_, &clock_};
-  UnauthenticatedConnections unproven_;
+  std::optional<UnauthenticatedConnections> unproven_;
   std::unique_ptr<PeerConnectionGate> door_;
 };
 
@@ -135,10 +137,11 @@ TEST_F(PeerConnectionGateTest, SilentConnectionIsClosed) {
   Open(/*with_tls=*/true, absl::Milliseconds(1));
   const Caller caller(door_->port());
   EXPECT_EQ(caller.HearAll(), "");
+  EXPECT_EQ(unproven_->patience(), absl::Milliseconds(2));
 }
 
 TEST_F(PeerConnectionGateTest, SilentConnectionsDoNotBlockOthers) {
-  Open(/*with_tls=*/true, absl::Milliseconds(20));
+  Open(/*with_tls=*/true, absl::Minutes(1));
   std::vector<std::unique_ptr<Caller>> silent;
   for (int i = 0; i < 300; ++i) silent.push_back(std::make_unique<Caller>(door_->port()));
   const Caller caller(door_->port());
@@ -161,13 +164,10 @@ class Keeper final : public grpc::experimental::ExternalConnectionAcceptor {
 TEST(FrontDoorPatienceTest, UnprovenConnectionIsClosedAfterTheTimeout) {
   base::ManualClock clock;
   UnauthenticatedConnections unproven;
-  auto door = PeerConnectionGate::Open("127.0.0.1:0", {.with_tls = false,
-                                                       .patience = absl::Milliseconds(1),
-                                                       .unproven = &unproven,
-                                                       .log = {},
-                                                       .clock = &clock});
+  auto door =
+      PeerConnectionGate::Open("127.0.0.1:0", {.unproven = &unproven, .log = {}, .clock = &clock});
   ASSERT_TRUE(door.ok()) << door.status();
-  (*door)->Start(std::make_unique<Keeper>());
+  (*door)->Start({.plaintext = std::make_unique<Keeper>(), .tls = nullptr});
   const Caller caller((*door)->port());
   caller.Say(kHttpBytes);
   while (unproven.size() == 0) std::this_thread::yield();

@@ -203,5 +203,18 @@ TEST_F(PeerSecretTest, ImpostorLearnsNothingAndIsRefused) {
   EXPECT_THAT(impostor.Heard(), Not(HasSubstr("orchard")));
 }
 
+TEST(PeerRateTest, ClientsWithTheSecretAreNotLimited) {
+  const base::ManualClock clock;  // The allowance of the host is never renewed.
+  TestNode b('b');
+  b.options().clock = &clock;
+  b.Start({});
+  for (int i = 0; i < 2 * static_cast<int>(ConnectionRate::kBurst); ++i) {
+    RawClient client(b.Address().address);
+    client.Open("/another/Method", base::Secret());
+    client.Hear();
+    ASSERT_EQ(client.End().error_code(), grpc::StatusCode::UNIMPLEMENTED) << i;
+  }
+}
+
 }  // namespace
 }  // namespace warren::replication

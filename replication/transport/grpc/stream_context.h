@@ -10,6 +10,7 @@
 #include "base/logging.h"
 #include "replication/transport/config.h"
 #include "replication/transport/grpc/event_loop.h"
+#include "replication/transport/grpc/name_resolver.h"
 #include "replication/transport/grpc/peer_authenticator.h"
 #include "replication/transport/grpc/repeated_log_filter.h"
 #include "replication/transport/hello.h"
@@ -24,9 +25,11 @@ inline constexpr char kPeerMethod[] = "/warren.Peer/Stream";
 struct StreamContext {
   NodeIdentity self;
   TransportConfig config;
-  bool with_tls = false;
+  bool connects_with_tls = false;
+  bool accepts_plaintext = true;
   std::shared_ptr<grpc::ChannelCredentials> credentials;
   std::shared_ptr<PeerAuthenticator> authenticator;
+  std::shared_ptr<NameResolver> resolver;
   EventLoop* loop = nullptr;
   TransportListener* listener = nullptr;
   base::Logger log;

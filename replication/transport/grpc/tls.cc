@@ -1,17 +1,23 @@
 #include "replication/transport/grpc/tls.h"
 
+#include <arpa/inet.h>
 #include <grpc/grpc_security_constants.h>
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_certificate_verifier.h>
 #include <grpcpp/security/tls_credentials_options.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <array>
 #include <fstream>
 #include <iterator>
 #include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 #include "base/status_macros.h"
 
@@ -38,6 +44,39 @@ void Configure(const std::shared_ptr<grpc::experimental::CertificateProviderInte
   options->set_certificate_verifier(
       std::make_shared<grpc::experimental::NoOpCertificateVerifier>());
   options->set_check_call_host(false);
+}
+
+std::string Asn1Text(const ASN1_STRING* text) {
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+          static_cast<size_t>(ASN1_STRING_length(text))};
+}
+
+// Returns the same names as NamesInCertificate() does on the other node.
+std::vector<std::string> NamesOfOwnCertificate(X509* certificate) {
+  std::vector<std::string> names;
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> alternatives(
+      static_cast<GENERAL_NAMES*>(
+          X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
+      GENERAL_NAMES_free);
+  for (int i = 0; i < sk_GENERAL_NAME_num(alternatives.get()); ++i) {
+    int type = 0;
+    const auto* const value = static_cast<const ASN1_STRING*>(
+        GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(alternatives.get(), i), &type));
+    if (type == GEN_DNS || type == GEN_EMAIL || type == GEN_URI) names.push_back(Asn1Text(value));
+    if (type != GEN_IPADD) continue;
+    const std::string bytes = Asn1Text(value);
+    if (bytes.size() != sizeof(in_addr) && bytes.size() != sizeof(in6_addr)) continue;
+    std::array<char, INET6_ADDRSTRLEN> text = {};
+    inet_ntop(bytes.size() == sizeof(in_addr) ? AF_INET : AF_INET6, bytes.data(), text.data(),
+              text.size());
+    names.emplace_back(text.data());
+  }
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  const int common_name = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (names.empty() && common_name >= 0) {
+    names.push_back(Asn1Text(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, common_name))));
+  }
+  return names;
 }
 
 }  // namespace
@@ -72,6 +111,30 @@ CertificateNames NamesInCertificate(const grpc::AuthContext& context) {
     if (!names.empty()) break;
   }
   return names;
+}
+
+bool UsesTls(const grpc::AuthContext* context) {
+  if (context == nullptr) return false;
+  const auto types = context->FindPropertyValues(GRPC_TRANSPORT_SECURITY_TYPE_PROPERTY_NAME);
+  return !types.empty() && types.front() != "insecure";
+}
+
+absl::Status CheckCertificateName(const std::string& path, const std::string& node_name) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(path.c_str(), "r"), BIO_free);
+  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+      file == nullptr ? nullptr : PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr),
+      X509_free);
+  ERR_clear_error();
+  if (certificate == nullptr) {
+    return absl::InvalidArgumentError(absl::StrCat(path, " contains no certificate"));
+  }
+  const std::vector<std::string> names = NamesOfOwnCertificate(certificate.get());
+  if (std::find(names.begin(), names.end(), node_name) != names.end()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("the certificate in ", path, " is for ",
+                   names.empty() ? "no name" : absl::StrJoin(names, ", "),
+                   ", so other nodes would refuse this node. Add '", node_name,
+                   "' to its subject alternative names; wildcards are not accepted"));
 }
 
 }  // namespace warren::replication

@@ -30,5 +30,11 @@ absl::StatusOr<PeerCredentials> TlsCredentials(const TlsFiles& files);
 // Returns the subject alternative names of the peer's certificate, or its common name if there are
 // none.
 CertificateNames NamesInCertificate(const grpc::AuthContext& context);
+// Returns whether the connection uses TLS. `context` may be null.
+bool UsesTls(const grpc::AuthContext* context);
+
+// Returns INVALID_ARGUMENT if other nodes would refuse the certificate in this file for a node of
+// this name.
+absl::Status CheckCertificateName(const std::string& path, const std::string& node_name);
 
 }  // namespace warren::replication

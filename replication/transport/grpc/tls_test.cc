@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <string>
 
 #include "gmock/gmock.h"
@@ -144,6 +145,50 @@ TEST_F(TlsTest, BothLogsExplainPlaintextAndTls) {
   EXPECT_TRUE(b_.listener().AwaitFailure(kA, kControl, absl::StatusCode::kUnavailable));
   EXPECT_TRUE(b_.log().AwaitLine({"peer.unreachable", "peer=a", "the peer does not use TLS"}));
   EXPECT_TRUE(a_.log().AwaitLine({"peer.refused", "uses plaintext, but the caller uses TLS"}));
+}
+
+TEST_F(TlsTest, NodesOneStepApartConnectInBothDirections) {
+  WriteFiles("a", authority_.Issue("a"), authority_);
+  WriteFiles("b", authority_.Issue("b"), authority_);
+  std::optional<TlsMode> earlier;  // At first, no certificate.
+  for (const TlsMode mode : {TlsMode::kAccept, TlsMode::kConnect, TlsMode::kRequire}) {
+    SCOPED_TRACE(Name(mode));
+    TestNode a('a');
+    TestNode b('b');
+    a.options().tls = FilesOf("a");
+    a.options().tls->mode = mode;
+    if (earlier.has_value()) {
+      b.options().tls = FilesOf("b");
+      b.options().tls->mode = *earlier;
+    }
+    a.Start({b.Address()});
+    b.Start({a.Address()});
+    EXPECT_TRUE(a.listener().AwaitConnects(kB, kControl, 1));
+    EXPECT_TRUE(b.listener().AwaitConnects(kA, kControl, 1));
+    EXPECT_EQ(a.log().Text().find("peer.plaintext_accepted") == std::string::npos,
+              mode == TlsMode::kRequire);
+    earlier = mode;
+  }
+}
+
+TEST_F(TlsTest, NodeThatConnectsWithTlsNeverFallsBackToPlaintext) {
+  WriteFiles("a", authority_.Issue("a"), authority_);
+  a_.options().tls = FilesOf("a");
+  a_.options().tls->mode = TlsMode::kConnect;
+  StartBoth();
+  EXPECT_TRUE(b_.listener().AwaitConnects(kA, kControl, 1));
+  EXPECT_TRUE(a_.log().AwaitLine({"peer.unreachable", "peer=b", "the peer does not use TLS"}));
+  EXPECT_EQ(a_.listener().Get(kB, kControl).connects, 0);
+}
+
+TEST_F(TlsTest, NodeThatAcceptsPlaintextStillChecksNamesInCertificates) {
+  WriteFiles("a", authority_.Issue("a"), authority_);
+  WriteFiles("b", authority_.Issue("x"), authority_);
+  a_.options().tls = FilesOf("a");
+  a_.options().tls->mode = TlsMode::kAccept;
+  b_.options().tls = FilesOf("b");
+  StartBoth();
+  EXPECT_TRUE(b_.listener().AwaitFailure(kA, kControl, absl::StatusCode::kUnauthenticated));
 }
 
 TEST_F(TlsTest, ChangedFilesAreReloaded) {

@@ -5,15 +5,20 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 
 #include "base/text.h"
+#include "replication/transport/config.h"
 
 namespace warren::replication {
 namespace {
+
+// The time limit returns to its initial value if no connection was slow for this long.
+constexpr absl::Duration kSlowMemory = absl::Minutes(10);
 
 // gRPC formats addresses as URIs, "ipv6:%5B::1%5D:5" or "ipv4:127.0.0.1:5". getnameinfo() returns
 // "::1:5" or, for IPv4 on a dual-stack socket, "::ffff:127.0.0.1:5".
@@ -28,6 +33,11 @@ std::string Normalized(std::string_view client) {
 
 }  // namespace
 
+UnauthenticatedConnections::UnauthenticatedConnections(absl::Duration patience)
+    : initial_patience_(patience),
+      patience_(absl::ToChronoNanoseconds(patience), absl::ToChronoNanoseconds(kHandshakeTimeMax)) {
+}
+
 UnauthenticatedConnections::~UnauthenticatedConnections() {
   for (const Connection& connection : connections_) close(connection.fd);
 }
@@ -35,9 +45,15 @@ UnauthenticatedConnections::~UnauthenticatedConnections() {
 bool UnauthenticatedConnections::Add(int fd, std::string_view client, base::MonotonicTime now) {
   const std::lock_guard lock(mutex_);
   if (connections_.size() >= kConnectionsMax) End(connections_.begin());
+  // Successes do not lower the limit: fast peers would take it away from a slow one.
+  if (now - slow_at_ >= kSlowMemory) patience_.Reset();
   const int duplicate = fcntl(fd, F_DUPFD_CLOEXEC, 0);
   if (duplicate < 0) return false;
-  connections_.push_back({.fd = duplicate, .client = Normalized(client), .since = now});
+  connections_.push_back({.fd = duplicate,
+                          .client = Normalized(client),
+                          .as_added = std::string(client),
+                          .since = now,
+                          .patience = absl::FromChrono(patience_.limit())});
   return true;
 }
 
@@ -53,17 +69,30 @@ void UnauthenticatedConnections::CountCall(std::string_view client) {
 void UnauthenticatedConnections::Release(std::string_view client) {
   const std::string name = Normalized(client);
   const std::lock_guard lock(mutex_);
-  std::erase_if(connections_, [&name](const Connection& connection) {
+  std::erase_if(connections_, [&](const Connection& connection) {
     if (connection.client != name) return false;
     close(connection.fd);
+    released_.push_back(connection.as_added);
     return true;
   });
 }
 
+std::vector<std::string> UnauthenticatedConnections::TakeReleased() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(released_, {});
+}
+
 void UnauthenticatedConnections::EndOverdue(base::MonotonicTime now) {
   const std::lock_guard lock(mutex_);
-  while (!connections_.empty() && now - connections_.front().since >= kPatience)
-    End(connections_.begin());
+  for (auto it = connections_.begin(); it != connections_.end();) {
+    if (now - it->since >= initial_patience_) slow_at_ = now;
+    if (now - it->since < it->patience) {
+      ++it;
+      continue;
+    }
+    Grow(it->patience, now);
+    it = End(it);
+  }
 }
 
 bool UnauthenticatedConnections::EndOldest() {
@@ -78,10 +107,27 @@ size_t UnauthenticatedConnections::size() const {
   return connections_.size();
 }
 
-void UnauthenticatedConnections::End(const Connections::iterator& connection) {
+absl::Duration UnauthenticatedConnections::patience() const {
+  const std::lock_guard lock(mutex_);
+  return absl::FromChrono(patience_.limit());
+}
+
+void UnauthenticatedConnections::CountTimeout(absl::Duration given, base::MonotonicTime now) {
+  const std::lock_guard lock(mutex_);
+  Grow(given, now);
+}
+
+// Connections that exceed the same limit double it only once.
+void UnauthenticatedConnections::Grow(absl::Duration exceeded, base::MonotonicTime now) {
+  slow_at_ = now;
+  if (absl::FromChrono(patience_.limit()) <= exceeded) patience_.OnTimeout();
+}
+
+UnauthenticatedConnections::Connections::iterator UnauthenticatedConnections::End(
+    const Connections::iterator& connection) {
   shutdown(connection->fd, SHUT_RDWR);  // gRPC notices the shutdown and closes its own descriptor.
   close(connection->fd);
-  connections_.erase(connection);
+  return connections_.erase(connection);
 }
 
 }  // namespace warren::replication

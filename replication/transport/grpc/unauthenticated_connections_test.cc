@@ -54,6 +54,23 @@ TEST(UnauthenticatedConnectionsTest, ConnectionIsClosedUnlessReleasedInTime) {
   EXPECT_EQ(connections.size(), 1u);
 }
 
+TEST(UnauthenticatedConnectionsTest, SlowClientGetsTwiceAsLongAtItsNextAttempt) {
+  UnauthenticatedConnections connections;
+  const std::array<Pair, 3> first;
+  for (const Pair& pair : first) ASSERT_TRUE(connections.Add(pair.server(), "10.0.0.1:1", kStart));
+  connections.EndOverdue(kStart + kLimit);
+  const Pair second;
+  ASSERT_TRUE(connections.Add(second.server(), "10.0.0.1:2", kStart + kLimit));
+  connections.EndOverdue(kStart + 3 * kLimit - absl::Milliseconds(1));
+  EXPECT_FALSE(second.HasEnded());
+  connections.EndOverdue(kStart + 3 * kLimit);
+  EXPECT_TRUE(second.HasEnded());
+
+  const Pair much_later;
+  ASSERT_TRUE(connections.Add(much_later.server(), "10.0.0.1:3", kStart + absl::Hours(1)));
+  EXPECT_EQ(connections.patience(), kLimit);
+}
+
 TEST(UnauthenticatedConnectionsTest, ConnectionIsClosedAfterTooManyCalls) {
   UnauthenticatedConnections connections;
   const Pair pair;

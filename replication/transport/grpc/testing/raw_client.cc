@@ -12,7 +12,10 @@ namespace warren::replication {
 
 RawClient::RawClient(const std::string& address)
     : channel_(grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(),
-                                         ClientArguments({}, address))) {}
+                                         ClientArguments({.handshake = kHandshakeTimeMax,
+                                                          .ping_interval = kHandshakeTimeMax,
+                                                          .ping_timeout = kHandshakeTimeMax},
+                                                         address))) {}
 
 RawClient::~RawClient() {
   if (context_ != nullptr) context_->TryCancel();

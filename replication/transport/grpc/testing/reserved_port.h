@@ -33,10 +33,23 @@ class ReservedPort {
   ReservedPort& operator=(const ReservedPort&) = delete;
 
   const std::string& address() const { return address_; }
+  int fd() const { return fd_; }
 
  private:
   const int fd_;
   std::string address_;
 };
+
+// Returns a blocking socket that is connected to `address`, 127.0.0.1:port; -1 if that fails.
+inline int ConnectToLoopback(const std::string& address) {
+  sockaddr_in to = {};
+  to.sin_family = AF_INET;
+  to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  to.sin_port = htons(static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
+  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (connect(fd, reinterpret_cast<const sockaddr*>(&to), sizeof(to)) == 0) return fd;
+  close(fd);
+  return -1;
+}
 
 }  // namespace warren::replication
