@@ -9,7 +9,8 @@
 
 namespace warren::cluster_sim {
 
-// The values of replication::SessionPlantedBug, then those of HostBug, in the same order.
+// The values of replication::SessionPlantedBug, then those of HostBug, in the same order, then
+// that of ConnectBug.
 enum class PlantedBug : uint8_t {
   kNone,
   kStaleSettleAccepted,
@@ -26,8 +27,9 @@ enum class PlantedBug : uint8_t {
   kFetchIgnoresSize,
   kLateFetchDiscarded,
   kFixedElectionTimeout,
+  kFixedConnectLimit,
 };
-inline constexpr std::array<std::string_view, 15> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 16> kPlantedBugNames = {
     "none",
     "stale-settle-accepted",
     "publish-applied-twice",
@@ -43,6 +45,7 @@ inline constexpr std::array<std::string_view, 15> kPlantedBugNames = {
     "fetch-ignores-size",
     "late-fetch-discarded",
     "fixed-election-timeout",
+    "fixed-connect-limit",
 };
 
 // Enables the bug in the setup.

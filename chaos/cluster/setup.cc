@@ -121,6 +121,13 @@ void DrawNetwork(base::Rng& rng, ClusterSetup& setup) {
   setup.drift_ppm_max = rng.OneIn(2) ? 500 : 0;
 }
 
+// In one of six runs, connecting takes up to 100 times its usual maximum, also after the faults.
+void DrawConnects(base::Rng& rng, node_sim::NetworkSetup& network) {
+  constexpr Duration kUsualMax = Milliseconds(50);
+  network.connect_max = rng.OneIn(6) ? sim::DrawBetween(rng, kUsualMax, 100 * kUsualMax)
+                                     : sim::DrawBetween(rng, Duration(0), kUsualMax);
+}
+
 void DrawWorkload(base::Rng& rng, WorkloadSetup& workload) {
   workload.clients_per_node = static_cast<uint32_t>(rng.Between(1, 4));
   workload.act_every = sim::DrawBetween(rng, Milliseconds(8), Milliseconds(60));
@@ -205,6 +212,7 @@ ClusterSetup DrawSetup(uint64_t seed) {
   setup.chaos = sim::DrawBetween(rng, Seconds(4), Seconds(14));
   DrawLargeMessages(rng, setup);
   DrawSlowness(rng, setup);
+  DrawConnects(rng, setup.network);
   return setup;
 }
 
@@ -224,11 +232,13 @@ std::string Describe(const ClusterSetup& setup) {
                  "  sizes     messages up to {} bytes; reading an entry takes {} us more\n",
                  std::max(setup.workload.content_max, setup.workload.large_content_max),
                  setup.disk.read_per_entry.count());
-  fmt::format_to(std::back_inserter(text),
-                 "  network   {} to {} us, stragglers one in {}; rounds up to {} us\n"
-                 "  faults   ",
-                 setup.network.delay_min.count(), setup.network.delay_max.count(),
-                 setup.network.stragglers_one_in, setup.disk.round_max.count());
+  fmt::format_to(
+      std::back_inserter(text),
+      "  network   {} to {} us, connects up to {} ms, stragglers one in {}; rounds up to {} us\n"
+      "  faults   ",
+      setup.network.delay_min.count(), setup.network.delay_max.count(),
+      setup.network.connect_max.count() / 1000, setup.network.stragglers_one_in,
+      setup.disk.round_max.count());
   for (size_t i = 0; i < kFaults; ++i) {
     if (setup.every[i] == Duration(0)) continue;
     fmt::format_to(std::back_inserter(text), " {} every {} ms,", kFaultNames[i],

@@ -32,6 +32,15 @@ TEST(ClusterSimTest, RunsContainEnoughEvents) {
   EXPECT_GT(tally.Of("changes"), 5u);
 }
 
+TEST(ClusterSimTest, FindsAFixedLimitForConnecting) {
+  uint64_t seed = 1;
+  while (DrawSetup(seed).network.connect_max < Seconds(1) || DrawSetup(seed).nodes == 1) ++seed;
+  ClusterSetup setup = DrawSetup(seed);
+  EXPECT_FALSE(Simulate(setup).violation.has_value());
+  Plant(PlantedBug::kFixedConnectLimit, setup);
+  EXPECT_TRUE(Simulate(setup).violation.has_value());
+}
+
 TEST(ClusterSimTest, FindsAPlantedBug) {
   bool found = false;
   for (uint64_t seed = 1; seed <= 20 && !found; ++seed) {

@@ -17,6 +17,7 @@ warren_library(
     warren::raft
     warren::session
     warren::sim
+    warren::transport
     warren::wire
     absl::any_invocable
     absl::strings

@@ -8,13 +8,18 @@
 namespace warren::node_sim {
 namespace {
 
+using replication::ConnectSchedule;
 using replication::kAllStreamClasses;
 
-// The time until a node repeats an attempt to connect.
-constexpr Duration kRetryMin = Milliseconds(20);
+// The time until a paused node checks again whether it can connect.
 constexpr Duration kRetryMax = Milliseconds(300);
+constexpr int kRoundTripsPerConnect = 6;
 // The time until an endpoint learns that a stream has ended, if both nodes run.
 constexpr Duration kNewsMax = Milliseconds(3);
+
+Duration ToSimulated(absl::Duration duration) {
+  return Duration(absl::ToInt64Microseconds(duration));
+}
 
 }  // namespace
 
@@ -63,6 +68,7 @@ void Network::OnDown(NodeId node, EndNotice notice) {
     if (from == node && stream.open) BreakStream(key, EndNotice::kNoProcess, notice);
     if (to == node && stream.open) BreakStream(key, notice, EndNotice::kNoProcess);
     if (from == node) stream.refused = false;
+    if (from == node) stream.schedule.reset();
     if (to == node) stream.half_open = false;  // The receiver has ended, too.
   }
   up_.erase(node);
@@ -97,36 +103,81 @@ void Network::SetMembers(const std::set<NodeId>& members) {
 
 // ---- Opening streams
 
+ConnectSchedule& Network::ScheduleOf(const Key& key) {
+  std::optional<ConnectSchedule>& schedule = At(key).schedule;
+  if (!schedule.has_value()) {
+    schedule.emplace(replication::TransportConfig(), base::Rng(rng_.Next()), setup_.connect_bug);
+  }
+  return *schedule;
+}
+
+bool Network::Answers(const Key& key) const {
+  const auto& [from, to, kind] = key;
+  return Find(to) != nullptr && Reaches(from, to) && !paused_.contains(to);
+}
+
 void Network::TryOpenIn(Duration delay, const Key& key) {
-  const uint64_t number = ++At(key).tries;
-  timeline_->In(delay, Label(1, key), [this, key, number] {
-    if (At(key).tries == number) TryOpen(key);
+  ++At(key).tries;
+  InThisTry(delay, key, [this, key] { TryOpen(key); });
+}
+
+void Network::InThisTry(Duration delay, const Key& key, std::function<void()> step) {
+  timeline_->In(delay, Label(1, key), [this, key, number = At(key).tries, step = std::move(step)] {
+    if (At(key).tries != number) return;
+    // A paused process goes on when it continues.
+    if (paused_.contains(std::get<0>(key))) return InThisTry(kRetryMax, key, step);
+    step();
   });
 }
 
+// A peer that does not answer refuses the attempt after one round trip.
 void Network::TryOpen(const Key& key) {
+  if (At(key).open || Find(std::get<0>(key)) == nullptr) return;
+  const Duration needs = sim::DrawBetween(rng_, setup_.connect_max / 2, setup_.connect_max);
+  const Duration round_trip = needs / kRoundTripsPerConnect;
+  const Duration dial_limit = ToSimulated(ScheduleOf(key).dial_limit());
+  const Duration attempt_limit = ToSimulated(ScheduleOf(key).attempt_limit());
+  if (round_trip > dial_limit) {
+    InThisTry(dial_limit, key, [this, key] {
+      using Host = ConnectSchedule::Host;
+      ++timeline_->stats().connect_timeouts;
+      FailTry(key,
+              ScheduleOf(key).OnDialTimeout(Answers(key) ? Host::kAnswersLate : Host::kSilent));
+    });
+  } else if (!Answers(key)) {
+    InThisTry(round_trip, key, [this, key, round_trip] {
+      FailTry(key, ScheduleOf(key).OnFailure(absl::FromChrono(round_trip)));
+    });
+  } else if (needs > attempt_limit) {
+    InThisTry(attempt_limit, key, [this, key] {
+      ++timeline_->stats().connect_timeouts;
+      FailTry(key, ScheduleOf(key).OnAttemptTimeout());
+    });
+  } else {
+    InThisTry(needs, key, [this, key, needs] { Open(key, needs); });
+  }
+}
+
+void Network::FailTry(const Key& key, absl::Duration retry_delay) {
+  const auto& [from, to, kind] = key;
+  if (!std::exchange(At(key).refused, true)) {
+    Find(from)->OnDisconnected(to, kind, absl::UnavailableError("the peer does not answer"));
+  }
+  TryOpenIn(ToSimulated(retry_delay), key);
+}
+
+void Network::Open(const Key& key, Duration took) {
+  if (!Answers(key)) return FailTry(key, ScheduleOf(key).OnFailure(absl::FromChrono(took)));
   const auto& [from, to, kind] = key;
   Stream& stream = At(key);
-  Endpoint* const sender = Find(from);
-  if (stream.open || sender == nullptr || paused_.contains(from)) {
-    // A paused process tries again when it continues.
-    if (sender != nullptr && !stream.open) TryOpenIn(kRetryMax, key);
-    return;
-  }
-  if (Find(to) == nullptr || !Reaches(from, to) || paused_.contains(to)) {
-    if (!std::exchange(stream.refused, true)) {
-      sender->OnDisconnected(to, kind, absl::UnavailableError("the peer does not answer"));
-    }
-    TryOpenIn(sim::DrawBetween(rng_, kRetryMin, kRetryMax), key);
-    return;
-  }
+  ScheduleOf(key).OnOpened(absl::FromChrono(took / kRoundTripsPerConnect), absl::FromChrono(took));
   // The receiver learns that the old stream has ended before the new one opens.
   if (stream.half_open) TellLost(key);
   stream.open = true;
   stream.refused = false;
   ++stream.life;
-  stream.last_arrival = timeline_->now();
-  sender->OnConnected(to, kind);
+  stream.opened = stream.last_arrival = timeline_->now();
+  Find(from)->OnConnected(to, kind);
 }
 
 // ---- Frames
@@ -209,7 +260,9 @@ void Network::BreakStream(const Key& key, EndNotice to_sender, EndNotice to_rece
     Endpoint* const endpoint = Find(sender);
     if (endpoint == nullptr || At(key).life != life || !members_.contains(receiver)) return;
     endpoint->OnDisconnected(receiver, stream_kind, absl::AbortedError("the stream broke"));
-    TryOpenIn(sim::DrawBetween(rng_, Duration(50), kNewsMax), key);
+    const absl::Duration delay = ScheduleOf(key).OnBroken(
+        absl::FromChrono(timeline_->now() - At(key).opened), ConnectSchedule::Break::kOther);
+    TryOpenIn(ToSimulated(delay) + sim::DrawBetween(rng_, Duration(50), kNewsMax), key);
   });
 }
 

@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
 #include <vector>
@@ -34,7 +35,8 @@ class Endpoint {
 // Has one stream for each sender, receiver and class, with the guarantees of
 // replication/transport/transport.h. Messages arrive completely and in order until the stream
 // breaks; then pending ones are lost. (Exception: NetworkSetup::stragglers_one_in.) A cut link
-// delays its messages until the link is repaired or the stream breaks.
+// delays its messages until the link is repaired or the stream breaks. The transport's
+// ConnectSchedule decides when a stream is opened, and how long that may take.
 class Network {
  public:
   Network(const NetworkSetup& setup, Timeline* timeline);
@@ -78,6 +80,8 @@ class Network {
     bool half_open = false;  // The receiver does not know yet that the stream is broken.
     uint64_t life = 0;       // Changes whenever the stream opens or breaks.
     uint64_t tries = 0;      // Only the last attempt to open it counts.
+    std::optional<replication::ConnectSchedule> schedule;  // Lost when the sender ends.
+    Time opened;
     Time last_arrival;
     size_t queued_bytes = 0;
     std::deque<Frame> frames;
@@ -86,6 +90,11 @@ class Network {
   Stream& At(const Key& key) { return streams_[key]; }
   void TryOpenIn(Duration delay, const Key& key);
   void TryOpen(const Key& key);
+  void InThisTry(Duration delay, const Key& key, std::function<void()> step);
+  void Open(const Key& key, Duration took);
+  void FailTry(const Key& key, absl::Duration retry_delay);
+  bool Answers(const Key& key) const;
+  replication::ConnectSchedule& ScheduleOf(const Key& key);
   void DeliverDue(const Key& key);
   void Schedule(const Key& key, Time at);
   void DeliverLate(const Key& key);

@@ -115,5 +115,23 @@ TEST_F(NetworkTest, PowerLossIsNotReported) {
   EXPECT_THAT(a_.news, Contains("broken"));
 }
 
+std::vector<std::string> NewsOfSlowConnects(replication::ConnectBug bug) {
+  Timeline timeline(1, nullptr);
+  Ear a;
+  Ear b;
+  Network network({.connect_max = Seconds(50), .connect_bug = bug}, &timeline);
+  network.SetMembers({kA, kB});
+  network.OnUp(kA, &a);
+  network.OnUp(kB, &b);
+  timeline.Run(Seconds(300));
+  return a.news;
+}
+
+TEST(SlowNetworkTest, StreamOpensAlthoughConnectingTakesAHundredTimesTheFirstLimit) {
+  using replication::ConnectBug;
+  EXPECT_THAT(NewsOfSlowConnects(ConnectBug::kNone), ElementsAre("unreachable", "connected"));
+  EXPECT_THAT(NewsOfSlowConnects(ConnectBug::kFixedLimit), ElementsAre("unreachable"));
+}
+
 }  // namespace
 }  // namespace warren::node_sim

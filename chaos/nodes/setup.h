@@ -10,6 +10,7 @@
 #include "replication/liveness/config.h"
 #include "replication/log/config.h"
 #include "replication/protocol/types.h"
+#include "replication/transport/connect_schedule.h"
 
 namespace warren::node_sim {
 
@@ -32,6 +33,9 @@ struct NetworkSetup {
   // transport.h guarantees that this does not happen, but real connections can behave like this
   // when they are reopened. 0: none.
   uint64_t stragglers_one_in = 0;
+  // Opening a stream takes between half of this and this. 0: no time.
+  Duration connect_max{0};
+  replication::ConnectBug connect_bug = replication::ConnectBug::kNone;
 };
 
 struct DiskSetup {

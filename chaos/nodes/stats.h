@@ -10,12 +10,14 @@ namespace warren::node_sim {
 struct Stats {
   uint64_t frames = 0;  // Between nodes.
   uint64_t streams_broken = 0;
+  uint64_t connect_timeouts = 0;
   uint64_t stragglers = 0;
   uint64_t starts = 0;  // Of processes.
 
   void AddTo(sim::Tally& tally) const {
     tally.Add("frames", frames, "frames");
     tally.Add("streams_broken", streams_broken, "times");
+    tally.Add("connect_timeouts", connect_timeouts, "times");
     tally.Add("stragglers", stragglers, "frames");
     tally.Add("starts", starts, "processes");
   }
