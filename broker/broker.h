@@ -139,7 +139,8 @@ class Broker {
   // taken over all queues that they can lead, or an error after `within`. The mode lasts until it
   // is ended or the node restarts.
   absl::Status SetDrained(bool drained, absl::Duration within);
-  // Returns the groups led by this node that would lose their majority without the node `without`.
+  // Returns the groups that need the node `without`, as far as this node knows: groups that it
+  // leads, and groups of its replicas that have no leader. Ask all nodes for a complete list.
   std::vector<CriticalGroup> ListCritical(replication::NodeId without);
   // Returns when `to` leads the queue. Returns FAILED_PRECONDITION if this node does not lead it.
   absl::Status TransferLeadership(const cluster::Queue& queue, replication::NodeId to);

@@ -51,6 +51,10 @@ absl::Status Broker::SetDrained(bool drained, absl::Duration within) {
 
 std::vector<CriticalGroup> Broker::ListCritical(NodeId without) {
   std::vector<CriticalGroup> critical;
+  if (without == node_->identity().node && !node_->HoldsLease()) {
+    critical.push_back(
+        {.group = kCatalogGroup, .queue = nullptr, .why = CriticalGroup::Why::kNoMajority});
+  }
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard&) { on(shard).AddTo(&critical, without); });
   }

@@ -120,7 +120,7 @@ class ShardBroker {
 
   void AddTo(Totals* totals) const;  // Without counters and queues.
   void AddTo(Latencies* latencies) const;
-  // Adds the groups led by this shard that would have no majority without the node.
+  // Adds the groups of this shard that need the node; see Broker::ListCritical().
   void AddTo(std::vector<CriticalGroup>* rows, replication::NodeId without) const;
   // The following functions add the next slice. Call them until it is the last one.
   void SumCounters(Counters* sum, Slice* slice);                    // `sum` is only for this shard.

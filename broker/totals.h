@@ -99,10 +99,16 @@ inline uint64_t MissingMembers(const cluster::Queue& queue, uint64_t voters, uin
   return target > voters ? target - voters : 0;
 }
 
-// A group that would lose its majority without a certain node.
+// A group that needs a certain node.
 struct CriticalGroup {
+  enum class Why : uint8_t {
+    kLosesMajority,  // The other voters that follow the leader are not a majority.
+    kNoLeader,       // Only a leader knows which voters are up to date.
+    kNoMajority,     // For the catalog: the node does not reach a majority of the nodes.
+  };
   cluster::GroupId group;
   std::shared_ptr<const cluster::Queue> queue;  // Null: the catalog itself.
+  Why why = Why::kLosesMajority;
 };
 
 // This node's replica of a group that has no majority after the loss of certain nodes.

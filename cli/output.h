@@ -8,6 +8,7 @@
 #include <ostream>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cli/columns.h"
@@ -51,6 +52,9 @@ class Output {
   // Prints a remark for users, unless the output is for programs or quiet.
   void Remark(std::string_view text);
   void Write(std::string_view text);
+  // Collects a warning for standard error, which is printed in all formats.
+  void Warn(std::string text) { warnings_.push_back(std::move(text)); }
+  const std::vector<std::string>& warnings() const { return warnings_; }
   // Call after success. In JSON, prints a result if the command has printed no data.
   void Finish();
   void Flush() { out_.flush(); }
@@ -64,6 +68,7 @@ class Output {
   const OutputSettings settings_;
   std::ostream& out_;
   std::vector<Column> columns_;
+  std::vector<std::string> warnings_;
   uint64_t rows_ = 0;
   bool has_data_ = false;                       // Something was printed, if only an empty list.
   std::vector<std::vector<std::string>> grid_;  // The rows of a pretty table.

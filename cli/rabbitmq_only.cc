@@ -53,7 +53,6 @@ constexpr Entry kEntries[] = {
     {"erlang_cookie_hash", kSecret},
     {"erlang_cookie_sources", kSecret},
     {"erlang_version", kNoErlang},
-    {"eval", kNoErlang},
     {"eval_file", kNoErlang},
     {"exec", kNoErlang},
     {"force_standalone_khepri_boot", "if most nodes are lost for good, see recover_majority"},

@@ -107,6 +107,7 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
   const absl::Status status = line.command->run(call);
   if (status.ok()) output.Finish();
   output.Flush();
+  for (const std::string& warning : output.warnings()) *err << "warning: " << warning << "\n";
   if (!status.ok()) *err << "error: " << status.message() << "\n";
   const bool is_refused = status.code() == absl::StatusCode::kNotFound ||
                           status.code() == absl::StatusCode::kFailedPrecondition;

@@ -1,5 +1,6 @@
 #include "cli/run.h"
 
+#include <filesystem>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "base/plugins.h"
 #include "cli/exit_code.h"
 #include "cli/rabbitmq_only.h"
 #include "cli/table.h"
@@ -85,6 +87,20 @@ TEST(CliRunTest, RabbitMqPluginsHasItsOwnCommands) {
   EXPECT_EQ(cli::Run(words, {.program = "rabbitmq-plugins"}, &out, &err), 0);
   EXPECT_THAT(out.str(), AllOf(HasSubstr("Use rabbitmq-plugins help"), HasSubstr("is_enabled"),
                                Not(HasSubstr("list_queues"))));
+}
+
+TEST(CliRunTest, SettingAnUnknownPluginWarnsAndSetsTheKnownOnes) {
+  const std::string folder = ::testing::TempDir() + "/set-plugins";
+  std::filesystem::create_directories(folder);
+  std::ostringstream out;
+  std::ostringstream err;
+  const std::vector<std::string> words = {"set",  "rabbitmq_stream", "rabbitmq_prometheus", "-n",
+                                          folder, "--offline"};
+  EXPECT_EQ(cli::Run(words, {.program = "rabbitmq-plugins"}, &out, &err), 0);
+  EXPECT_THAT(err.str(), HasSubstr("warning: Warren has no plugin 'rabbitmq_stream'"));
+  EXPECT_EQ(base::ReadDisabledPlugins(folder),
+            (base::PluginNames{"rabbitmq_event_exchange", "rabbitmq_management"}));
+  std::filesystem::remove_all(folder);
 }
 
 TEST(CliExitCodeTest, MatchRabbitMq) {

@@ -151,13 +151,11 @@ HttpResponse CheckCertificates(const Context& context, const Request& request) {
 HttpResponse CheckCritical(const Context& context, const Request&) {
   // A single node has no other members that could keep a majority.
   if (context.Nodes().nodes().size() == 1) return Ok({{"reason", "single node cluster"}});
-  const ReportRequest report{.report = kCriticalReport,
-                             .details = {{"node", Text(context.host.facts().name)}}};
+  const auto critical = context.host.ListCritical(context.host.facts().name);
+  if (!critical.ok()) return Failed(std::string(critical.status().message()));
+  if (critical->empty()) return Ok();
   json::array queues;
-  for (json::value& row : Collect(context, report).rows) {
-    if (TextAt(row.get_object(), "type") == "quorum") queues.push_back(std::move(row));
-  }
-  if (queues.empty()) return Ok();
+  for (const Host::Critical& each : *critical) queues.push_back(DescribeCritical(each));
   return Failed(
       "There are quorum queues that would lose their quorum if the target node is shut down",
       {{"queues", std::move(queues)}});
@@ -291,7 +289,7 @@ void AddHealthRoutes(Routes* routes) {
       "No certificate expires within this number of days, weeks, months or years");
   add("/api/health/checks/virtual-hosts", kUsers, AlwaysSucceed, "All virtual hosts are running");
   add("/api/health/checks/node-is-quorum-critical", kUsers, CheckCritical,
-      "No quorum queue would lose its majority without this node");
+      "The catalog and all quorum queues keep a majority without this node");
   add("/api/health/checks/node-is-mirror-sync-critical", kUsers, AlwaysSucceed,
       "Always succeeds: there are no mirrored queues");
   add("/api/health/checks/quorum-queues-without-elected-leaders/all-vhosts", kUsers,

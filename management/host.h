@@ -82,6 +82,15 @@ class Host {
   // Distributes the leaders of queues evenly over the nodes.
   virtual absl::Status RebalanceQueues() const = 0;
 
+  // A reason not to stop a node, as `warrenctl list_critical_queues` shows it.
+  struct Critical {
+    std::string type;  // "quorum", "catalog", or "node" for a node that did not answer.
+    std::string vhost;
+    std::string name;
+    std::string why;
+  };
+  virtual absl::StatusOr<std::vector<Critical>> ListCritical(const std::string& node) const = 0;
+
   // A replica of a quorum queue, as the queue's leader sees it.
   struct Replica {
     std::string node;

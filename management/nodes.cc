@@ -122,7 +122,11 @@ void AddQueuesOnlyOn(const broker::MemberList::Node& node, const broker::Topolog
   topology.ForEachVhost([&](const broker::VhostView& vhost) {
     vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
       if (queue->members.size() != 1 || queue->members.front() != node.record.node) return;
-      if (!queue->owner) rows->push_back(DescribeCritical(*queue));
+      if (queue->owner) return;
+      rows->push_back(DescribeCritical({.type = std::string(cluster::QueueTypeName(queue->type)),
+                                        .vhost = queue->vhost,
+                                        .name = queue->name,
+                                        .why = "has no other replica"}));
     });
   });
 }
@@ -133,15 +137,22 @@ HttpResponse CheckStop(const Context& context, const Request& request) {
   const broker::MemberList members = context.Nodes();
   const broker::MemberList::Node* const node = members.Find(request.Argument("node"));
   if (node == nullptr) return NotFound();
-  ClusterReport report =
-      Collect(context, {.report = kCriticalReport, .details = {{"node", Text(node->name)}}});
-  AddQueuesOnlyOn(*node, *context.broker.topology(), &report.rows);
+  const auto critical = context.host.ListCritical(node->name);
+  json::array queues;
   json::array missing;
-  for (const std::string& name : report.missing) missing.push_back(Text(name));
-  const bool is_safe = report.rows.empty() && missing.empty();
+  if (!critical.ok()) missing.push_back(Text(context.host.facts().name));
+  for (const Host::Critical& each : critical.value_or(std::vector<Host::Critical>())) {
+    if (each.type == "node") {
+      missing.push_back(Text(each.name));
+    } else {
+      queues.push_back(DescribeCritical(each));
+    }
+  }
+  AddQueuesOnlyOn(*node, *context.broker.topology(), &queues);
+  const bool is_safe = queues.empty() && missing.empty();
   return Json(200, json::value(json::object{{"node", Text(node->name)},
                                             {"safe", is_safe},
-                                            {"queues", std::move(report.rows)},
+                                            {"queues", std::move(queues)},
                                             {"nodes_without_answer", std::move(missing)}}));
 }
 

@@ -9,17 +9,21 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 
-#include "broker/member_list.h"
 #include "management/report.h"
 
 namespace warren::management {
 
-json::object DescribeCritical(const cluster::Queue& queue) {
-  return {{"name", Text(queue.name)},
-          {"readable_name",
-           Text(absl::StrCat("queue '", queue.name, "' in vhost '", queue.vhost, "'"))},
-          {"virtual_host", Text(queue.vhost)},
-          {"type", Text(cluster::QueueTypeName(queue.type))}};
+json::object DescribeCritical(const Host::Critical& critical) {
+  const std::string readable =
+      critical.type == "catalog" ? "the catalog"
+      : critical.type == "node"
+          ? absl::StrCat("node ", critical.name)
+          : absl::StrCat("queue '", critical.name, "' in vhost '", critical.vhost, "'");
+  return {{"name", Text(critical.name)},
+          {"readable_name", Text(readable)},
+          {"virtual_host", Text(critical.vhost)},
+          {"type", Text(critical.type)},
+          {"why", Text(critical.why)}};
 }
 
 namespace {
@@ -123,26 +127,6 @@ json::array ReportTraffic(const ReportSource& source, const json::object& detail
   return rows;
 }
 
-json::array ReportCritical(const ReportSource& source, const json::object& details) {
-  const json::value* const without = details.if_contains("node");
-  json::array rows;
-  if (without == nullptr || !without->is_string()) return rows;
-  const broker::MemberList members(source.broker.node().identity().node, source.host.facts().name,
-                                   source.broker.ListMembers());
-  const json::string& name = without->get_string();
-  const broker::MemberList::Node* const node = members.Find({name.data(), name.size()});
-  if (node == nullptr) return rows;
-  for (const broker::CriticalGroup& group : source.broker.ListCritical(node->record.node)) {
-    if (group.queue == nullptr) {
-      rows.push_back(
-          json::object{{"name", ""}, {"readable_name", "the catalog"}, {"type", "catalog"}});
-      continue;
-    }
-    rows.push_back(DescribeCritical(*group.queue));
-  }
-  return rows;
-}
-
 json::array ReportExchanges(const ReportSource& source, const json::object& details) {
   struct Counted {
     std::shared_ptr<const cluster::Exchange> exchange;
@@ -178,7 +162,6 @@ json::array ReportExchanges(const ReportSource& source, const json::object& deta
 void AddQueueReports(Reports* reports) {
   reports->push_back({kQueuesReport, ReportQueues});
   reports->push_back({kTrafficReport, ReportTraffic});
-  reports->push_back({kCriticalReport, ReportCritical});
   reports->push_back({kExchangesReport, ReportExchanges});
 }
 

@@ -26,8 +26,6 @@ inline constexpr std::string_view kTotalsReport = "totals";  // Counters and gau
 inline constexpr std::string_view kQueuesReport = "queues";  // Queues whose leader is this node.
 // Counters of this node's clients, for each queue.
 inline constexpr std::string_view kTrafficReport = "traffic";
-// Queues that would lose their majority if a node stopped.
-inline constexpr std::string_view kCriticalReport = "critical";
 // Messages published to exchanges.
 inline constexpr std::string_view kExchangesReport = "exchanges";
 // Connections of this node's clients.
@@ -89,8 +87,8 @@ void AddTraceReports(Reports* reports);
 void AddEventReports(Reports* reports);
 void AddLogReports(Reports* reports);
 
-// Returns the queue's row in the critical report.
-json::object DescribeCritical(const cluster::Queue& queue);
+// Returns a row of the checks that precede the stop of a node.
+json::object DescribeCritical(const Host::Critical& critical);
 
 // ---- Parts of reports
 

@@ -207,6 +207,14 @@ TEST_F(ResourcesTest, StopCheckListsQueuesWithoutOtherReplicas) {
   EXPECT_EQ(Get("/api/nodes/node1/stop-check", "manager").status, 401);
 }
 
+TEST_F(ResourcesTest, StopCheckSeparatesSilentNodesFromQueues) {
+  host_.critical = {{.type = "catalog", .vhost = "", .name = "", .why = "has no leader"},
+                    {.type = "node", .vhost = "", .name = "warren@node2", .why = "is silent"}};
+  const Reply check = Get("/api/nodes/node1/stop-check");
+  EXPECT_EQ(check.body.at("queues").at(0).at("readable_name"), "the catalog");
+  EXPECT_THAT(check.text, HasSubstr(R"("nodes_without_answer":["warren@node2"])"));
+}
+
 TEST_F(ResourcesTest, MessagePropertiesAreKept) {
   constexpr char kProperties[] =
       R"({"content_type":"text/plain","headers":{"n":1,"s":"x","b":true,"l":[1,2],"t":{"k":"v"}},)"

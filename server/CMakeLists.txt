@@ -12,6 +12,7 @@ warren_library(
     admin/certificates.cc
     admin/connection_admin.cc
     admin/control_admin.cc
+    admin/critical_queues.cc
     admin/definitions_admin.cc
     admin/admin_context.cc
     admin/node_evacuation.cc

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -91,17 +92,38 @@ absl::StatusOr<int64_t> CountRunningNodes(Call& call) {
                        [](const auto& member) { return member.running(); });
 }
 
-absl::Status CheckClusterSize(Call& call) {
+absl::StatusOr<int64_t> ReadTargetSize(Call& call) {
   int64_t target = 1;
   WARREN_RETURN_IF_ERROR(call.node().Read(
       &Nodes::ListSettings, admin::v1::ListSettingsRequest(), [&](const admin::v1::Setting& each) {
         const bool is_target = each.key() == "cluster_formation.target_cluster_size_hint";
         if (is_target && !absl::SimpleAtoi(each.value(), &target)) target = 1;
       }));
+  return target;
+}
+
+absl::Status CheckClusterSize(Call& call) {
+  WARREN_ASSIGN_OR_RETURN(const int64_t target, ReadTargetSize(call));
   WARREN_ASSIGN_OR_RETURN(const int64_t running, CountRunningNodes(call));
   const std::string text = absl::StrCat(running, " of ", target, " nodes are running");
   if (running < target) return absl::UnavailableError(text);
   call.output().Remark(text);
+  return absl::OkStatus();
+}
+
+// The startup probe of RabbitMQ's cluster operator searches the output for the line "true".
+absl::Status Evaluate(Call& call) {
+  constexpr char kReachedTarget[] = "rabbit_nodes:reached_target_cluster_size().";
+  std::string expression = call.Get("expression");
+  std::erase_if(expression, [](char c) { return absl::ascii_isspace(static_cast<uint8_t>(c)); });
+  if (expression != kReachedTarget) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("Warren does not run on Erlang, and answers only '", kReachedTarget,
+                     "'; for the state of a node use status, memory_breakdown or report"));
+  }
+  WARREN_ASSIGN_OR_RETURN(const int64_t target, ReadTargetSize(call));
+  WARREN_ASSIGN_OR_RETURN(const int64_t running, CountRunningNodes(call));
+  call.output().Write(running >= target ? "true\n" : "false\n");
   return absl::OkStatus();
 }
 
@@ -273,6 +295,12 @@ CommandGroup DiagnosticCommands() {
            .help = "Check that as many nodes are running as "
                    "cluster_formation.target_cluster_size_hint says.",
            .run = CheckClusterSize},
+          {.name = "eval",
+           .help =
+               "Answer the Erlang expression of the probe of RabbitMQ's cluster operator: print "
+               "true or false, like has_reached_target_cluster_size. Other expressions fail.",
+           .arguments = {{"expression", "rabbit_nodes:reached_target_cluster_size()."}},
+           .run = Evaluate},
           {.name = "await_online_nodes",
            .help = "Wait until this number of nodes of the cluster is running.",
            .arguments = {{"count", "number of nodes"}},

@@ -64,15 +64,15 @@ absl::Status CheckQuorumCritical(Call& call) {
   WARREN_RETURN_IF_ERROR(call.node().Read(
       &Nodes::ListCriticalQueues, admin::v1::ListCriticalQueuesRequest(),
       [&](const admin::v1::CriticalQueue& queue) {
-        names.push_back(queue.name().empty() ? "the catalog"
-                                             : absl::StrCat(queue.name(), " in ", queue.vhost()));
+        names.push_back(absl::StrCat(queue.name().empty() ? "the catalog" : queue.name(),
+                                     queue.vhost().empty() ? "" : " in ", queue.vhost(), " ",
+                                     queue.why()));
       }));
   if (names.empty()) {
     call.output().Remark("the other nodes do not need this node for a majority");
     return absl::OkStatus();
   }
-  return absl::UnavailableError(
-      absl::StrCat("without this node, these would lose their majority: ", First(names)));
+  return absl::UnavailableError(absl::StrCat("this node is needed: ", First(names)));
 }
 
 absl::Status CheckLeaders(Call& call) {
@@ -280,7 +280,8 @@ CommandGroup HealthCommands() {
            .run = [](Call& call) { return CheckAlarms(call, AlarmScope::kCluster); }},
           {.name = "check_if_node_is_quorum_critical",
            .help = "Check that the other nodes keep a majority, in the cluster and in all queues, "
-                   "if this node stops. Queues with a single replica are ignored.",
+                   "if this node stops. Also fails if a queue of the node has no leader. Queues "
+                   "with a single replica are ignored.",
            .run = CheckQuorumCritical},
           {.name = "check_for_quorum_queues_without_an_elected_leader",
            .help = "Check that all quorum queues have a leader.",

@@ -1,5 +1,4 @@
 #include <chrono>
-#include <fstream>
 #include <initializer_list>
 #include <string>
 #include <thread>
@@ -67,18 +66,11 @@ absl::Status Report(Call& call) {
   return absl::OkStatus();
 }
 
-// Repeats the question until the node may stop, or there is text in the file that overrides it.
+// Repeats the question until the node may stop.
 absl::StatusOr<admin::v1::StopAdvice> AwaitAdvice(Call& call) {
   constexpr std::chrono::seconds kAskAgain(1);
-  const std::string override_file = call.Get("unless-file");
   std::string why_not;
   while (true) {
-    std::ifstream file(override_file);
-    if (std::string word; !override_file.empty() && file >> word) {
-      admin::v1::StopAdvice advice;
-      advice.set_is_shutdown(true);
-      return advice;
-    }
     admin::v1::StopAdvice advice;
     const absl::Status asked =
         call.node().Ask(&Nodes::AskToStop, admin::v1::AskToStopRequest(), &advice);
@@ -104,16 +96,16 @@ absl::Status PrepareToStop(Call& call) {
 }
 
 Command PrepareToStopCommand() {
-  return {.name = "prepare_to_stop",
-          .help =
-              "Wait until every queue keeps its majority without the node, then drain it. For the "
-              "preStop hook of Kubernetes. The node logs node.waits_to_stop while it waits. If all "
-              "nodes of the cluster are being stopped, they do not wait for each other.",
-          .options = {{"unless-file", "file", "stop waiting when this file is not empty"}},
-          .done = "the node can be stopped",
-          .patience = absl::InfiniteDuration(),
-          .is_harmful = true,
-          .run = PrepareToStop};
+  return {
+      .name = "prepare_to_stop",
+      .help =
+          "Wait until every queue keeps its majority without the node, then drain it. For the "
+          "preStop hook of Kubernetes. The node logs node.waits_to_stop while it waits; "
+          "stop_waiting ends the wait. If no other node keeps running, the wait ends by itself.",
+      .done = "the node can be stopped",
+      .patience = absl::InfiniteDuration(),
+      .is_harmful = true,
+      .run = PrepareToStop};
 }
 
 Command AwaitQuorumCommand() {
@@ -183,14 +175,21 @@ CommandGroup NodeCommands() {
                   &Nodes::Revive),
           PrepareToStopCommand(),
           AwaitQuorumCommand(),
+          Changes(
+              {.name = "stop_waiting",
+               .help = "End the wait of prepare_to_stop or await_online_quorum_plus_one on this "
+                       "node. Queues that need the node are unavailable after it has stopped.",
+               .done = "the node no longer waits",
+               .is_harmful = true},
+              &Nodes::StopWaiting),
           {.name = "await_online_synchronized_mirror",
            .help = "Return immediately: Warren has no mirrored queues.",
            .run = [](Call&) { return absl::OkStatus(); }},
           Lists({.name = "list_critical_queues",
                  .help = "List queues that would lose their majority if this node, or another one, "
-                         "stopped.",
+                         "stopped, and its queues that have no leader.",
                  .options = {{"member", "name", "the node to check; default: this one"}},
-                 .columns = {"name", "vhost", "type"},
+                 .columns = {"name", "vhost", "type", "why"},
                  .if_none = "none: the other nodes keep their majority"},
                 &Nodes::ListCriticalQueues),
       }};

@@ -94,8 +94,7 @@ std::vector<std::string> NamesOf(const Call& call) {
   return names;
 }
 
-absl::Status SwitchTo(base::PluginSwitch to, Call& call) {
-  const std::vector<std::string> names = NamesOf(call);
+absl::Status SwitchTo(base::PluginSwitch to, const std::vector<std::string>& names, Call& call) {
   if (names.empty())
     return absl::InvalidArgumentError("no plugin given: pass plugin names, or --all");
   const absl::Status connected = call.node().Connect();
@@ -119,21 +118,25 @@ absl::Status SwitchTo(base::PluginSwitch to, Call& call) {
   return absl::OkStatus();
 }
 
-// Enables exactly these plugins, of those that can be disabled.
+// Enables exactly these plugins, of those that can be disabled. RabbitMQ's cluster operator repeats
+// the command until it succeeds, so an unknown plugin is only a warning.
 absl::Status SetPlugins(Call& call) {
-  const std::vector<std::string> wanted = NamesOf(call);
-  Line rest = {.command = &call.command()};
+  std::vector<std::string> unknown = NamesOf(call);
+  std::vector<std::string> wanted;
+  std::vector<std::string> rest;
   for (const base::Plugin& plugin : base::AllPlugins()) {
-    const bool is_wanted = std::find(wanted.begin(), wanted.end(), plugin.name) != wanted.end();
-    if (plugin.can_be_disabled && !is_wanted) rest.values["plugins"].emplace_back(plugin.name);
+    if (std::erase(unknown, plugin.name) > 0) {
+      wanted.emplace_back(plugin.name);
+    } else if (plugin.can_be_disabled) {
+      rest.emplace_back(plugin.name);
+    }
   }
-  if (!wanted.empty()) WARREN_RETURN_IF_ERROR(SwitchTo(base::PluginSwitch::kEnable, call));
-  if (rest.values["plugins"].empty()) return absl::OkStatus();
-  for (const char* const option : {"offline", "online"}) {
-    if (call.Has(option)) rest.values[option];
+  for (const std::string& name : unknown) {
+    call.output().Warn(absl::StrCat("Warren has no plugin '", name,
+                                    "', so it is not enabled; list shows the plugins"));
   }
-  Call others(rest, call.table(), &call.node(), &call.output());
-  return SwitchTo(base::PluginSwitch::kDisable, others);
+  if (!wanted.empty()) WARREN_RETURN_IF_ERROR(SwitchTo(base::PluginSwitch::kEnable, wanted, call));
+  return rest.empty() ? absl::OkStatus() : SwitchTo(base::PluginSwitch::kDisable, rest, call);
 }
 
 absl::Status IsEnabled(Call& call) {
@@ -175,15 +178,22 @@ CommandGroup PluginCommands() {
                        "not have.",
                .arguments = {plugins},
                .options = {kAllPlugins, kOffline, kOnline},
-               .run = [](Call& call) { return SwitchTo(base::PluginSwitch::kEnable, call); }},
+               .run =
+                   [](Call& call) {
+                     return SwitchTo(base::PluginSwitch::kEnable, NamesOf(call), call);
+                   }},
               {.name = "disable",
                .help = "Disable plugins, also for future starts.",
                .arguments = {plugins},
                .options = {kAllPlugins, kOffline, kOnline},
                .is_harmful = true,
-               .run = [](Call& call) { return SwitchTo(base::PluginSwitch::kDisable, call); }},
+               .run =
+                   [](Call& call) {
+                     return SwitchTo(base::PluginSwitch::kDisable, NamesOf(call), call);
+                   }},
               {.name = "set",
-               .help = "Enable exactly these plugins, and disable all others that can be disabled.",
+               .help = "Enable exactly these plugins, and disable all others that can be disabled. "
+                       "Warns about plugins that Warren does not have.",
                .arguments = {plugins},
                .options = {kOffline, kOnline},
                .is_harmful = true,

@@ -33,6 +33,9 @@ class FakeHost final : public Host {
   std::vector<Answer> AskOthers(const std::string&) const override { return others; }
   links::LinkSupervisor* links() const override { return nullptr; }
   absl::Status RebalanceQueues() const override { return absl::OkStatus(); }
+  absl::StatusOr<std::vector<Critical>> ListCritical(const std::string&) const override {
+    return critical;
+  }
   absl::StatusOr<std::vector<Replica>> ListReplicas(const std::string&,
                                                     const std::string& queue) const override {
     if (queue != "quorum") return absl::NotFoundError("no such queue");
@@ -65,6 +68,7 @@ class FakeHost final : public Host {
   std::vector<CertificateFacts> certificates;
   std::string why_not_ready;
   std::vector<Answer> others;
+  std::vector<Critical> critical;
 };
 
 struct Reply {

@@ -1,8 +1,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -11,6 +11,7 @@
 
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/certificates.h"
+#include "server/admin/critical_queues.h"
 #include "server/admin/queue_placement.h"
 #include "server/admin/services.h"
 #include "server/admin/stop_advisor.h"
@@ -26,7 +27,8 @@ constexpr absl::Duration kResetPatience = absl::Minutes(10);
 
 class NodeAdmin final : public api::NodeAdmin::Service {
  public:
-  explicit NodeAdmin(const AdminContext* admin) : admin_(*admin) {}
+  explicit NodeAdmin(const AdminContext* admin)
+      : admin_(*admin), stop_advisor_(admin->platform().clock) {}
 
   grpc::Status Ping(ServerContext*, const api::PingRequest*, api::Pong* pong) override {
     pong->set_node(admin_.facts().name);
@@ -35,7 +37,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     pong->set_ready(pong->why_not_ready().empty());
     pong->set_is_split_off(admin_.platform().is_split_off());
     pong->set_id(admin_.broker().node().identity().node.value());
-    pong->set_wants_to_stop(stop_advisor_.WantsToStop(admin_.platform().clock->Now()));
+    pong->set_wants_to_stop(stop_advisor_.WantsToStop());
     return grpc::Status::OK;
   }
 
@@ -119,14 +121,13 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     absl::Status drained = admin_.platform().drain(patience);
     std::vector<api::CriticalQueue> critical;
     do {
-      critical = Critical(*call, admin_.broker().node().identity().node, admin_.facts().name);
+      critical = ListCritical(admin_, *call, Self());
       if (critical.empty()) break;
       absl::SleepFor(absl::Milliseconds(100));
     } while (clock.Now() < until && !call->IsCancelled());
     if (drained.ok() && !critical.empty()) {
-      drained = absl::DeadlineExceededError(absl::StrCat(
-          "the node is drained, but ", critical.size(),
-          " queues would lose their majority without it; list_critical_queues lists them"));
+      drained = absl::DeadlineExceededError(
+          absl::StrCat("the node is drained, but still needed: ", Summarize(critical)));
     }
     return admin_.Done(*call, {.event = "node.drained"}, drained);
   }
@@ -137,18 +138,34 @@ class NodeAdmin final : public api::NodeAdmin::Service {
 
   grpc::Status AskToStop(ServerContext* call, const api::AskToStopRequest*,
                          api::StopAdvice* reply) override {
-    const size_t critical =
-        Critical(*call, admin_.broker().node().identity().node, admin_.facts().name).size();
-    const StopAdvisor::Advice advice =
-        stop_advisor_.Advise(critical, OtherNodes(*call), admin_.platform().clock->Now());
+    std::vector<api::CriticalQueue> critical;
+    const StopAdvisor::Advice advice = stop_advisor_.Advise([&] {
+      std::vector<StopAdvisor::OtherNode> others = OtherNodes(&critical);
+      // A silent node would only delay the answer again.
+      if (critical.empty()) critical = ListCritical(admin_, *call, Self());
+      return StopAdvisor::Situation{.is_needed = !critical.empty(), .others = std::move(others)};
+    });
     reply->set_may_stop(advice != StopAdvisor::Advice::kWait);
     reply->set_is_shutdown(advice == StopAdvisor::Advice::kJustStop);
-    if (reply->may_stop() || critical == 0) return grpc::Status::OK;
-    reply->set_why_not(absl::StrCat(critical,
-                                    " queues would lose their majority without this node; "
-                                    "list_critical_queues names them"));
+    if (critical.empty()) return grpc::Status::OK;
+    if (reply->may_stop()) {
+      admin_.platform().log.Info("node.stops_although_needed", {{"why", Summarize(critical)}});
+      return grpc::Status::OK;
+    }
+    reply->set_why_not(absl::StrCat("the node is needed: ", Summarize(critical)));
     admin_.platform().log.Warning("node.waits_to_stop", {{"why", reply->why_not()}});
     return grpc::Status::OK;
+  }
+
+  grpc::Status StopWaiting(ServerContext* call, const api::StopWaitingRequest*,
+                           api::Done*) override {
+    if (!stop_advisor_.Release()) {
+      return {grpc::StatusCode::FAILED_PRECONDITION,
+              absl::StrCat(admin_.facts().name,
+                           " is not waiting to stop; run this command on a node that logs "
+                           "node.waits_to_stop")};
+    }
+    return admin_.Done(*call, {.event = "node.stop_released"}, absl::OkStatus());
   }
 
   grpc::Status ListCriticalQueues(ServerContext* call,
@@ -157,7 +174,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     MemberList::Node node;
     const std::string& name = request->member().empty() ? admin_.facts().name : request->member();
     if (grpc::Status found = admin_.FindNode(name, &node); !found.ok()) return found;
-    return WriteAll(writer, Critical(*call, node.record.node, node.name),
+    return WriteAll(writer, ListCritical(admin_, *call, node.record.node),
                     [](const api::CriticalQueue& row) { return row; });
   }
 
@@ -297,48 +314,32 @@ class NodeAdmin final : public api::NodeAdmin::Service {
         "complete");
   }
 
-  // Returns the state of all other nodes.
-  std::vector<StopAdvisor::OtherNode> OtherNodes(const ServerContext& call) const {
-    std::set<cluster::NodeId> stopping;
-    admin_.AskOthers(call, "NodeAdmin/Ping", api::PingRequest(), [&](const Answer& answer) {
+  cluster::NodeId Self() const { return admin_.broker().node().identity().node; }
+
+  // Returns the state of all other nodes. Adds a row to `critical` for each silent node.
+  std::vector<StopAdvisor::OtherNode> OtherNodes(std::vector<api::CriticalQueue>* critical) const {
+    using State = StopAdvisor::OtherNode::State;
+    std::map<cluster::NodeId, State> answered;
+    for (const Answer& answer :
+         admin_.platform().peer_admins.AskAll("/warren.admin.v1.NodeAdmin/Ping", "")) {
       api::Pong pong;
-      const bool answers = !answer.messages.empty() && pong.ParseFromString(answer.messages[0]);
-      if (answers && pong.wants_to_stop()) stopping.insert(answer.from.node);
-      return true;
-    });
+      if (answer.messages.empty() || !pong.ParseFromString(answer.messages[0])) continue;
+      answered[answer.from.node] = pong.wants_to_stop() ? State::kWantsToStop : State::kStays;
+    }
     std::vector<StopAdvisor::OtherNode> others;
     const MemberList member_list = admin_.LookAtNodes();
     for (const MemberList::Node& node : member_list.nodes()) {
-      if (node.record.node == admin_.broker().node().identity().node) continue;
-      others.push_back({.node = node.record.node,
-                        .is_up = node.is_up,
-                        .is_drained = node.record.drained,
-                        .wants_to_stop = stopping.contains(node.record.node)});
+      if (node.record.node == Self()) continue;
+      State state = node.record.drained ? State::kDrainedAndDown : State::kDown;
+      if (const auto found = answered.find(node.record.node); found != answered.end()) {
+        state = found->second;
+      } else if (node.is_up) {
+        state = State::kSilent;
+        critical->push_back(SilentNodeRow(node.name));
+      }
+      others.push_back({.node = node.record.node, .state = state});
     }
     return others;
-  }
-
-  // Each node reports the queues that it leads.
-  std::vector<api::CriticalQueue> Critical(const ServerContext& call, cluster::NodeId without,
-                                           const std::string& name) const {
-    std::vector<api::CriticalQueue> rows;
-    for (const broker::CriticalGroup& group : admin_.broker().ListCritical(without)) {
-      api::CriticalQueue& row = rows.emplace_back();
-      if (group.queue == nullptr) {
-        row.set_type("catalog");
-        continue;
-      }
-      row.set_name(group.queue->name);
-      row.set_vhost(group.queue->vhost);
-      row.set_type(std::string(cluster::QueueTypeName(group.queue->type)));
-    }
-    api::ListCriticalQueuesRequest request;
-    request.set_member(name);
-    for (auto& row :
-         admin_.RowsOfOthers<api::CriticalQueue>(call, "NodeAdmin/ListCriticalQueues", request)) {
-      rows.push_back(std::move(row));
-    }
-    return rows;
   }
 
   std::vector<api::Alarm> AlarmsOfAll(const ServerContext& call) const {

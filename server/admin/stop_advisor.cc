@@ -2,41 +2,67 @@
 
 namespace warren::server {
 
-StopAdvisor::Advice StopAdvisor::Advise(size_t critical, const std::vector<OtherNode>& others,
-                                        base::MonotonicTime now) {
-  const absl::MutexLock lock(&mutex_);
-  if (asked_ &&
-      now - *asked_ > kWishLasts) {  // Another request: it waits as long as the first one.
-    safe_since_.reset();
-    all_leave_since_.reset();
+StopAdvisor::Advice StopAdvisor::Advise(absl::FunctionRef<Situation()> look) {
+  const base::MonotonicTime began = clock_.Now();
+  {
+    const absl::MutexLock lock(&mutex_);
+    if (!IsWaiting()) wait_ = Wait();  // Another request: it waits as long as the first one.
+    if (wait_.is_released) return Advice::kJustStop;
+    ++looking_;
   }
-  asked_ = now;
-  const auto has_held = [now](bool holds, absl::Duration patience,
+  const Situation situation = look();
+  const absl::MutexLock lock(&mutex_);
+  const base::MonotonicTime now = clock_.Now();
+  --looking_;
+  answered_ = now;
+  const auto has_held = [now](bool holds, base::MonotonicTime from, absl::Duration patience,
                               std::optional<base::MonotonicTime>* since) {
     if (!holds) since->reset();
-    if (holds && !*since) *since = now;
+    if (holds && !*since) *since = from;
     return *since && now - **since >= patience;
   };
-  const bool all_leave =
-      has_held(!others.empty() && AllLeave(others), kAllStopPatience, &all_leave_since_);
-  if (has_held(critical == 0, kSteady, &safe_since_)) return Advice::kDrainAndStop;
-  return all_leave ? Advice::kJustStop : Advice::kWait;
+  const absl::Duration patience = PatienceWith(situation.others);
+  const bool none_stays =
+      has_held(patience != absl::InfiniteDuration(), began, patience, &wait_.none_stays_since);
+  if (has_held(!situation.is_needed, now, kSteady, &wait_.safe_since)) return Advice::kDrainAndStop;
+  return none_stays || wait_.is_released ? Advice::kJustStop : Advice::kWait;
 }
 
-bool StopAdvisor::WantsToStop(base::MonotonicTime now) const {
+bool StopAdvisor::WantsToStop() const {
   const absl::MutexLock lock(&mutex_);
-  return asked_ && now - *asked_ <= kWishLasts;
+  return IsWaiting();
 }
 
-bool StopAdvisor::AllLeave(const std::vector<OtherNode>& others) {
-  bool all_leave = true;
+bool StopAdvisor::Release() {
+  const absl::MutexLock lock(&mutex_);
+  if (!IsWaiting()) return false;
+  wait_.is_released = true;
+  return true;
+}
+
+bool StopAdvisor::IsWaiting() const {
+  return looking_ > 0 || (answered_ && clock_.Now() - *answered_ <= kWishLasts);
+}
+
+absl::Duration StopAdvisor::PatienceWith(const std::vector<OtherNode>& others) {
+  using State = OtherNode::State;
+  bool one_stays = false;
+  bool one_is_silent = false;
+  bool one_stops = false;
+  bool all_drained = !others.empty();
   for (const OtherNode& other : others) {
-    if (other.is_up && !other.wants_to_stop) leaving_.erase(other.node);
-    if (other.is_up && other.wants_to_stop) leaving_.insert(other.node);
-    const bool has_left = !other.is_up && other.is_drained;
-    all_leave = all_leave && (has_left || leaving_.contains(other.node));
+    one_stays = one_stays || other.state == State::kStays;
+    all_drained = all_drained && other.state == State::kDrainedAndDown;
+    // A node that has stopped a moment earlier must not prolong the wait of this one.
+    const bool is_down = other.state == State::kDown || other.state == State::kDrainedAndDown;
+    State& last = wait_.last_seen.try_emplace(other.node, other.state).first->second;
+    if (!is_down) last = other.state;
+    one_is_silent = one_is_silent || last == State::kSilent;
+    one_stops = one_stops || last == State::kWantsToStop;
   }
-  return all_leave;
+  if (one_stays) return absl::InfiniteDuration();
+  if (one_is_silent) return kSilencePatience;
+  return one_stops || all_drained ? kAllStopPatience : kAlonePatience;
 }
 
 }  // namespace warren::server

@@ -2,64 +2,106 @@
 
 #include "gtest/gtest.h"
 
+#include "base/clock.h"
+
 namespace warren::server {
 namespace {
 
 using Advice = StopAdvisor::Advice;
-using Other = StopAdvisor::OtherNode;
+using PeerState = StopAdvisor::OtherNode::State;
 
-base::MonotonicTime At(int seconds) { return base::MonotonicTime(absl::Seconds(seconds)); }
-Other Node(uint64_t number) { return {.node = cluster::NodeId(number), .is_up = true}; }
+class StopAdvisorTest : public ::testing::Test {
+ protected:
+  // Asks once, and lets a second pass. Looking at the other nodes takes `takes`.
+  Advice Ask(bool is_needed, const std::vector<PeerState>& states,
+             absl::Duration takes = absl::ZeroDuration()) {
+    const Advice advice = advisor_.Advise([&] {
+      clock_.Advance(takes);
+      EXPECT_TRUE(advisor_.WantsToStop());
+      StopAdvisor::Situation situation{.is_needed = is_needed, .others = {}};
+      for (const PeerState state : states) {
+        situation.others.push_back({cluster::NodeId(situation.others.size() + 2), state});
+      }
+      return situation;
+    });
+    clock_.Advance(absl::Seconds(1));
+    return advice;
+  }
 
-TEST(StopAdvisorTest, ANodeStopsOnceNoQueueHasNeededItForASecond) {
-  StopAdvisor advisor;
-  const std::vector<Other> others = {Node(2), Node(3)};
-  EXPECT_FALSE(advisor.WantsToStop(At(100)));
-  EXPECT_EQ(advisor.Advise(1, others, At(100)), Advice::kWait);
-  EXPECT_TRUE(advisor.WantsToStop(At(101)));
-  EXPECT_EQ(advisor.Advise(0, others, At(101)), Advice::kWait);
-  EXPECT_EQ(advisor.Advise(1, others, At(102)), Advice::kWait);  // There was an election.
-  EXPECT_EQ(advisor.Advise(0, others, At(103)), Advice::kWait);
-  EXPECT_EQ(advisor.Advise(0, others, At(104)), Advice::kDrainAndStop);
-  EXPECT_FALSE(advisor.WantsToStop(At(120)));
+  // Returns for how many seconds a needed node waits, up to `most`.
+  int SecondsWaited(const std::vector<PeerState>& states, int most = 3600) {
+    for (int second = 0; second < most; ++second) {
+      const Advice advice = Ask(true, states);
+      EXPECT_NE(advice, Advice::kDrainAndStop);
+      if (advice != Advice::kWait) return second;
+    }
+    return most;
+  }
+
+  base::ManualClock clock_;
+  StopAdvisor advisor_{&clock_};
+};
+
+TEST_F(StopAdvisorTest, ANodeStopsOnceNoQueueHasNeededItForASecond) {
+  const std::vector<PeerState> others = {PeerState::kStays, PeerState::kStays};
+  EXPECT_FALSE(advisor_.WantsToStop());
+  EXPECT_EQ(Ask(true, others), Advice::kWait);
+  EXPECT_TRUE(advisor_.WantsToStop());
+  EXPECT_EQ(Ask(false, others), Advice::kWait);
+  EXPECT_EQ(Ask(true, others), Advice::kWait);  // There was an election.
+  EXPECT_EQ(Ask(false, others), Advice::kWait);
+  EXPECT_EQ(Ask(false, others), Advice::kDrainAndStop);
+  clock_.Advance(StopAdvisor::kWishLasts);
+  EXPECT_FALSE(advisor_.WantsToStop());
 }
 
-TEST(StopAdvisorTest, AClusterThatIsShutDownDoesNotWaitForItself) {
-  StopAdvisor advisor;
-  Other drained = Node(2);
-  drained.is_up = false;
-  drained.is_drained = true;
-  Other waits = Node(3);
-  waits.wants_to_stop = true;
-  for (int second = 100; second < 130; ++second) {
-    ASSERT_EQ(advisor.Advise(4, {drained, waits}, At(second)), Advice::kWait) << second;
-  }
-  EXPECT_EQ(advisor.Advise(4, {drained, waits}, At(130)), Advice::kJustStop);
-  waits.is_up = waits.wants_to_stop = false;  // It has stopped a moment earlier.
-  EXPECT_EQ(advisor.Advise(4, {drained, waits}, At(131)), Advice::kJustStop);
+TEST_F(StopAdvisorTest, SlowAnswersDoNotRestartTheWait) {
+  EXPECT_EQ(Ask(false, {PeerState::kStays}, absl::Seconds(40)), Advice::kWait);
+  EXPECT_EQ(Ask(false, {PeerState::kStays}, absl::Seconds(40)), Advice::kDrainAndStop);
 }
 
-TEST(StopAdvisorTest, ANodeThatComesBackIsWaitedFor) {
-  StopAdvisor advisor;
-  Other restarts = Node(2);
-  restarts.is_up = false;
-  restarts.is_drained = true;
-  EXPECT_EQ(advisor.Advise(1, {restarts}, At(100)), Advice::kWait);
-  EXPECT_EQ(advisor.Advise(1, {Node(2)}, At(109)), Advice::kWait);
-  EXPECT_EQ(advisor.Advise(1, {restarts}, At(118)), Advice::kWait);
-  for (int second = 120; second < 148; second += 5) {
-    EXPECT_EQ(advisor.Advise(1, {restarts}, At(second)), Advice::kWait);
-  }
-  EXPECT_EQ(advisor.Advise(1, {restarts}, At(148)), Advice::kJustStop);
+TEST_F(StopAdvisorTest, ANeededNodeWaitsWhileAnotherOneStays) {
+  EXPECT_EQ(SecondsWaited(
+                {PeerState::kStays, PeerState::kDown, PeerState::kWantsToStop, PeerState::kSilent}),
+            3600);
 }
 
-TEST(StopAdvisorTest, ANodeThatHasCrashedDoesNotCountAsLeaving) {
-  StopAdvisor advisor;
-  Other crashed = Node(2);
-  crashed.is_up = false;
-  for (int second = 100; second < 200; ++second) {
-    ASSERT_EQ(advisor.Advise(1, {crashed}, At(second)), Advice::kWait);
-  }
+TEST_F(StopAdvisorTest, AClusterThatIsShutDownDoesNotWaitForItself) {
+  EXPECT_EQ(SecondsWaited({PeerState::kDrainedAndDown, PeerState::kWantsToStop}), 30);
+}
+
+TEST_F(StopAdvisorTest, ACrashedNodeDoesNotPreventTheShutdown) {
+  EXPECT_EQ(SecondsWaited({PeerState::kDown, PeerState::kWantsToStop}, 29), 29);
+  // The other node has stopped a moment earlier.
+  EXPECT_EQ(SecondsWaited({PeerState::kDown, PeerState::kDown}), 1);
+}
+
+TEST_F(StopAdvisorTest, ANodeThatComesBackIsWaitedFor) {
+  EXPECT_EQ(SecondsWaited({PeerState::kDrainedAndDown}, 20), 20);
+  EXPECT_EQ(Ask(true, {PeerState::kStays}), Advice::kWait);
+  EXPECT_EQ(SecondsWaited({PeerState::kDrainedAndDown}), 30);
+}
+
+TEST_F(StopAdvisorTest, NodesWhoseAddressesAreGoneStopAfterAMinute) {
+  EXPECT_EQ(SecondsWaited({PeerState::kSilent, PeerState::kDown}), 60);
+}
+
+TEST_F(StopAdvisorTest, TheTimeOfAnUnansweredCallCountsAsSilence) {
+  EXPECT_EQ(Ask(true, {PeerState::kSilent}, absl::Minutes(1)), Advice::kJustStop);
+}
+
+TEST_F(StopAdvisorTest, ANodeWhosePeersHaveAllCrashedWaitsFiveMinutes) {
+  EXPECT_EQ(Ask(true, {PeerState::kStays, PeerState::kDown}), Advice::kWait);
+  EXPECT_EQ(SecondsWaited({PeerState::kDown, PeerState::kDown}), 300);
+}
+
+TEST_F(StopAdvisorTest, AReleaseEndsOnlyTheCurrentWait) {
+  EXPECT_FALSE(advisor_.Release());
+  EXPECT_EQ(Ask(true, {PeerState::kStays}), Advice::kWait);
+  EXPECT_TRUE(advisor_.Release());
+  EXPECT_EQ(Ask(true, {PeerState::kStays}), Advice::kJustStop);
+  clock_.Advance(StopAdvisor::kWishLasts);
+  EXPECT_EQ(Ask(true, {PeerState::kStays}), Advice::kWait);
 }
 
 }  // namespace

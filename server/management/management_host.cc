@@ -119,6 +119,24 @@ absl::Status ManagementHost::RebalanceQueues() const {
       [](const api::NodeLoad&) { return absl::OkStatus(); });
 }
 
+absl::StatusOr<std::vector<management::Host::Critical>> ManagementHost::ListCritical(
+    const std::string& node) const {
+  const std::shared_ptr<grpc::Channel> admin = platform_.admin();
+  if (admin == nullptr) return NotServing();
+  api::ListCriticalQueuesRequest request;
+  request.set_member(node);
+  grpc::ClientContext context;
+  std::vector<Critical> critical;
+  WARREN_RETURN_IF_ERROR(ReadAll<api::CriticalQueue>(
+      api::NodeAdmin::NewStub(admin)->ListCriticalQueues(&context, request),
+      [&critical](const api::CriticalQueue& row) {
+        critical.push_back(
+            {.type = row.type(), .vhost = row.vhost(), .name = row.name(), .why = row.why()});
+        return absl::OkStatus();
+      }));
+  return critical;
+}
+
 absl::StatusOr<std::vector<management::Host::Replica>> ManagementHost::ListReplicas(
     const std::string& vhost, const std::string& queue) const {
   const std::shared_ptr<grpc::Channel> admin = platform_.admin();

@@ -52,6 +52,7 @@ class ManagementHost final : public management::Host {
   std::vector<Answer> AskOthers(const std::string& question) const override;
   links::LinkSupervisor* links() const override { return platform_.links; }
   absl::Status RebalanceQueues() const override;
+  absl::StatusOr<std::vector<Critical>> ListCritical(const std::string& node) const override;
   absl::StatusOr<std::vector<Replica>> ListReplicas(const std::string& vhost,
                                                     const std::string& queue) const override;
   absl::Status ChangeReplica(ReplicaChange change, const std::string& node,

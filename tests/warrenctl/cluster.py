@@ -59,6 +59,9 @@ class ClusterTest(unittest.TestCase):
         self.assertIn("Running Nodes\n\n" + "\n".join(names), text)
         self.assertRegex(text, r"(?m)^Cluster name: \S+$")
 
+    def test_the_probe_of_the_cluster_operator_is_answered(self):
+        self.assertEqual(self.ctl("a", "eval", "rabbit_nodes:reached_target_cluster_size()."), "true\n")
+
     def test_every_node_tells_of_all(self):
         client = self.declare("b", "classic-b", kind="classic")
         client.ask("confirm.select", {})

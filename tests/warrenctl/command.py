@@ -19,3 +19,9 @@ def run(program, node, *words, stdin="", code=0):
         raise AssertionError(f"{words} ended with {ended.returncode}, not {code}:\n"
                              f"{ended.stdout}{ended.stderr}")
     return ended.stdout if code == 0 else ended.stderr
+
+
+def succeeds(program, node, *words):
+    """Runs a command that may fail for the moment."""
+    typed.update(words)
+    return subprocess.run([program, "-n", node, *words], capture_output=True, timeout=60, check=False).returncode == 0

@@ -37,6 +37,8 @@ class DiagnosticsTest(unittest.TestCase):
         self.ctl("await_online_nodes", "1")
         self.ctl("await_online_nodes", "2", "--timeout", "1", code=75)
         self.assertIn("1 of 2 nodes", self.ctl("has_reached_target_cluster_size", code=69))
+        self.assertEqual(self.ctl("eval", "rabbit_nodes:reached_target_cluster_size()."), "false\n")
+        self.assertIn("does not run on Erlang", self.ctl("eval", "node().", code=65))
         self.assertRegex(self.ctl("status", "--unit", "mb"), r"(?m)^Free disk space: \d+\.\d+ mb$")
 
     def test_certificates_that_expire_are_found(self):

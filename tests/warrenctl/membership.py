@@ -1,6 +1,8 @@
 """Tests of nodes that join and leave clusters, with and without a restart."""
 
+import base64
 import contextlib
+import http.client
 import json
 import pathlib
 import subprocess
@@ -167,12 +169,28 @@ class MembershipTest(unittest.TestCase):
     def test_a_node_waits_until_others_can_do_without_it(self):
         self.ctl(self.b, "join_cluster", self.a.address)
         self.publish(self.b, "kept", b"one", **_QUORUM)
-        self.assertIn("would lose their majority",
+        self.assertIn("would lose its majority",
                       self.ctl(self.b, "prepare_to_stop", "--timeout", "2", code=75))
-        override = pathlib.Path(self.b.data, "stop-now")
-        override.write_text("yes")
-        self.ctl(self.b, "prepare_to_stop", "--unless-file", str(override))
+        self.assertIn("is not waiting", self.ctl(self.a, "stop_waiting", code=69))
+        with subprocess.Popen([self.programs[1], "-n", self.b.data, "prepare_to_stop", "--timeout", "50"],
+                              stdout=subprocess.DEVNULL) as hook:
+            self.await_that(lambda: command.succeeds(self.programs[1], self.b.data, "stop_waiting"), "b waits")
+            self.assertEqual(hook.wait(), 0)
         self.ctl(self.b, "check_running")  # It was not drained, either.
+
+    def test_the_http_check_includes_the_catalog(self):
+        port = servers.free_port()
+        node = self.start("c", **{"warren.management.enabled": "true", "management.tcp.ip": "127.0.0.1",
+                                  "management.tcp.port": port})
+        self.ctl(self.b, "join_cluster", node.address)
+        self.await_that(lambda: self.rows(node, "list_critical_queues"), "b votes")
+        login = base64.b64encode(":".join(servers.ADMIN).encode()).decode()
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
+            connection.request("GET", "/api/health/checks/node-is-quorum-critical",
+                               headers={"Authorization": f"Basic {login}"})
+            answer = connection.getresponse()
+            self.assertEqual(answer.status, 503)
+            self.assertEqual([row["readable_name"] for row in json.load(answer)["queues"]], ["the catalog"])
 
     def test_a_queue_without_a_leader_is_found(self):
         check = "check_for_quorum_queues_without_an_elected_leader"
@@ -183,6 +201,11 @@ class MembershipTest(unittest.TestCase):
         self.await_that(lambda: self.rows(self.b, "list_queues", "--offline"), "the queue has no leader")
         self.assertIn("stuck in /", self.ctl(self.b, check, "^stuck", "--across-all-vhosts", code=69))
         self.ctl(self.b, check, "^(?!stuck)")
+        # No leader reports the queue, but it needs this node more than ever.
+        self.await_that(lambda: {row["type"]: row["why"] for row in self.rows(self.b, "list_critical_queues")} ==
+                        {"catalog": "has no majority on the node", "quorum": "has no leader"}, "b is critical")
+        self.assertIn("stuck in / has no leader", self.ctl(self.b, "check_if_node_is_quorum_critical", code=69))
+        self.assertIn("no majority", self.ctl(self.b, "prepare_to_stop", "--timeout", "3", code=75))
         self.b.kill()
 
     def test_a_node_without_a_majority_is_reset_by_force(self):
