@@ -3,6 +3,14 @@
 #include "base/check.h"
 
 namespace warren::base {
+namespace {
+
+// Each of these lines is the only record of a loss, and clients cannot cause them.
+bool NamesLostData(std::string_view event) {
+  return event == "queue.recreated" || event == "queue.deleted_with_node";
+}
+
+}  // namespace
 
 std::string_view NameOf(LogLevel level) {
   switch (level) {
@@ -29,8 +37,12 @@ void LogPipeline::Write(LogLevel level, LogName event, std::string_view prefix,
                         std::initializer_list<LogField> fields) {
   if (!IsEnabled(level)) return;
   ++counts_[static_cast<size_t>(level)];
-  const auto [passes, held_back] = limiter_.Admit(event.text(), clock_->Now());
-  if (!passes) return;
+  uint64_t held_back = 0;
+  if (!NamesLostData(event.text())) {
+    const auto admitted = limiter_.Admit(event.text(), clock_->Now());
+    if (!admitted.passes) return;
+    held_back = admitted.held_back;
+  }
   std::string line(event.text());
   line.append(prefix);
   for (const LogField& field : fields) field.AppendTo(&line);

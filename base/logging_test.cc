@@ -134,6 +134,11 @@ TEST_F(LoggingTest, RepeatedEventsAreSuppressedAndReported) {
   EXPECT_EQ(pipeline_.CountOf(LogLevel::kWarning), 11u);
 }
 
+TEST_F(LoggingTest, EachLostQueueIsNamed) {
+  for (int i = 0; i < 10; ++i) log_.Warning("queue.recreated", {{"queue", i}});
+  EXPECT_EQ(sink_.Take().size(), 10u);
+}
+
 TEST_F(LoggingTest, SuppressedEventsAreReportedWithoutANewOne) {
   for (int i = 0; i < 5; ++i) log_.Error("disk.failed");
   sink_.Take();

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -151,7 +152,10 @@ class Broker {
 
   // ---- Recovery after the permanent loss of a majority: majority_recovery.cc
 
-  std::vector<StrandedMember> ListStranded(const std::vector<replication::NodeId>& lost);
+  // Returns this node's replicas whose voters among `remaining` are no majority, and its replicas
+  // of the groups `also`.
+  std::vector<StrandedMember> ListStranded(const std::vector<replication::NodeId>& remaining,
+                                           const std::set<replication::GroupId>& also);
   // Makes this node's replicas the only members of their groups, which may lose data: read
   // raft::GoOnAlone first. Returns when the replicas lead, with one result per group in the same
   // order.

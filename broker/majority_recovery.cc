@@ -5,8 +5,8 @@
 
 #include "broker/await_until.h"
 #include "broker/broker.h"
+#include "broker/catalog/stranded.h"
 #include "broker/messages/message_position.h"
-#include "raft/quorum.h"
 
 namespace warren::broker {
 namespace {
@@ -22,55 +22,49 @@ constexpr absl::Duration kLeadPatience = absl::Seconds(10);
 // Until the node accepts commands for the catalog again.
 constexpr absl::Duration kForgetPatience = absl::Seconds(20);
 
-// Returns whether the voters without `lost` are a majority.
-bool LeavesMajority(const raft::NodeSet& voters, const std::vector<NodeId>& lost) {
-  const auto is_left = [&lost](NodeId voter) {
-    return std::find(lost.begin(), lost.end(), voter) == lost.end();
-  };
-  const auto left = static_cast<size_t>(std::count_if(voters.begin(), voters.end(), is_left));
-  return voters.empty() || left >= raft::MajorityOf(voters.size());
-}
-
-// If the replica is still fetching entries, only its log knows the members.
-bool IsStranded(const Group& group, const std::vector<NodeId>& lost) {
-  if (group.leads() || group.durability() == replication::Durability::kInMemory) return false;
-  if (group.core() == nullptr) return !LeavesMajority(group.Members(), lost);
-  const raft::Membership& members = group.core()->membership();
-  return !LeavesMajority(members.voters, lost) || !LeavesMajority(members.outgoing, lost);
-}
-
 }  // namespace
 
-std::vector<StrandedMember> Broker::ListStranded(const std::vector<NodeId>& lost) {
-  std::vector<StrandedMember> stranded;
+std::vector<StrandedMember> Broker::ListStranded(const std::vector<NodeId>& remaining,
+                                                 const std::set<GroupId>& also) {
+  std::vector<StrandedMember> members;
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard& owner) {
       owner.ForEachGroup([&](const Group& group) {
-        if (!IsStranded(group, lost)) return;
+        const bool is_stranded = IsStranded(group, remaining);
+        // A replica without members was created by a message, and has received nothing yet.
+        if ((!is_stranded && !also.contains(group.group())) || group.Members().empty()) return;
         const raft::Core* const core = group.core();
-        stranded.push_back({.group = group.group(),
-                            .last = core == nullptr ? raft::EntryId() : core->last(),
-                            .is_whole = core != nullptr});
+        members.push_back({.group = group.group(),
+                           .last = core == nullptr ? raft::EntryId() : core->last(),
+                           .is_whole = core != nullptr,
+                           .is_stranded = is_stranded,
+                           .leads = group.leads()});
       });
     });
   }
-  return stranded;
+  return members;
 }
 
 std::vector<absl::Status> Broker::GoOnAlone(const std::vector<GroupId>& groups) {
   std::vector<absl::Status> results;
   for (const GroupId id : groups) {
     raft::Outcome outcome = raft::Outcome::kRefused;
+    bool has_other_leader = false;
     node_->Do(node_->ShardOfGroup(id), [&](Shard& shard) {
       Group* const group = shard.Find(id);
       if (group == nullptr) return;
-      outcome = group->leads() ? raft::Outcome::kDone : group->GoOnAlone().outcome;
+      // The group may have elected a leader since its replicas were compared.
+      const bool follows = !group->leader().IsNone() && shard.Trusts(group->leader());
+      has_other_leader = follows && group->leader() != shard.self();
+      if (!has_other_leader) outcome = follows ? raft::Outcome::kDone : group->GoOnAlone().outcome;
     });
     results.push_back(
         outcome == raft::Outcome::kDone
             ? absl::OkStatus()
             : absl::FailedPreconditionError(
-                  "its log is damaged, and there is no other member to repair it from"));
+                  has_other_leader
+                      ? "it follows a leader, so it was not changed"
+                      : "its log is damaged, and there is no other member to repair it from"));
   }
   const auto all_lead = [&] {
     for (size_t i = 0; i < groups.size(); ++i) {

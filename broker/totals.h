@@ -111,11 +111,13 @@ struct CriticalGroup {
   Why why = Why::kLosesMajority;
 };
 
-// This node's replica of a group that has no majority after the loss of certain nodes.
+// This node's replica of a group that may have no majority after the loss of certain nodes.
 struct StrandedMember {
   cluster::GroupId group;
-  raft::EntryId last;     // Of its log.
-  bool is_whole = false;  // False: the replica still waits for entries from the lost nodes.
+  raft::EntryId last;        // Of its log.
+  bool is_whole = false;     // False: the replica still waits for entries from the lost nodes.
+  bool is_stranded = false;  // See broker/catalog/stranded.h.
+  bool leads = false;
 };
 
 }  // namespace warren::broker

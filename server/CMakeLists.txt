@@ -29,6 +29,7 @@ warren_library(
     admin/private_socket.cc
     admin/queue_admin.cc
     admin/recovery_admin.cc
+    admin/recovery_plan.cc
     admin/replica_admin.cc
     admin/report_admin.cc
     admin/routing_admin.cc

@@ -93,6 +93,7 @@ void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
   TellShards();
   platform_.follow(changes);
   if (!is_current_) return;  // Queues and groups will be compared later.
+  LogLostQueues(changes);
   for (const GroupId group : made) {
     const QueuePointer* queue = queues_.FindRecord(group);
     if (queue == nullptr) continue;

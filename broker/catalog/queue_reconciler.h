@@ -122,6 +122,7 @@ class QueueReconciler final : public CatalogListener {
 
   // queue_reconciler.cc
   void Note(const cluster::Change& change);
+  void LogLostQueues(std::span<const cluster::Change> changes) const;
   void TellShards();
   std::vector<cluster::NodeId> Trusted() const;  // Returns the reachable members of the cluster.
   bool IsResponsibleFor(const std::vector<cluster::NodeId>& members) const;
@@ -146,6 +147,7 @@ class QueueReconciler final : public CatalogListener {
   void Compare();
   void HandleUnknown(const Found& found);
   void CollectLeaderless();
+  void LogStranded(replication::ShardNo shard, std::vector<GroupId> groups);
   void CreateMissingReplicas(std::vector<GroupId> groups);
   void CheckOwners();
   void DropTransientExchanges();
@@ -166,6 +168,8 @@ class QueueReconciler final : public CatalogListener {
   std::vector<GroupId> deleted_;              // Deleted queues that this node has not recorded yet.
   // By shard: the groups that had no leader at the last search, in ascending order.
   std::vector<std::vector<GroupId>> leaderless_;
+  // By shard: the groups without a leader for which queue.majority_lost was logged.
+  std::vector<std::vector<GroupId>> stranded_;
   uint64_t ticks_ = 0;
   std::vector<Found> found_;
   absl::flat_hash_set<GroupId> quarantined_;

@@ -7,6 +7,7 @@
 
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/catalog/queue_types.h"
+#include "broker/catalog/stranded.h"
 
 namespace warren::broker {
 
@@ -109,13 +110,22 @@ void QueueReconciler::Compare() {
 
 void QueueReconciler::CollectLeaderless() {
   leaderless_.resize(platform_.node->shards());
+  stranded_.resize(platform_.node->shards());
+  std::vector<cluster::NodeId> members = {platform_.shard->self()};
+  for (const auto& [node, member] : platform_.catalog->catalog()->state().members()) {
+    members.push_back(node);
+  }
   for (ShardNo no = 0; no < platform_.node->shards(); ++no) {
-    platform_.node->Post(no, [this, no](Shard& shard) {
-      RunSoon([this, no, now = shard.GroupsWithoutLeader()] {
+    platform_.node->Post(no, [this, no, members](Shard& shard) {
+      std::vector<GroupId> now = shard.GroupsWithoutLeader();
+      std::vector<GroupId> stranded = now;
+      std::erase_if(stranded, [&](GroupId id) { return !IsStranded(*shard.Find(id), members); });
+      RunSoon([this, no, now = std::move(now), stranded = std::move(stranded)] {
         const std::vector<GroupId> before = std::exchange(leaderless_[no], now);
         std::vector<GroupId> both;
         std::ranges::set_intersection(before, now, std::back_inserter(both));
         CreateMissingReplicas(std::move(both));
+        LogStranded(no, stranded);
       });
     });
   }

@@ -129,3 +129,77 @@ def two_of_five_are_left(stage):
         raise Failed("confirmed messages are lost")
     for number in (0, 1, 2):
         stage.cluster[number].start()
+
+
+def _replace_disks(stage, *numbers):
+    _lose(stage, *numbers)
+    for number in numbers:
+        stage.cluster[number].start()
+    stage.await_serving(*numbers, within=60, as_unfenced=False)
+
+
+@case(nodes=5)
+def a_queue_loses_two_disks(stage):
+    """Two nodes of a queue join again with empty disks. The cluster forgets their old ids, but the queue cannot. It is
+    recovered while all nodes run, and a queue that has kept its majority is not touched."""
+    first = stage.cluster[0]
+    _fill(first, "kept", **{"x-queue-type": Value("S", "quorum")})
+    _fill(first, "wide", **{"x-queue-type": Value("S", "quorum"), "x-quorum-initial-group-size": Value("I", 5)})
+    others = sorted(int(row["Node Name"][-1]) for row in first.ctl("quorum_status", "kept"))[1:]
+    stage.await_votes()
+    _replace_disks(stage, *others)
+    stage.await_that(lambda: first.events("queue.majority_lost"), 20, "n0 logs that the queue needs an operator")
+
+    caller = stage.cluster[others[0]]
+    if caller.ctl("recover_majority", "--queue-pattern", "^other", "--for-good") != []:
+        raise Failed("recover_majority ignores its pattern")
+    for options, result in (((), "would continue"), (("--for-good",), "ok")):
+        rows = caller.ctl("recover_majority", *options)
+        if [(row["name"], row["goes_on_at"], row["result"]) for row in rows or []] != [("kept", "warren@n0", result)]:
+            raise Failed(f"unexpected results of recover_majority {options}: {rows}")
+    stage.await_that(lambda: [row["Membership"] for row in first.ctl("quorum_status", "kept") or []] == ["voter"] * 3,
+                     30, "the queue has three voters again")
+    # The new replicas must have the messages. They may not know yet that they vote, so n0 hands the queue over.
+    if first.ctl("drain", patience=60) is None:
+        raise Failed("n0 cannot be drained")
+    first.kill()
+    for queue in ("kept", "wide"):
+        if _empty(caller, queue) != [str(message) for message in range(_MESSAGES)]:
+            raise Failed(f"confirmed messages of '{queue}' are lost")
+    first.start()
+
+
+@case(nodes=3)
+def a_replaced_node_gets_its_classic_queues_back(stage):
+    """A node joins again with an empty disk. Its durable classic queue is empty, but bound as before. While the node is
+    only down, the queue keeps its messages."""
+    first, home = stage.cluster[0], stage.cluster[2]
+
+    def routed():
+        client = first.client()
+        client.ask("confirm.select", {})
+        client.publish("amq.direct", "key", b"routed", **{"delivery-mode": 2})
+        confirm = client.next()
+        client.close()
+        return confirm is not None and confirm.name == "basic.ack"
+
+    def messages():
+        return {row["name"]: row["messages"] for row in first.ctl("list_queues", "name", "messages") or []}
+
+    _fill(home, "classic")
+    client = home.client()
+    client.ask("queue.bind", {"queue": "classic", "exchange": "amq.direct", "routing-key": "key"})
+    client.close()
+    home.kill()
+    home.start()
+    stage.await_that(lambda: messages() == {"classic": _MESSAGES}, 30, "the queue is back with its messages")
+    if first.events("queue.recreated"):
+        raise Failed("a restart has recreated a queue")
+
+    _replace_disks(stage, 2)
+    stage.await_that(lambda: messages() == {"classic": 0}, 20, "the queue exists and is empty")
+    stage.await_that(routed, 20, "a message is confirmed")
+    if set(_empty(home, "classic") or []) != {"routed"}:
+        raise Failed("the queue has lost its binding")
+    if len(first.events("queue.recreated")) != 1:
+        raise Failed("n0 has not logged the queue once")

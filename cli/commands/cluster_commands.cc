@@ -185,18 +185,23 @@ CommandGroup ClusterCommands() {
                .is_harmful = true},
               &Membership::Evacuate),
           ForgetNode(),
-          Lists({.name = "recover_majority",
-                 .help = "Restore service after the permanent loss of a majority of nodes. Lists "
-                         "the queues that can continue on the remaining nodes and those that are "
-                         "lost; add --for-good to carry it out. Lost nodes must never come back "
-                         "with their old data.",
-                 .arguments = {{"lost", "names of the lost nodes, separated by commas"}},
-                 .options = {{"for-good", "",
-                              "carry it out; data that only the lost nodes had is lost"}},
-                 .is_harmful = true,
-                 .columns = {"name", "vhost", "type", "goes_on_at", "result"},
-                 .if_none = "no queue depends on these nodes"},
-                &Recovery::RecoverMajority),
+          Lists(
+              {.name = "recover_majority",
+               .help = "Restore service after the permanent loss of a majority of the nodes, or of "
+                       "a queue's replicas. Lists the queues that can continue on the remaining "
+                       "nodes and those that are lost; add --for-good to carry it out. Lost nodes "
+                       "must never come back with their old data.",
+               .arguments = {{"lost",
+                              "names of the lost nodes, separated by commas; omit nodes that were "
+                              "forgotten, or have joined again without their data",
+                              Count::kOptional}},
+               .options = {{"for-good", "",
+                            "carry it out; data that only the lost nodes had is lost"},
+                           {"queue-pattern", "regex", "only queues with a matching name continue"}},
+               .is_harmful = true,
+               .columns = {"name", "vhost", "type", "goes_on_at", "result"},
+               .if_none = "no queue has lost its majority"},
+              &Recovery::RecoverMajority),
           Changes({.name = "resume_voting",
                    .help = "Let this node's replicas vote again after it has logged "
                            "group.cannot_vote. Use it on a node whose disk was not damaged. If two "

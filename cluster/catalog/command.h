@@ -208,6 +208,9 @@ struct MarkMember {
 // Removes a node from the cluster, and the queues that existed only on it.
 struct RemoveMember {
   NodeId node;
+  // A node without data that takes the place of the removed one, in the same step. The durable
+  // queues that existed only on the removed node are created on it, empty and with their bindings.
+  std::optional<MemberRecord> successor = {};
   friend bool operator==(const RemoveMember&, const RemoveMember&) = default;
 };
 // Sets the members of a quorum queue.

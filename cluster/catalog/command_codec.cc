@@ -170,6 +170,7 @@ void Write(const PutMember& from, wire::Command* to) {
 }
 void Write(const RemoveMember& from, wire::Command* to) {
   to->mutable_remove_member()->set_node(from.node.value());
+  if (from.successor) ToWire(*from.successor, to->mutable_remove_member()->mutable_successor());
 }
 void Write(const MarkMember& from, wire::Command* command) {
   wire::MarkMember* to = command->mutable_mark_member();
@@ -251,6 +252,12 @@ PutUser Read(const wire::PutUser& from, WireReader* reader) {
 ClearTopicPermission Read(const wire::ClearTopicPermission& from) {
   ClearTopicPermission command{.user = from.user(), .vhost = from.vhost(), .exchange = {}};
   if (from.has_exchange()) command.exchange = from.exchange();
+  return command;
+}
+
+RemoveMember Read(const wire::RemoveMember& from) {
+  RemoveMember command{.node = NodeId(from.node())};
+  if (from.has_successor()) command.successor = WireReader::Read(from.successor());
   return command;
 }
 
@@ -345,7 +352,7 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
     case Kind::kPutMember:
       return PutMember{WireReader::Read(from.put_member())};
     case Kind::kRemoveMember:
-      return RemoveMember{NodeId(from.remove_member().node())};
+      return Read(from.remove_member());
     case Kind::kPlaceQueue:
       return Read(from.place_queue());
     case Kind::kMarkMember:

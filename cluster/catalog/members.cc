@@ -13,11 +13,15 @@
 namespace warren::cluster {
 namespace {
 
-// Removes the node from the queue. Deletes the queue if it has no other member, or if it is
-// exclusive to a connection of this node.
-void RemoveFrom(const Shared<Queue>& queue, NodeId node, Work& work) {
+// Removes the node from the queue. Deletes the queue if it is exclusive to a connection of this
+// node, or if it has no other member and cannot be recreated.
+void RemoveFrom(const Shared<Queue>& queue, const RemoveMember& command, Work& work) {
+  const NodeId node = command.node;
   const bool owner_gone = queue->owner && queue->owner->node == node;
   if (queue->members.size() == 1 && queue->members.front() == node) {
+    if (command.successor && queue->durability() == Durability::kOnDisk) {
+      return Recreate(queue, command.successor->node, work);
+    }
     return Remove(queue, DataCleanup::kDone, work);
   }
   if (owner_gone) return Remove(queue, DataCleanup::kNeeded, work);
@@ -29,21 +33,27 @@ void RemoveFrom(const Shared<Queue>& queue, NodeId node, Work& work) {
   work.changes.emplace_back(QueuePut{.queue = put, .config_changed = false});
 }
 
-}  // namespace
-
-Refusal Apply(const PutMember& command, Work& work) {
-  const MemberRecord& member = command.member;
+// `replaced`: a member whose name is about to become free.
+Refusal CheckMember(const MemberRecord& member, const State& state, NodeId replaced = NodeId()) {
   if (Refusal refusal = CheckName("node", member.name)) return refusal;
   if (Refusal refusal = CheckName("address", member.address)) return refusal;
   if (member.node.IsNone()) return PreconditionFailed("the node has no id");
-  const auto& members = work.state.members();
-  for (const auto& [node, other] : members) {
-    if (node == member.node || other->name != member.name) continue;
+  for (const auto& [node, other] : state.members()) {
+    if (node == member.node || node == replaced || other->name != member.name) continue;
     return PreconditionFailed(
         absl::StrCat("node '", member.name,
                      "' is already a member with another id, so it may have lost its data; remove "
                      "the old member with forget_cluster_node first"));
   }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Refusal Apply(const PutMember& command, Work& work) {
+  const MemberRecord& member = command.member;
+  if (Refusal refusal = CheckMember(member, work.state)) return refusal;
+  const auto& members = work.state.members();
   const auto before = members.find(member.node);
   if (before != members.end() && *before->second == member) return std::nullopt;
   const auto made = std::make_shared<const MemberRecord>(member);
@@ -68,6 +78,12 @@ Refusal Apply(const RemoveMember& command, Work& work) {
   if (found == members.end()) return std::nullopt;
   if (members.size() == 1)
     return PreconditionFailed("the last node of a cluster cannot be removed");
+  if (command.successor) {
+    if (members.contains(command.successor->node)) {
+      return PreconditionFailed("the successor of a node must be a new node");
+    }
+    if (Refusal refusal = CheckMember(*command.successor, work.state, command.node)) return refusal;
+  }
   const Shared<MemberRecord> member = found->second;
   std::vector<Shared<Queue>> concerned;
   for (const auto& [name, vhost] : work.state.vhosts()) {
@@ -79,10 +95,10 @@ Refusal Apply(const RemoveMember& command, Work& work) {
       }
     }
   }
-  for (const Shared<Queue>& queue : concerned) RemoveFrom(queue, command.node, work);
+  for (const Shared<Queue>& queue : concerned) RemoveFrom(queue, command, work);
   work.state.RemoveMember(command.node);
   work.changes.emplace_back(MemberGone{member});
-  return std::nullopt;
+  return command.successor ? Apply(PutMember{*command.successor}, work) : std::nullopt;
 }
 
 Refusal Apply(const PlaceQueue& command, Work& work) {

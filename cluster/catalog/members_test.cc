@@ -78,6 +78,39 @@ TEST_F(CatalogMemberTest, QueuesOfALostNodeAreDeletedOrContinueWithoutIt) {
   EXPECT_TRUE(changes_.empty());
 }
 
+TEST_F(CatalogMemberTest, ASuccessorGetsEmptyDurableQueuesWithTheirBindings) {
+  DeclareQueue durable = QueueOf("durable");
+  durable.members = {kOther};
+  const GroupId old_group = Do(durable).queue->group;
+  DeclareQueue transient = QueueOf("transient");
+  transient.durable = false;
+  transient.members = {kOther};
+  Do(transient);
+  DeclareExchange exchange = ExchangeOf("x");
+  exchange.auto_delete = true;
+  Do(exchange);
+  Do(AddBinding{BindingOf("x", "durable")});
+
+  const RemoveMember replace{.node = kOther, .successor = MemberOf(NodeId(99), "b").member};
+  Do(replace);
+  EXPECT_GT(FindQueue("durable").group, old_group);
+  EXPECT_THAT(FindQueue("durable").members, ElementsAre(NodeId(99)));
+  EXPECT_FALSE(HasQueue("transient"));
+  EXPECT_EQ(Count<BindingAdded>(), 1u);
+  EXPECT_EQ(Count<ExchangeGone>(), 0u);
+  EXPECT_EQ(catalog_.state().members().at(NodeId(99))->name, "b");
+  Do(replace);  // Commands are repeated after a change of the leader.
+  EXPECT_TRUE(changes_.empty());
+}
+
+TEST_F(CatalogMemberTest, AnInvalidSuccessorChangesNothing) {
+  EXPECT_THAT(Refused(RemoveMember{.node = kOther, .successor = MemberOf(NodeId(99), "c").member}),
+              HasSubstr("with another id"));
+  EXPECT_THAT(Refused(RemoveMember{.node = kOther, .successor = MemberOf(kOther, "b").member}),
+              HasSubstr("must be a new node"));
+  EXPECT_TRUE(catalog_.state().members().contains(kOther));
+}
+
 TEST_F(CatalogMemberTest, TheLastMemberCannotBeRemoved) {
   Do(RemoveMember{kOther});
   Do(RemoveMember{kThird});

@@ -1,5 +1,6 @@
 #include "cluster/catalog/removing.h"
 
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -75,6 +76,25 @@ void Remove(const Shared<Exchange>& exchange, Work& work) {
 void Remove(const Shared<Binding>& binding, Work& work) {
   RemoveOnly(binding, work);
   RemoveUnused(binding->vhost, {binding->source}, work);
+}
+
+void Recreate(const Shared<Queue>& queue, NodeId home, Work& work) {
+  const BindingIndex& index = work.state.FindVhost(queue->vhost)->bindings;
+  const Bindings bindings = index.ToDestination(DestinationKind::kQueue, queue->name);
+  RemoveAll(bindings, work);
+  work.state.RemoveQueue(*queue);
+  work.changes.emplace_back(QueueGone{queue});
+  auto empty = std::make_shared<Queue>(*queue);
+  empty->group = work.state.TakeGroup();
+  empty->members = {home};
+  empty->has_moved = false;
+  const Shared<Queue> put = std::move(empty);
+  work.state.PutQueue(put);
+  work.changes.emplace_back(QueuePut{.queue = put, .config_changed = false});
+  for (const Shared<Binding>& binding : bindings) {
+    work.state.AddBinding(binding);
+    work.changes.emplace_back(BindingAdded{binding});
+  }
 }
 
 void ReportPermissions(const std::string& user, const std::string& vhost, Work& work) {

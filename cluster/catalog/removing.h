@@ -21,6 +21,10 @@ void Remove(const Shared<Queue>& queue, DataCleanup cleanup, Work& work);
 void Remove(const Shared<Exchange>& exchange, Work& work);
 void Remove(const Shared<Binding>& binding, Work& work);
 
+// Replaces a queue whose data is lost by an empty one on the node `home`, with a new group and the
+// same bindings.
+void Recreate(const Shared<Queue>& queue, NodeId home, Work& work);
+
 // Reports the current permissions of the user in the vhost.
 void ReportPermissions(const std::string& user, const std::string& vhost, Work& work);
 

@@ -1,8 +1,8 @@
 // RecoveryAdmin: continues after the permanent loss of nodes, and reports what is lost.
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 
 #include "proto/admin.grpc.pb.h"
+#include "server/admin/recovery_plan.h"
 #include "server/admin/services.h"
 
 namespace warren::server {
@@ -27,71 +28,19 @@ bool IsAmong(const std::vector<NodeId>& nodes, NodeId node) {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
-// The groups that have lost their majority, according to the remaining nodes. In each group, the
-// member continues whose log would win an election among the remaining ones: it contains everything
-// that any of them knows to be committed.
-class Stranded {
- public:
-  void Add(NodeId node, const api::StrandedGroup& seen) {
-    Group& group = groups_[GroupId(seen.group())];
-    group.is_gone = group.is_gone || seen.is_gone();
-    if (group.row.type().empty()) {
-      group.row.set_name(seen.name());
-      group.row.set_vhost(seen.vhost());
-      group.row.set_type(seen.type());
-    }
-    const auto rank = [](const api::StrandedGroup::Member& of) {
-      return std::tuple(of.is_whole(), of.last_term(), of.last_index());
-    };
-    if (!seen.has_member()) return;
-    if (!group.goes_on.IsNone() && rank(seen.member()) <= rank(group.best)) return;
-    group.goes_on = node;
-    group.best = seen.member();
-  }
+template <typename Id, typename Numbers>
+std::vector<Id> IdsOf(const Numbers& numbers) {
+  std::vector<Id> ids;
+  for (const uint64_t number : numbers) ids.emplace_back(number);
+  return ids;
+}
 
-  // Returns no node if the catalog has a majority.
-  NodeId CatalogAt() const {
-    const auto found = groups_.find(broker::kCatalogGroup);
-    return found == groups_.end() ? NodeId() : found->second.goes_on;
-  }
-  std::map<NodeId, std::vector<GroupId>> QueuesByNode() const {
-    std::map<NodeId, std::vector<GroupId>> queues;
-    for (const auto& [id, group] : groups_) {
-      if (id != broker::kCatalogGroup && !group.goes_on.IsNone())
-        queues[group.goes_on].push_back(id);
-    }
-    return queues;
-  }
-
-  void Fail(GroupId id, std::string why) { groups_[id].fault = std::move(why); }
-  std::vector<api::Recovered> Rows(const MemberList& member_list, bool is_done) const {
-    std::vector<api::Recovered> rows;
-    for (const auto& [id, group] : groups_) {
-      const bool is_left = !group.goes_on.IsNone();
-      if (!is_left && !group.is_gone) continue;  // The group has a majority without the lost nodes.
-      api::Recovered& row = rows.emplace_back(group.row);
-      if (is_left) row.set_goes_on(member_list.NameOf(group.goes_on));
-      if (!group.fault.empty()) {
-        row.set_result(group.fault);
-      } else if (is_left) {
-        row.set_result(is_done ? "ok" : "would continue");
-      } else {
-        row.set_result(is_done ? "lost" : "would be lost: all its members are on lost nodes");
-      }
-    }
-    return rows;
-  }
-
- private:
-  struct Group {
-    api::Recovered row;
-    NodeId goes_on;  // Not set if no remaining member needs to continue alone.
-    api::StrandedGroup::Member best;
-    bool is_gone = false;
-    std::string fault;
-  };
-  std::map<GroupId, Group> groups_;  // The catalog comes first.
-};
+// A node that has lost its disk keeps its name, but its old replicas are lost.
+grpc::Status RefuseRunning(const std::string& name) {
+  return Refuse(absl::StrCat(name,
+                             " is running; name only nodes that are down and permanently lost. If "
+                             "it has lost its data and joined again, do not name it"));
+}
 
 class RecoveryAdmin final : public api::RecoveryAdmin::Service {
  public:
@@ -101,16 +50,21 @@ class RecoveryAdmin final : public api::RecoveryAdmin::Service {
                                grpc::ServerWriter<api::Recovered>* writer) override {
     std::vector<NodeId> lost;
     if (grpc::Status found = FindLost(request->lost(), &lost); !found.ok()) return found;
-    Stranded stranded;
-    if (grpc::Status asked = AskAll(*call, lost, &stranded); !asked.ok()) return asked;
+    const auto names = cluster::Pattern::Compile(request->queue_pattern());
+    if (!names.ok()) return ToGrpc(names.status());
     const MemberList member_list = admin_.LookAtNodes();
+    RecoveryPlan plan;
+    if (grpc::Status made = MakePlan(member_list, lost, &plan); !made.ok()) return made;
+    plan.Select(**names);
     if (request->for_good()) {
-      if (grpc::Status done = CarryOut(lost, &stranded); !done.ok()) return done;
+      if (grpc::Status done = CarryOut(lost, &plan); !done.ok()) return done;
       const AuditEntry entry{.event = "cluster.majority_recovered", .name = request->lost()};
       if (grpc::Status noted = admin_.Done(*call, entry, absl::OkStatus()); !noted.ok())
         return noted;
     }
-    return WriteAll(writer, stranded.Rows(member_list, request->for_good()),
+    using Stage = RecoveryPlan::Stage;
+    return WriteAll(writer,
+                    plan.Rows(member_list, request->for_good() ? Stage::kDone : Stage::kPlanned),
                     [](const api::Recovered& row) { return row; });
   }
 
@@ -133,25 +87,16 @@ class RecoveryAdmin final : public api::RecoveryAdmin::Service {
 
   grpc::Status ListStranded(ServerContext*, const api::ListStrandedRequest* request,
                             grpc::ServerWriter<api::StrandedGroup>* writer) override {
-    std::vector<NodeId> lost;
-    for (const uint64_t node : request->lost()) lost.emplace_back(node);
-    const MemberList member_list = admin_.LookAtNodes();
-    for (const MemberList::Node& node : member_list.nodes()) {
-      if (node.is_up && IsAmong(lost, node.record.node)) {
-        return Refuse(
-            absl::StrCat(node.name, " is running; name only nodes that are permanently lost"));
-      }
-    }
-    return WriteAll(writer, StrandedHere(lost), [](const api::StrandedGroup& row) { return row; });
+    std::vector<api::StrandedGroup> rows;
+    if (grpc::Status listed = StrandedHere(*request, &rows); !listed.ok()) return listed;
+    return WriteAll(writer, rows, [](const api::StrandedGroup& row) { return row; });
   }
 
   grpc::Status GoOnAlone(ServerContext*, const api::GoOnAloneRequest* request,
                          grpc::ServerWriter<api::GoneOn>* writer) override {
-    std::vector<GroupId> groups;
-    for (const uint64_t group : request->groups()) groups.emplace_back(group);
-    std::vector<NodeId> forget;
-    for (const uint64_t node : request->forget()) forget.emplace_back(node);
-    return WriteAll(writer, GoOnHere(groups, forget), [](const api::GoneOn& row) { return row; });
+    return WriteAll(writer,
+                    GoOnHere(IdsOf<GroupId>(request->groups()), IdsOf<NodeId>(request->forget())),
+                    [](const api::GoneOn& row) { return row; });
   }
 
  private:
@@ -162,58 +107,77 @@ class RecoveryAdmin final : public api::RecoveryAdmin::Service {
       MemberList::Node node;
       const grpc::Status found = admin_.FindNode(std::string(name), &node);
       if (!found.ok()) return found;
-      if (node.is_up)
-        return Refuse(
-            absl::StrCat(node.name, " is running; name only nodes that are permanently lost"));
+      if (node.is_up) return RefuseRunning(node.name);
       lost->push_back(node.record.node);
     }
-    if (lost->empty()) return {grpc::StatusCode::INVALID_ARGUMENT, "name at least one lost node"};
     const MemberList member_list = admin_.LookAtNodes();
     for (const MemberList::Node& node : member_list.nodes()) {
       if (node.is_up || IsAmong(*lost, node.record.node)) continue;
       return Refuse(absl::StrCat(node.name,
-                                 " is also down: start it, because it may have more data than the "
-                                 "others, or add it to the lost nodes if it will never return"));
+                                 " is down: start it, because it may have more data than the "
+                                 "others, or name it as lost if it will never return"));
     }
     return grpc::Status::OK;
   }
 
-  grpc::Status AskAll(const ServerContext& call, const std::vector<NodeId>& lost,
-                      Stranded* stranded) const {
-    for (const api::StrandedGroup& row : StrandedHere(lost)) stranded->Add(Self(), row);
+  // The first round finds the groups that seem stranded to some replica. The second one compares
+  // all replicas of these groups.
+  grpc::Status MakePlan(const MemberList& member_list, const std::vector<NodeId>& lost,
+                        RecoveryPlan* plan) const {
     api::ListStrandedRequest request;
     for (const NodeId node : lost) request.add_lost(node.value());
-    grpc::Status failed;
-    admin_.AskOthers(
-        call, "RecoveryAdmin/ListStranded", request, [&](const PeerAdminClients::Answer& answer) {
-          for (const std::string& message : answer.messages) {
-            api::StrandedGroup row;
-            if (row.ParseFromString(message)) stranded->Add(answer.from.node, row);
-          }
-          if (answer.status.ok()) return true;
-          failed = Refuse(absl::StrCat(
-              answer.from.name, " did not report its queues: ", answer.status.error_message()));
-          return false;
-        });
-    return failed;
+    for (const MemberList::Node& node : member_list.nodes()) {
+      if (!IsAmong(lost, node.record.node)) request.add_remaining(node.record.node.value());
+    }
+    if (grpc::Status asked = AskAll(member_list, request, plan); !asked.ok()) return asked;
+    for (const GroupId group : plan->Suspects()) request.add_groups(group.value());
+    if (request.groups().empty()) return grpc::Status::OK;
+    *plan = RecoveryPlan();
+    return AskAll(member_list, request, plan);
+  }
+
+  grpc::Status AskAll(const MemberList& member_list, const api::ListStrandedRequest& request,
+                      RecoveryPlan* plan) const {
+    for (const NodeId node : IdsOf<NodeId>(request.remaining())) {
+      std::vector<api::StrandedGroup> rows;
+      const grpc::Status asked = AskOne(node, request, &rows);
+      if (!asked.ok()) {
+        return Refuse(absl::StrCat(member_list.NameOf(node),
+                                   " did not report its queues: ", asked.error_message()));
+      }
+      for (const api::StrandedGroup& row : rows) plan->Add(node, row);
+    }
+    return grpc::Status::OK;
+  }
+
+  grpc::Status AskOne(NodeId node, const api::ListStrandedRequest& request,
+                      std::vector<api::StrandedGroup>* rows) const {
+    if (node == Self()) return StrandedHere(request, rows);
+    const PeerAdminClients::Answer answer = admin_.Ask(node, "RecoveryAdmin/ListStranded", request);
+    for (const std::string& message : answer.messages) {
+      if (!rows->emplace_back().ParseFromString(message)) return Refuse("its answer is invalid");
+    }
+    return answer.status;
   }
 
   // The catalog comes first, because it determines the members of the cluster, and so which nodes
   // may lead queues.
-  grpc::Status CarryOut(const std::vector<NodeId>& lost, Stranded* stranded) const {
-    const NodeId catalog = stranded->CatalogAt();
-    if (catalog.IsNone()) {
-      const absl::Status forgotten = admin_.broker().ForgetLost(lost);
-      if (!forgotten.ok()) return ToGrpc(forgotten);
-    } else {
+  grpc::Status CarryOut(const std::vector<NodeId>& lost, RecoveryPlan* plan) const {
+    const NodeId catalog = plan->CatalogAt();
+    if (!catalog.IsNone()) {
       for (const api::GoneOn& row : GoOn(catalog, {broker::kCatalogGroup}, lost)) {
         if (!row.error().empty()) return Refuse(absl::StrCat("the catalog: ", row.error()));
-        if (row.has_stranded()) stranded->Add(catalog, row.stranded());
+        if (row.has_stranded()) plan->Add(catalog, row.stranded());
       }
     }
-    for (const auto& [node, groups] : stranded->QueuesByNode()) {
+    const auto queues = plan->QueuesByNode();
+    if (lost.empty() ? !queues.empty() : catalog.IsNone()) {
+      const absl::Status forgotten = admin_.broker().ForgetLost(lost);
+      if (!forgotten.ok()) return ToGrpc(forgotten);
+    }
+    for (const auto& [node, groups] : queues) {
       for (const api::GoneOn& row : GoOn(node, groups, {})) {
-        if (!row.error().empty()) stranded->Fail(GroupId(row.group()), row.error());
+        if (!row.error().empty()) plan->Fail(GroupId(row.group()), row.error());
       }
     }
     return grpc::Status::OK;
@@ -242,36 +206,81 @@ class RecoveryAdmin final : public api::RecoveryAdmin::Service {
 
   NodeId Self() const { return admin_.broker().node().identity().node; }
 
-  std::vector<api::StrandedGroup> StrandedHere(const std::vector<NodeId>& lost) const {
-    std::map<GroupId, api::StrandedGroup> rows;
-    for (const broker::StrandedMember& member : admin_.broker().ListStranded(lost)) {
+  using Reports = std::map<GroupId, api::StrandedGroup>;
+
+  grpc::Status StrandedHere(const api::ListStrandedRequest& request,
+                            std::vector<api::StrandedGroup>* list) const {
+    const auto lost = IdsOf<NodeId>(request.lost());
+    auto remaining = IdsOf<NodeId>(request.remaining());
+    const MemberList member_list = admin_.LookAtNodes();
+    for (const MemberList::Node& node : member_list.nodes()) {
+      if (IsAmong(remaining, node.record.node)) continue;
+      if (IsAmong(lost, node.record.node)) {
+        if (node.is_up) return RefuseRunning(node.name);
+      } else if (node.is_up) {
+        return Refuse(absl::StrCat("it knows the running node ", node.name,
+                                   ", which this node does not know; run the command there"));
+      } else {
+        remaining.push_back(node.record.node);  // The caller's catalog may be outdated.
+      }
+    }
+    const auto ids = IdsOf<GroupId>(request.groups());
+    const std::set<GroupId> groups(ids.begin(), ids.end());
+    Reports rows;
+    for (const broker::StrandedMember& member : admin_.broker().ListStranded(remaining, groups)) {
       api::StrandedGroup& row = rows[member.group];
       if (member.group == broker::kCatalogGroup) row.set_type("catalog");
       row.mutable_member()->set_last_term(member.last.term.value());
       row.mutable_member()->set_last_index(member.last.index.value());
       row.mutable_member()->set_is_whole(member.is_whole);
+      row.mutable_member()->set_is_stranded(member.is_stranded);
+      row.mutable_member()->set_leads(member.leads);
     }
+    for (const GroupId group : MovedHereWithoutReplica()) rows[group].set_lacks_replica(true);
+    if (!groups.empty()) {
+      std::erase_if(rows, [&groups](const auto& row) { return !groups.contains(row.first); });
+    }
+    AddQueues(lost, &rows);
+    for (auto& [group, row] : rows) {
+      row.set_group(group.value());
+      list->push_back(std::move(row));
+    }
+    return grpc::Status::OK;
+  }
+
+  std::set<GroupId> MovedHereWithoutReplica() const {
+    std::set<GroupId> moved;
+    admin_.LookAtState([&](const cluster::State& state) {
+      for (const auto& [vhost_name, vhost] : state.vhosts()) {
+        for (const auto& [name, queue] : vhost.queues) {
+          if (queue->has_moved && IsAmong(queue->members, Self())) moved.insert(queue->group);
+        }
+      }
+    });
+    for (const broker::StrandedMember& member : admin_.broker().ListStranded({}, moved)) {
+      moved.erase(member.group);
+    }
+    return moved;
+  }
+
+  // Adds the names to `rows`, and rows for the queues of the lost nodes: the remaining members may
+  // not know their groups yet.
+  void AddQueues(const std::vector<NodeId>& lost, Reports* rows) const {
     const auto is_lost = [&lost](NodeId node) { return IsAmong(lost, node); };
     admin_.LookAtState([&](const cluster::State& state) {
       for (const auto& [vhost_name, vhost] : state.vhosts()) {
         for (const auto& [name, queue] : vhost.queues) {
           const auto& members = queue->members;
-          // The remaining members may not know the group yet.
-          if (std::none_of(members.begin(), members.end(), is_lost)) continue;
-          api::StrandedGroup& row = rows[queue->group];
-          row.set_is_gone(std::all_of(members.begin(), members.end(), is_lost));
+          if (!rows->contains(queue->group) && std::ranges::none_of(members, is_lost)) continue;
+          api::StrandedGroup& row = (*rows)[queue->group];
+          row.set_group(queue->group.value());
+          row.set_is_gone(std::ranges::all_of(members, is_lost));
           row.set_name(queue->name);
           row.set_vhost(queue->vhost);
           row.set_type(std::string(cluster::QueueTypeName(queue->type)));
         }
       }
     });
-    std::vector<api::StrandedGroup> list;
-    for (auto& [group, row] : rows) {
-      row.set_group(group.value());
-      list.push_back(std::move(row));
-    }
-    return list;
   }
 
   // The leader of the catalog may know more than any node before: the last entries may have been
@@ -281,9 +290,9 @@ class RecoveryAdmin final : public api::RecoveryAdmin::Service {
     std::vector<absl::Status> results = admin_.broker().GoOnAlone(groups);
     std::vector<api::GoneOn> rows;
     if (!forget.empty() && results.front().ok()) {
-      for (api::StrandedGroup& group : StrandedHere(forget)) {
-        rows.emplace_back().mutable_stranded()->Swap(&group);
-      }
+      Reports queues;
+      AddQueues(forget, &queues);
+      for (auto& [group, queue] : queues) rows.emplace_back().mutable_stranded()->Swap(&queue);
       results.front() = admin_.broker().ForgetLost(forget);
     }
     for (size_t i = 0; i < groups.size(); ++i) {

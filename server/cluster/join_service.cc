@@ -76,7 +76,8 @@ absl::Status JoinService::Admit(const join::v1::JoinRequest& request, join::v1::
     if (request.asks_only()) continue;
     // A node with the same name and another id has lost its data and starts again.
     log_.Warning("cluster.member_replaced", {{"name", member.name}, {"lost", member.node.value()}});
-    WARREN_RETURN_IF_ERROR(broker_->Submit(cluster::RemoveMember{member.node}));
+    WARREN_RETURN_IF_ERROR(
+        broker_->Submit(cluster::RemoveMember{.node = member.node, .successor = joiner}));
   }
   if (request.asks_only()) return absl::OkStatus();
   WARREN_RETURN_IF_ERROR(broker_->Submit(cluster::PutMember{joiner}));

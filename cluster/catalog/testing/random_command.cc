@@ -225,7 +225,12 @@ Step AnyAboutMembers(base::Rng& rng) {
                         .low_on_memory = RandomBool(rng),
                         .low_on_disk = RandomBool(rng)}};
     case 2:
-      return RemoveMember{node};
+      if (RandomBool(rng)) return RemoveMember{node};
+      return RemoveMember{.node = node,
+                          .successor = MemberRecord{.node = NodeId(node.value() + 1),
+                                                    .name = absl::StrCat("n", node.value() + 1),
+                                                    .address = "host:0",
+                                                    .zone = ""}};
     default:
       return PlaceQueue{
           .group = GroupId(1024 + rng.Below(64)),
