@@ -7,12 +7,6 @@ import concurrent.futures
 import contextlib
 import time
 
-import catch_up_cases
-import clock_cases
-import formation_cases
-import healing_cases
-import hostile_cases
-import recovery_cases
 from stage import Failed, case
 from wire import Value
 
@@ -482,21 +476,3 @@ def fenced_before_the_others_act(stage):
     if not fenced or fenced[0] > defined:
         raise Failed(f"n0 was fenced {fenced[0] - defined:.3f} s after the majority had created a "
                      "virtual host" if fenced else "n0 was not fenced")
-
-
-_SOURCES = (globals(), *map(vars, (
-    formation_cases, healing_cases, recovery_cases, catch_up_cases, clock_cases, hostile_cases)))
-ALL = {name: play for source in _SOURCES for name, play in list(source.items()) if getattr(play, "is_case", False)}
-
-
-def _of(module):
-    return [name for name, play in vars(module).items() if getattr(play, "is_case", False)]
-
-
-SUITES = {
-    "cases": list(ALL),
-    "hostile": _of(hostile_cases),
-    # The cases from RabbitMQ's test suite, and others about partitions.
-    "partitions": [*list(ALL)[:list(ALL).index("a_stopped_leader_wakes_up")], "fenced_before_the_others_act",
-                   *_of(healing_cases)],
-}

@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import types
 
-import cases
+import all_cases
 import scenario
 import subjects
 import trial
@@ -45,7 +45,7 @@ class Planted:
 
     def _failures_of_case(self, programs):
         try:
-            cases.ALL[self.member](programs)
+            all_cases.ALL[self.member](programs)
         except Failed as failure:
             return str(failure).splitlines()[:1]
         return []

@@ -91,7 +91,7 @@ def show_list(what):
         "scenarios": lambda: {name: scenario.read(path)[0].title.split(":")[0]
                               for name, path in selection.files().items()},
         "suites": lambda: {name: f"{len(members)} members" for name, members in selection.suites().items()},
-        "cases": lambda: {name: selection.case(name).title for name in selection.cases.ALL},
+        "cases": lambda: {name: selection.case(name).title for name in selection.all_cases.ALL},
         **{kind: lambda kind=kind: {name: plugins.summary(module) for name, module in plugins.find(kind).items()}
            for kind in ("faults", "loads", "checks")},
     }

@@ -3,7 +3,7 @@
 import dataclasses
 import pathlib
 
-import cases
+import all_cases
 import planted
 import scenario
 from options import near
@@ -25,7 +25,7 @@ class Case:
 def case(name):
     if name in planted.ALL:
         return Case(name, planted.ALL[name].play, planted.ALL[name].title)
-    play = cases.ALL[name]
+    play = all_cases.ALL[name]
     return Case(name, play, " ".join((play.__doc__ or "").split("\n\n")[0].split()) or name.replace("_", " "))
 
 
@@ -41,7 +41,7 @@ def suites():
     for name in files():
         if "/" in name:
             found.setdefault(name.split("/")[0], []).append(name)
-    for name, members in cases.SUITES.items():
+    for name, members in all_cases.SUITES.items():
         found.setdefault(name, []).extend(members)
     return found | {"planted": list(planted.ALL)}
 
@@ -52,7 +52,7 @@ def select(name):
         if not pathlib.Path(name).is_file():
             raise Unknown(f"there is no file {name}")
         return scenario.read(name)
-    if name in cases.ALL or name in planted.ALL:
+    if name in all_cases.ALL or name in planted.ALL:
         return [case(name)]
     if name in suites():
         return [each for member in suites()[name] for each in select(member)]
@@ -63,5 +63,5 @@ def select(name):
             found = [each for each in scenario.read(known[file]) if length == 0 or each.name == name]
             if found:
                 return found
-    names = [*known, *suites(), *cases.ALL]
+    names = [*known, *suites(), *all_cases.ALL]
     raise Unknown(f"there is no scenario '{name}'{near(name, names) if len(near(name, names)) < 80 else ''}")

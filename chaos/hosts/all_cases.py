@@ -1,0 +1,25 @@
+"""The cases in Python by name, and the suites that they form."""
+
+import cases
+import catch_up_cases
+import clock_cases
+import formation_cases
+import healing_cases
+import hostile_cases
+import recovery_cases
+
+
+def _of(module):
+    return {name: play for name, play in vars(module).items() if getattr(play, "is_case", False)}
+
+
+_MODULES = (cases, formation_cases, healing_cases, recovery_cases, catch_up_cases, clock_cases, hostile_cases)
+ALL = {name: play for module in _MODULES for name, play in _of(module).items()}
+
+SUITES = {
+    "cases": list(ALL),
+    "hostile": list(_of(hostile_cases)),
+    # The cases from RabbitMQ's test suite, and others about partitions.
+    "partitions": [*list(ALL)[:list(ALL).index("a_stopped_leader_wakes_up")], "fenced_before_the_others_act",
+                   *_of(healing_cases)],
+}
