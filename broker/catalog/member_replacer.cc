@@ -42,6 +42,12 @@ MemberReplacer::Places MemberReplacer::MakePlaces(const Situation& now) const {
 // ones.
 std::vector<NodeId> MemberReplacer::MembersOf(const cluster::Queue& queue, const Situation& now,
                                               Places* places) const {
+  // A placement that was chosen just before the removal of a node, and executed after it, names a
+  // node that does not exist. It would occupy the place of a replica permanently.
+  const auto& nodes = platform_.catalog->catalog()->state().members();
+  std::vector<NodeId> existing = queue.members;
+  std::erase_if(existing, [&nodes](NodeId node) { return !nodes.contains(node); });
+  if (!existing.empty() && existing.size() < queue.members.size()) return existing;
   for (const NodeId lost : now.lost) {
     if (std::find(queue.members.begin(), queue.members.end(), lost) == queue.members.end())
       continue;

@@ -77,6 +77,15 @@ TEST_F(MemberReplacerTest, MissingMembersAreAdded) {
   }));
 }
 
+TEST_F(MemberReplacerTest, ANodeThatWasRemovedDuringAPlacementIsReplaced) {
+  nodes_[0]->Submit(cluster::PlaceQueue{.group = nodes_[0]->Find("q")->group,
+                                        .members = {NodeId(1), NodeId(99), NodeId(2)}});
+  EXPECT_TRUE(CatalogNode::Await([this] {
+    Tick();
+    return Members() == std::vector{NodeId(1), NodeId(2), NodeId(3)};
+  }));
+}
+
 TEST_F(MemberReplacerTest, SizeChosenByAnOperatorIsKept) {
   nodes_[0]->Submit(cluster::PlaceQueue{.group = nodes_[0]->Find("q")->group,
                                         .members = {NodeId(1), NodeId(2)},
