@@ -328,12 +328,16 @@ void Group::TickCore() {
 void Group::EndLateSnapshots(base::MonotonicTime now) {
   const absl::Duration patience =
       config_.fetch_patience * (kSnapshotPatience << snapshot_timeouts_);
-  const size_t late = std::erase_if(sent_snapshots_, [&](const SentSnapshot& sent) {
+  bool is_late = false;
+  std::erase_if(sent_snapshots_, [&](const SentSnapshot& sent) {
     if (now - sent.at < patience) return false;
+    for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
+      is_late |= peer.node == sent.peer && peer.progress.state == raft::ProgressState::kSnapshot;
+    }
     Step(raft::SnapshotReport{.peer = sent.peer, .delivered = false});
     return true;
   });
-  if (late > 0) snapshot_timeouts_ = std::min(snapshot_timeouts_ + 1, kSnapshotDoublingsMax);
+  if (is_late) snapshot_timeouts_ = std::min(snapshot_timeouts_ + 1, kSnapshotDoublingsMax);
 }
 
 void Group::OnDeadline() {

@@ -8,6 +8,22 @@
 #include "replication/host/group.h"
 
 namespace warren::replication {
+namespace {
+
+// Returns up to where a leader may forget its log. A member that is copying a snapshot, or is
+// following from behind, continues with the entries after its position. Without them it would need
+// the next snapshot, and under load it would never reach the end of the log. These entries take no
+// memory. When the disk has dropped them, the member gets a snapshot after all.
+raft::Index LastUnneededByMembers(const raft::Status& status, raft::Index most) {
+  for (const raft::PeerStatus& peer : status.peers) {
+    const raft::ProgressView& progress = peer.progress;
+    if (peer.node == status.id || progress.state == raft::ProgressState::kProbe) continue;
+    most = std::min(most, std::max(progress.match, progress.pending_snapshot));
+  }
+  return most;
+}
+
+}  // namespace
 
 void Group::Pump() {
   PollFetches();
@@ -181,7 +197,8 @@ void Group::Release() {
       Step(raft::SnapshotTaken{write.taken});
       // Keep recent entries for members that are slightly behind.
       const raft::Index taken = write.taken->last.id.index;
-      Step(raft::Compact{recent_.empty() ? taken : std::min(taken, recent_.front().index - 1)});
+      const raft::Index old = recent_.empty() ? taken : std::min(taken, recent_.front().index - 1);
+      Step(raft::Compact{LastUnneededByMembers(core_->GetStatus(), old)});
     }
   }
 }
