@@ -33,9 +33,7 @@ int StartConnecting(const IpAddress& address) {
 
 void HostProbe::Continue(IpAddresses addresses) {
   std::sort(addresses.begin(), addresses.end());
-  const bool is_pending = std::any_of(
-      fds_.begin(), fds_.end(), [](int fd) { return TcpStateOf(fd).tcpi_state == TCP_SYN_SENT; });
-  if (addresses == addresses_ && is_pending && !HasAnswer()) return;
+  if (addresses == addresses_ && IsPending() && !HasAnswer()) return;
   Stop();
   addresses_ = std::move(addresses);
   for (const IpAddress& address : addresses_) {
@@ -47,7 +45,15 @@ bool HostProbe::HasAnswer() const {
   return std::any_of(fds_.begin(), fds_.end(), [](int fd) { return WasAccepted(TcpStateOf(fd)); });
 }
 
+bool HostProbe::IsPending() const {
+  return std::any_of(fds_.begin(), fds_.end(),
+                     [](int fd) { return TcpStateOf(fd).tcpi_state == TCP_SYN_SENT; });
+}
+
+bool HostProbe::HasFailed() const { return !addresses_.empty() && !IsPending() && !HasAnswer(); }
+
 void HostProbe::Stop() {
+  addresses_.clear();
   for (const int fd : std::exchange(fds_, {})) close(fd);
 }
 

@@ -9,7 +9,8 @@ namespace warren::replication {
 
 // A TCP connection attempt to each address of a host, which only the kernel limits. It runs beside
 // a stream's short attempts. If it succeeds while they time out, their limit is too short. It sends
-// no data, and needs no thread.
+// no data, and needs no thread. It also replaces the attempts while the host refuses connections,
+// because a channel with TLS costs milliseconds of CPU time.
 //
 // Thread safety: one thread at a time.
 class HostProbe {
@@ -23,10 +24,14 @@ class HostProbe {
   void Continue(IpAddresses addresses);
   // Returns whether a connection was established.
   bool HasAnswer() const;
+  // Returns whether the probe was started and all its attempts have failed.
+  bool HasFailed() const;
   void Stop();
 
  private:
-  IpAddresses addresses_;  // Sorted.
+  bool IsPending() const;
+
+  IpAddresses addresses_;  // Sorted. Empty while the probe is stopped.
   std::vector<int> fds_;
 };
 

@@ -154,7 +154,19 @@ void OutgoingStream::WriteFrame(const std::vector<base::BytesChain>& messages) {
 
 // ---- The loop: opening ------------------------------------------------------------------------
 
-void OutgoingStream::OnRetry(bool /*ok*/) { StartTry(); }
+// `ok` is false if the delay was ended by Hurry() or Close().
+void OutgoingStream::OnRetry(bool ok) {
+  if (!ok || !probe_.HasFailed()) {
+    StartTry();
+    return;
+  }
+  ReportFailure(
+      absl::UnavailableError(absl::StrCat(peer_.address, ": the host accepts no connection")));
+  const auto addresses = context_.resolver->Known(peer_.address);
+  if (addresses.has_value() && addresses->ok()) probe_.Continue(**addresses);
+  context_.resolver->Refresh(peer_.address);
+  RetryAfter(schedule_.OnFailure(absl::ZeroDuration()));
+}
 
 void OutgoingStream::StartTry() {
   const auto addresses = context_.resolver->Known(peer_.address);
@@ -424,6 +436,8 @@ absl::Duration OutgoingStream::ScheduleAfterFailure(const Try& failed) {
   }
   probe_.Stop();
   if (failed.exceeded == Exceeded::kAttemptLimit) return schedule_.OnAttemptTimeout();
+  const bool was_refused = failed.socket.UnansweredFor() > absl::ZeroDuration();
+  if (was_refused) probe_.Continue(failed.addresses);
   return schedule_.OnFailure(context_.clock->Now() - failed.began);
 }
 

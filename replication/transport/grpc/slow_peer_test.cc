@@ -68,11 +68,11 @@ TEST_F(SlowPeerTest, AbandonedAttemptsKeepNoConnections) {
 }
 
 TEST_F(SlowPeerTest, SilentHostIsReportedAfterTheDialLimit) {
-  a_.options().config.connect_timeout = absl::Milliseconds(50);
+  a_.options().config.keepalive_timeout = absl::Minutes(1);  // The kernel must not end the dial.
   const SilentPort port;
   StartAWithBAt(port.address());
   EXPECT_TRUE(a_.listener().AwaitFailure(kB, kControl, absl::StatusCode::kUnavailable));
-  EXPECT_TRUE(a_.log().AwaitLine({"peer.unreachable", "no answer within 50ms"}));
+  EXPECT_TRUE(a_.log().AwaitLine({"peer.unreachable", "no answer within 500ms"}));
 }
 
 TEST_F(SlowPeerTest, ProbeNoticesALateAnswer) {
@@ -82,6 +82,16 @@ TEST_F(SlowPeerTest, ProbeNoticesALateAnswer) {
   EXPECT_FALSE(probe.HasAnswer());
   port.Answer();
   while (!probe.HasAnswer()) absl::SleepFor(absl::Milliseconds(10));
+}
+
+TEST_F(SlowPeerTest, ProbeNoticesARefusal) {
+  const ReservedPort port;
+  HostProbe probe;
+  EXPECT_FALSE(probe.HasFailed());
+  probe.Continue({{.host = "127.0.0.1", .port = PortIn(port.address())}});
+  while (!probe.HasFailed()) absl::SleepFor(absl::Milliseconds(10));
+  probe.Stop();
+  EXPECT_FALSE(probe.HasFailed());
 }
 
 TEST_F(SlowPeerTest, PendingLookupDelaysNoOtherStream) {
@@ -105,9 +115,10 @@ TEST_F(SlowPeerTest, LastAddressIsUsedWhileDnsHangs) {
 
 TEST_F(SlowPeerTest, NewAddressIsFoundAfterAFailure) {
   Answer({"127.0.0.2"});
-  b_.Start({a_.Address()});
+  b_.Start({{.node = kA, .name = "a", .address = "127.0.0.1:1"}});  // b cannot hurry a.
   StartAWithBByName();
   ASSERT_TRUE(a_.listener().AwaitFailure(kB, kControl, absl::StatusCode::kUnavailable));
+  dns_.AwaitLookups(8);  // By now, probes have replaced the attempts.
   Answer({"127.0.0.1"});
   EXPECT_TRUE(a_.listener().AwaitConnects(kB, kControl, 1));
 }
