@@ -161,6 +161,16 @@ class Namespace:
     def apply(self, objects):
         self.shell("kubectl apply -f -", input=yaml.safe_dump_all(objects))
 
+    def create_certificates(self):
+        """Creates the secrets `warren-tls` and `warren-peer-tls` of the manual, with one self-signed certificate."""
+        key, certificate = (self.kubernetes.folder / f"{self.namespace}.{kind}" for kind in ("key", "crt"))
+        names = ",".join(f"DNS:{name}" for name in (f"warren.{self.namespace}.svc", "warren-0", "warren-1", "warren-2"))
+        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", 1,
+            "-subj", "/CN=warren", "-addext", f"subjectAltName={names}", "-keyout", key, "-out", certificate)
+        for secret in ("warren-tls", "warren-peer-tls"):
+            self.shell(f"kubectl create secret generic {secret} --from-file tls.key={key} --from-file tls.crt={certificate} "
+                       f"--from-file ca.crt={certificate}")
+
     def get(self, path, group="api/v1"):
         return self.kubernetes.read(f"/{group}/namespaces/{self.namespace}/{path}")
 

@@ -6,6 +6,7 @@ import sys
 import time
 import traceback
 
+import chart_tls
 import cluster
 import image
 import overlays
@@ -14,7 +15,7 @@ from kubernetes import Kubernetes
 from release import Release
 
 # Each of these has a namespace of its own. They mostly wait, so they run at the same time, after the steps of the chart.
-_APART = {step.__name__: step for step in (overlays.overlay_minimal, overlays.overlay_tls,
+_APART = {step.__name__: step for step in (overlays.overlay_minimal, overlays.overlay_tls, chart_tls.turn_tls_on,
                                            rabbitmq_files.rabbitmq_statefulset, rabbitmq_files.rabbitmq_operator)}
 STEPS = [*cluster.STEPS, *_APART]
 _REPOSITORY = "registry.example.com/warren"  # As in the manual.

@@ -5,7 +5,6 @@ import os
 import yaml
 
 from kubernetes import ROOT, Namespace
-from machine import run
 
 _HEADING = "Install Warren with kustomize"
 
@@ -43,18 +42,8 @@ def overlay_tls(kubernetes, watched):
     (folder / "kustomization.yaml").write_text(yaml.safe_dump({
         "resources": [os.path.relpath(ROOT / "deploy" / "kubernetes" / "overlays" / "tls", folder)],
         "patches": [{"target": {"kind": "StatefulSet"}, "patch": yaml.safe_dump(patch)}]}))
-    names = ",".join(f"DNS:{name}" for name in ("warren.tls.svc", "warren-0", "warren-1", "warren-2"))
-    run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", 1, "-subj",
-        "/CN=warren", "-addext", f"subjectAltName={names}", "-keyout", folder / "tls.key", "-out", folder / "tls.crt")
-    for secret in ("warren-tls", "warren-peer-tls"):
-        pods.shell(f"kubectl create secret generic {secret} --from-file {folder}/tls.key --from-file {folder}/tls.crt "
-                   f"--from-file ca.crt={folder}/tls.crt")
+    pods.create_certificates()
     pods.apply([_prometheus_kind("ServiceMonitor"), _prometheus_kind("PrometheusRule")])
     pods.shell("kubectl wait --for condition=Established crd --all --timeout 2m")
     pods.follow(_HEADING, {"deploy/kubernetes/overlays/minimal": str(folder)})
     _check(pods, 3)
-    # The chart with the same secrets: its hooks need the certificates.
-    values = ("auth.tls.enabled=true,auth.tls.only=true,auth.tls.existingSecret=warren-tls,replicaCount=1,"
-              "resources.requests.cpu=100m,fullnameOverride=other")
-    pods.shell(f"helm install other deploy/helm/warren --set {values} --wait && "
-               "helm upgrade other deploy/helm/warren --reuse-values && helm test other")

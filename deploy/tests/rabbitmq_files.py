@@ -56,7 +56,7 @@ def _objects(file):
     text = (_FILES / file).read_text().replace("rabbitmq:4-management", "warren:0.1.0")
     found = Manifests([each for each in yaml.safe_load_all(text) if each])
     for probe in found.node.keys() & {"startupProbe", "readinessProbe"}:
-        found.node[probe].update(initialDelaySeconds=0, periodSeconds=3)
+        found.node[probe].update(initialDelaySeconds=0, periodSeconds=5)
     return [*found.objects, {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "clients"},
                              "spec": {"selector": found.set["selector"]["matchLabels"], "ports": [{"port": 5672}]}}]
 

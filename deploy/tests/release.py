@@ -11,10 +11,10 @@ UPGRADE = "helm upgrade warren deploy/helm/warren --reuse-values"
 
 
 class Release(Namespace):
-    """The release `warren` in the namespace `default`, as in the manual."""
+    """The release `warren`, as in the manual."""
 
-    def __init__(self, kubernetes):
-        super().__init__(kubernetes, "default", "warren")
+    def __init__(self, kubernetes, namespace="default"):
+        super().__init__(kubernetes, namespace, "warren")
         self.load = None
 
     def secrets(self):

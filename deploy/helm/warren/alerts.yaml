@@ -91,7 +91,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} quorum queues have fewer replicas than they should"
+          summary: "{{ $value }} quorum queues have replicas that are missing or make no progress"
       - alert: WarrenQueuesQuarantined
         expr: rabbitmq_warren_groups_quarantined > 0
         labels: {severity: critical}
@@ -103,3 +103,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} refuses messages, because its disk is nearly full or too slow"
+      - alert: WarrenNodesAnswerLate
+        expr: rabbitmq_warren_timeout_factor > min_over_time(rabbitmq_warren_timeout_factor[1d])
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has raised its timeout factor to {{ $value }}, so failovers take longer"
