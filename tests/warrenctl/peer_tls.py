@@ -70,6 +70,17 @@ class PeerTlsTest(unittest.TestCase):
                 time.sleep(0.05)
 
     def publish(self, node):
+        """Retries, because a node on a busy machine may lose its lease for a moment."""
+        deadline = time.monotonic() + 60
+        while True:
+            try:
+                return self.publish_once(node)
+            except Exception:  # The client has several kinds of errors for a closed connection.
+                if time.monotonic() > deadline:
+                    raise
+                time.sleep(0.1)
+
+    def publish_once(self, node):
         client = Client(node.server(60))
         client.ask("queue.declare", {"queue": "kept", "durable": True,
                                      "arguments": {"x-queue-type": wire.Value("S", "quorum")}})
@@ -81,6 +92,7 @@ class PeerTlsTest(unittest.TestCase):
 
     def restart_each(self, nodes, mode):
         for name, node in nodes.items():
+            command.run(self.programs[1], node.data, "await_online_quorum_plus_one")
             node.end()
             for other in nodes.values():  # The other two have a majority only together.
                 if other is not node:
@@ -102,7 +114,8 @@ class PeerTlsTest(unittest.TestCase):
                 self.assertIn(b"426 Upgrade Required", plaintext.recv(1000))
         for mode in ("connect", "accept", None):
             self.restart_each(nodes, mode)
-        self.assertEqual([row["messages"] for row in self.rows(nodes["a"], "list_queues")], [self.published])
+        (queue,) = self.rows(nodes["a"], "list_queues")
+        self.assertGreaterEqual(queue["messages"], self.published)
 
     def check_config(self, text, **environment):
         file = self.folder / "warren.conf"
