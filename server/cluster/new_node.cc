@@ -127,7 +127,8 @@ void NewNode::Join(const cluster::SeedCall& call) {
 
 Formation NewNode::Conclude() {
   if (admitted_.has_value()) return JoinedBy(*admitted_, self_);
-  if (expected_ == 0) {
+  // A list that names only this node proves as little as no list.
+  if (expected_ <= 1 || expected_ < config_.cluster.target_nodes) {
     platform_.log.Warning(
         "cluster.size_unknown",
         {{"hint",
