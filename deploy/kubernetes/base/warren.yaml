@@ -246,10 +246,10 @@ spec:
               cpu: "1"
               memory: 1Gi
           env:
-            - name: POD_NAMESPACE
-              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: WARREN_NODE_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             # The pod's own service. The first search domain completes the name, so one DNS lookup is enough.
             - name: WARREN_WARREN__CLUSTER__ADDRESS
               value: $(WARREN_NODE_NAME):25672

@@ -22,11 +22,10 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end -}}
 
+{{- /* Must follow WARREN_NODE_NAME. */ -}}
 {{- define "warren.environment" -}}
 - name: POD_NAMESPACE
   valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-- name: WARREN_NODE_NAME
-  valueFrom: {fieldRef: {fieldPath: metadata.name}}
 # The pod's own service. The first search domain completes the name, so one DNS lookup is enough.
 - name: WARREN_WARREN__CLUSTER__ADDRESS
   value: $(WARREN_NODE_NAME):25672

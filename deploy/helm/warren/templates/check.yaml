@@ -27,13 +27,15 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   restartPolicy: Never
-  hostname: {{ include "warren.fullname" . }}-0  # A name that the certificate for nodes must contain.
   {{- include "warren.podSettings" . | nindent 2 }}
   containers:
     - name: check
       {{- include "warren.hookContainer" . | nindent 6 }}
       command: [warrend, --check-config, /etc/warren/conf.d/10-kubernetes.conf]
-      env: {{- include "warren.environment" . | nindent 8 }}
+      env:
+        # A name that the certificate for nodes must contain.
+        - {name: WARREN_NODE_NAME, value: {{ include "warren.fullname" . }}-0}
+        {{- include "warren.environment" . | nindent 8 }}
       volumeMounts: {{- include "warren.mounts" . | nindent 8 }}
   volumes:
     - {name: config, configMap: {name: {{ $name }}}}

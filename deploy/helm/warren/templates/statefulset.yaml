@@ -73,6 +73,8 @@ spec:
           securityContext: {{- toYaml .Values.containerSecurityContext | nindent 12 }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           env:
+            - name: WARREN_NODE_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
             {{- include "warren.environment" . | nindent 12 }}
             - name: WARREN_CLUSTER_FORMATION__TARGET_CLUSTER_SIZE_HINT
               valueFrom: {configMapKeyRef: {name: {{ $name }}-size, key: nodes}}
