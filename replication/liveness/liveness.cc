@@ -17,6 +17,19 @@ constexpr int kBeatsBeforeRoute = 4;
 // Each measurement moves the average round trip by this part of the difference.
 constexpr int kRoundTripPart = 8;
 
+// Heartbeats are most of the work of a starved cluster, so they become rarer as the factor grows.
+// An acknowledgement can take two intervals. These must be less than a quarter of the lease, or
+// TimeoutFactor would never lower the factor again.
+absl::Duration BeatIntervalAt(const LivenessConfig& config, uint32_t factor) {
+  return config.beat_interval * std::max(1u, factor / 2);
+}
+
+// A peer that uses a smaller factor needs its acknowledgements sooner.
+absl::Duration BeatIntervalFor(const Peer& peer, const LivenessConfig& config, uint32_t factor) {
+  if (factor == 1) return config.beat_interval;
+  return BeatIntervalAt(config, std::min(factor, peer.row.ToRow({}, peer.heard_at).timeout_factor));
+}
+
 std::vector<NodeId> SortedOnce(std::vector<NodeId> nodes) {
   std::sort(nodes.begin(), nodes.end());
   nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
@@ -80,7 +93,7 @@ std::vector<std::pair<NodeId, Heartbeat>> Liveness::TakeBeats(
       beat.wanted_factor = std::min(wanted_factor_.value(), beat.timeout_factor);
     }
     // Not relative to the previous heartbeat: after a pause one heartbeat is sufficient.
-    peer.next_beat_at = now_ + config_.beat_interval;
+    peer.next_beat_at = now_ + BeatIntervalFor(peer, config_, connectivity_.timeout_factor);
     beat.number = peer.sent.Send(now_, Lease());
     beat.echo_number = peer.heard_number;
     beat.echo_incarnation = peer.incarnation;
@@ -293,7 +306,8 @@ uint32_t Liveness::ChooseFactor() {
 absl::Duration Liveness::EstimateRoundTrip() const {
   absl::Duration longest;
   for (const auto& [node, peer] : peers_) {
-    if (peer.reached) longest = std::max(longest, peer.round_trip - config_.beat_interval);
+    const absl::Duration interval = BeatIntervalFor(peer, config_, connectivity_.timeout_factor);
+    if (peer.reached) longest = std::max(longest, peer.round_trip - interval);
   }
   const absl::Duration reported = connectivity_.round_trip;
   const absl::Duration least = config_.beat_interval / 2;
@@ -305,7 +319,8 @@ std::vector<Route> Liveness::ChooseRoutes() const {
   std::vector<Route> routes;
   if (!lease_) return routes;
   const absl::Duration settled =
-      config_.beat_interval * kBeatsBeforeRoute + connectivity_.round_trip;
+      BeatIntervalAt(config_, connectivity_.timeout_factor) * kBeatsBeforeRoute +
+      connectivity_.round_trip;
   for (const auto& [to, target] : peers_) {
     if (target.reached || now_ - target.reached_changed_at < settled) continue;
     const auto old = std::ranges::find(connectivity_.routes, to, &Route::to);

@@ -43,6 +43,7 @@ class LivenessNetworkTest : public ::testing::Test {
     for (const auto& [to, beat] : Node(id).TakeBeats(now_, {})) {
       if (cuts_.contains({id, to.value()}) || paused_.contains(to.value())) continue;
       Node(to.value()).OnBeat(beat, now_);
+      ++beats_;
     }
   }
   void PauseRepeatedly(const std::set<uint64_t>& nodes) {
@@ -58,6 +59,7 @@ class LivenessNetworkTest : public ::testing::Test {
   std::deque<Liveness> nodes_;
   std::set<std::pair<uint64_t, uint64_t>> cuts_;
   std::set<uint64_t> paused_;
+  uint64_t beats_ = 0;
 };
 
 TEST_F(LivenessNetworkTest, AllNodesUseTheLargestFactor) {
@@ -65,13 +67,22 @@ TEST_F(LivenessNetworkTest, AllNodesUseTheLargestFactor) {
   EXPECT_EQ(Node(3).connectivity().timeout_factor, 4u);
   Cut(1, 3);
   Cut(2, 3);
-  Run(absl::Seconds(3));
+  Run(absl::Milliseconds(2700));
   EXPECT_TRUE(Node(3).HoldsLease(now_));
-  Run(absl::Milliseconds(500));
+  Run(absl::Milliseconds(800));
   EXPECT_FALSE(Node(3).HoldsLease(now_));
   EXPECT_TRUE(Node(2).Trusts(NodeId(3))) << "the lease ends first";
   Run(absl::Milliseconds(600));
   EXPECT_FALSE(Node(2).Trusts(NodeId(3)));
+}
+
+TEST_F(LivenessNetworkTest, LargeFactorMakesHeartbeatsRarer) {
+  Start(2, 8);
+  beats_ = 0;
+  Run(absl::Seconds(4));
+  EXPECT_EQ(beats_, 2 * 10u);  // Every 400 ms.
+  EXPECT_TRUE(Node(2).HoldsLease(now_));
+  EXPECT_EQ(Node(2).connectivity().round_trip, absl::ZeroDuration());
 }
 
 TEST_F(LivenessNetworkTest, PausesOfOneNodeDoNotRaiseTheFactor) {
