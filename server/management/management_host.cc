@@ -15,8 +15,6 @@
 namespace warren::server {
 namespace {
 
-// Users wait for the page, so later answers are useless.
-constexpr absl::Duration kPeerPatience = absl::Seconds(5);
 constexpr char kReportMethod[] = "/warren.admin.v1.ReportAdmin/Report";
 
 absl::Status ToAbsl(const grpc::Status& status) {
@@ -68,14 +66,29 @@ management::ProcessFacts ManagementHost::Process() const {
           .sockets_used = platform_.broker->connections()};
 }
 
+std::vector<PeerAdminClients::Answer> ManagementHost::AskForReports(
+    const std::string& request) const {
+  absl::Duration limit;
+  {
+    const absl::MutexLock lock(&mutex_);
+    limit = absl::FromChrono(report_timeout_.limit());
+  }
+  const base::MonotonicTime asked_at = platform_.clock->Now();
+  std::vector<PeerAdminClients::Answer> answers =
+      peer_admins_.AskAll(kReportMethod, request, limit);
+  // A call that has timed out counts with the limit, which makes the next one longer.
+  const absl::MutexLock lock(&mutex_);
+  report_timeout_.OnSuccess(absl::ToChronoNanoseconds(platform_.clock->Now() - asked_at));
+  return answers;
+}
+
 std::vector<management::Host::Answer> ManagementHost::AskOthers(const std::string& question) const {
   api::ReportRequest request;
   request.set_question(question);
   const broker::MemberList nodes(platform_.broker->node().identity().node, facts_.name,
                                  platform_.broker->ListMembers());
   std::vector<Answer> answers;
-  for (const PeerAdminClients::Answer& answer :
-       peer_admins_.AskAll(kReportMethod, request.SerializeAsString(), kPeerPatience)) {
+  for (const PeerAdminClients::Answer& answer : AskForReports(request.SerializeAsString())) {
     Answer& given = answers.emplace_back();
     given.node = nodes.NameOf(answer.from.node);
     if (!answer.status.ok()) continue;

@@ -3,12 +3,17 @@
 
 #include <grpcpp/channel.h>
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+
 #include "base/clock.h"
+#include "base/growing_timeout.h"
 #include "management/host.h"
 #include "server/admin/admin_context.h"
 #include "server/admin/plugin_switches.h"
@@ -61,10 +66,16 @@ class ManagementHost final : public management::Host {
                               const QueuePatterns& patterns) const override;
 
  private:
+  std::vector<PeerAdminClients::Answer> AskForReports(const std::string& request) const;
+
   const Platform platform_;
   const management::NodeFacts facts_;
   const base::MonotonicTime began_;
   const PeerAdminClients peer_admins_;
+  mutable absl::Mutex mutex_;
+  // Users wait for the page. The maximum leaves time to answer them before their request fails.
+  mutable base::GrowingTimeout report_timeout_ ABSL_GUARDED_BY(mutex_){std::chrono::seconds(5),
+                                                                       std::chrono::seconds(40)};
 };
 
 }  // namespace warren::server
