@@ -7,13 +7,15 @@ import formation_cases
 import healing_cases
 import hostile_cases
 import recovery_cases
+import slow_cases
 
 
 def _of(module):
     return {name: play for name, play in vars(module).items() if getattr(play, "is_case", False)}
 
 
-_MODULES = (cases, formation_cases, healing_cases, recovery_cases, catch_up_cases, clock_cases, hostile_cases)
+_MODULES = (cases, formation_cases, healing_cases, recovery_cases, catch_up_cases, slow_cases, clock_cases,
+            hostile_cases)
 ALL = {name: play for module in _MODULES for name, play in _of(module).items()}
 
 SUITES = {

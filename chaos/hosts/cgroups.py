@@ -78,6 +78,11 @@ class Cgroup:
             self._write("cpu.cfs_period_us", _PERIOD)
             self._write("cpu.cfs_quota_us", quota or -1)
 
+    def prefer(self):
+        """Gives the group CPU time before other processes. So a limit inside it is also what the nodes really get on
+        a busy machine."""
+        self._write(*(("cpu.weight", 10_000) if self._version == 2 else ("cpu.shares", 102_400)))
+
     def limit_requests(self, device, per_second):
         """Limits the reads of a block device, and its writes, to this many each. None: no limit."""
         name = f"{os.major(device)}:{os.minor(device)}"

@@ -7,17 +7,19 @@ import threading
 import usage
 from record import THIS_MACHINE
 
-_STATE_INTERVAL, _RESOURCES_INTERVAL, _PROGRESS_INTERVAL = 0.1, 5, 60
+_STATE_INTERVAL, _SLOW_STATE_INTERVAL, _RESOURCES_INTERVAL, _PROGRESS_INTERVAL = 0.1, 0.5, 5, 60
 
 
 class Monitor:
-    """Calls on_progress(record) once a minute."""
+    """Calls on_progress(record) once a minute. In a slow world, states are read less often, because the health checks
+    would take much of the nodes' CPU time."""
 
-    def __init__(self, nodes, record, on_progress):
+    def __init__(self, nodes, record, on_progress, is_slow=False):
         self._record, self._stops = record, threading.Event()
         self._threads = []
         for node in nodes:
-            self._repeat(_STATE_INTERVAL, functools.partial(self._read_state, node))
+            self._repeat(_SLOW_STATE_INTERVAL if is_slow else _STATE_INTERVAL,
+                         functools.partial(self._read_state, node))
             self._repeat(_RESOURCES_INTERVAL, functools.partial(self._measure, node.name, node.resources))
         self._repeat(_RESOURCES_INTERVAL, functools.partial(self._measure, THIS_MACHINE, usage.measure_machine))
         self._repeat(_PROGRESS_INTERVAL, functools.partial(on_progress, record), first_after=_PROGRESS_INTERVAL)

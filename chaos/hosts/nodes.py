@@ -1,5 +1,6 @@
 """Nodes of warrend, each on a separate host."""
 
+import concurrent.futures
 import contextlib
 import dataclasses
 import http.client
@@ -26,6 +27,7 @@ from player import Server
 _USER, _PASSWORD = "chaos", "chaos-password"
 _FILLER = "filler"  # A file that occupies the rest of a disk.
 _DEVICE_SIZE = "8g"  # Of a block device, unless Machine.disk is set.
+_COMMANDS_AT_ONCE = 5
 _ERROR_EXIT = 1  # The exit code of a node that has logged an error and stopped.
 
 
@@ -40,6 +42,7 @@ class Machine:
     limited_cpu: bool = False  # A control group in Node.cgroups["cpu"].
     limited_disk: bool = False  # A block device and a control group for Node.limited_disk().
     names: bool = False  # The nodes know each other by DNS names.
+    is_slow: bool = False  # Conditions can delay the answers of a healthy node by seconds.
     tls: bool = False  # Each node has a certificate for its connections to the others.
 
     @property
@@ -259,7 +262,7 @@ class Node(Member):
 
     def serves(self):
         """Returns whether the node is ready for clients, according to its health check."""
-        return self._has_health("/health/ready", 5 if self.cgroups else 0.3)  # A limited node answers late.
+        return self._has_health("/health/ready", 5 if self._machine.is_slow else 0.3)
 
     def is_live(self):
         """Requests the liveness check up to three times, like Kubernetes."""
@@ -346,13 +349,22 @@ class Cluster(Group):
         hosts = range(first, first + count)
         seeds = {f"cluster_formation.classic_config.nodes.{number}": f"{network.peer_address(host)}:25672"
                  for number, host in enumerate(hosts, 1)}
+        self._is_slow = machine.is_slow
         self.cgroups = {controller: Cgroup.create(controller) for controller in machine.controllers}
+        if machine.limited_cpu:
+            self.cgroups["cpu"].prefer()
         super().__init__([Node(folder, host, network, pathlib.Path(programs), {**seeds, **settings}, machine,
                                self.cgroups) for host in hosts], network)
 
     def is_redundant(self):
-        return all(self.nodes[0].ctl("list_critical_queues", "--member", node.name) == []
-                   for node in self.nodes)
+        answers = self._ask([("list_critical_queues", "--member", node.name) for node in self.nodes])
+        return all(rows == [] for rows in answers)
+
+    def _ask(self, commands):
+        """Runs commands of warrenctl on the first node, and returns their results. They run at the same time, because
+        each takes seconds in a slow network."""
+        with concurrent.futures.ThreadPoolExecutor(_COMMANDS_AT_ONCE) as pool:
+            return list(pool.map(lambda words: self.nodes[0].ctl(*words), commands))
 
     def forget(self, number, by):
         """Removes a node that is down from the cluster. Returns whether node `by` could do it."""
@@ -372,19 +384,20 @@ class Cluster(Group):
         return found
 
     def log_ends(self, queues):
-        first = self.nodes[0]
-        rows = {row["name"]: row for row in first.ctl("list_queues", "name", "type", "missing_members") or []}
-        for queue in queues:
+        listed, *statuses = self._ask([("list_queues", "name", "type", "missing_members"),
+                                       *(("quorum_status", queue) for queue in queues)])
+        rows = {row["name"]: row for row in listed or []}
+        for queue, members in zip(queues, statuses):
             if queue not in rows or rows[queue]["missing_members"]:
                 yield queue, None
             elif rows[queue]["type"] == "quorum":
                 ends = {member["Node Name"]: member["Last Log Index"] if member["Membership"] == "voter" else None
-                        for member in first.ctl("quorum_status", queue) or []}
+                        for member in members or []}
                 yield queue, ends if all(isinstance(end, int) for end in ends.values()) else None
 
     def leader(self, queue):
         for node in self.nodes:
-            rows = node.ctl("list_queues", "name", "leader", patience=2) if node.runs() else None
+            rows = node.ctl("list_queues", "name", "leader", patience=20 if self._is_slow else 2) if node.runs() else None
             for row in rows or []:
                 if row["name"] == queue:
                     names = [f"warren@{each.name}" for each in self.nodes]

@@ -14,11 +14,13 @@ class Recovery:
             return ", ".join(absent)
         if silent := [route for route in self._load.routes if not self._record.is_confirmed_since(route, self._since)]:
             return f"no confirm on {', '.join(silent)}"
-        for queue, ends in self._cluster.log_ends(self._load.queues):
-            if not ends:
-                return f"'{queue}' lacks a leader or a voting replica"
-            # The logs keep growing, so a replica that is a little behind never equals the leader.
-            target = self._targets.setdefault(queue, max(ends.values()))
-            if min(ends.values()) < target:
-                return f"not all replicas of '{queue}' have reached index {target}: {ends}"
+        if lagging := [lag for queue, ends in self._cluster.log_ends(self._load.queues) if (lag := self._lag(queue, ends))]:
+            return "; ".join(lagging)
         return None if self._cluster.is_redundant() else "some node is needed for a majority"
+
+    def _lag(self, queue, ends):
+        if not ends:
+            return f"'{queue}' lacks a leader or a voting replica"
+        # The logs keep growing, so a replica that is a little behind never equals the leader.
+        target = self._targets.setdefault(queue, max(ends.values()))
+        return f"not all replicas of '{queue}' have reached index {target}: {ends}" if min(ends.values()) < target else None

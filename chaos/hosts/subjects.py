@@ -51,7 +51,7 @@ def _warren(scenario, folder, network, hosts, programs):
 
 def _needs(scenario):
     """Returns the machine and the settings that the faults of a scenario need."""
-    machine, settings = {"tls": scenario.cluster.tls}, {}
+    machine, settings = {"tls": scenario.cluster.tls, "is_slow": bool(scenario.conditions)}, {}
     for fault in scenario.faults:
         machine.update(getattr(fault.module, "MACHINE", {}))
         settings.update(getattr(fault.module, "SETTINGS", {}))

@@ -75,7 +75,7 @@ class Trial:
                 _start(self.cluster, patience)
                 self.record = Record()
                 self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record)
-                monitor = Monitor(self.cluster.nodes, self.record, on_progress)
+                monitor = Monitor(self.cluster.nodes, self.record, on_progress, is_slow=bool(self.scenario.conditions))
                 monitor.start()
                 self._load.start()
                 stage.await_that(self._load.works, patience, "messages are confirmed")
@@ -201,7 +201,7 @@ def _start(cluster, patience):
     cluster.start()
     try:
         stage.await_that(lambda: all(node.serves() for node in cluster.nodes), patience, "all nodes serve clients",
-                         every=0.1)
+                         every=0.2)
     except Failed as failure:
         raise Failed(f"{failure}; {', '.join(f'{node.name} is {node.state()}' for node in cluster.nodes)}") from None
     if len(cluster) > 2:

@@ -3,7 +3,7 @@
 from faults._targets import NODES, TARGET, names, several
 from options import Amount, Duration, Flag
 
-MACHINE = {"limited_cpu": True}
+MACHINE = {"limited_cpu": True, "is_slow": True}
 IS_CONDITION = True
 
 OPTIONS = {

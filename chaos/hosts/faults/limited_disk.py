@@ -8,7 +8,7 @@ import contextlib
 from faults._targets import NODES, TARGET, names, several
 from options import Count, Duration
 
-MACHINE = {"limited_disk": True}
+MACHINE = {"limited_disk": True, "is_slow": True}
 IS_CONDITION = True
 
 OPTIONS = {
