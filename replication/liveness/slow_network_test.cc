@@ -85,6 +85,17 @@ TEST_F(LivenessNetworkTest, LargeFactorMakesHeartbeatsRarer) {
   EXPECT_EQ(Node(2).connectivity().round_trip, absl::ZeroDuration());
 }
 
+TEST_F(LivenessNetworkTest, LengthenedLeaseEndsWhenAStreamBreaks) {
+  Start(2, 8);
+  cuts_.insert({1, 2});
+  Node(1).OnStreamLost(NodeId(2), now_);
+  Node(2).OnStreamLost(NodeId(1), now_);
+  Run(absl::Seconds(1));
+  EXPECT_FALSE(Node(2).Trusts(NodeId(1)));
+  EXPECT_TRUE(Node(1).Trusts(NodeId(2)));
+  EXPECT_FALSE(Node(1).HoldsLease(now_));
+}
+
 TEST_F(LivenessNetworkTest, PausesOfOneNodeDoNotRaiseTheFactor) {
   Start(3);
   PauseRepeatedly({1});

@@ -260,10 +260,7 @@ void ModelCluster::CheckLeases() {
       const Heard& heard = voter.heard[i];
       // A restarted node does not know which factor it had promised (docs/decisions/0016).
       if (!heard.last.has_value() && holder.factor_max > voter.config.timeout_factor) continue;
-      // After a reset that only one side has recovered from, an earlier acknowledgement counts
-      // until its lease ends.
-      const bool silent =
-          LocalTime(voter) - heard.at >= voter.config.suspect_after * holder.factor_max;
+      const bool silent = LocalTime(voter) - heard.at >= voter.config.suspect_after;
       if (silent || !heard.reset) ++suspecting;
     }
     if (suspecting > nodes_.size() / 2) {
