@@ -115,13 +115,15 @@ bool Group::PreventsElections(const raft::ConfigChange& change) const {
 void Group::WatchMembers(base::MonotonicTime now) {
   if (!leading_ || now < watch_members_at_) return;
   watch_members_at_ = now + kWatchMembersEvery;
+  // Not the commit index: that stands still too if a majority is stalled.
+  const raft::Index last = core_->last().index;
   for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
     const raft::Index match = peer.progress.match;
-    if (peer.node == self() || match >= core_->commit() || !ports_->Trusts(peer.node)) {
+    if (peer.node == self() || match >= last || !ports_->Trusts(peer.node)) {
       stall_watch_.Forget(peer.node);
     } else if (stall_watch_.OnBehind(now, peer.node, match)) {
       Log().Warning("group.member_behind",
-                    {{"peer", peer.node.value()}, {"entries", core_->commit() - match}});
+                    {{"peer", peer.node.value()}, {"entries", last - match}});
     }
   }
 }

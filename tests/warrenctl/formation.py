@@ -16,7 +16,7 @@ from client import Client
 _QUORUM = {"x-queue-type": wire.Value("S", "quorum")}
 
 
-class FormationTest(unittest.TestCase):
+class WithThreeSeeds(unittest.TestCase):
     """Uses the nodes a, b and c, which are the seeds in this order."""
 
     programs = None  # Paths of warrend and warrenctl.
@@ -92,6 +92,8 @@ class FormationTest(unittest.TestCase):
     def messages(self, node):
         return {row["name"]: row["messages"] for row in self.rows(node, "list_queues")}
 
+
+class FormationTest(WithThreeSeeds):
     @staticmethod
     def wipe_first(nodes):
         """Kills all nodes, and starts the first one without its data."""
@@ -202,6 +204,12 @@ class FormationTest(unittest.TestCase):
             self.ctl(b, "ping")
             b.kill()
             b.start()
+
+    def test_a_list_of_one_seed_creates_a_cluster_with_a_warning(self):
+        self.addresses = {"a": self.addresses["a"]}
+        node = self.launch("a", **{"cluster_formation.target_cluster_size_hint": "3"})
+        self.await_log(node, "cluster.created")
+        self.assertIn("cluster.size_unknown", node.log())
 
     def test_without_a_list_a_node_creates_a_cluster_with_a_warning(self):
         node = self.stack.enter_context(servers.started_node(self.programs[0], {

@@ -25,6 +25,7 @@ from diagnostics import DiagnosticsTest
 from formation import FormationTest
 from membership import MembershipTest
 from peer_tls import PeerTlsTest
+from replicas import StalledReplicaTest
 import server as servers
 import wire
 from backup import BackupTest
@@ -402,9 +403,9 @@ def main():
     _binary = os.path.abspath(arguments.binary)
     cases = [NodeTest, UserTest, VhostTest, FederationTest, QueueTest, ConnectionTest, ClusterTest,
              ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, FormationTest, BackupTest,
-             PeerTlsTest, EveryCommandTest]
+             PeerTlsTest, StalledReplicaTest, EveryCommandTest]
     for case in (ClusterTest, ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, FormationTest,
-                 BackupTest, PeerTlsTest):
+                 BackupTest, PeerTlsTest, StalledReplicaTest):
         case.programs = (arguments.server, _binary)
     loader = unittest.TestLoader()
     suite = unittest.TestSuite()
