@@ -19,6 +19,44 @@ constexpr absl::Duration kTransferPatience = absl::Seconds(5);
 // For one entry of the catalog.
 constexpr absl::Duration kLetGoPatience = absl::Seconds(3);
 
+bool SeesDirectly(const replication::Matrix& matrix, NodeId observer, NodeId node) {
+  return std::any_of(matrix.begin(), matrix.end(), [&](const replication::MatrixRow& row) {
+    return row.observer == observer &&
+           std::any_of(row.sees.begin(), row.sees.end(),
+                       [node](const auto& peer) { return peer.node == node && peer.reachable; });
+  });
+}
+
+// Returns the voters that would store a message now, except those on the nodes `leaving`.
+// Requires: the group leads.
+std::vector<NodeId> WorkingVoters(const replication::Group& group, const Shard& shard,
+                                  const raft::NodeSet& leaving) {
+  const raft::Status status = group.core()->GetStatus();
+  std::vector<NodeId> working = {status.id};
+  for (const raft::PeerStatus& peer : status.peers) {
+    // The time of the last message is not relevant, because members of an idle group send none.
+    const bool follows = peer.progress.state == raft::ProgressState::kReplicate &&
+                         !peer.progress.amnesiac && !group.stalled().Contains(peer.node);
+    if (peer.node != status.id && follows && shard.Trusts(peer.node)) working.push_back(peer.node);
+  }
+  std::erase_if(working, [&](NodeId node) {
+    return leaving.Contains(node) || !status.membership.IsVoter(node);
+  });
+  return working;
+}
+
+// Returns whether one of the voters reaches a majority directly. A leaving node may be their relay.
+bool AreConnectedMajority(const std::vector<NodeId>& working, size_t voters,
+                          const replication::Matrix& matrix) {
+  return std::any_of(working.begin(), working.end(), [&](NodeId leader) {
+    const auto reached = std::count_if(working.begin(), working.end(), [&](NodeId node) {
+      return node == leader ||
+             (SeesDirectly(matrix, leader, node) && SeesDirectly(matrix, node, leader));
+    });
+    return static_cast<size_t>(reached) > voters / 2;
+  });
+}
+
 }  // namespace
 
 // Clients of this node continue to publish while other members take over, so queues that are led
@@ -55,9 +93,34 @@ std::vector<CriticalGroup> Broker::ListCritical(NodeId without) {
     critical.push_back(
         {.group = kCatalogGroup, .queue = nullptr, .why = CriticalGroup::Why::kNoMajority});
   }
-  for (ShardNo shard = 0; shard < shards(); ++shard) {
-    node_->Do(shard, [&](Shard&) { on(shard).AddTo(&critical, without); });
+  // A drained node has been told that it can stop.
+  raft::NodeSet leaving = {without};
+  for (const MemberView& member : ListMembers()) {
+    if (member.record.drained) leaving.Insert(member.record.node);
   }
+  const replication::Matrix matrix = node_->Reachability();
+  std::vector<replication::GroupId> led;
+  for (ShardNo no = 0; no < shards(); ++no) {
+    node_->Do(no, [&](Shard& shard) {
+      on(no).AddTo(&critical, without);
+      shard.ForEachGroup([&](const replication::Group& group) {
+        if (!group.leads()) return;
+        const raft::NodeSet& voters = group.core()->membership().voters;
+        if (!voters.Contains(without) || voters.size() == 1) return;
+        if (AreConnectedMajority(WorkingVoters(group, shard, leaving), voters.size(), matrix))
+          return;
+        led.push_back(group.group());
+      });
+    });
+  }
+  if (led.empty()) return critical;
+  LookAtCatalog([&](const cluster::Catalog& catalog) {
+    for (const replication::GroupId group : led) {
+      const QueuePointer* const queue = catalog.state().FindQueue(group);
+      if (queue == nullptr && group != kCatalogGroup) continue;  // The queue was deleted.
+      critical.push_back({.group = group, .queue = queue == nullptr ? nullptr : *queue});
+    }
+  });
   return critical;
 }
 

@@ -1,7 +1,6 @@
 // Adds the groups, queues and counters of a shard to the reports of its node.
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "broker/catalog/queue_types.h"
@@ -36,37 +35,16 @@ LogPositions PositionsOf(const replication::Group& group) {
           .commit_time = group.leads() ? group.commit_time() : absl::ZeroDuration()};
 }
 
-// Requires: the group leads.
-bool KeepsMajority(const replication::Group& group, const replication::Shard& shard,
-                   replication::NodeId without) {
-  const raft::Status status = group.core()->GetStatus();
-  size_t left = without == status.id ? 0 : 1;
-  for (const raft::PeerStatus& peer : status.peers) {
-    // The time of the last message is not relevant, because members of an idle group send none.
-    const bool follows = peer.progress.state == raft::ProgressState::kReplicate &&
-                         !peer.progress.amnesiac && shard.Trusts(peer.node);
-    const bool counts = peer.node != status.id && peer.node != without &&
-                        status.membership.IsVoter(peer.node) && follows;
-    if (counts) ++left;
-  }
-  return left > status.membership.voters.size() / 2;
-}
-
-// Returns nullopt if the group does not need the node, or if another node leads the group and so
-// knows better.
-std::optional<CriticalGroup::Why> WhyCritical(const replication::Group& group,
-                                              const replication::Shard& shard,
-                                              replication::NodeId without) {
-  if (!group.IsRunning()) return std::nullopt;
+// Returns whether the node is a voter of a group whose leader cannot be asked about it.
+bool LacksLeaderFor(const replication::Group& group, const replication::Shard& shard,
+                    replication::NodeId without) {
+  if (!group.IsRunning() || group.leads()) return false;
   const raft::Membership& members = group.core()->membership();
-  if (!members.IsVoter(without) || members.voters.size() == 1) return std::nullopt;
-  if (group.leads()) {
-    if (KeepsMajority(group, shard, without)) return std::nullopt;
-    return CriticalGroup::Why::kLosesMajority;
-  }
+  if (!members.IsVoter(without) || members.voters.size() == 1) return false;
   const replication::NodeId leader = group.leader();
-  if (!leader.IsNone() && leader != shard.self() && shard.Trusts(leader)) return std::nullopt;
-  return CriticalGroup::Why::kNoLeader;
+  if (leader.IsNone() || leader == shard.self()) return true;
+  // The node that wants to stop asks only the nodes that it reaches directly.
+  return without == shard.self() ? !shard.Hears(leader) : !shard.Trusts(leader);
 }
 
 }  // namespace
@@ -117,18 +95,19 @@ void ShardBroker::AddTo(Latencies* latencies) const {
   latencies->replicate.Merge(shard_->append_times());
 }
 
+// Adds the groups without a leader. Broker::ListCritical() judges those that this node leads.
 void ShardBroker::AddTo(std::vector<CriticalGroup>* rows, replication::NodeId without) const {
   shard_->ForEachGroup([&](const replication::Group& group) {
-    const std::optional<CriticalGroup::Why> why = WhyCritical(group, *shard_, without);
-    if (!why) return;
+    if (!LacksLeaderFor(group, *shard_, without)) return;
     std::shared_ptr<const cluster::Queue> queue = FindQueue(group.group());
     if (group.group() != kCatalogGroup) {
       if (queue == nullptr) return;  // The queue was deleted.
       // A replica that was removed from its group hears from no leader until it is deleted.
       const bool is_member = std::ranges::count(queue->members, shard_->self()) > 0;
-      if (*why == CriticalGroup::Why::kNoLeader && !is_member && without != shard_->self()) return;
+      if (!is_member && without != shard_->self()) return;
     }
-    rows->push_back({.group = group.group(), .queue = std::move(queue), .why = *why});
+    rows->push_back(
+        {.group = group.group(), .queue = std::move(queue), .why = CriticalGroup::Why::kNoLeader});
   });
 }
 

@@ -68,6 +68,7 @@ TEST(CliColumnsTest, ClientDefinedNamesAreBytes) {
     const bool has_address_as_name = row.name() == "Connection" || row.name() == "Channel";
     for (const std::string name : {"vhost", "name", "new_name", "queue", "user", "result", "why"}) {
       const FieldDescriptor* const field = row.FindFieldByName(name);
+      if (row.name() == "CriticalQueue" && name == "why") continue;  // One of a few fixed texts.
       if (field == nullptr || (has_address_as_name && name == "name")) continue;
       EXPECT_EQ(field->type(), FieldDescriptor::TYPE_BYTES) << field->full_name();
       ++seen;

@@ -1,7 +1,9 @@
 """Tests of recovery after a majority of the nodes was lost permanently."""
 
+import concurrent.futures
 import contextlib
 
+from nodes import Machine
 from stage import Failed, case
 from witness import TROUBLE
 from wire import Value
@@ -203,3 +205,52 @@ def a_replaced_node_gets_its_classic_queues_back(stage):
         raise Failed("the queue has lost its binding")
     if len(first.events("queue.recreated")) != 1:
         raise Failed("n0 has not logged the queue once")
+
+
+def _needed_for(node):
+    return {row["type"] for row in node.ctl("list_critical_queues") or []}
+
+
+@case(nodes=3)
+def only_one_of_two_nodes_may_stop(stage):
+    """Two nodes ask to stop at the same time, and the third one stays. Only one of them is released."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        hooks = {pool.submit(node.ctl, "prepare_to_stop", patience=90): node for node in stage.cluster.nodes[1:]}
+        done, waiting = concurrent.futures.wait(hooks, return_when=concurrent.futures.FIRST_COMPLETED)
+        if len(done) != 1 or done.pop().result() is None:
+            raise Failed("not exactly one node was released")
+        second = waiting.pop()
+        before = len(hooks[second].events("node.waits_to_stop"))
+        stage.await_that(lambda: second.done() or len(hooks[second].events("node.waits_to_stop")) > before + 2, 60,
+                         "the second node is refused three times")
+        if second.done():
+            raise Failed("both nodes were released")
+        hooks[second].ctl("stop_waiting")
+    for node in hooks.values():
+        node.ctl("revive")
+
+
+@case(nodes=3)
+def a_relay_is_needed(stage):
+    """Two nodes reach each other only through the third one, so it may not stop."""
+    stage.cluster.cut([0], [1])
+    stage.await_that(lambda: stage.cluster[0].events("peer.suspected") or stage.cluster[0].events("peer.relayed"), 20,
+                     "n0 notices the cut")
+    stage.await_that(lambda: all("catalog" in _needed_for(stage.cluster[2]) for _ in range(20)), 30, "n2 is needed")
+    if stage.cluster[2].ctl("prepare_to_stop", patience=5) is not None:
+        raise Failed("the relay was released")
+
+
+@case(nodes=3, machine=Machine(faulty_disk=True))
+def a_hung_replica_protects_nothing(stage):
+    """The disk of one node hangs while the node still answers. The other members of its queue may not stop."""
+    first, hung = stage.cluster[0], stage.cluster[2]
+    _fill(first, "kept", **{"x-queue-type": Value("S", "quorum")})
+    stage.await_votes()
+    hung.set_disk(delay=20)
+    _fill(first, "kept", **{"x-queue-type": Value("S", "quorum")})
+    stage.await_that(lambda: first.events("group.member_behind"), 30, "n0 notices the hung replica")
+    needed_for = _needed_for(stage.cluster[1])
+    hung.set_disk()
+    if "quorum" not in needed_for:
+        raise Failed("n1 may stop, although the queue would confirm nothing without it")

@@ -86,10 +86,23 @@ absl::StatusOr<admin::v1::StopAdvice> AwaitAdvice(Call& call) {
 }
 
 absl::Status PrepareToStop(Call& call) {
-  WARREN_ASSIGN_OR_RETURN(const admin::v1::StopAdvice advice, AwaitAdvice(call));
-  if (!advice.is_shutdown()) {
+  while (true) {
+    WARREN_ASSIGN_OR_RETURN(const admin::v1::StopAdvice advice, AwaitAdvice(call));
+    if (advice.is_shutdown()) break;
     admin::v1::Done done;
-    WARREN_RETURN_IF_ERROR(call.node().Ask(&Nodes::Drain, admin::v1::DrainRequest(), &done));
+    const absl::Status drained = call.node().Ask(&Nodes::Drain, admin::v1::DrainRequest(), &done);
+    if (drained.ok()) break;
+    // Another node may have failed or been drained since the advice. An error would end the hook,
+    // and Kubernetes would stop the node.
+    bool is_needed = false;
+    const absl::Status listed =
+        call.node().Read(&Nodes::ListCriticalQueues, admin::v1::ListCriticalQueuesRequest(),
+                         [&is_needed](const admin::v1::CriticalQueue&) { is_needed = true; });
+    if (!listed.ok() || !is_needed) return drained;
+    const absl::Status revived = call.node().Ask(&Nodes::Revive, admin::v1::ReviveRequest(), &done);
+    if (!revived.ok()) {
+      call.output().Warn(absl::StrCat("the node waits in maintenance mode: ", revived.message()));
+    }
   }
   call.SayDone(admin::v1::Done());
   return absl::OkStatus();

@@ -316,7 +316,9 @@ class NodeAdmin final : public api::NodeAdmin::Service {
 
   cluster::NodeId Self() const { return admin_.broker().node().identity().node; }
 
-  // Returns the state of all other nodes. Adds a row to `critical` for each silent node.
+  // Returns the state of all other nodes. Adds a row to `critical` for each node that is silent or
+  // stops first. Of two nodes that want to stop, the one with the lower id stops first; otherwise
+  // each would count on the other.
   std::vector<StopAdvisor::OtherNode> OtherNodes(std::vector<api::CriticalQueue>* critical) const {
     using State = StopAdvisor::OtherNode::State;
     std::map<cluster::NodeId, State> answered;
@@ -333,6 +335,10 @@ class NodeAdmin final : public api::NodeAdmin::Service {
       State state = node.record.drained ? State::kDrainedAndDown : State::kDown;
       if (const auto found = answered.find(node.record.node); found != answered.end()) {
         state = found->second;
+        if (state == State::kWantsToStop && node.record.node < Self() && !node.record.drained) {
+          critical->push_back(SilentNodeRow(node.name));
+          critical->back().set_why("stops first");
+        }
       } else if (node.is_up) {
         state = State::kSilent;
         critical->push_back(SilentNodeRow(node.name));

@@ -144,6 +144,8 @@ class ClusterTest(unittest.TestCase):
         self.ctl("a", "await_online_synchronized_mirror")
         self.ctl("c", "drain")
         self.addCleanup(self.ctl, "c", "revive")
+        self.assertIn("would lose its majority", self.ctl("a", "prepare_to_stop", "--timeout", "3", code=75))
+        self.ctl("c", "revive")
         self.ctl("a", "prepare_to_stop")
         self.addCleanup(self.ctl, "a", "revive")
         self.assertIn("maintenance", self.ctl("a", "check_running", code=69))
