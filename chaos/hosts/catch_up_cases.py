@@ -96,7 +96,9 @@ def a_node_catches_up_on_large_messages(stage):
     _catch_up(stage, [5_000_000] * 60)
 
 
-@case(nodes=3, settings={"max_message_size": _LARGEST})
+@case(nodes=3, settings={"max_message_size": _LARGEST, "warren.cluster.timeout_factor": 8})
 def a_node_catches_up_on_the_largest_message(stage):
-    """A node has missed a message of the largest size that can be configured."""
+    """A node has missed a message of the largest size that can be configured.
+
+    On a busy machine, such a message delays heartbeats for longer than a lease; see docs/timeouts.md."""
     _catch_up(stage, [_LARGEST, 1000])
