@@ -103,8 +103,7 @@ void ShardBroker::AddTo(std::vector<CriticalGroup>* rows, replication::NodeId wi
     if (group.group() != kCatalogGroup) {
       if (queue == nullptr) return;  // The queue was deleted.
       // A replica that was removed from its group hears from no leader until it is deleted.
-      const bool is_member = std::ranges::count(queue->members, shard_->self()) > 0;
-      if (!is_member && without != shard_->self()) return;
+      if (std::ranges::count(queue->members, shard_->self()) == 0) return;
     }
     rows->push_back(
         {.group = group.group(), .queue = std::move(queue), .why = CriticalGroup::Why::kNoLeader});

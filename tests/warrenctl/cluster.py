@@ -152,9 +152,13 @@ class ClusterTest(unittest.TestCase):
 
     def test_an_evacuated_node_has_no_queues(self):
         self.declare("b", "moves", **{"x-quorum-initial-group-size": wire.Value("I", 1)})
+        self.declare("a", "shrinks")
         self.ctl("b", "evacuate")
         self.addCleanup(self.ctl, "b", "revive")
         self.assertNotIn("warren@b", self.members("moves"))
+        # Its removed replicas hear from no leader, but must not keep it from stopping.
+        self.assertNotIn("warren@b", self.members("shrinks"))
+        self.ctl("b", "await_online_quorum_plus_one", "--timeout", "30")
         members = self.rows("a", "cluster_status")["members"]
         self.assertEqual([each["in_maintenance"] for each in members], [False, True, False])
 
