@@ -147,8 +147,8 @@ void Liveness::OnStreamLost(NodeId node, MonotonicTime now) {
   if (peer == nullptr) return;
   peer->suspicion.LoseStream(now_);
   peer->sent.ForgetUnacknowledged();
-  // The peer suspects this node soon after a break, whatever the factor. If only its own stream
-  // opens again, this node still hears it, and must not rely on a lengthened lease.
+  // If it cannot connect again, the peer suspects this node soon, whatever the factor. So this node
+  // must not rely on a lengthened lease, even if it still hears the peer.
   if (peer->sent.acknowledged_until() > now_ + config_.lease) peer->sent.ForgetAcknowledgements();
   // The peer may have seen the same, and suspects this node unless it receives a heartbeat.
   peer->next_beat_at = now_;

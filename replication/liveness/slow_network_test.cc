@@ -90,10 +90,20 @@ TEST_F(LivenessNetworkTest, LengthenedLeaseEndsWhenAStreamBreaks) {
   cuts_.insert({1, 2});
   Node(1).OnStreamLost(NodeId(2), now_);
   Node(2).OnStreamLost(NodeId(1), now_);
+  Node(2).OnUnreachable(NodeId(1), now_);
   Run(absl::Seconds(1));
   EXPECT_FALSE(Node(2).Trusts(NodeId(1)));
   EXPECT_TRUE(Node(1).Trusts(NodeId(2)));
   EXPECT_FALSE(Node(1).HoldsLease(now_));
+}
+
+TEST_F(LivenessNetworkTest, BreakThatOnlyThePeerSeesDoesNotOvertakeALengthenedLease) {
+  Start(2, 8);
+  Cut(1, 2);
+  Node(2).OnStreamLost(NodeId(1), now_);
+  Run(absl::Seconds(5));
+  EXPECT_TRUE(Node(1).HoldsLease(now_));
+  EXPECT_TRUE(Node(2).Trusts(NodeId(1)));
 }
 
 TEST_F(LivenessNetworkTest, PausesOfOneNodeDoNotRaiseTheFactor) {

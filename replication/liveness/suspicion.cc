@@ -36,6 +36,10 @@ bool Suspicion::Judge(MonotonicTime now, const LivenessConfig& config) {
 
 MonotonicTime Suspicion::Deadline(const LivenessConfig& config) const {
   if (lost_at_.has_value()) {
+    // With a timeout factor, a break alone is no evidence: a new stream takes long, and the peer
+    // may not see the break before its lengthened lease has ended.
+    const bool is_lengthened = patient_until_ - patient_since_ > config.suspect_after;
+    if (is_lengthened && !unreachable_) return patient_until_;
     return std::min(patient_until_, unreachable_ ? *lost_at_ : *lost_at_ + config.broken_grace);
   }
   // The first connection failed, so there was never a stream that could break.
