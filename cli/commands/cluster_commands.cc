@@ -58,6 +58,20 @@ Command Resets(Command command, UnaryMethod<Membership, Request, admin::v1::Begi
 
 constexpr Option kForGood = {"for-good", "", "proceed even if messages or queues are lost"};
 
+absl::Status RunCreateCluster(Call& call) {
+  constexpr std::chrono::milliseconds kAskToCreateAgain(100);
+  while (true) {
+    admin::v1::CreateClusterReply reply;
+    WARREN_RETURN_IF_ERROR(
+        call.node().Ask(&Membership::CreateCluster, admin::v1::CreateClusterRequest(), &reply));
+    if (reply.is_created()) break;
+    std::this_thread::sleep_for(kAskToCreateAgain);
+  }
+  WARREN_RETURN_IF_ERROR(call.node().AwaitReady());
+  call.SayDone(admin::v1::Done());
+  return absl::OkStatus();
+}
+
 Command CreateCluster() {
   return {.name = "create_cluster",
           .help =
@@ -66,19 +80,7 @@ Command CreateCluster() {
               "will be two clusters. Fails if a running seed belongs to a cluster.",
           .done = "the node has created a cluster",
           .is_harmful = true,
-          .run = [](Call& call) -> absl::Status {
-            constexpr std::chrono::milliseconds kAskToCreateAgain(100);
-            while (true) {
-              admin::v1::CreateClusterReply reply;
-              WARREN_RETURN_IF_ERROR(call.node().Ask(&Membership::CreateCluster,
-                                                     admin::v1::CreateClusterRequest(), &reply));
-              if (reply.is_created()) break;
-              std::this_thread::sleep_for(kAskToCreateAgain);
-            }
-            WARREN_RETURN_IF_ERROR(call.node().AwaitReady());
-            call.SayDone(admin::v1::Done());
-            return absl::OkStatus();
-          }};
+          .run = RunCreateCluster};
 }
 
 Command JoinCluster() {
@@ -136,6 +138,25 @@ Command ForgetNode() {
       &Nodes::ForgetMember);
 }
 
+Command RecoverMajority() {
+  return Lists(
+      {.name = "recover_majority",
+       .help = "Restore service after the permanent loss of a majority of the nodes, or of "
+               "a queue's replicas. Lists the queues that can continue on the remaining "
+               "nodes and those that are lost; add --for-good to carry it out. Lost nodes "
+               "must never come back with their old data.",
+       .arguments = {{"lost",
+                      "names of the lost nodes, separated by commas; omit nodes that were "
+                      "forgotten, or have joined again without their data",
+                      Count::kOptional}},
+       .options = {{"for-good", "", "carry it out; data that only the lost nodes had is lost"},
+                   {"queue-pattern", "regex", "only queues with a matching name continue"}},
+       .is_harmful = true,
+       .columns = {"name", "vhost", "type", "goes_on_at", "result"},
+       .if_none = "no queue has lost its majority"},
+      &Recovery::RecoverMajority);
+}
+
 }  // namespace
 
 CommandGroup ClusterCommands() {
@@ -185,23 +206,7 @@ CommandGroup ClusterCommands() {
                .is_harmful = true},
               &Membership::Evacuate),
           ForgetNode(),
-          Lists(
-              {.name = "recover_majority",
-               .help = "Restore service after the permanent loss of a majority of the nodes, or of "
-                       "a queue's replicas. Lists the queues that can continue on the remaining "
-                       "nodes and those that are lost; add --for-good to carry it out. Lost nodes "
-                       "must never come back with their old data.",
-               .arguments = {{"lost",
-                              "names of the lost nodes, separated by commas; omit nodes that were "
-                              "forgotten, or have joined again without their data",
-                              Count::kOptional}},
-               .options = {{"for-good", "",
-                            "carry it out; data that only the lost nodes had is lost"},
-                           {"queue-pattern", "regex", "only queues with a matching name continue"}},
-               .is_harmful = true,
-               .columns = {"name", "vhost", "type", "goes_on_at", "result"},
-               .if_none = "no queue has lost its majority"},
-              &Recovery::RecoverMajority),
+          RecoverMajority(),
           Changes({.name = "resume_voting",
                    .help = "Let this node's replicas vote again after it has logged "
                            "group.cannot_vote. Use it on a node whose disk was not damaged. If two "

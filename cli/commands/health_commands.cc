@@ -112,15 +112,16 @@ absl::Status CheckNewReplicas(Call& call) {
   for (const std::string& vhost : vhosts) {
     admin::v1::ListQueuesRequest request;
     request.set_vhost(vhost);
-    WARREN_RETURN_IF_ERROR(call.node().Read(
-        &admin::v1::QueueAdmin::Stub::ListQueues, request, [&](const admin::v1::Queue& queue) {
-          if (queue.missing_members() == 0) return;
-          if (has_this_node(queue.members()) && !has_this_node(queue.online())) {
-            return names.push_back(absl::StrCat(queue.name(), " in ", vhost));
-          }
-          incomplete.emplace_back().set_vhost(vhost);
-          incomplete.back().set_queue(queue.name());
-        }));
+    const auto look = [&](const admin::v1::Queue& queue) {
+      if (queue.missing_members() == 0) return;
+      if (has_this_node(queue.members()) && !has_this_node(queue.online())) {
+        return names.push_back(absl::StrCat(queue.name(), " in ", vhost));
+      }
+      incomplete.emplace_back().set_vhost(vhost);
+      incomplete.back().set_queue(queue.name());
+    };
+    WARREN_RETURN_IF_ERROR(
+        call.node().Read(&admin::v1::QueueAdmin::Stub::ListQueues, request, look));
   }
   for (const admin::v1::ListMembersRequest& queue : incomplete) {
     WARREN_RETURN_IF_ERROR(call.node().Read(
