@@ -59,6 +59,10 @@ void AddFormationKeys(Keys* keys) {
                            "Failure domain of the node, such as an availability zone or a rack. "
                            "The replicas of a queue are spread over zones."},
                           place(&ClusterSettings::zone)));
+}
+
+void AddPeerTlsKeys(Keys* keys) {
+  const auto place = [](auto field) { return Place{&Config::cluster, field}; };
   keys->push_back(TextKey({"warren.cluster.cacertfile", kCluster,
                            "CA certificate to verify other nodes with (PEM). Together with "
                            "certfile and keyfile it enables mutual TLS between nodes."},
@@ -179,6 +183,7 @@ void AddClusterKeys(Keys* keys) {
       Place{&Config::cluster, &ClusterSettings::timeout_factor},
       {.min = 1, .max = replication::kTimeoutFactorMax}));
   AddFormationKeys(keys);
+  AddPeerTlsKeys(keys);
   AddUpgradeKeys(keys);
   AddPlacementKeys(keys);
   AddPartitionKeys(keys);
