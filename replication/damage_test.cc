@@ -321,7 +321,10 @@ struct Draws {
 };
 Draws Draw(uint64_t draws, DamagedPart part, DamageKind kind, const Fill& fill = kFewLarge) {
   Draws all;
-  for (uint64_t draw = 1; draw <= draws; ++draw) {
+  // Which segment files are in use depends on timing, so a few flips may all miss the log.
+  constexpr uint64_t kDrawsMax = 9;
+  const bool may_miss = part == DamagedPart::kSegments && kind == DamageKind::kFlips;
+  for (uint64_t draw = 1; draw <= (may_miss && all.fetched == 0 ? kDrawsMax : draws); ++draw) {
     const auto stream = 100 * static_cast<uint64_t>(part) + 10 * static_cast<uint64_t>(kind) + draw;
     Trial trial(base::Rng(2024, stream), fill);
     trial.Run(part, kind);
