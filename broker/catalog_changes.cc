@@ -65,7 +65,7 @@ absl::Status Broker::RunBootstrap() {
     const cluster::Outcome outcome = Ask(step->command);
     const BrokerConfig::Cluster& ours = config_.cluster;
     if (!ours.IsEnabled() || !outcome.error || !absl::IsUnavailable(ToStatus(*outcome.error))) {
-      WARREN_RETURN_IF_ERROR(writer_->Check(*step, outcome));
+      if (absl::Status status = writer_->Check(*step, outcome); !status.ok()) return status;
       continue;
     }
     logger_.Warning("cluster.start_retried", {{"step", step->what}, {"why", outcome.error->text}});
