@@ -193,7 +193,7 @@ void World::TryRemove(GroupId id) {
   Node* const node = AnyUp(rng_);
   if (node == nullptr) return;
   node->Do(node->ShardOfGroup(id), [this, id](replication::Shard& owner) {
-    owner.Ask(id, MembersOf(groups_.at(id)), queue::Remove{}, kPatience,
+    owner.Ask(id, MembersOf(groups_.at(id)), queue::Remove{}, kPatience * setup_.slowness,
               [this, id](const replication::Reply& reply) {
                 const bool done = reply.code == absl::StatusCode::kOk ||
                                   reply.code == absl::StatusCode::kNotFound;
