@@ -39,8 +39,11 @@ raft::StepResult Group::TransferLeadership(NodeId to) {
 raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
   if (!IsRunning() || durability_ == Durability::kInMemory || PreventsElections(change))
     return {.outcome = raft::Outcome::kRefused, .first = {}};
-  ports_->Touch(id_);
-  return Step(raft::ProposeConfigChange{.change = change, .clock = Clock()});
+  const raft::StepResult result =
+      Step(raft::ProposeConfigChange{.change = change, .clock = Clock()});
+  // Pump() repeats a refused promotion. Scheduling it after a refusal would never let it rest.
+  if (core_->HasOutput()) ports_->Touch(id_);
+  return result;
 }
 
 raft::StepResult Group::AddMember(NodeId node, size_t voters_max) {
