@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -136,6 +137,7 @@ class QueueLeader {
   void Trust(NodeId node);
   void DetachFormer(NodeId node, Incarnation incarnation);
   void DetachIfFormer(SessionId session, SessionEpoch epoch);
+  void SuspectIfLate(SessionId session);
   void SuspectUnclaimed();
 
   const QueueReplicaConfig config_;
@@ -145,6 +147,7 @@ class QueueLeader {
 
   LeaderSessions sessions_;
   absl::btree_map<NodeId, Incarnation> lives_;  // Known incarnations.
+  absl::btree_set<NodeId> suspected_;
   ContentReader reader_;
   std::vector<Proposal> batch_;  // Proposed at the end of this pass.
   // Proposed requests that expect an answer, and the proposed Tick. Ordered by index.

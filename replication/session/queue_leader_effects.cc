@@ -39,6 +39,7 @@ void QueueLeader::OnApplied(const raft::Entry& entry, const queue::Command& comm
   for (const queue::SessionEvent& event : effects.sessions) {
     if (event.kind != queue::SessionEventKind::kAttached) continue;
     DetachIfFormer(event.session, event.epoch);
+    SuspectIfLate(event.session);
     TellAttached(event, effects);
   }
   if (const queue::Stamp* stamp = StampOf(command)) TellCommand(*stamp, effects);

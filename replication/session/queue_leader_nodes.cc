@@ -23,6 +23,7 @@ void QueueLeader::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
 // Also applies to sessions that are already suspected, because a command that trusts them may be
 // pending.
 void QueueLeader::Suspect(NodeId node) {
+  suspected_.insert(node);
   for (const queue::SessionView& view : machine_->ListSessions()) {
     const LeaderSession* session = sessions_.Find(view.session);
     const bool its =
@@ -33,6 +34,7 @@ void QueueLeader::Suspect(NodeId node) {
 
 // Also applies to trusted sessions, for the same reason.
 void QueueLeader::Trust(NodeId node) {
+  suspected_.erase(node);
   for (const queue::SessionView& view : machine_->ListSessions()) {
     const LeaderSession* session = sessions_.FindAttached(view.session);
     if (session == nullptr || session->node != node) continue;  // The session will attach.
@@ -62,6 +64,13 @@ void QueueLeader::DetachIfFormer(SessionId session, SessionEpoch epoch) {
     Housekeep(queue::DetachSession{.session = session, .epoch = epoch});
     return;
   }
+}
+
+// A session that was attaching when its node became suspected was not known to the machine then.
+void QueueLeader::SuspectIfLate(SessionId session) {
+  const LeaderSession* attached = sessions_.Find(session);
+  if (attached == nullptr || !suspected_.contains(attached->node)) return;
+  Housekeep(queue::SuspectSession{.session = session});
 }
 
 void QueueLeader::SuspectUnclaimed() {

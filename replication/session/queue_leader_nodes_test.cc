@@ -77,6 +77,15 @@ TEST_F(QueueLeaderTest, NewLifeMaySendBeforeItIsAnnounced) {
   EXPECT_EQ(replica_.machine().GetCounts().sessions, 1u);
 }
 
+TEST_F(QueueLeaderTest, SessionIsSuspectedIfItsNodeFailedWhileItAttached) {
+  SessionIds ids(kNode, Incarnation(1));
+  replica_.OnMessage(kNode, NodeId(1), AttachOf(ids.Next(), 1));
+  replica_.OnNode(kNode, NodeNews::kSuspected, Incarnation(1));
+  group_.Commit(replica_);
+  group_.Commit(replica_);
+  EXPECT_TRUE(replica_.machine().ListSessions().at(0).suspected_since.has_value());
+}
+
 TEST_F(QueueLeaderTest, UnattachedSessionIsSuspected) {
   Attach(1);
   replica_.StopLeading(NodeId());
