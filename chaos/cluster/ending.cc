@@ -82,6 +82,8 @@ void Ending::Prepare() { Await("GroupsAreMade", Seconds(20), &Ending::UnmadeGrou
 void Ending::Run() {
   Timeline& timeline = world_->timeline();
   timeline.Trace([] { return std::string("-- calm --"); });
+  // No replica can catch up while entries are written faster than they can be read.
+  if (world_->setup().disk.read_per_entry != Duration(0)) world_->workload().Stop();
   if (!Await("Settles", Seconds(60), &Ending::UnsettledGroup)) return;
   world_->workload().Stop();
   if (!Await("SessionsEnd", Seconds(40), &Ending::OpenSession)) return;

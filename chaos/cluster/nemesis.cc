@@ -120,8 +120,9 @@ void Nemesis::Replace() {
   bool enough = !MayLose() && !has_died_;
   for (const auto& [id, info] : world_->groups()) {
     if (info.is_removed) continue;
-    enough = enough && info.is_ready && info.wanted.size() >= 3 && info.members == info.wanted;
+    enough = enough && info.is_ready && info.wanted.size() >= 3;
   }
+  enough = enough && world_->placement().IsSettled();
   if (!enough || rng_.OneIn(2)) return world_->placement().Decommission(node);
   has_died_ = true;
   world_->placement().ReplaceDead(node);

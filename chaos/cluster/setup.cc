@@ -180,8 +180,7 @@ void DrawSlowness(base::Rng& rng, ClusterSetup& setup) {
   const uint64_t kind = rng.Below(12);
   if (kind > 2) return;
   setup.slowness = slowness / 5;
-  // No replica can catch up while entries are written faster than they can be read.
-  setup.workload.act_every *= slowness;
+  setup.workload.act_every *= kind == 0 ? setup.slowness : slowness;
   setup.chaos *= 3;
   if (kind != 1) setup.disk.read_per_entry = Milliseconds(3) * slowness;
   if (kind != 0) {
