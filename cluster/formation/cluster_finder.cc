@@ -104,6 +104,9 @@ absl::Status ClusterFinder::CreateWithoutMissing() {
                        ". This node joins it as soon as it has a majority"));
     }
   }
+  if (const std::string why = DescribeSilentMember(); !why.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat("a cluster exists already: ", why));
+  }
   const bool is_untried = std::any_of(seeds_.begin(), seeds_.end(), [](const auto& each) {
     return each.second.call.results() == 0;
   });
@@ -236,6 +239,7 @@ std::string ClusterFinder::WhyWaiting() const {
   if (decision_ != Decision::kNone) return "the node is starting";
   const std::string waits = "the node has no data and waits to join a cluster: ";
   if (const std::string why = WhyNotAdmitted(); !why.empty()) return waits + why;
+  if (const std::string why = DescribeSilentMember(); !why.empty()) return waits + why;
   const std::string missing = ListMissing();
   const Seed* const creator = FindCreator();
   if (listed_.expected == 0 || !IsSeed()) {
@@ -277,6 +281,17 @@ std::string ClusterFinder::WhyNotAdmitted() const {
     }
   }
   return why;
+}
+
+std::string ClusterFinder::DescribeSilentMember() const {
+  for (const auto& [address, seed] : seeds_) {
+    if (!seed.report || seed.report->stage != Stage::kMember || seed.Answers()) continue;
+    return absl::StrCat("node '", seed.report->name, "' at ", address,
+                        " has reported that it belongs to a cluster. No answer from ",
+                        ListMissing(),
+                        ". Start the missing nodes. If their data is lost, restart this node");
+  }
+  return "";
 }
 
 std::string ClusterFinder::ListMissing() const {

@@ -56,7 +56,7 @@ class ClusterFinder {
   void OnJoinResult(const absl::Status& result, base::MonotonicTime now);
 
   // Decides to create a cluster, on an operator's command. Returns FAILED_PRECONDITION if a seed
-  // shows that one exists, and UNAVAILABLE until each seed has been tried.
+  // has shown that one exists, and UNAVAILABLE until each seed has been tried.
   absl::Status CreateWithoutMissing();
 
   Decision decision() const { return decision_; }
@@ -90,6 +90,8 @@ class ClusterFinder {
   std::optional<SeedCall> BeginJoin(base::MonotonicTime now);
   std::vector<SeedCall> BeginQuestions(base::MonotonicTime now);
   std::string WhyNotAdmitted() const;
+  // Returns a text for operators if a seed has reported a cluster and no longer answers.
+  std::string DescribeSilentMember() const;
   std::string ListMissing() const;
 
   const ReportedMember self_;

@@ -139,10 +139,22 @@ TEST_F(ClusterFinderTest, OperatorCreatesAClusterOnlyIfNoSeedShowsOne) {
   answers_["a:1"]->has_majority = false;
   Run();
   EXPECT_TRUE(absl::IsFailedPrecondition(finder_.CreateWithoutMissing()));
-  answers_.clear();
+  answers_["a:1"] = EmptyNode("a", 2);
   Run();
   EXPECT_TRUE(finder_.CreateWithoutMissing().ok());
   EXPECT_EQ(finder_.decision(), Decision::kCreate);
+}
+
+TEST_F(ClusterFinderTest, OperatorCannotCreateAClusterAfterAMemberStopsAnswering) {
+  answers_["a:1"] = MemberNode("a");
+  answers_["a:1"]->has_majority = false;
+  Run();
+  answers_.clear();
+  Run();
+  EXPECT_THAT(finder_.WhyWaiting(),
+              AllOf(HasSubstr("node 'a' at a:1 has reported"), Not(HasSubstr("create_cluster"))));
+  EXPECT_TRUE(absl::IsFailedPrecondition(finder_.CreateWithoutMissing()));
+  EXPECT_EQ(finder_.decision(), Decision::kNone);
 }
 
 }  // namespace
