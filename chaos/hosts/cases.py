@@ -330,7 +330,8 @@ def a_lost_member_is_replaced(stage):
     victim.start()
 
 
-@case(nodes=3)
+# By default, the consumers of a lost node keep their messages for longer than the witness waits.
+@case(nodes=3, settings={"consumer_disconnected_timeout": "2s"})
 def a_node_that_lost_its_data_comes_back(stage):
     """A node that lost its data returns as a new member with the same name."""
     witness = stage.witness()

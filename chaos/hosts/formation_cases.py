@@ -9,12 +9,18 @@ from stage import Failed, case
 _FILES = 2000
 
 
-@case(nodes=3)
+# By default, the consumers of a lost node keep their messages for longer than the witness waits.
+@case(nodes=3, settings={"consumer_disconnected_timeout": "2s"})
 def the_first_seed_returns_empty_and_early(stage):
     """All nodes are killed, and the first seed loses its disk. It starts long before the others, and joins them."""
     first, *others = stage.cluster.nodes
     witness = stage.witness()
     stage.await_members(witness.queue, "n0", "n1", "n2")
+    holder = first.client()  # Never acknowledges its message, which must return to the queue.
+    holder.ask("basic.qos", {"prefetch-count": 1})
+    holder.ask("basic.consume", {"queue": witness.queue})
+    if holder.next() is None:
+        raise Failed("a second consumer gets no message")
     for node in stage.cluster.nodes:
         node.kill()
     first.lose_data()
