@@ -249,7 +249,9 @@ def a_hung_replica_protects_nothing(stage):
     stage.await_votes()
     hung.set_disk(delay=20)
     _fill(first, "kept", **{"x-queue-type": Value("S", "quorum")})
-    stage.await_that(lambda: first.events("group.member_behind"), 30, "n0 notices the hung replica")
+    # The catalog's replica on that disk may be noticed earlier.
+    stage.await_that(lambda: any(entry.get("queue") == "kept" for _, entry in first.entries("group.member_behind")), 30,
+                     "n0 notices the hung replica")
     needed_for = _needed_for(stage.cluster[1])
     hung.set_disk()
     if "quorum" not in needed_for:
