@@ -1,0 +1,36 @@
+// Names of the extensions of AMQP 0-9-1 that shovels and federation links use with a Warren broker.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace warren::broker {
+
+// As a server capability: the broker supports everything in this file. As a client capability:
+// requests refusal reports, and enables kOnlyQueuesHeader.
+inline constexpr std::string_view kLinksCapability = "warren_links";
+
+// Consumer argument: a string that identifies one link across connections and nodes.
+// - Messages that the consumer returns never count towards the queue's delivery limit.
+// - The consumer replaces those of the same queue, link and user on other connections: they end,
+//   and their unacknowledged messages are ready again.
+// - The end of the consumer does not delete an auto-delete queue.
+inline constexpr std::string_view kLinkArgument = "x-warren-link";
+
+// Consumer argument: the name of an exchange. The broker cancels the consumer when this exchange is
+// deleted.
+inline constexpr std::string_view kLinkExchangeArgument = "x-warren-link-exchange";
+
+// A refusal report is a basic.return with this reply code and an empty body. It directly precedes
+// the basic.nack of a message. Its reply text gives the reason.
+inline constexpr uint16_t kRefusalReportCode = 506;
+// Header of a refusal report, int64: the publish sequence number of the message.
+inline constexpr std::string_view kPublishNumberHeader = "x-warren-publish-number";
+// Header of a refusal report, array of strings: the queues that have not confirmed the message.
+inline constexpr std::string_view kRefusedByHeader = "x-warren-refused-by";
+
+// Header of a published message, array of strings: of the queues that the message is routed to,
+// only those in this list receive it. The header is not stored.
+inline constexpr std::string_view kOnlyQueuesHeader = "x-warren-only-queues";
+
+}  // namespace warren::broker
