@@ -4,9 +4,7 @@ import os
 import shutil
 import subprocess
 
-from processes import Group, Missing, await_amqp, free_port
-
-_RABBITMQ_PROGRAM = "/usr/lib/rabbitmq/bin/rabbitmq-server"
+from processes import Group, Missing, await_amqp, free_port, rabbitmq_installation
 
 
 class Broker:
@@ -88,13 +86,15 @@ class Warren(Broker):
 
 class RabbitMq(Broker):
     name = "rabbitmq"
-    data = "mnesia"
+    data = "data"
     plugins = ()  # That are enabled.
 
     def __init__(self, folder):
         super().__init__(folder)
-        if not os.access(_RABBITMQ_PROGRAM, os.X_OK) or not shutil.which("epmd"):
-            raise Missing("RabbitMQ is not installed: apt-get install rabbitmq-server")
+        try:
+            self.installation = rabbitmq_installation.find()
+        except rabbitmq_installation.NotInstalled as why:
+            raise Missing(str(why)) from None
         self.epmd = None
         self.settings = {}  # Of rabbitmq.conf.
         self._env = None
@@ -103,8 +103,7 @@ class RabbitMq(Broker):
         """Starts the port mapper daemon for Erlang nodes and returns its port. A daemon started by
         the server itself would continue to run after it."""
         port = free_port()
-        self.epmd = Group([shutil.which("epmd"), "-port", str(port), "-address", "127.0.0.1"],
-                          log=self.log)
+        self.epmd = Group([self.installation.epmd, "-port", str(port), "-address", "127.0.0.1"], log=self.log)
         return port
 
     @property
@@ -112,18 +111,7 @@ class RabbitMq(Broker):
         return f"bench{self.port}@localhost"
 
     def environment(self, epmd_port):
-        return {
-            "PATH": os.environ["PATH"],
-            "LANG": "C.UTF-8",
-            "HOME": self.folder,
-            "RABBITMQ_HOME": "/usr/lib/rabbitmq",
-            "RABBITMQ_MNESIA_BASE": os.path.join(self.folder, self.data),
-            "RABBITMQ_LOG_BASE": os.path.join(self.folder, "log"),
-            "RABBITMQ_PID_FILE": os.path.join(self.folder, "pid"),
-            "RABBITMQ_CONFIG_FILE": os.path.join(self.folder, "rabbitmq.conf"),
-            "RABBITMQ_CONF_ENV_FILE": os.path.join(self.folder, "none-env"),
-            "RABBITMQ_ENABLED_PLUGINS_FILE": os.path.join(self.folder, "plugins"),
-            "RABBITMQ_NODENAME": self.node,
+        return self.installation.environment(self.folder, self.node) | {
             "RABBITMQ_NODE_IP_ADDRESS": "127.0.0.1",
             "RABBITMQ_NODE_PORT": str(self.port),
             "RABBITMQ_DIST_PORT": str(free_port()),
@@ -142,28 +130,16 @@ class RabbitMq(Broker):
         if self.settings:
             with open(env["RABBITMQ_CONFIG_FILE"], "w", encoding="ascii") as config:
                 config.writelines(f"{key} = {value}\n" for key, value in self.settings.items())
-        return Group([_script("rabbitmq-server")], env=env, log=self.log)
+        return Group([self.script("rabbitmq-server")], env=env, log=self.log)
 
-    @staticmethod
-    def control_script():
-        return _script("rabbitmqctl")
+    def script(self, name):
+        return str(self.installation.scripts / name)
 
     def ctl(self, *words, stdin=None):
-        return self._run([self.control_script(), "-n", self.node, "-q", *words], stdin, self._env)
+        return self._run([self.script("rabbitmqctl"), "-n", self.node, "-q", *words], stdin, self._env)
 
     def stop(self):
         super().stop()
         if self.epmd is not None:
             self.epmd.stop()
             self.epmd = None
-
-
-def _script(name):
-    """Returns the server's own script, because the packaged wrapper only runs as the service's
-    user."""
-    libraries = "/usr/lib/rabbitmq/lib"
-    for version in sorted(os.listdir(libraries), reverse=True):
-        script = os.path.join(libraries, version, "sbin", name)
-        if os.access(script, os.X_OK):
-            return script
-    raise Missing(f"no {name} in {libraries}")

@@ -10,6 +10,7 @@ import sys
 import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "amqp_scenarios"))
+import rabbitmq_installation  # For other modules.
 from server import free_port  # Also used by other modules.
 
 _TICKS = os.sysconf("SC_CLK_TCK")

@@ -212,6 +212,7 @@ class RabbitMqCluster(Cluster):
 
     def _members(self, queue):
         first = self.nodes[0]
-        tool = os.path.join(os.path.dirname(first.control_script()), "rabbitmq-queues")
+        tool = first.script("rabbitmq-queues")
         rows = _rows([tool, "-n", first.node, "quorum_status", queue], first.environment(first.epmd_port))
-        return [(row["Node Name"], row["Raft State"], row["Log Index"]) for row in rows or []]
+        index = "Log Index" if first.installation.version.startswith("3.10.") else "Last Log Index"
+        return [(row["Node Name"], row["Raft State"], row[index]) for row in rows or []]

@@ -1,4 +1,4 @@
-"""RabbitMQ, as Debian installs it, on the same hosts and under the same faults: for comparison."""
+"""RabbitMQ on the same hosts and under the same faults: for comparison."""
 
 import contextlib
 import json
@@ -8,18 +8,11 @@ import signal
 import subprocess
 import time
 
+import rabbitmq_installation
 from member import Group, Member
 from player import Server
 
-_LIBRARIES = pathlib.Path("/usr/lib/rabbitmq/lib")
 _USER, _PASSWORD = "chaos", "chaos-password"
-
-
-def scripts():
-    """Returns the folder of the server's own scripts; None if it is not installed. The scripts in PATH only
-    work for the user of the service."""
-    found = sorted(_LIBRARIES.glob("*/sbin/rabbitmq-server"), reverse=True)
-    return found[0].parent if found else None
 
 
 class RabbitNode(Member):
@@ -43,26 +36,20 @@ class RabbitNode(Member):
         if not cookie.exists():
             cookie.write_text("CHAOS")
             cookie.chmod(0o400)
-        self._environment = {
-            "PATH": os.environ["PATH"], "LANG": "C.UTF-8", "HOME": str(folder),
-            "RABBITMQ_HOME": "/usr/lib/rabbitmq", "RABBITMQ_USE_LONGNAME": "true",
-            "RABBITMQ_NODENAME": self.erlang_name, "RABBITMQ_MNESIA_BASE": str(self._box / "data"),
-            "RABBITMQ_LOG_BASE": str(self._box / "log"), "RABBITMQ_PID_FILE": str(self._box / "pid"),
-            "RABBITMQ_CONFIG_FILE": str(self._box / "rabbitmq"),
-            "RABBITMQ_CONF_ENV_FILE": str(self._box / "none"),
-            "RABBITMQ_ENABLED_PLUGINS_FILE": str(self._box / "plugins"),
-        }
+        self._installation = rabbitmq_installation.find()
+        self._environment = self._installation.environment(self._box, self.erlang_name) | {
+            "HOME": str(folder), "RABBITMQ_USE_LONGNAME": "true"}
 
     def start(self):
         if self._epmd is None:
             # If the server started it, it would survive the server.
-            self._epmd = subprocess.Popen([*self._prefix, "epmd"], stdin=subprocess.DEVNULL,
+            self._epmd = subprocess.Popen([*self._prefix, self._installation.epmd], stdin=subprocess.DEVNULL,
                                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self._is_frozen, self._has_served, self._is_stopping = False, False, False
         with open(self._box / "output", "ab") as output:
-            self._process = subprocess.Popen([*self._prefix, scripts() / "rabbitmq-server"], env=self._environment,
-                                             stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                             start_new_session=True)
+            self._process = subprocess.Popen([*self._prefix, self._installation.scripts / "rabbitmq-server"],
+                                             env=self._environment, stdin=subprocess.DEVNULL, stdout=output,
+                                             stderr=output, start_new_session=True)
 
     def runs(self):
         return self._process is not None and self._process.poll() is None
@@ -99,9 +86,9 @@ class RabbitNode(Member):
 
     def ctl(self, program, *words):
         """Returns the rows that a command prints; None if it fails."""
-        done = subprocess.run([*self._prefix, scripts() / program, "-n", self.erlang_name, "--longnames", *words,
-                               "--formatter", "json"], env=self._environment, capture_output=True, text=True,
-                              timeout=60, check=False)
+        done = subprocess.run([*self._prefix, self._installation.scripts / program, "-n", self.erlang_name,
+                               "--longnames", *words, "--formatter", "json"], env=self._environment,
+                              capture_output=True, text=True, timeout=60, check=False)
         try:
             return json.loads(done.stdout) if done.returncode == 0 else None
         except ValueError:

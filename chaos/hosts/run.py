@@ -31,7 +31,7 @@ for _folder in (_HERE / "codec", _HERE.parents[1] / "tests" / "amqp_scenarios"):
 import network
 import nodes
 import plugins
-import rabbitmq
+import rabbitmq_installation
 import scenario
 import selection
 import subjects
@@ -188,8 +188,11 @@ def _prepare(options, chosen):
         options.bin = os.path.dirname(found)
     if not options.bin or not os.access(os.path.join(options.bin, "warrend"), os.X_OK):
         raise selection.Unknown("there is no program 'warrend'; name its folder with --bin")
-    if options.against and rabbitmq.scripts() is None:
-        raise selection.Unknown("RabbitMQ is not installed: apt-get install rabbitmq-server")
+    if options.against:
+        try:
+            rabbitmq_installation.find()
+        except rabbitmq_installation.NotInstalled as why:
+            raise selection.Unknown(str(why)) from None
     options.bin = os.path.abspath(options.bin)
     if options.against and options.hosts == "loopback":
         raise selection.Unknown("RabbitMQ needs separate hosts: leave out --hosts loopback")

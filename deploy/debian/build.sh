@@ -106,7 +106,7 @@ package=warren-chaos
 chaos=/usr/lib/warren/chaos
 while read -r file; do put 644 "$source_root/$file" "$chaos/${file#chaos/hosts/}"; done < <(
   cd "$source_root" && find chaos/hosts -name '*_test.py' -prune -o \( -name '*.py' -o -name '*.toml' -o -name '*.css' \) -print)
-for file in client connection methods player script values wire; do
+for file in client connection methods player rabbitmq_installation script values wire; do
   put 644 "$source_root/tests/amqp_scenarios/$file.py" "$chaos/codec/$file.py"
 done
 for library in wall-clock disk-faults; do put 644 "$build/bin/warren-$library.so" "$chaos/warren-$library.so"; done

@@ -30,6 +30,11 @@ class LinkedRabbitMq(RabbitMq):
         add_cleanup(rabbit.stop)
         return rabbit
 
+    def environment(self, epmd_port):
+        variables = super().environment(epmd_port)
+        variables["RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS"] += " +sbwt none +S 1"  # Leaves the CPU to the other side.
+        return variables
+
     def define(self, sections):
         """Must be called before the start: definitions in a file spare several calls of rabbitmqctl, each of which
         takes seconds."""
