@@ -92,6 +92,7 @@ warren_test(
     machine_hostile_test.cc
     machine_inspection_test.cc
     machine_limits_test.cc
+    machine_links_test.cc
     machine_priority_test.cc
     machine_redelivery_test.cc
     machine_sessions_test.cc

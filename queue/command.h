@@ -33,12 +33,10 @@ struct Stamp {
 // Identifies a message of a producer application, for exactly-once publishing across restarts of
 // the application.
 struct ProducerStamp {
-  base::Bytes producer;  // Header x-producer-id; at most kProducerIdBytesMax.
-  uint64_t epoch = 0;    // Header x-producer-epoch: increases when the producer restarts.
-  // Header x-producer-sequence: increases; has gaps if other messages went to other queues.
-  uint64_t sequence = 0;
-  // Header x-producer-floor: all lower sequences were confirmed; 0 if not set.
-  uint64_t floor = 0;
+  base::Bytes producer;   // At most kProducerIdBytesMax.
+  uint64_t epoch = 0;     // Increases when the producer restarts.
+  uint64_t sequence = 0;  // Increases; has gaps if other messages went to other queues.
+  uint64_t floor = 0;     // All lower sequences were confirmed; 0 if not set.
   friend bool operator==(const ProducerStamp&, const ProducerStamp&) = default;
 };
 inline constexpr size_t kProducerIdBytesMax = 255;
@@ -100,6 +98,15 @@ struct TrustSession {
   friend bool operator==(const TrustSession&, const TrustSession&) = default;
 };
 
+using LinkId = base::Identity<struct LinkIdTag>;
+using ConnectionNumber = base::Identity<struct ConnectionNumberTag>;
+// Marks a consumer of a shovel or federation link. Its returns never count as failed deliveries,
+// and it replaces the consumers that the same link has on another connection.
+struct LinkClaim {
+  LinkId id;                    // The same on all connections.
+  ConnectionNumber connection;  // Unique within the session.
+  friend bool operator==(const LinkClaim&, const LinkClaim&) = default;
+};
 struct AttachConsumer {
   Stamp stamp;
   ConsumerNumber consumer;   // Must not be 0 or in use.
@@ -109,6 +116,7 @@ struct AttachConsumer {
   // Maximum number of unacknowledged messages; 0: limited by GrantCredit instead.
   uint32_t prefetch = 0;
   std::optional<Span> timeout;  // Overrides consumer_timeout of the queue; 0 disables the timeout.
+  std::optional<LinkClaim> link = std::nullopt;
   friend bool operator==(const AttachConsumer&, const AttachConsumer&) = default;
 };
 // Stops deliveries to the consumer. It can still settle the messages that it holds.

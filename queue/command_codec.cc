@@ -38,9 +38,14 @@ void Fields(Io& io, For<Io, AttachConsumer>& command) {
   Fields(io, command.stamp);
   io.Name(command.consumer);
   io.Signed32(command.priority);
-  io.Flags(command.exclusive, command.auto_settle);
+  bool has_link = command.link.has_value();
+  io.Flags(command.exclusive, command.auto_settle, has_link);
   io.Number32(command.prefetch);
   io.Optional(command.timeout, [](Io& to, auto& timeout) { to.Bounded(timeout); });
+  if constexpr (Io::kReads) command.link = has_link ? std::optional(LinkClaim()) : std::nullopt;
+  if (!command.link) return;
+  io.Name(command.link->id);
+  io.Name(command.link->connection);
 }
 template <typename Io>
 void Fields(Io& io, For<Io, CancelConsumer>& command) {

@@ -91,6 +91,11 @@ TEST(QueueCommandGoldenTest, Consumers) {
                              .prefetch = 0,
                              .timeout = std::nullopt},
               "01 06" + kStampHex + "06 02 01 00 00");
+  ExpectBytes(AttachConsumer{.stamp = kStamp,
+                             .consumer = ConsumerNumber(6),
+                             .timeout = std::nullopt,
+                             .link = LinkClaim{LinkId(300), ConnectionNumber(9)}},
+              "01 06" + kStampHex + "06 00 04 00 00 ac02 09");
   ExpectBytes(CancelConsumer{kStamp, ConsumerNumber(6)}, "01 07" + kStampHex + "06");
   ExpectBytes(GrantCredit{kStamp, ConsumerNumber(6), 200, true},
               "01 08" + kStampHex + "06 c801 01");

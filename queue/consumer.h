@@ -24,6 +24,7 @@ struct Consumer {
   uint64_t granted = 0;     // Unused credit; only without prefetch.
   uint64_t sent_bytes = 0;  // Bytes sent since the last GrantCredit; only without prefetch.
   std::optional<Span> timeout;
+  std::optional<LinkClaim> link;
   LeaseTable leases;
 
   // Bookkeeping, not part of the serialised state:

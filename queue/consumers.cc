@@ -25,6 +25,7 @@ Consumer& Consumers::Restore(Consumer consumer) {
   const auto [at, is_new] = all_.emplace(id, std::move(consumer));
   WARREN_CHECK(is_new);
   Consumer& added = at->second;
+  if (added.link) links_.emplace(added.link->id, id);
   if (!added.cancelled) {
     ++attached_;
     if (added.exclusive) ++exclusive_;
@@ -48,6 +49,7 @@ void Consumers::Remove(ConsumerId id) {
   WARREN_CHECK(consumer != nullptr && consumer->leases.empty());
   Cancel(*consumer);
   if (consumer->watched_at) timeouts_.erase({*consumer->watched_at, id});
+  if (consumer->link) links_.erase({consumer->link->id, id});
   const int32_t priority = consumer->priority;
   all_.erase(id);
   if (const auto ring = waiting_.find(priority); ring != waiting_.end() && ring->second.empty()) {
@@ -85,6 +87,17 @@ std::vector<ConsumerId> Consumers::Of(SessionId session) const {
   for (auto at = all_.lower_bound({session, ConsumerNumber()});
        at != all_.end() && at->first.session == session; ++at) {
     ids.push_back(at->first);
+  }
+  return ids;
+}
+
+std::vector<ConsumerId> Consumers::ReplacedBy(SessionId session, const LinkClaim& link) const {
+  std::vector<ConsumerId> ids;
+  for (auto at = links_.lower_bound({link.id, ConsumerId()});
+       at != links_.end() && at->first == link.id; ++at) {
+    // All consumers of a link are on one connection, so the first one decides.
+    if (at->second.session == session && Find(at->second)->link == link) break;
+    ids.push_back(at->second);
   }
   return ids;
 }
@@ -230,7 +243,8 @@ size_t Consumers::MemoryBytes() const {
     bytes += sizeof(id) + sizeof(consumer) + 4 * sizeof(void*);
     bytes += consumer.leases.MemoryBytes();
   }
-  const size_t indexed = candidates_.size() + timeouts_.size() + turns_.size() + waiting_.size();
+  const size_t indexed =
+      candidates_.size() + timeouts_.size() + turns_.size() + waiting_.size() + links_.size();
   return bytes + indexed * 3 * sizeof(uint64_t);
 }
 
@@ -245,6 +259,7 @@ void Consumers::CheckInvariants() const {
     const bool waits = ring != waiting_.end() && ring->second.contains(consumer.order);
     WARREN_CHECK(waits == MayBeServed(consumer));
     if (waits) ++waiting;
+    WARREN_CHECK(!consumer.link || links_.contains({consumer.link->id, id}));
   }
   WARREN_CHECK(attached == attached_);
   for (const auto& [priority, ring] : waiting_) waiting -= ring.size();

@@ -26,6 +26,7 @@ namespace warren::queue {
 //   waiting_      consumers that can get a message now, by priority, then by order of attachment
 //   candidates_   consumers that could become the single active consumer
 //   timeouts_     consumers that hold messages, by a lower bound of the time when they time out
+//   links_        consumers of links, by link
 //   all_          ordered by session
 //
 // Invariant: waiting_ contains exactly the consumers for which MayBeServed() is true.
@@ -50,6 +51,8 @@ class Consumers {
   const Consumer* Find(ConsumerId id) const;
   // Returns the consumers of this session, ascending.
   std::vector<ConsumerId> Of(SessionId session) const;
+  // Returns the consumers that a new consumer of a link replaces, ascending.
+  std::vector<ConsumerId> ReplacedBy(SessionId session, const LinkClaim& link) const;
   const std::map<ConsumerId, Consumer>& all() const { return all_; }
 
   uint64_t attached() const { return attached_; }  // Number of consumers that are not cancelled.
@@ -117,6 +120,7 @@ class Consumers {
   // Highest priority first, then earliest attached.
   absl::btree_map<std::pair<int64_t, uint64_t>, Consumer*> candidates_;
   absl::btree_set<std::pair<Time, ConsumerId>> timeouts_;
+  absl::btree_set<std::pair<LinkId, ConsumerId>> links_;
   absl::btree_set<SessionId> suspected_;
   std::optional<ConsumerId> active_;
   bool single_ = false;

@@ -93,7 +93,8 @@ enum class ConsumerEventKind : uint8_t {
   kRefusedExclusive,
   kRefusedInUse,  // The session already has a consumer with this number.
   kCancelled,     // Cancelled on request, or because its session ended.
-  // It held a message for too long. It was cancelled, and its messages were returned.
+  // It held a message for too long, or a consumer of the same link replaced it. It was cancelled,
+  // and its messages were returned.
   kTimedOut,
   kActive,    // It became the single active consumer.
   kInactive,  // It is no longer the single active consumer.
@@ -102,6 +103,7 @@ enum class ConsumerEventKind : uint8_t {
 struct ConsumerEvent {
   ConsumerEventKind kind = ConsumerEventKind::kAttached;
   ConsumerId consumer;
+  bool of_link = false;  // For kCancelled and kTimedOut: the consumer had a LinkClaim.
   friend bool operator==(const ConsumerEvent&, const ConsumerEvent&) = default;
 };
 // Reported when a session is attached again: messages that the session holds but that are no longer

@@ -61,7 +61,8 @@ inline constexpr int kAutoSettle = 2;
 inline constexpr int kCancelled = 4;
 inline constexpr int kHasTimeout = 8;
 inline constexpr int kHasSentBytes = 16;
-inline constexpr int kAll = 31;
+inline constexpr int kHasLink = 32;
+inline constexpr int kAll = 63;
 }  // namespace image_flags
 
 // The format is specified in docs/formats/queue_snapshot.md. Equal images produce equal bytes.

@@ -114,6 +114,10 @@ absl::StatusOr<Consumer> ReadConsumer(base::Reader& reader, OrderKey end) {
     consumer.sent_bytes = reader.Varint64().value_or(0);
     if (consumer.sent_bytes == 0) return DamagedImage("a consumer's sent bytes are 0");
   }
+  if ((flags & image_flags::kHasLink) != 0) {
+    consumer.link = LinkClaim{.id = LinkId(reader.Varint64().value_or(0)),
+                              .connection = ConnectionNumber(reader.Varint64().value_or(0))};
+  }
   WARREN_RETURN_IF_ERROR(ReadLeases(reader, end, consumer.leases));
   if (consumer.cancelled && consumer.leases.empty())
     return DamagedImage("a cancelled consumer holds no message");

@@ -56,12 +56,17 @@ void PutConsumer(std::string* out, const Consumer& consumer) {
                     (consumer.auto_settle ? image_flags::kAutoSettle : 0) |
                     (consumer.cancelled ? image_flags::kCancelled : 0) |
                     (consumer.timeout.has_value() ? image_flags::kHasTimeout : 0) |
-                    (consumer.sent_bytes > 0 ? image_flags::kHasSentBytes : 0);
+                    (consumer.sent_bytes > 0 ? image_flags::kHasSentBytes : 0) |
+                    (consumer.link.has_value() ? image_flags::kHasLink : 0);
   base::PutFixed8(out, static_cast<uint8_t>(flags));
   base::PutVarint64(out, consumer.prefetch);
   base::PutVarint64(out, consumer.granted);
   if (consumer.timeout) base::PutVarint64(out, *consumer.timeout);
   if (consumer.sent_bytes > 0) base::PutVarint64(out, consumer.sent_bytes);
+  if (consumer.link) {
+    base::PutVarint64(out, consumer.link->id.value());
+    base::PutVarint64(out, consumer.link->connection.value());
+  }
   PutLeases(out, consumer.leases);
 }
 

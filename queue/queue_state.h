@@ -80,7 +80,7 @@ class QueueState {
   static constexpr size_t kWorkMax = 1024;
   static constexpr Span kExpiryRepeat = 10 * kSecond;  // Between two Effects::queue_expired.
 
-  enum class ReturnKind : uint8_t { kReturned, kFailed };
+  enum class ReturnKind : uint8_t { kReturned, kFailed, kReplaced };
 
   void On(const Publish& command);
   void On(const AttachSession& command);
@@ -139,6 +139,10 @@ class QueueState {
   Session* Admit(const Stamp& stamp, bool* repeated = nullptr);
   void Report(SessionEventKind kind, SessionId session, SessionEpoch epoch, SessionNumber number);
   void Report(ConsumerEventKind kind, ConsumerId consumer);
+  // Cancels the consumer, unless it is cancelled already, and reports the event.
+  void Cancel(Consumer& consumer, ConsumerEventKind kind);
+  // Ends the consumer and returns its messages.
+  void Evict(Consumer& consumer, ReturnKind how);
   // Returns the number of messages that the session held.
   uint64_t EndSession(SessionId id, SessionEventKind kind, ReturnKind how);
   void UpdateActive();
@@ -157,6 +161,7 @@ class QueueState {
   void RemoveDrainedCredit();
 
   // settling.cc
+  static ReturnKind KindFor(const Consumer& consumer, ReturnKind how);
   void Settled(const Settlement& settlement, Consumer& consumer);
   void Return(KeyRange keys, ReturnKind how, Time not_before);
   void ReturnPiece(KeyRange keys, const DeliveryCounts& tries, ReturnKind how, Time not_before);

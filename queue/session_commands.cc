@@ -104,10 +104,7 @@ uint64_t QueueState::EndSession(SessionId id, SessionEventKind kind, ReturnKind 
   const std::vector<ConsumerId> consumers = consumers_.Of(id);
   for (const ConsumerId each : consumers) {
     Consumer& consumer = *consumers_.Find(each);
-    if (consumer.cancelled) continue;
-    consumers_.Cancel(consumer);
-    Report(ConsumerEventKind::kCancelled, each);
-    last_used_ = now_;
+    if (!consumer.cancelled) Cancel(consumer, ConsumerEventKind::kCancelled);
   }
   for (const ConsumerId each : consumers) {
     Consumer& consumer = *consumers_.Find(each);
@@ -117,7 +114,7 @@ uint64_t QueueState::EndSession(SessionId id, SessionEventKind kind, ReturnKind 
       consumer.leases.Take({.first = leaked, .last = leaked}, scratch_ranges_);
     }
     returned += consumer.leases.size();
-    ReturnAll(consumer, how);
+    ReturnAll(consumer, KindFor(consumer, how));
     consumers_.Remove(each);
   }
   const Session& session = *sessions_.Find(id);
@@ -152,6 +149,11 @@ void QueueState::On(const AttachConsumer& command) {
     Report(ConsumerEventKind::kRefusedInUse, id);
     return;
   }
+  if (command.link) {
+    for (const ConsumerId old : consumers_.ReplacedBy(id.session, *command.link)) {
+      Evict(*consumers_.Find(old), ReturnKind::kReplaced);
+    }
+  }
   if (consumers_.HasExclusive() || (command.exclusive && consumers_.attached() > 0)) {
     Report(ConsumerEventKind::kRefusedExclusive, id);
     return;
@@ -163,6 +165,7 @@ void QueueState::On(const AttachConsumer& command) {
   consumer.auto_settle = command.auto_settle;
   consumer.prefetch = command.prefetch;
   consumer.timeout = command.timeout;
+  consumer.link = command.link;
   consumers_.Attach(std::move(consumer));
   last_used_ = now_;
   Report(ConsumerEventKind::kAttached, id);
@@ -172,10 +175,21 @@ void QueueState::On(const CancelConsumer& command) {
   if (Admit(command.stamp) == nullptr) return;
   Consumer* consumer = consumers_.Find({command.stamp.session, command.consumer});
   if (consumer == nullptr || consumer->cancelled) return;
-  consumers_.Cancel(*consumer);
-  last_used_ = now_;
-  Report(ConsumerEventKind::kCancelled, consumer->id);
+  Cancel(*consumer, ConsumerEventKind::kCancelled);
   RemoveIfDone(*consumer);
+}
+
+void QueueState::Cancel(Consumer& consumer, ConsumerEventKind kind) {
+  if (!consumer.cancelled) last_used_ = now_;
+  consumers_.Cancel(consumer);
+  effects_->consumers.push_back(
+      {.kind = kind, .consumer = consumer.id, .of_link = consumer.link.has_value()});
+}
+
+void QueueState::Evict(Consumer& consumer, ReturnKind how) {
+  Cancel(consumer, ConsumerEventKind::kTimedOut);
+  ReturnAll(consumer, how);
+  consumers_.Remove(consumer.id);
 }
 
 void QueueState::On(const GrantCredit& command) {

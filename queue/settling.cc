@@ -14,6 +14,12 @@ void QueueState::On(const Settle& command) {
   }
 }
 
+// A link returns messages when its connections or its destination fail. The messages are not the
+// cause, so they must not reach the delivery limit.
+QueueState::ReturnKind QueueState::KindFor(const Consumer& consumer, ReturnKind how) {
+  return consumer.link ? ReturnKind::kReturned : how;
+}
+
 void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
   scratch_ranges_.clear();
   consumer.leases.Take(settlement.keys, scratch_ranges_);
@@ -33,7 +39,7 @@ void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
         Return(keys, ReturnKind::kReturned, settlement.not_before);
         break;
       case Verdict::kFail:
-        Return(keys, ReturnKind::kFailed, settlement.not_before);
+        Return(keys, KindFor(consumer, ReturnKind::kFailed), settlement.not_before);
         break;
       case Verdict::kUndelivered:
         MakeReady(keys);
@@ -125,7 +131,7 @@ Span QueueState::RetryDelay(const DeliveryCounts& tries, ReturnKind how) const {
   const bool covered = config_.delayed_retry == DelayedRetry::kAll ||
                        (failed && config_.delayed_retry == DelayedRetry::kFailed) ||
                        (!failed && config_.delayed_retry == DelayedRetry::kReturned);
-  if (!covered) return 0;
+  if (!covered || how == ReturnKind::kReplaced) return 0;
   const uint64_t times = std::max<uint64_t>(failed ? tries.failed : tries.acquired, 1);
   const Span min = config_.delayed_retry_min;
   const Span delay = min > UINT64_MAX / times ? UINT64_MAX : min * times;

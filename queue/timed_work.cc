@@ -48,11 +48,7 @@ void QueueState::EndTimedOutConsumers() {
       continue;
     }
     returned += consumer.leases.size();
-    if (!consumer.cancelled) last_used_ = now_;
-    consumers_.Cancel(consumer);
-    Report(ConsumerEventKind::kTimedOut, id);
-    ReturnAll(consumer, ReturnKind::kReturned);
-    consumers_.Remove(id);
+    Evict(consumer, ReturnKind::kReturned);
     UpdateActive();
   }
 }

@@ -45,6 +45,7 @@ Consumer& Consumers::Attach(const queue::AttachConsumer& command) {
                       .auto_settle = command.auto_settle,
                       .prefetch = command.prefetch,
                       .timeout = command.timeout,
+                      .link = command.link,
                       .leases = {}};
   return all_[id];
 }

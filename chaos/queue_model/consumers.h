@@ -26,6 +26,7 @@ struct Consumer {
   uint64_t credit = 0;      // Granted but not used.
   uint64_t sent_bytes = 0;  // Since the last grant of credit.
   std::optional<Span> timeout;
+  std::optional<queue::LinkClaim> link;
   std::map<OrderKey, Time> leases;  // The messages that it holds, and the time of each delivery.
 
   bool HasCredit() const;

@@ -70,6 +70,9 @@ std::string Say(const queue::AttachConsumer& command) {
   if (command.exclusive) text += " exclusive";
   if (command.auto_settle) text += " auto-settle";
   if (command.timeout.has_value()) text += fmt::format(" timeout {}us", *command.timeout);
+  if (const auto& link = command.link) {
+    text += fmt::format(" link {} connection {}", link->id.value(), link->connection.value());
+  }
   return text;
 }
 std::string Say(const queue::CancelConsumer& command) {

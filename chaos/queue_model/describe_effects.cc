@@ -57,7 +57,8 @@ std::string Describe(const queue::SessionEvent& event) {
                      event.epoch.value(), event.number.value());
 }
 std::string Describe(const queue::ConsumerEvent& event) {
-  return fmt::format("{} {}", Name(kConsumerEvents, event.kind), Describe(event.consumer));
+  return fmt::format("{} {}{}", Name(kConsumerEvents, event.kind), Describe(event.consumer),
+                     event.of_link ? " of a link" : "");
 }
 std::string Describe(const queue::LostLeases& lost) {
   return fmt::format("{} {}", Describe(lost.consumer), Describe(lost.keys));

@@ -90,6 +90,10 @@ queue::AttachConsumer Driver::DrawAttachConsumer() {
   if (!rng_.OneIn(4)) attach.prefetch = static_cast<uint32_t>(prefetch);
   const Span timeout = rng_.Below(4) * 4 * setup_.unit;
   if (rng_.OneIn(5)) attach.timeout = timeout;
+  if (rng_.OneIn(4)) {
+    attach.link = queue::LinkClaim{.id = queue::LinkId(rng_.Below(2)),
+                                   .connection = queue::ConnectionNumber(rng_.Below(2))};
+  }
   return attach;
 }
 

@@ -182,7 +182,7 @@ void Model::Return(OrderKey key, Back back, Time not_before) {
   const bool waits =
       config_.delayed_retry == DelayedRetry::kAll ||
       config_.delayed_retry == (failed ? DelayedRetry::kFailed : DelayedRetry::kReturned);
-  if (waits) {
+  if (waits && back != Back::kReplaced) {
     const Span span =
         std::min(Multiplied(config_.delayed_retry_min, failed ? message.failed : message.acquired),
                  config_.delayed_retry_max.value_or(UINT64_MAX));
@@ -192,6 +192,7 @@ void Model::Return(OrderKey key, Back back, Time not_before) {
 }
 
 uint64_t Model::ReturnAll(Consumer& consumer, Back back) {
+  if (consumer.link.has_value() && back == Back::kFailed) back = Back::kReturned;
   const uint64_t returned = consumer.leases.size();
   for (const auto& [key, since] : consumer.leases) Return(key, back, Time(0));
   consumer.leases.clear();
@@ -202,7 +203,8 @@ void Model::Cancel(Consumer& consumer, ConsumerEventKind kind) {
   if (!consumer.cancelled) NoteUse();
   consumer.cancelled = true;
   consumer.draining = false;
-  effects_->consumers.push_back({.kind = kind, .consumer = consumer.id});
+  effects_->consumers.push_back(
+      {.kind = kind, .consumer = consumer.id, .of_link = consumer.link.has_value()});
 }
 
 uint64_t Model::EndSession(SessionId id, Back back, SessionEventKind kind) {

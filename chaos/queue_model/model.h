@@ -51,7 +51,7 @@ class Model {
   std::vector<queue::DelayedView> ListDelayed(DelayKey from, size_t messages_max) const;
 
  private:
-  enum class Back { kReturned, kFailed };
+  enum class Back { kReturned, kFailed, kReplaced };
 
   // ---- Steps of Apply() -----------------------------------------------------------------------
   void DoDueWork();
@@ -109,7 +109,8 @@ class Model {
   Reception Receive(const queue::NewMessage& message, Position position);
   bool RefuseForLength(const queue::NewMessage& message, Position position);
   void Store(const queue::NewMessage& message, Position position);
-  void Pronounce(const queue::Settlement& settlement, OrderKey key);
+  void Replace(SessionId session, const queue::LinkClaim& link);
+  void Pronounce(const queue::Settlement& settlement, const Consumer& consumer, OrderKey key);
   void Compare(ConsumerId id, const std::vector<KeyRange>& held);
   bool MayGet() const;
 

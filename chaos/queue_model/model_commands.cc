@@ -177,12 +177,24 @@ void Model::Do(const queue::AttachConsumer& command) {
   if (id.number.IsNone() || consumers_.Find(id) != nullptr) {
     return tell(ConsumerEventKind::kRefusedInUse);
   }
+  if (command.link.has_value()) Replace(id.session, *command.link);
   const bool is_refused =
       consumers_.HasExclusive() || (command.exclusive && consumers_.CountLive() > 0);
   if (is_refused) return tell(ConsumerEventKind::kRefusedExclusive);
   consumers_.Attach(command);
   NoteUse();
   tell(ConsumerEventKind::kAttached);
+}
+
+void Model::Replace(SessionId session, const queue::LinkClaim& link) {
+  for (const ConsumerId id : consumers_.Ids()) {
+    Consumer& old = *consumers_.Find(id);
+    if (!old.link.has_value() || old.link->id != link.id) continue;
+    if (id.session == session && old.link->connection == link.connection) continue;
+    Cancel(old, ConsumerEventKind::kTimedOut);
+    ReturnAll(old, Back::kReplaced);
+    consumers_.ForgetIfGone(id);
+  }
 }
 
 void Model::Do(const queue::CancelConsumer& command) {
@@ -236,13 +248,13 @@ void Model::Do(const queue::Settle& command) {
     }
     for (const OrderKey key : keys) {
       consumer->leases.erase(key);
-      Pronounce(settlement, key);
+      Pronounce(settlement, *consumer, key);
     }
     consumers_.ForgetIfGone(id);
   }
 }
 
-void Model::Pronounce(const queue::Settlement& settlement, OrderKey key) {
+void Model::Pronounce(const queue::Settlement& settlement, const Consumer& consumer, OrderKey key) {
   switch (settlement.verdict) {
     case Verdict::kSettle:
       ++effects_->departures.settled;
@@ -250,7 +262,7 @@ void Model::Pronounce(const queue::Settlement& settlement, OrderKey key) {
     case Verdict::kReturn:
       return Return(key, Back::kReturned, settlement.not_before);
     case Verdict::kFail:
-      return Return(key, Back::kFailed, settlement.not_before);
+      return Return(key, consumer.link ? Back::kReturned : Back::kFailed, settlement.not_before);
     case Verdict::kDeadLetter:
       return Die(key, DeathReason::kRejected);
     case Verdict::kUndelivered:

@@ -130,7 +130,8 @@ const Effects& MachineFixture::Attach(ConsumerId consumer, const ConsumerOptions
                               .exclusive = options.exclusive,
                               .auto_settle = options.auto_settle,
                               .prefetch = options.prefetch,
-                              .timeout = options.timeout});
+                              .timeout = options.timeout,
+                              .link = options.link});
 }
 
 const Effects& MachineFixture::Cancel(ConsumerId consumer) {
@@ -289,8 +290,9 @@ std::vector<Refusal> MachineFixture::Refusals() const {
 }
 
 bool MachineFixture::Reported(ConsumerEventKind kind, ConsumerId consumer) const {
-  const ConsumerEvent event{.kind = kind, .consumer = consumer};
-  return std::count(effects_.consumers.begin(), effects_.consumers.end(), event) == 1;
+  return std::ranges::count_if(effects_.consumers, [&](const ConsumerEvent& event) {
+           return event.kind == kind && event.consumer == consumer;
+         }) == 1;
 }
 
 bool MachineFixture::Reported(SessionEventKind kind, SessionId session) const {

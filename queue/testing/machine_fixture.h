@@ -46,6 +46,7 @@ struct ConsumerOptions {
   bool auto_settle = false;
   uint32_t prefetch = 0;
   std::optional<Span> timeout = std::nullopt;
+  std::optional<LinkClaim> link = std::nullopt;
 };
 
 // Keys are plain numbers in these tests. Messages published without a delay get the keys 1, 2, 3,

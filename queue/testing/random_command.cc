@@ -135,6 +135,10 @@ AttachConsumer AnyAttachConsumer(base::Rng& rng) {
   attach.auto_settle = rng.OneIn(2);
   attach.prefetch = Any32(rng);
   attach.timeout = AnySpanOrNone(rng);
+  if (rng.OneIn(2)) {
+    attach.link =
+        LinkClaim{.id = AnyIdentity<LinkId>(rng), .connection = AnyIdentity<ConnectionNumber>(rng)};
+  }
   return attach;
 }
 

@@ -206,8 +206,8 @@ void QueueLeader::TellUse(const queue::Effects& effects) const {
   if (effects.queue_expired) sinks_.events->OnQueueExpired(group_->group());
   const bool one_went =
       std::any_of(effects.consumers.begin(), effects.consumers.end(), [](const auto& event) {
-        return event.kind == queue::ConsumerEventKind::kCancelled ||
-               event.kind == queue::ConsumerEventKind::kTimedOut;
+        return !event.of_link && (event.kind == queue::ConsumerEventKind::kCancelled ||
+                                  event.kind == queue::ConsumerEventKind::kTimedOut);
       });
   if (one_went && !machine_->HasConsumers()) sinks_.events->OnUnused(group_->group());
 }

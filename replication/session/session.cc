@@ -134,7 +134,8 @@ void Session::Impl::AttachConsumer(ConsumerNumber consumer, const ConsumerOption
                                             .exclusive = options.exclusive,
                                             .auto_settle = options.auto_settle,
                                             .prefetch = options.prefetch,
-                                            .timeout = options.timeout});
+                                            .timeout = options.timeout,
+                                            .link = options.link});
 }
 
 void Session::Impl::CancelConsumer(ConsumerNumber consumer) {

@@ -112,6 +112,8 @@ struct ConsumerOptions {  // See queue::AttachConsumer.
   bool auto_settle = false;
   uint32_t prefetch = 0;
   std::optional<queue::Span> timeout = std::nullopt;
+  // Requires: all nodes of the cluster support kProtocolLinkConsumers.
+  std::optional<queue::LinkClaim> link = std::nullopt;
 };
 
 // Sends commands to the leader of a queue, and finds the new leader after a change. Keeps each
