@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "broker/protocol/link_extensions.h"
 #include "broker/testing/node_client.h"
 #include "replication/log/disk/testing/temp_dir.h"
 #include "replication/testing/test_cluster.h"
@@ -29,8 +30,9 @@ class BrokerTest : public ::testing::Test {
   }
   ~BrokerTest() override { Stop(); }
 
-  void Start() {
+  void Start(uint32_t protocol_max = replication::kProtocolMax) {
     replication::NodeConfig node;
+    node.protocol_max = protocol_max;
     node.directory = directory_.File("node");
     node.cluster = "test";
     node.name = "node-1";
@@ -363,6 +365,48 @@ TEST_F(BrokerTest, DeletedQueuesAreCounted) {
   Declare(Connect(), "plain");
   ASSERT_THAT(broker_->Submit(cluster::DeleteVhost{.name = "/"}), IsOk());
   EXPECT_TRUE(Await([&] { return deleted() == 3; })) << deleted();
+}
+
+TEST_F(BrokerTest, ALinkMovesBetweenShardsAndLeavesItsAutoDeleteQueue) {
+  Start();
+  ASSERT_TRUE(Await([&] { return SupportsLinks(*broker_->topology()); }));
+  NodeClient& client = Connect();
+  Declare(client, "q", {}, false, true);
+  client.Call<amqp::ExchangeDeclareOk>(amqp::ExchangeDeclare{.exchange = "x", .type = "fanout"});
+  client.Publish("", "q", "held");
+  const std::string arguments = amqp::EncodeTable(
+      {{std::string(kLinkArgument), "link"}, {std::string(kLinkExchangeArgument), "x"}});
+  const auto start_link = [&](replication::ShardNo shard) -> NodeClient& {
+    NodeClient& link = Connect({.shard = shard});
+    link.Call<amqp::BasicConsumeOk>(
+        amqp::BasicConsume{.queue = "q", .arguments = amqp::TableView(arguments)});
+    link.Expect<amqp::BasicDeliver>();
+    link.TakeContent();
+    return link;
+  };
+  NodeClient& old = start_link(0);
+  NodeClient& next = start_link(1);
+  old.Expect<amqp::BasicCancel>();
+  old.Send(1, amqp::BasicAck{.delivery_tag = 1});
+  client.Call<amqp::ExchangeDeleteOk>(amqp::ExchangeDelete{.exchange = "x"});
+  next.Expect<amqp::BasicCancel>();
+  next.Disconnect();
+  EXPECT_TRUE(Await([&] { return broker_->Collect().of_queues.ready == 1; }));
+  start_link(0);
+}
+
+TEST_F(BrokerTest, LinksAreAnnouncedOnlyWithTheProtocolThatSupportsThem) {
+  for (const uint32_t protocol : {2u, 3u}) {
+    Start(protocol);
+    ASSERT_TRUE(Await([&] { return broker_->topology()->settings().protocol == protocol; }));
+    {
+      NodeClient client(broker_.get(), {});
+      client.SendBytes(amqp::kProtocolHeader);
+      const amqp::TableView properties = client.Expect<amqp::ConnectionStart>().server_properties;
+      EXPECT_EQ(properties.bytes().find(kLinksCapability) != std::string_view::npos, protocol == 3);
+    }
+    Stop();
+  }
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/rabbitmq_version.h"
 #include "broker/messages/message_position.h"
+#include "broker/protocol/link_extensions.h"
 
 namespace warren::broker {
 namespace {
@@ -34,6 +35,12 @@ amqp::Table ServerProperties(const std::string& product, const std::string& vers
           {"platform", platform.empty() ? "Warren" : platform},
           {"product", product.empty() ? "RabbitMQ" : product},
           {"version", version.empty() ? base::kRabbitMqVersion : version}};
+}
+
+void AnnounceLinks(amqp::Table* properties) {
+  amqp::Table capabilities = *properties->Find("capabilities")->AsTable();
+  capabilities.Set(kLinksCapability, true);
+  properties->Set("capabilities", std::move(capabilities));
 }
 
 }  // namespace warren::broker

@@ -221,7 +221,7 @@ void ShardBroker::Defer(absl::AnyInvocable<void()> task) {
 std::unique_ptr<Connection> ShardBroker::NewConnection(const Peer& peer,
                                                        absl::AnyInvocable<void()> dirty) {
   if (stopping_ || !shared_->counts.AddSocket(SocketsMax(shared_->config->limits))) return nullptr;
-  FollowClusterName();
+  UpdateServerProperties();
   last_connection_ += shared_->shards.size();
   auto connection =
       std::make_unique<Connection>(&protocol_, last_connection_, peer, std::move(dirty));
@@ -229,14 +229,17 @@ std::unique_ptr<Connection> ShardBroker::NewConnection(const Peer& peer,
   return connection;
 }
 
-// Operators may rename the cluster. Existing connections keep the old name.
-void ShardBroker::FollowClusterName() {
+// Operators may rename the cluster or complete an upgrade. Existing connections are not told.
+void ShardBroker::UpdateServerProperties() {
   const BrokerConfig& config = *shared_->config;
   std::string name = ClusterName(*topology_->Current(), config.cluster_name);
-  if (name == cluster_name_) return;
+  const bool supports_links = SupportsLinks(*topology_->Current());
+  if (name == cluster_name_ && supports_links == announces_links_) return;
   cluster_name_ = std::move(name);
+  announces_links_ = supports_links;
   protocol_config_.server_properties =
       ServerProperties(config.product, config.version, config.platform, cluster_name_);
+  if (announces_links_) AnnounceLinks(&protocol_config_.server_properties);
 }
 
 void ShardBroker::CloseConnections() {
@@ -325,6 +328,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
     const auto* const gone = std::get_if<cluster::QueueGone>(&change);
     const bool concerns = (put != nullptr && put->queue->has_moved) ||
                           (gone != nullptr && gone->queue->type == cluster::QueueType::kQuorum) ||
+                          std::holds_alternative<cluster::ExchangeGone>(change) ||
                           std::holds_alternative<cluster::UserGone>(change) ||
                           std::holds_alternative<cluster::UserPut>(change) ||
                           std::holds_alternative<cluster::VhostGone>(change) ||
@@ -341,6 +345,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
 // Processes the changes that concern clients and links, on each shard.
 void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   clients_.OnChanges(changes);
+  protocol_.exchange_watchers->OnChanges(changes);
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) links_->OnMoved(put->queue);
     if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {

@@ -163,7 +163,7 @@ class ShardBroker {
   void SendCountChanges();
   void BeginProtocol();
   void BeginAnnouncer();
-  void FollowClusterName();
+  void UpdateServerProperties();
 
   SharedState* const shared_;
   const replication::ShardNo number_;
@@ -189,6 +189,7 @@ class ShardBroker {
   ProtocolConfig protocol_config_;
   ProtocolPlatform protocol_;
   std::string cluster_name_;  // Sent to clients.
+  bool announces_links_ = false;
   uint64_t last_connection_ = 0;
   bool stopping_ = false;
 

@@ -27,7 +27,8 @@ TEST(HttpFieldsTest, PropertiesBecomeFields) {
 
 TEST(HttpFieldsTest, ThePositionOfAMessageIdentifiesIt) {
   amqp::Properties properties;
-  properties.headers = amqp::Table{{"x-producer-queue", "c//7/4"}, {"x-producer-position", 12}};
+  properties.headers =
+      amqp::Table{{"x-warren-position-queue", "c//7/4"}, {"x-warren-position", 12}};
   EXPECT_EQ(FieldsOf(properties),
             "Content-Type: application/octet-stream\r\nAMQP-Exchange: x\r\nAMQP-Routing-Key: k\r\n"
             "Idempotency-Key: \"c//7/4/12\"\r\n");

@@ -37,6 +37,7 @@ void Consumer::Start() {
       options_.exclusive && holder_->link->queue()->type != cluster::QueueType::kQuorum;
   wanted.auto_settle = options_.no_ack;
   wanted.timeout = options_.timeout;
+  wanted.link = options_.link;
   holder_->number = holder_->link->Consume(this, wanted);
 }
 

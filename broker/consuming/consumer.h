@@ -41,7 +41,9 @@ class Consumer final : public QueueConsumer {
     uint32_t prefetch = 0;
     std::optional<queue::Span> timeout;
     bool wants_positions = false;  // See broker/messages/message_position.h.
-    amqp::PackedTable arguments;   // As received, for operators.
+    std::optional<queue::LinkClaim> link;
+    std::optional<std::string> exchange;  // The consumer ends when this exchange is deleted.
+    amqp::PackedTable arguments;          // As received, for operators.
   };
   Consumer(Subscriber* subscriber, std::shared_ptr<QueueLink> link, Options options);
   ~Consumer() override;
@@ -89,6 +91,8 @@ class Consumer final : public QueueConsumer {
   const Options& options() const { return options_; }
   bool started() const { return started_; }
   bool active() const { return active_; }  // May receive messages.
+  // Returns whether the end of the consumer deletes its queue, if that has no other consumers.
+  bool MayDeleteQueue() const { return link()->queue()->auto_delete && !options_.link; }
   Cancelling cancelling() const { return cancelling_; }
   const std::shared_ptr<QueueLink>& link() const { return holder_->link; }
   const std::shared_ptr<Holder>& holder() const { return holder_; }

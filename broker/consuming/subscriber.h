@@ -59,7 +59,7 @@ class Subscriber {
   Consumer* Find(std::string_view tag) const;  // Returns null if there is none.
   // Client::OnStarted() or OnEnded() follows. Requires: no consumer has this tag.
   void Add(std::shared_ptr<QueueLink> link, Consumer::Options options);
-  // Ends a consumer whose client has lost the permission to read.
+  // Ends a consumer on behalf of the broker. The client can still settle its messages.
   void Revoke(Consumer& consumer);
 
   // Maximum number of unacknowledged messages of all consumers together; 0: no limit.

@@ -66,7 +66,7 @@ void SystemPublisher::Send(OwnMessage message) {
   if (message.routing_key.size() > kNameBytesMax) message.routing_key.resize(kNameBytesMax);
   const auto properties = amqp::PropertiesView::Parse(message.properties);
   if (!properties.ok()) return;
-  auto described = DescribeMessage(*properties, message.body.size());
+  auto described = DescribeMessage(*properties, message.body.size(), ProducerOwner());
   if (!described.ok()) return;
   const std::array<std::string_view, 1> keys = {message.routing_key};
   const RoutingResult routed = platform_.router->Route(*topology, *vhost, *exchange,

@@ -12,7 +12,6 @@
 
 #include "amqp/wire.h"
 #include "base/coding.h"
-#include "broker/messages/message_position.h"
 
 namespace warren::broker {
 namespace {
@@ -68,27 +67,28 @@ absl::StatusOr<std::optional<uint64_t>> CountOf(const amqp::TableView& headers,
   return std::optional<uint64_t>(static_cast<uint64_t>(*integer));
 }
 
-absl::Status ReadProducer(const amqp::TableView& headers, queue::NewMessage* message) {
-  // Stamps of an application concern the queue to which it has published the message.
-  message->producer = StampOfPosition(headers);
+absl::Status ReadProducer(const amqp::TableView& headers, ProducerOwner owner,
+                          queue::NewMessage* message) {
+  message->producer = StampOfPosition(headers, owner);
   if (message->producer) return absl::OkStatus();
-  const std::optional<amqp::Value> id = headers.Find("x-producer-id");
+  const std::optional<amqp::Value> id = headers.Find("x-warren-producer-id");
   if (!id) return absl::OkStatus();
   const std::string* text = id->AsString();
-  if (text == nullptr || text->empty() || text->size() > queue::kProducerIdBytesMax) {
-    return Bad("header 'x-producer-id' must be a string of 1 to 255 bytes");
+  if (text == nullptr || text->empty() || text->size() > kProducerNameBytesMax) {
+    return Bad(absl::StrCat("header 'x-warren-producer-id' must be a string of 1 to ",
+                            kProducerNameBytesMax, " bytes"));
   }
   queue::ProducerStamp stamp;
-  stamp.producer = base::Bytes::Copy(*text);
-  for (const auto& [name, field] : {std::pair("x-producer-epoch", &stamp.epoch),
-                                    std::pair("x-producer-sequence", &stamp.sequence),
-                                    std::pair("x-producer-floor", &stamp.floor)}) {
+  stamp.producer = ProducerId(owner, *text);
+  for (const auto& [name, field] : {std::pair("x-warren-producer-epoch", &stamp.epoch),
+                                    std::pair("x-warren-producer-sequence", &stamp.sequence),
+                                    std::pair("x-warren-producer-floor", &stamp.floor)}) {
     const auto count = CountOf(headers, name);
     if (!count.ok()) return count.status();
     *field = count->value_or(0);
   }
-  if (!headers.Has("x-producer-sequence")) {
-    return Bad("header 'x-producer-sequence' is missing beside 'x-producer-id'");
+  if (!headers.Has("x-warren-producer-sequence")) {
+    return Bad("header 'x-warren-producer-sequence' is missing beside 'x-warren-producer-id'");
   }
   message->producer = std::move(stamp);
   return absl::OkStatus();
@@ -96,7 +96,7 @@ absl::Status ReadProducer(const amqp::TableView& headers, queue::NewMessage* mes
 
 // All headers that concern queues contain one of these names. Most messages have none.
 bool MayConcernQueues(const amqp::TableView& headers) {
-  return headers.bytes().find("x-producer-") != std::string_view::npos ||
+  return headers.bytes().find("x-warren-") != std::string_view::npos ||
          headers.bytes().find("x-deduplication-header") != std::string_view::npos;
 }
 
@@ -218,7 +218,7 @@ void MarkAsDelayed(queue::Span delay, amqp::Properties* properties) {
 }
 
 absl::StatusOr<queue::NewMessage> DescribeMessage(const amqp::PropertiesView& properties,
-                                                  uint64_t body_size) {
+                                                  uint64_t body_size, ProducerOwner owner) {
   queue::NewMessage message;
   message.size = static_cast<uint32_t>(body_size);
   message.persistent = properties.delivery_mode() == amqp::kPersistent;
@@ -230,7 +230,7 @@ absl::StatusOr<queue::NewMessage> DescribeMessage(const amqp::PropertiesView& pr
   }
   const std::optional<amqp::TableView> headers = properties.headers();
   if (!headers || !MayConcernQueues(*headers)) return message;
-  if (absl::Status status = ReadProducer(*headers, &message); !status.ok()) return status;
+  if (absl::Status status = ReadProducer(*headers, owner, &message); !status.ok()) return status;
   if (const auto id = headers->Find("x-deduplication-header")) {
     const std::string* text = id->AsString();
     if (text == nullptr || text->size() > queue::kDeduplicationIdBytesMax) {

@@ -13,6 +13,7 @@
 #include "amqp/properties.h"
 #include "base/bytes.h"
 #include "base/bytes_chain.h"
+#include "broker/messages/message_position.h"
 #include "queue/command.h"
 #include "queue/types.h"
 
@@ -60,6 +61,6 @@ void MarkAsDelayed(queue::Span delay, amqp::Properties* properties);
 // for the publisher, if the expiration is not a number of milliseconds or if deduplication headers
 // are invalid.
 absl::StatusOr<queue::NewMessage> DescribeMessage(const amqp::PropertiesView& properties,
-                                                  uint64_t body_size);
+                                                  uint64_t body_size, ProducerOwner owner);
 
 }  // namespace warren::broker

@@ -12,22 +12,7 @@ namespace {
 constexpr uint64_t kWindow = queue::ProducerLimits().window;
 constexpr uint64_t kProducers = 16;
 // The rest is for the number of the producer.
-constexpr size_t kQueueBytesMax = queue::kProducerIdBytesMax - 3;
-
-template <typename Drops>
-std::string WithoutHeaders(const amqp::PropertiesView& properties, Drops drops) {
-  std::string fields;
-  const std::optional<amqp::TableView> headers = properties.headers();
-  if (!headers) return std::string(properties.bytes());
-  headers->ForEach([&](std::string_view name, char tag, std::string_view value) {
-    if (drops(name)) return true;
-    amqp::PutShortString(amqp::ExtendBy(&fields, amqp::ShortStringSize(name)), name);
-    fields.push_back(tag);
-    fields.append(value);
-    return true;
-  });
-  return properties.WithHeaders(fields);
-}
+constexpr size_t kQueueBytesMax = kProducerNameBytesMax - 3;
 
 }  // namespace
 
@@ -50,18 +35,32 @@ std::string PositionWriter::AddTo(std::string_view properties, queue::OrderKey p
   return view.WithHeaders(fields);
 }
 
-std::string WithoutPosition(const amqp::PropertiesView& properties) {
-  return WithoutHeaders(properties, [](std::string_view name) {
-    return name == kPositionHeader || name == kPositionQueueHeader;
-  });
-}
-
 std::string WithoutProducer(std::string_view properties) {
-  return WithoutHeaders(amqp::PropertiesView::Parse(properties).value_or(amqp::PropertiesView()),
-                        [](std::string_view name) { return name.substr(0, 11) == "x-producer-"; });
+  const amqp::PropertiesView view =
+      amqp::PropertiesView::Parse(properties).value_or(amqp::PropertiesView());
+  const std::optional<amqp::TableView> headers = view.headers();
+  if (!headers) return std::string(view.bytes());
+  std::string fields;
+  headers->ForEach([&](std::string_view name, char tag, std::string_view value) {
+    const bool is_position = name == kPositionHeader || name == kPositionQueueHeader;
+    if (is_position || name.starts_with("x-warren-producer-")) return true;
+    amqp::PutShortString(amqp::ExtendBy(&fields, amqp::ShortStringSize(name)), name);
+    fields.push_back(tag);
+    fields.append(value);
+    return true;
+  });
+  return view.WithHeaders(fields);
 }
 
-std::optional<queue::ProducerStamp> StampOfPosition(const amqp::TableView& headers) {
+base::Bytes ProducerId(ProducerOwner owner, std::string_view name) {
+  const size_t size = sizeof(uint64_t) + name.size();
+  base::BytesBuilder id(size);
+  amqp::PutBytes(amqp::PutInteger(id.Extend(size), owner.value()), name);
+  return id.Freeze();
+}
+
+std::optional<queue::ProducerStamp> StampOfPosition(const amqp::TableView& headers,
+                                                    ProducerOwner owner) {
   const std::optional<amqp::Value> queue = headers.Find(kPositionQueueHeader);
   const std::optional<amqp::Value> position = headers.Find(kPositionHeader);
   if (!queue || !position) return std::nullopt;
@@ -71,7 +70,7 @@ std::optional<queue::ProducerStamp> StampOfPosition(const amqp::TableView& heade
   if (!number || *number < 0) return std::nullopt;
   const uint64_t block = static_cast<uint64_t>(*number) / kWindow;
   queue::ProducerStamp stamp;
-  stamp.producer = base::Bytes::Copy(absl::StrCat(*name, "/", block % kProducers));
+  stamp.producer = ProducerId(owner, absl::StrCat(*name, "/", block % kProducers));
   stamp.epoch = block / kProducers;
   stamp.sequence = static_cast<uint64_t>(*number) % kWindow + 1;  // The window begins with 1.
   return stamp;

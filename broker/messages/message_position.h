@@ -12,6 +12,7 @@
 
 #include "amqp/properties.h"
 #include "amqp/table.h"
+#include "base/identity.h"
 #include "queue/command.h"
 #include "queue/config.h"
 #include "queue/types.h"
@@ -20,11 +21,11 @@ namespace warren::broker {
 
 // The capability of brokers that add positions to messages. A consumer requests them by setting the
 // argument kPositionHeader to true.
-inline constexpr std::string_view kPositionsCapability = "producer_positions";
-inline constexpr std::string_view kPositionHeader = "x-producer-position";
+inline constexpr std::string_view kPositionsCapability = "warren_positions";
+inline constexpr std::string_view kPositionHeader = "x-warren-position";
 // Identifies the queue, and the priority of the message. No other queue has the same value, even in
 // another cluster.
-inline constexpr std::string_view kPositionQueueHeader = "x-producer-queue";
+inline constexpr std::string_view kPositionQueueHeader = "x-warren-position-queue";
 
 // A global parameter that is part of the identity of all queues. It changes when queues may have
 // lost their latest messages, and give new messages the same positions: Broker::ForgetLost().
@@ -45,11 +46,17 @@ class PositionWriter {
   const queue::QueueConfig& config_;
 };
 
-// Returns the properties without the two headers. Brokers do not store them: an application that
-// publishes a received message again wants it to be stored again.
-std::string WithoutPosition(const amqp::PropertiesView& properties);
-// Also without the headers of a producer application, so that queues store the message in any case.
+// Returns the properties without the two headers, and without the headers x-warren-producer-* of an
+// application. Brokers do not store these: a client that publishes a received message again must
+// not use the sequences of the first publisher.
 std::string WithoutProducer(std::string_view properties);
+
+// The fingerprint of the publisher's user. It is part of each producer id, so that one user cannot
+// change the sequences of another one.
+using ProducerOwner = base::Identity<struct ProducerOwnerTag>;
+inline constexpr size_t kProducerNameBytesMax = queue::kProducerIdBytesMax - sizeof(uint64_t);
+// Requires: `name` has at most kProducerNameBytesMax bytes.
+base::Bytes ProducerId(ProducerOwner owner, std::string_view name);
 
 // Translates a position to a producer's sequence. Returns nullopt if the headers have no position,
 // or not one that a broker has written.
@@ -60,6 +67,7 @@ std::string WithoutProducer(std::string_view properties);
 //   position   0 ... 4095 | 4096 ... 8191 | ... | 65535 | 65536 ...
 //   producer   .../0      | .../1         | ... |  /15  | .../0
 //   epoch      0          | 0             | ... |   0   | 1
-std::optional<queue::ProducerStamp> StampOfPosition(const amqp::TableView& headers);
+std::optional<queue::ProducerStamp> StampOfPosition(const amqp::TableView& headers,
+                                                    ProducerOwner owner);
 
 }  // namespace warren::broker

@@ -40,7 +40,8 @@ enum class ConsumerEnd : uint8_t {
   // There is an exclusive consumer, or this one wanted to be exclusive and there are others.
   kRefusedExclusive,
   kCancelled,  // Cancel() was executed.
-  kTimedOut,   // The consumer held a message for too long; its messages were returned.
+  // The consumer held a message for too long, or its link replaced it. Its messages were returned.
+  kTimedOut,
   kQueueGone,  // The queue was deleted, or was unreachable for too long.
   kNoLeader,   // The queue has had no leader for too long, so it has not added the consumer.
 };

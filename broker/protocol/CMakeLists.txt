@@ -13,10 +13,12 @@ warren_library(
     frames.cc
     handshake.cc
     leaving.cc
+    linking.cc
     naming.cc
     output_queue.cc
     publishing.cc
     queue_methods.cc
+    refusal_reports.cc
     reply_to.cc
     settling.cc
     tracing.cc
@@ -39,6 +41,7 @@ warren_test(
     content_assembler_test.cc
     handshake_test.cc
     hostile_test.cc
+    linking_test.cc
     output_queue_test.cc
     positions_test.cc
     publishing_test.cc

@@ -43,6 +43,7 @@ Channel::Channel(Connection* connection, uint16_t number)
 
 Channel::~Channel() {
   Release();
+  if (watches_exchanges_) connection_->platform().exchange_watchers->Remove(this);
   *self_ = nullptr;
 }
 
@@ -210,7 +211,7 @@ void Channel::SendConfirms() {
         end(number, multiple);
       },
       [&](uint64_t number, bool multiple) {
-        Send(amqp::BasicNack{.delivery_tag = number, .multiple = multiple, .requeue = false});
+        SendNack(number, multiple);
         end(number, multiple);
       });
   counters_->confirmed += told.acknowledged;

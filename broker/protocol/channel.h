@@ -25,6 +25,7 @@
 #include "broker/protocol/content_assembler.h"
 #include "broker/protocol/pending_frames.h"
 #include "broker/protocol/platform.h"
+#include "broker/protocol/refusal_reports.h"
 #include "broker/protocol/transaction.h"
 #include "broker/protocol/unfinished_bodies.h"
 #include "broker/publishing/publisher.h"
@@ -81,7 +82,11 @@ class Channel final : public Publisher::Client, public Subscriber::Client, publi
   void EndShortLived(ShortLived which);
   bool IsLeaving() const { return is_leaving_ || short_lived_ > 0; }
   void OnReply(const ReplyAddress& address, const base::Bytes& content);
+  // linking.cc: cancels the consumers that name the exchange in kLinkExchangeArgument.
+  void OnExchangeDeleted(const cluster::Exchange& exchange);
 
+  void OnRefused(PublishTicket first, PublishTicket last, const QueuePointer& queue,
+                 queue::Refusal reason) override;
   void OnOutcome(PublishTicket first, PublishTicket last, bool is_stored) override;
   void OnRoom() override;
   void OnGot(QueueLink& link, const replication::DeliveredMessage* message, uint64_t ready_left,
@@ -205,6 +210,11 @@ class Channel final : public Publisher::Client, public Subscriber::Client, publi
   std::optional<PositionWriter> PositionsFor(const Consumer& consumer) const;
   void WriteContent(std::string_view properties, const base::Bytes& body);
 
+  // linking.cc. The Read functions return false if they have refused the method.
+  bool ReadLinkArguments(const amqp::Table& arguments, Consumer::Options* options);
+  bool ReadOnlyQueues(CheckedMessage* checked);
+  void SendNack(uint64_t number, bool multiple);
+
   // tracing.cc: copies for the firehose.
   void TracePublished(const CheckedMessage& message, std::span<const RoutedMessage> copies);
   void TraceDelivered(const cluster::Queue& queue, const replication::DeliveredMessage& message);
@@ -253,6 +263,7 @@ class Channel final : public Publisher::Client, public Subscriber::Client, publi
   UnfinishedBodies::BodyId unfinished_ = 0;
   AccessCache access_;
   Confirms confirms_;
+  RefusalReports refusals_;             // Only for links.
   base::DurationSampler confirm_time_;  // For Latencies, by number in confirms_.
   Publisher publisher_;
   std::unique_ptr<Transaction> transaction_;  // Only in transaction mode.
@@ -265,6 +276,7 @@ class Channel final : public Publisher::Client, public Subscriber::Client, publi
   std::vector<std::string> cancelled_;      // Consumers whose cancellation the client must be told.
   std::shared_ptr<Holder> getter_;          // The holder of the last basic.get.
   bool get_no_ack_ = false;
+  bool watches_exchanges_ = false;  // The channel is in ExchangeWatchers.
   std::string reply_tag_;  // Consumer tag for direct replies; empty if the client expects none.
   std::array<uint64_t, 2> reply_token_ = {};
 };

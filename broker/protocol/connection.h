@@ -133,6 +133,7 @@ class Connection final : public Client {
   Actor actor() const { return {.user = user_, .vhost = vhost_, .client_id = {}}; }
   std::span<const std::string> tags() const { return tags_; }  // Of the user.
   bool Can(std::string_view capability) const;
+  bool is_link() const { return is_link_; }  // The client has kLinksCapability.
   cluster::ExclusiveOwner owner() const;
   // Returns whether copies of the messages are required. Costs only a comparison while the topology
   // is unchanged.
@@ -281,6 +282,7 @@ class Connection final : public Client {
   bool is_over_soon_ = false;
 
   // ---- Alarms
+  bool is_link_ = false;
   bool ignores_alarms_ = false;  // See OpenInProcess().
   std::string blocked_;          // The reason of the alarm; empty: none.
   bool is_stopped_ = false;      // The client has published since the start of the alarm.

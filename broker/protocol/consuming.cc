@@ -87,6 +87,7 @@ std::optional<Consumer::Options> Channel::ConsumerOptions(const amqp::BasicConsu
   }
   const amqp::Value* const positions = arguments->Find(kPositionHeader);
   options.wants_positions = positions != nullptr && positions->AsBool().value_or(false);
+  if (!ReadLinkArguments(*arguments, &options)) return std::nullopt;
   options.arguments = *std::move(arguments);
   return options;
 }

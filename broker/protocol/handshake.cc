@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "broker/protocol/channel.h"
 #include "broker/protocol/connection.h"
+#include "broker/protocol/link_extensions.h"
 
 namespace warren::broker {
 namespace {
@@ -206,6 +207,7 @@ std::optional<amqp::ReplyError> Connection::EnterVhost(const std::string& vhost)
                                  "': user connection limit (", admission.limit, ") is reached"));
   }
   vhost_ = vhost;
+  is_link_ = Can(kLinksCapability);
   state_ = State::kOpen;
   was_open_ = true;
   ++platform_->counters->connections_opened;

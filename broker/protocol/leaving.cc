@@ -147,7 +147,7 @@ void Channel::Shut() {
 void Channel::EndShortLived(ShortLived which) {
   for (const auto& [tag, consumer] : subscriber_.consumers()) {
     const cluster::Queue& queue = *consumer->link()->queue();
-    if (!queue.auto_delete || !consumer->started()) continue;
+    if (!consumer->MayDeleteQueue() || !consumer->started()) continue;
     if (which == ShortLived::kSharedOnly && queue.owner) continue;
     ++short_lived_;
     if (consumer->cancelling() == Consumer::Cancelling::kNo) consumer->Cancel(/*no_wait=*/true);
@@ -157,7 +157,7 @@ void Channel::EndShortLived(ShortLived which) {
 void Channel::ConsumerCancelled(const Consumer& consumer) {
   const std::shared_ptr<const cluster::Queue> queue = consumer.link()->queue();
   const bool answer = consumer.cancelling() == Consumer::Cancelling::kAnswered;
-  if (!queue->auto_delete) return FinishCancel(answer ? consumer.tag() : "");
+  if (!consumer.MayDeleteQueue()) return FinishCancel(answer ? consumer.tag() : "");
   // It is sufficient if the queue has other consumers or was already deleted.
   connection_->platform().directory->DeleteQueue(
       queue, {.if_unused = true, .if_empty = false},

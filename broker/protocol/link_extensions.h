@@ -1,4 +1,5 @@
 // Names of the extensions of AMQP 0-9-1 that shovels and federation links use with a Warren broker.
+// See docs/link-extensions.md.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,7 @@ inline constexpr std::string_view kLinksCapability = "warren_links";
 inline constexpr std::string_view kLinkArgument = "x-warren-link";
 
 // Consumer argument: the name of an exchange. The broker cancels the consumer when this exchange is
-// deleted.
+// deleted after basic.consume-ok. So a link creates its bindings after its consumer.
 inline constexpr std::string_view kLinkExchangeArgument = "x-warren-link-exchange";
 
 // A refusal report is a basic.return with this reply code and an empty body. It directly precedes
@@ -27,10 +28,12 @@ inline constexpr uint16_t kRefusalReportCode = 506;
 // Header of a refusal report, int64: the publish sequence number of the message.
 inline constexpr std::string_view kPublishNumberHeader = "x-warren-publish-number";
 // Header of a refusal report, array of strings: the queues that have not confirmed the message.
+// Missing if the list is too long.
 inline constexpr std::string_view kRefusedByHeader = "x-warren-refused-by";
 
 // Header of a published message, array of strings: of the queues that the message is routed to,
-// only those in this list receive it. The header is not stored.
+// only those in this list receive it. The header is not stored. If the routing has changed, no
+// queue may remain; only a mandatory message is returned then.
 inline constexpr std::string_view kOnlyQueuesHeader = "x-warren-only-queues";
 
 }  // namespace warren::broker

@@ -26,6 +26,7 @@
 #include "broker/ports/metrics.h"
 #include "broker/ports/planted_bug.h"
 #include "broker/ports/queue_port.h"
+#include "broker/protocol/exchange_watchers.h"
 #include "broker/protocol/unfinished_bodies.h"
 #include "broker/publishing/message_router.h"
 #include "broker/topology/topology.h"
@@ -83,6 +84,10 @@ struct ProtocolPlatform {
   uint16_t shard = 0;
   std::shared_ptr<UnfinishedBodies> unfinished = std::make_shared<UnfinishedBodies>();
   std::shared_ptr<Latencies> latencies = std::make_shared<Latencies>();
+  std::shared_ptr<ExchangeWatchers> exchange_watchers = std::make_shared<ExchangeWatchers>();
 };
+
+// Returns whether all nodes of the cluster support the extensions for links.
+bool SupportsLinks(const Topology& topology);
 
 }  // namespace warren::broker

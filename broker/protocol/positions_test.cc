@@ -107,12 +107,57 @@ TEST_F(PositionsTest, HeadersThatAreNoPositionsAreOrdinaryHeaders) {
   EXPECT_EQ(Next().properties, properties);
 }
 
+TEST_F(PositionsTest, AnotherUserCannotClaimOrFenceAPosition) {
+  broker_.AddUser("other", "other");
+  TestClient other(&broker_, {.user = "other", .password = "other"});
+  other.Open();
+  other.OpenChannel(1);
+  Consume("from");
+  client_.Publish(1, "", "from", "real");
+  const HeardMessage real = Next();
+  amqp::Properties forged = real.properties;
+  other.Publish(1, "", "to", "claims", forged);
+  forged.headers->Set(kPositionHeader, int64_t{65'537});  // The next epoch of the same producer.
+  other.Publish(1, "", "to", "fences", forged);
+  client_.Publish(1, "", "to", real.body, real.properties);
+  EXPECT_EQ(broker_.Ready("to"), 3);
+}
+
+TEST_F(PositionsTest, CommonProducerHeadersAreOrdinaryHeaders) {
+  amqp::Properties properties;
+  properties.headers = amqp::Table{{"x-producer-id", "billing"}};
+  client_.Publish(1, "", "to", "one", properties);
+  properties.headers->Set("x-producer-sequence", 1);
+  properties.headers->Set("x-producer-queue", "q");
+  properties.headers->Set("x-producer-position", 1);
+  for (int i = 0; i < 2; ++i) client_.Publish(1, "", "from", "one", properties);
+  EXPECT_EQ(broker_.Ready("to"), 1);
+  EXPECT_EQ(broker_.Ready("from"), 2);
+  client_.Send(1, amqp::BasicGet{.queue = "from"});
+  EXPECT_EQ(Next().properties, properties);
+  EXPECT_EQ(WithoutProducer(properties.Encode()), properties.Encode());
+}
+
+TEST_F(PositionsTest, AnApplicationCanAskForExactlyOncePublishing) {
+  amqp::Properties properties;
+  properties.headers =
+      amqp::Table{{"x-warren-producer-id", std::string(kProducerNameBytesMax, 'p')},
+                  {"x-warren-producer-sequence", 1}};
+  for (int i = 0; i < 2; ++i) client_.Publish(1, "", "to", "one", properties);
+  EXPECT_EQ(broker_.Ready("to"), 1);
+  client_.Send(1, amqp::BasicGet{.queue = "to"});
+  EXPECT_FALSE(Next().properties.headers);
+  properties.headers->Set("x-warren-producer-id", std::string(kProducerNameBytesMax + 1, 'p'));
+  client_.Publish(1, "", "to", "one", properties);
+  EXPECT_EQ(client_.Expect<amqp::ChannelClose>(1).reply_code, 406);
+}
+
 class StampOfPositionTest : public ::testing::Test {
  protected:
   queue::ProducerVerdict Judge(int64_t position) {
     const std::string fields = amqp::EncodeTable(
         {{std::string(kPositionQueueHeader), "queue"}, {std::string(kPositionHeader), position}});
-    stamp_ = *StampOfPosition(amqp::TableView(fields));
+    stamp_ = *StampOfPosition(amqp::TableView(fields), ProducerOwner(1));
     return table_.Judge(stamp_, queue::Time(1), {});
   }
 

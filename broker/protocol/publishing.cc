@@ -28,6 +28,7 @@ void Channel::OnMessage() {
   std::optional<amqp::ReplyError> refusal = publisher_.Check(
       topology, {.actor = connection_->actor(), .tags = connection_->tags()}, &checked);
   if (refusal) return Refuse(*std::move(refusal));
+  if (connection_->is_link() && !ReadOnlyQueues(&checked)) return;
   if (checked.properties.reply_to() == kReplyQueue) {
     if (reply_tag_.empty()) {
       return Refuse(ReplyCode::kPreconditionFailed, "fast reply consumer does not exist");

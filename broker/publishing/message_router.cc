@@ -112,7 +112,8 @@ void MessageRouter::RouteWithDelays(const Publication& publication, Search* sear
            .keys = publication.keys,
            .properties = publication.properties,
            .body = publication.body,
-           .message = message},
+           .message = message,
+           .only_queues = publication.only_queues},
           later.queues, later.with_history, result);
 }
 
@@ -122,6 +123,12 @@ void MessageRouter::AddCopy(const Publication& publication,
   RoutedMessage& copy = result->copies.emplace_back();
   copy.message = publication.message;
   AppendMessage(publication.head, publication.body, &copy.content);
+  if (const std::vector<std::string>* const only = publication.only_queues) {
+    for (const QueuePointer* queue : queues) {
+      if (std::ranges::binary_search(*only, (*queue)->name)) copy.queues.push_back(queue);
+    }
+    return;
+  }
   for (const QueuePointer* queue : queues) copy.queues.push_back(queue);
   if (with_history.empty() || recorder_ == nullptr || !IsForHistory(publication.properties)) return;
   for (const ExchangeView* exchange : with_history) {

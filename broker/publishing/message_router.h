@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/container/inlined_vector.h"
 
@@ -27,6 +29,9 @@ struct Publication {
   const amqp::PropertiesView& properties;  // For headers exchanges.
   const base::BytesChain& body;
   const queue::NewMessage& message;
+  // If not null, the message is a retry for these queues. Other queues and the histories of
+  // exchanges do not receive it. Sorted.
+  const std::vector<std::string>* only_queues = nullptr;
 };
 
 // A copy of a message for its queues.

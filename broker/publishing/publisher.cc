@@ -10,6 +10,7 @@
 #include "amqp/methods.h"
 #include "base/text.h"
 #include "broker/messages/message_position.h"
+#include "cluster/access/fingerprint.h"
 
 namespace warren::broker {
 namespace {
@@ -62,12 +63,10 @@ void CheckedMessage::SetReplyTo(std::string reply_to) {
 }
 
 std::string_view CheckedMessage::StoredProperties(std::string* memory) const {
-  if (!changed && !has_position) return message.properties;
-  *memory = changed ? changed->Encode() : std::string(message.properties);
-  if (!has_position) return *memory;
-  const auto view = amqp::PropertiesView::Parse(*memory);
-  if (view.ok()) *memory = WithoutPosition(*view);
-  return *memory;
+  std::string_view stored = message.properties;
+  if (changed) stored = *memory = changed->Encode();
+  if (description.producer) stored = *memory = WithoutProducer(stored);
+  return stored;
 }
 
 Publisher::~Publisher() {
@@ -95,12 +94,11 @@ std::optional<amqp::ReplyError> Publisher::Check(const Topology& topology, const
   if (Refusal refusal = FindExchange(topology, identity.actor, message.exchange)) return refusal;
   checked->vhost = exchange_.vhost;
   checked->exchange = exchange_.view;
-  absl::StatusOr<queue::NewMessage> described = DescribeMessage(*properties, message.body.size());
+  if (owner_.IsNone()) owner_ = ProducerOwner(cluster::Fingerprint(identity.actor.user));
+  absl::StatusOr<queue::NewMessage> described =
+      DescribeMessage(*properties, message.body.size(), owner_);
   if (!described.ok()) return RefusePublish(ReplyCode::kPreconditionFailed, described.status());
   checked->description = *std::move(described);
-  if (checked->description.producer) {
-    checked->has_position = properties->headers()->Has(kPositionHeader);
-  }
   if (Refusal refusal = ReadCopies(checked)) return refusal;
   if (!exchange_.any_key) {
     for (const std::string_view key : checked->keys.all) {
@@ -153,16 +151,17 @@ std::optional<amqp::ReplyError> Publisher::FindExchange(const Topology& topology
 RoutingResult Publisher::Route(const Topology& topology, const CheckedMessage& checked) {
   const ClientMessage& message = checked.message;
   std::string changed;
-  RoutingResult routed =
-      platform_.router->Route(topology, *checked.vhost, *checked.exchange,
-                              {.head = {.exchange = message.exchange,
-                                        .routing_key = message.routing_key,
-                                        .properties = checked.StoredProperties(&changed),
-                                        .blind_keys = checked.keys.blind},
-                               .keys = checked.keys.all,
-                               .properties = checked.properties,
-                               .body = message.body,
-                               .message = checked.description});
+  RoutingResult routed = platform_.router->Route(
+      topology, *checked.vhost, *checked.exchange,
+      {.head = {.exchange = message.exchange,
+                .routing_key = message.routing_key,
+                .properties = checked.StoredProperties(&changed),
+                .blind_keys = checked.keys.blind},
+       .keys = checked.keys.all,
+       .properties = checked.properties,
+       .body = message.body,
+       .message = checked.description,
+       .only_queues = checked.only_queues ? &*checked.only_queues : nullptr});
   const size_t copies = routed.queue_count();
   platform_.counters->routed += copies;
   ++exchange_.traffic->published;
@@ -265,9 +264,10 @@ void Publisher::Stop() {
 void Publisher::OnOutcome(QueueLink& link, PublishTicket first, PublishTicket last,
                           replication::PublishOutcome::Kind kind, queue::Refusal reason) {
   links_.Resolved(link, last - first + 1);
-  client_->OnOutcome(
-      first, last,
-      kind == replication::PublishOutcome::Kind::kConfirmed || reason == queue::Refusal::kRemoved);
+  const bool is_stored =
+      kind == replication::PublishOutcome::Kind::kConfirmed || reason == queue::Refusal::kRemoved;
+  if (!is_stored) client_->OnRefused(first, last, link.queue(), reason);
+  client_->OnOutcome(first, last, is_stored);
 }
 
 void Publisher::OnRoom(QueueLink&) {

@@ -48,7 +48,8 @@ struct CheckedMessage {
   queue::NewMessage description;
   MessageKeys keys;
   std::optional<amqp::Properties> changed;  // Stored instead of `properties`.
-  bool has_position = false;                // Its headers contain one, which is not stored.
+  // If set, only these queues receive the message. Sorted.
+  std::optional<std::vector<std::string>> only_queues;
 };
 
 // A message with its queues.
@@ -78,11 +79,15 @@ class Publisher final : public QueuePublisher {
     // A queue has stored or refused the messages with these tickets. `is_stored` is also true if
     // the queue was deleted.
     virtual void OnOutcome(PublishTicket first, PublishTicket last, bool is_stored) = 0;
+    // Precedes OnOutcome() if the queue has not confirmed the messages. `reason` is kNone if the
+    // queue is unavailable; then it may have stored them.
+    virtual void OnRefused(PublishTicket /*first*/, PublishTicket /*last*/,
+                           const QueuePointer& /*queue*/, queue::Refusal /*reason*/) {}
     // The client may publish again after Send() or SendTogether() has returned false.
     virtual void OnRoom() = 0;
   };
   struct Identity {  // Borrowed.
-    Actor actor;
+    Actor actor;     // The same in all calls.
     std::span<const std::string> tags;
   };
   struct Platform {
@@ -151,6 +156,7 @@ class Publisher final : public QueuePublisher {
   const Platform platform_;
   Client* const client_;
   bool has_published_ = false;
+  ProducerOwner owner_;  // None before the first message.
   LastExchange exchange_;
   PublishLinks links_;
   std::vector<Waiting> waiting_;  // The copies of one message, in order.

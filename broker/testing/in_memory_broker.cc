@@ -4,14 +4,18 @@
 
 #include "base/check.h"
 #include "broker/messages/message_position.h"
+#include "broker/protocol/link_extensions.h"
+#include "replication/transport/hello.h"
 
 namespace warren::broker::testing {
 
 InMemoryBroker::InMemoryBroker(std::string cluster) {
   AddUser("guest", "guest");
+  UseLatestProtocol();
   config.server_properties.Set("product", "Warren");
   config.server_properties.Set("capabilities",
-                               amqp::Table{{std::string(kPositionsCapability), true}});
+                               amqp::Table{{std::string(kPositionsCapability), true},
+                                           {std::string(kLinksCapability), true}});
   platform_.config = &config;
   platform_.topology = [this]() -> const std::shared_ptr<const Topology>& {
     return directory.topology();
@@ -28,7 +32,15 @@ InMemoryBroker::InMemoryBroker(std::string cluster) {
   platform_.node = cluster::NodeId(1);
   platform_.incarnation = cluster::Incarnation(1);
   platform_.cluster = std::move(cluster);
+  directory.Listen(
+      [this](const auto& changes) { platform_.exchange_watchers->OnChanges(changes); });
   BeginDeadLetters();
+}
+
+void InMemoryBroker::UseLatestProtocol() {
+  cluster::SetClusterSettings raise{.settings = directory.topology()->settings()};
+  raise.settings.protocol = replication::kProtocolMax;
+  Apply(raise);
 }
 
 void InMemoryBroker::BeginDeadLetters() {

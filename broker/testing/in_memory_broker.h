@@ -83,6 +83,7 @@ class InMemoryBroker {
 
  private:
   void BeginDeadLetters();
+  void UseLatestProtocol();
 
   ProtocolPlatform platform_;
   DeadLetterPublisher dead_letters_;

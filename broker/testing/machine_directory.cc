@@ -55,6 +55,7 @@ void MachineDirectory::Follow(const std::vector<cluster::Change>& changes) {
       links_->Remove(gone->queue->group, false, false);
     }
   }
+  if (listener_) listener_(changes);
 }
 
 std::shared_ptr<const cluster::Queue> MachineDirectory::Find(std::string_view vhost,

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -42,6 +43,10 @@ class MachineDirectory final : public Directory {
   // Restarts with this catalog, like a node that starts with a snapshot. Its queues are empty.
   void Restore(cluster::Catalog catalog);
 
+  // Calls `listener` after each later change of the catalog.
+  using Listener = absl::AnyInvocable<void(const std::vector<cluster::Change>&)>;
+  void Listen(Listener listener) { listener_ = std::move(listener); }
+
   const std::shared_ptr<const Topology>& topology() const { return topology_; }
   const cluster::Catalog& catalog() const { return catalog_; }
   // Returns null if there is none.
@@ -56,6 +61,7 @@ class MachineDirectory final : public Directory {
   MachineLinks* const links_;
   cluster::Catalog catalog_;
   std::shared_ptr<const Topology> topology_;
+  Listener listener_;
   std::deque<absl::AnyInvocable<void()>> asked_;
 };
 

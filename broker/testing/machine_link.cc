@@ -98,7 +98,8 @@ ConsumerNumber MachineLink::Consume(QueueConsumer* consumer,
                             .exclusive = options.exclusive,
                             .auto_settle = options.auto_settle,
                             .prefetch = options.prefetch,
-                            .timeout = options.timeout});
+                            .timeout = options.timeout,
+                            .link = options.link});
   return number;
 }
 

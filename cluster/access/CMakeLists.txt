@@ -1,6 +1,7 @@
 warren_library(
   NAME access
   SOURCES
+    fingerprint.cc
     password.cc
     pattern_cache.cc
     permissions.cc
@@ -11,6 +12,7 @@ warren_library(
 warren_test(
   NAME access_tests
   SOURCES
+    fingerprint_test.cc
     password_test.cc
     pattern_cache_test.cc
     permissions_test.cc
