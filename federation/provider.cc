@@ -20,6 +20,12 @@ namespace {
 constexpr absl::Duration kRemovalDelayMax = absl::Minutes(5);
 constexpr absl::Duration kRemovalRetriesFor = absl::Hours(24);
 
+class ConstantDemand final : public QueueDemand {
+ public:
+  void Refresh() override {}
+  bool latest() const override { return true; }
+};
+
 links::LinkId IdOf(const FederationLink& link) {
   return {.component = kComponent,
           .vhost = link.vhost,
@@ -46,7 +52,7 @@ std::string RevisionOf(const FederationLink& link) {
     absl::StrAppend(&all, exchange->exchange->type, "\n",
                     std::string(exchange->exchange->arguments.bytes()));
   } else if (const auto* const queue = dynamic_cast<const QueueLinkData*>(&link)) {
-    absl::StrAppend(&all, queue->queue->group.value());
+    absl::StrAppend(&all, queue->queue->group.value(), " ", upstream.drains);
   }
   return absl::StrFormat("%016x", broker::StableHash(all));
 }
@@ -132,12 +138,23 @@ void FederationProvider::ListQueue(const std::shared_ptr<const cluster::Queue>& 
     QueueLinkData link;
     link.queue = queue;
     link.observe_demand = platform_.observe_demand;
+    if (upstream.drains) {
+      link.observe_demand = [](const cluster::Queue&) {
+        return std::make_unique<ConstantDemand>();
+      };
+    }
     listing->Add(std::move(link), Kind::kQueue, queue->name, upstream);
   }
 }
 
 void FederationProvider::ListVhost(const broker::VhostView& vhost, Listing* listing) const {
   listing->vhost = &vhost;
+  if (const std::vector<SelectedUpstream> all = UpstreamsOfAllQueues(vhost); !all.empty()) {
+    vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
+      // The upstream cluster has no queue with a name that this one has generated.
+      if (!queue->name.starts_with("amq.")) ListQueue(queue, all, listing);
+    });
+  }
   absl::flat_hash_map<std::string, std::vector<SelectedUpstream>> policies;
   vhost.ForEachPolicy(cluster::PolicyKind::kUser, [&](const cluster::Policy& policy) {
     if (!NamesUpstreams(policy.definition)) return;

@@ -211,6 +211,28 @@ TEST_F(FederationProviderTest, OperatorsPauseAndLimitTheLinksOfAnUpstream) {
   EXPECT_NE(List().front().revision, revision);
 }
 
+TEST_F(FederationProviderTest, AnUpstreamForAllQueuesNeedsNoPolicyAndLinksNoExchanges) {
+  DeclareExchange("x");
+  DeclareQueue("q");
+  DeclareQueue("x");
+  Put("all", R"({"uri": "amqp://b", "all-queues": "on-demand"})");
+  EXPECT_THAT(Names(), ElementsAre("queue/q/all/q", "queue/x/all/x"));
+  Federate({{"federation-upstream-set", "all"}});
+  EXPECT_THAT(Names(),
+              ElementsAre("exchange/x/up/x", "queue/q/all/q", "queue/x/all/x", "queue/x/up/x"));
+}
+
+TEST_F(FederationProviderTest, ADrainingLinkAlwaysHasDemand) {
+  DeclareQueue("q");
+  Put("all", R"({"uri": "amqp://b", "all-queues": "on-demand"})");
+  const std::string revision = List().front().revision;
+  Put("all", R"({"uri": "amqp://b", "all-queues": "drain"})");
+  const links::LinkSpec link = List().front();
+  EXPECT_NE(link.revision, revision);
+  const auto& data = dynamic_cast<const QueueLinkData&>(*link.data);
+  EXPECT_TRUE(data.observe_demand(*data.queue)->latest());
+}
+
 // With no-ack, the link would receive the whole upstream queue at once.
 TEST_F(FederationProviderTest, ALinkWithALimitedRateAcknowledgesMessages) {
   DeclareExchange("x");

@@ -77,6 +77,7 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
   upstream.uris = keys.uris;
   upstream.is_paused = keys.is_paused;
   upstream.rate_limit = keys.rate_limit;
+  upstream.drains = keys.all_queues == cluster::AllQueues::kDrain;
   upstream.object = std::string(name);
   if (kind == Kind::kExchange) {
     Choose(over.exchange, keys.exchange, &upstream.object);
@@ -124,10 +125,23 @@ Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& pol
       selection.is_complete = false;
       continue;
     }
+    if (keys->all_queues != cluster::AllQueues::kNo) continue;
     selection.upstreams.push_back(
         {.element = std::move(element), .user = parameter->user, .keys = *std::move(keys)});
   }
   return selection;
+}
+
+std::vector<SelectedUpstream> UpstreamsOfAllQueues(const broker::VhostView& vhost) {
+  std::vector<SelectedUpstream> upstreams;
+  vhost.ForEachParameter(cluster::kUpstreamComponent, [&](const cluster::Parameter& parameter) {
+    absl::StatusOr<UpstreamKeys> keys = cluster::ParseUpstream(parameter);
+    if (!keys.ok() || keys->all_queues == cluster::AllQueues::kNo) return;
+    upstreams.push_back({.element = {.upstream = parameter.name, .overrides = {}},
+                         .user = parameter.user,
+                         .keys = *std::move(keys)});
+  });
+  return upstreams;
 }
 
 std::vector<Upstream> UpstreamsOf(const std::vector<SelectedUpstream>& selected, Kind kind,

@@ -34,6 +34,7 @@ struct Upstream {
   bool trusts_user_id = false;
   bool is_paused = false;
   uint32_t rate_limit = 0;  // In messages per second; 0: no limit.
+  bool drains = false;      // A queue link also moves messages that no consumer waits for.
 
   // Only for exchanges.
   uint16_t hops_max = 1;
@@ -65,6 +66,9 @@ struct Selection {
 // set can contain the same upstream several times, with different exchanges or queues. Parses JSON:
 // call it once per policy, not for each queue.
 Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& policy);
+
+// Returns the upstreams with the key all-queues. Policies never select these.
+std::vector<SelectedUpstream> UpstreamsOfAllQueues(const broker::VhostView& vhost);
 
 // Returns the settings of the links of an exchange or queue with this name.
 std::vector<Upstream> UpstreamsOf(const std::vector<SelectedUpstream>& selected, Kind kind,

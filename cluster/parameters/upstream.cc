@@ -82,6 +82,9 @@ UpstreamKeys ReadUpstream(ParameterReader* reader) {
   keys.uris = std::move(uris);
   keys.is_paused = reader->Flag(kPausedKey).value_or(false);
   keys.rate_limit = ReadRateLimit(keys.ack_mode.value_or(LinkAckMode::kOnConfirm), reader);
+  if (const auto drains = ReadChoice(reader, "all-queues", "on-demand", "drain")) {
+    keys.all_queues = *drains ? AllQueues::kDrain : AllQueues::kOnDemand;
+  }
   return keys;
 }
 

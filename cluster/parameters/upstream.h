@@ -20,6 +20,13 @@ namespace warren::cluster {
 inline constexpr char kUpstreamComponent[] = "federation-upstream";
 inline constexpr char kUpstreamSetComponent[] = "federation-upstream-set";
 
+// The key all-queues: whether an upstream links all queues of its vhost, without a policy.
+enum class AllQueues : uint8_t {
+  kNo,
+  kOnDemand,  // Like other queue links.
+  kDrain,     // The links move all messages, also to queues without consumers.
+};
+
 // The keys of an upstream, or of an element of an upstream set, which overrides those of the
 // upstream. Unset keys have defaults; federation/upstream.h has them.
 struct UpstreamKeys {
@@ -27,6 +34,7 @@ struct UpstreamKeys {
   std::vector<base::Secret> uris;  // Servers of one cluster.
   bool is_paused = false;          // By an operator, until it is resumed.
   uint32_t rate_limit = 0;         // In messages per second, for each link; 0: no limit.
+  AllQueues all_queues = AllQueues::kNo;
 
   std::optional<std::string> exchange;
   std::optional<std::string> queue;
