@@ -13,6 +13,7 @@ warren_library(
     commands/federation_commands.cc
     commands/health_commands.cc
     commands/help_commands.cc
+    commands/migration_commands.cc
     commands/node_commands.cc
     commands/parameter_commands.cc
     commands/permission_commands.cc
@@ -24,6 +25,7 @@ warren_library(
     commands/shovel_commands.cc
     commands/user_commands.cc
     commands/vhost_commands.cc
+    definitions_upload.cc
     erlang_term.cc
     exit_code.cc
     help.cc
@@ -32,6 +34,14 @@ warren_library(
     manual.cc
     memory_unit.cc
     message_file.cc
+    migration/abort.cc
+    migration/blocking_clients.cc
+    migration/check.cc
+    migration/finish.cc
+    migration/migration.cc
+    migration/old_cluster.cc
+    migration/start.cc
+    migration/status.cc
     node.cc
     output.cc
     port_probe.cc
@@ -41,8 +51,8 @@ warren_library(
     status_text.cc
     table.cc
   DEPS
-    warren::admin_proto warren::base warren::base_terminal absl::status absl::statusor absl::strings
-    absl::time Boost::json)
+    warren::admin_proto warren::amqp_client warren::base warren::base_terminal warren::net_http
+    absl::status absl::statusor absl::strings absl::time Boost::json)
 target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}")
 
 warren_program(NAME warrenctl SOURCES main.cc DEPS warren::cli)

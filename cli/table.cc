@@ -8,7 +8,7 @@ const std::vector<CommandGroup>& AllCommands() {
       DiagnosticCommands(), UserCommands(),       PermissionCommands(),  VhostCommands(),
       PolicyCommands(),     ParameterCommands(),  QueueCommands(),       ReplicaCommands(),
       RoutingCommands(),    ConnectionCommands(), DefinitionsCommands(), BackupCommands(),
-      ShovelCommands(),     FederationCommands(), HelpCommands()};
+      ShovelCommands(),     FederationCommands(), MigrationCommands(),   HelpCommands()};
   return *table;
 }
 

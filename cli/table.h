@@ -31,6 +31,7 @@ CommandGroup DefinitionsCommands();
 CommandGroup BackupCommands();
 CommandGroup ShovelCommands();
 CommandGroup FederationCommands();
+CommandGroup MigrationCommands();
 CommandGroup HelpCommands();
 CommandGroup PluginCommands();
 

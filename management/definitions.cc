@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cluster/catalog/state_of.h"
 #include "cluster/definitions/export.h"
+#include "cluster/definitions/paused_links.h"
 #include "management/reply.h"
 #include "management/route.h"
 
@@ -75,8 +76,9 @@ HttpResponse Import(const Context& context, const Request& request, const std::s
   boost::system::error_code error;
   const json::value value = json::parse({text.data(), text.size()}, error);
   if (!text.empty() && (error || !value.is_object())) return BadRequest("failed_to_parse_json");
-  const auto left_out =
-      context.broker.ImportDefinitions("definitions", text.empty() ? "{}" : text, vhost);
+  std::string definitions(text.empty() ? "{}" : text);
+  if (request.query.IsTrue("pause_links")) definitions = cluster::WithLinksPaused(definitions);
+  const auto left_out = context.broker.ImportDefinitions("definitions", definitions, vhost);
   return left_out.ok() ? Empty(204) : Refused(left_out.status());
 }
 
@@ -99,7 +101,8 @@ void AddDefinitionRoutes(Routes* routes) {
       {{"GET", "/api/definitions", kAdministrator, GetDefinitions,
         "Definitions of the cluster, including users with their password hashes"},
        {"POST", "/api/definitions", kAdministrator, PostDefinitions,
-        "Imports definitions. If one is invalid, nothing is changed"},
+        "Imports definitions. If one is invalid, nothing is changed. With `?pause_links=true`, "
+        "shovels and upstreams are imported as paused"},
        {"GET", "/api/all-configuration", kAdministrator, GetDefinitions,
         "Same as GET /api/definitions"},
        {"POST", "/api/all-configuration", kAdministrator, PostDefinitions,

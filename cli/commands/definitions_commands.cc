@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cli/building.h"
+#include "cli/definitions_upload.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -17,8 +18,6 @@ namespace warren::cli {
 namespace {
 
 using Definitions = admin::v1::DefinitionsAdmin::Stub;
-
-constexpr size_t kPieceBytes = size_t{1} << 20;
 
 // Only JSON is supported. RabbitMQ has a second format.
 absl::Status CheckFormat(const Call& call) {
@@ -73,25 +72,10 @@ absl::StatusOr<std::string> ReadText(const std::string& path) {
 absl::Status Import(Call& call) {
   WARREN_RETURN_IF_ERROR(CheckFormat(call));
   WARREN_ASSIGN_OR_RETURN(const std::string text, ReadText(call.Get("file", "-")));
-  WARREN_RETURN_IF_ERROR(call.node().Connect());
-  Definitions stub(call.node().channel());
-  const auto context = call.node().NewContext();
-  admin::v1::Imported imported;
-  const auto writer = stub.ImportDefinitions(context.get(), &imported);
-  admin::v1::Piece piece;
-  piece.set_vhost(call.Get("vhost"));
-  for (size_t at = 0; at < text.size(); at += kPieceBytes) {
-    piece.set_text(text.substr(at, kPieceBytes));
-    if (!writer->Write(piece)) break;  // Finish() returns the reason.
-  }
-  writer->WritesDone();
-  WARREN_RETURN_IF_ERROR(call.node().Explained(writer->Finish()));
-  for (const std::string& each : imported.left_out()) {
-    call.output().Remark(absl::StrCat("skipped: ", each));
-  }
-  call.output().Remark(imported.left_out().empty() ? "all definitions were imported"
-                                                   : "all other definitions were imported");
-  return absl::OkStatus();
+  admin::v1::Piece settings;
+  settings.set_vhost(call.Get("vhost"));
+  settings.set_pause_links(call.Has("pause-links"));
+  return ImportDefinitions(call, text, settings);
 }
 
 constexpr Option kFormat{"format", "name", "json"};
@@ -118,6 +102,7 @@ CommandGroup DefinitionsCommands() {
                .arguments = {{"file", "input file; default or \"-\": the standard input",
                               Count::kOptional}},
                .options = {kFormat,
+                           {"pause-links", "", "import shovels and upstreams as paused"},
                            {"skip-if-unchanged", "",
                             "accepted and ignored: importing the same file again changes nothing"}},
                .patience = absl::Minutes(10),

@@ -8,6 +8,7 @@ warren_library(
     import_settings.cc
     import_topology.cc
     object_reader.cc
+    paused_links.cc
     table_json.cc
   DEPS
     warren::access warren::amqp warren::base warren::catalog warren::parameters absl::status absl::statusor

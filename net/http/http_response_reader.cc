@@ -18,7 +18,7 @@ constexpr size_t kWaitingBytesMax = size_t{64} << 10;
 
 class HttpResponseReader::Parser final : public beast::http::basic_parser<false> {
  public:
-  Parser() {
+  explicit Parser(std::string* body) : body_(body) {
     eager(true);
     body_limit(std::numeric_limits<uint64_t>::max());
     header_limit(kWaitingBytesMax);
@@ -32,9 +32,12 @@ class HttpResponseReader::Parser final : public beast::http::basic_parser<false>
   void on_response_impl(int status, Text /*reason*/, int /*version*/, ErrorCode&) override {
     status_ = status;
   }
-  size_t on_body_impl(Text body, ErrorCode&) override { return body.size(); }
-  size_t on_chunk_body_impl(uint64_t /*left*/, Text body, ErrorCode&) override {
-    return body.size();
+  size_t on_body_impl(Text part, ErrorCode&) override {
+    if (body_ != nullptr) body_->append(part.data(), part.size());
+    return part.size();
+  }
+  size_t on_chunk_body_impl(uint64_t /*left*/, Text part, ErrorCode& error) override {
+    return on_body_impl(part, error);
   }
   void on_request_impl(beast::http::verb, Text, Text, int, ErrorCode&) override {}
   void on_field_impl(beast::http::field, Text, Text, ErrorCode&) override {}
@@ -43,10 +46,12 @@ class HttpResponseReader::Parser final : public beast::http::basic_parser<false>
   void on_body_init_impl(const boost::optional<uint64_t>&, ErrorCode&) override {}
   void on_finish_impl(ErrorCode&) override {}
 
+  std::string* const body_;
   int status_ = 0;
 };
 
-HttpResponseReader::HttpResponseReader() : parser_(std::make_unique<Parser>()) {}
+HttpResponseReader::HttpResponseReader(std::string* body)
+    : body_(body), parser_(std::make_unique<Parser>(body)) {}
 HttpResponseReader::~HttpResponseReader() = default;
 
 void HttpResponseReader::Parse(std::string_view bytes) {
@@ -69,7 +74,7 @@ void HttpResponseReader::Parse(std::string_view bytes) {
 void HttpResponseReader::Note() {
   constexpr int kFinalMin = 200;
   if (parser_->status() < kFinalMin) {  // For example "103 Early Hints": the response follows.
-    parser_ = std::make_unique<Parser>();
+    parser_ = std::make_unique<Parser>(body_);
     return;
   }
   state_ = State::kWhole;

@@ -8,10 +8,11 @@
 
 namespace warren::net {
 
-// Reads the response to a POST request, and keeps only its status. Its body is skipped.
+// Reads the response to a GET or POST request.
 class HttpResponseReader {
  public:
-  HttpResponseReader();
+  // Appends the body to `body`, which must outlive the reader. If it is null, skips the body.
+  explicit HttpResponseReader(std::string* body = nullptr);
   ~HttpResponseReader();
   HttpResponseReader(const HttpResponseReader&) = delete;
   HttpResponseReader& operator=(const HttpResponseReader&) = delete;
@@ -29,6 +30,7 @@ class HttpResponseReader {
   class Parser;
   void Note();
 
+  std::string* const body_;
   State state_ = State::kReading;
   int status_ = 0;
   bool keeps_open_ = false;

@@ -28,6 +28,15 @@ TEST_P(HttpResponseReaderTest, ReadsTheStatusHoweverTheBytesArrive) {
   }
 }
 
+TEST(HttpResponseBodyTest, JoinsTheChunksOfABody) {
+  std::string body;
+  HttpResponseReader reader(&body);
+  reader.Parse("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nab");
+  reader.Parse("c\r\n1\r\nd\r\n0\r\n\r\n");
+  EXPECT_EQ(reader.state(), ReaderState::kWhole);
+  EXPECT_EQ(body, "abcd");
+}
+
 INSTANTIATE_TEST_SUITE_P(
     Examples, HttpResponseReaderTest,
     ::testing::Values(

@@ -9,6 +9,8 @@
 #include "base/rabbitmq_version.h"
 #include "cluster/catalog/state_of.h"
 #include "cluster/definitions/export.h"
+#include "cluster/definitions/import.h"
+#include "cluster/definitions/paused_links.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/pieces.h"
 #include "server/admin/services.h"
@@ -42,6 +44,29 @@ bool AreOfOneVhost(const std::string& json) {
   return true;
 }
 
+// Joins all pieces. The result has the settings of the first one.
+grpc::Status ReadUpload(const ServerContext& call, grpc::ServerReader<api::Piece>* reader,
+                        api::Piece* whole) {
+  api::Piece piece;
+  for (bool has_more = reader->Read(whole); has_more && reader->Read(&piece);) {
+    if (whole->text().size() + piece.text().size() > kDefinitionsBytesMax) {
+      return {grpc::StatusCode::INVALID_ARGUMENT,
+              absl::StrCat("the definitions are larger than ", kDefinitionsBytesMax >> 20, " MiB")};
+    }
+    whole->mutable_text()->append(piece.text());
+  }
+  if (!call.IsCancelled()) return grpc::Status::OK;
+  return {grpc::StatusCode::CANCELLED,
+          "the client disconnected before it had sent all definitions"};
+}
+
+void AddTexts(const std::vector<cluster::DefinitionFault>& faults,
+              google::protobuf::RepeatedPtrField<std::string>* texts) {
+  for (const cluster::DefinitionFault& each : faults) {
+    texts->Add(absl::StrCat(each.path, ": ", each.what));
+  }
+}
+
 class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
  public:
   explicit DefinitionsAdmin(const AdminContext* admin) : admin_(*admin) {}
@@ -66,32 +91,33 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
 
   grpc::Status ImportDefinitions(ServerContext* call, grpc::ServerReader<api::Piece>* reader,
                                  api::Imported* reply) override {
-    std::string text;
-    std::string vhost;
-    api::Piece piece;
-    while (reader->Read(&piece)) {
-      if (text.empty()) vhost = piece.vhost();
-      if (text.size() + piece.text().size() > kDefinitionsBytesMax) {
-        return {
-            grpc::StatusCode::INVALID_ARGUMENT,
-            absl::StrCat("the definitions are larger than ", kDefinitionsBytesMax >> 20, " MiB")};
-      }
-      text += piece.text();
-    }
-    if (call->IsCancelled())
-      return {grpc::StatusCode::CANCELLED,
-              "the client disconnected before it had sent all definitions"};
+    api::Piece whole;
+    if (grpc::Status read = ReadUpload(*call, reader, &whole); !read.ok()) return read;
+    std::string& text = *whole.mutable_text();
+    if (whole.pause_links()) text = cluster::WithLinksPaused(text);
+    std::string vhost = whole.vhost();
     // Like RabbitMQ, ignores the virtual host for definitions of a whole cluster.
     if (!vhost.empty() && !AreOfOneVhost(text)) vhost.clear();
     const grpc::Status known = vhost.empty() ? grpc::Status::OK : admin_.FindVhost(vhost);
     if (!known.ok()) return known;
     const auto left_out = admin_.broker().ImportDefinitions("definitions", text, vhost);
-    if (left_out.ok()) {
-      for (const cluster::DefinitionFault& each : *left_out) {
-        reply->add_left_out(absl::StrCat(each.path, ": ", each.what));
-      }
-    }
+    if (left_out.ok()) AddTexts(*left_out, reply->mutable_left_out());
     return admin_.Done(*call, {.event = "definitions.imported_by_operator"}, left_out.status());
+  }
+
+  grpc::Status CheckDefinitions(ServerContext* call, grpc::ServerReader<api::Piece>* reader,
+                                api::Imported* reply) override {
+    api::Piece whole;
+    if (grpc::Status read = ReadUpload(*call, reader, &whole); !read.ok()) return read;
+    cluster::ImportOptions options;
+    options.members = {admin_.broker().node().identity().node};
+    options.default_type = admin_.broker().config().default_queue_type;
+    options.new_salt = [] { return cluster::Salt(); };  // The hashes are discarded.
+    options.unsupported = cluster::Unsupported::kLeaveOut;
+    const cluster::Import import = cluster::ParseDefinitions(whole.text(), options);
+    AddTexts(import.faults, reply->mutable_faults());
+    AddTexts(import.left_out, reply->mutable_left_out());
+    return grpc::Status::OK;
   }
 
  private:

@@ -8,5 +8,7 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME shovels
     COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/shovels.py" ${programs}
             PairTest WebServerTest ManagementTest)
-  set_tests_properties(federation shovels PROPERTIES TIMEOUT 240 LABELS scenarios)
+  add_test(NAME migration
+    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/migration.py" ${programs} WarrenTest)
+  set_tests_properties(federation shovels migration PROPERTIES TIMEOUT 240 LABELS scenarios)
 endif()

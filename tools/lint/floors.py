@@ -24,7 +24,7 @@ MAY_INCLUDE = {
     "shovel": _NODE + ["broker", "links"],
     "management": _NODE + ["broker", "links", "federation", "shovel"],
     "server": _NODE + ["broker", "links", "federation", "shovel", "management"],
-    "cli": ["base", "proto", "amqp"],
+    "cli": ["base", "proto", "amqp", "net"],
     "chaos": _ALL + ["tests"],
     "bench": _ALL + ["chaos", "tests"],
     "tests": _ALL + ["chaos"],

@@ -1,0 +1,59 @@
+#include <algorithm>
+
+#include "cli/migration/migration.h"
+#include "cli/table.h"
+
+namespace warren::cli {
+namespace {
+
+struct MigrationStep {
+  std::string_view name;
+  absl::Status (*run)(Migration&);
+  bool needs_start;
+};
+
+constexpr MigrationStep kMigrationSteps[] = {
+    {"check", CheckMigration, false}, {"start", StartMigration, false},
+    {"status", ShowMigration, true},  {"finish", FinishMigration, true},
+    {"abort", AbortMigration, true},
+};
+
+absl::Status Migrate(Call& call) {
+  const auto* const step =
+      std::ranges::find(kMigrationSteps, call.Get("step"), &MigrationStep::name);
+  if (step == std::end(kMigrationSteps)) {  // Not quoted: it may be a URL with a password.
+    return absl::InvalidArgumentError("the step must be check, start, status, finish or abort");
+  }
+  absl::StatusOr<Migration> migration = Migration::Open(&call);
+  if (!migration.ok()) return migration.status();
+  if (step->needs_start && !migration->is_started()) {
+    return absl::FailedPreconditionError("no migration is in progress");
+  }
+  return step->run(*migration);
+}
+
+}  // namespace
+
+CommandGroup MigrationCommands() {
+  return {"Migration",
+          {{.name = "migrate",
+            .help = "Move from a running RabbitMQ to this cluster. check: report what will work, "
+                    "differ or fail. start: import the definitions and link the queues. status: "
+                    "show the messages and clients that are left. finish: move the remaining "
+                    "messages and remove the links. abort: return all messages to RabbitMQ. Each "
+                    "step can be repeated after a failure.",
+            .arguments = {{"step", "check, start, status, finish or abort"},
+                          {"url",
+                           "RabbitMQ's management API with an administrator, such as "
+                           "http://admin@old.example:15672; the password is read from the standard "
+                           "input. Not needed after start",
+                           Count::kOptional}},
+            .options = {{"amqp", "uris",
+                         "RabbitMQ's nodes, such as amqp://a.example,amqp://b.example; default: "
+                         "the host of the URL"}},
+            .patience = absl::Hours(12),
+            .is_harmful = true,
+            .run = Migrate}}};
+}
+
+}  // namespace warren::cli

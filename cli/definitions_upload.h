@@ -1,0 +1,19 @@
+// Functions that send definitions to the node.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+
+#include "cli/call.h"
+#include "proto/admin.pb.h"
+
+namespace warren::cli {
+
+// Imports the definitions and prints the result. `settings` is a piece without text.
+absl::Status ImportDefinitions(Call& call, const std::string& text, admin::v1::Piece settings);
+
+// Returns the errors and skipped objects of an import, without changing anything.
+absl::StatusOr<admin::v1::Imported> TryImport(Call& call, const std::string& text);
+
+}  // namespace warren::cli

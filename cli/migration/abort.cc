@@ -1,0 +1,116 @@
+// migrate abort: returns the messages of this cluster to the old one.
+#include <boost/json/parse.hpp>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/status_macros.h"
+#include "cli/migration/backlog.h"
+#include "cli/migration/json_fields.h"
+#include "cli/migration/migration.h"
+#include "proto/admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+namespace api = admin::v1;
+namespace json = boost::json;
+
+absl::Status RequireNoClients(Node& node) {
+  std::string obstacles;
+  api::ClusterStatus cluster;
+  WARREN_RETURN_IF_ERROR(
+      node.Ask(&api::NodeAdmin::Stub::GetClusterStatus, api::GetClusterStatusRequest(), &cluster));
+  for (const api::ClusterStatus::Member& member : cluster.members()) {
+    if (!member.running()) absl::StrAppend(&obstacles, "\n  ", member.node(), " is not running");
+  }
+  const auto add_client = [&obstacles](const api::Connection& connection) {
+    if (connection.port() == 0) return;  // A link within the node.
+    absl::StrAppend(&obstacles, "\n  ", connection.name(), " of user '", connection.user(),
+                    "' is still connected");
+  };
+  WARREN_RETURN_IF_ERROR(node.Read(&api::ConnectionAdmin::Stub::ListConnections,
+                                   api::ListConnectionsRequest(), add_client));
+  if (obstacles.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("this cluster is not ready:", obstacles));
+}
+
+absl::StatusOr<std::string> DescribeActiveLinks(Node& node) {
+  int active = 0;
+  WARREN_RETURN_IF_ERROR(
+      node.Read(&api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(),
+                [&active](const api::FederationLink& link) {
+                  if (link.upstream() == kMigrationName && link.status() != "paused") ++active;
+                }));
+  return active == 0 ? "" : absl::StrCat(active, " links to pause");
+}
+
+// Defines a shovel to the old cluster for each queue with messages, unless it is in `defined`.
+// Describes the messages; empty if there are none.
+absl::StatusOr<std::string> ReturnMessages(const Migration& migration,
+                                           std::set<std::string>* defined) {
+  WARREN_RETURN_IF_ERROR(RequireNoClients(migration.call().node()));
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  Backlog backlog;
+  for (const api::Queue& queue : queues) {
+    const std::string description = Describe("queue", queue.vhost(), queue.name());
+    backlog.Add(description, queue.has_messages() ? std::optional(queue.messages()) : std::nullopt);
+    boost::system::error_code error;
+    json::value arguments = json::parse(queue.arguments().text(), error);
+    if (!arguments.is_object()) arguments.emplace_object();
+    // The queue of a link is emptied by that link.
+    if (queue.messages() == 0 || !FieldOf(arguments, "x-internal-purpose").is_null()) continue;
+    if (!defined->insert(description).second) continue;
+    WARREN_RETURN_IF_ERROR(migration.SetParameter(
+        {{"component", "shovel"},
+         {"vhost", queue.vhost()},
+         {"name", absl::StrCat(kMigrationName, " ", queue.name())},
+         {"value", json::object{{"src-uri", "amqp:///" + amqp::PercentEncode(queue.vhost())},
+                                {"src-queue", queue.name()},
+                                {"src-predeclared", true},
+                                {"dest-uri", migration.old().UrisOf(queue.vhost())},
+                                {"dest-queue", queue.name()},
+                                {"dest-queue-args", arguments}}}}));
+  }
+  return backlog.ToText();
+}
+
+absl::Status WarnOfDeletedLinks(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const json::array parameters, migration.old().List("/api/parameters"));
+  std::set<Migration::Link> deleted = migration.scope().links;
+  for (const json::value& each : parameters) {
+    deleted.erase({TextOf(each, "component"), TextOf(each, "vhost"), TextOf(each, "name")});
+  }
+  for (const auto& [component, vhost, name] : deleted) {
+    migration.call().output().Warn(
+        absl::StrCat(Describe(component, vhost, name),
+                     " is paused here and was deleted in the old cluster: define it there again"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status AbortMigration(Migration& migration) {
+  Node& node = migration.call().node();
+  WARREN_RETURN_IF_ERROR(RequireNoClients(node));
+  WARREN_RETURN_IF_ERROR(WarnOfDeletedLinks(migration));
+  WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kPaused));
+  WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kPaused));
+  WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeActiveLinks(node); }));
+  // The second look finds messages that were between two queues at the first one.
+  std::set<std::string> defined;
+  bool was_empty = false;
+  WARREN_RETURN_IF_ERROR(migration.Await([&]() -> absl::StatusOr<std::string> {
+    absl::StatusOr<std::string> left = ReturnMessages(migration, &defined);
+    const bool is_empty = left.ok() && left->empty();
+    if (!std::exchange(was_empty, is_empty) && is_empty) return "the queues to stay empty";
+    return left;
+  }));
+  WARREN_RETURN_IF_ERROR(migration.Remove());
+  migration.call().output().Remark(absl::StrCat("the migration is aborted: all messages are in '",
+                                                migration.old().name(), "' again"));
+  return absl::OkStatus();
+}
+
+}  // namespace warren::cli

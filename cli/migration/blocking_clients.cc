@@ -1,0 +1,124 @@
+#include "cli/migration/blocking_clients.h"
+
+#include <boost/asio/io_context.hpp>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+
+#include "amqp/client/connection.h"
+#include "amqp/client/stream.h"
+#include "base/status_macros.h"
+#include "net/http/http_response_reader.h"
+
+namespace warren::cli {
+namespace {
+
+namespace client = amqp::client;
+using boost::asio::io_context;
+
+constexpr std::chrono::seconds kAnswerTimeout(120);  // A large cluster lists its queues slowly.
+constexpr size_t kBodyBytesMax = size_t{1} << 30;
+
+// Calls start(callback), and runs the event loop until the callback has received its result.
+template <typename Result, typename Start>
+absl::StatusOr<Result> RunUntilAnswered(io_context* context, Start start) {
+  const auto result = std::make_shared<std::optional<absl::StatusOr<Result>>>();
+  start([result](absl::StatusOr<Result> given) { result->emplace(std::move(given)); });
+  const auto deadline = std::chrono::steady_clock::now() + kAnswerTimeout;
+  context->restart();
+  while (!result->has_value()) {
+    if (context->run_one_until(deadline) == 0) return absl::UnavailableError("no answer");
+  }
+  return std::move(**result);
+}
+
+std::string GetRequest(const amqp::HttpUri& base, const std::string& path) {
+  const std::string origin = base.ToText();
+  const std::string login = absl::StrCat(base.server.username.value_or(""), ":",
+                                         base.server.password.value_or(base::Secret()).Reveal());
+  return absl::StrCat("GET ", absl::StripSuffix(base.target, "/"), path,
+                      " HTTP/1.1\r\nHost: ", origin.substr(origin.find("://") + 3),
+                      "\r\nAuthorization: Basic ", absl::Base64Escape(login),
+                      "\r\nAccept: application/json\r\nConnection: close\r\n\r\n");
+}
+
+std::optional<uint64_t> Probe(io_context* context, client::Channel& channel,
+                              const QueueProbe& queue) {
+  client::QueueSpec spec(queue.name);
+  spec.passive = true;
+  const auto declared = RunUntilAnswered<client::Reply>(
+      context, [&](auto done) { channel.DeclareQueue(spec, std::move(done)); });
+  if (!declared.ok()) return std::nullopt;
+  if (declared->messages > 0 || !queue.confirms_zero) return declared->messages;
+  const auto got = RunUntilAnswered<std::optional<client::Delivery>>(context, [&](auto done) {
+    channel.Get(queue.name, client::AckMode::kManual, std::move(done));
+  });
+  if (!got.ok()) return std::nullopt;
+  return got->has_value() ? 1 : 0;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> HttpGet(const amqp::HttpUri& base, const std::string& path) {
+  WARREN_ASSIGN_OR_RETURN(auto options, client::ConnectionOptions::FromUri(base.server));
+  options.port = base.PortOrDefault();
+  const std::string request = GetRequest(base, path);
+  std::string buffer(size_t{64} << 10, '\0');
+  io_context context;
+  const auto open = [&](auto done) { client::OpenStream(&context, options, std::move(done)); };
+  WARREN_ASSIGN_OR_RETURN(const auto stream,
+                          RunUntilAnswered<std::shared_ptr<client::Stream>>(&context, open));
+  const auto write = [&](auto done) { stream->Write({request}, std::move(done)); };
+  WARREN_RETURN_IF_ERROR(RunUntilAnswered<size_t>(&context, write).status());
+
+  using Reader = net::HttpResponseReader;
+  std::string body;
+  Reader reader(&body);
+  while (reader.state() == Reader::State::kReading && body.size() <= kBodyBytesMax) {
+    const auto size = RunUntilAnswered<size_t>(
+        &context, [&](auto done) { stream->Read(buffer.data(), buffer.size(), std::move(done)); });
+    if (size.ok()) {
+      reader.Parse({buffer.data(), *size});
+    } else {
+      reader.OnEnd();
+    }
+  }
+  if (reader.state() != Reader::State::kWhole) {
+    return absl::UnavailableError("no complete HTTP answer; use the port of the management API");
+  }
+  if (reader.status() == 200) return body;
+  if (reader.status() == 401) {
+    return absl::UnauthenticatedError("wrong password, or the user is not an administrator");
+  }
+  return absl::UnavailableError(absl::StrCat("HTTP status ", reader.status()));
+}
+
+absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReadyMessages(
+    const amqp::Uri& uri, const std::vector<QueueProbe>& queues) {
+  WARREN_ASSIGN_OR_RETURN(auto options, client::ConnectionOptions::FromUri(uri));
+  options.connection_name = kMigrationName;
+  io_context context;
+  const auto open = [&](auto done) {
+    client::Connection::Open(&context, options, std::move(done));
+  };
+  WARREN_ASSIGN_OR_RETURN(const auto connection,
+                          RunUntilAnswered<std::shared_ptr<client::Connection>>(&context, open));
+  std::vector<std::optional<uint64_t>> counts;
+  absl::StatusOr<std::shared_ptr<client::Channel>> channel;
+  for (const QueueProbe& queue : queues) {
+    if (!channel.ok() || !(*channel)->is_open()) {  // The server closes it after each error.
+      channel = RunUntilAnswered<std::shared_ptr<client::Channel>>(
+          &context, [&](auto done) { connection->OpenChannel(std::move(done)); });
+    }
+    counts.push_back(channel.ok() ? Probe(&context, **channel, queue) : std::nullopt);
+  }
+  const auto close = [&](auto done) { connection->Close([done] { done(true); }); };
+  WARREN_RETURN_IF_ERROR(RunUntilAnswered<bool>(&context, close).status());
+  return counts;
+}
+
+}  // namespace warren::cli

@@ -1,0 +1,34 @@
+// Requests to another broker that wait for their answers. Each has a timeout.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+#include "amqp/uri.h"
+
+namespace warren::cli {
+
+// The name of a migration's state, upstreams and connections, and the prefix of its shovels.
+inline constexpr char kMigrationName[] = "warren-migration";
+
+// Returns the body of the answer to GET `path`, below the path of `base`. Any status other than 200
+// is an error; 401 is UNAUTHENTICATED.
+absl::StatusOr<std::string> HttpGet(const amqp::HttpUri& base, const std::string& path);
+
+struct QueueProbe {
+  std::string name;
+  // Confirm a count of 0 with basic.get, because RabbitMQ also reports 0 if a quorum queue does not
+  // answer. A message that is found this way returns to the queue, which counts as a delivery.
+  bool confirms_zero = false;
+};
+
+// Returns the current number of ready messages of each queue in the virtual host of `uri`; nullopt
+// for a queue that cannot be read.
+absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReadyMessages(
+    const amqp::Uri& uri, const std::vector<QueueProbe>& queues);
+
+}  // namespace warren::cli

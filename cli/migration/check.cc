@@ -1,0 +1,208 @@
+// migrate check: reports which parts of the old cluster will work, differ or fail.
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <map>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+
+#include "base/plugins.h"
+#include "base/status_macros.h"
+#include "cli/definitions_upload.h"
+#include "cli/memory_unit.h"
+#include "cli/migration/json_fields.h"
+#include "cli/migration/migration.h"
+#include "proto/admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+namespace api = admin::v1;
+namespace json = boost::json;
+
+constexpr char kWorks[] = "works";
+constexpr char kDiffers[] = "differs";
+constexpr char kFails[] = "fails";
+
+// The default of quorum queues in Warren and RabbitMQ 4, which links assume for their sources.
+constexpr uint64_t kDeliveryLimit = 20;
+
+struct Findings {
+  void Add(const char* result, const std::string& subject, const std::string& detail) {
+    api::MigrationFinding& row = rows.emplace_back();
+    row.set_result(result);
+    row.set_subject(subject);
+    row.set_detail(detail);
+  }
+  std::vector<api::MigrationFinding> rows;
+};
+
+std::string DescribeObject(const std::string& kind, const json::value& object) {
+  return Describe(kind, TextOf(object, "vhost"), TextOf(object, "name"));
+}
+
+// Adds an error of the import, such as "queues[3].arguments: ...", with the name of its object.
+void AddImportError(const json::value& definitions, const std::string& error, Findings* findings) {
+  const std::vector<std::string> path = absl::StrSplit(error, absl::ByAnyChar("[]"));
+  const json::array& section = ListOf(definitions, path[0].c_str());
+  size_t index = 0;
+  const bool is_found =
+      path.size() > 1 && absl::SimpleAtoi(path[1], &index) && index < section.size();
+  const std::string name = is_found ? TextOf(section[index], "name") : "";
+  findings->Add(kFails, name.empty() ? path[0] : absl::StrCat(path[0], ": '", name, "'"), error);
+}
+
+absl::Status CheckImport(const Migration& migration, Findings* findings) {
+  WARREN_ASSIGN_OR_RETURN(const json::value all, migration.old().Get("/api/definitions"));
+  WARREN_ASSIGN_OR_RETURN(const api::Imported checked,
+                          TryImport(migration.call(), json::serialize(all)));
+  for (const std::string& each : checked.faults()) AddImportError(all, each, findings);
+  for (const std::string& each : checked.left_out()) AddImportError(all, each, findings);
+  if (checked.faults().empty()) findings->Add(kWorks, "definitions", "can be imported");
+  for (const json::value& vhost : ListOf(all, "vhosts")) {
+    const absl::Status access = migration.old().CheckAccess(TextOf(vhost, "name"));
+    findings->Add(access.ok() ? kWorks : kFails,
+                  absl::StrCat("vhost '", TextOf(vhost, "name"), "'"),
+                  access.ok() ? "the user can connect" : std::string(access.message()));
+  }
+  for (const json::value& each : ListOf(all, "parameters")) {
+    if (!IsLink(each)) continue;
+    findings->Add(kDiffers, DescribeObject(TextOf(each, "component"), each),
+                  ReadsOwnExchange(each) ? "runs in both clusters, each for its own publishers"
+                                         : "is imported as paused; check its URIs and resume it");
+  }
+  for (const json::value& each : ListOf(all, "exchanges")) {
+    if (TextOf(each, "type") != "x-delayed-message") continue;
+    findings->Add(kDiffers, DescribeObject("exchange", each),
+                  "its delayed messages cannot be counted: finish only after the longest delay");
+  }
+  return absl::OkStatus();
+}
+
+void CheckQueue(const json::value& queue, const std::string& version, Findings* findings) {
+  const std::string subject = DescribeObject("queue", queue);
+  const json::value& policy = FieldOf(queue, "effective_policy_definition");
+  if (IsTrue(queue, "auto_delete")) {
+    findings->Add(kDiffers, subject,
+                  "is deleted with its messages when its last consumer leaves the old cluster: "
+                  "move its publishers first");
+  }
+  if (TextOf(queue, "type") == "classic" && !FieldOf(policy, "ha-mode").is_null()) {
+    findings->Add(kDiffers, subject, "is not mirrored in Warren: use a quorum queue for replicas");
+  }
+  if (TextOf(queue, "type") != "quorum") return;
+  const auto by_argument = CountOf(FieldOf(queue, "arguments"), "x-delivery-limit");
+  const auto by_policy = CountOf(policy, "delivery-limit");
+  const uint64_t limit = std::min(by_argument.value_or(UINT64_MAX), by_policy.value_or(UINT64_MAX));
+  if (limit < kDeliveryLimit) {
+    findings->Add(kDiffers, subject,
+                  absl::StrCat("has a delivery limit of ", limit,
+                               ", and each failure of its link counts: raise it meanwhile"));
+  } else if (limit == UINT64_MAX && version.starts_with("3.")) {
+    findings->Add(kDiffers, subject,
+                  absl::StrCat("gets a delivery limit of ", kDeliveryLimit, ", as in RabbitMQ 4"));
+  }
+}
+
+absl::StatusOr<uint64_t> ReadMessageBytesMax(Node& node) {
+  std::string text;  // Such as "16MiB".
+  WARREN_RETURN_IF_ERROR(node.Read(&api::NodeAdmin::Stub::ListSettings, api::ListSettingsRequest(),
+                                   [&text](const api::Setting& setting) {
+                                     if (setting.key() == "max_message_size")
+                                       text = setting.value();
+                                   }));
+  const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  const std::string suffix = absl::AsciiStrToLower(text.substr(digits));
+  const absl::StatusOr<MemoryUnit> unit = FindMemoryUnit(suffix.empty() ? "bytes" : suffix);
+  uint64_t number = 0;
+  if (!unit.ok() || !absl::SimpleAtoi(text.substr(0, digits), &number)) {
+    return absl::InternalError(absl::StrCat("cannot read max_message_size '", text, "'"));
+  }
+  return number * static_cast<uint64_t>(unit->bytes);
+}
+
+absl::Status CheckQueues(const Migration& migration, Findings* findings) {
+  WARREN_ASSIGN_OR_RETURN(const uint64_t bytes_max, ReadMessageBytesMax(migration.call().node()));
+  WARREN_ASSIGN_OR_RETURN(const json::array queues, migration.old().List("/api/queues"));
+  std::map<std::string, int> types;
+  for (const json::value& queue : queues) {
+    ++types[IsTrue(queue, "exclusive") ? "exclusive" : TextOf(queue, "type")];
+    if (IsTrue(queue, "exclusive")) continue;
+    CheckQueue(queue, migration.old().version(), findings);
+    const uint64_t average = CountOf(queue, "message_bytes").value_or(0) /
+                             std::max<uint64_t>(CountOf(queue, "messages").value_or(0), 1);
+    if (average <= bytes_max) continue;
+    findings->Add(kFails, DescribeObject("queue", queue),
+                  absl::StrCat("its messages average ", average, " bytes: raise max_message_size"));
+  }
+  for (const auto& [type, count] : types) {
+    const std::string subject = absl::StrCat(count, " ", type, " queues");
+    if (type == "classic" || type == "quorum") findings->Add(kWorks, subject, "");
+    if (type == "exclusive") findings->Add(kDiffers, subject, "end with their connections");
+  }
+  findings->Add(kDiffers, "message sizes",
+                absl::StrCat("this cluster accepts up to ", bytes_max,
+                             " bytes; the old one reports only averages, not its largest message"));
+  return absl::OkStatus();
+}
+
+absl::Status CheckPluginsAndProtocols(const OldCluster& old, Findings* findings) {
+  WARREN_ASSIGN_OR_RETURN(const json::array nodes, old.List("/api/nodes"));
+  std::set<std::string> plugins;
+  for (const json::value& node : nodes) {
+    const json::array& enabled = ListOf(node, "enabled_plugins");
+    for (const json::value& name : enabled) plugins.insert(TextOf(name));
+    if (!enabled.empty()) continue;
+    findings->Add(kDiffers, TextOf(node, "name"),
+                  "does not report its plugins: check them yourself");
+  }
+  for (const std::string& name : plugins) {
+    const bool exists = std::ranges::count(base::AllPlugins(), name, &base::Plugin::name) > 0;
+    findings->Add(exists ? kWorks : kDiffers, absl::StrCat("plugin ", name),
+                  exists ? "" : "Warren does not have it");
+  }
+  WARREN_ASSIGN_OR_RETURN(const json::array connections, old.List("/api/connections"));
+  std::map<std::string, int> protocols;
+  for (const json::value& each : connections) ++protocols[TextOf(each, "protocol")];
+  for (const auto& [protocol, count] : protocols) {
+    const std::string subject = absl::StrCat(count, " connections with ", protocol);
+    if (protocol.empty()) {
+      findings->Add(kDiffers, subject + "an unknown protocol", "Warren only supports AMQP 0-9-1");
+    } else if (protocol.ends_with(" 0-9-1")) {
+      findings->Add(kWorks, subject, "");
+    } else {
+      findings->Add(kFails, subject, "Warren only supports AMQP 0-9-1");
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CheckMigration(Migration& migration) {
+  Findings findings;
+  WARREN_RETURN_IF_ERROR(CheckImport(migration, &findings));
+  WARREN_RETURN_IF_ERROR(CheckQueues(migration, &findings));
+  WARREN_RETURN_IF_ERROR(CheckPluginsAndProtocols(migration.old(), &findings));
+  Output& output = migration.call().output();
+  output.Remark(
+      absl::StrCat("cluster '", migration.old().name(), "', RabbitMQ ", migration.old().version()));
+  output.BeginRows(
+      ColumnsOf({.name = "", .help = "", .row = api::MigrationFinding::descriptor()}, {}));
+  int failures = 0;
+  for (const char* const result : {kWorks, kDiffers, kFails}) {
+    for (const api::MigrationFinding& row : findings.rows) {
+      if (row.result() != result) continue;
+      output.AddRow(row);
+      if (row.result() == kFails) ++failures;
+    }
+  }
+  output.EndRows("");
+  if (failures == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(failures, " checks have failed"));
+}
+
+}  // namespace warren::cli

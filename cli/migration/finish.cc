@@ -1,0 +1,101 @@
+// migrate finish: moves the remaining messages, and verifies that the old cluster is empty.
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+#include "base/status_macros.h"
+#include "cli/migration/backlog.h"
+#include "cli/migration/migration.h"
+
+namespace warren::cli {
+namespace {
+
+using Zeros = OldCluster::Zeros;
+
+// By default, RabbitMQ updates the statistics of a queue every 5 seconds.
+constexpr std::chrono::seconds kStatisticsAgeMax(6);
+
+absl::Status RequireUnused(const OldCluster& old) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> obstacles, old.ReadObstacles());
+  if (obstacles.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the old cluster is not ready:\n  ", absl::StrJoin(obstacles, "\n  ")));
+}
+
+// Describes the messages in the old cluster; empty if all counts are known and 0. Returns an error
+// if no link can move them.
+absl::StatusOr<std::string> DescribeRemaining(const Migration& migration, Zeros zeros) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<OldQueue> queues, migration.old().ReadQueues(zeros));
+  WARREN_ASSIGN_OR_RETURN(const auto queues_here, migration.ReadQueues());
+  std::set<std::pair<std::string, std::string>> linked;
+  for (const auto& queue : queues_here) linked.emplace(queue.vhost(), queue.name());
+  Backlog backlog;
+  for (const OldQueue& queue : queues) {
+    const std::string name = Describe("queue", queue.vhost, queue.name);
+    if (queue.ready > 0 && (queue.is_internal || !linked.contains({queue.vhost, queue.name}))) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          name, " has ", *queue.ready, " messages in the old cluster, but no link. If it is new, ",
+          "repeat migrate start. Otherwise consume its messages, or delete it there"));
+    }
+    backlog.Add(name,
+                queue.ready && queue.total ? std::max(queue.ready, queue.total) : std::nullopt);
+  }
+  return backlog.ToText();
+}
+
+absl::StatusOr<std::string> DescribeConnections(const OldCluster& old) {
+  WARREN_RETURN_IF_ERROR(RequireUnused(old));
+  WARREN_ASSIGN_OR_RETURN(const auto connections, old.ReadConnections());
+  if (connections.empty()) return "";
+  return absl::StrCat(connections.size(), " connections to the old cluster to close");
+}
+
+// No count of unacknowledged messages is current. But without connections there are none, and no
+// messages arrive. The second look finds messages that were between two queues at the first one.
+// Requires: the links are paused.
+absl::StatusOr<bool> IsEmpty(const Migration& migration) {
+  const auto connections = [&] { return DescribeConnections(migration.old()); };
+  WARREN_RETURN_IF_ERROR(migration.Await(connections));
+  WARREN_ASSIGN_OR_RETURN(std::string left, DescribeRemaining(migration, Zeros::kTrusted));
+  if (!left.empty()) return false;
+  std::this_thread::sleep_for(kStatisticsAgeMax);
+  WARREN_ASSIGN_OR_RETURN(left, connections());
+  if (!left.empty()) return false;
+  WARREN_ASSIGN_OR_RETURN(left, DescribeRemaining(migration, Zeros::kConfirmed));
+  if (!left.empty()) migration.call().output().Remark(absl::StrCat("waiting for ", left));
+  return left.empty();
+}
+
+absl::StatusOr<bool> DrainAndVerify(const Migration& migration) {
+  WARREN_RETURN_IF_ERROR(RequireUnused(migration.old()));
+  WARREN_RETURN_IF_ERROR(DescribeRemaining(migration, Zeros::kTrusted).status());
+  WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
+  WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kDrain));
+  WARREN_RETURN_IF_ERROR(
+      migration.Await([&] { return DescribeRemaining(migration, Zeros::kTrusted); }));
+  WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kPaused));
+  absl::StatusOr<bool> is_empty = IsEmpty(migration);
+  // A client may have returned to the old cluster, and consumers here need its messages.
+  if (!is_empty.ok()) migration.SetFlow(Migration::Flow::kOnDemand).IgnoreError();
+  return is_empty;
+}
+
+}  // namespace
+
+absl::Status FinishMigration(Migration& migration) {
+  for (bool is_empty = false; !is_empty;) {
+    WARREN_ASSIGN_OR_RETURN(is_empty, DrainAndVerify(migration));
+  }
+  WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kResumed));
+  WARREN_RETURN_IF_ERROR(migration.Remove());
+  migration.call().output().Remark(
+      absl::StrCat("the migration is finished: '", migration.old().name(),
+                   "' has no connections and no messages, and can be stopped"));
+  return absl::OkStatus();
+}
+
+}  // namespace warren::cli

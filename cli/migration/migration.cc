@@ -1,0 +1,255 @@
+#include "cli/migration/migration.h"
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+
+#include "base/read_password.h"
+#include "base/status_macros.h"
+#include "cli/migration/json_fields.h"
+#include "proto/admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+namespace api = admin::v1;
+namespace json = boost::json;
+using Parameters = api::ParameterAdmin::Stub;
+
+constexpr char kUpstreamComponent[] = "federation-upstream";
+
+// An operator may have deleted the object, or its virtual host.
+absl::Status IgnoreNotFound(const absl::Status& status) {
+  return absl::IsNotFound(status) ? absl::OkStatus() : status;
+}
+
+json::value ParseOrNull(const api::Json& text) {
+  boost::system::error_code ignored;
+  return json::parse(text.text(), ignored);
+}
+
+absl::Status ReadParameters(Call& call, const std::string& vhost,
+                            const std::function<void(const api::Parameter&)>& on_row) {
+  api::ListParametersRequest request;
+  request.set_vhost(vhost);
+  return IgnoreNotFound(call.node().Read(&Parameters::ListParameters, request, on_row));
+}
+
+// Returns null if no migration is in progress.
+absl::StatusOr<json::value> ReadState(Call& call) {
+  json::value state;
+  WARREN_RETURN_IF_ERROR(call.node().Read(&Parameters::ListGlobalParameters,
+                                          api::ListGlobalParametersRequest(),
+                                          [&state](const api::GlobalParameter& row) {
+                                            if (row.name() == kMigrationName)
+                                              state = ParseOrNull(row.value());
+                                          }));
+  return state;
+}
+
+// Returns the password that the upstreams use. Reads it from the standard input if the call has a
+// URL, or if there are no upstreams.
+absl::StatusOr<base::Secret> FindPassword(Call& call, const json::value& state) {
+  std::optional<base::Secret> password;
+  const auto take = [&password](const api::Parameter& row) {
+    if (row.name() != kMigrationName) return;
+    const json::value upstream = ParseOrNull(row.value());
+    for (const json::value& text : ListOf(upstream, "uri")) {
+      if (const auto uri = amqp::ParseUri(TextOf(text)); uri.ok()) password = uri->password;
+    }
+  };
+  for (const json::value& vhost : ListOf(state, "vhosts")) {
+    if (password || call.Has("url")) break;
+    WARREN_RETURN_IF_ERROR(ReadParameters(call, TextOf(vhost), take));
+  }
+  if (!password) password.emplace(base::ReadPassword("password for RabbitMQ: "));
+  if (!password->empty()) return *password;
+  return absl::InvalidArgumentError("no password given: pass it on the standard input");
+}
+
+absl::StatusOr<std::vector<amqp::Uri>> ParseAmqpUris(const std::string& list) {
+  std::vector<amqp::Uri> uris;
+  for (const absl::string_view text : absl::StrSplit(list, ',', absl::SkipEmpty())) {
+    WARREN_ASSIGN_OR_RETURN(amqp::Uri uri, amqp::ParseUri(std::string(text)), "--amqp");
+    if (uri.host.empty() || uri.username || uri.parameters.contains("password")) {
+      return absl::InvalidArgumentError("--amqp: each URI needs a host, and no user or password");
+    }
+    uris.push_back(std::move(uri));
+  }
+  return uris;
+}
+
+std::string WithoutPassword(const amqp::HttpUri& uri) {
+  // Has the form amqp[s]://user@host[:port][?TLS parameters].
+  std::string text = uri.server.ToText().replace(0, 4, "http");
+  return text.insert(std::min(text.find('?'), text.size()), uri.target);
+}
+
+}  // namespace
+
+absl::StatusOr<Migration> Migration::Open(Call* call) {
+  WARREN_ASSIGN_OR_RETURN(const json::value state, ReadState(*call));
+  const std::string url = call->Get("url", TextOf(state, "url"));
+  if (url.empty()) return absl::FailedPreconditionError("no migration is in progress");
+  WARREN_ASSIGN_OR_RETURN(amqp::HttpUri uri, amqp::ParseHttpUri(url));
+  if (!uri.server.username || uri.target.find('?') != std::string::npos) {
+    return absl::InvalidArgumentError("the URL must have the form http://USER@HOST:15672");
+  }
+  if (!uri.server.password) {
+    WARREN_ASSIGN_OR_RETURN(uri.server.password, FindPassword(*call, state));
+  }
+  const std::string amqp = call->Get("amqp", TextOf(state, "amqp"));
+  WARREN_ASSIGN_OR_RETURN(std::vector<amqp::Uri> amqp_uris, ParseAmqpUris(amqp));
+  WARREN_ASSIGN_OR_RETURN(OldCluster old, OldCluster::Open(uri, std::move(amqp_uris)));
+  if (!state.is_null() && old.name() != TextOf(state, "cluster")) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("a migration from the cluster '", TextOf(state, "cluster"),
+                     "' is in progress, but the URL leads to '", old.name(), "'"));
+  }
+  Migration migration(call, std::move(old));
+  migration.is_started_ = !state.is_null();
+  migration.url_ = WithoutPassword(uri);
+  migration.amqp_ = amqp;
+  for (const json::value& vhost : ListOf(state, "vhosts")) {
+    migration.scope_.vhosts.insert(TextOf(vhost));
+  }
+  for (const json::value& link : ListOf(state, "links")) {
+    migration.scope_.links.emplace(TextOf(link, "component"), TextOf(link, "vhost"),
+                                   TextOf(link, "name"));
+  }
+  return migration;
+}
+
+json::object Migration::StateParameter() const {
+  json::array vhosts;
+  for (const std::string& vhost : scope_.vhosts) vhosts.push_back(ToJsonString(vhost));
+  json::array links;
+  for (const auto& [component, vhost, name] : scope_.links) {
+    links.push_back(json::object{{"component", component}, {"vhost", vhost}, {"name", name}});
+  }
+  return {{"name", kMigrationName},
+          {"value", json::object{{"url", url_},
+                                 {"amqp", amqp_},
+                                 {"cluster", old_.name()},
+                                 {"vhosts", vhosts},
+                                 {"links", links}}}};
+}
+
+json::object Migration::UpstreamParameter(const std::string& vhost, Flow flow) const {
+  return {{"component", kUpstreamComponent},
+          {"vhost", vhost},
+          {"name", kMigrationName},
+          {"value", json::object{{"uri", old_.UrisOf(vhost)},
+                                 {"all-queues", flow == Flow::kDrain ? "drain" : "on-demand"},
+                                 {"paused", flow == Flow::kPaused},
+                                 {"trust-user-id", true}}}};
+}
+
+absl::StatusOr<std::vector<api::Queue>> Migration::ReadQueues() const {
+  std::vector<api::Queue> queues;
+  for (const std::string& vhost : scope_.vhosts) {
+    api::ListQueuesRequest request;
+    request.set_vhost(vhost);
+    WARREN_RETURN_IF_ERROR(IgnoreNotFound(
+        call_->node().Read(&api::QueueAdmin::Stub::ListQueues, request, [&](const api::Queue& row) {
+          if (!row.exclusive()) queues.push_back(row);
+        })));
+  }
+  return queues;
+}
+
+absl::StatusOr<std::set<Migration::Link>> Migration::ReadParameterNames() const {
+  std::set<Link> names;
+  for (const std::string& vhost : scope_.vhosts) {
+    WARREN_RETURN_IF_ERROR(ReadParameters(*call_, vhost, [&](const api::Parameter& row) {
+      names.emplace(row.component(), vhost, row.name());
+    }));
+  }
+  return names;
+}
+
+absl::Status Migration::SetParameter(const json::object& parameter) const {
+  const json::value fields = parameter;
+  api::Parameter request;
+  request.set_vhost(TextOf(fields, "vhost"));
+  request.set_component(TextOf(fields, "component"));
+  request.set_name(TextOf(fields, "name"));
+  request.mutable_value()->set_text(json::serialize(FieldOf(fields, "value")));
+  api::Done done;
+  return call_->node().Ask(&Parameters::SetParameter, request, &done);
+}
+
+absl::Status Migration::SetFlow(Flow flow) const {
+  for (const std::string& vhost : scope_.vhosts) {
+    WARREN_RETURN_IF_ERROR(IgnoreNotFound(SetParameter(UpstreamParameter(vhost, flow))));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Migration::SetImportedLinks(Links state) const {
+  using Shovels = api::ShovelAdmin::Stub;
+  using Federation = api::FederationAdmin::Stub;
+  const bool pauses = state == Links::kPaused;
+  for (const Link& link : scope_.links) {
+    const auto ask = [&](auto method, auto request) {
+      request.set_vhost(std::get<1>(link));
+      request.set_name(std::get<2>(link));
+      api::Done done;
+      return IgnoreNotFound(call_->node().Ask(method, request, &done));
+    };
+    WARREN_RETURN_IF_ERROR(
+        std::get<0>(link) == kUpstreamComponent
+            ? ask(pauses ? &Federation::PauseUpstream : &Federation::ResumeUpstream,
+                  api::UpstreamRequest())
+            : ask(pauses ? &Shovels::PauseShovel : &Shovels::ResumeShovel, api::ShovelRequest()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Migration::RemoveOwn(const std::string& component) const {
+  WARREN_ASSIGN_OR_RETURN(const std::set<Link> parameters, ReadParameterNames());
+  for (const auto& [its_component, vhost, name] : parameters) {
+    if (its_component != component || !name.starts_with(kMigrationName)) continue;
+    api::ClearParameterRequest request;
+    request.set_vhost(vhost);
+    request.set_component(component);
+    request.set_name(name);
+    api::Done done;
+    WARREN_RETURN_IF_ERROR(call_->node().Ask(&Parameters::ClearParameter, request, &done));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Migration::Remove() const {
+  WARREN_RETURN_IF_ERROR(RemoveShovels());
+  WARREN_RETURN_IF_ERROR(RemoveOwn(kUpstreamComponent));
+  api::ClearGlobalParameterRequest request;
+  request.set_name(kMigrationName);
+  api::Done done;
+  return call_->node().Ask(&Parameters::ClearGlobalParameter, request, &done);
+}
+
+absl::Status Migration::Await(const std::function<absl::StatusOr<std::string>()>& pending) const {
+  std::string shown;
+  while (true) {
+    absl::StatusOr<std::string> text = pending();
+    if (text.ok() && text->empty()) return absl::OkStatus();
+    // Only requests to the node observe the timeout.
+    const absl::Status status = text.ok() ? ReadState(*call_).status() : text.status();
+    if (absl::IsDeadlineExceeded(status) && !shown.empty()) {
+      return absl::DeadlineExceededError(absl::StrCat("timed out while waiting for ", shown));
+    }
+    if (!status.ok()) return status;
+    if (*text != shown) call_->output().Remark(absl::StrCat("waiting for ", *text));
+    call_->output().Flush();
+    shown = *std::move(text);
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+}
+
+}  // namespace warren::cli

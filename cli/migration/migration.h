@@ -1,0 +1,88 @@
+// Migration: the state of a migration, and the links that it has created in this cluster.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+#include "cli/call.h"
+#include "cli/migration/old_cluster.h"
+#include "proto/admin.pb.h"
+
+namespace warren::cli {
+
+// The state is a global parameter without the password, so that any step can run on any machine,
+// and can be repeated after a failure.
+//
+// Thread safety: one thread. Borrows the call.
+class Migration {
+ public:
+  using Link = std::tuple<std::string, std::string, std::string>;  // Component, vhost, name.
+  enum class Flow : uint8_t {
+    kOnDemand,  // Messages move to this cluster while consumers wait for them.
+    kDrain,     // All messages move to this cluster.
+    kPaused,
+  };
+
+  // Connects to the old cluster. The call's URL and --amqp replace the stored ones. Returns
+  // FAILED_PRECONDITION if a migration from another cluster is in progress.
+  static absl::StatusOr<Migration> Open(Call* call);
+
+  Call& call() const { return *call_; }
+  const OldCluster& old() const { return old_; }
+  bool is_started() const { return is_started_; }
+
+  // Return the parameters that make up a migration, in the format of definitions.
+  boost::json::object StateParameter() const;
+  boost::json::object UpstreamParameter(const std::string& vhost, Flow flow) const;
+
+  // These functions concern the virtual hosts of the migration in this cluster.
+  absl::StatusOr<std::vector<admin::v1::Queue>> ReadQueues() const;
+  absl::StatusOr<std::set<Link>> ReadParameterNames() const;
+  absl::Status SetParameter(const boost::json::object& parameter) const;
+  absl::Status SetFlow(Flow flow) const;
+  // Removes the shovels of an interrupted abort, which would move messages in a circle.
+  absl::Status RemoveShovels() const { return RemoveOwn("shovel"); }
+  enum class Links : uint8_t { kResumed, kPaused };
+  absl::Status SetImportedLinks(Links state) const;
+  // Removes the migration's shovels and upstreams, and then its state.
+  absl::Status Remove() const;
+
+  // Calls `pending` every second until it returns an empty text or an error. Prints each new text.
+  // Ends with the timeout of the call.
+  absl::Status Await(const std::function<absl::StatusOr<std::string>()>& pending) const;
+
+  // The part of the state that `start` extends.
+  struct Scope {
+    std::set<std::string> vhosts;
+    std::set<Link> links;  // The old cluster's shovels and upstreams that were imported as paused.
+  };
+  Scope& scope() { return scope_; }
+  const Scope& scope() const { return scope_; }
+
+ private:
+  Migration(Call* call, OldCluster old) : call_(call), old_(std::move(old)) {}
+  absl::Status RemoveOwn(const std::string& component) const;
+
+  Call* call_;
+  OldCluster old_;
+  bool is_started_ = false;
+  std::string url_;   // Without the password.
+  std::string amqp_;  // The value of --amqp.
+  Scope scope_;
+};
+
+// The steps; each has a file.
+absl::Status CheckMigration(Migration& migration);
+absl::Status StartMigration(Migration& migration);
+absl::Status ShowMigration(Migration& migration);
+absl::Status FinishMigration(Migration& migration);
+absl::Status AbortMigration(Migration& migration);
+
+}  // namespace warren::cli

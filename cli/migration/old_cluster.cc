@@ -1,0 +1,200 @@
+#include "cli/migration/old_cluster.h"
+
+#include <boost/json/parse.hpp>
+#include <map>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+
+#include "base/status_macros.h"
+#include "cli/migration/json_fields.h"
+
+namespace warren::cli {
+namespace {
+
+namespace json = boost::json;
+
+std::optional<amqp::Uri> FindAmqpListener(const amqp::HttpUri& api, const json::value& overview) {
+  for (const json::value& listener : ListOf(overview, "listeners")) {
+    if (TextOf(listener, "protocol") != (api.server.tls ? "amqp/ssl" : "amqp")) continue;
+    amqp::Uri uri = api.server;  // With its TLS parameters.
+    uri.port = static_cast<uint16_t>(CountOf(listener, "port").value_or(0));
+    return uri;
+  }
+  return std::nullopt;
+}
+
+bool SupportsGet(const json::value& queue) {
+  const std::string type = TextOf(queue, "type");
+  return type == "quorum" ? !IsTrue(FieldOf(queue, "arguments"), "x-single-active-consumer")
+                          : type != "stream";
+}
+
+}  // namespace
+
+std::string Describe(const std::string& kind, const std::string& vhost, const std::string& name) {
+  return absl::StrCat(kind, " '", name, "' in vhost '", vhost, "'");
+}
+
+bool IsLink(const json::value& parameter) {
+  const std::string component = TextOf(parameter, "component");
+  return component == "shovel" || component == "federation-upstream";
+}
+
+bool ReadsOwnExchange(const json::value& parameter) {
+  const json::value& shovel = FieldOf(parameter, "value");
+  const json::array& list = ListOf(shovel, "src-uri");
+  const auto uri = amqp::ParseUri(list.empty() ? TextOf(shovel, "src-uri") : TextOf(list.front()));
+  return FieldOf(shovel, "src-exchange").is_string() && uri.ok() && uri->host.empty();
+}
+
+absl::StatusOr<OldCluster> OldCluster::Open(amqp::HttpUri api, std::vector<amqp::Uri> amqp_uris) {
+  OldCluster old;
+  old.api_ = std::move(api);
+  // Other users get lists that leave out objects without saying so.
+  WARREN_RETURN_IF_ERROR(old.Get("/api/users").status());
+  WARREN_ASSIGN_OR_RETURN(const json::value overview, old.Get("/api/overview"));
+  old.name_ = TextOf(overview, "cluster_name");
+  old.version_ = TextOf(overview, "rabbitmq_version");
+  if (amqp_uris.empty()) {
+    std::optional<amqp::Uri> uri = FindAmqpListener(old.api_, overview);
+    if (!uri) return absl::InvalidArgumentError("the AMQP port is unknown: use --amqp");
+    amqp_uris.push_back(*std::move(uri));
+  }
+  for (amqp::Uri& uri : amqp_uris) {
+    uri.username = old.api_.server.username;
+    uri.password = old.api_.server.password;
+  }
+  old.amqp_uris_ = std::move(amqp_uris);
+  return old;
+}
+
+json::array OldCluster::UrisOf(const std::string& vhost) const {
+  json::array uris;
+  for (amqp::Uri uri : amqp_uris_) {
+    uri.vhost = vhost;
+    std::string text = uri.ToText();
+    text.insert(text.find('@'), absl::StrCat(":", amqp::PercentEncode(uri.password->Reveal())));
+    uris.push_back(ToJsonString(text));
+  }
+  return uris;
+}
+
+absl::StatusOr<json::value> OldCluster::Get(const std::string& path) const {
+  const std::string request = absl::StrCat("cannot read ", path, " from ", api_.ToText());
+  WARREN_ASSIGN_OR_RETURN(const std::string body, HttpGet(api_, path), request);
+  boost::system::error_code error;
+  json::value value = json::parse(body, error);
+  if (error) return absl::UnavailableError(absl::StrCat(request, ": the answer is not JSON"));
+  return value;
+}
+
+absl::StatusOr<json::array> OldCluster::List(const std::string& path) const {
+  WARREN_ASSIGN_OR_RETURN(json::value value, Get(path));
+  if (!value.is_array()) return absl::UnavailableError(absl::StrCat(path, " is not a list"));
+  return std::move(value.get_array());
+}
+
+absl::StatusOr<std::vector<std::optional<uint64_t>>> OldCluster::CountReady(
+    const std::string& vhost, const std::vector<QueueProbe>& queues) const {
+  absl::Status failure;
+  for (amqp::Uri uri : amqp_uris_) {
+    uri.vhost = vhost;
+    auto counts = CountReadyMessages(uri, queues);
+    if (counts.ok()) return counts;
+    failure = base::Annotate(counts.status(), absl::StrCat("cannot connect to ", uri.ToText()));
+  }
+  return failure;
+}
+
+absl::Status OldCluster::CheckAccess(const std::string& vhost) const {
+  return CountReady(vhost, {}).status();
+}
+
+absl::StatusOr<std::vector<OldQueue>> OldCluster::ReadQueues(Zeros zeros) const {
+  // With these parameters, RabbitMQ also reports counts if its statistics are disabled.
+  WARREN_ASSIGN_OR_RETURN(const json::array listed,
+                          List("/api/queues?disable_stats=true&enable_queue_totals=true"));
+  std::map<std::string, std::vector<const json::value*>> vhosts;
+  for (const json::value& queue : listed) {
+    if (!IsTrue(queue, "exclusive")) vhosts[TextOf(queue, "vhost")].push_back(&queue);
+  }
+  std::vector<OldQueue> queues;
+  for (const auto& [vhost, rows] : vhosts) {
+    std::vector<QueueProbe> probes;
+    for (const json::value* const row : rows) {
+      probes.push_back({TextOf(*row, "name"), zeros == Zeros::kConfirmed && SupportsGet(*row)});
+    }
+    WARREN_ASSIGN_OR_RETURN(const auto ready, CountReady(vhost, probes));
+    for (size_t i = 0; i < rows.size(); ++i) {
+      queues.push_back(
+          {.vhost = vhost,
+           .name = probes[i].name,
+           .is_internal = !FieldOf(FieldOf(*rows[i], "arguments"), "x-internal-purpose").is_null(),
+           .ready = ready[i],
+           .unacked = CountOf(*rows[i], "messages_unacknowledged"),
+           .total = CountOf(*rows[i], "messages")});
+    }
+  }
+  return queues;
+}
+
+absl::StatusOr<std::vector<OldConnection>> OldCluster::ReadConnections() const {
+  // The statistics have the details, but may lack new connections and contain closed ones.
+  WARREN_ASSIGN_OR_RETURN(const json::array detailed, List("/api/connections"));
+  WARREN_ASSIGN_OR_RETURN(const json::array current, List("/api/connections?disable_stats=true"));
+  std::map<std::string, std::string> titles;
+  for (const json::value& each : detailed) {
+    const json::value& properties = FieldOf(each, "client_properties");
+    if (properties.is_null()) continue;
+    titles[TextOf(each, "name")] = TextOf(properties, "connection_name");
+  }
+  std::vector<OldConnection> connections;
+  for (const json::value& each : current) {
+    const std::string name = TextOf(each, "name");
+    const std::string user = TextOf(each, "user");
+    const bool has_details = titles.contains(name);
+    const std::string title = has_details ? titles[name] : "";
+    connections.push_back(
+        {.name = name,
+         .description = absl::StrCat(name, " of user '", user, "'",
+                                     title.empty() ? "" : absl::StrCat(" (", title, ")")),
+         .is_ours = user == api_.server.username &&
+                    (!has_details || absl::StrContains(title, kMigrationName))});
+  }
+  return connections;
+}
+
+absl::StatusOr<std::vector<std::string>> OldCluster::ReadObstacles() const {
+  std::vector<std::string> obstacles;
+  WARREN_ASSIGN_OR_RETURN(const json::array nodes, List("/api/nodes"));
+  for (const json::value& node : nodes) {
+    if (IsTrue(node, "running")) continue;
+    obstacles.push_back(absl::StrCat("node ", TextOf(node, "name"),
+                                     " is not running: start it, or remove it from its cluster"));
+  }
+  WARREN_ASSIGN_OR_RETURN(const json::array parameters, List("/api/parameters"));
+  for (const json::value& each : parameters) {
+    if (!IsLink(each)) continue;
+    const std::string component = TextOf(each, "component");
+    obstacles.push_back(absl::StrCat(
+        Describe(component, TextOf(each, "vhost"), TextOf(each, "name")), " is still defined: use ",
+        component == "shovel" ? "resume_shovel" : "resume_upstream",
+        " here, then clear_parameter there"));
+  }
+  WARREN_ASSIGN_OR_RETURN(const json::array exchanges, List("/api/exchanges?disable_stats=true"));
+  for (const json::value& each : exchanges) {
+    if (TextOf(each, "type") != "x-delayed-message") continue;
+    obstacles.push_back(absl::StrCat(
+        Describe("exchange", TextOf(each, "vhost"), TextOf(each, "name")),
+        " may hold delayed messages: delete it there when the longest delay has passed"));
+  }
+  WARREN_ASSIGN_OR_RETURN(const std::vector<OldConnection> connections, ReadConnections());
+  for (const OldConnection& each : connections) {
+    if (!each.is_ours) obstacles.push_back(absl::StrCat(each.description, " is still connected"));
+  }
+  return obstacles;
+}
+
+}  // namespace warren::cli

@@ -1,0 +1,84 @@
+// OldCluster: reads the cluster that a migration replaces.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+#include "amqp/uri.h"
+#include "cli/migration/blocking_clients.h"
+
+namespace warren::cli {
+
+// Returns a text such as "queue 'orders' in vhost '/'".
+std::string Describe(const std::string& kind, const std::string& vhost, const std::string& name);
+
+// A count is nullopt if the old cluster does not report it.
+struct OldQueue {
+  std::string vhost{};
+  std::string name{};
+  bool is_internal = false;         // It belongs to a link, and is never federated.
+  std::optional<uint64_t> ready{};  // Current.
+  // From the statistics, which are several seconds old.
+  std::optional<uint64_t> unacked{};
+  std::optional<uint64_t> total{};  // Includes dead letters that wait for their target queue.
+};
+
+struct OldConnection {
+  std::string name{};
+  std::string description{};  // With the user, and the name that the client has chosen.
+  bool is_ours = false;       // It belongs to the migration.
+};
+
+// Uses RabbitMQ's management API, and AMQP for counts that must be current. Changes nothing.
+//
+// Thread safety: a plain value.
+class OldCluster {
+ public:
+  // `api` has a user and a password. `amqp_uris` have neither, and no virtual host; if there are
+  // none, the host of `api` is used with the port that the cluster reports.
+  static absl::StatusOr<OldCluster> Open(amqp::HttpUri api, std::vector<amqp::Uri> amqp_uris);
+
+  const std::string& name() const { return name_; }
+  const std::string& version() const { return version_; }
+  // Returns the URIs of a virtual host for the parameter of a link. They contain the password.
+  boost::json::array UrisOf(const std::string& vhost) const;
+
+  // `path` begins with "/api/".
+  absl::StatusOr<boost::json::value> Get(const std::string& path) const;
+  absl::StatusOr<boost::json::array> List(const std::string& path) const;
+
+  // Returns an error unless the user can open an AMQP connection to the virtual host.
+  absl::Status CheckAccess(const std::string& vhost) const;
+  // See QueueProbe::confirms_zero.
+  enum class Zeros : uint8_t { kTrusted, kConfirmed };
+  // Leaves out exclusive queues, which end with their connections.
+  absl::StatusOr<std::vector<OldQueue>> ReadQueues(Zeros zeros) const;
+  // Returns the current connections to the nodes that are running.
+  absl::StatusOr<std::vector<OldConnection>> ReadConnections() const;
+  // Returns one sentence for each client, link, stopped node and delaying exchange. While there are
+  // any, messages can still arrive or be hidden.
+  absl::StatusOr<std::vector<std::string>> ReadObstacles() const;
+
+ private:
+  OldCluster() = default;
+  absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReady(
+      const std::string& vhost, const std::vector<QueueProbe>& queues) const;
+
+  amqp::HttpUri api_;
+  std::vector<amqp::Uri> amqp_uris_;
+  std::string name_;
+  std::string version_;
+};
+
+// Returns whether a runtime parameter defines a shovel or an upstream.
+bool IsLink(const boost::json::value& parameter);
+// Returns whether a parameter defines a shovel from an exchange of its own cluster. Such a shovel
+// must run in both clusters: it only sees local publishers, and misses messages while it is paused.
+bool ReadsOwnExchange(const boost::json::value& parameter);
+
+}  // namespace warren::cli

@@ -1,0 +1,91 @@
+// migrate start: imports the definitions, and links the queues.
+#include <boost/json/serialize.hpp>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/status_macros.h"
+#include "cli/definitions_upload.h"
+#include "cli/migration/json_fields.h"
+#include "cli/migration/migration.h"
+#include "proto/admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+namespace api = admin::v1;
+namespace json = boost::json;
+
+// Returns the global parameters, except for those that identify the old cluster.
+json::array TransferableGlobals(const json::value& definitions) {
+  json::array globals;
+  for (const json::value& each : ListOf(definitions, "global_parameters")) {
+    const std::string name = TextOf(each, "name");
+    if (name == "cluster_name" || name == "queue_history" || name.starts_with("internal")) continue;
+    globals.push_back(each);
+  }
+  return globals;
+}
+
+// Returns the parameters with their links paused, and adds these links to the migration. Leaves out
+// links that exist here: an operator may have resumed them.
+absl::StatusOr<json::array> ParametersToImport(const json::value& definitions,
+                                               Migration* migration) {
+  WARREN_ASSIGN_OR_RETURN(const auto existing, migration->ReadParameterNames());
+  json::array parameters;
+  for (json::value each : ListOf(definitions, "parameters")) {
+    const Migration::Link link{TextOf(each, "component"), TextOf(each, "vhost"),
+                               TextOf(each, "name")};
+    if (IsLink(each) && FieldOf(each, "value").is_object()) {
+      if (!IsTrue(FieldOf(each, "value"), "paused") && !ReadsOwnExchange(each)) {
+        migration->scope().links.insert(link);
+        each.at("value").get_object()["paused"] = true;
+      }
+      if (existing.contains(link)) continue;
+    }
+    parameters.push_back(std::move(each));
+  }
+  return parameters;
+}
+
+absl::Status RequireAnotherCluster(const Migration& migration) {
+  api::ClusterStatus here;
+  WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::NodeAdmin::Stub::GetClusterStatus,
+                                                     api::GetClusterStatusRequest(), &here));
+  if (here.cluster_name() != migration.old().name()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("both clusters are named '", here.cluster_name(),
+                   "': check the URL, or rename this one with set_cluster_name"));
+}
+
+}  // namespace
+
+absl::Status StartMigration(Migration& migration) {
+  WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
+  WARREN_ASSIGN_OR_RETURN(json::value definitions, migration.old().Get("/api/definitions"));
+  if (ListOf(definitions, "vhosts").empty()) {
+    return absl::FailedPreconditionError("the old cluster has no virtual hosts");
+  }
+  json::array upstreams;
+  for (const json::value& each : ListOf(definitions, "vhosts")) {
+    const std::string vhost = TextOf(each, "name");
+    WARREN_RETURN_IF_ERROR(migration.old().CheckAccess(vhost));
+    migration.scope().vhosts.insert(vhost);
+    upstreams.push_back(migration.UpstreamParameter(vhost, Migration::Flow::kOnDemand));
+  }
+  WARREN_ASSIGN_OR_RETURN(json::array parameters, ParametersToImport(definitions, &migration));
+  parameters.insert(parameters.end(), upstreams.begin(), upstreams.end());
+  json::array globals = TransferableGlobals(definitions);
+  globals.push_back(migration.StateParameter());
+  definitions.get_object()["parameters"] = std::move(parameters);
+  definitions.get_object()["global_parameters"] = std::move(globals);
+
+  WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
+  // One import, so that either the whole migration starts or nothing changes.
+  Call& call = migration.call();
+  WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(definitions), api::Piece()));
+  call.output().Remark(absl::StrCat("the queues are linked to '", migration.old().name(),
+                                    "'; move the consumers, then the publishers"));
+  return absl::OkStatus();
+}
+
+}  // namespace warren::cli

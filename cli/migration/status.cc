@@ -1,0 +1,86 @@
+// migrate status: shows the messages and clients that are still in the old cluster.
+#include <map>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+
+#include "base/status_macros.h"
+#include "cli/migration/json_fields.h"
+#include "cli/migration/migration.h"
+#include "proto/admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+namespace api = admin::v1;
+namespace json = boost::json;
+using QueueRows = std::map<std::pair<std::string, std::string>, api::MigratedQueue>;
+
+absl::Status AddOldQueues(const OldCluster& old, QueueRows* rows) {
+  WARREN_ASSIGN_OR_RETURN(const auto queues, old.ReadQueues(OldCluster::Zeros::kTrusted));
+  for (const OldQueue& queue : queues) {
+    api::MigratedQueue& row = (*rows)[{queue.vhost, queue.name}];
+    row.set_vhost(queue.vhost);
+    row.set_name(queue.name);
+    if (queue.ready) row.set_old_ready(*queue.ready);
+    if (queue.unacked) row.set_old_unacked(*queue.unacked);
+    row.set_link("none");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AddOldConsumers(const OldCluster& old, QueueRows* rows) {
+  WARREN_ASSIGN_OR_RETURN(const json::array consumers, old.List("/api/consumers"));
+  for (const json::value& consumer : consumers) {
+    const json::value& queue = FieldOf(consumer, "queue");
+    const auto row = rows->find({TextOf(queue, "vhost"), TextOf(queue, "name")});
+    if (row == rows->end()) continue;
+    if (absl::StrContains(TextOf(consumer, "consumer_tag"), kMigrationName)) continue;
+    const json::value& channel = FieldOf(consumer, "channel_details");
+    row->second.add_old_consumers(
+        absl::StrCat(TextOf(channel, "user"), "@", TextOf(channel, "connection_name")));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AddNewSide(const Migration& migration, QueueRows* rows) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  for (const api::Queue& queue : queues) {
+    const auto row = rows->find({queue.vhost(), queue.name()});
+    if (row == rows->end()) continue;
+    if (queue.has_messages()) row->second.set_messages(queue.messages());
+    if (queue.has_consumers()) row->second.set_consumers(queue.consumers());
+  }
+  const auto add_link = [rows](const api::FederationLink& link) {
+    const auto row = rows->find({link.vhost(), link.queue()});
+    if (row == rows->end() || link.upstream() != kMigrationName) return;
+    row->second.set_link(link.error().empty() ? link.status()
+                                              : absl::StrCat(link.status(), ": ", link.error()));
+  };
+  return migration.call().node().Read(&api::FederationAdmin::Stub::ListFederationLinks,
+                                      api::ListFederationLinksRequest(), add_link);
+}
+
+}  // namespace
+
+absl::Status ShowMigration(Migration& migration) {
+  Output& output = migration.call().output();
+  WARREN_ASSIGN_OR_RETURN(const auto obstacles, migration.old().ReadObstacles());
+  QueueRows rows;
+  WARREN_RETURN_IF_ERROR(AddOldQueues(migration.old(), &rows));
+  // RabbitMQ does not list consumers if its statistics are disabled.
+  if (const absl::Status listed = AddOldConsumers(migration.old(), &rows); !listed.ok()) {
+    output.Warn(absl::StrCat("old_consumers is unknown: ", listed.message()));
+  }
+  WARREN_RETURN_IF_ERROR(AddNewSide(migration, &rows));
+  output.BeginRows(
+      ColumnsOf({.name = "", .help = "", .row = api::MigratedQueue::descriptor()}, {}));
+  for (const auto& [key, row] : rows) output.AddRow(row);
+  output.EndRows("the old cluster has no queues");
+  for (const std::string& each : obstacles) output.Remark(absl::StrCat("old cluster: ", each));
+  if (obstacles.empty()) output.Remark("the old cluster has no clients: run migrate finish");
+  return absl::OkStatus();
+}
+
+}  // namespace warren::cli
