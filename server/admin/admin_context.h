@@ -85,7 +85,8 @@ class AdminContext {
     std::function<void()> plugins_switched;  // Applies the current state of the plugins.
     // Answers a request of another node's management API, as JSON.
     std::function<std::string(const std::string& question)> report;
-    links::LinkSupervisor* links = nullptr;  // Null while the node does not serve clients.
+    // Returns null until the node has started. The admin API may be open before that.
+    std::function<links::LinkSupervisor*()> links = [] { return nullptr; };
     // Restarts the node. It continues with the reset that its data directory describes.
     std::function<void()> restart_for_reset;
     const Config* config = nullptr;  // Must outlive the AdminContext.

@@ -50,7 +50,7 @@ class FederationAdmin final : public api::FederationAdmin::Service {
                                    const api::ListFederationLinksRequest* request,
                                    grpc::ServerWriter<api::FederationLink>* writer) override {
     std::vector<api::FederationLink> rows;
-    for (const links::LinkStatus& status : OwnLinks()) {
+    for (const links::LinkStatus& status : LinksOf(admin_.platform().links())) {
       if (request->only_down() && !federation::IsDown(federation::StateOf(status))) continue;
       rows.push_back(ToLinkRow(status, admin_.facts().name));
     }
@@ -64,12 +64,13 @@ class FederationAdmin final : public api::FederationAdmin::Service {
   // The node that runs the link restarts it.
   grpc::Status RestartFederationLink(ServerContext* call, const api::FederationLinkRequest* request,
                                      api::Done*) override {
-    for (const links::LinkStatus& status : OwnLinks()) {
+    links::LinkSupervisor* const supervisor = admin_.platform().links();
+    for (const links::LinkStatus& status : LinksOf(supervisor)) {
       if (federation::ShortId(status.id) != request->id()) continue;
       return admin_.Done(
           *call,
           {.event = "federation.link_restarted", .vhost = status.id.vhost, .name = status.id.name},
-          admin_.platform().links->Restart(status.id));
+          supervisor->Restart(status.id));
     }
     grpc::Status found(grpc::StatusCode::NOT_FOUND,
                        absl::StrCat("there is no federation link '", request->id(), "'"));
@@ -104,10 +105,10 @@ class FederationAdmin final : public api::FederationAdmin::Service {
                        {.component = cluster::kUpstreamComponent, .key = key, .value = value});
   }
 
-  std::vector<links::LinkStatus> OwnLinks() const {
+  static std::vector<links::LinkStatus> LinksOf(links::LinkSupervisor* supervisor) {
     std::vector<links::LinkStatus> own;
-    if (admin_.platform().links == nullptr) return own;
-    for (links::LinkStatus& status : admin_.platform().links->List()) {
+    if (supervisor == nullptr) return own;
+    for (links::LinkStatus& status : supervisor->List()) {
       if (status.id.component == federation::kComponent) own.push_back(std::move(status));
     }
     return own;

@@ -80,7 +80,7 @@ class ShovelAdmin final : public api::ShovelAdmin::Service {
   grpc::Status ListShovels(ServerContext* call, const api::ListShovelsRequest* request,
                            grpc::ServerWriter<api::Shovel>* writer) override {
     std::vector<api::Shovel> rows;
-    if (links::LinkSupervisor* const links = admin_.platform().links) {
+    if (links::LinkSupervisor* const links = admin_.platform().links()) {
       for (const links::LinkStatus& status : links->List()) {
         if (status.id.component != shovel::kComponent) continue;
         rows.push_back(ToRow(status, admin_.facts().name));
@@ -98,7 +98,7 @@ class ShovelAdmin final : public api::ShovelAdmin::Service {
   // has no virtual host, and only the called node restarts it.
   grpc::Status RestartShovel(ServerContext* call, const api::ShovelRequest* request,
                              api::Done*) override {
-    links::LinkSupervisor* const links = admin_.platform().links;
+    links::LinkSupervisor* const links = admin_.platform().links();
     const bool is_dynamic = FindDefinition(*request) != nullptr;
     const links::LinkId id = {.component = shovel::kComponent,
                               .vhost = is_dynamic ? request->vhost() : "",

@@ -112,7 +112,7 @@ absl::Status RunningServer::OpenAdmin(broker::Broker* broker) {
               [this](const std::string& question) {
                 return IsServing() ? management_->Report(question) : "[]";
               },
-          .links = links_.get(),
+          .links = [this] { return IsServing() ? links_.get() : nullptr; },
           .restart_for_reset = [this] { BeginAnew(); },
           .config = &config_},
       std::move(facts));

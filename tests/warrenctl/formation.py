@@ -33,9 +33,9 @@ class WithThreeSeeds(unittest.TestCase):
             "node_name": name, "warren.cluster.listener": self.addresses[name], "warren.cluster.secret": "test",
             "disk_free_limit.absolute": "1MB", **seeds, **settings}))
 
-    def cluster(self):
+    def cluster(self, **settings_of_a):
         """Starts all nodes, and publishes a message to the queue 'kept'."""
-        nodes = [self.launch(name) for name in "abc"]
+        nodes = [self.launch("a", **settings_of_a), self.launch("b"), self.launch("c")]
         for node in nodes:
             node.await_ready()
         self.publish(nodes[0], "kept", b"old")
@@ -192,6 +192,18 @@ class FormationTest(WithThreeSeeds):
         self.await_reason(c, "was removed from its cluster")
         self.assertIn("was removed from its cluster", self.ctl(c, "status"))
         self.await_log(c, "cluster.node_removed")
+
+    def test_a_node_that_has_waited_for_its_majority_lists_its_links(self):
+        keys = {"src_uri": "amqp://", "src_queue": "in", "dest_uri": "amqp://", "dest_queue": "out"}
+        a, b, _ = nodes = self.cluster(**{f"warren.shovel.static.{key}": value for key, value in keys.items()})
+        self.assertIn("static", self.ctl(a, "shovel_status", "name"))
+        for node in nodes:
+            node.kill()
+        a.start()
+        self.await_reason(a, "waits for a majority")
+        b.start()
+        self.await_that(lambda: self.says(a, "check_running")[0] == 0, "a has started")
+        self.assertIn("static", self.ctl(a, "shovel_status", "name"))
 
     def test_a_node_that_its_cluster_cannot_reach_answers_ping(self):
         """Kubernetes may publish the address of a pod only after its probe has succeeded."""
