@@ -78,7 +78,12 @@ void Workload::Stop() {
 
 void Workload::OnProcessEnds(Node& node) {
   for (const auto& client : clients_) {
-    if (&client->node() == &node) client->OnProcessEnds();
+    if (&client->node() != &node) continue;
+    if (client->plan().drains && !client->IsOver()) {  // Damage can end a process at any time.
+      world_->timeline().In(Duration(0), 301,
+                            [this, group = client->plan().group] { Drain(group); });
+    }
+    client->OnProcessEnds();
   }
 }
 
