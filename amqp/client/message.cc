@@ -18,6 +18,18 @@ Delivery Delivery::Copy(const DeliveryView& view) {
           .messages_left = view.messages_left};
 }
 
+DeliveryView Delivery::view() const {
+  return {.tag = tag,
+          .redelivered = redelivered,
+          .consumer_tag = consumer_tag,
+          .exchange = exchange,
+          .routing_key = routing_key,
+          .properties = properties,
+          .body = body.view(),
+          .messages_left = messages_left,
+          .whole = body};
+}
+
 absl::StatusOr<PublishTemplate> PublishTemplate::Make(const Message& message) {
   if (message.exchange.size() > kShortStringMax || message.routing_key.size() > kShortStringMax) {
     return absl::InvalidArgumentError(

@@ -43,6 +43,7 @@ struct Delivery {
   uint32_t messages_left = 0;
 
   static Delivery Copy(const DeliveryView& view);
+  DeliveryView view() const;  // Valid as long as this object.
 };
 
 // A mandatory message that was not routed to any queue. Arrives before the message's confirm. Valid

@@ -61,6 +61,9 @@ Session::Step Session::OnContentInPlace(const FrameView& frame, const FrameResul
 }
 
 Session::Step Session::BeginAssembly(const FrameView& frame) {
+  if (frame.channel >= channels_.size()) {
+    return Fault(ReplyCode::kChannelError, "a message on a channel that was never opened");
+  }
   if (assemblies_.size() <= frame.channel) assemblies_.resize(size_t{frame.channel} + 1);
   assemblies_[frame.channel] = std::make_unique<Assembly>();
   assemblies_[frame.channel]->method = std::string(frame.payload);

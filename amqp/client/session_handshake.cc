@@ -56,7 +56,8 @@ std::string ResponseOf(const ConnectionOptions& options) {
 }  // namespace
 
 std::string Session::ClientProperties() const {
-  Table capabilities;
+  const Value* const given = options_.properties.Find("capabilities");
+  Table capabilities = given != nullptr && given->AsTable() ? *given->AsTable() : Table();
   for (const std::string_view capability : kCapabilities) capabilities.Set(capability, true);
   Table properties = options_.properties;
   properties.Set("product", "Warren");

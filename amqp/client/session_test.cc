@@ -226,6 +226,15 @@ TEST(ClientSessionTest, LateFramesForAClosedChannelAreIgnored) {
   EXPECT_THAT(session.closed, IsEmpty());
 }
 
+// Each channel can hold an unfinished message.
+TEST(ClientSessionTest, AMessageOnAChannelThatWasNeverOpenedIsAnError) {
+  ScriptedSession session;
+  session.Open();
+  session.Say(101, BasicDeliver{.consumer_tag = "a"});
+  EXPECT_THAT(session.closed,
+              ElementsAre(StatusIs(absl::StatusCode::kInternal, HasSubstr("never opened"))));
+}
+
 TEST(ClientSessionTest, OutputIsReportedOnceUntilItIsTaken) {
   ScriptedSession session;
   session.Open();
