@@ -19,11 +19,10 @@ using amqp::client::ExchangeSpec;
 using amqp::client::QueueSpec;
 using amqp::client::Reply;
 
-constexpr absl::Duration kCountInterval = absl::Seconds(5);  // For counting upstream messages.
-constexpr absl::Duration kCheckInterval = absl::Minutes(1);  // For checking upstream objects.
+constexpr absl::Duration kTick = absl::Seconds(1);
 // After a node has failed, the upstream server keeps the consumer of its link for about this time.
 constexpr absl::Duration kOldConsumerMax = absl::Seconds(20);
-constexpr size_t kRepeatedBindingsMax = 100;  // Per check.
+constexpr size_t kRepeatedBindingsMax = 500;  // Per check.
 
 bool IsError(const absl::Status& status, amqp::ReplyCode code) {
   const std::optional<amqp::ReplyError> error = amqp::client::ReplyErrorOf(status);
@@ -33,8 +32,8 @@ bool IsError(const absl::Status& status, amqp::ReplyCode code) {
 }  // namespace
 
 ExchangeLink::ExchangeLink(std::shared_ptr<const ExchangeLinkData> data,
-                           std::shared_ptr<UpstreamFeatures> features)
-    : data_(std::move(data)), features_(std::move(features)) {}
+                           std::shared_ptr<UpstreamFeatures> features, Purpose purpose)
+    : data_(std::move(data)), features_(std::move(features)), purpose_(purpose) {}
 
 // ---- Set-up -------------------------------------------------------------------------------------
 
@@ -42,8 +41,8 @@ void ExchangeLink::Begin(links::LinkRun* run) {
   run_ = run;
   origin_ = OriginOf(*run, *data_);
   queue_ = UpstreamQueueName(origin_, *data_);
-  channels_.emplace(run, upstream().ack_mode);
-  channels_->Open(upstream().uses_one_channel, [this] { DeclareUpstreamExchange(); });
+  channels_.emplace(run, upstream());
+  channels_->Open([this] { purpose_ == Purpose::kRun ? DeclareUpstreamExchange() : Retire(); });
 }
 
 void ExchangeLink::DeclareUpstreamExchange() {
@@ -70,49 +69,44 @@ amqp::Table ExchangeLink::QueueArguments() const {
   return arguments;
 }
 
-void ExchangeLink::DeclareQueue() {
-  // The declaration uses a separate channel, because a refusal closes the channel, but the link can
-  // often continue.
-  run_->OpenChannel(links::End::kSource,
-                    [this](const absl::StatusOr<std::shared_ptr<amqp::client::Channel>>& opened) {
-                      if (!opened.ok())
-                        return channels_->Fail("cannot open a channel", opened.status());
-                      QueueSpec spec(queue_);
-                      spec.arguments = QueueArguments();
-                      (*opened)->DeclareQueue(
-                          spec, [this, channel = *opened](const absl::StatusOr<Reply>& reply) {
-                            if (!reply.ok()) return OnQueueRefused(reply.status());
-                            channel->Close(nullptr);
-                            Consume();
-                          });
-                    });
-}
-
 // If the queue exists with other settings, the link uses it as it is: deleting it would lose its
 // messages. For example, RabbitMQ declares this queue with another default type.
-void ExchangeLink::OnQueueRefused(const absl::Status& why) {
-  const std::string doing = absl::StrCat("cannot declare the upstream queue '", queue_, "'");
-  if (!IsError(why, amqp::ReplyCode::kPreconditionFailed)) return channels_->Fail(doing, why);
-  channels_->ProbeQueue(queue_, [this, doing, why](bool exists) {
-    if (!exists) return channels_->Fail(doing, why);
-    Consume();
-  });
+void ExchangeLink::DeclareQueue() {
+  QueueSpec spec(queue_);
+  spec.arguments = QueueArguments();
+  declarer_.emplace(run_, links::End::kSource);
+  declarer_->EnsureOwnQueue(
+      std::move(spec),
+      channels_->OrFail(absl::StrCat("cannot declare the upstream queue '", queue_, "'"), [this] {
+        StartTransfer();
+        ChooseSuffix();
+      }));
 }
 
-void ExchangeLink::Consume() {
-  sink_ = channels_->MakeSink(
-      upstream(), [this](const amqp::client::DeliveryView& delivery,
-                         amqp::client::Message* message) { return Prepare(delivery, message); });
-  amqp::client::Channel& messages = channels_->messages();
-  messages.OnConsumerCancelled([this](std::string_view) {
-    run_->Fail(absl::NotFoundError(absl::StrCat("the upstream queue '", queue_, "' was deleted")));
-  });
-  amqp::client::ConsumeSpec consumer(queue_, channels_->consumer_mode());
-  links::RequestPositions(*run_, &consumer);
-  messages.Consume(
-      consumer, [this](const amqp::client::DeliveryView& delivery) { sink_->OnDelivery(delivery); },
-      channels_->OrFail(absl::StrCat("cannot consume from the upstream queue '", queue_, "'"),
-                        [this] { ChooseSuffix(); }));
+void ExchangeLink::StartTransfer() {
+  links::Transfer::Options options;
+  options.source.consumer.queue = queue_;
+  if (purpose_ == Purpose::kRun) {
+    options.source.exchange = upstream().object;
+  } else {
+    options.when_empty = links::Transfer::WhenEmpty::kDeleteQueue;
+  }
+  transfer_ = channels_->MakeTransfer(
+      std::move(options),
+      [this](const amqp::client::DeliveryView& delivery, amqp::client::Message* message) {
+        return Prepare(delivery, message);
+      });
+  transfer_->Start();
+}
+
+void ExchangeLink::Retire() {
+  amqp::client::Channel& commands = channels_->commands();
+  commands.DeleteExchange(ExchangeName('A'), {}, nullptr);
+  commands.DeleteExchange(
+      ExchangeName('B'), {}, channels_->OrFail("cannot delete the internal exchanges", [this] {
+        channels_->ProbeQueue(queue_,
+                              [this](bool exists) { exists ? StartTransfer() : run_->Finish(); });
+      }));
 }
 
 // If a set-up was interrupted, both exchanges exist, and either one may be the one that works. So
@@ -169,7 +163,6 @@ void ExchangeLink::Bind(LinkChannels::Next next) {
 }
 
 void ExchangeLink::FinishSetUp() {
-  next_check_ = run_->Now() + kCheckInterval;
   run_->SetRunning();
   OnWake();
 }
@@ -238,37 +231,27 @@ bool ExchangeLink::Prepare(const amqp::client::DeliveryView& delivery,
 // ---- Periodic work ------------------------------------------------------------------------------
 
 void ExchangeLink::OnWake() {
-  sink_->Tick();
-  if (next_count_ <= run_->Now()) CountBacklog();
-  if (next_check_ <= run_->Now()) CheckUpstream();
-  run_->WakeAt(std::min(next_count_, sink_->next_tick()));
+  if (transfer_->other_consumers() == 0) {
+    shared_since_.reset();
+  } else if (!shared_since_) {
+    shared_since_ = run_->Now();
+  }
+  if (!is_checking_ && transfer_->IsRebindDue()) CheckUpstream();
+  run_->WakeAt(run_->Now() + kTick);
 }
 
-void ExchangeLink::CountBacklog() {
-  next_count_ = run_->Now() + kCountInterval;
-  QueueSpec spec(queue_);
-  spec.passive = true;
-  channels_->commands().DeclareQueue(spec, [this](const absl::StatusOr<Reply>& reply) {
-    if (!reply.ok()) {
-      return channels_->Fail(absl::StrCat("the upstream queue '", queue_, "' is missing"),
-                             reply.status());
-    }
-    run_->SetBacklog(reply->messages);
-    if (reply->consumers <= 1) {
-      shared_since_.reset();
-    } else if (!shared_since_) {
-      shared_since_ = run_->Now();
-    }
-  });
-}
-
+// The set-up of another link with the same names deletes the internal exchange.
 void ExchangeLink::CheckUpstream() {
-  next_check_ = run_->Now() + kCheckInterval;
+  is_checking_ = true;
   ExchangeSpec spec(ExchangeName(suffix_));
   spec.passive = true;
   channels_->commands().DeclareExchange(
-      spec, channels_->OrFail(absl::StrCat("the internal exchange '", spec.name, "' is missing")));
-  RepeatBindings();
+      spec,
+      channels_->OrFail(
+          "the internal exchange is missing (does another cluster have the same name?)", [this] {
+            is_checking_ = false;
+            RepeatBindings();
+          }));
 }
 
 void ExchangeLink::RepeatBindings() {

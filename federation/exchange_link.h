@@ -38,14 +38,19 @@ struct UpstreamFeatures {
 // the other suffix, binds it, and then deletes the old one. So outdated bindings disappear, and no
 // message is missed.
 //
-// Once a minute, the link checks that these objects exist, and sends some of its bindings again.
-// This restores them if the upstream exchange was deleted and declared again.
+// Deleting the upstream exchange deletes its bindings. Warren then cancels the link's consumer. For
+// other servers, the link sends its bindings again every few seconds.
 class ExchangeLink final : public links::LinkLogic {
  public:
+  enum class Purpose : uint8_t {
+    kRun,
+    kRetire,  // Removes the bindings, moves the messages that wait, and deletes the queue.
+  };
   ExchangeLink(std::shared_ptr<const ExchangeLinkData> data,
-               std::shared_ptr<UpstreamFeatures> features);
+               std::shared_ptr<UpstreamFeatures> features, Purpose purpose = Purpose::kRun);
 
   void Begin(links::LinkRun* run) override;
+  links::Transfer* transfer() override { return transfer_.get(); }
   void OnWake() override;
   void OnData(std::shared_ptr<const links::LinkData> data) override;
   std::string Problem() const override;
@@ -58,8 +63,7 @@ class ExchangeLink final : public links::LinkLogic {
   // The steps of the set-up, in this order.
   void DeclareUpstreamExchange();
   void DeclareQueue();
-  void OnQueueRefused(const absl::Status& why);
-  void Consume();
+  void StartTransfer();
   void ChooseSuffix();
   void DeclareExchange();
   void Bind(LinkChannels::Next next);
@@ -69,15 +73,17 @@ class ExchangeLink final : public links::LinkLogic {
   void UpdateBindings();
   void SendBinding(const UpstreamBinding& binding);
   bool Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
-  void CountBacklog();
+  void Retire();
   void CheckUpstream();
   void RepeatBindings();
 
   std::shared_ptr<const ExchangeLinkData> data_;
   const std::shared_ptr<UpstreamFeatures> features_;
+  const Purpose purpose_;
   links::LinkRun* run_ = nullptr;
   std::optional<LinkChannels> channels_;
-  std::unique_ptr<links::PacedSink> sink_;
+  std::optional<links::CommandChannel> declarer_;
+  std::unique_ptr<links::Transfer> transfer_;
 
   Origin origin_;
   std::string queue_;
@@ -85,11 +91,9 @@ class ExchangeLink final : public links::LinkLogic {
   bool is_bound_ = false;            // The set-up has sent the bindings.
   std::set<UpstreamBinding> bound_;  // The bindings that were sent to the upstream server.
   UpstreamBinding last_repeated_;
-  base::MonotonicTime next_count_;
+  bool is_checking_ = false;                         // CheckUpstream() waits for an answer.
   std::optional<base::MonotonicTime> shared_since_;  // The upstream queue has another consumer.
-  // Infinite during the set-up: a limited rate calls OnWake() before the upstream objects exist.
-  base::MonotonicTime next_check_{absl::InfiniteDuration()};
-  std::string properties_;  // Of the message that is being forwarded.
+  std::string properties_;                           // Of the message that is being forwarded.
 };
 
 }  // namespace warren::federation

@@ -251,32 +251,100 @@ TEST_F(ExchangeLinkTest, ARefusedDeclarationFailsTheLink) {
   EXPECT_THAT(link.run->failure->ToString(), HasSubstr("cannot declare the upstream queue"));
 }
 
-TEST_F(ExchangeLinkTest, ADeletedUpstreamExchangeIsDetected) {
+TEST_F(ExchangeLinkTest, TheUpstreamQueueHasNoDeliveryLimit) {
+  west_.LinkExchange(&east_, "x", {});
+  EXPECT_EQ(east_.server.directory.Find("/", "federation: x -> west")->config.delivery_limit,
+            std::nullopt);
+}
+
+TEST_F(ExchangeLinkTest, WarrenReportsTheDeletionOfTheUpstreamExchangeAtOnce) {
+  auto& link = west_.LinkExchange(&east_, "x", {});
+  east_.client->Call<amqp::ExchangeDeleteOk>(1, amqp::ExchangeDelete{.exchange = "x"});
+  east_.DeclareExchange("x");
+  Run();
+  EXPECT_TRUE(link.run->IsOver());  // The next attempt binds it.
+}
+
+TEST_F(ExchangeLinkTest, BindsAgainWithinSecondsAtOtherBrokers) {
+  links::testing::ImitateRabbitMq(&east_.server);
   west_.Bind("x", "q", "k");
   auto& link = west_.LinkExchange(&east_, "x", {});
   east_.client->Call<amqp::ExchangeDeleteOk>(1, amqp::ExchangeDelete{.exchange = "x"});
   east_.DeclareExchange("x");
   EXPECT_THAT(east_.BindingsFrom("x"), IsEmpty());
-  TestCluster::Pass({&west_}, absl::Minutes(1));
+  TestCluster::Pass({&west_}, absl::Seconds(4));
   EXPECT_FALSE(link.run->failure);
   EXPECT_THAT(east_.BindingsFrom("x"), SizeIs(1));
-  EXPECT_EQ(link.run->backlog, 0u);
+  EXPECT_EQ(link.run->backlog(), 0u);
   east_.client->Call<amqp::ExchangeDeleteOk>(1, amqp::ExchangeDelete{.exchange = "x"});
-  TestCluster::Pass({&west_}, absl::Minutes(1));
+  TestCluster::Pass({&west_}, absl::Seconds(4));
   EXPECT_TRUE(link.run->failure);  // The next attempt declares it.
+}
+
+TEST_F(ExchangeLinkTest, AFullQueueGivesOtherQueuesNoCopies) {
+  links::testing::ImitateRabbitMq(&east_.server);
+  const std::string arguments =
+      amqp::EncodeTable({{"x-max-length", 1}, {"x-overflow", "reject-publish"}});
+  west_.client->Call<amqp::QueueDeclareOk>(
+      1, amqp::QueueDeclare{
+             .queue = "full", .durable = true, .arguments = amqp::TableView(arguments)});
+  for (const char* const queue : {"q", "full"}) west_.Bind("x", queue, "k");
+  auto& link = west_.LinkExchange(&east_, "x", {});
+  for (int i = 0; i < 3; ++i) Publish("k");
+  for (int i = 0; i < 130; ++i) link.run->Pass(absl::Seconds(1));
+  EXPECT_THAT(link.run->status().last_error, HasSubstr("'full'"));
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_TRUE(west_.Get("full"));
+    link.run->Pass(absl::Seconds(1));
+  }
+  EXPECT_EQ(west_.server.Ready("q"), 3u);
+  EXPECT_EQ(link.run->counters().settled, 3u);
+}
+
+TEST_F(ExchangeLinkTest, ARefusedMessageFollowsAChangedBinding) {
+  const std::string arguments =
+      amqp::EncodeTable({{"x-max-length", 0}, {"x-overflow", "reject-publish"}});
+  west_.client->Call<amqp::QueueDeclareOk>(
+      1, amqp::QueueDeclare{
+             .queue = "full", .durable = true, .arguments = amqp::TableView(arguments)});
+  west_.Bind("x", "full", "k");
+  auto& link = west_.LinkExchange(&east_, "x", {});
+  Publish("k");
+  west_.Bind("x", "q", "k");
+  west_.client->Call<amqp::QueueDeleteOk>(1, amqp::QueueDelete{.queue = "full"});
+  for (int i = 0; i < 2; ++i) link.run->Pass(absl::Seconds(1));
+  EXPECT_EQ(west_.server.Ready("q"), 1u);
+  EXPECT_EQ(link.run->counters().settled, 1u);
+}
+
+TEST_F(ExchangeLinkTest, TheQueueOfAFormerClusterNameIsEmptiedAndDeleted) {
+  west_.Bind("x", "q", "k");
+  west_.LinkExchange(&east_, "x", {});
+  west_.incoming.clear();
+  east_.client->Publish(1, "x", "k", "body");
+  const auto& retirement = west_.RetireExchangeLink(&east_, "x");
+  EXPECT_THAT(east_.BindingsFrom("x"), IsEmpty());
+  for (int i = 0; i < 3; ++i) retirement.run->Pass(absl::Seconds(1));
+  EXPECT_TRUE(retirement.run->is_finished);
+  EXPECT_EQ(west_.server.Ready("q"), 1u);
+  EXPECT_FALSE(HasQueue("federation: x -> west"));
 }
 
 TEST_F(ExchangeLinkTest, ClustersWithTheSameNameAreReported) {
   auto& link = west_.LinkExchange(&east_, "x", {});
+  link.run->Pass(absl::Seconds(4));  // Until its first check.
   TestCluster twin("west");
   twin.DeclareExchange("x");
   twin.LinkExchange(&east_, "x", {});
-  TestCluster::Pass({&west_}, absl::Seconds(10));
+  const auto pass = [&link](int seconds) {
+    for (int i = 0; i < seconds; ++i) link.run->Pass(absl::Seconds(1));
+  };
+  pass(10);
   EXPECT_EQ(link.run->logic().Problem(), "");
-  TestCluster::Pass({&west_}, absl::Seconds(20));
+  pass(20);
   EXPECT_THAT(link.run->logic().Problem(), HasSubstr("does another cluster have the same name?"));
   twin.incoming.clear();
-  TestCluster::Pass({&west_}, absl::Seconds(10));
+  pass(10);
   EXPECT_EQ(link.run->logic().Problem(), "");
 }
 

@@ -13,20 +13,7 @@ namespace warren::federation {
 namespace {
 
 using amqp::client::Reply;
-using cluster::LinkAckMode;
 using links::End;
-
-links::AckMode ForwarderMode(LinkAckMode mode) {
-  switch (mode) {
-    case LinkAckMode::kOnConfirm:
-      return links::AckMode::kOnConfirm;
-    case LinkAckMode::kOnPublish:
-      return links::AckMode::kOnPublish;
-    case LinkAckMode::kNoAck:
-      return links::AckMode::kNoAck;
-  }
-  return links::AckMode::kOnConfirm;
-}
 
 }  // namespace
 
@@ -52,9 +39,9 @@ LinkChannels::Channel::Done LinkChannels::OrFail(std::string doing, Next next) {
   };
 }
 
-void LinkChannels::OpenOne(End end, std::shared_ptr<Channel>* channel, Next next) {
-  run_->OpenChannel(end, [this, channel, next = std::move(next)](
-                             absl::StatusOr<std::shared_ptr<Channel>> opened) mutable {
+void LinkChannels::OpenOne(std::shared_ptr<Channel>* channel, Next next) {
+  run_->OpenChannel(End::kSource, [this, channel, next = std::move(next)](
+                                      absl::StatusOr<std::shared_ptr<Channel>> opened) mutable {
     if (!opened.ok()) return Fail("cannot open a channel", opened.status());
     *channel = *std::move(opened);
     (*channel)->OnClosed([this](const absl::Status& why) { Fail("a channel was closed", why); });
@@ -62,23 +49,12 @@ void LinkChannels::OpenOne(End end, std::shared_ptr<Channel>* channel, Next next
   });
 }
 
-void LinkChannels::Open(bool uses_one_channel, Next opened) {
-  auto finish = [this, opened = std::move(opened)]() mutable {
-    is_open_ = true;
-    opened();
-  };
-  auto open_commands = [this, uses_one_channel, finish = std::move(finish)]() mutable {
-    if (ack_mode_ == LinkAckMode::kOnConfirm) {
-      destination_->SelectConfirms(OrFail("cannot enable confirms"));
-    }
-    if (!uses_one_channel) return OpenOne(End::kSource, &commands_, std::move(finish));
+void LinkChannels::Open(Next opened) {
+  OpenOne(&messages_, [this, opened = std::move(opened)]() mutable {
+    if (!upstream_.uses_one_channel) return OpenOne(&commands_, std::move(opened));
     commands_ = messages_;
-    finish();
-  };
-  OpenOne(End::kDestination, &destination_,
-          [this, open_commands = std::move(open_commands)]() mutable {
-            OpenOne(End::kSource, &messages_, std::move(open_commands));
-          });
+    opened();
+  });
 }
 
 template <typename Declare>
@@ -121,23 +97,20 @@ void LinkChannels::ProbeQueue(const std::string& name, Found found) {
       std::move(found));
 }
 
-amqp::client::AckMode LinkChannels::consumer_mode() const {
-  return ack_mode_ == LinkAckMode::kNoAck ? amqp::client::AckMode::kAutomatic
-                                          : amqp::client::AckMode::kManual;
-}
-
-std::unique_ptr<links::PacedSink> LinkChannels::MakeSink(const Upstream& upstream,
-                                                         links::Forwarder::PrepareFn prepare) {
-  if (ack_mode_ != LinkAckMode::kNoAck) {
-    messages_->SetPrefetch(links::PrefetchFor(upstream.rate_limit, upstream.prefetch),
-                           amqp::client::PrefetchScope::kConsumer,
-                           OrFail("cannot set the prefetch count"));
-  }
-  return std::make_unique<links::PacedSink>(
-      run_, upstream.rate_limit,
-      std::make_unique<links::Forwarder>(
-          run_, links::Forwarder::Options{.ack_mode = ForwarderMode(ack_mode_)}, messages_,
-          destination_, std::move(prepare)));
+std::unique_ptr<links::Transfer> LinkChannels::MakeTransfer(links::Transfer::Options options,
+                                                            links::Forwarder::PrepareFn prepare) {
+  options.source.prefetch = upstream_.prefetch;
+  options.source.delivery_limit = upstream_.delivery_limit;
+  options.ack_mode = upstream_.ack_mode;
+  options.rate_limit = upstream_.rate_limit;
+  options.refused_queue = upstream_.refused_queue;
+  links::Forwarder::Options destination;
+  destination.uses_confirms = upstream_.ack_mode == cluster::LinkAckMode::kOnConfirm;
+  destination.prepare = std::move(prepare);
+  return std::make_unique<links::Transfer>(
+      run_, std::move(options), messages_, [&](links::MessageSink::Events events) {
+        return std::make_unique<links::Forwarder>(run_, std::move(destination), std::move(events));
+      });
 }
 
 }  // namespace warren::federation

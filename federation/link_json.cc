@@ -80,6 +80,10 @@ json::object LinkJson(const links::LinkStatus& status, std::string_view node) {
   if (!status.last_error.empty()) row["error"] = JsonText(status.last_error);
   row["forwarded"] = status.counters.forwarded;
   row["failures"] = status.failures;
+  row["pending"] = status.held_messages;
+  row["pending_bytes"] = status.held_bytes;
+  row["isolated"] = status.isolated_messages;
+  row["set_aside"] = status.counters.set_aside;
   if (status.backlog) row["upstream_messages"] = *status.backlog;
   row["rate"] = status.rate;
   if (status.lag) row["lag_seconds"] = absl::ToDoubleSeconds(*status.lag);

@@ -16,10 +16,6 @@
 namespace warren::federation {
 namespace {
 
-// The removal of upstream objects is repeated while the upstream cluster cannot be reached.
-constexpr absl::Duration kRemovalDelayMax = absl::Minutes(5);
-constexpr absl::Duration kRemovalRetriesFor = absl::Hours(24);
-
 class ConstantDemand final : public QueueDemand {
  public:
   void Refresh() override {}
@@ -46,7 +42,8 @@ std::string RevisionOf(const FederationLink& link) {
   absl::StrAppend(&all, upstream.hops_max, " ", upstream.expires_ms.value_or(-1), " ",
                   upstream.message_ttl_ms.value_or(-1), " ");
   absl::StrAppend(&all, static_cast<int>(upstream.queue_type), " ", upstream.uses_one_channel, " ",
-                  upstream.keeps_resources, "\n");
+                  upstream.keeps_resources, " ", upstream.delivery_limit, " ",
+                  upstream.refused_queue, "\n");
   for (const base::Secret& uri : upstream.uris) absl::StrAppend(&all, uri.Reveal(), "\n");
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(&link)) {
     absl::StrAppend(&all, exchange->exchange->type, "\n",
@@ -75,23 +72,18 @@ std::unique_ptr<links::LinkLogic> MakeLogic(const std::shared_ptr<const links::L
   return std::make_unique<QueueLink>(std::dynamic_pointer_cast<const QueueLinkData>(data));
 }
 
-// Returns the link that deletes the upstream objects of `link` after its deletion; null if there
-// are none.
-std::shared_ptr<const links::LinkSpec> RemovalOf(
-    const links::LinkSpec& link, const std::shared_ptr<const FederationLink>& data) {
-  if (data->kind == Kind::kQueue || data->upstream.keeps_resources) return nullptr;
-  auto removal = std::make_shared<links::LinkSpec>();
-  removal->id = link.id;
-  // The vhost here may have been deleted, so both ends are upstream.
-  removal->source = removal->destination = link.source;
-  removal->title = link.title;
-  removal->reconnect_delay = kRemovalDelayMax;
-  removal->retries_for = kRemovalRetriesFor;
-  removal->data = data;
-  removal->make_logic = [](const std::shared_ptr<const links::LinkData>& given) {
-    return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(given));
-  };
-  return removal;
+// The name of an upstream queue contains the name of this cluster; the rest is in the link's id.
+void AddCleanups(const FederationLink& link, links::LinkSpec* spec) {
+  spec->source_objects = link.cluster;
+  if (link.upstream.keeps_resources) return;
+  using Data = std::shared_ptr<const links::LinkData>;
+  spec->removal = links::CleanupOf(*spec, [](const Data& data) {
+    return std::make_unique<UpstreamRemoval>(std::static_pointer_cast<const FederationLink>(data));
+  });
+  spec->retirement = links::CleanupOf(*spec, [](const Data& data) {
+    return std::make_unique<ExchangeLink>(std::static_pointer_cast<const ExchangeLinkData>(data),
+                                          nullptr, ExchangeLink::Purpose::kRetire);
+  });
 }
 
 }  // namespace
@@ -201,7 +193,7 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   spec.make_logic = [features = now.features](const std::shared_ptr<const links::LinkData>& each) {
     return MakeLogic(each, features);
   };
-  spec.removal = RemovalOf(spec, now.data);
+  if (data->kind == Kind::kExchange) AddCleanups(*data, &spec);
   known->emplace(spec.id, std::move(now));
   return spec;
 }

@@ -173,7 +173,7 @@ TEST_F(FederationProviderTest, OnlyExchangeLinksHaveUpstreamObjectsToRemove) {
   ASSERT_EQ(specs.size(), 2u);
   ASSERT_NE(specs[0].removal, nullptr);
   EXPECT_EQ(specs[0].removal->id, specs[0].id);
-  EXPECT_EQ(specs[0].removal->destination.uris.front().Reveal(), "amqp://u:secret@a");
+  EXPECT_EQ(specs[0].removal->source.uris.front().Reveal(), "amqp://u:secret@a");
   EXPECT_EQ(specs[1].removal, nullptr);
   Put("up", R"({"uri": "amqp://a", "resource-cleanup-mode": "never"})");
   EXPECT_EQ(List().front().removal, nullptr);

@@ -1,6 +1,5 @@
 #include "federation/queue_link.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,33 +10,24 @@ namespace warren::federation {
 namespace {
 
 using amqp::client::QueueSpec;
-using amqp::client::Reply;
 
 constexpr int64_t kPriority = -1;                                    // Of the link's consumer.
 constexpr absl::Duration kDemandInterval = absl::Milliseconds(500);  // While paused.
 constexpr absl::Duration kPullingDemandInterval = absl::Milliseconds(100);  // While pulling.
-constexpr absl::Duration kBacklogInterval = absl::Seconds(5);
 // While pulling, the link also checks the demand after this number of messages.
 constexpr uint32_t kMessagesPerCheck = 100;
-
-bool HasConsumerPriorities(const amqp::Table& server_properties) {
-  const amqp::Value* const capabilities = server_properties.Find("capabilities");
-  const amqp::Table* const table = capabilities == nullptr ? nullptr : capabilities->AsTable();
-  const amqp::Value* const has = table == nullptr ? nullptr : table->Find("consumer_priorities");
-  return has != nullptr && has->AsBool().value_or(false);
-}
 
 }  // namespace
 
 void QueueLink::Begin(links::LinkRun* run) {
   run_ = run;
-  if (!HasConsumerPriorities(run->ServerProperties(links::End::kSource))) {
+  if (!run->Supports(links::End::kSource, "consumer_priorities")) {
     return run->Fail(
         absl::FailedPreconditionError("the upstream server does not support consumer priorities"));
   }
   origin_ = OriginOf(*run, *data_);
-  channels_.emplace(run, upstream().ack_mode);
-  channels_->Open(upstream().uses_one_channel, [this] { DeclareUpstreamQueue(); });
+  channels_.emplace(run, upstream());
+  channels_->Open([this] { DeclareUpstreamQueue(); });
 }
 
 void QueueLink::DeclareUpstreamQueue() {
@@ -55,13 +45,18 @@ void QueueLink::DeclareUpstreamQueue() {
 }
 
 void QueueLink::SetUp() {
-  sink_ = channels_->MakeSink(
-      upstream(), [this](const amqp::client::DeliveryView& delivery,
-                         amqp::client::Message* message) { return Prepare(delivery, message); });
-  channels_->messages().OnConsumerCancelled([this](std::string_view) {
-    run_->Fail(absl::NotFoundError(
-        absl::StrCat("the upstream queue '", upstream().object, "' was deleted")));
-  });
+  links::Transfer::Options options;
+  options.source.consumer.queue = upstream().object;
+  options.source.consumer.consumer_tag = upstream().consumer_tag;
+  options.source.consumer.arguments = {{"x-priority", kPriority}};
+  options.source.uses_get = data_->queue->auto_delete;
+  options.is_wanted = false;
+  transfer_ = channels_->MakeTransfer(
+      std::move(options),
+      [this](const amqp::client::DeliveryView& delivery, amqp::client::Message* message) {
+        return Prepare(delivery, message);
+      });
+  transfer_->Start();
   demand_ = data_->observe_demand(*data_->queue);
   run_->SetRunning();
   OnWake();
@@ -73,66 +68,18 @@ void QueueLink::OnData(std::shared_ptr<const links::LinkData> data) {
   if (demand_ != nullptr) demand_ = data_->observe_demand(*data_->queue);
 }
 
-// ---- When to pull -------------------------------------------------------------------------------
-
-void QueueLink::OnWake() {
-  sink_->Tick();
-  if (next_check_ <= run_->Now()) FollowDemand();
-  if (next_count_ <= run_->Now()) CountBacklog();
-  run_->WakeAt(std::min(next_check_, sink_->next_tick()));
-}
-
 // Acts on the latest answer of the queue, and requests the next one.
-void QueueLink::FollowDemand() {
+void QueueLink::OnWake() {
   forwarded_since_check_ = 0;
-  const bool has_demand = demand_->latest();
+  is_pulling_ = demand_->latest();
   demand_->Refresh();
-  if (has_demand && state_ == State::kPaused) StartPulling();
-  if (!has_demand && state_ == State::kPulling) Pause();
-  next_check_ = run_->Now() + (state_ == State::kPaused ? kDemandInterval : kPullingDemandInterval);
-}
-
-void QueueLink::StartPulling() {
-  state_ = State::kStarting;
-  amqp::client::ConsumeSpec spec(upstream().object, channels_->consumer_mode());
-  spec.consumer_tag = upstream().consumer_tag;
-  spec.arguments = {{"x-priority", kPriority}};
-  links::RequestPositions(*run_, &spec);
-  channels_->messages().Consume(
-      spec, [this](const amqp::client::DeliveryView& delivery) { OnDelivery(delivery); },
-      channels_->OrFail(absl::StrCat("cannot consume from the upstream queue '", spec.queue, "'"),
-                        [this] { state_ = State::kPulling; }));
-}
-
-void QueueLink::Pause() {
-  state_ = State::kPausing;
-  channels_->messages().Cancel(upstream().consumer_tag,
-                               channels_->OrFail("cannot cancel the upstream consumer",
-                                                 [this] { state_ = State::kPaused; }));
-}
-
-void QueueLink::CountBacklog() {
-  next_count_ = run_->Now() + kBacklogInterval;
-  QueueSpec spec(upstream().object);
-  spec.passive = true;
-  channels_->commands().DeclareQueue(spec, [this](const absl::StatusOr<Reply>& reply) {
-    if (!reply.ok()) {
-      return channels_->Fail(
-          absl::StrCat("the upstream queue '", upstream().object, "' is missing"), reply.status());
-    }
-    run_->SetBacklog(reply->messages);
-  });
-}
-
-// ---- Messages -----------------------------------------------------------------------------------
-
-void QueueLink::OnDelivery(const amqp::client::DeliveryView& delivery) {
-  sink_->OnDelivery(delivery);
-  if (++forwarded_since_check_ >= kMessagesPerCheck) FollowDemand();
+  transfer_->SetWanted(is_pulling_);
+  run_->WakeAt(run_->Now() + (is_pulling_ ? kPullingDemandInterval : kDemandInterval));
 }
 
 bool QueueLink::Prepare(const amqp::client::DeliveryView& delivery,
                         amqp::client::Message* message) {
+  if (++forwarded_since_check_ == kMessagesPerCheck) run_->WakeAt(run_->Now());
   amqp::Properties properties = amqp::Properties::DecodeValid(delivery.properties);
   properties.headers =
       AfterQueueLink(properties.headers.value_or(amqp::Table()), origin_, delivery.redelivered,
@@ -146,8 +93,6 @@ bool QueueLink::Prepare(const amqp::client::DeliveryView& delivery,
   return true;
 }
 
-boost::json::object QueueLink::Describe() const {
-  return {{"is_pulling", state_ == State::kPulling}};
-}
+boost::json::object QueueLink::Describe() const { return {{"is_pulling", is_pulling_}}; }
 
 }  // namespace warren::federation

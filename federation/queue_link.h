@@ -20,43 +20,33 @@ namespace warren::federation {
 // upstream queue are served first. Consumers with a negative priority never count as idle, so two
 // clusters that federate the same queue do not pass messages back and forth.
 //
-//   kPaused --demand--> kStarting --> kPulling --no demand--> kPausing
-//      ^---------------------------------------------------------'
-//
 // When the link pauses, it still forwards the messages that it has already received: at most the
-// prefetch count.
+// prefetch count. RabbitMQ would delete an auto-delete queue when the link pauses, so the link
+// reads such a queue with basic.get.
 class QueueLink final : public links::LinkLogic {
  public:
   explicit QueueLink(std::shared_ptr<const QueueLinkData> data) : data_(std::move(data)) {}
 
   void Begin(links::LinkRun* run) override;
+  links::Transfer* transfer() override { return transfer_.get(); }
   void OnWake() override;
   void OnData(std::shared_ptr<const links::LinkData> data) override;
   boost::json::object Describe() const override;
 
  private:
-  enum class State : uint8_t { kPaused, kStarting, kPulling, kPausing };
-
   const Upstream& upstream() const { return data_->upstream; }
   void DeclareUpstreamQueue();
   void SetUp();
-  void FollowDemand();
-  void StartPulling();
-  void Pause();
-  void CountBacklog();
-  void OnDelivery(const amqp::client::DeliveryView& delivery);
   bool Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
 
   std::shared_ptr<const QueueLinkData> data_;
   links::LinkRun* run_ = nullptr;
   std::optional<LinkChannels> channels_;
-  std::unique_ptr<links::PacedSink> sink_;
+  std::unique_ptr<links::Transfer> transfer_;
   std::unique_ptr<QueueDemand> demand_;
   Origin origin_;
-  State state_ = State::kPaused;
+  bool is_pulling_ = false;
   uint32_t forwarded_since_check_ = 0;
-  base::MonotonicTime next_check_;
-  base::MonotonicTime next_count_;
   std::string properties_;  // Of the message that is being forwarded.
 };
 

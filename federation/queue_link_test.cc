@@ -57,6 +57,28 @@ TEST_F(QueueLinkTest, MessagesMoveOnlyToIdleConsumers) {
   EXPECT_EQ(east_.server.Ready("q"), 2u);
 }
 
+TEST_F(QueueLinkTest, AnAutoDeleteQueueStaysUpstreamWhenTheLinkPauses) {
+  for (const bool is_warren : {true, false}) {
+    if (!is_warren) links::testing::ImitateRabbitMq(&east_.server);
+    const std::string queue = is_warren ? "a" : "b";
+    for (TestCluster* const cluster : {&east_, &west_}) {
+      cluster->client->Call<amqp::QueueDeclareOk>(
+          1, amqp::QueueDeclare{.queue = queue, .durable = true, .auto_delete = true});
+    }
+    west_.LinkQueue(&east_, queue, {});
+    west_.client->Call<amqp::BasicQosOk>(1, amqp::BasicQos{.prefetch_count = 1});
+    west_.client->Call<amqp::BasicConsumeOk>(1, amqp::BasicConsume{.queue = queue});
+    for (int i = 0; i < 3; ++i) east_.client->Publish(1, "", queue, "body");
+    Pass();
+    Pass();
+    EXPECT_EQ(TakeDelivered(&west_), 1u);
+    east_.client->Publish(1, "", queue, "body");
+    Pass();
+    ASSERT_NE(east_.server.directory.Find("/", queue), nullptr);
+    EXPECT_EQ(east_.server.Ready(queue), 1u);
+  }
+}
+
 class ConstantDemand final : public QueueDemand {
  public:
   void Refresh() override {}

@@ -1,18 +1,19 @@
-# Pure: which node runs a link, when it connects, and which messages are acknowledged.
+# Pure: everything that links do, without threads, sockets and clocks.
 warren_library(
   NAME links_core
-  SOURCES assignment.cc attempts.cc forwarder.cc in_flight.cc kept_message.cc paced_sink.cc placement.cc
+  SOURCES
+    assignment.cc attempts.cc command_channel.cc endpoint.cc forwarder.cc isolated_messages.cc kept_message.cc
+    link_lease.cc link_run.cc link_runner.cc link_set.cc placement.cc source_consumer.cc transfer.cc
   DEPS
-    warren::amqp_client warren::broker_message warren::replication warren::base absl::function_ref absl::status
-    absl::strings absl::time Boost::json)
+    warren::amqp_client warren::broker warren::parameters warren::base warren::base_logging absl::function_ref
+    absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)
 
 warren_library(
   NAME links
-  SOURCES endpoint.cc http_poster.cc in_process_handshake.cc in_process_stream.cc link_lease.cc link_run.cc
-    link_runner.cc link_supervisor.cc
+  SOURCES http_poster.cc in_process_handshake.cc in_process_stream.cc link_supervisor.cc
   DEPS
-    warren::links_core warren::broker warren::net_http warren::base_logging absl::status absl::statusor
-    absl::strings absl::synchronization absl::time Boost::headers)
+    warren::links_core warren::broker warren::net_http absl::status absl::statusor absl::synchronization absl::time
+    Boost::headers)
 
 if(NOT WARREN_FUZZ)
   warren_library(
@@ -23,6 +24,6 @@ endif()
 
 warren_test(
   NAME links_tests
-  SOURCES assignment_test.cc attempts_test.cc endpoint_test.cc forwarder_test.cc http_poster_test.cc
-    in_flight_test.cc rate_limit_test.cc throughput_test.cc
+  SOURCES assignment_test.cc attempts_test.cc endpoint_test.cc http_poster_test.cc
+    link_runner_test.cc rate_limit_test.cc throughput_test.cc transfer_test.cc
   DEPS warren::links warren::links_testing warren::test_support)

@@ -31,7 +31,21 @@ const std::vector<NodeId> kNodes = {NodeId(7), NodeId(1'000'003), NodeId(52)};
 TEST(PlacementTest, LinksAreSpreadOverTheNodes) {
   std::map<NodeId, size_t> counts;
   for (const NodeId owner : PlaceLinks(Links(500), kNodes)) ++counts[owner];
-  for (const NodeId node : kNodes) EXPECT_LE(counts[node], 500 * 1.1 / 3);
+  for (const NodeId node : kNodes) EXPECT_LE(counts[node], 500 * 1.2 / 3);
+}
+
+TEST(PlacementTest, DefiningALinkMovesNoOther) {
+  const std::vector<LinkId> links = Links(40);
+  const std::vector<NodeId> owners = PlaceLinks(links, kNodes);
+  for (size_t i = 0; i < links.size(); ++i) {
+    EXPECT_EQ(PlaceLinks({links[i]}, kNodes).front(), owners[i]) << links[i].name;
+  }
+}
+
+TEST(PlacementTest, WorkersRunOnDifferentNodes) {
+  std::vector<LinkId> workers(3, Links(1).front());
+  for (uint32_t i = 0; i < 3; ++i) workers[i].worker = i;
+  EXPECT_THAT(PlaceLinks(workers, kNodes), ::testing::UnorderedElementsAreArray(kNodes));
 }
 
 TEST(PlacementTest, TheOrderOfNodesDoesNotMatter) {

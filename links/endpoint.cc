@@ -29,7 +29,7 @@ absl::StatusOr<broker::Login> LoginOf(const std::string& user, const broker::Top
 
 absl::StatusOr<Target> HttpTarget(const std::string& text) {
   WARREN_ASSIGN_OR_RETURN(const amqp::HttpUri uri, amqp::ParseHttpUri(text));
-  HttpPoster::Server server;
+  HttpServer server;
   WARREN_ASSIGN_OR_RETURN(server.options, amqp::client::ConnectionOptions::FromUri(uri.server));
   server.options.port = uri.PortOrDefault();
   const std::string shown = uri.ToText();

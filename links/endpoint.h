@@ -8,10 +8,14 @@
 #include "amqp/client/options.h"
 #include "broker/access/authorizer.h"
 #include "broker/topology/topology.h"
-#include "links/http_poster.h"
 #include "links/link.h"
 
 namespace warren::links {
+
+struct HttpServer {
+  amqp::client::ConnectionOptions options;  // Host, port and TLS.
+  std::string head;  // The request line and the header fields that all requests have.
+};
 
 // The parameters of a connection to one URI of an endpoint.
 struct Target {
@@ -19,8 +23,8 @@ struct Target {
   bool is_local = false;  // The URI refers to the broker of this process.
   // For local connections without credentials: the user whose permissions apply.
   std::optional<broker::Login> login;
-  std::optional<HttpPoster::Server> http;  // For HTTP servers, instead of `options`.
-  std::string uri;                         // Without credentials.
+  std::optional<HttpServer> http;  // For HTTP servers, instead of `options`.
+  std::string uri;                 // Without credentials.
 };
 
 // Reads `endpoint.uris[uri]`. Returns NOT_FOUND if the user of a local connection does not exist,

@@ -1,126 +1,282 @@
 #include "links/forwarder.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
+#include "amqp/client/error.h"
+#include "amqp/properties.h"
+#include "base/planted_bug.h"
+#include "base/text.h"
 #include "broker/messages/message_position.h"
+#include "broker/protocol/link_extensions.h"
 
 namespace warren::links {
+namespace {
 
 namespace client = amqp::client;
 
-namespace {
-
 // A queue refuses a message if its position is so old that the queue cannot tell whether it has
-// stored the message already. After this number of refusals the message is published without its
-// position: a possible duplicate is better than a message that never arrives.
-constexpr uint32_t kCheckedRefusalsMax = 60;
-constexpr absl::Duration kAlarmCheckInterval = absl::Seconds(1);
+// stored the message already. So one in this many attempts is made without the position: a possible
+// duplicate is better than a message that never arrives.
+constexpr uint32_t kNacksPerUncheckedAttempt = 60;
+constexpr absl::Duration kWatchInterval = absl::Seconds(5);
+
+// Missing permissions and objects are not in this list: they usually affect all messages, which
+// then keep their order.
+bool IsAboutAMessage(const absl::Status& why) {
+  const std::optional<amqp::ReplyError> error = client::ReplyErrorOf(why);
+  if (!error) return false;
+  using amqp::ReplyCode;
+  return error->code == ReplyCode::kPreconditionFailed ||
+         error->code == ReplyCode::kContentTooLarge || error->code == ReplyCode::kFrameError ||
+         error->code == ReplyCode::kSyntaxError;
+}
 
 }  // namespace
 
-Forwarder::Forwarder(LinkRun* run, Options options, std::shared_ptr<client::Channel> source,
-                     std::shared_ptr<client::Channel> destination, PrepareFn prepare)
+Forwarder::Forwarder(LinkRun* run, Options options, Events events)
     : run_(run),
-      options_(options),
-      source_(std::move(source)),
-      destination_(std::move(destination)),
-      prepare_(std::move(prepare)),
-      quota_(options.messages_max) {
-  destination_->OnConfirm([this](const client::ConfirmRange& range) { OnConfirmed(range); });
-  destination_->OnReturn([this](const client::ReturnedView& returned) {
-    // The destination confirms a returned message, too. The link ignores confirms after a failure,
-    // so the message stays at the source.
-    run_->Fail(absl::NotFoundError(
-        absl::StrCat("the destination returned a message: ",
-                     absl::string_view(returned.text.data(), returned.text.size()))));
+      options_(std::move(options)),
+      events_(std::move(events)),
+      commands_(run, options_.end) {}
+
+// ---- The channel --------------------------------------------------------------------------------
+
+// Returns a callback that has no effect after DropChannel().
+template <typename Callback>
+auto Forwarder::UntilClosed(Callback callback) {
+  return [this, dropped = dropped_channels_, callback = std::move(callback)](const auto& event) {
+    if (dropped == dropped_channels_ && !run_->IsOver()) callback(event);
+  };
+}
+
+void Forwarder::Open() {
+  auto next = UntilClosed([this](const absl::StatusOr<client::Reply>& reply) {
+    reply.ok() ? OpenChannel() : Fail(reply.status());
   });
+  if (options_.queue) return commands_.EnsureQueue(*options_.queue, std::move(next));
+  if (!options_.exchange.empty()) return commands_.FindExchange(options_.exchange, std::move(next));
+  OpenChannel();
 }
 
-bool SupportsPositions(const LinkRun& run, End end) {
-  const amqp::Value* const all = run.ServerProperties(end).Find("capabilities");
-  const amqp::Table* const table = all == nullptr ? nullptr : all->AsTable();
-  const amqp::Value* const one =
-      table == nullptr ? nullptr : table->Find(broker::kPositionsCapability);
-  return one != nullptr && one->AsBool().value_or(false);
+void Forwarder::OpenChannel() {
+  using Opened = absl::StatusOr<std::shared_ptr<client::Channel>>;
+  run_->OpenChannel(
+      options_.end, UntilClosed([this](const Opened& opened) {
+        if (!opened.ok()) return Fail(opened.status());
+        channel_ = *opened;
+        channel_->OnClosed(UntilClosed([this](const auto& why) { OnClosed(why); }));
+        channel_->OnReturn(UntilClosed([this](const auto& back) { OnReturned(back); }));
+        channel_->OnConfirm(UntilClosed([this](const auto& all) { OnConfirmed(all); }));
+        if (options_.uses_confirms) channel_->SelectConfirms(nullptr);
+        next_watch_ = run_->Now() + kWatchInterval;
+        PublishUnsent();
+        if (channel_ != nullptr) events_.opened();
+      }));
 }
 
-void RequestPositions(const LinkRun& run, client::ConsumeSpec* consumer) {
-  if (!SupportsPositions(run, End::kSource) || !SupportsPositions(run, End::kDestination)) return;
-  consumer->arguments.Set(broker::kPositionHeader, true);
+// Otherwise a link without messages would be reported as running after the object was deleted.
+void Forwarder::Watch() {
+  if (channel_ == nullptr || commands_.is_busy() || run_->Now() < next_watch_) return;
+  next_watch_ = run_->Now() + kWatchInterval;
+  auto answered = UntilClosed([this](const absl::StatusOr<client::Reply>& reply) {
+    if (absl::IsNotFound(reply.status())) Fail(reply.status());
+  });
+  if (options_.queue) return commands_.FindQueue(options_.queue->name, std::move(answered));
+  if (!options_.exchange.empty()) commands_.FindExchange(options_.exchange, std::move(answered));
 }
 
-void Forwarder::OnDelivery(const client::DeliveryView& message) {
-  // Messages beyond the limit return to their queue when the link ends.
-  if (run_->IsOver() || !quota_.Take()) return;
-  const bool may_hold = options_.ack_mode == AckMode::kOnPublish;
-  if (may_hold && (run_->IsBlocked() || !held_.empty())) {
-    held_.emplace_back(message);
-    run_->WakeAt(run_->Now() + kAlarmCheckInterval);
-  } else {
-    Forward(message, 0);
+void Forwarder::OnClosed(const absl::Status& why) {
+  const size_t unanswered = unanswered_;
+  if (unanswered == 0 || !IsAboutAMessage(why)) return Fail(why);
+  DropChannel();
+  suspects_ = unanswered > 1 ? unanswered : 0;
+  if (unanswered == 1) {
+    HeldMessage message = std::move(unsent_.front());
+    unsent_.pop_front();
+    if (std::exchange(message.nacks, 0) > 0) --nacked_unsettled_;
+    events_.refused(std::move(message), std::string(why.message()));
+    events_.answered();
   }
+  if (!run_->IsOver()) OpenChannel();
 }
 
-void Forwarder::Forward(const client::DeliveryView& message, uint32_t refusals) {
-  client::Message outgoing;
-  if (!prepare_(message, &outgoing)) {
-    ++run_->counters().dropped;
-    if (options_.ack_mode != AckMode::kNoAck) Acknowledge(message.tag);
-    return CountSettled(1);
+void Forwarder::Fail(const absl::Status& why) {
+  DropChannel();
+  commands_.Reset();
+  events_.failed(why);
+}
+
+void Forwarder::DropChannel() {
+  ++dropped_channels_;
+  const std::shared_ptr<client::Channel> channel = std::exchange(channel_, nullptr);
+  if (channel != nullptr && channel->is_open()) channel->Close(nullptr);
+  for (size_t i = published_.size(); i-- > 0;) {
+    if (published_[i]) unsent_.push_front(*std::move(published_[i]));
   }
-  const absl::StatusOr<uint64_t> number = destination_->Publish(outgoing, message);
-  if (!number.ok()) return run_->Fail(number.status());
-  if (refusals == 0) ++run_->counters().forwarded;
-  run_->OnForwarded();
-  switch (options_.ack_mode) {
-    case AckMode::kOnConfirm:
-      return in_flight_.Add(*number, {.content = KeptMessage(message), .refusals = refusals});
-    case AckMode::kOnPublish:
-      Acknowledge(message.tag);
-      return CountSettled(1);
-    case AckMode::kNoAck:
-      return CountSettled(1);
+  published_ = {};
+  unanswered_ = 0;
+  is_proven_ = false;
+}
+
+// ---- Messages -----------------------------------------------------------------------------------
+
+// A broker with an alarm does not read. Without confirms, its messages would count as settled.
+bool Forwarder::MayPublish() const {
+  if (channel_ == nullptr || is_stopped_ || run_->IsBlocked(options_.end)) return false;
+  return unanswered_ == 0 || (is_proven_ && !is_alone_);
+}
+
+void Forwarder::Send(HeldMessage message) {
+  if (!message.is_isolated) {
+    is_alone_ = false;
+    return Publish(std::move(message));
   }
+  unsent_.push_back(std::move(message));
+  PublishUnsent();
 }
 
 void Forwarder::Tick() {
-  while (!held_.empty() && !run_->IsBlocked() && !run_->IsOver()) {
-    Forward(held_.front().view(), 0);
-    held_.pop_front();
+  for (HeldMessage& message : std::exchange(nacked_, {})) unsent_.push_back(std::move(message));
+  PublishUnsent();
+  Watch();
+}
+
+void Forwarder::PublishUnsent() {
+  while (!unsent_.empty() && MayPublish()) {
+    const bool goes_alone = suspects_ > 0 || unsent_.front().is_isolated;
+    if (goes_alone && unanswered_ > 0) return;
+    is_alone_ = goes_alone;
+    if (suspects_ > 0) --suspects_;
+    HeldMessage message = std::move(unsent_.front());
+    unsent_.pop_front();
+    Publish(std::move(message));
   }
-  while (!run_->IsOver()) {
-    std::optional<InFlight::Message> refused = in_flight_.TakeRefused(run_->Now());
-    if (!refused) return;
-    KeptMessage& message = refused->content;
-    if (refused->refusals >= kCheckedRefusalsMax) {
-      message.SetProperties(broker::WithoutProducer(message.view().properties));
+}
+
+void Forwarder::Publish(HeldMessage message) {
+  const client::DeliveryView view = message.content.view();
+  client::Message outgoing;
+  if (!options_.prepare(view, &outgoing)) return events_.settled(message, Fate::kDropped);
+  EditHeaders(message, &outgoing);
+  const absl::StatusOr<uint64_t> number = channel_->Publish(outgoing, view);
+  if (!number.ok()) {
+    unsent_.push_front(std::move(message));
+    return Fail(number.status());
+  }
+  if (!std::exchange(message.was_sent, true)) run_->OnForwarded();
+  if (!options_.uses_confirms) return events_.settled(message, Fate::kAccepted);
+  if (published_.empty()) first_number_ = *number;
+  published_.PushBack(std::move(message));
+  ++unanswered_;
+}
+
+// Removes headers by which the source or its publishers could direct the message, and adds the
+// link's own. Most messages need neither, which a search in their bytes shows.
+void Forwarder::EditHeaders(const HeldMessage& message, client::Message* outgoing) {
+  const auto has = [outgoing](std::string_view name) {
+    return outgoing->properties.find(name) != std::string_view::npos;
+  };
+  const bool is_planted =
+      message.nacks > 0 && base::IsPlanted<LinkBug::kRetryToAllQueues>(run_->planted_bug());
+  const bool is_unchecked = message.nacks > 0 && message.nacks % kNacksPerUncheckedAttempt == 0;
+  // A Warren source removes these headers from the messages of publishers.
+  if (is_planted || is_unchecked || (!run_->UsesPositions() && has("x-warren-"))) {
+    outgoing->properties = properties_ = broker::WithoutProducer(outgoing->properties);
+  }
+  const bool has_copies = has("CC");  // Also BCC.
+  if (!has_copies && message.only_queues.empty() && !has(broker::kOnlyQueuesHeader)) return;
+  amqp::Properties properties = amqp::Properties::DecodeValid(outgoing->properties);
+  amqp::Table headers = properties.headers.value_or(amqp::Table());
+  const amqp::Table before = headers;
+  headers.Erase("BCC");
+  headers.Erase(broker::kOnlyQueuesHeader);
+  if (run_->Supports(options_.end, broker::kLinksCapability) && !is_planted) {
+    if (!message.only_queues.empty()) {
+      headers.Set(broker::kOnlyQueuesHeader, message.only_queues);
+      outgoing->mandatory = true;
+    } else if (options_.queue && headers.Find("CC") != nullptr) {
+      headers.Set(broker::kOnlyQueuesHeader, amqp::Array{amqp::Value(options_.queue->name)});
     }
-    Forward(message.view(), refused->refusals);
+  }
+  if (headers == before) return;
+  properties.headers = std::move(headers);
+  outgoing->properties = properties_ = properties.Encode();
+}
+
+// Returns null unless the message waits for its answer.
+std::optional<HeldMessage>* Forwarder::FindPublished(uint64_t number) {
+  if (number < first_number_ || number - first_number_ >= published_.size()) return nullptr;
+  std::optional<HeldMessage>& found = published_[number - first_number_];
+  return found ? &found : nullptr;
+}
+
+// A retry is returned if it no longer reaches the queues that refused it, for example through a
+// random exchange. It then goes to all queues. Only its body identifies a returned message.
+bool Forwarder::RoutesAgain(std::string_view body) {
+  const auto matches = [body](const std::optional<HeldMessage>& each) {
+    return each && each->content.view().body == body;
+  };
+  const bool is_retry = std::any_of(published_.begin(), published_.end(), [&](const auto& each) {
+    return matches(each) && !each->only_queues.empty();
+  });
+  for (std::optional<HeldMessage>& each : published_) {
+    if (is_retry && matches(each)) each->is_returned = true;
+  }
+  return is_retry;
+}
+
+void Forwarder::OnReturned(const client::ReturnedView& returned) {
+  if (returned.code != broker::kRefusalReportCode) {
+    if (RoutesAgain(returned.body)) return;
+    // The broker confirms a returned message, too. Fail() ignores that confirm.
+    return Fail(absl::NotFoundError(
+        absl::StrCat("the broker returned a message: ", base::Text(returned.text))));
+  }
+  why_nacked_ = std::string(returned.text);
+  const amqp::Table report =
+      amqp::Properties::DecodeValid(returned.properties).headers.value_or(amqp::Table());
+  const amqp::Value* const number = report.Find(broker::kPublishNumberHeader);
+  const amqp::Value* const queues = report.Find(broker::kRefusedByHeader);
+  if (number == nullptr || queues == nullptr || queues->AsArray() == nullptr) return;
+  auto* const message = FindPublished(static_cast<uint64_t>(number->AsInteger().value_or(0)));
+  if (message != nullptr && !queues->AsArray()->empty()) {
+    (*message)->only_queues = *queues->AsArray();
   }
 }
 
 void Forwarder::OnConfirmed(const client::ConfirmRange& range) {
-  if (run_->IsOver() || options_.ack_mode != AckMode::kOnConfirm) return;
-  const uint64_t settled = in_flight_.OnConfirmed(
-      range, run_->Now(), [this](const InFlight::Settlement& each) { Apply(each); });
-  if (range.acked) return CountSettled(settled);
-  run_->WakeAt(run_->Now() + InFlight::kRefusedDelay);
-  run_->counters().refused += settled;
+  is_proven_ = is_proven_ || range.acked;
+  const uint64_t end = std::min(range.last + 1, first_number_ + published_.size());
+  for (uint64_t number = std::max(range.first, first_number_); number < end; ++number) {
+    std::optional<HeldMessage>* const found = FindPublished(number);
+    if (found == nullptr) continue;
+    HeldMessage& message = **found;
+    --unanswered_;
+    const bool is_returned = std::exchange(message.is_returned, false);
+    if (is_returned) message.only_queues.clear();
+    if (range.acked && !is_returned) {
+      if (message.nacks > 0) --nacked_unsettled_;
+      events_.settled(message, Fate::kAccepted);
+    } else {
+      ++run_->counters().refused;
+      if (message.nacks++ == 0) ++nacked_unsettled_;
+      nacked_.push_back(std::move(message));
+    }
+    found->reset();
+  }
+  for (; !published_.empty() && !published_.front(); ++first_number_) published_.PopFront();
+  if (nacked_unsettled_ == 0) why_nacked_.clear();
+  PublishUnsent();
+  events_.answered();
 }
 
-// Ignores errors. An error means that the channel is closed, so the link has already failed.
-void Forwarder::Apply(const InFlight::Settlement& settlement) {
-  (void)source_->Ack(settlement.tag,
-                     settlement.up_to ? client::Extent::kUpTo : client::Extent::kOne);
-}
-
-void Forwarder::Acknowledge(amqp::DeliveryTag tag) { Apply({.tag = tag}); }
-
-void Forwarder::CountSettled(uint64_t messages) {
-  run_->counters().settled += messages;
-  if (quota_.Settle(messages)) run_->Finish();
+std::string Forwarder::Problem() const {
+  if (nacked_unsettled_ == 0) return "";
+  return absl::StrCat("refuses ", nacked_unsettled_, " of the link's messages: ",
+                      why_nacked_.empty() ? "a queue is probably full" : why_nacked_);
 }
 
 }  // namespace warren::links

@@ -4,90 +4,98 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "absl/functional/any_invocable.h"
 
 #include "amqp/client/channel.h"
 #include "amqp/client/message.h"
-#include "links/in_flight.h"
-#include "links/kept_message.h"
+#include "base/ring.h"
+#include "links/command_channel.h"
 #include "links/link_logic.h"
 #include "links/message_sink.h"
 
 namespace warren::links {
 
-// When a message is acknowledged at the source.
-enum class AckMode : uint8_t {
-  kOnConfirm,  // After the destination has confirmed it. No message is lost.
-  kOnPublish,  // After sending it. Messages are lost if the connection to the destination fails.
-               // After the destination has reported an alarm, messages are neither sent nor
-               // acknowledged until the alarm ends.
-  kNoAck,      // Never: the source treats each message as acknowledged on delivery.
-};
-
-// Returns whether the broker at this end supports message positions
-// (broker/messages/message_position.h).
-bool SupportsPositions(const LinkRun& run, End end);
-// Requests message positions from the source if both brokers support them. The destination then
-// stores each message once, even if the link fails between the confirm and the acknowledgement.
-void RequestPositions(const LinkRun& run, amqp::client::ConsumeSpec* consumer);
-
-// Publishes the deliveries of a source channel at the destination, and acknowledges them.
+// Publishes the messages of a link at a broker.
 //
-//   source channel --OnDelivery()--> prepare --> destination channel
-//        ^----- acknowledgements <--- InFlight <--- confirms
+//   answer                      action
+//   basic.ack                   settles the message
+//   basic.nack                  publishes it again each second. Warren tells which queues have
+//                               refused it, and only these get it again
+//   an error about a message    publishes the unconfirmed messages one at a time. The one that
+//                               causes the error is reported as refused
+//   any other error, a return   reports a failure. After Open(), publishes the unconfirmed messages
+//                               again in order, one at a time until one is confirmed
 //
-// If the destination refuses a message (basic.nack), the forwarder publishes it again every second
-// until it is accepted. If the destination returns a mandatory message, the link fails, and the
-// message is not acknowledged.
-//
-// The LinkLogic must declare the queues, set the prefetch count, and start the consumer. With
-// kNoAck, it must set no-ack in basic.consume. With kOnConfirm, it must have enabled confirms on
-// the destination channel. The forwarder replaces the callbacks OnConfirm() and OnReturn() of that
-// channel.
-//
-// Threads: the links' thread. Must live until both connections are closed. The LinkLogic lives that
-// long, so it should own the forwarder.
+// Threads: the links' thread. Must live until the connections are closed.
 class Forwarder final : public MessageSink {
  public:
-  struct Options {
-    AckMode ack_mode = AckMode::kOnConfirm;
-    // The link ends after it has settled this number of messages.
-    std::optional<uint64_t> messages_max{};
-  };
   // Fills in exchange, routing key and properties for the destination. They must stay valid until
-  // the next call. Returns false to acknowledge the message without forwarding it. Called again
-  // when a refused message is published again.
+  // the next call. Returns false to drop the message. Called again when it is published again.
   using PrepareFn =
       absl::AnyInvocable<bool(const amqp::client::DeliveryView&, amqp::client::Message*)>;
+  struct Options {
+    End end = End::kDestination;
+    bool uses_confirms = true;  // False: a message is settled as soon as it is sent.
+    // This queue or exchange must exist. That is checked by Open(), and every five seconds.
+    std::optional<amqp::client::QueueSpec> queue{};  // Declared if it is missing, unless passive.
+    std::string exchange{};
+    PrepareFn prepare{};
+  };
 
   // `run` must outlive the forwarder.
-  Forwarder(LinkRun* run, Options options, std::shared_ptr<amqp::client::Channel> source,
-            std::shared_ptr<amqp::client::Channel> destination, PrepareFn prepare);
+  Forwarder(LinkRun* run, Options options, Events events);
 
-  // Calls run->WakeAt() if the message must wait. So do refusals by the destination.
-  void OnDelivery(const amqp::client::DeliveryView& message) override;
-  // Publishes refused messages again after InFlight::kRefusedDelay, and messages that have waited
-  // for the end of an alarm.
+  void Open() override;
+  bool HasRoom() const override { return unsent_.empty() && MayPublish(); }
+  void Send(HeldMessage message) override;
   void Tick() override;
-  uint64_t in_flight() const override { return in_flight_.size() + held_.size(); }
-  const Quota& quota() const override { return quota_; }
+  void Stop() override { is_stopped_ = true; }
+  bool AwaitsAnswers() const override { return unanswered_ > 0; }
+  std::string Problem() const override;
 
  private:
-  void Forward(const amqp::client::DeliveryView& message, uint32_t refusals);
+  template <typename Callback>
+  auto UntilClosed(Callback callback);
+  void OpenChannel();
+  void Watch();
+  void OnClosed(const absl::Status& why);
+  void Fail(const absl::Status& why);
+  void DropChannel();
+
+  bool MayPublish() const;
+  void PublishUnsent();
+  void Publish(HeldMessage message);
+  void EditHeaders(const HeldMessage& message, amqp::client::Message* outgoing);
+  std::optional<HeldMessage>* FindPublished(uint64_t number);
+  bool RoutesAgain(std::string_view body);
+  void OnReturned(const amqp::client::ReturnedView& returned);
   void OnConfirmed(const amqp::client::ConfirmRange& range);
-  void Apply(const InFlight::Settlement& settlement);
-  void Acknowledge(amqp::DeliveryTag tag);
-  void CountSettled(uint64_t messages);
 
   LinkRun* const run_;
-  const Options options_;
-  const std::shared_ptr<amqp::client::Channel> source_;
-  const std::shared_ptr<amqp::client::Channel> destination_;
-  PrepareFn prepare_;
-  InFlight in_flight_;
-  std::deque<KeptMessage> held_;  // With kOnPublish, until the destination's alarm ends.
-  Quota quota_;
+  Options options_;
+  Events events_;
+  CommandChannel commands_;
+  std::shared_ptr<amqp::client::Channel> channel_;  // Null while the forwarder is not open.
+  uint64_t dropped_channels_ = 0;
+  base::MonotonicTime next_watch_;
+  bool is_stopped_ = false;
+
+  std::deque<HeldMessage> unsent_;
+  // In the order of their numbers, from the oldest one without an answer. Empty: answered.
+  base::Ring<std::optional<HeldMessage>> published_;
+  uint64_t first_number_ = 0;  // Of published_.front().
+  size_t unanswered_ = 0;
+  std::deque<HeldMessage> nacked_;  // Until the next Tick().
+  size_t nacked_unsettled_ = 0;     // Also those that were published again.
+  std::string why_nacked_;
+
+  bool is_proven_ = true;  // A message was confirmed since the latest error.
+  size_t suspects_ = 0;    // One of this many first messages of unsent_ has caused an error.
+  bool is_alone_ = false;  // The latest message must be answered before the next one is published.
+  std::string
+      properties_;  // Of the message that is being published, if EditHeaders() changed them.
 };
 
 }  // namespace warren::links

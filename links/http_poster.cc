@@ -8,7 +8,7 @@
 
 namespace warren::links {
 
-HttpPoster::HttpPoster(boost::asio::io_context* context, Server server,
+HttpPoster::HttpPoster(boost::asio::io_context* context, HttpServer server,
                        absl::Duration first_timeout)
     : context_(*context),
       server_(std::move(server)),

@@ -14,7 +14,7 @@
 #include "amqp/client/stream.h"
 #include "base/callback.h"
 #include "base/growing_timeout.h"
-#include "links/link_logic.h"
+#include "links/link_platform.h"
 #include "net/http/http_response_reader.h"
 
 namespace warren::links {
@@ -26,23 +26,16 @@ namespace warren::links {
 // that only this node can reach.
 //
 // Threads: only the thread that runs `context`. Call Close() before releasing the last reference.
-class HttpPoster final : public std::enable_shared_from_this<HttpPoster> {
+class HttpPoster final : public Poster, public std::enable_shared_from_this<HttpPoster> {
  public:
   // From Post() to the answer, including the time to connect. Doubles after each timeout.
   static constexpr absl::Duration kFirstTimeout = absl::Seconds(30);
 
-  struct Server {
-    amqp::client::ConnectionOptions options;  // Host, port and TLS.
-    std::string head;  // The request line and the header fields that all requests have.
-  };
-  HttpPoster(boost::asio::io_context* context, Server server,
+  HttpPoster(boost::asio::io_context* context, HttpServer server,
              absl::Duration first_timeout = kFirstTimeout);
 
-  // Calls `answered` with the HTTP status, or with an error if there is no answer; never after
-  // Close(). Requires: no other request waits for an answer.
-  using OnAnswer = base::Callback<void(absl::StatusOr<int>)>;
-  void Post(const HttpPost& post, OnAnswer answered);
-  void Close();
+  void Post(const HttpPost& post, OnAnswer answered) override;
+  void Close() override;
 
  private:
   void Send();
@@ -52,7 +45,7 @@ class HttpPoster final : public std::enable_shared_from_this<HttpPoster> {
   void DropConnection();
 
   boost::asio::io_context& context_;
-  Server server_;
+  HttpServer server_;
   base::GrowingTimeout timeout_;
   std::chrono::steady_clock::time_point posted_at_;
   boost::asio::steady_timer timer_;

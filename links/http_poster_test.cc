@@ -16,7 +16,7 @@ TEST(HttpPosterTest, EachTimeoutDoublesTheLimit) {
   boost::asio::io_context context;
   const boost::asio::ip::tcp::acceptor silent(context,
                                               {boost::asio::ip::address_v4::loopback(), 0});
-  HttpPoster::Server server;
+  HttpServer server;
   server.options.host = "127.0.0.1";
   server.options.port = silent.local_endpoint().port();
   const auto poster = std::make_shared<HttpPoster>(&context, server, absl::Milliseconds(10));

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -26,8 +28,26 @@ struct LinkId {
   friend auto operator<=>(const LinkId&, const LinkId&) = default;
 };
 
-// Messages go from the source to the destination.
-enum class End { kSource, kDestination };
+// The connections of a link. Messages go from the source to the destination.
+enum class End {
+  kSource,
+  kDestination,
+  kRefusedQueue,  // To the source broker, for publishing the messages that the destination refuses.
+};
+
+// A link stops reading from its source while it exceeds a limit. It can always hold one message.
+struct MemoryLimits {
+  size_t link_bytes_max = size_t{16} << 20;   // Without messages that the destination refuses.
+  size_t node_bytes_max = size_t{128} << 20;  // Of all links together.
+};
+
+// Mistakes that the simulator must find; see base/planted_bug.h.
+enum class LinkBug : uint8_t {
+  kNone,
+  kReturnsAreCounted,  // The source is not told that the consumer is a link.
+  kRetryToAllQueues,   // A refused message is published again like a new one.
+  kTemporaryQueue,     // A shovel from an exchange has a queue that ends with its connection.
+};
 
 // The broker at one end of a link. A URI without a host ("amqp://", "amqp:///vhost") means this
 // cluster: the link connects to the broker of its own process. For all other URIs it uses TCP or
@@ -68,12 +88,29 @@ struct LinkSpec {
   // Called for each attempt, on the links' thread. Null: this version cannot read the definition of
   // the link. The link does not run, but it is not deleted either, so `removal` does not start.
   std::function<std::unique_ptr<LinkLogic>(std::shared_ptr<const LinkData> data)> make_logic{};
-  // A link that deletes the objects that this link has created at another broker. It starts after
-  // the definition of this link was deleted, and ends with LinkRun::Finish(). If this node stops
-  // earlier, the objects remain. May be null.
-  std::shared_ptr<const LinkSpec> removal{};
+  // Identifies the link at its source. Set by the LinkSet that starts the link.
+  std::string identity{};
+
+  // Identifies the objects that the link declares for itself at the source. Empty if it has none.
+  std::string source_objects{};
+  // Links that delete these objects, and end with LinkRun::Finish(). If this node stops earlier,
+  // the objects remain. Both may be null; see CleanupOf().
+  std::shared_ptr<const LinkSpec> removal{};  // Starts when the definition is deleted.
+  // Starts when `source_objects` changes. Moves the messages that wait there first.
+  std::shared_ptr<const LinkSpec> retirement{};
   // If an attempt fails later than this after the start of the link, there is no further attempt.
   absl::Duration retries_for = absl::InfiniteDuration();
 };
+
+// Returns a LinkSpec::removal or LinkSpec::retirement for `link`. It retries for a day.
+inline std::shared_ptr<const LinkSpec> CleanupOf(LinkSpec link,
+                                                 decltype(LinkSpec::make_logic) make_logic) {
+  link.reconnect_delay = absl::Minutes(5);
+  link.retries_for = absl::Hours(24);
+  link.is_paused = false;
+  link.removal = link.retirement = nullptr;
+  link.make_logic = std::move(make_logic);
+  return std::make_shared<const LinkSpec>(std::move(link));
+}
 
 }  // namespace warren::links

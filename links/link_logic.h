@@ -2,8 +2,11 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,17 +17,30 @@
 #include "amqp/client/connection.h"
 #include "amqp/table.h"
 #include "base/callback.h"
+#include "base/logging.h"
 #include "base/monotonic_time.h"
+#include "links/kept_message.h"
 #include "links/link.h"
 
 namespace warren::links {
+
+class Transfer;
 
 // Totals of a link since its definition was loaded on this node. They survive reconnections.
 struct LinkCounters {
   uint64_t forwarded = 0;  // Messages published at the destination.
   uint64_t settled = 0;    // Messages acknowledged at the source.
-  uint64_t refused = 0;    // Messages that the destination did not accept.
-  uint64_t dropped = 0;    // Messages that the logic decided not to forward.
+  uint64_t refused = 0;    // Times that the destination did not accept a message.
+  uint64_t dropped = 0;    // Messages that were settled without reaching the destination.
+  uint64_t set_aside = 0;  // Messages moved to the queue for refused messages.
+};
+
+// What an attempt to run a link leaves to the next one on this node.
+struct LinkMemory {
+  bool has_failed = false;  // And the destination has accepted no message since.
+  // Copies of the unsettled messages that the source may drop after two more returns.
+  std::map<amqp::DeliveryTag, KeptMessage> near_limit;
+  std::optional<uint64_t> settled_max;  // The link ends when LinkCounters::settled reaches this.
 };
 
 // A message for an HTTP server. Valid only during the call.
@@ -33,18 +49,29 @@ struct HttpPost {
   std::string_view body;
 };
 
-// The functions that a LinkLogic can call while both ends are connected. Valid until the LinkLogic
-// is destroyed. Callbacks run after the function has returned, except that OpenChannel() on a
-// closed connection reports the error immediately.
+// Runs a task later, on the links' thread. The task does not run after Cancel(), another Set(), or
+// the destruction of the timer.
+class Timer {
+ public:
+  virtual ~Timer() = default;
+  virtual void Set(absl::Duration delay, base::Callback<void()> task) = 0;
+  virtual void Cancel() = 0;
+};
+
+// The functions that a LinkLogic can call while the source is connected. Valid until the LinkLogic
+// is destroyed. Callbacks run after the function has returned, except that OpenChannel() may report
+// an error immediately.
 class LinkRun {
  public:
   virtual ~LinkRun() = default;
 
   // A failed declaration closes its channel, but the connection stays open. Open a new channel
-  // then.
+  // then. Ends other than the source are connected by this call, also after a lost connection.
   virtual void OpenChannel(End end, amqp::client::Connection::OnChannel opened) = 0;
-  // The properties that the broker sent in connection.start, such as "cluster_name".
+  // The properties that the broker sent in connection.start, such as "cluster_name". Empty before
+  // the first connection.
   virtual const amqp::Table& ServerProperties(End end) const = 0;
+  virtual bool Supports(End end, std::string_view capability) const = 0;
   // The user of the connection. Empty if the link connects to this cluster and has all permissions
   // there.
   virtual const std::string& User(End end) const = 0;
@@ -55,58 +82,64 @@ class LinkRun {
   virtual absl::Time WallNow() const = 0;
   // Calls LinkLogic::OnWake() once at this time, or earlier if an earlier time is already set.
   virtual void WakeAt(base::MonotonicTime time) = 0;
+  virtual const base::Logger& log() const = 0;
+  virtual LinkCounters& counters() = 0;
+  virtual LinkMemory& memory() = 0;
+  virtual LinkBug planted_bug() const = 0;
 
-  // Reports that the set-up is complete and messages can flow.
+  // Reports that the set-up is complete. The link is running as soon as its Transfer works, too.
   virtual void SetRunning() = 0;
-  // Reports how many messages wait in the source queue.
-  virtual void SetBacklog(uint64_t messages) = 0;
-  // Closes both connections. The link starts again after its reconnect delay.
+  // Closes all connections. The link starts again after its reconnect delay.
   virtual void Fail(const absl::Status& why) = 0;
+  virtual void FailAt(std::optional<End> end, const absl::Status& why) = 0;
   // Returns true after the link has failed or ended. Ignore messages that arrive after that.
   virtual bool IsOver() const = 0;
-  // Returns true while the destination has an alarm and accepts no messages.
-  virtual bool IsBlocked() const = 0;
   // Ends the link because its work is done. Its provider then deletes the definition.
   virtual void Finish() = 0;
 
+  // ---- For Transfer and its parts
+
+  virtual std::unique_ptr<Timer> MakeTimer() const = 0;
+  virtual const std::string& identity() const = 0;  // LinkSpec::identity
+  // Requests message positions from the source if both ends can use them. The destination then
+  // stores each message once, even if the link fails between the confirm and the acknowledgement.
+  virtual void RequestPositions(amqp::client::ConsumeSpec* consumer) = 0;
+  virtual bool UsesPositions() const = 0;
+  // Closes only the connection to the destination. Calls Transfer::RetryDestination() after the
+  // reconnect delay. The link has the state "failed" until OnDestinationWorks().
+  virtual void OnDestinationFailed(const absl::Status& why) = 0;
+  virtual void OnDestinationWorks() = 0;
+  // Returns true while the broker has an alarm and accepts no messages.
+  virtual bool IsBlocked(End end) const = 0;
   // For HTTP destinations: posts a message and calls `answered` with the HTTP status. If the link
   // ends first, `answered` is not called. Must not be called again before the answer.
-  virtual void Post(const HttpPost& /*post*/, base::Callback<void(absl::StatusOr<int>)> answered) {
-    answered(absl::UnimplementedError("the destination is not an HTTP server"));
-  }
-
-  // Call after publishing a message at the destination. While the connection to the destination
-  // accepts no more output, the link does not read from the source.
-  virtual void OnForwarded() = 0;
-  virtual LinkCounters& counters() = 0;
+  virtual void Post(const HttpPost& post, base::Callback<void(absl::StatusOr<int>)> answered) = 0;
+  virtual void OnForwarded() = 0;  // Call when a message is sent for the first time.
+  // The link does not read from the source while these bytes exceed the MemoryLimits, or while the
+  // connection to the destination accepts no more output.
+  virtual void SetHeldBytes(size_t flowing, size_t isolated) = 0;
+  virtual void SetBacklog(uint64_t messages) = 0;  // That wait in the source queue.
 };
 
-enum class StopReason : uint8_t {
-  kDeleted,  // The definition was deleted.
-  kRestart,  // The link will run again, here or on another node.
-};
-
-// LinkLogic: the behaviour of one kind of link. An object is created when both ends are connected.
-// After a failure, the next attempt creates a new object.
+// LinkLogic: the behaviour of one kind of link. An object is created when the source is connected.
+// If the source fails, the next attempt creates a new object.
 //
-//   Begin() -> set-up by callbacks -> run->SetRunning() -> messages ... -> Stop() or run->Fail()
+//   Begin() -> set-up by callbacks -> a Transfer, run->SetRunning() -> messages ... -> run->Fail()
 //
 // The channels of `amqp/client/` need no socket, clock or thread. So implementations can be tested
 // with links/testing/test_run.h, which has brokers in memory.
 //
 // Threads: the links' thread, which all links of a node share. When a connection closes, its
-// pending callbacks are called with an error. The object is destroyed after both connections have
+// pending callbacks are called with an error. The object is destroyed after all connections have
 // closed. After run->Fail(), calls of `run` have no effect.
 class LinkLogic {
  public:
   virtual ~LinkLogic() = default;
 
   virtual void Begin(LinkRun* run) = 0;
+  virtual Transfer* transfer() { return nullptr; }  // Null during the set-up.
   virtual void OnWake() {}
   virtual void OnData(std::shared_ptr<const LinkData> /*data*/) {}
-  // Call `stopped` after the clean-up. The link then closes its connections; after 5 seconds it
-  // closes them in any case.
-  virtual void Stop(StopReason /*why*/, base::Callback<void()> stopped) { stopped(); }
   // Returns why messages may be missing although both ends are connected. Empty if all is well.
   virtual std::string Problem() const { return {}; }
   // Returns additional fields for the status of the link, with RabbitMQ's names.

@@ -1,30 +1,22 @@
 #include "links/link_run.h"
 
-#include <algorithm>
-#include <boost/asio/post.hpp>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/messages/message_position.h"
+#include "broker/protocol/link_extensions.h"
+#include "links/transfer.h"
+
 namespace warren::links {
 namespace {
 
-namespace asio = boost::asio;
 using amqp::client::Connection;
 
 // A link that makes no progress is reported as stalled after three to four seconds.
 constexpr absl::Duration kCheckInterval = absl::Seconds(1);
 constexpr uint32_t kMissedChecksMax = 3;
-constexpr absl::Duration kStopTimeout = absl::Seconds(5);
-
-const char* NameOf(End end) { return end == End::kSource ? "source" : "destination"; }
-
-void Set(asio::steady_timer* timer, absl::Duration delay, absl::AnyInvocable<void()> task) {
-  timer->expires_after(absl::ToChronoNanoseconds(std::max(delay, absl::ZeroDuration())));
-  timer->async_wait([task = std::move(task)](const boost::system::error_code& error) mutable {
-    if (!error) task();
-  });
-}
+constexpr absl::Duration kStopTimeout = absl::Seconds(3);
 
 }  // namespace
 
@@ -35,101 +27,154 @@ ConnectedRun::ConnectedRun(const LinkPlatform* platform, const LinkSpec& spec,
       spec_(spec),
       progress_(std::move(progress)),
       owner_(std::move(owner)),
-      wake_(*platform->context),
-      check_(*platform->context),
-      unsettled_before_(progress_->counters.forwarded + progress_->counters.dropped -
-                        progress_->counters.settled),
+      wake_(platform->make_timer()),
+      check_(platform->make_timer()),
       settled_seen_(progress_->counters.settled) {
   progress_->throughput = {};
 }
 
 std::shared_ptr<ConnectedRun> ConnectedRun::Start(const LinkPlatform* platform,
-                                                  const LinkSpec& spec, const Attempts& attempts,
+                                                  const LinkSpec& spec,
                                                   std::shared_ptr<LinkProgress> progress,
                                                   std::weak_ptr<LinkRunOwner> owner) {
   auto run = std::make_shared<ConnectedRun>(platform, spec, std::move(progress), std::move(owner));
-  const std::shared_ptr<const broker::Topology> topology = platform->topology();
-  for (const End end : {End::kSource, End::kDestination}) {
-    const Endpoint& endpoint = end == End::kSource ? spec.source : spec.destination;
-    auto target = ResolveTarget(endpoint, attempts.uri(end), *topology);
-    if (!target.ok()) {
-      run->FailAt(end, target.status());
-      return run;
-    }
-    target->options.open_timeout = attempts.OpenTimeout(end, target->options.open_timeout);
-    run->At(end).target = *std::move(target);
+  if (const absl::Status resolved = run->Resolve(End::kDestination); !resolved.ok()) {
+    run->FailAt(End::kDestination, resolved);
+    return run;
   }
+  const std::optional<HttpServer>& server = run->At(End::kDestination).target.http;
+  if (server) run->poster_ = platform->make_poster(*server);
   run->Connect(End::kSource);
-  run->Connect(End::kDestination);
   return run;
 }
 
 // ---- Connections --------------------------------------------------------------------------------
 
+absl::Status ConnectedRun::Resolve(End end) {
+  const End side = end == End::kDestination ? End::kDestination : End::kSource;
+  const Attempts& attempts = progress_->attempts;
+  absl::StatusOr<Target> target = platform_.resolve(
+      side == End::kSource ? spec_.source : spec_.destination, attempts.uri(side));
+  if (!target.ok()) return target.status();
+  amqp::client::ConnectionOptions& options = target->options;
+  options.open_timeout = attempts.OpenTimeout(side, options.open_timeout);
+  options.connection_name = spec_.title;
+  options.properties.Set("capabilities",
+                         amqp::Table{{std::string(broker::kLinksCapability), true}});
+  At(end).target = *std::move(target);
+  return absl::OkStatus();
+}
+
 void ConnectedRun::Connect(End end) {
-  Target& target = At(end).target;
-  if (target.http) {  // HttpPoster connects when it posts the first message.
-    poster_ = std::make_shared<HttpPoster>(platform_.context, *target.http);
-    return;
-  }
-  target.options.connection_name = spec_.title;
-  auto opened = [self = shared_from_this(), end](auto connection) {
-    self->OnOpened(end, std::move(connection));
-  };
-  if (target.is_local) {
-    Connection::Open(platform_.context, target.options, platform_.open_local(target.login),
-                     std::move(opened));
-  } else {
-    Connection::Open(platform_.context, target.options, std::move(opened));
-  }
+  Disconnect(end);
+  At(end).is_connecting = true;
+  if (const absl::Status resolved = Resolve(end); !resolved.ok()) return OnOpened(end, resolved);
+  platform_.connect(At(end).target, [self = shared_from_this(), end](auto opened) {
+    self->OnOpened(end, std::move(opened));
+  });
 }
 
 void ConnectedRun::OnOpened(End end, absl::StatusOr<std::shared_ptr<Connection>> opened) {
-  if (!opened.ok()) return FailAt(end, opened.status());
-  const std::shared_ptr<Connection>& connection = *opened;
-  if (is_over_) return connection->Close(nullptr);
-  At(end).connection = connection;
-  connection->OnClosed(
-      [self = shared_from_this(), end](const absl::Status& why) { self->FailAt(end, why); });
-  if (end == End::kDestination) {
-    connection->OnBlocked([this](bool, std::string_view reason) { alarm_ = std::string(reason); });
+  EndState& state = At(end);
+  state.is_connecting = false;
+  if (is_over_) {
+    if (opened.ok()) (*opened)->Close(nullptr);
+    return;
   }
-  if (!IsConnected()) return;
-  if (poster_ == nullptr) {
-    At(End::kDestination).connection->OnWritable([this] {
-      if (!is_source_paused_ || At(End::kDestination).connection->WouldBlock()) return;
-      is_source_paused_ = false;
-      At(End::kSource).connection->ResumeReading();
+  if (!opened.ok()) {
+    if (end == End::kSource) return FailAt(end, opened.status());
+    for (auto& wanted : std::exchange(state.wanted_channels, {})) wanted(opened.status());
+    return;
+  }
+  const std::shared_ptr<Connection> connection = state.connection = *std::move(opened);
+  state.properties = connection->server_properties();
+  if (end == End::kSource) {
+    connection->OnClosed(
+        [self = shared_from_this()](const absl::Status& why) { self->FailAt(End::kSource, why); });
+    check_->Set(kCheckInterval, [this] { Check(); });
+    logic_ = spec_.make_logic(spec_.data);
+    return logic_->Begin(this);
+  }
+  if (end == End::kDestination) {
+    connection->OnBlocked([weak = weak_from_this()](bool, std::string_view reason) {
+      if (const auto self = weak.lock()) self->alarm_ = std::string(reason);
+    });
+    connection->OnWritable([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->UpdateReading();
     });
   }
-  logic_ = spec_.make_logic(spec_.data);
-  logic_->Begin(this);
+  for (auto& wanted : std::exchange(state.wanted_channels, {})) OpenChannel(end, std::move(wanted));
 }
 
-bool ConnectedRun::IsConnected() const {
-  const bool has_destination = poster_ != nullptr || At(End::kDestination).connection != nullptr;
-  return At(End::kSource).connection != nullptr && has_destination;
+void ConnectedRun::OpenChannel(End end, Connection::OnChannel opened) {
+  if (is_over_) return opened(absl::CancelledError("the link has ended"));
+  EndState& state = At(end);
+  if (end == End::kSource || (state.connection != nullptr && state.connection->is_open())) {
+    return state.connection->OpenChannel(std::move(opened));
+  }
+  state.wanted_channels.push_back(std::move(opened));
+  if (!state.is_connecting) Connect(end);
+}
+
+bool ConnectedRun::Supports(End end, std::string_view capability) const {
+  const amqp::Value* const all = At(end).properties.Find("capabilities");
+  const amqp::Table* const table = all == nullptr ? nullptr : all->AsTable();
+  const amqp::Value* const one = table == nullptr ? nullptr : table->Find(capability);
+  return one != nullptr && one->AsBool().value_or(false);
+}
+
+// ---- Failures and ends --------------------------------------------------------------------------
+
+absl::Status ConnectedRun::About(End end, const absl::Status& why) const {
+  return absl::Status(why.code(), absl::StrCat(end == End::kDestination ? "destination" : "source",
+                                               " ", Uri(end), ": ", why.message()));
+}
+
+template <typename Tell>
+void ConnectedRun::TellOwner(Tell tell) {
+  platform_.post([self = shared_from_this(), tell = std::move(tell)] {
+    if (const auto owner = self->owner_.lock()) tell(*owner);
+  });
 }
 
 void ConnectedRun::FailAt(std::optional<End> end, const absl::Status& why) {
   if (is_over_) return;
-  const std::string text =
-      end ? absl::StrCat(NameOf(*end), " ", At(*end).target.uri, ": ", why.message())
-          : std::string(why.message());
-  TellOwner([this, end, status = absl::Status(why.code(), text)](LinkRunOwner& owner) {
+  TellOwner([this, end, status = end ? About(*end, why) : why](LinkRunOwner& owner) {
     owner.OnFailed(this, status, end);
   });
   Close();
 }
 
 // When a connection is lost, its channels report the error to the LinkLogic, which calls Fail(),
-// before OnClosed() is called. So Fail() must find the end whose connection is closed.
+// before OnClosed() is called.
 void ConnectedRun::Fail(const absl::Status& why) {
-  for (const End end : {End::kSource, End::kDestination}) {
-    const std::shared_ptr<Connection>& connection = At(end).connection;
-    if (connection != nullptr && !connection->is_open()) return FailAt(end, why);
-  }
-  FailAt(std::nullopt, why);
+  if (is_over_) return;
+  const bool is_lost = !At(End::kSource).connection->is_open();
+  FailAt(is_lost ? std::optional(End::kSource) : std::nullopt, why);
+}
+
+void ConnectedRun::OnDestinationFailed(const absl::Status& why) {
+  if (is_over_) return;
+  does_destination_work_ = false;
+  TellOwner([this, status = About(End::kDestination, why)](LinkRunOwner& owner) {
+    owner.OnDestinationFailed(this, status);
+  });
+  Disconnect(End::kDestination);
+}
+
+void ConnectedRun::RetryDestination() {
+  if (!is_over_) transfer()->RetryDestination();
+}
+
+void ConnectedRun::OnDestinationWorks() {
+  does_destination_work_ = true;
+  if (is_set_up_) SetRunning();
+}
+
+void ConnectedRun::SetRunning() {
+  is_set_up_ = true;
+  if (is_over_ || (transfer() != nullptr && !does_destination_work_)) return;
+  TellOwner([this](LinkRunOwner& owner) { owner.OnRunning(this); });
 }
 
 void ConnectedRun::Finish() {
@@ -138,59 +183,53 @@ void ConnectedRun::Finish() {
   Close();
 }
 
-template <typename Tell>
-void ConnectedRun::TellOwner(Tell tell) {
-  asio::post(*platform_.context, [self = shared_from_this(), tell = std::move(tell)] {
-    if (const auto owner = self->owner_.lock()) tell(*owner);
-  });
-}
-
-void ConnectedRun::Stop(StopReason why, base::Callback<void()> stopped) {
+void ConnectedRun::Stop(base::Callback<void()> stopped) {
   owner_.reset();
   stopped_.push_back(std::move(stopped));
   if (is_over_) {
-    if (closing_ == 0) OnConnectionClosed();
-    return;
+    ++closing_;
+    return OnConnectionClosed();
   }
-  if (logic_ == nullptr) return Close();
-  Set(&check_, kStopTimeout, [self = shared_from_this()] { self->Close(); });
-  logic_->Stop(why, [self = shared_from_this()] { self->Close(); });
+  const bool has_stalled = IsBlocked(End::kDestination) || checks_without_confirm_ > 1;
+  if (transfer() == nullptr || has_stalled) return Close();
+  check_->Set(kStopTimeout, [this] { Close(); });
+  transfer()->Drain([this] { Close(); });
 }
 
 void ConnectedRun::Close() {
   if (std::exchange(is_over_, true)) return;
-  wake_.cancel();
-  check_.cancel();
+  wake_->Cancel();
+  check_->Cancel();
+  *platform_.held_bytes -= std::exchange(flowing_bytes_, 0) + std::exchange(isolated_bytes_, 0);
   if (poster_ != nullptr) poster_->Close();
-  closing_ = 1;
-  for (const EndState& end : ends_) {
-    if (end.connection == nullptr) continue;
-    ++closing_;
-    end.connection->Close([self = shared_from_this()] { self->OnConnectionClosed(); });
-  }
+  ++closing_;
+  for (const End end : {End::kSource, End::kDestination, End::kRefusedQueue}) Disconnect(end);
   OnConnectionClosed();
+}
+
+void ConnectedRun::Disconnect(End end) {
+  EndState& state = At(end);
+  state.check_channel = nullptr;
+  state.is_check_pending = false;
+  state.missed_checks = 0;
+  if (state.connection == nullptr) return;
+  ++closing_;
+  std::exchange(state.connection, nullptr)->Close([self = shared_from_this()] {
+    self->OnConnectionClosed();
+  });
 }
 
 // Posts the destruction of the LinkLogic, because the LinkLogic may have called this function.
 void ConnectedRun::OnConnectionClosed() {
-  if (closing_ > 0 && --closing_ > 0) return;
-  asio::post(*platform_.context, [self = shared_from_this()] {
+  if (--closing_ > 0 || !is_over_) return;
+  platform_.post([self = shared_from_this()] {
+    for (EndState& end : self->ends_) end.wanted_channels.clear();
     self->logic_.reset();
-    for (EndState& end : self->ends_) end.check_channel.reset();
     for (auto& stopped : std::exchange(self->stopped_, {})) stopped();
   });
 }
 
 // ---- For the logic ------------------------------------------------------------------------------
-
-void ConnectedRun::OpenChannel(End end, Connection::OnChannel opened) {
-  At(end).connection->OpenChannel(std::move(opened));
-}
-
-const amqp::Table& ConnectedRun::ServerProperties(End end) const {
-  static const amqp::Table kNone;  // HTTP servers have none.
-  return At(end).connection == nullptr ? kNone : At(end).connection->server_properties();
-}
 
 void ConnectedRun::SetData(std::shared_ptr<const LinkData> data) {
   spec_.data = std::move(data);
@@ -200,102 +239,125 @@ void ConnectedRun::SetData(std::shared_ptr<const LinkData> data) {
 void ConnectedRun::WakeAt(base::MonotonicTime time) {
   if (is_over_ || (wake_at_ && *wake_at_ <= time)) return;
   wake_at_ = time;
-  Set(&wake_, time - Now(), [self = shared_from_this()] {
-    self->wake_at_.reset();
-    if (!self->is_over_) self->logic_->OnWake();
+  wake_->Set(time - Now(), [this] {
+    wake_at_.reset();
+    logic_->OnWake();
   });
 }
 
-void ConnectedRun::SetRunning() {
-  if (is_over_) return;
-  TellOwner([this](LinkRunOwner& owner) { owner.OnRunning(this); });
-  for (const End end : {End::kSource, End::kDestination}) {
-    if (At(end).connection == nullptr) continue;
-    OpenChannel(end, [self = shared_from_this(), end](auto channel) {
-      if (channel.ok()) self->At(end).check_channel = *channel;
-    });
-  }
-  CheckLater();
+// An HTTP server gets the position in the field Idempotency-Key.
+void ConnectedRun::RequestPositions(amqp::client::ConsumeSpec* consumer) {
+  uses_positions_ =
+      Supports(End::kSource, broker::kPositionsCapability) &&
+      (poster_ != nullptr || Supports(End::kDestination, broker::kPositionsCapability));
+  if (uses_positions_) consumer->arguments.Set(broker::kPositionHeader, true);
 }
 
 void ConnectedRun::Post(const HttpPost& post, base::Callback<void(absl::StatusOr<int>)> answered) {
   poster_->Post(post, std::move(answered));
 }
 
-bool ConnectedRun::IsBlocked() const {
-  const std::shared_ptr<Connection>& destination = At(End::kDestination).connection;
-  return destination != nullptr && destination->blocked();
+bool ConnectedRun::IsBlocked(End end) const {
+  return At(end).connection != nullptr && At(end).connection->blocked();
 }
 
 void ConnectedRun::OnForwarded() {
+  ++progress_->counters.forwarded;
   progress_->last_message = platform_.clock->WallNow();
-  if (poster_ != nullptr) return;
-  if (is_source_paused_ || !At(End::kDestination).connection->WouldBlock()) return;
-  is_source_paused_ = true;
-  At(End::kSource).connection->PauseReading();
+}
+
+// ---- Memory -------------------------------------------------------------------------------------
+
+void ConnectedRun::SetHeldBytes(size_t flowing, size_t isolated) {
+  if (is_over_) return;
+  *platform_.held_bytes += flowing + isolated;
+  *platform_.held_bytes -=
+      std::exchange(flowing_bytes_, flowing) + std::exchange(isolated_bytes_, isolated);
+  UpdateReading();
+}
+
+// A link without messages always reads, so links that are stuck only slow the others down.
+bool ConnectedRun::ExceedsMemoryLimits() const {
+  const MemoryLimits& limits = platform_.limits;
+  return flowing_bytes_ > limits.link_bytes_max || isolated_bytes_ > limits.node_bytes_max ||
+         (flowing_bytes_ > 0 && *platform_.held_bytes > limits.node_bytes_max);
+}
+
+void ConnectedRun::UpdateReading() {
+  if (is_over_) return;
+  const std::shared_ptr<Connection>& destination = At(End::kDestination).connection;
+  const bool pauses = ExceedsMemoryLimits() || (destination != nullptr && destination->is_open() &&
+                                                destination->WouldBlock());
+  if (std::exchange(is_source_paused_, pauses) == pauses) return;
+  Connection& source = *At(End::kSource).connection;
+  pauses ? source.PauseReading() : source.ResumeReading();
 }
 
 // ---- Checks -------------------------------------------------------------------------------------
 
-void ConnectedRun::CheckLater() {
-  Set(&check_, kCheckInterval, [self = shared_from_this()] { self->Check(); });
-}
-
 void ConnectedRun::Check() {
-  if (is_over_) return;
+  check_->Set(kCheckInterval, [this] { Check(); });
   if (!is_source_paused_) CheckEnd(End::kSource);
   CheckEnd(End::kDestination);
   const uint64_t settled = progress_->counters.settled;
   const uint64_t moved = settled - std::exchange(settled_seen_, settled);
   progress_->throughput.Add(moved);
-  const bool is_waiting = Unsettled() > 0 && moved == 0;
+  const bool is_waiting = moved == 0 && transfer() != nullptr && transfer()->AwaitsAnswers();
   checks_without_confirm_ = is_waiting ? checks_without_confirm_ + 1 : 0;
-  CheckLater();
 }
 
 // Sends basic.qos on a channel without consumers. It has no effect, but the broker must answer.
 void ConnectedRun::CheckEnd(End end) {
   EndState& state = At(end);
-  if (state.is_check_pending) ++state.missed_checks;
-  if (state.is_check_pending || state.check_channel == nullptr) return;
-  if (!state.check_channel->is_open()) return;
-  state.is_check_pending = true;
+  if (state.connection == nullptr) return;
+  if (std::exchange(state.is_check_pending, true)) {
+    ++state.missed_checks;
+    return;
+  }
+  const auto answered = [self = shared_from_this(), end, asked = state.connection.get()](
+                            std::shared_ptr<amqp::client::Channel> channel) {
+    EndState& now = self->At(end);
+    if (now.connection.get() != asked) return;
+    now.is_check_pending = false;
+    now.missed_checks = 0;
+    if (channel != nullptr) now.check_channel = std::move(channel);
+  };
+  if (state.check_channel == nullptr) {
+    return state.connection->OpenChannel(
+        [answered](const auto& opened) { answered(opened.value_or(nullptr)); });
+  }
   state.check_channel->SetPrefetch(1, amqp::client::PrefetchScope::kConsumer,
-                                   [self = shared_from_this(), end](const auto&) {
-                                     self->At(end).is_check_pending = false;
-                                     self->At(end).missed_checks = 0;
-                                   });
-}
-
-uint64_t ConnectedRun::Unsettled() const {
-  const LinkCounters& counters = progress_->counters;
-  return counters.forwarded + counters.dropped - counters.settled - unsettled_before_;
+                                   [answered](const auto&) { answered(nullptr); });
 }
 
 std::string ConnectedRun::WhyStalled() const {
   if (std::string problem = logic_->Problem(); !problem.empty()) return problem;
   for (const End end : {End::kSource, End::kDestination}) {
     if (At(end).missed_checks < kMissedChecksMax) continue;
-    return absl::StrCat(NameOf(end), " ", At(end).target.uri, ": has stopped answering");
+    return std::string(About(end, absl::UnavailableError("has stopped answering")).message());
   }
+  if (transfer() == nullptr) return "";
+  if (std::string problem = transfer()->Problem(); !problem.empty()) return problem;
   if (checks_without_confirm_ < kMissedChecksMax) return "";
-  return absl::StrCat(NameOf(End::kDestination), " ", At(End::kDestination).target.uri,
-                      ": has stopped confirming messages");
+  return absl::StrCat("destination ", Uri(End::kDestination), ": has stopped confirming messages");
 }
 
 void ConnectedRun::Describe(LinkStatus* status) const {
-  status->source_uri = At(End::kSource).target.uri;
-  status->destination_uri = At(End::kDestination).target.uri;
+  status->source_uri = Uri(End::kSource);
+  status->destination_uri = Uri(End::kDestination);
   status->flow = LinkFlow::kFree;
   if (logic_ == nullptr) return;
   status->details = logic_->Describe();
-  if (IsBlocked()) {
+  if (is_over_) return;
+  if (transfer() != nullptr) transfer()->Describe(status);
+  if (IsBlocked(End::kDestination)) {
     status->flow = LinkFlow::kBlocked;
-    status->last_error = absl::StrCat(NameOf(End::kDestination), " ", status->destination_uri,
-                                      ": accepts no messages: ", alarm_);
+    status->last_error =
+        absl::StrCat("destination ", status->destination_uri, ": accepts no messages: ", alarm_);
   } else if (std::string why = WhyStalled(); !why.empty()) {
     status->flow = LinkFlow::kStalled;
-    status->last_error = std::move(why);
+    const bool has_error = !does_destination_work_ && !status->last_error.empty();
+    status->last_error = has_error ? absl::StrCat(status->last_error, "; ", why) : why;
   }
 }
 

@@ -1,38 +1,35 @@
 #include "links/link_runner.h"
 
 #include <algorithm>
-#include <array>
-#include <boost/asio/post.hpp>
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-
-#include "amqp/client/connection.h"
 #include "links/link_run.h"
 
 namespace warren::links {
 namespace {
 
-namespace asio = boost::asio;
-
 // If a link fails sooner after its start, it will probably fail again, for example because the
 // destination refuses a certain message. So the delay before the next attempt continues to grow.
 constexpr absl::Duration kStableAfter = absl::Seconds(5);
+// While a link keeps failing, the time between two warnings doubles up to the maximum.
+constexpr absl::Duration kLogIntervalMin = absl::Seconds(1);
+constexpr absl::Duration kLogIntervalMax = absl::Minutes(10);
 
 class LinkRunnerImpl final : public LinkRunner,
                              public LinkRunOwner,
                              public std::enable_shared_from_this<LinkRunnerImpl> {
  public:
-  LinkRunnerImpl(const LinkPlatform* platform, LinkSpec spec)
+  LinkRunnerImpl(const LinkPlatform* platform, LinkSpec spec, uint64_t seed)
       : platform_(*platform),
         spec_(std::move(spec)),
-        log_(platform_.log.With({{"component", spec_.id.component},
-                                 {"vhost", spec_.id.vhost},
-                                 {"link", spec_.id.name}})),
-        attempts_(spec_.source.uris.size(), spec_.destination.uris.size(), spec_.reconnect_delay,
-                  platform_.seed),
-        retry_(*platform_.context) {
+        progress_(std::make_shared<LinkProgress>(LinkProgress{
+            .attempts = Attempts(spec_.source.uris.size(), spec_.destination.uris.size(),
+                                 spec_.reconnect_delay, seed),
+            .log = platform_.log.With({{"component", spec_.id.component},
+                                       {"vhost", spec_.id.vhost},
+                                       {"link", spec_.id.name}})})),
+        retry_(platform_.make_timer()) {
     status_.id = spec_.id;
     SetState(LinkState::kStarting);
   }
@@ -44,7 +41,7 @@ class LinkRunnerImpl final : public LinkRunner,
 
   void Attempt() {
     SetState(LinkState::kStarting);
-    run_ = ConnectedRun::Start(&platform_, spec_, attempts_, progress_, weak_from_this());
+    run_ = ConnectedRun::Start(&platform_, spec_, progress_, weak_from_this());
   }
 
   // ---- LinkRunner
@@ -58,20 +55,24 @@ class LinkRunnerImpl final : public LinkRunner,
 
   void Restart() override {
     if (is_stopped_ || spec_.is_paused) return;
-    retry_.cancel();
-    attempts_.Reset();
+    retry_->Cancel();
+    ForgetFailures();
     SetState(LinkState::kStarting);
+    if (is_restarting_) return;
     if (run_ == nullptr) return Attempt();
-    std::exchange(run_, nullptr)->Stop(StopReason::kRestart, [self = shared_from_this()] {
-      if (!self->is_stopped_ && self->run_ == nullptr) self->Attempt();
+    is_restarting_ = true;
+    std::exchange(run_, nullptr)->Stop([self = shared_from_this()] {
+      self->is_restarting_ = false;
+      self->is_stopped_ ? std::exchange(self->stopped_, nullptr)() : self->Attempt();
     });
   }
 
-  void Stop(StopReason why, base::Callback<void()> stopped) override {
+  void Stop(base::Callback<void()> stopped) override {
     is_stopped_ = true;
-    retry_.cancel();
-    if (run_ == nullptr) return stopped();
-    std::exchange(run_, nullptr)->Stop(why, std::move(stopped));
+    retry_->Cancel();
+    if (run_ != nullptr) return std::exchange(run_, nullptr)->Stop(std::move(stopped));
+    if (!is_restarting_) return platform_.post(std::move(stopped));
+    stopped_ = std::move(stopped);
   }
 
   LinkStatus status() const override {
@@ -88,70 +89,108 @@ class LinkRunnerImpl final : public LinkRunner,
     return status;
   }
 
+  bool HasEnded() const override { return has_ended_; }
+
   // ---- LinkRunOwner
 
   void OnRunning(ConnectedRun* run) override {
     if (run != run_.get()) return;
     status_.last_error.clear();
     SetState(LinkState::kRunning);
-    log_.Info("link.running");
+    if (std::exchange(logs_next_start_, false)) progress_->log.Info("link.running");
   }
 
   void OnFailed(ConnectedRun* run, const absl::Status& why, std::optional<End> end) override {
     if (run != run_.get()) return;
-    run_->Describe(&status_);  // Keeps the URIs for the status.
-    run_ = nullptr;
-    const absl::Duration lasted = platform_.clock->WallNow() - status_.since;
-    if (status_.state == LinkState::kRunning && lasted > kStableAfter) attempts_.Reset();
-    ++status_.failures;
-    status_.last_error = std::string(why.message());
-    SetState(LinkState::kFailed);
-    if (platform_.clock->Now() - created_ > spec_.retries_for) {
-      log_.Warning("link.given_up", {{"why", status_.last_error}});
-      return platform_.finished(spec_);
-    }
-    if (end && absl::IsDeadlineExceeded(why)) attempts_.OnTimeout(*end);
-    const std::optional<absl::Duration> delay = attempts_.OnFailed(end);
-    log_.Warning("link.failed", {{"why", status_.last_error},
-                                 {"retry_in", delay.value_or(absl::InfiniteDuration())}});
-    if (!delay) return;
-    retry_.expires_after(absl::ToChronoNanoseconds(*delay));
-    retry_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
-      const auto self = weak.lock();
-      if (!error && self != nullptr && !self->is_stopped_ && self->run_ == nullptr) {
-        self->Attempt();
-      }
-    });
+    TakeRun();
+    RetryLater(why, end);
+  }
+
+  void OnDestinationFailed(ConnectedRun* run, const absl::Status& why) override {
+    if (run != run_.get() || RetryLater(why, End::kDestination)) return;
+    TakeRun()->Stop(nullptr);
   }
 
   void OnFinished(ConnectedRun* run) override {
     if (run != run_.get()) return;
     run_ = nullptr;
+    has_ended_ = true;
+    retry_->Cancel();
     SetState(LinkState::kFinished);
-    log_.Info("link.finished", {{"messages", progress_->counters.settled}});
-    platform_.finished(spec_);
+    progress_->log.Info("link.finished", {{"messages", progress_->counters.settled}});
+    if (platform_.finished != nullptr) platform_.finished(spec_);
   }
 
  private:
+  // Keeps the URIs of the run for the status.
+  std::shared_ptr<ConnectedRun> TakeRun() {
+    status_.source_uri = run_->Uri(End::kSource);
+    status_.destination_uri = run_->Uri(End::kDestination);
+    return std::exchange(run_, nullptr);
+  }
+
+  // Returns false if there is no further attempt.
+  bool RetryLater(const absl::Status& why, std::optional<End> end) {
+    const absl::Duration lasted = platform_.clock->WallNow() - status_.since;
+    if (status_.state == LinkState::kRunning && lasted > kStableAfter) ForgetFailures();
+    ++status_.failures;
+    status_.last_error = std::string(why.message());
+    progress_->memory.has_failed = true;
+    SetState(LinkState::kFailed);
+    retry_->Cancel();
+    if (platform_.clock->Now() - created_ > spec_.retries_for) {
+      progress_->log.Warning("link.given_up", {{"why", status_.last_error}});
+      has_ended_ = true;
+      return false;
+    }
+    if (end && absl::IsDeadlineExceeded(why)) progress_->attempts.OnTimeout(*end);
+    const std::optional<absl::Duration> delay = progress_->attempts.OnFailed(end);
+    LogFailure(delay.value_or(absl::InfiniteDuration()));
+    if (!delay) return false;
+    retry_->Set(*delay, [this] { run_ == nullptr ? Attempt() : run_->RetryDestination(); });
+    return true;
+  }
+
+  void LogFailure(absl::Duration retry_in) {
+    const base::MonotonicTime now = platform_.clock->Now();
+    if (now < next_log_) return;
+    next_log_ = now + log_interval_;
+    log_interval_ = std::min(2 * log_interval_, kLogIntervalMax);
+    logs_next_start_ = true;
+    progress_->log.Warning(
+        "link.failed",
+        {{"why", status_.last_error}, {"failures", status_.failures}, {"retry_in", retry_in}});
+  }
+
+  void ForgetFailures() {
+    progress_->attempts.Reset();
+    next_log_ = {};
+    log_interval_ = kLogIntervalMin;
+  }
+
   void SetState(LinkState state) {
     // While a failed link reconnects, its status stays "failed" since the first failure.
     const bool is_retry = state == LinkState::kStarting && status_.state == LinkState::kFailed;
     if (is_retry || (state == status_.state && status_.since != absl::Time())) return;
     status_.state = state;
     status_.since = platform_.clock->WallNow();
-    if (platform_.changed != nullptr) platform_.changed(status());
+    if (platform_.changed != nullptr) platform_.changed(status(), LinkChange::kState);
   }
 
   const LinkPlatform& platform_;
   LinkSpec spec_;
   const base::MonotonicTime created_ = platform_.clock->Now();
-  const base::Logger log_;
-  Attempts attempts_;
-  asio::steady_timer retry_;
+  const std::shared_ptr<LinkProgress> progress_;
+  const std::unique_ptr<Timer> retry_;
   LinkStatus status_;
-  const std::shared_ptr<LinkProgress> progress_ = std::make_shared<LinkProgress>();
   std::shared_ptr<ConnectedRun> run_;  // Null between two attempts.
+  base::MonotonicTime next_log_;
+  absl::Duration log_interval_ = kLogIntervalMin;
+  bool logs_next_start_ = true;
+  bool has_ended_ = false;
+  bool is_restarting_ = false;  // The previous run is stopping.
   bool is_stopped_ = false;
+  base::Callback<void()> stopped_;  // For Stop() during a restart.
 };
 
 }  // namespace
@@ -172,8 +211,9 @@ std::string_view StateName(LinkState state) {
   return "";
 }
 
-std::shared_ptr<LinkRunner> LinkRunner::Start(const LinkPlatform* platform, LinkSpec spec) {
-  auto runner = std::make_shared<LinkRunnerImpl>(platform, std::move(spec));
+std::shared_ptr<LinkRunner> LinkRunner::Start(const LinkPlatform* platform, LinkSpec spec,
+                                              uint64_t seed) {
+  auto runner = std::make_shared<LinkRunnerImpl>(platform, std::move(spec), seed);
   runner->Begin();
   return runner;
 }

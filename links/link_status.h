@@ -47,6 +47,9 @@ struct LinkStatus {
   std::optional<absl::Duration> lag;
   uint64_t failures = 0;  // Since the definition was loaded on this node.
   LinkCounters counters;
+  uint64_t held_messages = 0;  // Taken from the source, and not settled yet.
+  uint64_t held_bytes = 0;
+  uint64_t isolated_messages = 0;  // The part of them that the destination refuses permanently.
   std::string source_uri, destination_uri;  // Of the latest attempt, without credentials.
   std::shared_ptr<const LinkData> data;     // See LinkSpec::data.
   boost::json::object details;              // See LinkLogic::Describe().

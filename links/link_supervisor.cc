@@ -8,25 +8,22 @@
 #include <condition_variable>
 #include <functional>
 #include <future>
-#include <map>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <thread>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/functional/function_ref.h"
-#include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 
 #include "base/notification.h"
 #include "base/thread_name.h"
 #include "base/timed_wait.h"
-#include "links/assignment.h"
+#include "broker/cluster_name.h"
+#include "links/http_poster.h"
 #include "links/in_process_stream.h"
 #include "links/link_lease.h"
-#include "links/link_runner.h"
+#include "links/link_set.h"
 
 namespace warren::links {
 namespace {
@@ -38,6 +35,27 @@ constexpr absl::Duration kUpdateTimeout = absl::Seconds(1);
 constexpr absl::Duration kStopAllTimeout = absl::Seconds(6);
 constexpr absl::Duration kCloseTimeout = absl::Seconds(1);
 
+class AsioTimer final : public Timer {
+ public:
+  explicit AsioTimer(asio::io_context* context) : timer_(*context) {}
+
+  void Set(absl::Duration delay, base::Callback<void()> task) override {
+    task_ = std::make_shared<base::Callback<void()>>(std::move(task));
+    timer_.expires_after(absl::ToChronoNanoseconds(std::max(delay, absl::ZeroDuration())));
+    timer_.async_wait([weak = std::weak_ptr(task_)](const boost::system::error_code&) {
+      if (const auto current = weak.lock()) std::exchange(*current, nullptr)();
+    });
+  }
+  void Cancel() override {
+    task_ = nullptr;
+    timer_.cancel();
+  }
+
+ private:
+  asio::steady_timer timer_;
+  std::shared_ptr<base::Callback<void()>> task_;
+};
+
 // Has two threads. The watcher reads the definitions from the catalog; it may wait for shards. The
 // other thread selects this node's links, runs them, and never waits.
 class LinkSupervisorImpl final : public LinkSupervisor {
@@ -47,24 +65,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
         providers_(std::move(providers)),
         work_(context_.get_executor()),
         lease_(&platform_.broker->core()),
-        assignment_(platform_.broker->node().identity().node, lease_.Handover()) {
-    links_ = {.context = &context_,
-              .clock = platform_.clock,
-              .log = platform_.log,
-              .seed = platform_.seed,
-              .topology = [this] { return platform_.broker->topology(); },
-              .open_local =
-                  [this](std::optional<broker::Login> login) {
-                    return OpenInProcess(&context_, platform_.broker, std::move(login));
-                  },
-              .finished =
-                  [this](const LinkSpec& link) {
-                    if (removals_.erase(link.id) == 0) AddFinished(link);
-                  },
-              .changed = [this](const LinkStatus& status) { Report(status, LinkChange::kState); }};
-    removal_links_ = links_;
-    removal_links_.changed = nullptr;  // The deleted link has no state any more.
-  }
+        links_(PlatformOfLinks(), platform_.broker->node().identity().node) {}
 
   void Begin() {
     runner_thread_ = std::thread([this] {
@@ -114,43 +115,42 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   std::vector<LinkStatus> List() override {
     AwaitDefinitions();
     std::vector<LinkStatus> list;
-    OnContext([&] {
-      for (const LinkSpec& spec : definitions_.specs) {
-        if (const auto runner = runners_.find(spec.id); runner != runners_.end()) {
-          list.push_back(runner->second->status());
-        } else if (assignment_.Owns(spec.id)) {  // The link waits for its handover.
-          LinkStatus& status = list.emplace_back();
-          status.id = spec.id;
-          status.state = spec.is_paused ? LinkState::kPaused : LinkState::kStarting;
-          status.since = platform_.clock->WallNow();
-          status.data = spec.data;
-        }
-      }
-    });
+    OnContext([&] { list = links_.List(); });
     return list;
   }
 
   absl::Status Restart(const LinkId& link) override {
-    absl::Status result =
-        absl::NotFoundError(absl::StrCat("this node does not run the link '", link.name, "'"));
-    OnContext([&] {
-      for (const auto& [id, runner] : runners_) {
-        if (id.component != link.component || id.vhost != link.vhost || id.name != link.name) {
-          continue;
-        }
-        runner->Restart();
-        result = absl::OkStatus();
-      }
-    });
+    absl::Status result;
+    OnContext([&] { result = links_.Restart(link); });
     return result;
   }
 
  private:
-  struct Definitions {
-    std::vector<LinkSpec> specs;  // All links of the cluster and of this node, sorted.
-    std::vector<LinkId> shared;   // The links that are distributed over the nodes.
-    std::set<LinkId> all;
-  };
+  LinkPlatform PlatformOfLinks() {
+    using amqp::client::Connection;
+    return {
+        .clock = platform_.clock,
+        .log = platform_.log,
+        .seed = platform_.seed,
+        .limits = platform_.limits,
+        .post = [this](base::Callback<void()> task) { asio::post(context_, std::move(task)); },
+        .make_timer = [this] { return std::make_unique<AsioTimer>(&context_); },
+        .resolve =
+            [this](const Endpoint& endpoint, size_t uri) {
+              return ResolveTarget(endpoint, uri, *platform_.broker->topology());
+            },
+        .connect =
+            [this](const Target& to, Connection::OnOpened opened) {
+              if (!to.is_local) return Connection::Open(&context_, to.options, std::move(opened));
+              Connection::Open(&context_, to.options,
+                               OpenInProcess(&context_, platform_.broker, to.login),
+                               std::move(opened));
+            },
+        .make_poster =
+            [this](const HttpServer& to) { return std::make_shared<HttpPoster>(&context_, to); },
+        .finished = [this](const LinkSpec& link) { AddFinished(link); },
+        .changed = platform_.changed};
+  }
 
   // Runs the task on the links' thread and waits for it.
   template <typename Task>
@@ -189,21 +189,15 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   void ReadDefinitions() {
     const std::shared_ptr<const broker::Topology> topology = platform_.broker->topology();
     if (std::exchange(seen_version_, topology->version()) == topology->version()) return;
-    Definitions read;
+    std::vector<LinkSpec> specs;
     for (LinkProvider* const provider : providers_) {
-      for (LinkSpec& spec : provider->List(topology)) read.specs.push_back(std::move(spec));
+      for (LinkSpec& spec : provider->List(topology)) specs.push_back(std::move(spec));
     }
-    std::sort(read.specs.begin(), read.specs.end(),
-              [](const LinkSpec& a, const LinkSpec& b) { return a.id < b.id; });
-    for (const LinkSpec& spec : read.specs) {
-      read.all.insert(spec.id);
-      if (!spec.is_node_local && spec.make_logic != nullptr) read.shared.push_back(spec.id);
-    }
-    asio::post(context_, [this, read = std::move(read)]() mutable {
-      definitions_ = std::move(read);
-      has_new_definitions_ = true;
-      Select();
-    });
+    asio::post(context_,
+               [this, specs = std::move(specs), id = broker::ClusterId(*topology)]() mutable {
+                 links_.Define(std::move(specs), std::move(id));
+                 Select();
+               });
   }
 
   void HandleFinished() {
@@ -229,79 +223,14 @@ class LinkSupervisorImpl final : public LinkSupervisor {
 
   // ---- The links' thread
 
-  void Report(const LinkStatus& status, LinkChange change) const {
-    if (platform_.changed != nullptr) platform_.changed(status, change);
-  }
-
   // Starts and stops links as the definitions and the leases of this node require. Repeats itself
   // while there are links.
   void Select() {
     if (is_stopped_) return;
     const bool may_run = serves_ && platform_.broker->node().HoldsLease();
-    const std::vector<cluster::NodeId> nodes =
-        may_run ? lease_.Nodes() : std::vector<cluster::NodeId>();
-    assignment_.SetHandover(lease_.Handover());
-    const bool has_moved = assignment_.Update(definitions_.shared, nodes, platform_.clock->Now());
-    if (has_moved || has_new_definitions_ || may_run != may_run_) {
-      has_new_definitions_ = false;
-      may_run_ = may_run;
-      // Without a lease, this node does not learn that a deleted link was defined again.
-      EndRemovals([&](const LinkId& link) { return !may_run || definitions_.all.contains(link); });
-      Apply();
-    }
-    if (may_run && !definitions_.shared.empty()) lease_.Renew();
-    if (definitions_.specs.empty() && removals_.empty()) return;
-    select_timer_.expires_after(absl::ToChronoNanoseconds(LinkLease::kRenewInterval));
-    select_timer_.async_wait([this](const boost::system::error_code& error) {
-      if (!error) Select();
-    });
-  }
-
-  void Apply() {
-    std::map<LinkId, const LinkSpec*> left;
-    for (const LinkSpec& spec : definitions_.specs) {
-      if (spec.is_node_local ? may_run_ : assignment_.MayRun(spec.id)) left[spec.id] = &spec;
-    }
-    for (auto runner = runners_.begin(); runner != runners_.end();) {
-      const auto found = left.find(runner->first);
-      const LinkSpec& running = runner->second->spec();
-      if (found == left.end() || found->second->revision != running.revision) {
-        const bool is_deleted = !definitions_.all.contains(runner->first);
-        if (is_deleted) Report(runner->second->status(), LinkChange::kDeleted);
-        if (is_deleted && running.removal != nullptr) {
-          removals_[runner->first] = LinkRunner::Start(&removal_links_, *running.removal);
-        }
-        StopRunner(runner->second, is_deleted ? StopReason::kDeleted : StopReason::kRestart);
-        runner = runners_.erase(runner);
-        continue;
-      }
-      if (found->second->data != running.data) runner->second->SetData(found->second->data);
-      left.erase(found);
-      ++runner;
-    }
-    for (const auto& [id, spec] : left) {
-      links_.seed = platform_.seed + ++started_;
-      runners_[id] = LinkRunner::Start(&links_, *spec);
-    }
-  }
-
-  void EndRemovals(absl::FunctionRef<bool(const LinkId&)> is_ended) {
-    for (auto removal = removals_.begin(); removal != removals_.end();) {
-      if (!is_ended(removal->first)) {
-        ++removal;
-        continue;
-      }
-      StopRunner(removal->second, StopReason::kRestart);
-      removal = removals_.erase(removal);
-    }
-  }
-
-  void StopRunner(const std::shared_ptr<LinkRunner>& runner, StopReason why) {
-    ++stopping_;
-    runner->Stop(why, [this, runner] {
-      --stopping_;
-      if (stopping_ == 0 && all_stopped_ != nullptr) std::exchange(all_stopped_, nullptr)();
-    });
+    links_.Update({.may_run = may_run, .nodes = lease_.Nodes(), .handover = lease_.Handover()});
+    if (links_.NeedsLease()) lease_.Renew();
+    if (!links_.IsIdle()) select_timer_.Set(LinkLease::kRenewInterval, [this] { Select(); });
   }
 
   // Waits for the connections, so that messages without acknowledgement return to their queues.
@@ -309,15 +238,8 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     auto done = std::make_shared<base::Notification>();
     asio::post(context_, [this, done] {
       is_stopped_ = true;
-      select_timer_.cancel();
-      definitions_ = {};
-      all_stopped_ = [done] { done->Notify(); };
-      ++stopping_;  // Prevents a call of all_stopped_ before StopRunner() was called for all links.
-      EndRemovals([](const LinkId&) { return true; });
-      for (const auto& [id, runner] : std::exchange(runners_, {})) {
-        StopRunner(runner, StopReason::kRestart);
-      }
-      if (--stopping_ == 0) std::exchange(all_stopped_, nullptr)();
+      select_timer_.Cancel();
+      links_.StopAll([done] { done->Notify(); });
     });
     (void)done->WaitFor(kStopAllTimeout);
   }
@@ -332,21 +254,11 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   asio::io_context context_{1};
   base::Notification has_run_;  // The context has no more work.
   asio::executor_work_guard<asio::io_context::executor_type> work_;
-  asio::steady_timer select_timer_{context_};
+  AsioTimer select_timer_{&context_};
   LinkLease lease_;
-  Assignment assignment_;
-  Definitions definitions_;
-  bool has_new_definitions_ = false;
+  LinkSet links_;
   bool serves_ = false;
-  bool may_run_ = false;  // At the latest Select().
   bool is_stopped_ = false;
-  LinkPlatform links_;
-  LinkPlatform removal_links_;
-  std::map<LinkId, std::shared_ptr<LinkRunner>> runners_;
-  std::map<LinkId, std::shared_ptr<LinkRunner>> removals_;  // By the id of the deleted link.
-  uint64_t started_ = 0;
-  uint64_t stopping_ = 0;
-  std::function<void()> all_stopped_;
 
   absl::Mutex mutex_;
   std::vector<LinkSpec> finished_ ABSL_GUARDED_BY(mutex_);

@@ -44,6 +44,7 @@ class LinkSupervisor {
     const base::Clock* clock = nullptr;
     base::Logger log{};
     uint64_t seed = 0;  // For the random choice of the first URI.
+    MemoryLimits limits{};
     // Called when the state of a link of this node has changed, or the link was deleted. Must not
     // block. May be null.
     std::function<void(const LinkStatus&, LinkChange)> changed{};

@@ -1,50 +1,56 @@
 #pragma once
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <string>
 
-#include "amqp/client/message.h"
+#include "absl/status/status.h"
+
+#include "amqp/table.h"
+#include "base/callback.h"
+#include "links/kept_message.h"
 
 namespace warren::links {
 
-// Counts messages for a link that ends after a given number of them. Without a number, there is no
-// limit. A plain value.
-class Quota {
- public:
-  explicit Quota(std::optional<uint64_t> messages)
-      : messages_to_forward_(messages), messages_to_settle_(messages) {}
-
-  // Returns whether another message may be forwarded, and counts it.
-  bool Take() {
-    if (messages_to_forward_ == 0) return false;
-    if (messages_to_forward_) --*messages_to_forward_;
-    return true;
-  }
-  // Returns true if all messages are settled now.
-  bool Settle(uint64_t messages) {
-    if (!messages_to_settle_) return false;
-    *messages_to_settle_ -= std::min(messages, *messages_to_settle_);
-    return *messages_to_settle_ == 0;
-  }
-
-  std::optional<uint64_t> to_take() const { return messages_to_forward_; }
-  std::optional<uint64_t> to_settle() const { return messages_to_settle_; }
-
- private:
-  std::optional<uint64_t> messages_to_forward_;
-  std::optional<uint64_t> messages_to_settle_;
+// A message between its delivery by the source and its acknowledgement.
+struct HeldMessage {
+  KeptMessage content{};
+  size_t bytes = 0;           // What it counts for in the memory limits.
+  bool was_sent = false;      // To the destination, at least once.
+  bool is_isolated = false;   // The destination has refused it for its content.
+  bool is_returned = false;   // The next confirm does not mean that a queue has it.
+  uint32_t nacks = 0;         // How often the destination has answered with basic.nack.
+  amqp::Array only_queues{};  // If known: the queues that do not have the message yet.
 };
 
-// Sends the deliveries of a link's source to the destination.
+// The destination of a link. Keeps each message until it reports it as settled or refused, also
+// while the destination fails.
 class MessageSink {
  public:
+  enum class Fate : uint8_t {
+    kAccepted,
+    kDropped,  // The link's logic has decided not to forward the message.
+  };
+  struct Events {
+    base::Callback<void()> opened;
+    // The sink sends nothing until the next Open().
+    base::Callback<void(const absl::Status&)> failed;
+    base::Callback<void(const HeldMessage&, Fate)> settled;
+    // The destination does not accept this message, but probably accepts others.
+    base::Callback<void(HeldMessage, const std::string& why)> refused;
+    // The destination has answered for some messages. Follows `settled` and `refused`.
+    base::Callback<void()> answered;
+  };
+
   virtual ~MessageSink() = default;
-  virtual void OnDelivery(const amqp::client::DeliveryView& message) = 0;
-  // Sends messages again that the destination has refused. Call about once a second.
-  virtual void Tick() = 0;
-  virtual uint64_t in_flight() const = 0;  // Messages that the destination has not accepted yet.
-  virtual const Quota& quota() const = 0;
+  virtual void Open() = 0;
+  virtual bool HasRoom() const = 0;
+  virtual void Send(HeldMessage message) = 0;  // Requires: HasRoom().
+  virtual void Tick() = 0;                     // Call once a second.
+  virtual void Stop() = 0;                     // Sends nothing more, but still reports answers.
+  virtual bool AwaitsAnswers() const = 0;
+  // Returns why the destination does not take messages although it answers. Empty if it does.
+  virtual std::string Problem() const = 0;
 };
 
 }  // namespace warren::links

@@ -1,10 +1,7 @@
 #include "links/placement.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
-#include <map>
-#include <string>
 #include <string_view>
 #include <utility>
 
@@ -28,7 +25,6 @@ uint64_t HashOf(const LinkId& link) {
   add(link.component);
   add(link.vhost);
   add(link.name);
-  if (link.worker > 0) add(std::to_string(link.worker));
   return hash;
 }
 
@@ -36,21 +32,14 @@ uint64_t HashOf(const LinkId& link) {
 
 std::vector<NodeId> PlaceLinks(const std::vector<LinkId>& links, std::vector<NodeId> nodes) {
   WARREN_CHECK(!nodes.empty());
-  std::sort(nodes.begin(), nodes.end());
-  const size_t share = (links.size() + nodes.size() - 1) / nodes.size();  // Rounded up.
-  const size_t links_max = std::max(share, links.size() * 108 / (nodes.size() * 100));
-  std::map<NodeId, size_t> placed;
   std::vector<NodeId> owners;
   owners.reserve(links.size());
   for (const LinkId& link : links) {
-    const uint64_t hash = HashOf(link);
-    std::pair<uint64_t, NodeId> best;
-    for (const NodeId node : nodes) {
-      const std::pair<uint64_t, NodeId> rank(base::Rng(hash, node.value()).Next(), node);
-      if (placed[node] < links_max && rank > best) best = rank;
-    }
-    ++placed[best.second];
-    owners.push_back(best.second);
+    const auto rank = [hash = HashOf(link)](NodeId node) {
+      return std::pair(base::Rng(hash, node.value()).Next(), node);
+    };
+    std::sort(nodes.begin(), nodes.end(), [&](NodeId a, NodeId b) { return rank(a) > rank(b); });
+    owners.push_back(nodes[link.worker % nodes.size()]);
   }
   return owners;
 }

@@ -7,12 +7,11 @@
 
 namespace warren::links {
 
-// Chooses the node that runs each link, by rendezvous hashing with a limit: no node gets more than
-// 8 % above its share. All nodes calculate the same result from the same input, and few links move
-// when a node or a link is added or removed.
+// Chooses the node that runs each link, by rendezvous hashing. The node of a link depends only on
+// its id and on the nodes, so defining a link moves no other. When a node is added or removed, only
+// the links that it gets or had move. The workers of a definition take the nodes in turn.
 //
-// Returns the owners in the order of `links`. Requires: `links` is sorted, and `nodes` is not
-// empty.
+// Returns the owners in the order of `links`. Requires: `nodes` is not empty.
 std::vector<replication::NodeId> PlaceLinks(const std::vector<LinkId>& links,
                                             std::vector<replication::NodeId> nodes);
 

@@ -19,17 +19,16 @@ bool IsPermanentRefusal(int status) {
 
 }  // namespace
 
-void HttpForwarder::OnDelivery(const client::DeliveryView& message) {
-  if (run_->IsOver() || !quota_.Take()) return;
-  waiting_.emplace_back(message);
-  ++run_->counters().forwarded;
-  PostNext();
+void HttpForwarder::Send(links::HeldMessage message) {
+  if (!std::exchange(message.was_sent, true)) run_->OnForwarded();
+  message_ = std::move(message);
+  Post();
 }
 
-void HttpForwarder::PostNext() {
-  if (run_->IsOver() || is_posted_ || waiting_.empty() || run_->Now() < not_before_) return;
+void HttpForwarder::Post() {
+  if (run_->IsOver() || is_stopped_ || is_posted_ || !message_ || run_->Now() < not_before_) return;
   is_posted_ = true;
-  const client::DeliveryView message = waiting_.front().view();
+  const client::DeliveryView message = message_->content.view();
   run_->Post({.fields = HttpFields(message), .body = message.body},
              [this](const absl::StatusOr<int>& status) { OnAnswer(status); });
 }
@@ -37,29 +36,19 @@ void HttpForwarder::PostNext() {
 void HttpForwarder::OnAnswer(const absl::StatusOr<int>& status) {
   if (run_->IsOver()) return;
   is_posted_ = false;
-  if (status.ok() && IsAccepted(*status)) {
-    last_refusal_.clear();
-    delay_ = kDelayMin;
-    run_->OnForwarded();
-    (void)source_->Ack(waiting_.front().tag());
-    return Settle();
-  }
-  ++run_->counters().refused;
   last_refusal_ = status.ok() ? absl::StrCat("the server answered ", *status)
                               : std::string(status.status().message());
-  if (status.ok() && IsPermanentRefusal(*status)) {
-    (void)source_->Reject(waiting_.front().tag(), client::Requeue::kNo);
-    return Settle();
+  if (status.ok() && IsAccepted(*status)) {
+    last_refusal_.clear();
+    events_.settled(*std::exchange(message_, std::nullopt), Fate::kAccepted);
+  } else if (status.ok() && IsPermanentRefusal(*status)) {
+    events_.refused(*std::exchange(message_, std::nullopt), last_refusal_);
+  } else {
+    ++run_->counters().refused;
+    not_before_ = run_->Now() + delay_;
   }
-  not_before_ = run_->Now() + delay_;
-  delay_ = std::min(delay_ * 2, kDelayMax);
-}
-
-void HttpForwarder::Settle() {
-  waiting_.pop_front();
-  ++run_->counters().settled;
-  if (quota_.Settle(1)) return run_->Finish();
-  PostNext();
+  delay_ = message_ ? std::min(delay_ * 2, kDelayMax) : kDelayMin;
+  events_.answered();
 }
 
 }  // namespace warren::shovel

@@ -71,6 +71,8 @@ void Prepend(std::string_view name, amqp::Table entry, amqp::Table* headers) {
   const amqp::Value* const before = headers->Find(name);
   if (before != nullptr && before->AsArray() != nullptr) {
     list.insert(list.end(), before->AsArray()->begin(), before->AsArray()->end());
+  } else if (before != nullptr) {
+    list.push_back(*before);
   }
   headers->Set(name, amqp::Value(std::move(list)));
 }

@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "amqp/client/error.h"
-#include "base/text.h"
-#include "broker/messages/message_position.h"
+#include "base/planted_bug.h"
+#include "broker/routing/stable_hash.h"
 #include "cluster/definitions/table_json.h"
+#include "links/forwarder.h"
 #include "shovel/publish_properties.h"
 
 namespace warren::shovel {
@@ -19,210 +19,184 @@ using cluster::DeleteAfter;
 using links::End;
 
 constexpr absl::Duration kTick = absl::Seconds(1);
-constexpr absl::Duration kWatchInterval = absl::Seconds(5);
+constexpr size_t kNameBytesInQueue = 200;
 constexpr char kForwardHeader[] = "x-shovelled";
 constexpr char kTimestampHeader[] = "x-shovelled-timestamp";
-
-links::AckMode ToLinks(cluster::LinkAckMode mode) {
-  switch (mode) {
-    case cluster::LinkAckMode::kOnConfirm:
-      return links::AckMode::kOnConfirm;
-    case cluster::LinkAckMode::kOnPublish:
-      return links::AckMode::kOnPublish;
-    case cluster::LinkAckMode::kNoAck:
-      return links::AckMode::kNoAck;
-  }
-  return links::AckMode::kOnConfirm;
-}
 
 // Values were checked when the parameter was set.
 amqp::Table ToTable(const boost::json::object& object) {
   return cluster::TableFromJson(object).value_or(amqp::Table());
 }
 
+client::QueueSpec QueueOf(const cluster::ShovelEnd& end) {
+  client::QueueSpec queue(*end.queue);
+  queue.passive = end.is_predeclared;
+  queue.arguments = ToTable(end.queue_arguments);
+  return queue;
+}
+
 }  // namespace
 
-ShovelLogic::ShovelLogic(std::shared_ptr<const ShovelData> data)
+// The hash separates the shovels of different clusters, and gives a changed binding a new queue.
+std::string OwnQueueName(const ShovelData& shovel) {
+  const cluster::ShovelEnd& source = shovel.keys.source;
+  if (!source.exchange || shovel.keys.ack_mode != cluster::LinkAckMode::kOnConfirm) return "";
+  const uint64_t hash = broker::StableHash(absl::StrCat(shovel.cluster_id, "\n", shovel.vhost, "\n",
+                                                        shovel.name, "\n", *source.exchange, "\n",
+                                                        source.exchange_key.value_or("")));
+  const bool fits = shovel.name.size() <= kNameBytesInQueue;
+  return absl::StrCat("shovel: ", fits ? shovel.name + " " : "", absl::Hex(hash, absl::kZeroPad16));
+}
+
+ShovelLogic::ShovelLogic(std::shared_ptr<const ShovelData> data, Purpose purpose)
     : data_(std::move(data)),
       keys_(data_->keys),
+      purpose_(purpose),
+      source_queue_(keys_.source.queue.value_or(OwnQueueName(*data_))),
       publish_properties_(PropertiesFromJson(keys_.publish_properties)) {}
 
 template <typename Next>
 auto ShovelLogic::Then(Next next) {
-  return [this, next = std::move(next)](absl::StatusOr<Reply> reply) mutable {
-    if (run_->IsOver()) return;
-    if (!reply.ok()) return run_->Fail(reply.status());
-    next(*std::move(reply));
+  return [this, next = std::move(next)](const Answer& reply) mutable {
+    reply.ok() ? next(*reply) : run_->Fail(reply.status());
   };
-}
-
-void ShovelLogic::OpenChannel(End end, absl::AnyInvocable<void(Channel)> next) {
-  run_->OpenChannel(end, [this, next = std::move(next)](absl::StatusOr<Channel> channel) mutable {
-    if (run_->IsOver()) return;
-    if (!channel.ok()) return run_->Fail(channel.status());
-    next(*std::move(channel));
-  });
 }
 
 // ---- Set-up -------------------------------------------------------------------------------------
 
 void ShovelLogic::Begin(links::LinkRun* run) {
   run_ = run;
+  commands_.emplace(run, End::kSource);
+  if (purpose_ != Purpose::kRun) return CleanUp();
   if (keys_.delete_after_seconds) {
     finish_at_ = run_->Now() + absl::Seconds(*keys_.delete_after_seconds);
   }
-  if (keys_.destination.queue) {
-    EnsureQueue(End::kDestination, [this](const Reply&) { PrepareSource(); });
-  } else if (keys_.destination.exchange && !keys_.destination.exchange->empty()) {
-    EnsureExchange([this] { PrepareSource(); });
-  } else {
-    PrepareSource();
-  }
-}
-
-// A passive declaration of a missing queue closes its channel, so each declaration has a new
-// channel.
-void ShovelLogic::EnsureQueue(End end, absl::AnyInvocable<void(Reply)> next) {
-  const cluster::ShovelEnd& keys = end == End::kSource ? keys_.source : keys_.destination;
-  OpenChannel(end, [this, end, &keys, next = std::move(next)](const Channel& channel) mutable {
-    client::QueueSpec queue(*keys.queue);
-    queue.passive = true;
-    channel->DeclareQueue(queue, [this, end, &keys, channel,
-                                  next = std::move(next)](absl::StatusOr<Reply> reply) mutable {
-      if (run_->IsOver()) return;
-      if (absl::IsNotFound(reply.status()) && !keys.is_predeclared) {
-        return DeclareQueue(end, std::move(next));
-      }
-      if (!reply.ok()) return run_->Fail(reply.status());
-      channel->Close(nullptr);
-      next(*std::move(reply));
-    });
-  });
-}
-
-void ShovelLogic::DeclareQueue(End end, absl::AnyInvocable<void(Reply)> next) {
-  const cluster::ShovelEnd& keys = end == End::kSource ? keys_.source : keys_.destination;
-  OpenChannel(end, [this, &keys, next = std::move(next)](const Channel& channel) mutable {
-    client::QueueSpec queue(*keys.queue);
-    queue.arguments = ToTable(keys.queue_arguments);
-    channel->DeclareQueue(queue, Then([channel, next = std::move(next)](Reply reply) mutable {
-                            channel->Close(nullptr);
-                            next(std::move(reply));
-                          }));
-  });
-}
-
-void ShovelLogic::EnsureExchange(absl::AnyInvocable<void()> next) {
-  OpenChannel(End::kDestination, [this, next = std::move(next)](const Channel& channel) mutable {
-    client::ExchangeSpec exchange(*keys_.destination.exchange);
-    exchange.passive = true;
-    channel->DeclareExchange(exchange,
-                             Then([channel, next = std::move(next)](const Reply&) mutable {
-                               channel->Close(nullptr);
-                               next();
-                             }));
-  });
-}
-
-void ShovelLogic::PrepareSource() {
   if (keys_.source.queue) {
-    source_queue_ = *keys_.source.queue;
-    return EnsureQueue(End::kSource, [this](const Reply& reply) { OpenChannels(reply.messages); });
+    return commands_->EnsureQueue(QueueOf(keys_.source),
+                                  Then([this](const Reply& queue) { StartTransfer(queue); }));
   }
-  OpenChannel(End::kSource, [this](const Channel& channel) {
-    client::QueueSpec queue;
-    queue.durable = false;
-    queue.exclusive = true;
-    channel->DeclareQueue(queue, Then([this, channel](const Reply& reply) {
-                            source_queue_ = reply.name;
-                            const client::BindingSpec binding(
-                                *keys_.source.exchange, source_queue_,
-                                keys_.source.exchange_key.value_or(""));
-                            channel->Bind(binding, Then([this, channel](const Reply&) {
-                                            channel->Close(nullptr);
-                                            OpenChannels(0);
-                                          }));
-                          }));
-  });
+  const bool is_planted = base::IsPlanted<links::LinkBug::kTemporaryQueue>(run->planted_bug());
+  source_queue_.empty() || is_planted ? BindTemporaryQueue() : BindOwnQueue();
 }
 
-void ShovelLogic::OpenChannels(std::optional<uint64_t> backlog) {
-  std::optional<uint64_t> messages_max;
-  if (keys_.delete_after.kind == DeleteAfter::Kind::kQueueLength) messages_max = backlog;
-  if (keys_.delete_after.kind == DeleteAfter::Kind::kMessages) {
-    messages_max = keys_.delete_after.messages;
-  }
-  if (messages_max == 0) return run_->Finish();
-  if (backlog) run_->SetBacklog(*backlog);
-  OpenChannel(End::kSource, [this, messages_max](Channel source) {
-    source_ = std::move(source);
-    if (keys_.destination.protocol == cluster::kHttpProtocol) return Consume(messages_max);
-    OpenChannel(End::kDestination, [this, messages_max](Channel destination) {
-      destination_ = std::move(destination);
-      if (keys_.ack_mode != cluster::LinkAckMode::kOnConfirm) return Consume(messages_max);
-      destination_->SelectConfirms(
-          Then([this, messages_max](const Reply&) { Consume(messages_max); }));
+// A shovel that has used a temporary queue has nothing to clean up.
+void ShovelLogic::CleanUp() {
+  commands_->FindQueue(source_queue_, [this](const Answer& found) {
+    if (absl::IsNotFound(found.status())) return run_->Finish();
+    if (!found.ok()) return run_->Fail(found.status());
+    if (purpose_ == Purpose::kRemove) {
+      return commands_->DeleteQueue(source_queue_, Then([this](const Reply&) { run_->Finish(); }));
+    }
+    commands_->Unbind(Binding(), [this, queue = *found](const Answer& unbound) {
+      const bool is_unbound = unbound.ok() || absl::IsNotFound(unbound.status());
+      is_unbound ? StartTransfer(queue) : run_->Fail(unbound.status());
     });
   });
 }
 
-void ShovelLogic::MakeSink(std::optional<uint64_t> messages_max) {
-  if (keys_.destination.protocol == cluster::kHttpProtocol) {
-    auto http = std::make_unique<HttpForwarder>(run_, messages_max, source_);
-    http_ = http.get();
-    sink_.emplace(run_, OwnRate(), std::move(http));
-    return;
-  }
-  auto forwarder = std::make_unique<links::Forwarder>(
-      run_,
-      links::Forwarder::Options{.ack_mode = ToLinks(keys_.ack_mode), .messages_max = messages_max},
-      source_, destination_,
-      [this](const client::DeliveryView& message, client::Message* outgoing) {
-        return Prepare(message, outgoing);
-      });
-  sink_.emplace(run_, OwnRate(), std::move(forwarder));
+void ShovelLogic::BindOwnQueue() {
+  client::QueueSpec queue(source_queue_);
+  queue.arguments = ToTable(keys_.source.queue_arguments);
+  if (!queue.arguments.Find("x-queue-type")) queue.arguments.Set("x-queue-type", "quorum");
+  queue.arguments.Set("x-internal-purpose", "shovel");
+  commands_->EnsureOwnQueue(std::move(queue), [this](const Answer& declared) {
+    if (absl::IsPermissionDenied(declared.status())) {
+      warning_ = absl::StrCat(
+          "uses a temporary queue, which loses its messages when the shovel fails or moves: ",
+          declared.status().message());
+      run_->log().Warning("shovel.temporary_queue", {{"why", declared.status().ToString()}});
+      return BindTemporaryQueue();
+    }
+    if (!declared.ok()) return run_->Fail(declared.status());
+    commands_->Bind(Binding(), Then([this, own = *declared](const Reply&) { StartTransfer(own); }));
+  });
 }
 
-void ShovelLogic::Consume(std::optional<uint64_t> messages_max) {
-  const auto fail = [this](const absl::Status& why) { run_->Fail(why); };
-  source_->OnClosed(fail);
-  if (destination_ != nullptr) destination_->OnClosed(fail);
-  source_->OnConsumerCancelled([this](std::string_view) {
-    run_->Fail(absl::NotFoundError(
-        "the source has cancelled the consumer: its queue was probably deleted"));
+void ShovelLogic::BindTemporaryQueue() {
+  client::QueueSpec queue;
+  queue.durable = false;
+  queue.exclusive = true;
+  commands_->DeclareQueue(std::move(queue), Then([this](const Reply& declared) {
+                            source_queue_ = declared.name;
+                            commands_->Bind(Binding(),
+                                            Then([this](const Reply&) { StartTransfer({}); }));
+                          }));
+}
+
+client::BindingSpec ShovelLogic::Binding() const {
+  return {*keys_.source.exchange, source_queue_, keys_.source.exchange_key.value_or("")};
+}
+
+void ShovelLogic::StartTransfer(const Reply& queue) {
+  run_->OpenChannel(End::kSource, [this, queue](const auto& channel) {
+    if (run_->IsOver()) return;
+    if (!channel.ok()) return run_->Fail(channel.status());
+    transfer_ = std::make_unique<links::Transfer>(
+        run_, TransferOptions(queue), *channel,
+        [this](links::MessageSink::Events events) { return MakeSink(std::move(events)); });
+    run_->SetBacklog(queue.messages);
+    run_->SetRunning();
+    transfer_->Start();
+    if (purpose_ == Purpose::kRun) OnWake();
   });
-  MakeSink(messages_max);
-  const bool acknowledges = keys_.ack_mode != cluster::LinkAckMode::kNoAck;
-  if (acknowledges) {
-    source_->SetPrefetch(links::PrefetchFor(OwnRate(), keys_.prefetch),
-                         client::PrefetchScope::kConsumer, Then([](const Reply&) {}));
+}
+
+links::Transfer::Options ShovelLogic::TransferOptions(const Reply& queue) {
+  using WhenEmpty = links::Transfer::WhenEmpty;
+  links::Transfer::Options options;
+  options.source.consumer.queue = source_queue_;
+  options.source.consumer.consumer_tag = keys_.consumer_tag;
+  options.source.consumer.arguments = ToTable(keys_.consumer_arguments);
+  options.source.prefetch = keys_.prefetch;
+  options.source.delivery_limit = keys_.delivery_limit;
+  options.ack_mode = keys_.ack_mode;
+  options.rate_limit = OwnRate();
+  options.refused_queue = keys_.refused_queue;
+  options.rejects_refused = keys_.destination.protocol == cluster::kHttpProtocol;
+  if (purpose_ == Purpose::kRetire) {
+    options.when_empty = WhenEmpty::kDeleteQueue;
+    return options;
   }
-  client::ConsumeSpec consumer(
-      source_queue_, acknowledges ? client::AckMode::kManual : client::AckMode::kAutomatic);
-  consumer.consumer_tag = keys_.consumer_tag;
-  consumer.arguments = ToTable(keys_.consumer_arguments);
-  if (http_ == nullptr) {
-    links::RequestPositions(*run_, &consumer);
-  } else if (links::SupportsPositions(*run_, End::kSource)) {  // For the field Idempotency-Key.
-    consumer.arguments.Set(broker::kPositionHeader, true);
+  options.source.exchange = keys_.source.exchange.value_or("");
+
+  std::optional<uint64_t>& total = run_->memory().settled_max;
+  if (keys_.delete_after.kind == DeleteAfter::Kind::kMessages) total = keys_.delete_after.messages;
+  if (keys_.delete_after.kind == DeleteAfter::Kind::kQueueLength) {
+    // The count lacks unacknowledged messages. A consumer may be this shovel on a node that failed.
+    const uint64_t held = queue.consumers > 0 ? links::PrefetchFor(OwnRate(), keys_.prefetch) : 0;
+    if (!total) total = queue.messages + held;
+    options.when_empty = WhenEmpty::kFinish;
   }
-  source_->Consume(
-      consumer, [this](const client::DeliveryView& message) { sink_->OnDelivery(message); },
-      Then([this](const Reply&) {
-        run_->SetRunning();
-        OnWake();
-      }));
+  if (total) options.source.messages_max = *total - std::min(*total, run_->counters().settled);
+  return options;
+}
+
+std::unique_ptr<links::MessageSink> ShovelLogic::MakeSink(links::MessageSink::Events events) {
+  if (keys_.destination.protocol == cluster::kHttpProtocol) {
+    auto http = std::make_unique<HttpForwarder>(run_, std::move(events));
+    http_ = http.get();
+    return http;
+  }
+  links::Forwarder::Options options;
+  options.uses_confirms = keys_.ack_mode == cluster::LinkAckMode::kOnConfirm;
+  if (keys_.destination.queue) options.queue = QueueOf(keys_.destination);
+  options.exchange = keys_.destination.exchange.value_or("");
+  options.prepare = [this](const client::DeliveryView& message, client::Message* outgoing) {
+    return Prepare(message, outgoing);
+  };
+  return std::make_unique<links::Forwarder>(run_, std::move(options), std::move(events));
 }
 
 // ---- While it runs ------------------------------------------------------------------------------
 
 void ShovelLogic::OnWake() {
-  if (finish_at_ && run_->Now() >= *finish_at_) return run_->Finish();
-  sink_->Tick();
-  if (run_->IsOver()) return;
-  Watch(End::kSource);
-  Watch(End::kDestination);
-  run_->WakeAt(std::min(sink_->next_tick(), run_->Now() + kTick));
+  if (finish_at_ && run_->Now() >= *finish_at_) {
+    return transfer_->Drain([this] { run_->Finish(); });
+  }
+  if (keys_.source.exchange && !commands_->is_busy() && transfer_->IsRebindDue()) {
+    commands_->Bind(Binding(), Then([](const Reply&) {}));
+  }
+  run_->WakeAt(run_->Now() + kTick);
 }
 
 // This worker's share of the limit.
@@ -230,53 +204,20 @@ uint32_t ShovelLogic::OwnRate() const {
   return keys_.rate_limit == 0 ? 0 : std::max(keys_.rate_limit / keys_.workers, 1U);
 }
 
-// Fails the link if its queue or exchange was deleted. Otherwise a link without messages would
-// still be reported as running.
-void ShovelLogic::Watch(End end) {
-  const std::string queue =
-      end == End::kSource ? source_queue_ : keys_.destination.queue.value_or("");
-  const std::string exchange = end == End::kSource ? "" : keys_.destination.exchange.value_or("");
-  if (queue.empty() && exchange.empty()) return;
-  Watcher& watcher = end == End::kSource ? source_watcher_ : destination_watcher_;
-  if (watcher.is_waiting || run_->Now() < watcher.next) return;
-  watcher.is_waiting = true;
-  if (watcher.channel == nullptr || !watcher.channel->is_open()) {
-    return OpenChannel(end, [this, end, &watcher](Channel channel) {
-      watcher.channel = std::move(channel);
-      watcher.is_waiting = false;
-      Watch(end);
-    });
-  }
-  auto answered = [this, end, &watcher](const absl::StatusOr<Reply>& reply) {
-    watcher.is_waiting = false;
-    if (run_->IsOver()) return;
-    watcher.next = run_->Now() + kWatchInterval;
-    if (reply.ok() && end == End::kSource) return run_->SetBacklog(reply->messages);
-    if (absl::IsNotFound(reply.status())) run_->Fail(reply.status());
-  };
-  if (!queue.empty()) {
-    client::QueueSpec spec(queue);
-    spec.passive = true;
-    watcher.channel->DeclareQueue(spec, std::move(answered));
-  } else {
-    client::ExchangeSpec spec(exchange);
-    spec.passive = true;
-    watcher.channel->DeclareExchange(spec, std::move(answered));
-  }
-}
-
 boost::json::object ShovelLogic::Describe() const {
   boost::json::object fields;
-  if (!sink_) return fields;
-  if (const auto remaining = sink_->quota().to_take()) {
-    fields["remaining"] = *remaining;
-    fields["remaining_unacked"] = *sink_->quota().to_settle();
+  if (transfer_ == nullptr) return fields;
+  const auto put = [&fields](const char* name, const std::string& text) {
+    if (!text.empty()) fields[name] = boost::json::string(text.data(), text.size());
+  };
+  const links::SourceConsumer& source = transfer_->source();
+  if (const std::optional<uint64_t> messages = source.options().messages_max) {
+    fields["remaining"] = *messages - source.taken();
+    fields["remaining_unacked"] = *messages - source.settled();
   }
-  if (http_ != nullptr && !http_->last_refusal().empty()) {
-    const std::string& refusal = http_->last_refusal();
-    fields["reason"] = boost::json::string(refusal.data(), refusal.size());
-  }
-  fields["pending"] = sink_->in_flight();
+  if (http_ != nullptr) put("reason", http_->last_refusal());
+  if (keys_.source.exchange) put("src_exchange_queue", source_queue_);
+  put("warning", warning_);
   return fields;
 }
 

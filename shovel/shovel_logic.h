@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -7,10 +8,10 @@
 #include "amqp/client/channel.h"
 #include "amqp/properties.h"
 #include "cluster/parameters/shovel.h"
-#include "links/forwarder.h"
+#include "links/command_channel.h"
 #include "links/link.h"
 #include "links/link_logic.h"
-#include "links/paced_sink.h"
+#include "links/transfer.h"
 #include "shovel/http_forwarder.h"
 
 namespace warren::shovel {
@@ -24,41 +25,48 @@ struct ShovelData final : links::LinkData {
   std::string type = kDynamic;
   std::string user;          // The user who defined the shovel. Empty for static shovels.
   std::string cluster_name;  // The name of this cluster, for the header x-shovelled.
+  std::string cluster_id;
   cluster::ShovelKeys keys;
 };
 
+// Returns the name of the durable queue in which the messages of a source exchange wait for the
+// shovel. Empty if the shovel needs none.
+std::string OwnQueueName(const ShovelData& shovel);
+
 // Moves messages from a queue or exchange to a queue, an exchange or an HTTP server.
 //
-//   check or declare the destination -> check or declare the source -> open channels -> consume
-//
 // Declares missing queues as durable. If the definition marks a queue as predeclared, a missing
-// queue fails the link instead. Every five seconds, the shovel reads the length of the source queue
-// and checks that the destination still exists.
+// queue fails the link instead. A source exchange is bound to the queue OwnQueueName(); to a
+// temporary queue if the shovel needs none, or lacks the permission for it.
 class ShovelLogic final : public links::LinkLogic {
  public:
-  explicit ShovelLogic(std::shared_ptr<const ShovelData> data);
+  enum class Purpose : uint8_t {
+    kRun,
+    kRetire,  // Unbinds the shovel's own queue, moves its messages, and deletes it.
+    kRemove,  // Deletes the shovel's own queue.
+  };
+  explicit ShovelLogic(std::shared_ptr<const ShovelData> data, Purpose purpose = Purpose::kRun);
 
   void Begin(links::LinkRun* run) override;
+  links::Transfer* transfer() override { return transfer_.get(); }
   void OnWake() override;
   boost::json::object Describe() const override;
 
  private:
-  using Channel = std::shared_ptr<amqp::client::Channel>;
   using Reply = amqp::client::Reply;
+  using Answer = absl::StatusOr<Reply>;
 
   // Returns a callback that calls `next` with the reply, or fails the link if the reply is an
   // error.
   template <typename Next>
   auto Then(Next next);
-  void OpenChannel(links::End end, absl::AnyInvocable<void(Channel)> next);
-  void EnsureQueue(links::End end, absl::AnyInvocable<void(Reply)> next);
-  void DeclareQueue(links::End end, absl::AnyInvocable<void(Reply)> next);
-  void EnsureExchange(absl::AnyInvocable<void()> next);
-  void PrepareSource();
-  void OpenChannels(std::optional<uint64_t> messages);
-  void MakeSink(std::optional<uint64_t> messages_max);
-  void Consume(std::optional<uint64_t> messages_max);
-  void Watch(links::End end);
+  void CleanUp();
+  void BindOwnQueue();
+  void BindTemporaryQueue();
+  amqp::client::BindingSpec Binding() const;
+  void StartTransfer(const Reply& queue);
+  links::Transfer::Options TransferOptions(const Reply& queue);
+  std::unique_ptr<links::MessageSink> MakeSink(links::MessageSink::Events events);
   uint32_t OwnRate() const;
 
   bool Prepare(const amqp::client::DeliveryView& message, amqp::client::Message* outgoing);
@@ -66,23 +74,15 @@ class ShovelLogic final : public links::LinkLogic {
   bool ChangesProperties(const amqp::PropertiesView& properties) const;
   amqp::Table ForwardHeader() const;
 
-  // Periodic passive declarations of the queue or exchange at one end.
-  struct Watcher {
-    Channel channel;
-    bool is_waiting = false;  // For the answer.
-    base::MonotonicTime next;
-  };
-
   const std::shared_ptr<const ShovelData> data_;
   const cluster::ShovelKeys& keys_;
+  const Purpose purpose_;
   links::LinkRun* run_ = nullptr;
-  std::string source_queue_;  // For an exchange, the temporary queue that is bound to it.
-  Channel source_;
-  Channel destination_;
-  Watcher source_watcher_;
-  Watcher destination_watcher_;
-  std::optional<links::PacedSink> sink_;
-  const HttpForwarder* http_ = nullptr;  // Behind the sink, if the destination is an HTTP server.
+  std::optional<links::CommandChannel> commands_;  // At the source.
+  std::string source_queue_;  // For an exchange, the queue that is bound to it.
+  std::string warning_;
+  std::unique_ptr<links::Transfer> transfer_;
+  const HttpForwarder* http_ = nullptr;  // The sink, if the destination is an HTTP server.
   std::optional<base::MonotonicTime> finish_at_;
 
   amqp::Properties publish_properties_;

@@ -74,7 +74,7 @@ INSTANTIATE_TEST_SUITE_P(AllModes, ShovelModeTest,
                                            Mode{"quorum", "on-publish"}, Mode{"quorum", "no-ack"}));
 
 TEST_F(ShovelLogicTest, PredeclaredQueuesMustExist) {
-  for (const char* const end : {"dest", "src"}) {  // The shovel declares the other queue.
+  for (const char* const end : {"src", "dest"}) {  // The shovel declares the other queue.
     const auto run = Start(absl::StrCat(R"("src-queue": "in", "dest-queue": "out", ")", end,
                                         R"(-predeclared": true)"));
     ASSERT_TRUE(run->failure.has_value());
@@ -349,21 +349,114 @@ TEST_F(ShovelLogicTest, EachMessageArrivesOnceWhateverFails) {
   EXPECT_EQ(arrived, sent);
 }
 
-// A quorum queue drops messages whose delivery has failed too often.
-TEST_F(ShovelLogicTest, FailuresOfTheDestinationDoNotCountAsFailedDeliveries) {
-  OnChannel(&source_, [](client::Channel& channel) {
-    client::QueueSpec queue("in");
-    queue.arguments = {{"x-queue-type", "quorum"}, {"x-delivery-limit", 2}};
-    channel.DeclareQueue(queue, nullptr);
-  });
-  Publish("", "in", 3);
-  for (int i = 0; i < 5; ++i) {
-    const auto run = Start(R"("src-queue": "in", "dest-exchange": "amq.direct", "ack-mode":
-                               "on-confirm", "dest-publish-properties": {"user_id": "ann"})");
-    EXPECT_TRUE(run->failure.has_value());
-    run->Run();
+constexpr char kFromExchange[] = R"("src-exchange": "x", "dest-queue": "out")";
+
+class ExchangeShovelTest : public ShovelLogicTest {
+ protected:
+  ExchangeShovelTest() { DeclareExchange(); }
+  void DeclareExchange() {
+    OnChannel(&source_, [](client::Channel& channel) {
+      channel.DeleteExchange("x", {}, nullptr);
+      channel.DeclareExchange(client::ExchangeSpec("x", "fanout"), nullptr);
+    });
   }
-  EXPECT_EQ(source_.Ready("in"), 3);
+  static std::string QueueOf(TestRun& run) {
+    return run.status().details.at("src_exchange_queue").as_string().c_str();
+  }
+};
+
+TEST_F(ExchangeShovelTest, MessagesWaitWhileTheShovelIsDown) {
+  const std::string queue = QueueOf(*Start(kFromExchange));
+  EXPECT_EQ(source_.directory.Find("/", queue)->type, cluster::QueueType::kQuorum);
+  EXPECT_EQ(source_.directory.Find("/", queue)->config.delivery_limit, std::nullopt);
+  Publish("x", "", 5);
+  Start(kFromExchange);
+  EXPECT_EQ(destination_.Ready("out"), 5);
+  EXPECT_TRUE(Start(kFromExchange, ShovelLogic::Purpose::kRemove)->is_finished);
+  EXPECT_EQ(source_.directory.Find("/", queue), nullptr);
+}
+
+TEST_F(ExchangeShovelTest, TheQueueOfAChangedShovelIsEmptiedAndDeleted) {
+  const std::string queue = QueueOf(*Start(kFromExchange));
+  Publish("x", "", 5);
+  const auto retirement = Start(kFromExchange, ShovelLogic::Purpose::kRetire);
+  Publish("x", "", 2);
+  for (int i = 0; i < 3; ++i) retirement->Pass(absl::Seconds(1));
+  EXPECT_TRUE(retirement->is_finished);
+  EXPECT_EQ(destination_.Ready("out"), 5);
+  EXPECT_EQ(source_.directory.Find("/", queue), nullptr);
+}
+
+TEST_F(ExchangeShovelTest, UsesATemporaryQueueWithoutThePermissionAndSaysSo) {
+  const std::string queue = QueueOf(*Start(kFromExchange));
+  Start(kFromExchange, ShovelLogic::Purpose::kRemove);
+  source_.authorizer.Forbid(broker::Right::kConfigure, queue);
+  const auto run = Start(kFromExchange);
+  Publish("x", "", 2);
+  run->Run();
+  EXPECT_EQ(destination_.Ready("out"), 2);
+  EXPECT_THAT(run->status().details.at("warning").as_string().c_str(),
+              HasSubstr("temporary queue"));
+}
+
+TEST_F(ExchangeShovelTest, WarrenReportsTheDeletionOfTheExchangeAtOnce) {
+  const auto run = Start(kFromExchange);
+  DeclareExchange();
+  run->Run();
+  EXPECT_TRUE(run->IsOver());
+}
+
+TEST_F(ExchangeShovelTest, BindsAgainWithinSecondsAtOtherBrokers) {
+  links::testing::ImitateRabbitMq(&source_);
+  const auto run = Start(kFromExchange);
+  DeclareExchange();
+  for (int i = 0; i < 4; ++i) run->Pass(absl::Seconds(1));
+  Publish("x", "", 2);
+  run->Run();
+  EXPECT_EQ(destination_.Ready("out"), 2);
+}
+
+// The node of the first run has failed, and the source has not noticed it yet.
+TEST_F(ShovelLogicTest, TheQueueLengthIncludesTheMessagesOfAnEarlierRun) {
+  constexpr char kKeys[] = R"("src-queue": "in", "dest-queue": "out", "src-prefetch-count": 8,
+                              "src-delete-after": "queue-length")";
+  links::testing::ImitateRabbitMq(&source_);
+  Declare(&source_, "in");
+  Publish("", "in", 10);
+  auto frozen = std::make_unique<MemoryClient>(&source_);
+  const auto channel = *frozen->session().OpenChannel(nullptr);
+  channel->SetPrefetch(8, client::PrefetchScope::kConsumer, nullptr);
+  channel->Consume(client::ConsumeSpec("in"), nullptr, nullptr);
+  while (frozen->Pump()) {
+  }
+  const auto run = Start(kKeys);
+  for (int i = 0; i < 20; ++i) run->Pass(absl::Seconds(1));
+  EXPECT_FALSE(run->is_finished);
+  frozen = nullptr;
+  for (int i = 0; i < 3; ++i) run->Pass(absl::Seconds(1));
+  EXPECT_TRUE(run->is_finished);
+  EXPECT_EQ(destination_.Ready("out"), 10);
+}
+
+TEST_F(ShovelLogicTest, TheHeaderCcReachesNoOtherQueue) {
+  Declare(&source_, "in");
+  Declare(&destination_, "other");
+  amqp::Properties properties;
+  properties.headers = amqp::Table{{"CC", amqp::Array{"other"}}};
+  Publish("", "in", 1, properties);
+  Start(R"("src-queue": "in", "dest-queue": "out")");
+  EXPECT_EQ(destination_.Ready("other"), 0);
+  EXPECT_EQ(amqp::Properties::DecodeValid(Get("out").properties), properties);
+}
+
+TEST_F(ShovelLogicTest, AForwardHeaderThatIsNoArrayIsKept) {
+  Declare(&source_, "in");
+  amqp::Properties properties;
+  properties.headers = amqp::Table{{"x-shovelled", "earlier"}};
+  Publish("", "in", 1, properties);
+  Start(R"("src-queue": "in", "dest-queue": "out", "dest-add-forward-headers": true)");
+  const amqp::Table headers = *amqp::Properties::DecodeValid(Get("out").properties).headers;
+  EXPECT_EQ(headers.Find("x-shovelled")->AsArray()->at(1), amqp::Value("earlier"));
 }
 
 TEST_F(ShovelLogicTest, TheRateIsLimited) {
@@ -384,7 +477,7 @@ TEST_F(ShovelLogicTest, ReportsTheLengthOfTheSourceQueue) {
   Publish("", "in", 30);
   const auto run = Start(R"("src-queue": "in", "dest-queue": "out", "src-prefetch-count": 1)");
   run->Pass(absl::Seconds(6));
-  EXPECT_EQ(run->backlog, 0);
+  EXPECT_EQ(run->backlog(), 0);
 }
 
 }  // namespace

@@ -17,6 +17,12 @@ std::string RevisionOf(const cluster::Parameter& parameter) {
   return absl::StrCat(parameter.user, "\n", parameter.value_json);
 }
 
+decltype(links::LinkSpec::make_logic) MakerOf(ShovelLogic::Purpose purpose) {
+  return [purpose](const std::shared_ptr<const links::LinkData>& data) {
+    return std::make_unique<ShovelLogic>(std::static_pointer_cast<const ShovelData>(data), purpose);
+  };
+}
+
 // Adds a link for each worker.
 void AddLinks(const ShovelData& shovel, const std::string& revision,
               std::vector<links::LinkSpec>* specs) {
@@ -32,9 +38,12 @@ void AddLinks(const ShovelData& shovel, const std::string& revision,
   spec.workers = shovel.keys.workers;
   spec.revision = revision;
   spec.data = std::make_shared<ShovelData>(shovel);
-  spec.make_logic = [](const std::shared_ptr<const links::LinkData>& given) {
-    return std::make_unique<ShovelLogic>(std::static_pointer_cast<const ShovelData>(given));
-  };
+  spec.make_logic = MakerOf(ShovelLogic::Purpose::kRun);
+  spec.source_objects = OwnQueueName(shovel);
+  if (!spec.source_objects.empty()) {
+    spec.removal = links::CleanupOf(spec, MakerOf(ShovelLogic::Purpose::kRemove));
+    spec.retirement = links::CleanupOf(spec, MakerOf(ShovelLogic::Purpose::kRetire));
+  }
   for (uint32_t worker = 0; worker < shovel.keys.workers; ++worker) {
     spec.id.worker = worker;
     specs->push_back(spec);
@@ -49,6 +58,7 @@ std::vector<links::LinkSpec> DynamicShovels(const broker::Topology& topology,
   std::vector<links::LinkSpec> specs;
   ShovelData shovel;
   shovel.cluster_name = cluster_name;
+  shovel.cluster_id = broker::ClusterId(topology);
   topology.ForEachVhost([&](const broker::VhostView& vhost) {
     vhost.ForEachParameter(kComponent, [&](const cluster::Parameter& parameter) {
       absl::StatusOr<cluster::ShovelKeys> keys = cluster::ParseShovel(parameter);
@@ -78,6 +88,7 @@ std::vector<links::LinkSpec> Shovels::List(
     const std::shared_ptr<const broker::Topology>& topology) {
   ShovelData shovel;
   shovel.cluster_name = broker::ClusterName(*topology, cluster_name_);
+  shovel.cluster_id = broker::ClusterId(*topology);
   shovel.type = kStatic;
   std::vector<links::LinkSpec> specs = DynamicShovels(*topology, shovel.cluster_name, log_);
   for (const StaticShovel& configured : static_shovels_) {

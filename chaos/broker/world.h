@@ -40,7 +40,12 @@ class World final : public node_sim::NodeOwner {
 
   const BrokerSetup& setup() const { return setup_; }
   node_sim::Timeline& timeline() { return timeline_; }
-  MessageLedger& ledger() { return ledger_; }
+  MessageLedger& ledger() { return *ledger_; }
+  // For messages that links move to `other`, whose users then consume from these queues.
+  void ShareLedger(World* other, const std::vector<std::string>& queues) {
+    ledger_ = other->ledger_;
+    for (const std::string& queue : queues) consumers_[queue] = nullptr;
+  }
   const node_sim::Faults& faults() const { return faults_; }
   node_sim::Network& network() { return network_; }
 
@@ -114,7 +119,7 @@ class World final : public node_sim::NodeOwner {
   node_sim::Timeline timeline_;
   base::Rng rng_;
   node_sim::Network network_;
-  MessageLedger ledger_;
+  std::shared_ptr<MessageLedger> ledger_ = std::make_shared<MessageLedger>();
   std::vector<NodeId> admitted_;  // The members of the cluster.
   std::map<NodeId, std::shared_ptr<BrokerProcess>> processes_;
   std::vector<std::unique_ptr<Node>> nodes_;  // Destroyed before the objects that they call.

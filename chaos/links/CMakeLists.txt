@@ -1,8 +1,8 @@
 warren_library(
   NAME link_sim
-  SOURCES definitions.cc link_connection.cc link_host.cc simulated_run.cc simulation.cc traffic.cc
+  SOURCES definitions.cc link_connection.cc link_host.cc simulation.cc traffic.cc
   DEPS
-    warren::amqp_client warren::broker_sim warren::federation warren::links warren::shovel absl::status
+    warren::amqp_client warren::broker_sim warren::federation warren::links_core warren::shovel absl::status
     absl::strings absl::time fmt::fmt)
 
 warren_program(

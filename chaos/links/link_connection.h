@@ -1,57 +1,53 @@
 // LinkConnection: the real AMQP client of a link, on a simulated connection.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 
-#include "amqp/client/session.h"
 #include "chaos/broker/broker_process.h"
 #include "chaos/links/setup.h"
+#include "links/testing/session_connection.h"
 
 namespace warren::link_sim {
 
 // Processes input and output in events of the link's node, so a paused process does neither.
-class LinkConnection final : public broker_sim::ClientEnd, public amqp::client::SessionHost {
+class LinkConnection final : public links::testing::SessionConnection {
  public:
-  struct Events {
-    std::function<void()> opened;
-    std::function<void(const absl::Status&)> closed;
-  };
-  // Connects a link on `node` to `broker`.
+  // Connects a link on `node` to `broker`. `hides_positions`: the planted bug.
   LinkConnection(Node* node, const std::shared_ptr<broker_sim::BrokerProcess>& broker,
-                 const amqp::client::ConnectionOptions& options, Events events);
+                 const amqp::client::ConnectionOptions& options, bool hides_positions);
   ~LinkConnection() override { Cut(); }
   LinkConnection(const LinkConnection&) = delete;
   LinkConnection& operator=(const LinkConnection&) = delete;
 
-  amqp::client::Session& session() { return session_; }
-  const amqp::client::Session& session() const { return session_; }
   // Breaks the connection. The broker still receives the bytes that were sent; its answers are
   // lost.
   void Cut();
+  const amqp::Table& server_properties() const override;
 
  private:
-  void OnBytes(std::string_view bytes) override;
-  void OnClosed() override;
+  class Socket final : public broker_sim::ClientEnd {
+   public:
+    explicit Socket(LinkConnection* connection) : connection_(*connection) {}
+    void OnBytes(std::string_view bytes) override;
+    void OnClosed() override;
 
-  void OnOutput() override { PumpSoon(); }
-  void OnOpen() override { events_.opened(); }
-  void OnClosed(const absl::Status& why) override { events_.closed(why); }
-  void OnBlocked(std::string_view /*reason*/) override {}
-  void OnUnblocked() override {}
+   private:
+    LinkConnection& connection_;
+  };
 
-  void PumpSoon();
+  void OnOutput() override;
   void Pump();
 
   Node& node_;
   const uint64_t life_ = node_.life();  // A restarted node does not continue the connection.
   const std::weak_ptr<broker_sim::BrokerProcess> broker_;
-  const Events events_;
+  Socket end_{this};
   const broker_sim::ClientHandle handle_;  // Points to null after Cut().
   const broker_sim::SocketId socket_;
-  amqp::client::Session session_;
+  const bool hides_positions_;
+  mutable amqp::Table without_positions_;
   std::string received_;
   bool is_closed_by_broker_ = false;
 };

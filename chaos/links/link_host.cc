@@ -1,9 +1,10 @@
 #include "chaos/links/link_host.h"
 
 #include <algorithm>
-#include <iterator>
 #include <string>
+#include <utility>
 
+#include "broker/cluster_name.h"
 #include "federation/broker_platform.h"
 #include "fmt/format.h"
 #include "shovel/shovels.h"
@@ -11,9 +12,10 @@
 namespace warren::link_sim {
 namespace {
 
+constexpr uint64_t kTimerLabel = 661;
 constexpr uint64_t kTickLabel = 662;
 constexpr uint64_t kFirstStream = 1 << 24;  // Above the numbers of users.
-constexpr char kCluster[] = "simulated";
+constexpr char kCluster[] = "destination";
 const Duration kTick(absl::ToInt64Microseconds(links::LinkLease::kRenewInterval));
 
 federation::FederationProvider::Platform FederationOf(broker_sim::BrokerProcess* process) {
@@ -29,10 +31,39 @@ federation::FederationProvider::Platform FederationOf(broker_sim::BrokerProcess*
               }};
 }
 
+class NodeTimer final : public links::Timer {
+ public:
+  explicit NodeTimer(Node* node) : node_(*node), life_(node->life()) {}
+
+  void Set(absl::Duration delay, base::Callback<void()> task) override {
+    task_ = std::make_shared<base::Callback<void()>>(std::move(task));
+    if (node_.life() != life_) return;
+    // A little later, because the node's clock may be slow.
+    const int64_t us = std::max<int64_t>(absl::ToInt64Microseconds(delay), 0);
+    node_.In(Duration(us + us / 500 + 10), kTimerLabel, [weak = std::weak_ptr(task_)] {
+      if (const auto current = weak.lock()) std::exchange(*current, nullptr)();
+    });
+  }
+  void Cancel() override { task_ = nullptr; }
+
+ private:
+  Node& node_;
+  const uint64_t life_;
+  std::shared_ptr<base::Callback<void()>> task_;
+};
+
+links::LinkBug BugOfLinks(PlantedBug bug) {
+  if (bug == PlantedBug::kReturnsAreCounted) return links::LinkBug::kReturnsAreCounted;
+  if (bug == PlantedBug::kRetryToAllQueues) return links::LinkBug::kRetryToAllQueues;
+  return bug == PlantedBug::kTemporaryQueue ? links::LinkBug::kTemporaryQueue
+                                            : links::LinkBug::kNone;
+}
+
 }  // namespace
 
-LinkHost::LinkHost(const LinkSetup* setup, broker_sim::World* world, Node* node)
+LinkHost::LinkHost(const LinkSetup* setup, Clusters clusters, broker_sim::World* world, Node* node)
     : setup_(*setup),
+      clusters_(clusters),
       world_(*world),
       node_(*node),
       life_(node->life()),
@@ -41,33 +72,89 @@ LinkHost::LinkHost(const LinkSetup* setup, broker_sim::World* world, Node* node)
                                      kFirstStream | node->id().value() << 16 | life_)),
       federation_(FederationOf(&process_)),
       lease_(&process_.core()),
-      assignment_(node->id(), absl::ZeroDuration()) {
+      links_(Platform(), node->id()) {
   node_.In(Duration(0), kTickLabel, [this] { Tick(); });
+}
+
+// Links keep themselves alive until their connections have closed.
+LinkHost::~LinkHost() {
+  links_.StopAll(nullptr);
+  for (const auto& connection : connections_) connection->Cut();
+  RunPosted();
+}
+
+links::LinkPlatform LinkHost::Platform() {
+  links::LinkPlatform platform;
+  platform.clock = &node_.clock();
+  platform.log = node_.logger();
+  platform.seed = rng_.Next();
+  platform.limits = setup_.memory;
+  platform.planted_bug = BugOfLinks(setup_.planted_bug);
+  platform.post = [this](base::Callback<void()> task) { Post(std::move(task)); };
+  platform.make_timer = [this] { return std::make_unique<NodeTimer>(&node_); };
+  platform.resolve = [this](const links::Endpoint& endpoint,
+                            size_t uri) -> absl::StatusOr<links::Target> {
+    if (!IsAlive()) return absl::UnavailableError("the process has ended");
+    return links::ResolveTarget(endpoint, uri, *process_.core().publisher().Get());
+  };
+  platform.connect = [this](const links::Target& to, auto opened) {
+    Connect(to, std::move(opened));
+  };
+  platform.finished = [this](const links::LinkSpec& link) {
+    world_.timeline().Violated("LinksDoNotFinish",
+                               fmt::format("link {} has ended without a limit", link.id.name));
+  };
+  return platform;
+}
+
+void LinkHost::Post(base::Callback<void()> task) {
+  posted_.push_back(std::move(task));
+  if (IsAlive()) node_.In(Duration(0), kTimerLabel, [this] { RunPosted(); });
+}
+
+void LinkHost::RunPosted() {
+  while (!posted_.empty()) {
+    base::Callback<void()> task = std::move(posted_.front());
+    posted_.pop_front();
+    task();
+  }
+}
+
+// A URI with a host leads to a random node of that cluster that serves clients.
+void LinkHost::Connect(const links::Target& target, amqp::client::Connection::OnOpened opened) {
+  amqp::client::ConnectionOptions options = target.options;
+  options.heartbeat_seconds = 0;
+  if (target.is_local) options.username = "guest";
+  broker_sim::World& far = options.host == "source" ? *clusters_.source : *clusters_.destination;
+  const auto broker = target.is_local ? world_.ProcessOn(node_.id()) : far.AnyReady(rng_);
+  if (broker == nullptr) {
+    return Post([opened = std::move(opened)]() mutable {
+      opened(absl::UnavailableError("no node serves clients"));
+    });
+  }
+  connections_.push_back(std::make_shared<LinkConnection>(
+      &node_, broker, options, setup_.planted_bug == PlantedBug::kNoPositions));
+  LinkConnection::AwaitOpen(connections_.back(), std::move(opened));
 }
 
 void LinkHost::Tick() {
   node_.In(kTick, kTickLabel, [this] { Tick(); });
   ticked_at_ = world_.timeline().now();
-  while (!retired_.empty() && retired_.front().first <= ticked_at_) retired_.pop_front();
+  std::erase_if(connections_, [](const auto& each) { return each->is_reported_closed(); });
   ReadDefinitions();
-  std::vector<links::LinkId> ids;
-  for (const auto& [id, spec] : defined_) ids.push_back(id);
-  const base::MonotonicTime now = node_.clock().Now();
-  const bool may_run = process_.IsReady() && node_.liveness().HoldsLease(now);
-  if (setup_.planted_bug != PlantedBug::kNoHandover) assignment_.SetHandover(lease_.Handover());
-  assignment_.Update(ids, may_run ? Nodes() : std::vector<NodeId>(), now);
-  Apply();
-  if (may_run) lease_.Renew();
+  const bool waits = setup_.planted_bug != PlantedBug::kNoHandover;
+  links_.Update({.may_run = process_.IsReady() && node_.liveness().HoldsLease(node_.clock().Now()),
+                 .nodes = Nodes(),
+                 .handover = waits ? lease_.Handover() : absl::ZeroDuration()});
+  if (links_.NeedsLease()) lease_.Renew();
 }
 
 void LinkHost::ReadDefinitions() {
   const std::shared_ptr<const broker::Topology> topology = process_.core().publisher().Get();
   if (std::exchange(seen_version_, topology->version()) == topology->version()) return;
-  defined_.clear();
-  for (const auto& specs :
-       {shovel::DynamicShovels(*topology, kCluster, node_.logger()), federation_.List(topology)}) {
-    for (const links::LinkSpec& spec : specs) defined_.emplace(spec.id, spec);
-  }
+  std::vector<links::LinkSpec> specs = shovel::DynamicShovels(*topology, kCluster, node_.logger());
+  for (links::LinkSpec& spec : federation_.List(topology)) specs.push_back(std::move(spec));
+  links_.Define(std::move(specs), broker::ClusterId(*topology));
 }
 
 std::vector<NodeId> LinkHost::Nodes() const {
@@ -79,65 +166,15 @@ std::vector<NodeId> LinkHost::Nodes() const {
   return trusted;
 }
 
-void LinkHost::Apply() {
-  for (auto slot = slots_.begin(); slot != slots_.end();) {
-    const auto defined = defined_.find(slot->first);
-    const bool is_deleted = defined == defined_.end();
-    if (assignment_.MayRun(slot->first) && defined->second.revision == slot->second.spec.revision) {
-      ++slot;
-      continue;
-    }
-    slot->second.run->Stop(is_deleted ? links::StopReason::kDeleted : links::StopReason::kRestart);
-    Retire(std::move(slot->second.run));
-    slot = slots_.erase(slot);
-  }
-  for (const auto& [id, spec] : defined_) {
-    if (assignment_.MayRun(id)) Keep(spec);
-  }
-}
-
-// Starts the link, or starts it again after a failure.
-void LinkHost::Keep(const links::LinkSpec& spec) {
-  Slot& slot = slots_[spec.id];
-  const bool has_new_data = slot.spec.data != spec.data;
-  slot.spec = spec;
-  if (slot.run != nullptr && !slot.run->IsOver()) {
-    if (has_new_data) slot.run->SetData(spec.data);
-    return;
-  }
-  if (slot.run != nullptr) Retire(std::move(slot.run));
-  world_.timeline().Trace(
-      [&] { return fmt::format("n{}: link {} starts", node_.id().value(), spec.id.name); });
-  slot.run = std::make_unique<SimulatedRun>(
-      SimulatedRun::Platform{.world = &world_,
-                             .node = &node_,
-                             .rng = &rng_,
-                             .hides_positions = setup_.planted_bug == PlantedBug::kNoPositions},
-      spec);
-}
-
-void LinkHost::Retire(std::unique_ptr<SimulatedRun> run) {
-  retired_.emplace_back(ticked_at_ + Seconds(1), std::move(run));
-}
-
 std::vector<links::LinkId> LinkHost::Active() const {
-  std::vector<links::LinkId> active;
-  if (node_.IsPaused() || world_.timeline().now() > ticked_at_ + kTick) return active;
-  for (const auto& [id, slot] : slots_) active.push_back(id);
-  return active;
-}
-
-size_t LinkHost::CountRunning() const {
-  return static_cast<size_t>(std::count_if(slots_.begin(), slots_.end(), [](const auto& each) {
-    return each.second.run->is_running();
-  }));
+  if (node_.IsPaused() || world_.timeline().now() > ticked_at_ + kTick) return {};
+  return links_.Started();
 }
 
 void LinkHost::CutAnyConnection() {
   node_.In(Duration(0), kTickLabel, [this] {
-    if (slots_.empty()) return;
-    const auto slot = std::next(slots_.begin(), static_cast<ptrdiff_t>(rng_.Below(slots_.size())));
-    slot->second.run->Cut(rng_.OneIn(2) ? links::End::kSource : links::End::kDestination);
+    if (connections_.empty()) return;
+    std::shared_ptr(connections_[rng_.Below(connections_.size())])->Cut();
   });
 }
 

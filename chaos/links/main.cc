@@ -6,14 +6,16 @@ int main(int argc, char** argv) {
   sim::SeedProgram program;
   program.name = "warren-link-sim";
   program.command = "sim links";
-  program.about = "Simulates clusters with shovels and federation. Each seed runs in one thread.";
+  program.about =
+      "Simulates two clusters with shovels and federation. Each seed runs in one thread.";
   program.figures = "links.sim";
   program.bugs = link_sim::kPlantedBugNames;
   program.faults = node_sim::kFaultNames;
   static constexpr auto kSetupOf = [](const sim::SeedChoice& choice) {
     link_sim::LinkSetup setup = link_sim::DrawSetup(choice.seed);
     setup.planted_bug = static_cast<link_sim::PlantedBug>(choice.bug);
-    sim::DisableFaults(choice, node_sim::kFaultNames, setup.cluster.every);
+    sim::DisableFaults(choice, node_sim::kFaultNames, setup.source.every);
+    sim::DisableFaults(choice, node_sim::kFaultNames, setup.destination.every);
     return setup;
   };
   program.run = [](const sim::SeedChoice& choice, const sim::SeedTrace& trace) {

@@ -1,9 +1,11 @@
-// One run of the link simulator. It checks the rules of the broker simulator, and these:
+// One run of the link simulator. It checks the rules of the broker simulator for both clusters, and
+// these:
 //
 //   ALinkRunsOnOneNode              at all times, among the processes that are not paused
 //   LinksStoreMessagesOnce          no destination receives a second copy of a message
 //   ConfirmedMessagesAreDelivered   at the destination, if the source has confirmed them
 //   AllLinksRun                     before the first fault, and again after the last one
+//   BindingsAreRestored             after a source exchange was deleted and declared again
 #pragma once
 
 #include <cstdint>

@@ -7,15 +7,13 @@
 namespace warren::link_sim {
 
 void Sender::PublishAny() {
-  const uint64_t link = rng_.Below(kLinks);
-  if (link == kLinks - 1) return Publish(kFederatedExchange, "", {kCopiedQueue});
-  const char* const queue = link < kShovels.size() ? kShovels[link] : kFederatedQueue;
-  Publish("", queue, {queue});
-}
-
-Receiver::Receiver(broker_sim::World* world, uint64_t number, const std::string& queue)
-    : Consumer(world, number, queue) {
-  client_.SetVhost(kFar);
+  const uint64_t link = rng_.Below(kShovels.size() + 2);
+  if (link > kShovels.size()) {
+    return Publish(kExchange, "", {kCopiedQueue, kExchangeShovel});
+  }
+  if (link == kShovels.size()) return Publish("", kFederatedQueue, {kFederatedQueue});
+  if (!rng_.OneIn(100)) return Publish("", kShovels[link], {kShovels[link]});
+  client_.Publish("", kShovels[link], std::string(kDestinationBytesMax + 1, 'x'));
 }
 
 void Receiver::OnMessage(const broker_sim::ReceivedMessage& message) {

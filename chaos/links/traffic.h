@@ -18,11 +18,11 @@ class Sender final : public broker_sim::Publisher {
   void PublishAny() override;
 };
 
-// Consumes from a queue in the vhost kFar. A queue delivers each of its messages only once without
+// Consumes from a queue of the destination. A queue delivers each of its messages only once without
 // the flag "redelivered", so a second such delivery shows that a link has stored the message twice.
 class Receiver final : public broker_sim::Consumer {
  public:
-  Receiver(broker_sim::World* world, uint64_t number, const std::string& queue);
+  using Consumer::Consumer;
   void OnMessage(const broker_sim::ReceivedMessage& message) override;
 
  private:

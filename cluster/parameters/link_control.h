@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 #include "cluster/parameters/parameter_reader.h"
 
@@ -18,6 +20,13 @@ enum class LinkAckMode : uint8_t {
 inline constexpr char kPausedKey[] = "paused";
 inline constexpr char kRateLimitKey[] = "rate-limit";
 
+// The delivery limit that a link assumes for a source that counts its returns: RabbitMQ's default.
+inline constexpr uint32_t kAssumedDeliveryLimit = 20;
+
+// Returns the assumed delivery limit; 0: the source has none.
+uint32_t ReadDeliveryLimit(std::string_view key, ParameterReader* reader);
+// Returns the queue of the source broker for messages that the destination refuses; empty: none.
+std::string ReadRefusedQueue(LinkAckMode ack_mode, ParameterReader* reader);
 // Returns the limit in messages per second; 0: there is none.
 uint32_t ReadRateLimit(LinkAckMode ack_mode, ParameterReader* reader);
 

@@ -150,6 +150,11 @@ ShovelKeys ReadShovel(ParameterReader* reader) {
   keys.source = ReadSource(reader);
   keys.consumer_arguments = reader->Table("src-consumer-args");
   keys.consumer_tag = reader->Name("src-consumer-name").value_or("");
+  keys.delivery_limit = ReadDeliveryLimit("src-delivery-limit", reader);
+  keys.refused_queue = ReadRefusedQueue(keys.ack_mode, reader);
+  if (!keys.refused_queue.empty() && keys.refused_queue == keys.source.queue) {
+    reader->Fail("'refused-queue' must differ from 'src-queue'");
+  }
   const auto old_prefetch = reader->NumberUpTo("prefetch-count", kPrefetchMax);
   keys.prefetch = static_cast<uint16_t>(
       Either(reader->NumberUpTo("src-prefetch-count", kPrefetchMax), old_prefetch)

@@ -63,6 +63,8 @@ struct ShovelKeys {
   uint16_t prefetch = 1000;
   std::string consumer_tag;                // Empty: chosen by the server.
   boost::json::object consumer_arguments;  // For example x-priority.
+  uint32_t delivery_limit = kAssumedDeliveryLimit;
+  std::string refused_queue;
   DeleteAfter delete_after;
   std::optional<uint32_t> delete_after_seconds;
 

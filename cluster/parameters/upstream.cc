@@ -81,10 +81,13 @@ UpstreamKeys ReadUpstream(ParameterReader* reader) {
   UpstreamKeys keys = ReadSharedKeys(reader);
   keys.uris = std::move(uris);
   keys.is_paused = reader->Flag(kPausedKey).value_or(false);
-  keys.rate_limit = ReadRateLimit(keys.ack_mode.value_or(LinkAckMode::kOnConfirm), reader);
   if (const auto drains = ReadChoice(reader, "all-queues", "on-demand", "drain")) {
     keys.all_queues = *drains ? AllQueues::kDrain : AllQueues::kOnDemand;
   }
+  const LinkAckMode ack_mode = keys.ack_mode.value_or(LinkAckMode::kOnConfirm);
+  keys.rate_limit = ReadRateLimit(ack_mode, reader);
+  keys.delivery_limit = ReadDeliveryLimit("delivery-limit", reader);
+  keys.refused_queue = ReadRefusedQueue(ack_mode, reader);
   return keys;
 }
 

@@ -35,6 +35,8 @@ struct UpstreamKeys {
   bool is_paused = false;          // By an operator, until it is resumed.
   uint32_t rate_limit = 0;         // In messages per second, for each link; 0: no limit.
   AllQueues all_queues = AllQueues::kNo;
+  uint32_t delivery_limit = kAssumedDeliveryLimit;
+  std::string refused_queue;
 
   std::optional<std::string> exchange;
   std::optional<std::string> queue;

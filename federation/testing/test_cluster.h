@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "broker/messages/message_position.h"
 #include "broker/testing/in_memory_broker.h"
 #include "broker/testing/test_client.h"
 #include "federation/exchange_link.h"
@@ -45,10 +44,9 @@ class TestCluster {
  public:
   explicit TestCluster(const std::string& name) : server(name), name_(name) {
     server.config.server_properties.Set("cluster_name", name);
-    server.config.server_properties.Set(
-        "capabilities", amqp::Table{{"consumer_priorities", true},
-                                    {"basic.nack", true},
-                                    {std::string(broker::kPositionsCapability), true}});
+    amqp::Table capabilities = *server.config.server_properties.Find("capabilities")->AsTable();
+    capabilities.Set("consumer_priorities", true);
+    server.config.server_properties.Set("capabilities", std::move(capabilities));
     client = std::make_unique<broker::testing::TestClient>(&server);
     client->Open();
     client->OpenChannel(1);
@@ -104,6 +102,13 @@ class TestCluster {
     auto data = std::make_shared<ExchangeLinkData>();
     Fill(data.get(), Kind::kExchange, exchange, {});
     return Start(from, nullptr, std::make_unique<UpstreamRemoval>(std::move(data)));
+  }
+
+  Link& RetireExchangeLink(TestCluster* from, const std::string& exchange) {
+    auto data = std::make_shared<ExchangeLinkData>();
+    Fill(data.get(), Kind::kExchange, exchange, {});
+    return Start(from, nullptr,
+                 std::make_unique<ExchangeLink>(data, nullptr, ExchangeLink::Purpose::kRetire));
   }
 
   // Passes changed bindings to the links, and moves messages until nothing is left to do.

@@ -47,7 +47,9 @@ api::Shovel ToRow(const links::LinkStatus& status, const std::string& node) {
   row.set_destination_queue(destination.queue.value_or(""));
   row.set_destination_exchange(destination.exchange.value_or(""));
   row.set_destination_exchange_key(destination.exchange_key.value_or(""));
-  const boost::json::value* const refusal = status.details.if_contains("reason");
+  const boost::json::value* refusal = status.details.if_contains("reason");
+  if (refusal == nullptr && status.last_error.empty())
+    refusal = status.details.if_contains("warning");
   row.set_termination_reason(refusal != nullptr && refusal->is_string()
                                  ? std::string(refusal->get_string().c_str())
                                  : status.last_error);
@@ -60,7 +62,7 @@ api::Shovel ToRow(const links::LinkStatus& status, const std::string& node) {
   };
   if (const auto remaining = number("remaining")) row.set_remaining(*remaining);
   if (const auto unacked = number("remaining_unacked")) row.set_remaining_unacked(*unacked);
-  row.set_pending(number("pending").value_or(0));
+  row.set_pending(status.held_messages);
   row.set_forwarded(status.counters.forwarded);
   if (status.backlog) row.set_source_messages(*status.backlog);
   if (status.last_message) row.set_last_message(shovel::TimeText(*status.last_message));

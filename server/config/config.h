@@ -131,6 +131,9 @@ struct DefinitionSettings {
 struct ShovelSettings {
   // Static shovels: by name, then by key, for example "src_uri". URIs may contain passwords.
   std::map<std::string, std::map<std::string, base::Secret>> by_name;
+  // Of all links, also those of federation; see links::MemoryLimits.
+  uint64_t link_bytes_max = uint64_t{16} << 20;
+  uint64_t node_bytes_max = uint64_t{128} << 20;
 };
 
 enum class QueueKind : uint8_t { kClassic, kQuorum };

@@ -4,7 +4,7 @@
 namespace warren::server {
 namespace {
 
-constexpr char kShovels[] = "Shovels";
+constexpr char kShovels[] = "Shovels and federation";
 
 bool Set(const std::string& shovel, const std::string& key, std::string_view value,
          Config* config) {
@@ -26,6 +26,13 @@ Key UriKey(const std::string& key, std::string help) {
 }  // namespace
 
 void AddShovelKeys(Keys* keys) {
+  keys->push_back(SizeKey({"warren.links.memory_per_link", kShovels,
+                           "A link stops reading from its source while it holds more messages."},
+                          Place{&Config::shovels, &ShovelSettings::link_bytes_max}, {.min = 1024}));
+  keys->push_back(SizeKey({"warren.links.memory_per_node", kShovels,
+                           "While all links of the node hold more, each reads only when it holds "
+                           "no message."},
+                          Place{&Config::shovels, &ShovelSettings::node_bytes_max}, {.min = 1024}));
   keys->push_back(UriKey("src_uri", "The broker with the source; amqp:// is this cluster."));
   keys->push_back(UriKey("dest_uri", "The broker with the destination."));
   // As in runtime parameters.

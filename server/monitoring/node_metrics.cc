@@ -351,6 +351,11 @@ void AddLinks(const NodeSnapshot& node, MetricsText* page) {
       [](const LinkSample& link) { return Number(link.forwarded); });
   add("warren_link_failures_total", Type::kCounter, "How often a link has failed.",
       [](const LinkSample& link) { return Number(link.failures); });
+  add("warren_link_held_bytes", Type::kGauge, "Memory for the messages that a link holds.",
+      [](const LinkSample& link) { return Number(link.held_bytes); });
+  add("warren_link_isolated_messages", Type::kGauge,
+      "Messages that a link holds because the destination refuses their content.",
+      [](const LinkSample& link) { return Number(link.isolated_messages); });
   add("warren_link_backlog", Type::kGauge, "Messages that wait in a link's source queue.",
       [](const LinkSample& link) { return link.backlog; });
   add("warren_link_lag_seconds", Type::kGauge,

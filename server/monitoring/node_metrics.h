@@ -51,6 +51,8 @@ struct LinkSample {
   uint32_t worker = 0;  // See links::LinkId.
   uint64_t forwarded = 0;
   uint64_t failures = 0;
+  uint64_t held_bytes = 0;
+  uint64_t isolated_messages = 0;
   std::optional<uint64_t> backlog;  // Messages in the source queue.
   std::optional<uint64_t> lag_seconds;
 };

@@ -80,6 +80,8 @@ NodeSnapshot RunningServer::TakeSnapshot() {
                               .worker = link.id.worker,
                               .forwarded = link.counters.forwarded,
                               .failures = link.failures,
+                              .held_bytes = link.held_bytes,
+                              .isolated_messages = link.isolated_messages,
                               .backlog = link.backlog,
                               .lag_seconds = SecondsOf(link.lag)});
   }

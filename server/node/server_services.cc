@@ -41,6 +41,8 @@ absl::Status RunningServer::OpenLinks() {
        .clock = platform_.clock,
        .log = platform_.log,
        .seed = std::random_device()(),
+       .limits = {.link_bytes_max = config_.shovels.link_bytes_max,
+                  .node_bytes_max = config_.shovels.node_bytes_max},
        .changed =
            [this](const links::LinkStatus& status, links::LinkChange change) {
              broker_->PublishEvent(LinkEvent(status, change, FullNodeName(config_)));

@@ -20,7 +20,8 @@ class ShovelTest : public ::testing::Test {
   using TestRun = links::testing::TestRun;
 
   // Starts a shovel with these keys, in addition to the URIs.
-  std::unique_ptr<TestRun> Start(const std::string& keys) {
+  std::unique_ptr<TestRun> Start(const std::string& keys,
+                                 ShovelLogic::Purpose purpose = ShovelLogic::Purpose::kRun) {
     cluster::Parameter parameter;
     parameter.name = "s";
     parameter.value_json = R"({"src-uri": "amqp://", "dest-uri": "amqp://", )" + keys + "}";
@@ -33,7 +34,8 @@ class ShovelTest : public ::testing::Test {
     data->cluster_name = "c";
     data->keys = *std::move(parsed);
     auto run = std::make_unique<TestRun>(&source_, &destination_);
-    run->Begin(std::make_unique<ShovelLogic>(std::move(data)));
+    run->is_http = data->keys.destination.protocol == cluster::kHttpProtocol;
+    run->Begin(std::make_unique<ShovelLogic>(std::move(data), purpose));
     return run;
   }
 

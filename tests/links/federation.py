@@ -93,6 +93,22 @@ class PairTest(FederationTest):
         self.east.node.await_ready()
         self.await_nothing_left(self.east)
 
+    def test_renaming_the_cluster_moves_and_deletes_the_old_queue(self):
+        for cluster in (self.east, self.west):
+            self.exchange(cluster.client)
+        self.queue(self.west.client, exchange="x")
+        self.west.federate("^x$", "exchanges")
+        self.await_links(self.west, 1)
+        self.west.ctl("pause_upstream", "up")
+        self.await_that(lambda: self.west.links()[0]["status"] == "paused", "the link is paused")
+        self.east.client.publish("x", "k", b"waits")
+        self.await_that(lambda: self.length(self.east.client, "federation: x -> west"), "the message waits")
+        self.west.ctl("set_cluster_name", "renamed")
+        self.west.ctl("resume_upstream", "up")
+        self.assertEqual(self.get(self.west.client).body, b"waits")
+        self.await_that(lambda: [row["name"] for row in self.east.rows("list_queues", "name")]
+                        == ["federation: x -> renamed"], "only the new queue exists")
+
     def test_a_silent_upstream_is_reported(self):
         for cluster in (self.east, self.west):
             self.exchange(cluster.client)

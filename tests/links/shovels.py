@@ -162,6 +162,23 @@ class PairTest(ShovelTest):
         self.assertEqual(self.bodies(self.far.server(), "out"), numbers(50))
         self.await_that(lambda: "src-queue" not in self.near.ctl("list_parameters"), "the shovel is deleted")
 
+    def test_the_queue_of_an_exchange_follows_the_definition(self):
+        def own_queues():
+            return [row["name"] for row in self.near.rows("list_queues", "name") if row["name"].startswith("shovel: ")]
+
+        keys = {"src_queue": None, "src_exchange": "amq.topic"}
+        self.start(src_exchange_key="a", **keys)
+        old, = own_queues()
+        self.near.ctl("pause_shovel", "s")
+        self.await_status(state="paused")
+        self.near.client.publish("amq.topic", "a", b"waits")
+        self.await_that(lambda: self.length(self.near.client, old), "the message waits")
+        self.start(src_exchange_key="b", **keys)
+        self.assertEqual(self.get(self.far.client, "out").body, b"waits")
+        self.await_that(lambda: len(queues := own_queues()) == 1 and old not in queues, "only the new queue exists")
+        self.near.ctl("delete_shovel", "s")
+        self.await_that(lambda: not own_queues(), "the queue is deleted")
+
     def test_shows_why_it_does_not_run(self):
         self.shovel("amqp://", f"amqp://nobody:secret@127.0.0.1:{self.far.node.port}")
         row = self.await_status(state="terminated", termination_reason="refused")
@@ -409,6 +426,21 @@ class RabbitMqTest(ShovelTest):
             self.assertLessEqual(sum(max(count - deliveries, 0) for count in counts.values()), 100)
 
         self.for_each_direction(check)
+
+    def test_a_failing_destination_does_not_use_up_the_delivery_limit(self):
+        client = self.client(self.rabbit.server())
+        self.addCleanup(client.ask, "queue.delete", {"queue": "limited"})
+        client.ask("queue.declare", {"queue": "limited", "durable": True, "arguments": {
+            "x-queue-type": Value("S", "quorum"), "x-delivery-limit": Value("I", 2)}})
+        self.publish(self.rabbit.server(), "limited", [*numbers(50), LAST])
+        self.home.ctl("add_user", "link", "link")
+        self.home.ctl("set_permissions", "link", ".*", "^$", ".*")
+        self.addCleanup(self.home.ctl, "delete_shovel", "limited")
+        self.shovel(self.rabbit.uri, f"amqp://link:link@127.0.0.1:{self.home.node.port}", "limited", src_queue="limited",
+                    dest_queue="limited")
+        self.await_that(lambda: self.home.node.log().count("ACCESS_REFUSED") > 8, "the destination has refused it often")
+        self.home.ctl("set_permissions", "link", ".*", ".*", ".*")
+        self.assertEqual(self.bodies(self.home.server(), "limited"), numbers(50))
 
     def test_waits_while_rabbitmq_has_an_alarm(self):
         self.queue(self.home.client, "in")

@@ -147,6 +147,8 @@ const SETTINGS: Suggestion[] = [
   { name: "prefetch-count", kind: "number", hint: "maximum number of unacked messages" },
   { name: "reconnect-delay", kind: "number", hint: "maximum number of seconds between attempts to connect" },
   { name: "ack-mode", kind: "text", hint: "on-confirm, on-publish or no-ack" },
+  { name: "refused-queue", kind: "text", hint: "upstream queue for messages that are refused here" },
+  { name: "delivery-limit", kind: "number", hint: "delivery limit of a queue of RabbitMQ; 0: none" },
   { name: "trust-user-id", kind: "yes/no", hint: "keep the property user-id" },
   { name: "exchange", kind: "text", hint: "the exchange in the upstream, if its name differs" },
   { name: "queue", kind: "text", hint: "the queue in the upstream, if its name differs" },

@@ -62,7 +62,9 @@ function pause(shovel: Row, isPaused: boolean) {
 function remove(shovel: Row) {
   ask({
     title: "Delete the shovel?",
-    text: "The shovel stops. Its queues and their messages stay.",
+    text: shovel.src_exchange_queue
+      ? "The shovel stops. The messages of its source exchange that still wait for it are deleted."
+      : "The shovel stops. Its queues and their messages stay.",
     button: "Delete shovel",
     name: shovel.name,
     call: {
@@ -82,7 +84,9 @@ const COLUMNS: Column[] = [
   { label: "To", field: "dest_queue", show: (shovel) => <End of={shovel} side="dest" /> },
   { label: "Moved", field: "forwarded", number: true, format: count },
   { label: "Refused", field: "refused", number: true, format: count, hidden: true },
-  { label: "Last error", field: "reason" },
+  { label: "Waiting", field: "src_messages", number: true, format: count },
+  { label: "Isolated", field: "isolated", number: true, format: count, hidden: true },
+  { label: "Last error", field: "reason", show: (shovel) => shovel.reason ?? shovel.warning },
   { label: "Node", field: "node" },
   { label: "Since", field: "timestamp", hidden: true },
   { label: "Type", field: "type", hidden: true },
@@ -116,6 +120,8 @@ const SETTINGS: Suggestion[] = [
   { name: "ack-mode", kind: "text", hint: "on-confirm, on-publish or no-ack" },
   { name: "reconnect-delay", kind: "number", hint: "seconds between attempts to connect" },
   { name: "dest-add-forward-headers", kind: "yes/no", hint: "add the header x-shovelled" },
+  { name: "refused-queue", kind: "text", hint: "queue at the source for messages that are refused" },
+  { name: "src-delivery-limit", kind: "number", hint: "delivery limit of a queue of RabbitMQ; 0: none" },
 ];
 
 function AddShovel() {

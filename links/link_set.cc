@@ -1,0 +1,175 @@
+#include "links/link_set.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/routing/stable_hash.h"
+
+namespace warren::links {
+
+LinkSet::LinkSet(LinkPlatform platform, replication::NodeId self)
+    : platform_(std::move(platform)),
+      cleanup_platform_(platform_),
+      self_(self),
+      assignment_(self, absl::ZeroDuration()) {
+  cleanup_platform_.finished = nullptr;
+  cleanup_platform_.changed = nullptr;  // The old definition has no state any more.
+}
+
+void LinkSet::Define(std::vector<LinkSpec> specs, std::string cluster_id) {
+  if (is_stopped_) return;
+  specs_ = std::move(specs);
+  cluster_id_ = std::move(cluster_id);
+  std::sort(specs_.begin(), specs_.end(),
+            [](const LinkSpec& a, const LinkSpec& b) { return a.id < b.id; });
+  shared_.clear();
+  for (const LinkSpec& spec : specs_) {
+    if (!spec.is_node_local && spec.make_logic != nullptr) shared_.push_back(spec.id);
+  }
+  has_news_ = true;
+}
+
+void LinkSet::Update(const Lease& lease) {
+  if (is_stopped_) return;
+  assignment_.SetHandover(lease.handover);
+  const bool has_moved =
+      assignment_.Update(shared_, lease.may_run ? lease.nodes : std::vector<replication::NodeId>(),
+                         platform_.clock->Now());
+  if (has_moved || has_news_ || lease.may_run != may_run_) {
+    has_news_ = false;
+    may_run_ = lease.may_run;
+    StopOutdated();
+    StartMissing();
+  }
+  UpdateCleanups();
+}
+
+const LinkSpec* LinkSet::Find(const LinkId& link) const {
+  const auto found = std::lower_bound(specs_.begin(), specs_.end(), link,
+                                      [](const LinkSpec& a, const LinkId& b) { return a.id < b; });
+  return found != specs_.end() && found->id == link ? &*found : nullptr;
+}
+
+bool LinkSet::MayRun(const LinkSpec& spec) const {
+  return spec.is_node_local ? may_run_ : assignment_.MayRun(spec.id);
+}
+
+void LinkSet::StopOutdated() {
+  std::vector<std::shared_ptr<LinkRunner>> outdated;
+  std::erase_if(runners_, [&](const auto& each) {
+    const std::shared_ptr<LinkRunner>& runner = each.second;
+    const LinkSpec* const spec = Find(each.first);
+    const bool stays =
+        spec != nullptr && MayRun(*spec) && spec->revision == runner->spec().revision;
+    if (stays && spec->data != runner->spec().data) runner->SetData(spec->data);
+    if (!stays) outdated.push_back(runner);
+    return !stays;
+  });
+  for (const std::shared_ptr<LinkRunner>& runner : outdated) {
+    const LinkSpec& old = runner->spec();
+    const LinkSpec* const spec = Find(old.id);
+    if (spec == nullptr) {
+      if (platform_.changed != nullptr) platform_.changed(runner->status(), LinkChange::kDeleted);
+      if (old.removal != nullptr) cleanups_.push_back({.spec = *old.removal});
+    } else if (spec->make_logic != nullptr && spec->source_objects != old.source_objects &&
+               old.retirement != nullptr) {
+      cleanups_.push_back({.spec = *old.retirement, .awaits_successor = true});
+    }
+    Stop(runner);
+  }
+}
+
+void LinkSet::StartMissing() {
+  for (const LinkSpec& spec : specs_) {
+    if (!MayRun(spec) || runners_.contains(spec.id) || stopping_.contains(spec.id)) continue;
+    runners_[spec.id] = Start(&platform_, spec);
+  }
+}
+
+// The old bindings collect messages until the changed link has made its own.
+void LinkSet::UpdateCleanups() {
+  cleanups_.remove_if([this](Cleanup& cleanup) {
+    const LinkId& id = cleanup.spec.id;
+    const LinkSpec* const spec = Find(id);
+    const bool is_used_again =
+        spec != nullptr &&
+        (spec->make_logic == nullptr || spec->source_objects == cleanup.spec.source_objects);
+    // Without a majority, this node would not learn that the objects are used again.
+    if (!may_run_ || is_used_again) {
+      if (cleanup.runner != nullptr) Stop(cleanup.runner);
+      return true;
+    }
+    if (cleanup.runner != nullptr) return cleanup.runner->HasEnded();
+    const auto successor = runners_.find(id);
+    const bool waits = cleanup.awaits_successor && successor != runners_.end() &&
+                       successor->second->status().state != LinkState::kRunning;
+    if (!waits && !stopping_.contains(id)) cleanup.runner = Start(&cleanup_platform_, cleanup.spec);
+    return false;
+  });
+}
+
+std::shared_ptr<LinkRunner> LinkSet::Start(const LinkPlatform* platform, LinkSpec spec) {
+  const LinkId& id = spec.id;
+  const std::string names =
+      absl::StrCat(cluster_id_, "\n", id.component, "\n", id.vhost, "\n", id.name, "\n", id.worker,
+                   "\n", spec.is_node_local ? self_.value() : 0);
+  spec.identity = absl::StrCat(absl::Hex(broker::StableHash(names), absl::kZeroPad16));
+  return LinkRunner::Start(platform, std::move(spec), platform_.seed + ++started_);
+}
+
+void LinkSet::Stop(const std::shared_ptr<LinkRunner>& runner) {
+  const auto entry = stopping_.insert(runner->spec().id);
+  runner->Stop([this, runner, entry] {
+    stopping_.erase(entry);
+    if (!is_stopped_) return StartMissing();
+    if (stopping_.empty()) std::exchange(all_stopped_, nullptr)();
+  });
+}
+
+void LinkSet::StopAll(base::Callback<void()> stopped) {
+  is_stopped_ = true;
+  specs_.clear();
+  for (const Cleanup& cleanup : std::exchange(cleanups_, {})) {
+    if (cleanup.runner != nullptr) Stop(cleanup.runner);
+  }
+  for (const auto& [id, runner] : std::exchange(runners_, {})) Stop(runner);
+  if (stopping_.empty()) return stopped();
+  all_stopped_ = std::move(stopped);
+}
+
+std::vector<LinkStatus> LinkSet::List() const {
+  std::vector<LinkStatus> list;
+  for (const LinkSpec& spec : specs_) {
+    if (const auto runner = runners_.find(spec.id); runner != runners_.end()) {
+      list.push_back(runner->second->status());
+    } else if (assignment_.Owns(spec.id)) {  // The link waits for its handover or its previous run.
+      LinkStatus& status = list.emplace_back();
+      status.id = spec.id;
+      status.state = spec.is_paused ? LinkState::kPaused : LinkState::kStarting;
+      status.since = platform_.clock->WallNow();
+      status.data = spec.data;
+    }
+  }
+  return list;
+}
+
+absl::Status LinkSet::Restart(const LinkId& link) {
+  absl::Status result =
+      absl::NotFoundError(absl::StrCat("this node does not run the link '", link.name, "'"));
+  for (const auto& [id, runner] : runners_) {
+    if (id.component != link.component || id.vhost != link.vhost || id.name != link.name) continue;
+    runner->Restart();
+    result = absl::OkStatus();
+  }
+  return result;
+}
+
+std::vector<LinkId> LinkSet::Started() const {
+  std::vector<LinkId> started;
+  for (const auto& [id, runner] : runners_) started.push_back(id);
+  return started;
+}
+
+}  // namespace warren::links

@@ -1,0 +1,201 @@
+#include "links/source_consumer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "amqp/properties.h"
+#include "base/planted_bug.h"
+#include "broker/protocol/link_extensions.h"
+
+namespace warren::links {
+namespace {
+
+namespace client = amqp::client;
+
+constexpr absl::Duration kGetInterval = absl::Milliseconds(100);  // While the queue is empty.
+constexpr char kStreamOffset[] = "x-stream-offset";
+
+std::optional<int64_t> NumberInHeader(const client::DeliveryView& message, std::string_view name) {
+  const auto properties = amqp::PropertiesView::Parse(message.properties);
+  if (!properties.ok() || !properties->headers()) return std::nullopt;
+  const std::optional<amqp::Value> value = properties->headers()->Find(name);
+  return value ? value->AsInteger() : std::nullopt;
+}
+
+}  // namespace
+
+SourceConsumer::SourceConsumer(LinkRun* run, Options options,
+                               std::shared_ptr<client::Channel> channel, Events events)
+    : run_(run),
+      options_(std::move(options)),
+      channel_(std::move(channel)),
+      events_(std::move(events)),
+      is_warren_(run->Supports(End::kSource, broker::kLinksCapability)) {
+  if (is_warren_ && !base::IsPlanted<LinkBug::kReturnsAreCounted>(run->planted_bug())) {
+    options_.uses_get = false;
+    amqp::Table& arguments = options_.consumer.arguments;
+    arguments.Set(broker::kLinkArgument, run->identity());
+    if (!options_.exchange.empty()) arguments.Set(broker::kLinkExchangeArgument, options_.exchange);
+  }
+  channel_->OnClosed([this](const absl::Status& why) { run_->Fail(why); });
+  channel_->OnConsumerCancelled([this](std::string_view) {
+    const std::string exchange =
+        options_.exchange.empty() ? "" : absl::StrCat(" or the exchange '", options_.exchange, "'");
+    run_->Fail(absl::NotFoundError(
+        absl::StrCat("the source has cancelled the consumer: the queue '", options_.consumer.queue,
+                     "'", exchange, " was probably deleted")));
+  });
+}
+
+bool SourceConsumer::CountsReturns() const {
+  return !is_warren_ && options_.delivery_limit > 0 && Acknowledges();
+}
+
+bool SourceConsumer::IsNearLimit(const client::DeliveryView& message) const {
+  if (!CountsReturns()) return false;
+  const int64_t returns =
+      message.redelivered ? NumberInHeader(message, "x-delivery-count").value_or(0) : 0;
+  return returns >= int64_t{options_.delivery_limit} - 2;
+}
+
+uint16_t SourceConsumer::WantedPrefetch() const {
+  return CountsReturns() && run_->memory().has_failed ? 1 : options_.prefetch;
+}
+
+// Returns how many more deliveries the source may be allowed.
+uint64_t SourceConsumer::Ungranted() const {
+  if (!options_.messages_max) return UINT32_MAX;
+  return *options_.messages_max - std::min(granted_, *options_.messages_max);
+}
+
+// ---- The consumer -------------------------------------------------------------------------------
+
+void SourceConsumer::Update(Demand demand) {
+  if (run_->IsOver() || is_changing_) return;
+  if (!is_consuming()) {
+    Acknowledge();
+    if (demand != Demand::kTake) return;
+    if (options_.uses_get) return GetMore();
+    if (Ungranted() > 0 && unacknowledged_.size() < WantedPrefetch()) Consume();
+  } else if (demand == Demand::kNone || taken_ == options_.messages_max || is_stuck_) {
+    Cancel(std::exchange(tag_, ""));
+  } else if (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0) {
+    Consume();
+  } else {
+    Acknowledge();
+  }
+}
+
+void SourceConsumer::Tick() {
+  const bool is_idle = std::exchange(taken_at_tick_, taken_) == taken_;
+  is_stuck_ = is_idle && is_consuming() && !is_changing_ && !settled_tags_.empty();
+}
+
+// A consumer that is replaced is cancelled afterwards, so that an auto-delete queue stays.
+void SourceConsumer::Consume() {
+  is_changing_ = true;
+  is_probing_ = WantedPrefetch() < options_.prefetch;
+  last_tag_before_ = last_tag_;
+  if (Acknowledges()) {
+    const auto prefetch = static_cast<uint16_t>(std::min<uint64_t>(WantedPrefetch(), Ungranted()));
+    granted_ += prefetch;
+    channel_->SetPrefetch(prefetch, client::PrefetchScope::kConsumer, nullptr);
+  }
+  client::ConsumeSpec consumer = options_.consumer;
+  if (is_probing_) consumer.consumer_tag.clear();
+  run_->RequestPositions(&consumer);
+  channel_->Consume(
+      consumer, [this](const client::DeliveryView& message) { OnDelivery(message); },
+      [this](const absl::StatusOr<client::Reply>& reply) {
+        if (!reply.ok()) return run_->Fail(reply.status());
+        if (reply->name.empty()) return run_->Fail(absl::InternalError("the consumer has no tag"));
+        const std::string replaced = std::exchange(tag_, reply->name);
+        replaced.empty() ? OnChanged() : Cancel(replaced);
+      });
+}
+
+void SourceConsumer::Cancel(const std::string& tag) {
+  is_changing_ = true;
+  channel_->Cancel(tag, [this](const absl::StatusOr<client::Reply>& reply) {
+    if (!reply.ok()) return run_->Fail(reply.status());
+    if (!is_consuming()) granted_ = taken_;
+    OnChanged();
+  });
+}
+
+void SourceConsumer::OnChanged() {
+  is_changing_ = is_stuck_ = false;
+  events_.changed();
+}
+
+void SourceConsumer::GetMore() {
+  while (!run_->IsOver() && run_->Now() >= next_get_ && gets_ < std::max<uint64_t>(ready_, 1) &&
+         gets_ + unacknowledged_.size() < WantedPrefetch()) {
+    ++gets_;
+    channel_->Get(options_.consumer.queue, options_.consumer.ack, [this](const auto& got) {
+      --gets_;
+      if (!got.ok()) return run_->Fail(got.status());
+      ready_ = got->has_value() ? (*got)->messages_left : 0;
+      if (got->has_value()) return OnDelivery((*got)->view());
+      next_get_ = run_->Now() + kGetInterval;
+    });
+  }
+}
+
+// ---- Messages -----------------------------------------------------------------------------------
+
+void SourceConsumer::OnDelivery(const client::DeliveryView& message) {
+  if (run_->IsOver()) return;
+  // An acknowledgement of several messages would include the one that is missing.
+  if (message.tag.value() != ++last_tag_) {
+    return run_->Fail(absl::InternalError(absl::StrCat(
+        "the source has sent the delivery tag ", message.tag.value(), " instead of ", last_tag_)));
+  }
+  if (Acknowledges()) unacknowledged_.Insert(last_tag_);
+  if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
+  ++taken_;
+  if (is_probing_) {  // In a stream, the next consumer must continue after this message.
+    const std::optional<int64_t> offset = NumberInHeader(message, kStreamOffset);
+    if (offset && *offset < INT64_MAX) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
+  }
+  events_.delivered(message);
+}
+
+void SourceConsumer::Settle(amqp::DeliveryTag tag) {
+  ++settled_;
+  if (Acknowledges()) settled_tags_.Insert(tag.value());
+}
+
+// Errors are ignored here and below. An error means that the channel is closed, which fails the
+// link.
+void SourceConsumer::Reject(amqp::DeliveryTag tag) {
+  ++settled_;
+  if (tag.value() > last_tag_before_ && is_consuming()) ++granted_;
+  unacknowledged_.Erase(tag.value());
+  (void)channel_->Reject(tag, client::Requeue::kNo);
+}
+
+// Acknowledges the oldest messages with one frame, and the others one by one.
+void SourceConsumer::Acknowledge() {
+  uint64_t oldest_up_to = 0;
+  while (const std::optional<uint64_t> tag = settled_tags_.First()) {
+    if (*tag > last_tag_before_ && is_consuming()) {
+      if (Ungranted() == 0) break;
+      ++granted_;
+    }
+    settled_tags_.PopFirst();
+    if (unacknowledged_.First() == tag) {
+      oldest_up_to = *unacknowledged_.PopFirst();
+    } else {
+      unacknowledged_.Erase(*tag);
+      (void)channel_->Ack(amqp::DeliveryTag(*tag));
+    }
+  }
+  if (oldest_up_to != 0) {
+    (void)channel_->Ack(amqp::DeliveryTag(oldest_up_to), client::Extent::kUpTo);
+  }
+}
+
+}  // namespace warren::links

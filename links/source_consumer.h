@@ -1,0 +1,108 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "amqp/client/channel.h"
+#include "base/callback.h"
+#include "base/interval_set.h"
+#include "links/link_logic.h"
+
+namespace warren::links {
+
+// Takes messages from the source queue of a link, and acknowledges them.
+//
+// A quorum queue drops a message that was returned too often, so the consumer avoids returns:
+//  - A Warren source is told that the consumer is a link. It does not count the returns.
+//  - From other sources it takes one message at a time after a failure, until the destination has
+//    accepted one. It then replaces its consumer by one with the full prefetch count.
+//  - With `messages_max`, the source is never allowed to send more. Each acknowledgement allows
+//    another delivery, so the last acknowledgements wait until the consumer is cancelled.
+//
+// Fails the link if the channel is closed or the source cancels the consumer.
+class SourceConsumer {
+ public:
+  struct Options {
+    amqp::client::ConsumeSpec consumer{};
+    uint16_t prefetch = 1;
+    std::optional<uint64_t> messages_max{};
+    // The assumed delivery limit of a source that counts returns. 0: it has none.
+    uint32_t delivery_limit = 0;
+    // Uses basic.get, because a broker deletes an auto-delete queue when its consumer ends.
+    bool uses_get = false;
+    // The exchange that the queue is bound to, if the link has bound it.
+    std::string exchange{};
+  };
+  struct Events {
+    base::Callback<void(const amqp::client::DeliveryView&)> delivered;
+    base::Callback<void()> changed;  // The source has answered a request. Call Update() again.
+  };
+
+  SourceConsumer(LinkRun* run, Options options, std::shared_ptr<amqp::client::Channel> channel,
+                 Events events);
+  SourceConsumer(const SourceConsumer&) = delete;
+  SourceConsumer& operator=(const SourceConsumer&) = delete;
+
+  enum class Demand : uint8_t {
+    kNone,  // Cancel the consumer.
+    kKeep,  // Keep a consumer that exists, but start none.
+    kTake,
+  };
+  // Sends acknowledgements, and starts, replaces or cancels the consumer.
+  void Update(Demand demand);
+  void Tick();  // Call once a second.
+  // The message is acknowledged by one of the next calls of Update().
+  void Settle(amqp::DeliveryTag tag);
+  void Reject(amqp::DeliveryTag tag);
+
+  // Returns true if the source may drop the message after two more returns.
+  bool IsNearLimit(const amqp::client::DeliveryView& message) const;
+  bool is_consuming() const { return !tag_.empty(); }
+  bool is_changing() const { return is_changing_; }
+  // Returns true if the source cancels the consumer when Options::exchange is deleted.
+  bool WatchesExchange() const { return is_warren_ && is_consuming(); }
+  bool IsDone() const { return settled_ == options_.messages_max && settled_tags_.empty(); }
+  uint64_t taken() const { return taken_; }
+  uint64_t settled() const { return settled_; }
+  const Options& options() const { return options_; }
+
+ private:
+  bool Acknowledges() const { return options_.consumer.ack == amqp::client::AckMode::kManual; }
+  bool CountsReturns() const;
+  uint16_t WantedPrefetch() const;
+  uint64_t Ungranted() const;
+  void Consume();
+  void Cancel(const std::string& tag);
+  void OnChanged();
+  void GetMore();
+  void OnDelivery(const amqp::client::DeliveryView& message);
+  void Acknowledge();
+
+  LinkRun* const run_;
+  Options options_;
+  const std::shared_ptr<amqp::client::Channel> channel_;
+  Events events_;
+  const bool is_warren_;
+
+  std::string tag_;           // Of the consumer. Empty if there is none.
+  bool is_probing_ = false;   // The consumer takes one message at a time.
+  bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
+  bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
+
+  base::IntervalSet unacknowledged_;  // Delivery tags.
+  base::IntervalSet settled_tags_;    // The part of them that may be acknowledged.
+  uint64_t last_tag_ = 0;
+  uint64_t last_tag_before_ = 0;  // Of earlier consumers.
+  uint64_t granted_ = 0;          // The source may have sent this many messages in all.
+  uint64_t taken_ = 0;
+  uint64_t taken_at_tick_ = 0;
+  uint64_t settled_ = 0;
+
+  uint64_t gets_ = 0;   // Without an answer.
+  uint64_t ready_ = 0;  // In the queue, according to the latest answer.
+  base::MonotonicTime next_get_;
+};
+
+}  // namespace warren::links

@@ -1,0 +1,259 @@
+#include "links/transfer.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace warren::links {
+namespace {
+
+namespace client = amqp::client;
+using cluster::LinkAckMode;
+using Demand = SourceConsumer::Demand;
+
+constexpr absl::Duration kTick = absl::Seconds(1);
+constexpr absl::Duration kCountInterval = absl::Seconds(5);
+constexpr absl::Duration kRebindInterval = absl::Seconds(3);
+constexpr absl::Duration kWatchedRebindInterval = absl::Minutes(1);
+// After a node has failed, a broker keeps the consumer of its link for at most three heartbeats.
+constexpr absl::Duration kOldConsumerMax = absl::Seconds(35);
+constexpr size_t kOverheadBytes = 256;  // Of each held message, so that empty ones count, too.
+constexpr amqp::DeliveryTag kCopyTag;   // No delivery has it.
+
+SourceConsumer::Options SourceOf(const Transfer::Options& options) {
+  SourceConsumer::Options source = options.source;
+  source.prefetch = PrefetchFor(options.rate_limit, source.prefetch);
+  source.consumer.ack = options.ack_mode == LinkAckMode::kNoAck ? client::AckMode::kAutomatic
+                                                                : client::AckMode::kManual;
+  return source;
+}
+
+}  // namespace
+
+Transfer::Transfer(LinkRun* run, Options options, std::shared_ptr<client::Channel> channel,
+                   MakeSink make_sink)
+    : run_(run),
+      options_(std::move(options)),
+      created_(run->Now()),
+      source_(run, SourceOf(options_), std::move(channel),
+              {.delivered = [this](const client::DeliveryView& message) { OnDelivery(message); },
+               .changed = [this] { Update(); }}),
+      isolated_(run, options_.refused_queue,
+                [this](const HeldMessage& message) {
+                  ++run_->counters().set_aside;
+                  if (message.content.tag() != kCopyTag) source_.Settle(message.content.tag());
+                  Release(message);
+                  pace_->Set(absl::ZeroDuration(), [this] { Update(); });
+                }),
+      sink_(make_sink(SinkEvents())),
+      commands_(run, End::kSource),
+      tick_(run->MakeTimer()),
+      pace_(run->MakeTimer()),
+      is_wanted_(options_.is_wanted),
+      rebound_at_(created_) {
+  if (options_.rate_limit > 0) limit_.emplace(options_.rate_limit);
+}
+
+MessageSink::Events Transfer::SinkEvents() {
+  MessageSink::Events events;
+  events.opened = [this] {
+    is_open_ = true;
+    Update();
+  };
+  events.failed = [this](const absl::Status& why) { OnSinkFailed(why); };
+  events.settled = [this](const HeldMessage& message, auto fate) { OnSettled(message, fate); };
+  events.refused = [this](HeldMessage message, const std::string& why) {
+    OnRefused(std::move(message), why);
+  };
+  events.answered = [this] {
+    is_doubted_ = false;
+    Update();
+  };
+  return events;
+}
+
+void Transfer::Start() {
+  std::map<amqp::DeliveryTag, KeptMessage>& near_limit = run_->memory().near_limit;
+  if (!near_limit.empty()) {
+    near_limit.erase(std::next(near_limit.begin()), near_limit.end());
+    client::DeliveryView copy = near_limit.begin()->second.view();
+    copy.tag = kCopyTag;
+    Hold(copy);
+    has_copy_ = true;
+  }
+  sink_->Open();
+  Tick();
+}
+
+void Transfer::SetWanted(bool is_wanted) {
+  is_wanted_ = is_wanted;
+  Update();
+}
+
+void Transfer::Drain(base::Callback<void()> drained) {
+  is_draining_ = true;
+  drained_ = std::move(drained);
+  sink_->Stop();
+  Update();
+}
+
+// ---- Messages -----------------------------------------------------------------------------------
+
+void Transfer::OnDelivery(const client::DeliveryView& message) {
+  if (source_.IsNearLimit(message)) run_->memory().near_limit.emplace(message.tag, message);
+  Hold(message);
+  Update();
+}
+
+void Transfer::Hold(const client::DeliveryView& message) {
+  const size_t bytes = kOverheadBytes + message.properties.size() + message.body.size();
+  waiting_.PushBack({.content = KeptMessage(message), .bytes = bytes});
+  ++held_;
+  held_bytes_ += bytes;
+}
+
+void Transfer::OnSettled(const HeldMessage& message, MessageSink::Fate fate) {
+  if (fate == MessageSink::Fate::kAccepted) {
+    is_doubted_ = run_->memory().has_failed = false;
+  } else {
+    ++run_->counters().dropped;
+  }
+  if (message.is_isolated) isolated_.OnAccepted(message);
+  if (message.content.tag() != kCopyTag) source_.Settle(message.content.tag());
+  Release(message);
+}
+
+void Transfer::OnRefused(HeldMessage message, const std::string& why) {
+  ++run_->counters().refused;
+  run_->memory().has_failed = false;  // Other messages can pass this one.
+  const bool rejects = options_.rejects_refused && options_.refused_queue.empty();
+  if (!message.is_isolated) {
+    run_->log().Warning("link.message_refused", {{"bytes", message.content.view().body.size()},
+                                                 {"why", why},
+                                                 {"action", rejects ? "rejected" : "isolated"}});
+  }
+  if (!rejects) return isolated_.Add(std::move(message), why);
+  ++run_->counters().dropped;
+  if (message.content.tag() != kCopyTag) source_.Reject(message.content.tag());
+  Release(message);
+}
+
+void Transfer::Release(const HeldMessage& message) {
+  --held_;
+  held_bytes_ -= message.bytes;
+  if (message.content.tag() == kCopyTag) {
+    has_copy_ = false;
+    return run_->memory().near_limit.clear();
+  }
+  run_->memory().near_limit.erase(message.content.tag());
+  ++run_->counters().settled;
+}
+
+// Without acknowledgements, the source would go on sending messages that cannot be returned.
+void Transfer::OnSinkFailed(const absl::Status& why) {
+  is_open_ = is_reported_ = false;
+  is_doubted_ = true;
+  if (options_.ack_mode == LinkAckMode::kNoAck) return run_->FailAt(End::kDestination, why);
+  run_->OnDestinationFailed(why);
+  Update();
+}
+
+// Does everything that the latest events have made possible.
+void Transfer::Update() {
+  if (run_->IsOver() || std::exchange(is_updating_, true)) return;
+  if (!is_draining_) SendWaiting();
+  const bool may_take = is_open_ && !has_copy_ && !is_draining_;
+  // With a limit, the last acknowledgements wait until the consumer is cancelled.
+  const bool cancels = !is_wanted_ || (is_draining_ && options_.source.messages_max);
+  source_.Update(cancels ? Demand::kNone : may_take ? Demand::kTake : Demand::kKeep);
+  is_updating_ = false;
+  run_->SetHeldBytes(held_bytes_ - isolated_.bytes(), isolated_.bytes());
+  if (source_.is_changing()) return;
+  if (is_draining_) {
+    if (!sink_->AwaitsAnswers()) std::exchange(drained_, nullptr)();
+  } else if (is_open_ && source_.IsDone()) {
+    run_->Finish();
+  } else if (is_open_ && !is_reported_ && (!is_doubted_ || held_ == isolated_.size())) {
+    is_reported_ = true;
+    run_->OnDestinationWorks();
+  }
+}
+
+void Transfer::SendWaiting() {
+  isolated_.Retry(sink_.get());
+  while (!waiting_.empty() && sink_->HasRoom()) {
+    if (limit_ && !limit_->Take(run_->Now())) {
+      return pace_->Set(limit_->next() - run_->Now(), [this] { Update(); });
+    }
+    HeldMessage message = std::move(waiting_.front());
+    waiting_.PopFront();
+    sink_->Send(std::move(message));
+  }
+}
+
+// ---- Periodic work ------------------------------------------------------------------------------
+
+void Transfer::Tick() {
+  if (run_->IsOver()) return;
+  tick_->Set(kTick, [this] { Tick(); });
+  source_.Tick();
+  sink_->Tick();
+  isolated_.Tick();
+  Update();
+  if (run_->IsOver() || commands_.is_busy() || run_->Now() < next_count_) return;
+  if (options_.when_empty == WhenEmpty::kContinue) next_count_ = run_->Now() + kCountInterval;
+  commands_.FindQueue(options_.source.consumer.queue, [this](const auto& reply) {
+    if (reply.ok()) return OnCounted(*reply);
+    if (absl::IsNotFound(reply.status())) run_->Fail(reply.status());
+  });
+}
+
+// One count of 0 does not prove that the queue is empty: a delivery may be on its way, or the
+// consumer of an earlier attempt may still hold messages.
+void Transfer::OnCounted(const client::Reply& queue) {
+  run_->SetBacklog(queue.messages);
+  other_consumers_ = queue.consumers - (queue.consumers > 0 && source_.is_consuming() ? 1 : 0);
+  const bool is_alone = other_consumers_ == 0 || run_->Now() - created_ > kOldConsumerMax;
+  const bool is_empty = queue.messages == 0 && held_ == 0 && is_alone && source_.is_consuming();
+  const bool was_empty = taken_when_empty_ == source_.taken();
+  taken_when_empty_ = is_empty ? std::optional(source_.taken()) : std::nullopt;
+  if (!is_empty || !was_empty || options_.when_empty == WhenEmpty::kContinue) return;
+  if (options_.when_empty == WhenEmpty::kFinish) return Drain([this] { run_->Finish(); });
+  is_wanted_ = false;
+  Drain([this] {
+    commands_.DeleteQueue(options_.source.consumer.queue, [this](const auto& reply) {
+      reply.ok() ? run_->Finish() : run_->Fail(reply.status());
+    });
+  });
+}
+
+bool Transfer::IsRebindDue() {
+  const bool is_watched = was_exchange_watched_ && source_.WatchesExchange();
+  if (run_->Now() < rebound_at_ + (is_watched ? kWatchedRebindInterval : kRebindInterval)) {
+    return false;
+  }
+  rebound_at_ = run_->Now();
+  was_exchange_watched_ = source_.WatchesExchange();
+  return true;
+}
+
+// ---- Status -------------------------------------------------------------------------------------
+
+std::string Transfer::Problem() const {
+  std::string text = isolated_.Problem();
+  if (text.empty()) text = sink_->Problem();
+  if (!text.empty()) text = absl::StrCat("destination ", run_->Uri(End::kDestination), ": ", text);
+  if (!has_copy_) return text;
+  return absl::StrCat(text, text.empty() ? "" : "; ",
+                      "the link takes no messages until the destination accepts one, because the "
+                      "source would soon drop them: its delivery limit is assumed to be ",
+                      options_.source.delivery_limit);
+}
+
+void Transfer::Describe(LinkStatus* status) const {
+  status->held_messages = held_;
+  status->held_bytes = held_bytes_;
+  status->isolated_messages = isolated_.size();
+}
+
+}  // namespace warren::links
