@@ -78,9 +78,9 @@ class Channel(asyncio.Protocol):
         name, values = await self._exchange(asked, patience, "basic.get")
         return values if name == "basic.get-ok" else None
 
-    async def publish(self, queue, body, frame_max, patience=10):
+    async def publish(self, queue, body, frame_max, patience=10, exchange=""):
         """Publishes a persistent message and waits for its confirm. Requires confirm.select, and no `on_confirm`."""
-        frames = (wire.method_frame(1, "basic.publish", {"routing-key": queue})
+        frames = (wire.method_frame(1, "basic.publish", {"exchange": exchange, "routing-key": queue})
                   + wire.content_frames(1, {"delivery-mode": 2}, body, frame_max))
         name, _ = await self._exchange(frames, patience, "basic.publish")
         if name != "basic.ack":

@@ -19,7 +19,7 @@ class Worker:
     def __init__(self, nodes, first):
         self._nodes = itertools.cycle(nodes[first % len(nodes):] + nodes[:first % len(nodes)])
         self.stops = False
-        self.pauses = False  # True: it stays connected, but sends nothing new.
+        self.pauses = False  # True: it stays connected, but sends or takes nothing new.
         self.is_late = False  # True: it starts when all publishers have stopped.
 
     async def run(self):
@@ -118,6 +118,7 @@ class Consumer(Worker):
         self._prefetch, self._is_exact = prefetch, is_exact
 
     async def work(self, channel):
+        await self.await_resume()
         await channel.ask("basic.qos", {"prefetch-count": self._prefetch}, "basic.qos-ok")
         reception = Reception(self._ledger, self._queue, self._prefetch, self._is_exact)
         acknowledged = 0
@@ -135,7 +136,7 @@ class Consumer(Worker):
 
         channel.on_delivery, channel.on_batch = take, acknowledge
         await channel.ask("basic.consume", {"queue": self._queue}, "basic.consume-ok")
-        while not self.stops:
+        while not self.stops and not self.pauses:
             await asyncio.sleep(10 * _TICK)
             channel.check()
 

@@ -222,6 +222,9 @@ class LinkTest(unittest.TestCase):
         link.judge([{"type": "queue", "status": "error"}], 19)
         link.judge(running, 30)
         self.assertEqual(record.false_running, {(10, "l-queue"): 4, (15, "l-queue"): 3})
+        record.is_disturbed = True
+        link.judge(running, 40)
+        self.assertEqual(record.standstills, {(10, "l-queue"): 4, (15, "l-queue"): 15})
 
 
 class LoadTest(unittest.TestCase):

@@ -21,6 +21,7 @@ class Injection:
     def __init__(self, cluster, options, entry, record, queue, generator):
         self.cluster, self.options, self.random = cluster, options, generator
         self.queue = queue  # Its leader is meant by the targets "leader" and "follower".
+        self.links = record.links
         self._entry, self._record = entry, record
 
     def now(self):
@@ -86,8 +87,10 @@ class Nemesis:
             if not once and self._record.now() + calm >= end:
                 break
             time.sleep(calm)
+            self._record.is_disturbed = True
             entries = self._inject(group)
             self._await_healed(entries)
+            self._record.is_disturbed = False
             if self._awaits_recovery and not self._await_recovered(entries):
                 return
         time.sleep(calm if once else max(0, end - self._record.now()))

@@ -302,6 +302,10 @@ class Node(Member):
             capture_output=True, text=True, timeout=patience + 10, check=False)
         return json.loads(done.stdout or "{}") if done.returncode == 0 else None
 
+    def operate(self, *words):
+        """Runs a command that changes something. Returns whether it has succeeded."""
+        return self.ctl(*words) is not None
+
     def events(self, name):
         """Returns when the node logged this event, in seconds since 1970."""
         return [at for at, _ in self.entries(name)]
@@ -431,6 +435,10 @@ class SeparateClusters(Group):
     @property
     def clusters(self):
         return [cluster.nodes for cluster in self._clusters]
+
+    def start(self):
+        for cluster in self._clusters:
+            cluster.start()
 
     def is_redundant(self):
         return all(len(cluster) < 3 or cluster.is_redundant() for cluster in self._clusters)

@@ -84,15 +84,22 @@ class RabbitNode(Member):
             self._epmd.kill()
             self._epmd.wait()
 
+    def _run(self, program, *words):
+        return subprocess.run([*self._prefix, self._installation.scripts / program, "-n", self.erlang_name,
+                               "--longnames", *words], env=self._environment, capture_output=True, text=True,
+                              timeout=60, check=False)
+
     def ctl(self, program, *words):
         """Returns the rows that a command prints; None if it fails."""
-        done = subprocess.run([*self._prefix, self._installation.scripts / program, "-n", self.erlang_name,
-                               "--longnames", *words, "--formatter", "json"], env=self._environment,
-                              capture_output=True, text=True, timeout=60, check=False)
+        done = self._run(program, *words, "--formatter", "json")
         try:
             return json.loads(done.stdout) if done.returncode == 0 else None
         except ValueError:
             return None
+
+    def operate(self, *words):
+        """Runs a command of rabbitmqctl that changes something. Returns whether it has succeeded."""
+        return self._run("rabbitmqctl", *words).returncode == 0
 
     def last_words(self):
         return (self._box / "output").read_text(errors="replace")[-2000:]

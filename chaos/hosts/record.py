@@ -43,6 +43,9 @@ class Record:
         # (begin, link) -> seconds, for each time in which a link was reported as running although messages waited and
         # none arrived. None: there are no links.
         self.false_running = None
+        self.standstills = {}  # The same for times without a fault, whatever was reported.
+        self.links = None  # Those of the load 'links'.
+        self.is_disturbed = False  # From the start of a fault until all nodes serve again.
         self._last_confirm = {}  # Route -> time. A route is a queue, or a queue and the node of a pinned publisher.
         self._seen = {}  # Node -> when its state was last determined.
 

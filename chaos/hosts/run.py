@@ -141,6 +141,16 @@ def run_case(case, programs):
             "measured": measured}
 
 
+def _why_no_rabbitmq(options):
+    if options.hosts == "loopback":
+        return "RabbitMQ needs separate hosts"
+    try:
+        rabbitmq_installation.find()
+    except rabbitmq_installation.NotInstalled as why:
+        return str(why)
+    return None
+
+
 def _supported(found, brokers, options):
     """Returns the scenario with the cluster's size from the command line, and without the faults that one of the
     brokers does not support. Returns None if such a fault is a condition of the whole scenario."""
@@ -148,6 +158,9 @@ def _supported(found, brokers, options):
         found = dataclasses.replace(found, cluster=types.SimpleNamespace(**vars(found.cluster) | {"nodes": options.nodes}))
         if mistakes := scenario.too_small(found):
             raise selection.Unknown(f"{found.name}: {mistakes[0][1]}")
+    if found.cluster.rabbitmq != "none" and (why := _why_no_rabbitmq(options)):
+        text.say(f"{found.name}: skipped, because {why}")
+        return None
     missing = {kind: why for broker in brokers for kind, why in subjects.unsupported(found, broker, options.hosts).items()}
     for condition in found.conditions:
         if condition.kind in missing:

@@ -19,6 +19,8 @@ FOLDER = pathlib.Path(__file__).resolve().parent / "scenarios"
 _CLUSTER = {
     "nodes": Count(3, "number of nodes that are started", at_least=1),
     "clusters": Count(1, "number of separate clusters that the nodes form; the load 'links' needs two", at_least=1),
+    "rabbitmq": Choice("none", "with two clusters: the one that runs RabbitMQ", {
+        "none": "both run Warren", "first": "the source of links", "second": "their destination"}),
     "tls": Flag(False, "the nodes of Warren use TLS between each other"),
     "settings": Text("", "lines of the nodes' configuration file"),
     "addresses": Texts([], "a running cluster: amqp://user:password@host:port of each node"),

@@ -1,6 +1,7 @@
 """Builds the cluster that a scenario tests."""
 
 import contextlib
+import itertools
 import shutil
 import tempfile
 
@@ -45,7 +46,14 @@ def clusters(scenario, broker, options):
 def _warren(scenario, folder, network, hosts, programs):
     machine, settings = _needs(scenario)
     settings, size = {**settings, **scenario.settings}, len(hosts) // scenario.cluster.clusters
-    parts = [Cluster(folder, network, size, programs, settings, machine, first) for first in hosts[::size]]
+    parts = []
+    for first, place in zip(hosts[::size], itertools.chain(["first"], itertools.repeat("second"))):
+        own = dict(settings)
+        for fault in scenario.faults if place == "second" else ():
+            own.update(getattr(fault.module, "DESTINATION_SETTINGS", {}))
+        parts.append(rabbitmq.RabbitCluster(folder, network, range(first, first + size), own)
+                     if scenario.cluster.rabbitmq == place else
+                     Cluster(folder, network, size, programs, own, machine, first))
     return parts[0] if len(parts) == 1 else SeparateClusters(parts, network)
 
 

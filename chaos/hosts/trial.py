@@ -161,6 +161,7 @@ class Trial:
         if self.has_links:
             found["duplicated"] = counts.get("repeated", 0)
             found["false_running.worst"] = max(record.false_running.values(), default=0.0)
+            found["standstill.worst"] = max(record.standstills.values(), default=0.0)
         found["confirm_gap.worst"] = max((gap[0] for gap in record.gaps), default=0.0)
         if must_recover:
             found["unrecovered"] = sum(fault.unrecovered is not None for fault in record.faults)

@@ -4,6 +4,8 @@ import math
 
 from record import BUCKET, percentile
 
+_OF_LINKS = ("false_running.worst", "standstill.worst")
+
 
 def say(text):
     print(text, flush=True)
@@ -51,7 +53,7 @@ def figures(reports):
                 name = f"{report['prefix']}.{name}"
                 totals[name] = totals.get(name, 0) + value
             elif name.endswith(".worst") or name == "start":
-                name = f"{'links' if name == 'false_running.worst' else group}.{name.removesuffix('.worst')}.worst"
+                name = f"{'links' if name in _OF_LINKS else group}.{name.removesuffix('.worst')}.worst"
                 worst[name] = max(worst.get(name, 0), value)
         for fault in report["faults"]:
             times.setdefault(f"{group}.fence", []).extend(fault["fenced"])
