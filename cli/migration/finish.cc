@@ -70,13 +70,21 @@ absl::StatusOr<bool> IsEmpty(const Migration& migration) {
   return left.empty();
 }
 
+// Pausing a link returns the messages that it holds, which counts against their delivery limit. Old
+// statistics may not show these messages yet.
+absl::StatusOr<std::string> DescribeDrain(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(std::string left, DescribeRemaining(migration, Zeros::kTrusted));
+  if (!left.empty()) return left;
+  std::this_thread::sleep_for(kStatisticsAgeMax);
+  return DescribeRemaining(migration, Zeros::kTrusted);
+}
+
 absl::StatusOr<bool> DrainAndVerify(const Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireUnused(migration.old()));
   WARREN_RETURN_IF_ERROR(DescribeRemaining(migration, Zeros::kTrusted).status());
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kDrain));
-  WARREN_RETURN_IF_ERROR(
-      migration.Await([&] { return DescribeRemaining(migration, Zeros::kTrusted); }));
+  WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeDrain(migration); }));
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kPaused));
   absl::StatusOr<bool> is_empty = IsEmpty(migration);
   // A client may have returned to the old cluster, and consumers here need its messages.
