@@ -21,6 +21,7 @@ namespace client = amqp::client;
 // stored the message already. So one in this many attempts is made without the position: a possible
 // duplicate is better than a message that never arrives.
 constexpr uint32_t kNacksPerUncheckedAttempt = 60;
+constexpr size_t kAlwaysAcceptedBytes = 1024;
 constexpr absl::Duration kWatchInterval = absl::Seconds(5);
 
 // Missing permissions and objects are not in this list: they usually affect all messages, which
@@ -129,8 +130,15 @@ bool Forwarder::MayPublish() const {
   return unanswered_ == 0 || (is_proven_ && !is_alone_);
 }
 
+// A broker that refuses a message does not confirm those before it, although it may have stored
+// them. Without positions they would be duplicated, so a message that may be too large goes alone.
+bool Forwarder::GoesAlone(const HeldMessage& message) const {
+  const bool may_be_too_large = message.bytes > std::max(accepted_bytes_max_, kAlwaysAcceptedBytes);
+  return message.is_isolated || (may_be_too_large && !run_->UsesPositions());
+}
+
 void Forwarder::Send(HeldMessage message) {
-  if (!message.is_isolated) {
+  if (!GoesAlone(message)) {
     is_alone_ = false;
     return Publish(std::move(message));
   }
@@ -146,7 +154,7 @@ void Forwarder::Tick() {
 
 void Forwarder::PublishUnsent() {
   while (!unsent_.empty() && MayPublish()) {
-    const bool goes_alone = suspects_ > 0 || unsent_.front().is_isolated;
+    const bool goes_alone = suspects_ > 0 || GoesAlone(unsent_.front());
     if (goes_alone && unanswered_ > 0) return;
     is_alone_ = goes_alone;
     if (suspects_ > 0) --suspects_;
@@ -200,6 +208,9 @@ void Forwarder::EditHeaders(const HeldMessage& message, client::Message* outgoin
     } else if (options_.queue && headers.Find("CC") != nullptr) {
       headers.Set(broker::kOnlyQueuesHeader, amqp::Array{amqp::Value(options_.queue->name)});
     }
+  } else if (const amqp::Value* const copies = before.Find("CC"); copies && options_.queue) {
+    headers.Erase("CC");
+    headers.Set("x-original-cc", *copies);
   }
   if (headers == before) return;
   properties.headers = std::move(headers);
@@ -255,6 +266,7 @@ void Forwarder::OnConfirmed(const client::ConfirmRange& range) {
     if (found == nullptr) continue;
     HeldMessage& message = **found;
     --unanswered_;
+    accepted_bytes_max_ = std::max(accepted_bytes_max_, message.bytes);
     const bool is_returned = std::exchange(message.is_returned, false);
     if (is_returned) message.only_queues.clear();
     if (range.acked && !is_returned) {

@@ -65,6 +65,7 @@ class Forwarder final : public MessageSink {
   void DropChannel();
 
   bool MayPublish() const;
+  bool GoesAlone(const HeldMessage& message) const;
   void PublishUnsent();
   void Publish(HeldMessage message);
   void EditHeaders(const HeldMessage& message, amqp::client::Message* outgoing);
@@ -92,6 +93,7 @@ class Forwarder final : public MessageSink {
   std::string why_nacked_;
 
   bool is_proven_ = true;  // A message was confirmed since the latest error.
+  size_t accepted_bytes_max_ = 0;
   size_t suspects_ = 0;    // One of this many first messages of unsent_ has caused an error.
   bool is_alone_ = false;  // The latest message must be answered before the next one is published.
   std::string

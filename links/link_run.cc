@@ -16,6 +16,7 @@ using amqp::client::Connection;
 // A link that makes no progress is reported as stalled after three to four seconds.
 constexpr absl::Duration kCheckInterval = absl::Seconds(1);
 constexpr uint32_t kMissedChecksMax = 3;
+constexpr size_t kIsolatedBytesFree = 256 * 1024;  // A link with less still reads.
 constexpr absl::Duration kStopTimeout = absl::Seconds(3);
 
 }  // namespace
@@ -279,8 +280,9 @@ void ConnectedRun::SetHeldBytes(size_t flowing, size_t isolated) {
 // A link without messages always reads, so links that are stuck only slow the others down.
 bool ConnectedRun::ExceedsMemoryLimits() const {
   const MemoryLimits& limits = platform_.limits;
-  return flowing_bytes_ > limits.link_bytes_max || isolated_bytes_ > limits.node_bytes_max ||
-         (flowing_bytes_ > 0 && *platform_.held_bytes > limits.node_bytes_max);
+  const bool holds_much = flowing_bytes_ > 0 || isolated_bytes_ > kIsolatedBytesFree;
+  return flowing_bytes_ > limits.link_bytes_max ||
+         (holds_much && *platform_.held_bytes > limits.node_bytes_max);
 }
 
 void ConnectedRun::UpdateReading() {

@@ -24,6 +24,10 @@ std::optional<int64_t> NumberInHeader(const client::DeliveryView& message, std::
   return value ? value->AsInteger() : std::nullopt;
 }
 
+int64_t ReturnsOf(const client::DeliveryView& message) {
+  return message.redelivered ? NumberInHeader(message, "x-delivery-count").value_or(0) : 0;
+}
+
 }  // namespace
 
 SourceConsumer::SourceConsumer(LinkRun* run, Options options,
@@ -54,14 +58,15 @@ bool SourceConsumer::CountsReturns() const {
 }
 
 bool SourceConsumer::IsNearLimit(const client::DeliveryView& message) const {
-  if (!CountsReturns()) return false;
-  const int64_t returns =
-      message.redelivered ? NumberInHeader(message, "x-delivery-count").value_or(0) : 0;
-  return returns >= int64_t{options_.delivery_limit} - 2;
+  return CountsReturns() && ReturnsOf(message) >= int64_t{options_.delivery_limit} - 2;
 }
 
+// The link's own queue has no limit. One message at a time would let a full queue at the
+// destination stop the messages of other queues.
 uint16_t SourceConsumer::WantedPrefetch() const {
-  return CountsReturns() && run_->memory().has_failed ? 1 : options_.prefetch;
+  const bool is_cautious =
+      CountsReturns() && run_->memory().has_failed && options_.exchange.empty();
+  return is_cautious ? 1 : options_.prefetch;
 }
 
 // Returns how many more deliveries the source may be allowed.
@@ -156,6 +161,7 @@ void SourceConsumer::OnDelivery(const client::DeliveryView& message) {
   if (Acknowledges()) unacknowledged_.Insert(last_tag_);
   if (taken_ == options_.messages_max) return;  // It returns to its queue when the link ends.
   ++taken_;
+  sees_many_returns_ = CountsReturns() && ReturnsOf(message) >= (options_.delivery_limit + 1) / 2;
   if (is_probing_) {  // In a stream, the next consumer must continue after this message.
     const std::optional<int64_t> offset = NumberInHeader(message, kStreamOffset);
     if (offset && *offset < INT64_MAX) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);

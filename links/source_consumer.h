@@ -17,7 +17,8 @@ namespace warren::links {
 // A quorum queue drops a message that was returned too often, so the consumer avoids returns:
 //  - A Warren source is told that the consumer is a link. It does not count the returns.
 //  - From other sources it takes one message at a time after a failure, until the destination has
-//    accepted one. It then replaces its consumer by one with the full prefetch count.
+//    accepted one that was not returned often. It then replaces its consumer by one with the full
+//    prefetch count.
 //  - With `messages_max`, the source is never allowed to send more. Each acknowledgement allows
 //    another delivery, so the last acknowledgements wait until the consumer is cancelled.
 //
@@ -59,6 +60,9 @@ class SourceConsumer {
 
   // Returns true if the source may drop the message after two more returns.
   bool IsNearLimit(const amqp::client::DeliveryView& message) const;
+  // Returns true if the latest message has used half of the delivery limit. Those behind it have
+  // probably been returned as often.
+  bool SeesManyReturns() const { return sees_many_returns_; }
   bool is_consuming() const { return !tag_.empty(); }
   bool is_changing() const { return is_changing_; }
   // Returns true if the source cancels the consumer when Options::exchange is deleted.
@@ -90,6 +94,8 @@ class SourceConsumer {
   bool is_probing_ = false;   // The consumer takes one message at a time.
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
   bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
+
+  bool sees_many_returns_ = false;
 
   base::IntervalSet unacknowledged_;  // Delivery tags.
   base::IntervalSet settled_tags_;    // The part of them that may be acknowledged.

@@ -114,7 +114,8 @@ void Transfer::Hold(const client::DeliveryView& message) {
 
 void Transfer::OnSettled(const HeldMessage& message, MessageSink::Fate fate) {
   if (fate == MessageSink::Fate::kAccepted) {
-    is_doubted_ = run_->memory().has_failed = false;
+    is_doubted_ = false;
+    if (!has_copy_ && !source_.SeesManyReturns()) run_->memory().has_failed = false;
   } else {
     ++run_->counters().dropped;
   }
@@ -125,7 +126,8 @@ void Transfer::OnSettled(const HeldMessage& message, MessageSink::Fate fate) {
 
 void Transfer::OnRefused(HeldMessage message, const std::string& why) {
   ++run_->counters().refused;
-  run_->memory().has_failed = false;  // Other messages can pass this one.
+  // Other messages can pass this one.
+  if (!has_copy_ && !source_.SeesManyReturns()) run_->memory().has_failed = false;
   const bool rejects = options_.rejects_refused && options_.refused_queue.empty();
   if (!message.is_isolated) {
     run_->log().Warning("link.message_refused", {{"bytes", message.content.view().body.size()},

@@ -1,5 +1,6 @@
 #include "links/transfer.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -19,12 +20,12 @@ using broker::testing::InMemoryBroker;
 using cluster::LinkAckMode;
 using ::testing::HasSubstr;
 
-// Forwards from the queue "in" to the queue "out", with a prefetch count of 10.
+// Forwards from the queue "in" to the queue "out", with a prefetch count of at least 10.
 class CopyLogic final : public LinkLogic {
  public:
   explicit CopyLogic(Transfer::Options options) : options_(std::move(options)) {
     options_.source.consumer.queue = "in";
-    options_.source.prefetch = 10;
+    options_.source.prefetch = std::max<uint16_t>(options_.source.prefetch, 10);
     options_.source.delivery_limit = 20;
   }
 
@@ -302,6 +303,23 @@ TEST_F(TransferTest, PausesBeforeTheSourceDropsAMessage) {
   EXPECT_EQ(arrived, "abbc");  // The first "b" is the copy.
 }
 
+TEST_F(TransferTest, ASlowDestinationDoesNotUseUpTheDeliveryLimit) {
+  testing::ImitateRabbitMq(&source_);
+  Declare(&source_, "in", kQuorum);
+  Declare(&destination_, "out", {{"x-max-length", 1}, {"x-overflow", "reject-publish"}});
+  Publish("m", 30);
+  Transfer::Options options;
+  options.source.prefetch = 100;
+  const auto run = Start(options);
+  size_t arrived = 0;
+  for (int i = 0; i < 40; ++i) {
+    arrived += Arrived().size();
+    PassSeconds(*run, 1);
+    Reconnect(*run, options);
+  }
+  EXPECT_EQ(arrived, 30);
+}
+
 TEST_F(TransferTest, TakesNoMoreMessagesThanItWillMove) {
   for (const uint64_t limit : {1U, 7U, 10U, 11U, 23U}) {
     Declare(&source_, "in");
@@ -392,6 +410,20 @@ TEST_F(RefusedMessageTest, StaysAtTheSourceIfItCannotBeMoved) {
   EXPECT_THAT(run->status().last_error, HasSubstr("cannot move them to 'refused': 403"));
   run->Cut(End::kSource);
   EXPECT_EQ(source_.Ready("in"), 1);
+}
+
+TEST_F(TransferTest, ALargeMessageIsSentOnlyAfterTheConfirmsOfEarlierOnes) {
+  testing::ImitateRabbitMq(&source_);
+  destination_.config.message_bytes_max = 2000;
+  Declare(&source_, "in");
+  Declare(&destination_, "out");
+  for (int i = 0; i < 3; ++i) {
+    Publish("m", 2);
+    Publish(std::string(3000, 'x'));
+  }
+  const auto run = Start();
+  EXPECT_EQ(Arrived(), "mmmmmm");
+  EXPECT_EQ(run->status().isolated_messages, 3);
 }
 
 TEST_F(TransferTest, PublishersAtTheSourceCannotDirectMessages) {

@@ -447,6 +447,11 @@ TEST_F(ShovelLogicTest, TheHeaderCcReachesNoOtherQueue) {
   Start(R"("src-queue": "in", "dest-queue": "out")");
   EXPECT_EQ(destination_.Ready("other"), 0);
   EXPECT_EQ(amqp::Properties::DecodeValid(Get("out").properties), properties);
+  links::testing::ImitateRabbitMq(&destination_);
+  Publish("", "in", 1, properties);
+  Start(R"("src-queue": "in", "dest-queue": "out")");
+  EXPECT_EQ(destination_.Ready("other"), 0);
+  EXPECT_EQ(destination_.Ready("out"), 1);
 }
 
 TEST_F(ShovelLogicTest, AForwardHeaderThatIsNoArrayIsKept) {
