@@ -192,8 +192,8 @@ absl::Status Migration::SetFlow(Flow flow) const {
 }
 
 absl::Status Migration::SetImportedLinks(Links state) const {
-  using Shovels = api::ShovelAdmin::Stub;
-  using Federation = api::FederationAdmin::Stub;
+  using ShovelStub = api::ShovelAdmin::Stub;
+  using FederationStub = api::FederationAdmin::Stub;
   const bool pauses = state == Links::kPaused;
   for (const Link& link : scope_.links) {
     const auto ask = [&](auto method, auto request) {
@@ -204,9 +204,10 @@ absl::Status Migration::SetImportedLinks(Links state) const {
     };
     WARREN_RETURN_IF_ERROR(
         std::get<0>(link) == kUpstreamComponent
-            ? ask(pauses ? &Federation::PauseUpstream : &Federation::ResumeUpstream,
+            ? ask(pauses ? &FederationStub::PauseUpstream : &FederationStub::ResumeUpstream,
                   api::UpstreamRequest())
-            : ask(pauses ? &Shovels::PauseShovel : &Shovels::ResumeShovel, api::ShovelRequest()));
+            : ask(pauses ? &ShovelStub::PauseShovel : &ShovelStub::ResumeShovel,
+                  api::ShovelRequest()));
   }
   return absl::OkStatus();
 }
