@@ -25,7 +25,7 @@ story("names of clients are text on every page", async ({ page, open }) => {
 
 story("names of clients are text on the page of each object", async ({ page, open, call }) => {
   const connections = await call("GET", "/api/connections");
-  const connection = connections.find((each) => each.user_provided_name?.includes("<img"));
+  const connection = connections.find((each) => each.user_provided_name?.startsWith("packer <img"));
   const [channel] = await call("GET", `/api/connections/${encodeURIComponent(connection.name)}/channels`);
   for (const hash of [
     `#/queues/%2F/${attacked}`,
