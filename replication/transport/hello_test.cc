@@ -158,7 +158,7 @@ TEST(HelloCodecTest, ImpossibleValuesAreRefused) {
   hello.from.node = NodeId();
   EXPECT_FALSE(DecodeHello(EncodeHello(hello)).ok());
   hello = HelloFromOne();
-  hello.from.protocol_min = 3;
+  hello.from.protocol_min = kProtocolMax + 1;
   EXPECT_FALSE(DecodeHello(EncodeHello(hello)).ok());
   hello = HelloFromOne();
   hello.from.name = std::string(kNodeNameBytesMax + 1, 'x');
