@@ -40,7 +40,7 @@ TEST(QueueDriverTest, ModelAgreesWithItself) {
 TEST(QueueDriverTest, ReachesAllStates) {
   queue::RemovalCounts sums;
   std::array<uint64_t, 11> seen{};
-  for (uint64_t seed = 1; seed <= 60; ++seed) {
+  for (uint64_t seed = 1; seed <= 150; ++seed) {
     const RunSetup setup = DrawSetup(seed);
     Driver driver(setup);
     Model model(setup.config);
