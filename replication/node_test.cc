@@ -335,6 +335,29 @@ TEST(NodeTest, NewMemberIsALearnerBeforeItReplacesAnother) {
   EXPECT_EQ(cluster.Drain(4, kGroup, 2000).seen.size(), 2000u);
 }
 
+TEST(NodeTest, FollowersRememberAPromotionThatIsTheLastEntry) {
+  TestCluster cluster(3);
+  ASSERT_THAT(cluster.Declare(kGroup, {}, {NodeId(1), NodeId(2)}), IsOk());
+  ASSERT_TRUE(cluster.MakeLeader(1, kGroup));
+  const auto at_leader = [&](auto&& task) {
+    cluster[1].Do(cluster[1].ShardOfGroup(GroupId(kGroup)),
+                  [&](Shard& shard) { task(*shard.Find(GroupId(kGroup))); });
+  };
+  ASSERT_TRUE(TestCluster::Await([&] {
+    bool votes = false;
+    at_leader([&](Group& group) {
+      votes = group.core()->membership().IsVoter(NodeId(3));
+      if (!group.core()->membership().Contains(NodeId(3))) group.AddMember(NodeId(3));
+    });
+    return votes;
+  }));
+  ASSERT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
+  for (uint64_t node = 3; node >= 1; --node) cluster.Stop(node);
+  cluster.Start(2);
+  cluster.Start(3);
+  EXPECT_NE(cluster.LeaderOf(kGroup), 0u) << cluster.Describe(kGroup);
+}
+
 TEST(NodeTest, LearnerIsNotPromotedIfThereAreEnoughVoters) {
   TestCluster cluster(4);
   ASSERT_THAT(cluster.Declare(kGroup, {}, {NodeId(1), NodeId(2), NodeId(3)}), IsOk());

@@ -96,10 +96,15 @@ void Group::Perform() {
 // ---- Duty 1: write to the log, in the order of the outputs
 
 void Group::Store() {
-  if (!output_.must_store && output_.send_after_store.empty()) return;
+  // The commit index is usually stored only with later entries. After a restart, this member would
+  // then use the former members again, and might need the vote of one that is gone.
+  const bool changes_members =
+      std::any_of(output_.commit.begin(), output_.commit.end(),
+                  [](const raft::Entry& entry) { return entry.type != raft::EntryType::kNormal; });
+  if (!output_.must_store && output_.send_after_store.empty() && !changes_members) return;
   PendingWrite pending;
   pending.write.group = id_;
-  pending.write.hard_state = output_.hard_state;
+  pending.write.hard_state = changes_members ? core_->GetStatus().hard_state : output_.hard_state;
   if (output_.append.size() == 1) {
     pending.write.entries = std::move(output_.append);
   } else {
@@ -114,8 +119,9 @@ void Group::Store() {
   }
   output_.append.clear();
   pending.write.ticket = output_.ticket;
-  pending.write.may_be_lost = !output_.must_sync;
-  pending.writes = pending.must_store = output_.must_store;
+  pending.write.may_be_lost = !output_.must_sync && !changes_members;
+  pending.must_store = output_.must_store;
+  pending.writes = output_.must_store || changes_members;
   if (output_.install.has_value()) {
     pending.installed = pending.write.install = output_.install->snapshot;
     pending.write.may_be_lost = false;
