@@ -61,9 +61,7 @@ void ReplicaReconciler::Tick() {
   CountSteady();
   if (IsDrained(shard_->self())) {
     HandOver();
-    return;
-  }
-  if (narrow_ticks_ >= kNarrowAfter) {
+  } else if (narrow_ticks_ >= kNarrowAfter) {
     TransferAll([this](NodeId node) { return Advantage(node) > 0; });
   }
   AddThoseInTurn();

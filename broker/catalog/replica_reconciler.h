@@ -56,7 +56,8 @@ class ReplicaReconciler {
   void Tick();  // Call once a second.
   // Call when the group's queue is new or its members have changed.
   void OnChanged(replication::GroupId group) { due_.insert(group); }
-  // Sets the nodes in maintenance mode, which lead nothing.
+  // Sets the nodes in maintenance mode. They lead only groups that no other node can lead, and
+  // still change the members of these.
   void SetDrained(std::vector<cluster::NodeId> drained) { drained_ = std::move(drained); }
   // Starts transferring all groups that other nodes can lead. Call repeatedly before the node
   // stops, until it returns 0: the number of such groups that this node still leads.

@@ -187,6 +187,29 @@ TEST(ReplicaReconcilerTest, SeveralMembersAreAddedWhileAnotherIsDown) {
   }));
 }
 
+TEST(ReplicaReconcilerTest, AQueueMovesAwayFromItsOnlyMemberWhileThatIsDrained) {
+  TestCluster cluster(2);
+  const GroupId id(cluster::kFirstQueueGroup.value() + 1);
+  WARREN_ASSERT_OK(cluster.Declare(id.value(), {}, {kFirst}));
+  ASSERT_TRUE(cluster.MakeLeader(1, id.value()));
+  WantedQueues wanted;
+  wanted.Set(id, {kSecond});
+  const auto tick = [&](uint64_t node) {
+    bool is_here = false;
+    cluster[node].Do(cluster[node].ShardOfGroup(id), [&](Shard& shard) {
+      ReplicaReconciler reconciler(&shard, wanted.Find(), [] { return replication::Matrix(); });
+      reconciler.SetDrained({kFirst});
+      reconciler.Tick();
+      is_here = shard.Find(id) != nullptr;
+    });
+    return is_here;
+  };
+  EXPECT_TRUE(TestCluster::Await([&] {
+    const bool is_at_first = tick(1);
+    return tick(2) && !is_at_first;
+  }));
+}
+
 // Returns the nodes that each node reaches.
 replication::Matrix MatrixOf(const std::vector<std::vector<NodeId>>& reached) {
   replication::Matrix matrix;
