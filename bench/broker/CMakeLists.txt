@@ -3,12 +3,13 @@
 if(NOT WARREN_FUZZ)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME bench.compare
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py")
+    COMMAND Python3::Interpreter -m bench.broker.compare_test
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(bench.compare PROPERTIES TIMEOUT 60 LABELS tools)
   if(TARGET warrend)
     add_test(NAME bench.broker
-      COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/compare.py"
-              --bin $<TARGET_FILE_DIR:warrend> --tiny)
-    set_tests_properties(bench.broker PROPERTIES TIMEOUT 300)
+      COMMAND Python3::Interpreter -m bench.broker.compare --bin $<TARGET_FILE_DIR:warrend> --tiny
+      WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    set_tests_properties(bench.broker PROPERTIES TIMEOUT 600)
   endif()
 endif()

@@ -5,18 +5,18 @@ Each scenario runs several times with both brokers in turn. Prints the medians a
 VALUE UNIT`. Progress goes to stderr.
 """
 
-import argparse
 import dataclasses
-import os
 import resource
 import statistics
 import subprocess
 import sys
 
-import scenarios
-from brokers import RabbitMq, Warren
-from comparing import run_and_clean_up, say
-from load import Failed, LoadTool
+from bench.broker import scenarios
+from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
+from bench.broker.load import Failed, LoadTool
+from tests.harness import programs
+from tests.harness.rabbitmq import RabbitMq
+from tests.harness.warren import Node
 
 
 @dataclasses.dataclass
@@ -25,18 +25,11 @@ class Scale:
     rounds: int
     connections: int
     idle_connections: int
-
-
-def print_figure(name, value, unit):
-    print(f"figure {name} {value:.6g} {unit}", flush=True)
+    settling: float = 1  # Seconds until the memory usage is stable.
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(
-        prog="./dev bench broker", description=__doc__,
-        formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", metavar="FOLDER", required=True, help="folder with the programs")
-    parser.add_argument("--against", choices=["rabbitmq"], help="also measure this broker")
+    parser = new_parser("broker", __doc__)
     parser.add_argument("--only", action="append", choices=list(scenarios.ALL), metavar="SCENARIO",
                         help="measure only this one; can be repeated. Choices: " + ", ".join(scenarios.ALL))
     parser.add_argument("--rounds", type=int, default=3, help="number of runs (default: 3)")
@@ -48,7 +41,7 @@ def parse(arguments):
 
 def scale_of(options):
     if options.tiny:
-        return Scale(seconds=0.5, rounds=1, connections=20, idle_connections=50)
+        return Scale(seconds=0.5, rounds=1, connections=20, idle_connections=50, settling=0)
     return Scale(seconds=options.seconds, rounds=options.rounds, connections=1000,
                  idle_connections=10_000)
 
@@ -116,15 +109,13 @@ def measure_routing(program, tiny):
     return done.returncode == 0
 
 
-def run(options, folder, stack):
+def run(options, stack):
     scale = scale_of(options)
-    tool = LoadTool(os.path.join(options.bin, "warren-perf"))
-    brokers = [Warren(folder, os.path.join(options.bin, "warrend"))]
+    tool = LoadTool()
+    brokers = [stack.enter_context(Node("broker", as_installed=True))]  # The name is used in its figures.
     if options.against == "rabbitmq":
-        brokers.append(RabbitMq(folder))
+        brokers.append(stack.enter_context(RabbitMq(as_installed=True)))
     for broker in brokers:
-        stack.callback(broker.stop)
-        broker.start()
         say(f"{broker.name} serves at port {broker.port}")
     names = [name for name in scenarios.ALL if options.only is None or name in options.only]
     values, failures = measure(brokers, tool, scale, names)
@@ -133,7 +124,7 @@ def run(options, folder, stack):
         broker.stop()
     if options.only is None:
         measure_tool(tool, scale)
-        if not measure_routing(os.path.join(options.bin, "warren-bench"), options.tiny):
+        if not measure_routing(programs.path("warren-bench"), options.tiny):
             failures.append("routing")
     return failures
 

@@ -2,41 +2,11 @@
 
 import contextlib
 import io
-import os
-import sys
-import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import compare
-import scenarios
-from load import Failed, LoadTool
-from processes import Group, Missing, await_amqp, free_port
-
-
-class GroupTest(unittest.TestCase):
-    def test_children_are_found_measured_and_ended(self):
-        group = Group(["sh", "-c", "sh -c 'while :; do :; done' & wait"])
-        try:
-            deadline = time.monotonic() + 10
-            while group.cpu_seconds() < 0.05 and time.monotonic() < deadline:
-                time.sleep(0.01)
-            self.assertGreaterEqual(len(group.pids()), 2)
-            self.assertGreaterEqual(group.cpu_seconds(), 0.05)
-            self.assertGreater(group.resident_bytes(), 0)
-        finally:
-            group.stop()
-        self.assertEqual(group.pids(), [])
-
-    def test_a_process_that_ignores_sigterm_is_killed(self):
-        group = Group(["sh", "-c", "trap '' TERM; while :; do sleep 1; done"])
-        while not group.pids():
-            time.sleep(0.01)
-        group.stop(patience=0.1)
-        self.assertEqual(group.pids(), [])
-
-    def test_waiting_for_a_missing_server_times_out(self):
-        self.assertIsNone(await_amqp(free_port(), None, patience=0.05))
+from bench.broker import compare, scenarios
+from bench.broker.load import Failed
+from tests.harness import runner
 
 
 class ReportTest(unittest.TestCase):
@@ -94,10 +64,6 @@ class MeasureTest(unittest.TestCase):
         self.assertEqual(values, {("good", "test", "rate"): ([1.0, 1.0], "msg/s")})
         self.assertEqual(failures, ["bad.test", "bad.test"])
 
-    def test_a_missing_tool_is_reported(self):
-        with self.assertRaises(Missing):
-            LoadTool("/nonexistent/warren-perf")
-
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

@@ -1,11 +1,10 @@
 """Runs warren-perf, and measures the CPU time of the broker."""
 
 import json
-import os
 import subprocess
 import threading
 
-from processes import Missing
+from tests.harness import programs
 
 
 class Failed(Exception):
@@ -24,10 +23,8 @@ def _output(command, patience):
 
 
 class LoadTool:
-    def __init__(self, program):
-        if not os.access(program, os.X_OK):
-            raise Missing(f"there is no {program}; ./dev build makes it")
-        self.program = program
+    def __init__(self):
+        self.program = programs.path("warren-perf")
 
     def run(self, arguments, patience):
         """Returns the summary of one run, parsed from warren-perf's JSON."""
@@ -35,8 +32,7 @@ class LoadTool:
 
     def run_librabbitmq(self, arguments, patience):
         """Returns the figures of one run of the load tool that uses RabbitMQ's C client."""
-        program = os.path.join(os.path.dirname(self.program), "warren-librabbitmq-perf")
-        lines = _output([program, *arguments], patience).splitlines()
+        lines = _output([programs.path("warren-librabbitmq-perf"), *arguments], patience).splitlines()
         return {name: (float(value), unit) for name, value, unit in map(str.split, lines)}
 
     def hold_idle(self, uri, count, seconds):

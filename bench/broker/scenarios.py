@@ -2,8 +2,7 @@
 
 import time
 
-from load import Failed
-from processes import await_amqp
+from bench.broker.load import Failed
 
 _DRAIN = 60  # Maximum time for receiving the remaining messages, in seconds.
 
@@ -65,38 +64,48 @@ def connections_1k(broker, tool, scale):
     }
 
 
+def _milliseconds(*steps):
+    begin = time.monotonic()
+    for step in steps:
+        step()
+    return (time.monotonic() - begin) * 1000
+
+
 def idle_connection(broker, tool, scale):
     """Measures the broker's memory for an idle connection."""
-    broker.start_anew(keep_data=True)
-    time.sleep(1)
+    broker.stop()  # Earlier scenarios must not affect its memory.
+    broker.start()
+    time.sleep(scale.settling)
     before = broker.group.resident_bytes()
     with tool.hold_idle(broker.uri, scale.idle_connections, seconds=300):
-        time.sleep(1)  # Wait until the memory usage is stable.
+        time.sleep(scale.settling)
         after = broker.group.resident_bytes()
     return {"kib": ((after - before) / scale.idle_connections / 1024, "KiB")}
 
 
-def start(broker, _tool, _scale):
+def start(broker, _tool, scale):
     """Measures the time from the start command until the server answers a protocol header, with an
     empty folder. Also measures its idle memory."""
-    broker.start_anew(keep_data=False)
-    time.sleep(2)
+    broker.stop()
+    broker.wipe()
+    took = _milliseconds(broker.launch, broker.await_amqp)
+    time.sleep(2 * scale.settling)
     return {
-        "ms": (broker.start_seconds * 1000, "ms"),
+        "ms": (took, "ms"),
         "rss": (broker.group.resident_bytes() / (1 << 20), "MiB"),
     }
 
 
 def restart(broker, _tool, _scale):
     """The same with the data of earlier scenarios."""
-    broker.start_anew(keep_data=True)
-    return {"ms": (broker.start_seconds * 1000, "ms")}
+    broker.stop()
+    return {"ms": (_milliseconds(broker.launch, broker.await_amqp), "ms")}
 
 
 def handshake(broker, _tool, _scale):
     """Measures how long a new connection waits for the server's first frame."""
-    waits = sorted(await_amqp(broker.port, broker.group, patience=5) for _ in range(20))
-    return {"ms": (waits[len(waits) // 2] * 1000, "ms")}
+    waits = sorted(_milliseconds(broker.await_amqp) for _ in range(20))
+    return {"ms": (waits[len(waits) // 2], "ms")}
 
 
 # In the order of execution.

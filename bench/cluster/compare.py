@@ -5,17 +5,14 @@ SIGSTOP. Each row runs several times with both clusters in turn. Prints the medi
 NAME VALUE UNIT`, and then as a table. Progress goes to stderr.
 """
 
-import argparse
 import dataclasses
-import os
 import statistics
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "broker"))
-import rows
-from clusters import RabbitMqCluster, WarrenCluster
-from comparing import run_and_clean_up, say
-from load import Failed, LoadTool
+from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
+from bench.broker.load import Failed, LoadTool
+from bench.cluster import rows
+from bench.cluster.clusters import RabbitMqCluster, WarrenCluster
 
 
 @dataclasses.dataclass
@@ -26,17 +23,15 @@ class Scale:
     backlog: int = 1_000_000
     kills: int = 20
     stops: int = 2
+    rolling_restarts: int = 3
+    pace: float = 1  # The factor for pauses, and for the length of runs with a failure.
 
 
-TINY = Scale(seconds=0.5, rounds=1, queues=10, backlog=2000, kills=1, stops=1)
+TINY = Scale(seconds=0.5, rounds=1, queues=10, backlog=2000, kills=1, stops=1, rolling_restarts=1, pace=0.25)
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(
-        prog="./dev bench cluster", description=__doc__,
-        formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", metavar="FOLDER", required=True, help="folder with the programs")
-    parser.add_argument("--against", choices=["rabbitmq"], help="also measure this broker")
+    parser = new_parser("cluster", __doc__)
     parser.add_argument("--only", action="append", choices=list(rows.ALL), metavar="ROW",
                         help="measure only this one; can be repeated. Choices: " + ", ".join(rows.ALL))
     parser.add_argument("--rounds", type=int, default=3, help="number of runs (default: 3)")
@@ -90,9 +85,9 @@ def report(medians, units):
         ratio = ours / theirs if ours is not None and theirs else None
         for prefix, value in (("cluster", ours), ("rabbitmq", theirs)):
             if value is not None:
-                print(f"figure {prefix}.{name} {value:.6g} {units[row, key]}", flush=True)
+                print_figure(f"{prefix}.{name}", value, units[row, key])
         if ratio is not None:
-            print(f"figure cluster.{name}.ratio {ratio:.4g} times", flush=True)
+            print_figure(f"cluster.{name}.ratio", ratio, "times")
         table.append((name, *("" if value is None else f"{value:.4g}" for value in
                               (ours, theirs, ratio)), units[row, key]))
     widths = [max(len(line[column]) for line in table) for column in range(len(table[0]))]
@@ -100,16 +95,14 @@ def report(medians, units):
         print("  ".join(cell.ljust(width) for cell, width in zip(line, widths)).rstrip())
 
 
-def run(options, folder, stack):
+def run(options, stack):
     scale = TINY if options.tiny else Scale(seconds=options.seconds, rounds=options.rounds,
                                             kills=options.kills)
-    tool = LoadTool(os.path.join(options.bin, "warren-perf"))
-    clusters = [WarrenCluster(folder, os.path.join(options.bin, "warrend"))]
+    tool = LoadTool()
+    clusters = [stack.enter_context(WarrenCluster())]
     if options.against == "rabbitmq":
-        clusters.append(RabbitMqCluster(folder))
+        clusters.append(stack.enter_context(RabbitMqCluster()))
     for cluster in clusters:
-        stack.callback(cluster.stop)
-        cluster.start()
         say(f"three nodes of {cluster.name} are running")
     names = [name for name in rows.ALL if options.only is None or name in options.only]
     medians, units, failures = measure(clusters, tool, scale, names)

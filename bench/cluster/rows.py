@@ -4,7 +4,7 @@ import statistics
 import threading
 import time
 
-from load import Failed
+from bench.broker.load import Failed
 
 _DRAIN = 60
 _PERCENTILES = {"p50": "p50", "p99": "p99", "p999": "p99.9"}
@@ -88,12 +88,16 @@ def sync_confirm(cluster, tool, scale):
     return _latency(summary, "confirm_ms", "p50", "p99")
 
 
-def idle(cluster, _tool, _scale):
-    time.sleep(1)
+def _idle_cpu(cluster, seconds):
     before = cluster.cpu_seconds()
-    time.sleep(3)
-    cpu = (cluster.cpu_seconds() - before) / 3 / len(cluster.nodes) * 100
-    return {"rss": (cluster.resident_bytes() / (1 << 20), "MiB"), "cpu": (cpu, "% of a core")}
+    time.sleep(seconds)
+    return (cluster.cpu_seconds() - before) / seconds / len(cluster.nodes) * 100, "% of a core"
+
+
+def idle(cluster, _tool, scale):
+    time.sleep(scale.pace)
+    cpu = _idle_cpu(cluster, 3 * scale.pace)
+    return {"rss": (cluster.resident_bytes() / (1 << 20), "MiB"), "cpu": cpu}
 
 
 def queues_1k(cluster, tool, scale):
@@ -105,13 +109,10 @@ def queues_1k(cluster, tool, scale):
               "--queue-pattern-from", 1, "--queue-pattern-to", scale.queues, "-x", 1, "-y", 0, "-C",
               1, "-f", "persistent", "--auto-delete", "false"], patience=600)
     declared = time.monotonic() - begun
-    time.sleep(2)
-    cpu = cluster.cpu_seconds()
-    time.sleep(3)
-    cpu = (cluster.cpu_seconds() - cpu) / 3 / len(cluster.nodes) * 100
+    time.sleep(2 * scale.pace)
+    cpu = _idle_cpu(cluster, 3 * scale.pace)
     kib = (cluster.resident_bytes() - before) / scale.queues / 1024
-    return {"declare_s": (declared, "s"), "kib_each": (kib, "KiB"),
-            "idle_cpu": (cpu, "% of a core")}
+    return {"declare_s": (declared, "s"), "kib_each": (kib, "KiB"), "idle_cpu": cpu}
 
 
 def backlog_1m(cluster, tool, scale):
@@ -122,7 +123,7 @@ def backlog_1m(cluster, tool, scale):
     before = cluster.resident_bytes()
     tool.run(["-h", cluster.uris[0], *queue, "-s", 100, "-c", 5000, "-x", 1, "-y", 0, "-C",
               scale.backlog], patience=600)
-    time.sleep(2)
+    time.sleep(2 * scale.pace)
     taken = (cluster.resident_bytes() - before) / (1 << 20)
     cluster.stop()
     begun = time.monotonic()
@@ -139,7 +140,7 @@ def backlog_1m(cluster, tool, scale):
 # ---- Node failures ------------------------------------------------------------------------------
 
 
-def _gap(cluster, tool, home, trouble, seconds=4, publisher=None):
+def _gap(cluster, tool, home, trouble, seconds, publisher=None):
     """Publishes to a queue declared on the node `home`, and calls `trouble` with the number of its
     leader, usually the same node. The publisher uses another node. Returns the longest time
     until a confirm, and the number of lost messages."""
@@ -178,7 +179,7 @@ def failover_gap(cluster, tool, scale):
     and have caught up. The nodes take turns."""
     gaps, lost = [], 0
     for number in range(scale.kills):
-        gap, missing = _gap(cluster, tool, number % len(cluster.nodes), cluster.kill)
+        gap, missing = _gap(cluster, tool, number % len(cluster.nodes), cluster.kill, 4 * scale.pace)
         gaps.append(gap)
         lost += missing
         cluster.start_missing()
@@ -191,7 +192,7 @@ def stop_gap(cluster, tool, scale):
     gaps = []
     for number in range(scale.stops):
         gap, _ = _gap(cluster, tool, number % len(cluster.nodes),
-                      lambda leader: cluster.nodes[leader].group.freeze())
+                      lambda leader: cluster.nodes[leader].group.freeze(), 4 * scale.pace)
         gaps.append(gap)
         for node in cluster.nodes:
             node.group.thaw()
@@ -199,19 +200,19 @@ def stop_gap(cluster, tool, scale):
     return {"worst": (max(gaps), "ms")}
 
 
-def rolling_gap(cluster, tool, _scale):
+def rolling_gap(cluster, tool, scale):
     """Restarts one node after another, while clients of another node publish and consume."""
     gaps, lost = [], 0
-    for publisher in range(len(cluster.nodes)):
+    for publisher in range(scale.rolling_restarts):
         others = [number for number in range(len(cluster.nodes)) if number != publisher]
 
         def restart(_leader, others=others):
             for number in others:
                 cluster.nodes[number].stop()
                 cluster.start_missing()
-                time.sleep(1)
+                time.sleep(scale.pace)
 
-        gap, missing = _gap(cluster, tool, others[0], restart, seconds=8, publisher=publisher)
+        gap, missing = _gap(cluster, tool, others[0], restart, 8 * scale.pace, publisher=publisher)
         gaps.append(gap)
         lost += missing
     return {"worst": (max(gaps), "ms"), "lost": (lost, "messages")}

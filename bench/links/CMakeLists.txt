@@ -1,7 +1,7 @@
 if(NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME bench.links
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/measure.py"
-            --bin $<TARGET_FILE_DIR:warrend> --rounds 1 --tiny)
-  set_tests_properties(bench.links PROPERTIES TIMEOUT 300)
+    COMMAND Python3::Interpreter -m bench.links.measure --bin $<TARGET_FILE_DIR:warrend> --rounds 1 --tiny
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(bench.links PROPERTIES TIMEOUT 600)
 endif()

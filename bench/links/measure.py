@@ -5,24 +5,21 @@ queues, acknowledged after the destination has confirmed them. All messages wait
 Then a cluster of three nodes runs many links. Prints lines `figure NAME VALUE UNIT`; progress goes to stderr.
 """
 
-import argparse
 import collections
+import contextlib
 import json
-import os
-import pathlib
 import statistics
 import sys
 import time
 
-for _folder in ("broker", "cluster"):
-    sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / _folder))
-import sides
-from clusters import WarrenCluster
-from comparing import run_and_clean_up, say
-from load import Failed, LoadTool
-from sides import Pair, RabbitSide, WarrenSide
+from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
+from bench.broker.load import LoadTool
+from bench.cluster.clusters import WarrenCluster
+from bench.links import sides
+from tests.harness.rabbitmq import RabbitMq
+from tests.harness.waiting import await_that
 
-_TINY = 20_000  # Messages. With only 1,000, all could arrive before moved() reads the length for the first time.
+_TINY = 20_000  # Messages.
 
 
 def publish(tool, side, count, *where):
@@ -32,8 +29,8 @@ def publish(tool, side, count, *where):
 
 def moved(pair, queue, count, begin):
     """Calls begin() and waits for the messages in this queue of the destination. Returns the rate, and the CPU time of
-    both brokers."""
-    client = pair.destination.connect()
+    both brokers; None if all messages had arrived before the first check, as in a tiny run on a busy machine."""
+    client = pair.destination.client()
     begin()
     # The set-up of the link does not count.
     since, first = sides.await_length(client, queue, count // 20)
@@ -41,16 +38,18 @@ def moved(pair, queue, count, begin):
     until, last = sides.await_length(client, queue, count)
     cpu = pair.cpu_seconds() - cpu
     client.close()
+    if last == first:
+        return None
     return {"rate": ((last - first) / (until - since), "msg/s"), "cpu_per_100k": (cpu / (last - first) * 1e5, "s")}
 
 
 def shovel(pair, tool, count):
-    source, destination = pair.source.connect(), pair.destination.connect()
+    source, destination = pair.source.client(), pair.destination.client()
     sides.declare(source, "in")
     sides.declare(destination, "out")
     publish(tool, pair.source, count, "-u", "in")
     try:
-        return moved(pair, "out", count, lambda: pair.source.define("shovel", "s", {
+        return moved(pair, "out", count, lambda: sides.define(pair.source, "shovel", "s", {
             "src-uri": "amqp://", "src-queue": "in", "dest-uri": pair.destination.uri, "dest-queue": "out",
             "ack-mode": "on-confirm"}))
     finally:
@@ -63,11 +62,11 @@ def shovel(pair, tool, count):
 
 def federation(pair, tool, count):
     """While messages are published, the destination is stopped, so that they wait in the link's queue."""
-    source, destination = pair.source.connect(), pair.destination.connect()
+    source, destination = pair.source.client(), pair.destination.client()
     for client in (source, destination):
         sides.declare(client, "copies", "x")
     sides.ask(source, "queue.delete", {"queue": "copies"})  # Only the link gets the messages.
-    pair.destination.define("federation-upstream", "up", {"uri": pair.source.uri, "ack-mode": "on-confirm"})
+    sides.define(pair.destination, "federation-upstream", "up", {"uri": pair.source.uri, "ack-mode": "on-confirm"})
     pair.destination.ctl("set_policy", "federate", "^x$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
     while sides.length(destination, "copies") == 0:  # Until the link exists.
         source.publish("x", "", b"probe")
@@ -100,42 +99,34 @@ def idle_shovels(count):
 
 def running(node):
     """Returns {node: number of running shovels}."""
-    columns = () if isinstance(node, RabbitSide) else ("node", "state")
+    columns = () if isinstance(node, RabbitMq) else ("node", "state")
     rows = json.loads(node.ctl("shovel_status", *columns, "--formatter", "json") or "[]")
     return collections.Counter(row.get("node") for row in rows if row["state"] == "running")
 
 
-def await_running(nodes, count, patience=120):
+def await_running(nodes, count):
     """Returns {node: number of shovels} when all are running on these nodes."""
-    deadline = time.monotonic() + patience
-    while True:
-        found = running(nodes[0])
-        if sum(found.values()) == count and len(found) <= len(nodes):
-            return found
-        if time.monotonic() > deadline:
-            raise Failed(f"after {patience} s, {dict(found)} of {count} shovels are running")
-        time.sleep(0.05)
+    return await_that(lambda: sum((found := running(nodes[0])).values()) == count and len(found) <= len(nodes) and found,
+                      lambda: f"{count} shovels are running: {dict(running(nodes[0]))}", seconds=120, every=0.05)
 
 
-def idle(pair, count):
-    """Returns the memory of an idle shovel."""
-    side = pair.source
-    side.start_anew(keep_data=False)
-    time.sleep(2)  # Until the memory usage is stable.
+def idle(side, count, settling):
+    """Returns the memory of an idle shovel, in KiB. The memory usage is stable after `settling` seconds."""
+    side.stop()
+    side.wipe()
+    side.start()
+    time.sleep(settling)
     before = side.group.resident_bytes()
-    definitions = os.path.join(side.folder, "shovels.json")
-    pathlib.Path(definitions).write_text(idle_shovels(count), encoding="ascii")
+    definitions = side.folder / "shovels.json"
+    definitions.write_text(idle_shovels(count), encoding="ascii")
     side.ctl("import_definitions", definitions)
     await_running([side], count)
-    time.sleep(2)
-    return {"kib": ((side.group.resident_bytes() - before) / count / 1024, "KiB")}
+    time.sleep(settling)
+    return (side.group.resident_bytes() - before) / count / 1024
 
 
-def many(folder, program, count, stack):
+def many(cluster, count):
     """Spreads links over three nodes, and kills one of them."""
-    cluster = WarrenCluster(folder, program)
-    stack.callback(cluster.stop)
-    cluster.start()
     first = cluster.nodes[0]
     first.ctl("import_definitions", stdin=idle_shovels(count))
     found = await_running(cluster.nodes, count)
@@ -146,51 +137,43 @@ def many(folder, program, count, stack):
     print_figure("links.takeover.s", time.monotonic() - begun, "s")
 
 
-def print_figure(name, value, unit):
-    print(f"figure {name} {value:.4g} {unit}", flush=True)
-
-
 def measure(pair, tool, options):
     """Prints the figures of two brokers. Returns the rates by the kind of link."""
-    pair.start()
     rates = {}
     for kind in (shovel, federation):
         rounds = []
         for number in range(options.rounds):
-            count = _TINY if options.tiny else pair.source.messages
-            rounds.append(kind(pair, tool, count))
-            say(f"{pair.source.name}.{kind.__name__}, round {number + 1}: {rounds[-1]}")
+            count = _TINY if options.tiny else pair.messages
+            figures = kind(pair, tool, count)
+            say(f"{pair.source.name}.{kind.__name__}, round {number + 1}: {figures or 'ended too early to measure'}")
+            if figures:
+                rounds.append(figures)
+        if not rounds:
+            continue
         for key, (_, unit) in rounds[0].items():
             value = statistics.median(each[key][0] for each in rounds)
             print_figure(f"{pair.prefix}links.{kind.__name__}.{key}", value, unit)
             if key == "rate":
                 rates[kind.__name__] = value
-    print_figure(f"{pair.prefix}links.idle.kib", idle(pair, 5 if options.tiny else 200)["kib"][0], "KiB")
-    pair.stop()
+    kib = idle(pair.source, 5, settling=0) if options.tiny else idle(pair.source, 200, settling=2)
+    print_figure(f"{pair.prefix}links.idle.kib", kib, "KiB")
     return rates
 
 
-def run(options, folder, stack):
-    program = os.path.join(options.bin, "warrend")
-    tool = LoadTool(os.path.join(options.bin, "warren-perf"))
-    pairs = [Pair(WarrenSide(folder, program, "warren-a"), WarrenSide(folder, program, "warren-b"))]
-    if options.against:
-        pairs.append(Pair(RabbitSide(folder, "rabbitmq-a"), RabbitSide(folder, "rabbitmq-b")))
-    rates = []
-    for pair in pairs:
-        stack.callback(pair.stop)
-        rates.append(measure(pair, tool, options))
+def run(options, stack):
+    tool, rates = LoadTool(), []
+    for is_rabbitmq in (False, True) if options.against else (False,):
+        with contextlib.ExitStack() as brokers:
+            rates.append(measure(sides.Pair(brokers, is_rabbitmq), tool, options))
     for kind, theirs in (rates[1] if options.against else {}).items():
-        print_figure(f"links.{kind}.ratio", rates[0][kind] / theirs, "times")
-    many(folder, program, 12 if options.tiny else 500, stack)
+        if kind in rates[0]:
+            print_figure(f"links.{kind}.ratio", rates[0][kind] / theirs, "times")
+    many(stack.enter_context(WarrenCluster()), 12 if options.tiny else 500)
     return []
 
 
 def main(arguments):
-    parser = argparse.ArgumentParser(prog="./dev bench links", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", metavar="FOLDER", required=True, help="folder with the programs")
-    parser.add_argument("--against", choices=["rabbitmq"], help="also measure this broker")
+    parser = new_parser("links", __doc__)
     parser.add_argument("--rounds", type=int, default=3, help="number of runs (default: 3)")
     parser.add_argument("--tiny", action="store_true", help="only check that the measurement works")
     return run_and_clean_up(run, parser.parse_args(arguments))

@@ -3,65 +3,35 @@
 import json
 import time
 
-from brokers import RabbitMq, Warren
-from client import Client
-from load import Failed
-from player import Server
-from wire import Value
+from bench.broker.load import Failed
+from tests.harness.amqp.wire import Value
+from tests.harness.rabbitmq import RabbitMq
+from tests.harness.waiting import await_that
+from tests.harness.warren import Node
 
 _PATIENCE = 300
 _QUORUM = {"x-queue-type": Value("S", "quorum")}
 
 
-class _Side:
-    """A cluster of one node. `prefix` precedes the names of its figures."""
-
-    prefix = ""
-
-    def connect(self):
-        return Client(Server(("127.0.0.1", self.port), "guest", "guest", seconds=60))
-
-    def define(self, component, name, value):
-        self.ctl("set_parameter", component, name, json.dumps(value))
-
-
-class WarrenSide(_Side, Warren):
-    messages = 400_000  # Number of messages in one round.
-
-    def __init__(self, folder, program, name):
-        self.name = name  # Also the name of its folder.
-        super().__init__(folder, program)
-
-
-class RabbitSide(_Side, RabbitMq):
-    prefix = "rabbitmq."
-    messages = 50_000
-    plugins = ("rabbitmq_shovel", "rabbitmq_federation")
-
-    def __init__(self, folder, name):
-        self.name = name
-        super().__init__(folder)
-
-
 class Pair:
-    """`source` has the messages, and `destination` gets them."""
+    """`source` has the messages, and `destination` gets them. `prefix` precedes the names of its figures, and `messages`
+    is their number in one round."""
 
-    def __init__(self, source, destination):
-        self.source, self.destination = source, destination
-        self.sides = (source, destination)
-        self.prefix = source.prefix
-
-    def start(self):
+    def __init__(self, stack, is_rabbitmq):
+        self.prefix, self.messages = ("rabbitmq.", 50_000) if is_rabbitmq else ("", 400_000)
+        self.source, self.destination = self.sides = [
+            stack.enter_context(
+                RabbitMq(f"rabbitmq-{name}", plugins=("rabbitmq_shovel", "rabbitmq_federation"), as_installed=True)
+                if is_rabbitmq else Node(f"warren-{name}", as_installed=True)) for name in "ab"]
         for side in self.sides:
-            side.start()
             side.ctl("set_cluster_name", side.name)  # Federation needs different names.
-
-    def stop(self):
-        for side in self.sides:
-            side.stop()
 
     def cpu_seconds(self):
         return sum(side.group.cpu_seconds() for side in self.sides)
+
+
+def define(side, component, name, value):
+    side.ctl("set_parameter", component, name, json.dumps(value))
 
 
 def declare(client, queue, exchange=None):
@@ -85,9 +55,6 @@ def length(client, queue):
 
 def await_length(client, queue, count):
     """Returns (seconds since the system started, length) when the queue has at least `count` messages."""
-    deadline = time.monotonic() + _PATIENCE
-    while (found := length(client, queue)) < count:
-        if time.monotonic() > deadline:
-            raise Failed(f"'{queue}' has {found} messages after {_PATIENCE} s, not {count}")
-        time.sleep(0.01)  # A pause between two checks.
+    found = await_that(lambda: (now := length(client, queue)) >= count and now,
+                       lambda: f"'{queue}' has {count} messages, not {length(client, queue)}", _PATIENCE, every=0.01)
     return time.monotonic(), found

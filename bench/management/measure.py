@@ -3,70 +3,27 @@
 Prints lines `figure NAME VALUE UNIT`. Times are medians of several requests.
 """
 
-import argparse
-import base64
-import http.client
 import json
-import os
-import pathlib
 import statistics
 import sys
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "broker"))
-from brokers import RabbitMq, Warren
-from comparing import run_and_clean_up, say
-from load import LoadTool
-from processes import Group, free_port
+from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
+from bench.broker.load import Failed, LoadTool
+from tests.harness import http_client
+from tests.harness.rabbitmq import RabbitMq
+from tests.harness.waiting import await_that
+from tests.harness.warren import Node
 
-_LOGIN = "Basic " + base64.b64encode(b"guest:guest").decode()
 _PAGE = "/api/queues?page=1&page_size=100&sort=messages&sort_reverse=true"
-
-
-class MeasuredWarren(Warren):
-    prefix = ""
-
-    def __init__(self, folder, program, settings=()):
-        super().__init__(folder, program)
-        self.http, self.metrics = free_port(), free_port()
-        self.settings = [word for setting in settings for word in ("--set", setting)]
-
-    def launch(self):
-        return Group([self.program, "--dev", "--set", f"data_dir={os.path.join(self.folder, self.data)}",
-                      "--set", f"listeners.tcp.default=127.0.0.1:{self.port}",
-                      "--set", f"management.tcp.port={self.http}", "--set", f"prometheus.tcp.port={self.metrics}", *self.settings],
-                     log=self.log)
-
-
-class WithoutStatistics(MeasuredWarren):
-    name = "without-statistics"
-
-    def __init__(self, folder, program):
-        super().__init__(folder, program, ["management_agent.disable_metrics_collector=true"])
-
-
-class MeasuredRabbitMq(RabbitMq):
-    prefix = "rabbitmq."
-    plugins = ("rabbitmq_management",)
-
-    def __init__(self, folder):
-        super().__init__(folder)
-        self.http = free_port()
-        self.settings = {"management.tcp.port": self.http, "management.tcp.ip": "127.0.0.1"}
 
 
 def request(port, path, method="GET", body=None):
     """Returns the body of the answer."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=300)
-    try:
-        connection.request(method, path, body, {"Authorization": _LOGIN, "Content-Type": "application/json"})
-        response = connection.getresponse()
-        answer = response.read()
-        if response.status >= 400:
-            raise RuntimeError(f"{method} {path}: {response.status} {answer[:200]!r}")
-        return answer
-    finally:
-        connection.close()
+    answer = http_client.request(port, path, method, body, login=("guest", "guest"), seconds=300)
+    if answer.status >= 400:
+        raise Failed(f"{method} {path}: {answer.status} {answer.body[:200]!r}")
+    return answer.body
 
 
 def milliseconds(port, path, times=9):
@@ -83,11 +40,9 @@ def declare(broker, count):
     arguments = {"x-queue-type": "classic"}
     queues = [{"name": f"queue-{number}", "vhost": "/", "durable": True, "auto_delete": False, "arguments": arguments}
               for number in range(count)]
-    request(broker.http, "/api/definitions", "POST", json.dumps({"queues": queues}))
-    deadline = time.monotonic() + 60
-    while len(json.loads(request(broker.http, "/api/queues?columns=name"))) < count:
-        if time.monotonic() > deadline:
-            raise RuntimeError(f"{broker.name} does not list {count} queues after a minute")
+    request(broker.management_port, "/api/definitions", "POST", {"queues": queues})
+    await_that(lambda: len(json.loads(request(broker.management_port, "/api/queues?columns=name"))) >= count,
+               f"{broker.name} lists {count} queues")
 
 
 def polling_cpu(broker, seconds):
@@ -95,8 +50,8 @@ def polling_cpu(broker, seconds):
     begin = broker.group.cpu_seconds()
     end = time.monotonic() + seconds
     while time.monotonic() < end:
-        request(broker.http, "/api/overview")
-        request(broker.http, _PAGE)
+        request(broker.management_port, "/api/overview")
+        request(broker.management_port, _PAGE)
         time.sleep(5)  # The interval of the dashboard.
     polled = broker.group.cpu_seconds() - begin
     begin = broker.group.cpu_seconds()
@@ -121,53 +76,35 @@ def statistics_ratio(tool, observed, unobserved, rounds=40, seconds=1):
     return statistics.mean(rates[observed.name]) / statistics.mean(rates[unobserved.name])
 
 
-def print_figure(name, value, unit):
-    print(f"figure {name} {value:.4g} {unit}", flush=True)
-
-
-def measure(broker, queues):
+def measure(broker, prefix, queues):
     say(f"{broker.name}: declares {queues} queues")
     declare(broker, queues)
     thousands = f"{queues // 1000}k"
-    print_figure(f"{broker.prefix}management.queues_{thousands}.ms", milliseconds(broker.http, _PAGE), "ms")
-    print_figure(f"{broker.prefix}management.queues_{thousands}_all.ms", milliseconds(broker.http, "/api/queues", 5),
-                 "ms")
-    if isinstance(broker, MeasuredWarren):
+    print_figure(f"{prefix}management.queues_{thousands}.ms", milliseconds(broker.management_port, _PAGE), "ms")
+    print_figure(f"{prefix}management.queues_{thousands}_all.ms",
+                 milliseconds(broker.management_port, "/api/queues", 5), "ms")
+    if isinstance(broker, Node):
         print_figure("management.polling.cpu", polling_cpu(broker, 20), "%")
-        print_figure("metrics.aggregated.ms", milliseconds(broker.metrics, "/metrics"), "ms")
-        print_figure(f"metrics.per_object_{thousands}.ms", milliseconds(broker.metrics, "/metrics/per-object"), "ms")
+        print_figure("metrics.aggregated.ms", milliseconds(broker.metrics_port, "/metrics"), "ms")
+        print_figure(f"metrics.per_object_{thousands}.ms",
+                     milliseconds(broker.metrics_port, "/metrics/per-object"), "ms")
 
 
-def run(options, folder, stack):
-    brokers = [MeasuredWarren(folder, os.path.join(options.bin, "warrend"))]
+def run(options, stack):
+    choices = {"management": True, "as_installed": True}
+    with Node("broker", metrics=True, **choices) as observed:
+        measure(observed, "", options.queues)
+        say("measures the message rate with and without statistics")
+        with Node("without-statistics", {"management_agent.disable_metrics_collector": "true"}, **choices) as unobserved:
+            declare(unobserved, options.queues)
+            print_figure("management.statistics.ratio", statistics_ratio(LoadTool(), observed, unobserved), "ratio")
     if options.against:
-        brokers.append(MeasuredRabbitMq(folder))
-    for broker in brokers:
-        stack.callback(broker.stop)
-        broker.start()
-        measure(broker, options.queues)
-        if isinstance(broker, MeasuredWarren):
-            compare_rates(options, folder, stack, broker)
-        broker.stop()
+        measure(stack.enter_context(RabbitMq(**choices)), "rabbitmq.", options.queues)
     return []
 
 
-def compare_rates(options, folder, stack, observed):
-    say("measures the message rate with and without statistics")
-    unobserved = WithoutStatistics(folder, observed.program)
-    stack.callback(unobserved.stop)
-    unobserved.start()
-    declare(unobserved, options.queues)
-    tool = LoadTool(os.path.join(options.bin, "warren-perf"))
-    print_figure("management.statistics.ratio", statistics_ratio(tool, observed, unobserved), "ratio")
-    unobserved.stop()
-
-
 def main(arguments):
-    parser = argparse.ArgumentParser(prog="./dev bench management", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", metavar="FOLDER", required=True, help="folder with the programs")
-    parser.add_argument("--against", choices=["rabbitmq"], help="also measure this broker")
+    parser = new_parser("management", __doc__)
     parser.add_argument("--queues", type=int, default=10_000)
     return run_and_clean_up(run, parser.parse_args(arguments))
 

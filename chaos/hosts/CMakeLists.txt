@@ -14,19 +14,18 @@ if(NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
 
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME chaos.engine
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/engine_test.py")
+    COMMAND Python3::Interpreter -m chaos.hosts.engine_test
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(chaos.engine PROPERTIES
     ENVIRONMENT "CHAOS_DISK_LIBRARY=$<TARGET_FILE:warren-disk-faults>")
   add_test(NAME chaos.monitor
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/monitor_test.py")
+    COMMAND Python3::Interpreter -m chaos.hosts.monitor_test
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME chaos.conditions
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/conditions_test.py")
+    COMMAND Python3::Interpreter -m chaos.hosts.conditions_test
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME chaos.hosts
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/run.py"
-            run --bin $<TARGET_FILE_DIR:warrend> pause_minority_on_blocked fenced_before_the_others_act
-            a_lost_member_is_replaced a_node_that_lost_its_data_comes_back
-            a_classic_queue_is_down_with_its_node provisional_definitions_are_healed
-            a_majority_is_lost_for_good the_last_node_starts_alone
-            a_wall_clock_is_set_back wall_clocks_jump a_message_that_is_hard_to_route)
-  set_tests_properties(chaos.hosts PROPERTIES TIMEOUT 240)
+    COMMAND Python3::Interpreter -m chaos.hosts.installed_test --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(chaos.hosts PROPERTIES TIMEOUT 600)
 endif()

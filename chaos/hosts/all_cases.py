@@ -1,13 +1,7 @@
 """The cases in Python by name, and the suites that they form."""
 
-import cases
-import catch_up_cases
-import clock_cases
-import formation_cases
-import healing_cases
-import hostile_cases
-import recovery_cases
-import slow_cases
+from chaos.hosts import (cases, catch_up_cases, clock_cases, formation_cases, healing_cases, hostile_cases,
+                         recovery_cases, slow_cases)
 
 
 def _of(module):

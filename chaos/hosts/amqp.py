@@ -7,7 +7,7 @@ second: publishes, confirms, deliveries and acknowledgements.
 import asyncio
 import struct
 
-import wire
+from tests.harness.amqp import wire
 
 _FRAME = struct.Struct(">BHI")
 _IDS = struct.Struct(">I")

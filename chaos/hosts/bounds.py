@@ -1,6 +1,6 @@
 """Bounds in [expect]: how they are written, and whether a measured value keeps them."""
 
-from options import Count, seconds
+from chaos.hosts.options import Count, seconds
 
 
 class AtMost(Count):

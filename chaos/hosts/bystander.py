@@ -3,7 +3,7 @@
 import threading
 import time
 
-from witness import TROUBLE, ask, publish
+from chaos.hosts.witness import TROUBLE, ask, publish
 
 _PAUSE = 0.02
 

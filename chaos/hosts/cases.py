@@ -7,8 +7,8 @@ import concurrent.futures
 import contextlib
 import time
 
-from stage import Failed, case
-from wire import Value
+from chaos.hosts.stage import Failed, case
+from tests.harness.amqp.wire import Value
 
 _ALL_DOWN = {"cluster_partition_handling": "pause_if_all_down",
              "cluster_partition_handling.pause_if_all_down.recover": "ignore"}

@@ -4,9 +4,9 @@ import asyncio
 import os
 import zlib
 
-import amqp
-import wire
-from stage import Failed, case
+from chaos.hosts import amqp
+from chaos.hosts.stage import Failed, case
+from tests.harness.amqp import wire
 
 _LARGEST = 255 << 20  # Larger values of max_message_size count as this.
 _FRAME_MAX = 131072

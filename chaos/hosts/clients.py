@@ -4,9 +4,9 @@ import asyncio
 import itertools
 import time
 
-import amqp
-import wire
-from ledger import Reception
+from chaos.hosts import amqp
+from chaos.hosts.ledger import Reception
+from tests.harness.amqp import wire
 
 _TICK = 0.01
 _RETRY = 0.1

@@ -2,10 +2,10 @@
 
 import time
 
-import wire
-from nodes import Machine
-from stage import Failed, case
-from witness import ask, publish
+from chaos.hosts.nodes import Machine
+from chaos.hosts.stage import Failed, case
+from chaos.hosts.witness import ask, publish
+from tests.harness.amqp import wire
 
 _DAYS = 86400
 

@@ -9,11 +9,10 @@ import tempfile
 import types
 import unittest
 
-import cgroups
-import name_server
-import nemesis
-from record import Record
-from recovery import Recovery
+from chaos.hosts import cgroups, name_server, nemesis
+from chaos.hosts.record import Record
+from chaos.hosts.recovery import Recovery
+from tests.harness import runner
 
 
 class CgroupFilesTest(unittest.TestCase):
@@ -58,7 +57,6 @@ class CgroupFilesTest(unittest.TestCase):
 class CgroupTest(unittest.TestCase):
     def test_a_limited_process_gets_no_more_than_its_share(self):
         if why := cgroups.unavailable("cpu"):
-            print(f"skipped: {why}")
             self.skipTest(why)
         group = cgroups.Cgroup.create("cpu")
         self.addCleanup(group.remove)
@@ -125,4 +123,4 @@ class RecoveryTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

@@ -16,26 +16,18 @@ import types
 import unittest
 import unittest.mock
 
-sys.path.insert(1, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "amqp_scenarios"))
-import amqp
-import load
-import nodes
-import plugins
-import power
-import run
-import scenario
-import selection
-import trial
-import wire
-from checks import lost
-from faults import partition
-from ledger import Ledger, Reception
-from links import between
-from loads import links
-from member import Group, Member
-from nemesis import Nemesis, groups
-from record import Fault, Record
-from reports import junit, page, text, timeline
+from chaos.hosts import amqp, load, nodes, plugins, power, run, scenario, selection, trial
+from chaos.hosts.checks import lost
+from chaos.hosts.faults import partition
+from chaos.hosts.ledger import Ledger, Reception
+from chaos.hosts.links import between
+from chaos.hosts.loads import links
+from chaos.hosts.member import Group, Member
+from chaos.hosts.nemesis import Nemesis, groups
+from chaos.hosts.record import Fault, Record
+from chaos.hosts.reports import junit, page, text, timeline
+from tests.harness import runner
+from tests.harness.amqp import wire
 
 
 class LedgerTest(unittest.TestCase):
@@ -472,4 +464,4 @@ class UnfinishedRunTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

@@ -6,9 +6,9 @@ import subprocess
 import sys
 import urllib.parse
 
-from links import between
-from member import Group, Member
-from player import Server
+from chaos.hosts.links import between
+from chaos.hosts.member import Group, Member
+from tests.harness.amqp.player import Server
 
 # Name of a command in [commands] -> what it must do.
 COMMANDS = {

@@ -3,7 +3,7 @@
 import pathlib
 import tempfile
 
-from stage import Failed, case
+from chaos.hosts.stage import Failed, case
 
 # Each file is one change of the catalog. Importing all takes far longer than stopping two nodes.
 _FILES = 2000

@@ -2,8 +2,8 @@
 
 import time
 
-from stage import Failed, case
-from witness import TROUBLE
+from chaos.hosts.stage import Failed, case
+from chaos.hosts.witness import TROUBLE
 
 _AUTOHEAL = {"cluster_partition_handling": "autoheal"}
 

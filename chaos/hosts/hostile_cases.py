@@ -5,14 +5,14 @@ import itertools
 import socket
 import time
 
-import http2
-import wire
-from client import Client
-from nodes import Machine
-from player import Server
-from stage import Failed, case
-from wire import Value
-from witness import TROUBLE, ask, publish
+from chaos.hosts import http2
+from chaos.hosts.nodes import Machine
+from chaos.hosts.stage import Failed, case
+from chaos.hosts.witness import TROUBLE, ask, publish
+from tests.harness.amqp import wire
+from tests.harness.amqp.client import Client
+from tests.harness.amqp.player import Server
+from tests.harness.amqp.wire import Value
 
 _MIB = 1 << 20
 _USER, _PASSWORD = "app", "app-password"

@@ -6,9 +6,8 @@ import functools
 import threading
 import time
 
-import amqp
-import clients
-from ledger import Ledger
+from chaos.hosts import amqp, clients
+from chaos.hosts.ledger import Ledger
 
 _QUIET = 0.5  # Seconds without a delivery, after which consumers stop.
 _LATE_ROUNDS_MAX = 3

@@ -4,8 +4,8 @@ import contextlib
 import functools
 import threading
 
-import usage
-from record import THIS_MACHINE
+from chaos.hosts import usage
+from chaos.hosts.record import THIS_MACHINE
 
 _STATE_INTERVAL, _SLOW_STATE_INTERVAL, _RESOURCES_INTERVAL, _PROGRESS_INTERVAL = 0.1, 0.5, 5, 60
 

@@ -6,11 +6,11 @@ import tempfile
 import types
 import unittest
 
-import turns
-import usage
-from checks import disk, drift, growth, slowdown, store_files
-from record import THIS_MACHINE, Record
-from reports import text
+from chaos.hosts import turns, usage
+from chaos.hosts.checks import disk, drift, growth, slowdown, store_files
+from chaos.hosts.record import THIS_MACHINE, Record
+from chaos.hosts.reports import text
+from tests.harness import runner
 
 
 class UsageTest(unittest.TestCase):
@@ -162,4 +162,4 @@ class ProgressTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

@@ -6,8 +6,8 @@ import itertools
 import random
 import time
 
-from record import Fault, Record
-from recovery import Recovery
+from chaos.hosts.record import Fault, Record
+from chaos.hosts.recovery import Recovery
 
 _STEP, _LONG_STEP = 0.05, 0.3
 

@@ -13,8 +13,8 @@ import pathlib
 import subprocess
 import sys
 
-from links import between
-from name_server import NameServer, host_name
+from chaos.hosts.links import between
+from chaos.hosts.name_server import NameServer, host_name
 
 _INSIDE = "CHAOS_HAS_OWN_NETWORK"
 
@@ -29,7 +29,7 @@ def enter_own_network():
         return
     as_root = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
     os.environ[_INSIDE] = "1"
-    command = ["unshare", *as_root, "--net", "--mount", "--", sys.executable, *sys.argv]
+    command = ["unshare", *as_root, "--net", "--mount", "--", sys.executable, *sys.orig_argv[1:]]
     os.execvp(command[0], command)
 
 

@@ -15,14 +15,12 @@ import subprocess
 import threading
 import time
 
-import block_device
-import certificates
-import power
-import usage
-from cgroups import Cgroup
-from client import Client
-from member import Group, Member
-from player import Server
+from chaos.hosts import block_device, power, usage
+from chaos.hosts.cgroups import Cgroup
+from chaos.hosts.member import Group, Member
+from tests.harness import certificates, http_client
+from tests.harness.amqp.client import Client
+from tests.harness.amqp.player import Server
 
 _USER, _PASSWORD = "chaos", "chaos-password"
 _FILLER = "filler"  # A file that occupies the rest of a disk.
@@ -95,7 +93,8 @@ class Node(Member):
             "default_pass": _PASSWORD,
             "disk_free_limit.absolute": "1MB",
             "log.console.formatter": "json",
-            **(certificates.issue(folder, self.name) if machine.tls else {}),
+            **(certificates.issue(folder, self.name, key=certificates.RSA).settings("warren.cluster")
+               if machine.tls else {}),
             **settings,
         }.items())
         (self._box / "warren.conf").write_text(lines)
@@ -269,14 +268,10 @@ class Node(Member):
         return any(self._has_health("/health/live", 5) for _ in range(3))
 
     def _has_health(self, path, seconds):
-        connection = http.client.HTTPConnection(self.address, 15692, timeout=seconds)
         try:
-            connection.request("GET", path)
-            return connection.getresponse().status == 200
+            return http_client.request(15692, path, host=self.address, seconds=seconds).status == 200
         except (OSError, http.client.HTTPException):
             return False
-        finally:
-            connection.close()
 
     def memory(self):
         """Returns the bytes that the process occupies."""

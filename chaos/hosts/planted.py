@@ -11,11 +11,8 @@ import subprocess
 import tempfile
 import types
 
-import all_cases
-import scenario
-import subjects
-import trial
-from stage import Failed
+from chaos.hosts import all_cases, scenario, subjects, trial
+from chaos.hosts.stage import Failed
 
 _SEED = 1
 

@@ -14,7 +14,7 @@ _HERE = pathlib.Path(__file__).resolve().parent
 def find(kind):
     """Returns {name: module} for "faults", "loads" or "checks", in alphabetical order."""
     names = sorted(path.stem for path in (_HERE / kind).glob("*.py") if not path.stem.startswith("_"))
-    return {name.replace("_", "-"): importlib.import_module(f"{kind}.{name}") for name in names}
+    return {name.replace("_", "-"): importlib.import_module(f"{__package__}.{kind}.{name}") for name in names}
 
 
 def summary(module):

@@ -12,7 +12,7 @@ import pathlib
 import random
 import threading
 
-from links import between
+from chaos.hosts.links import between
 
 PEER_PORT = 25672
 _RETRANSMISSION = 0.2  # Seconds by which a lost packet delays its connection.

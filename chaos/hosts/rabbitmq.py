@@ -1,16 +1,14 @@
 """RabbitMQ on the same hosts and under the same faults: for comparison."""
 
-import contextlib
 import json
-import os
 import pathlib
 import signal
 import subprocess
 import time
 
-import rabbitmq_installation
-from member import Group, Member
-from player import Server
+from chaos.hosts.member import Group, Member
+from tests.harness import processes, rabbitmq
+from tests.harness.amqp.player import Server
 
 _USER, _PASSWORD = "chaos", "chaos-password"
 
@@ -23,7 +21,7 @@ class RabbitNode(Member):
         self._prefix = network.inside(number)
         self._box = pathlib.Path(folder) / self.name
         self._box.mkdir()
-        self._process = self._epmd = None
+        self._server = self._epmd = None
         lines = {f"cluster_formation.classic_config.nodes.{host + 1}": f"rabbit@{network.address(host)}"
                  for host in hosts}
         lines.update({"cluster_formation.peer_discovery_backend": "classic_config",
@@ -36,45 +34,34 @@ class RabbitNode(Member):
         if not cookie.exists():
             cookie.write_text("CHAOS")
             cookie.chmod(0o400)
-        self._installation = rabbitmq_installation.find()
+        self._installation = rabbitmq.find()
         self._environment = self._installation.environment(self._box, self.erlang_name) | {
             "HOME": str(folder), "RABBITMQ_USE_LONGNAME": "true"}
 
     def start(self):
         if self._epmd is None:
             # If the server started it, it would survive the server.
-            self._epmd = subprocess.Popen([*self._prefix, self._installation.epmd], stdin=subprocess.DEVNULL,
-                                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            self._epmd = processes.Group([*self._prefix, self._installation.epmd])
         self._is_frozen, self._has_served, self._is_stopping = False, False, False
-        with open(self._box / "output", "ab") as output:
-            self._process = subprocess.Popen([*self._prefix, self._installation.scripts / "rabbitmq-server"],
-                                             env=self._environment, stdin=subprocess.DEVNULL, stdout=output,
-                                             stderr=output, start_new_session=True)
+        self._server = processes.Group([*self._prefix, self._installation.scripts / "rabbitmq-server"],
+                                       self._environment, self._box / "output")
 
     def runs(self):
-        return self._process is not None and self._process.poll() is None
-
-    def _signal(self, number):
-        """Signals all processes of the server's session: its script has several."""
-        for entry in pathlib.Path("/proc").iterdir():
-            with contextlib.suppress(OSError, IndexError):
-                if entry.name.isdigit() and os.getsid(int(entry.name)) == self._process.pid:
-                    os.kill(int(entry.name), number)
+        return self._server is not None and self._server.alive()
 
     def kill(self):
-        self._signal(signal.SIGKILL)
-        self._process.wait()
+        self._server.kill()
 
     def terminate(self):
         self._is_stopping = True
-        self._signal(signal.SIGTERM)
+        self._server.signal(signal.SIGTERM)
 
     def freeze(self):
         self._is_frozen = True
-        self._signal(signal.SIGSTOP)
+        self._server.freeze()
 
     def thaw(self):
-        self._signal(signal.SIGCONT)
+        self._server.thaw()
         self._is_frozen = False
 
     def close(self):
@@ -82,7 +69,6 @@ class RabbitNode(Member):
             self.kill()
         if self._epmd is not None:
             self._epmd.kill()
-            self._epmd.wait()
 
     def _run(self, program, *words):
         return subprocess.run([*self._prefix, self._installation.scripts / program, "-n", self.erlang_name,

@@ -3,10 +3,10 @@
 import concurrent.futures
 import contextlib
 
-from nodes import Machine
-from stage import Failed, case
-from witness import TROUBLE
-from wire import Value
+from chaos.hosts.nodes import Machine
+from chaos.hosts.stage import Failed, case
+from chaos.hosts.witness import TROUBLE
+from tests.harness.amqp.wire import Value
 
 _MESSAGES = 200
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tests whether a message broker keeps its promises while machines and networks fail.
 
   warren-chaos list                    what can be run: scenarios, suites, cases; faults, loads, checks
@@ -24,21 +23,12 @@ import sys
 import time
 import types
 
-sys.dont_write_bytecode = True  # The folder may belong to a package.
-_HERE = pathlib.Path(__file__).resolve().parent
-for _folder in (_HERE / "codec", _HERE.parents[1] / "tests" / "amqp_scenarios"):
-    sys.path.insert(1, str(_folder))
-import network
-import nodes
-import plugins
-import rabbitmq_installation
-import scenario
-import selection
-import subjects
-import trial
-from options import seconds
-from reports import comparison, junit, page, text
-from stage import Failed, NotStarted
+from chaos.hosts import network, nodes, plugins, scenario, selection, subjects, trial
+from chaos.hosts.options import seconds
+from chaos.hosts.reports import comparison, junit, page, text
+from chaos.hosts.stage import Failed, NotStarted
+from tests.harness import rabbitmq
+from tests.harness.programs import Missing
 
 
 _LEAST = 15  # Seconds with faults that a scenario has at least.
@@ -145,8 +135,8 @@ def _why_no_rabbitmq(options):
     if options.hosts == "loopback":
         return "RabbitMQ needs separate hosts"
     try:
-        rabbitmq_installation.find()
-    except rabbitmq_installation.NotInstalled as why:
+        rabbitmq.find()
+    except Missing as why:
         return str(why)
     return None
 
@@ -203,8 +193,8 @@ def _prepare(options, chosen):
         raise selection.Unknown("there is no program 'warrend'; name its folder with --bin")
     if options.against:
         try:
-            rabbitmq_installation.find()
-        except rabbitmq_installation.NotInstalled as why:
+            rabbitmq.find()
+        except Missing as why:
             raise selection.Unknown(str(why)) from None
     options.bin = os.path.abspath(options.bin)
     if options.against and options.hosts == "loopback":

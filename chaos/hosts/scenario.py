@@ -11,8 +11,8 @@ import re
 import tomllib
 import types
 
-import plugins
-from options import Choice, Count, Duration, Flag, Option, Text, Texts, near
+from chaos.hosts import plugins
+from chaos.hosts.options import Choice, Count, Duration, Flag, Option, Text, Texts, near
 
 FOLDER = pathlib.Path(__file__).resolve().parent / "scenarios"
 

@@ -3,10 +3,8 @@
 import dataclasses
 import pathlib
 
-import all_cases
-import planted
-import scenario
-from options import near
+from chaos.hosts import all_cases, planted, scenario
+from chaos.hosts.options import near
 
 
 class Unknown(Exception):

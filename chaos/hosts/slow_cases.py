@@ -3,7 +3,7 @@
 import base64
 import http.client
 
-from stage import case
+from chaos.hosts.stage import case
 
 
 def _lists_all_nodes(node):

@@ -7,10 +7,11 @@ import shutil
 import tempfile
 import time
 
-from bystander import Bystander
-from network import Network
-from nodes import Cluster, Machine
-from witness import TROUBLE, Witness
+from chaos.hosts.bystander import Bystander
+from chaos.hosts.network import Network
+from chaos.hosts.nodes import Cluster, Machine
+from chaos.hosts.witness import TROUBLE, Witness
+from tests.harness.waiting import await_that
 
 _LOOK = 0.01
 
@@ -52,10 +53,7 @@ class Stage:
     def await_that(self, holds, within, what, every=_LOOK):
         """Waits until holds() is true. Returns the seconds that this took."""
         begun = time.monotonic()
-        while not holds():
-            if time.monotonic() - begun > within:
-                raise Failed(f"not reached within {within} s: {what}")
-            time.sleep(every)
+        await_that(holds, what, within, every, Failed)
         return time.monotonic() - begun
 
     def await_fenced(self, *numbers, within=10):

@@ -5,13 +5,11 @@ import itertools
 import shutil
 import tempfile
 
-import block_device
-import cgroups
-import rabbitmq
-from external import ExternalCluster
-from network import Network
-from nodes import Cluster, Machine, SeparateClusters
-from proxies import ProxyNetwork
+from chaos.hosts import block_device, cgroups, rabbitmq
+from chaos.hosts.external import ExternalCluster
+from chaos.hosts.network import Network
+from chaos.hosts.nodes import Cluster, Machine, SeparateClusters
+from chaos.hosts.proxies import ProxyNetwork
 
 
 @contextlib.contextmanager

@@ -6,14 +6,10 @@ import dataclasses
 import subprocess
 import time
 
-import amqp
-import load
-import nemesis
-import plugins
-import turns
-from monitor import Monitor
-from record import BUCKET, Record, percentile
-from stage import Failed, Stage
+from chaos.hosts import amqp, load, nemesis, plugins, turns
+from chaos.hosts.monitor import Monitor
+from chaos.hosts.record import BUCKET, Record, percentile
+from chaos.hosts.stage import Failed, Stage
 
 _LEADER = "group.leads"
 

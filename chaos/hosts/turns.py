@@ -5,7 +5,7 @@ import math
 import statistics
 import time
 
-from record import BUCKET
+from chaos.hosts.record import BUCKET
 
 _TURN = 5  # Seconds; much shorter than the minutes for which a shared machine is busy.
 _SETTLE = 2  # Seconds of a turn that do not count: the other cluster still works, for example on expired messages.

@@ -4,9 +4,9 @@ import itertools
 import threading
 import time
 
-import wire
-from client import Client
-from player import Mismatch
+from tests.harness.amqp import wire
+from tests.harness.amqp.client import Client
+from tests.harness.amqp.player import Mismatch
 
 TROUBLE = (OSError, wire.WireError, Mismatch, EOFError)
 _WINDOW = 20  # Messages that wait for their confirms.

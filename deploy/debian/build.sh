@@ -103,16 +103,7 @@ names of RabbitMQ's tools are in /usr/lib/warren/rabbitmq. warren-inspect reads 
 TEXT
 
 package=warren-chaos
-chaos=/usr/lib/warren/chaos
-while read -r file; do put 644 "$source_root/$file" "$chaos/${file#chaos/hosts/}"; done < <(
-  cd "$source_root" && find chaos/hosts -name '*_test.py' -prune -o \( -name '*.py' -o -name '*.toml' -o -name '*.css' \) -print)
-for file in client connection methods player rabbitmq_installation script values wire; do
-  put 644 "$source_root/tests/amqp_scenarios/$file.py" "$chaos/codec/$file.py"
-done
-for library in wall-clock disk-faults; do put 644 "$build/bin/warren-$library.so" "$chaos/warren-$library.so"; done
-put 755 "$source_root/chaos/hosts/run.py" "$chaos/run.py"
-mkdir -p "$work/$package/usr/bin"
-ln -s ../lib/warren/chaos/run.py "$work/$package/usr/bin/warren-chaos"
+"$here/lay_out_chaos.sh" "$build/bin" "$work/$package"
 put 644 "$source_root/docs/chaos.md" /usr/share/doc/warren-chaos/chaos.md
 finish net "warren (= $version), python3 (>= 3.11), iproute2, util-linux, openssl, libc6, libstdc++6" \
   'tests of message brokers under faults' <<'TEXT'

@@ -1,7 +1,7 @@
 """Turns TLS on in a running release of the chart."""
 
-from load import Load
-from release import UPGRADE, Release
+from deploy.tests.load import Load
+from deploy.tests.release import UPGRADE, Release
 
 
 def turn_tls_on(kubernetes, watched):

@@ -6,7 +6,7 @@ comment in the manifests does.
 
 import re
 
-from manifests import DEPLOY
+from deploy.tests.manifests import DEPLOY
 
 
 def item_01_pods_start_in_parallel(pods):

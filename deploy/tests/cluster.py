@@ -10,10 +10,10 @@ import shutil
 import time
 import urllib.request
 
-import documents
-from kubernetes import GATEWAY, ROOT, await_that, is_ready
-from load import Load
-from release import UPGRADE
+from deploy.tests import documents
+from deploy.tests.kubernetes import GATEWAY, ROOT, await_that, is_ready
+from deploy.tests.load import Load
+from deploy.tests.release import UPGRADE
 
 PODS = ["warren-0", "warren-1", "warren-2"]
 _TERMINATING = "Why does a pod stay in the state Terminating?"
@@ -45,7 +45,7 @@ def look(release):
     for line in commands:
         release.shell(line)
     with release.running(forward):
-        await_that(shows_web_ui, 60, "the web UI can be opened")
+        await_that(shows_web_ui, "the web UI can be opened", 60)
     copy = release.kubernetes.folder / "definitions.json"
     release.follow("Copy files", {" definitions.json": f" {copy}"})
     assert "backlog" in copy.read_text()
@@ -89,13 +89,13 @@ def upgrade(release):
     def replace():
         change, wait = documents.commands("kubernetes.md", "Upgrade, or change the configuration")
         release.shell(change)
-        await_that(lambda: is_new("warren-2"), 300, "the first pod is upgraded")
+        await_that(lambda: is_new("warren-2"), "the first pod is upgraded", 300)
         assert protocol() == 1, "a new pod writes what the old ones cannot read"
         release.shell(wait)
 
     secrets = release.secrets()
     gap = _replace_all(release, replace)
-    await_that(lambda: protocol() > 1, 60, "the cluster uses the new formats")
+    await_that(lambda: protocol() > 1, "the cluster uses the new formats", 60)
     assert release.secrets() == secrets, "the upgrade has changed the passwords"
     return {"deploy.upgrade.gap_ms": gap}
 
@@ -107,7 +107,7 @@ def misspelt_key(release):
     assert "hartbeat" in said, said
     assert release.identities() == before
     release.shell(f"{mistake} --no-hooks")
-    await_that(lambda: "hartbeat" in release.log("warren-2"), 120, "the first new pod refuses the key")
+    await_that(lambda: "hartbeat" in release.log("warren-2"), "the first new pod refuses the key", 120)
     assert "expected 3 nodes" in release.refusal("helm test warren")
     # A change of the pod makes the kubelet refresh its volumes now, not within a minute.
     release.shell("kubectl annotate pod warren-0 refresh=now")
@@ -123,8 +123,8 @@ def scale(release):
     release.follow("Scale up")
     release.await_whole()
     assert release.replicas("backlog") == [*PODS, "warren-3", "warren-4"]
-    await_that(lambda: len({row["leader"] for row in release.ctl("warren-0", "list_queues leader")}) == len(Load.QUEUES), 60,
-               "each queue has its leader on another pod")
+    await_that(lambda: len({row["leader"] for row in release.ctl("warren-0", "list_queues leader")}) == len(Load.QUEUES),
+               "each queue has its leader on another pod", 60)
     assert "but the cluster has 5 pods" in release.refusal(f"{UPGRADE} --set replicaCount=3")
     release.shell(UPGRADE)
     assert len(release.await_pods()) == 5, "an upgrade has undone the scaling"
@@ -166,8 +166,8 @@ def lose_host(release):
     release.kubernetes.switch(host, "off")
     release.load.await_confirms()
     release.shell(give_up.replace("HOST", host))
-    await_that(lambda: release.pods().get(pod, {"spec": {}})["spec"].get("nodeName", host) != host, 300,
-               f"{pod} has another host")
+    await_that(lambda: release.pods().get(pod, {"spec": {}})["spec"].get("nodeName", host) != host,
+               f"{pod} has another host", 300)
     release.kubernetes.switch(host, "on")
     release.shell(take_back.replace("HOST", host))
 
@@ -192,7 +192,7 @@ def needed_pod(release):
         release.await_waiting("warren-1")
         assert release.identities()["warren-1"] == before
         release.follow(_TERMINATING)
-        await_that(lambda: release.identities().get("warren-1") != before, 60, "the released pod is gone")
+        await_that(lambda: release.identities().get("warren-1") != before, "the released pod is gone", 60)
 
 
 def _stop_all(release, patiently):
@@ -206,7 +206,7 @@ def _stop_all(release, patiently):
             release.shell(f"kubectl exec {pod} -- warrenctl stop_waiting", check=False)
         return not release.pods()
 
-    await_that(is_gone, 120, "all pods are gone")
+    await_that(is_gone, "all pods are gone", 120)
 
 
 def lose_volumes_while_down(release):
@@ -216,8 +216,8 @@ def lose_volumes_while_down(release):
         release.shell(f"kubectl delete pvc data-{pod}")
         if pod == "warren-0":
             release.shell("kubectl scale statefulset warren --replicas=1")
-            await_that(lambda: re.search(r"cluster\.waits_to_join.*warren-2", release.log(pod)), 120,
-                       "the first pod waits for the others")
+            await_that(lambda: re.search(r"cluster\.waits_to_join.*warren-2", release.log(pod)),
+                       "the first pod waits for the others", 120)
             assert not is_ready(release.pods()[pod])
         release.shell("kubectl scale statefulset warren --replicas=3")
         release.await_whole()
@@ -255,7 +255,7 @@ def chaos_job(release):
     def status():
         return release.get("jobs/warren-chaos", "apis/batch/v1")["status"]
 
-    await_that(lambda: status().keys() & {"succeeded", "failed"}, 60, "the job has ended")
+    await_that(lambda: status().keys() & {"succeeded", "failed"}, "the job has ended", 60)
     assert status().get("succeeded") == 1, said
     assert release.identities() != before, "the job has deleted no pod"
     release.shell(delete)

@@ -7,7 +7,8 @@ import subprocess
 
 import yaml
 
-from containers import Container, await_that
+from deploy.tests.containers import Container
+from tests.harness.waiting import await_that
 
 
 def _filled(file, variables):
@@ -51,7 +52,7 @@ class _Service(Container):
             test = ["CMD-SHELL", test]
         command = ["sh", "-c", test[1]] if test[0] == "CMD-SHELL" else test[1:]
         try:
-            await_that(lambda: self.succeeds(*command), seconds, f"{self.name} is healthy")
+            await_that(lambda: self.succeeds(*command), f"{self.name} is healthy", seconds)
         except AssertionError as failure:
             raise AssertionError(f"{failure}\n{self.log()}") from None
 

@@ -1,9 +1,9 @@
 """Containers on separate hosts: podman runs each in a network namespace of chaos/hosts/network.py."""
 
-import http.client
 import pathlib
 import subprocess
-import time
+
+from tests.harness import http_client
 
 
 def podman(*words, check=True, seconds=120):
@@ -12,14 +12,6 @@ def podman(*words, check=True, seconds=120):
     if check and done.returncode != 0:
         raise AssertionError(f"podman {' '.join(map(str, words))}: {done.stderr.strip() or done.stdout.strip()}")
     return done.stdout
-
-
-def await_that(holds, seconds, what):
-    deadline = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"after {seconds} s still not: {what}")
-        time.sleep(0.05)
 
 
 class Container:
@@ -66,14 +58,9 @@ class Container:
         return done.returncode == 0
 
     def read_page(self, port, path):
-        connection = http.client.HTTPConnection(self.address, port, timeout=5)
-        try:
-            connection.request("GET", path)
-            answer = connection.getresponse()
-            assert answer.status == 200, f"{path}: {answer.status}"
-            return answer.read().decode()
-        finally:
-            connection.close()
+        answer = http_client.request(port, path, host=self.address, seconds=5)
+        assert answer.status == 200, f"{path}: {answer.status}"
+        return answer.body.decode()
 
     def stop(self, grace):
         """Sends SIGTERM, and after `grace` seconds SIGKILL."""

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import tempfile
 
-from machine import debian, run
+from deploy.tests.machine import debian, run
 
 _UNIT = pathlib.Path(__file__).resolve().parents[1] / "debian" / "warren.service"
 

@@ -7,9 +7,10 @@ import pathlib
 import shutil
 import subprocess
 
-import documents
-from containers import await_that
-from machine import Skipped, debian, need, run
+from deploy.tests import documents
+from deploy.tests.machine import Skipped, debian, need, run
+from tests.harness import http_client
+from tests.harness.waiting import await_that
 
 NAME = "localhost/warren-test"
 OLDER = "localhost/warren-test-older"
@@ -139,14 +140,10 @@ def _on_a_folder_of_the_host(options):
 
 
 def _answers():
-    connection = http.client.HTTPConnection("localhost", 15672, timeout=1)
     try:
-        connection.request("GET", "/")
-        return connection.getresponse().status == 200
+        return http_client.request(15672, "/", host="localhost", seconds=1).status == 200
     except (OSError, http.client.HTTPException):
         return False
-    finally:
-        connection.close()
 
 
 def _read_manual():
@@ -158,7 +155,7 @@ def _read_manual():
     try:
         for line in (build_it.replace("podman build", f"podman build {' '.join(_BUILD)}"), *others):
             run("bash", "-c", line, cwd=_ROOT)
-        await_that(_answers, 30, "the web UI can be opened")
+        await_that(_answers, "the web UI can be opened", 30)
     finally:
         run("podman", "rm", "--force", "--time", 0, "warren", check=False)
         run("podman", "rmi", "localhost/warren", check=False)

@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import functools
 import http.client
 import json
 import os
@@ -13,23 +14,17 @@ import time
 
 import yaml
 
-import documents
-from machine import Skipped, run
+from deploy.tests import documents
+from deploy.tests.machine import Skipped, run
+from tests.harness import waiting
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HOSTS = [f"node{number}" for number in range(1, 6)]
 GATEWAY = HOSTS[0]  # The tests reach services through this host.
 _SCRIPT = ROOT / "deploy" / "local" / "cluster"
 _CLONE_NEWNET = 0x40000000
-
-
-def await_that(holds, seconds, what):
-    """Asks less often than containers.await_that(), because the questions compete with the cluster for CPU time."""
-    deadline = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"after {seconds} s still not: {what}")
-        time.sleep(0.3)
+# Asks less often than usual, because the questions compete with the cluster for CPU time.
+await_that = functools.partial(waiting.await_that, every=0.3)
 
 
 def _set_network(file):
@@ -130,7 +125,7 @@ class Namespace:
         if namespace != "default":
             self.shell(f"kubectl create namespace {namespace}")
         self.shell(f"kubectl label namespace {namespace} pod-security.kubernetes.io/enforce={security}")
-        await_that(lambda: self.get("serviceaccounts/default"), 120, "the namespace has its service account")
+        await_that(lambda: self.get("serviceaccounts/default"), "the namespace has its service account", 120)
 
     def shell(self, line, **choices):
         """Runs a line in the root of the repository, and returns its output."""
@@ -190,7 +185,7 @@ class Namespace:
                 is_ready(pod) and pod["metadata"]["labels"]["controller-revision-hash"] == found["status"]["updateRevision"]
                 for pod in pods] == [True] * found["spec"]["replicas"]
 
-        await_that(is_settled, seconds, f"all pods of {self.name} are ready")
+        await_that(is_settled, f"all pods of {self.name} are ready", seconds)
         return self.pods()
 
     def members(self, pod):

@@ -5,7 +5,7 @@ import shutil
 import sys
 import tempfile
 
-from machine import Skipped, run
+from deploy.tests.machine import Skipped, run
 
 _EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "examples" / "embed" / "embed_test.py"
 

@@ -3,10 +3,10 @@
 import itertools
 import time
 
-import wire
-from kubernetes import await_that
-from player import Server
-from witness import Consumer, Publisher, ask, publish
+from chaos.hosts.witness import Consumer, Publisher, ask, publish
+from deploy.tests.kubernetes import await_that
+from tests.harness.amqp import wire
+from tests.harness.amqp.player import Server
 
 _QUORUM = {"x-queue-type": wire.Value("S", "quorum")}
 _PAUSE = 0.02  # Between two messages. Also the resolution of gaps.
@@ -58,8 +58,8 @@ class Load:
 
     def await_confirms(self):
         before = {each: len(each.confirmed) for each in self._publishers.values()}
-        await_that(lambda: all(len(each.confirmed) > count for each, count in before.items()), 120,
-                   "each queue confirms messages")
+        await_that(lambda: all(len(each.confirmed) > count for each, count in before.items()),
+                   "each queue confirms messages", 120)
 
     def gap(self, since):
         """Returns the longest time, in seconds, in which a publisher got no confirm."""

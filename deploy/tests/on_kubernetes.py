@@ -6,13 +6,9 @@ import sys
 import time
 import traceback
 
-import chart_tls
-import cluster
-import image
-import overlays
-import rabbitmq_files
-from kubernetes import Kubernetes
-from release import Release
+from deploy.tests import chart_tls, cluster, image, overlays, rabbitmq_files
+from deploy.tests.kubernetes import Kubernetes
+from deploy.tests.release import Release
 
 # Each of these has a namespace of its own. They mostly wait, so they run at the same time, after the steps of the chart.
 _APART = {step.__name__: step for step in (overlays.overlay_minimal, overlays.overlay_tls, chart_tls.turn_tls_on,

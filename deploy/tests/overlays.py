@@ -4,7 +4,7 @@ import os
 
 import yaml
 
-from kubernetes import ROOT, Namespace
+from deploy.tests.kubernetes import ROOT, Namespace
 
 _HEADING = "Install Warren with kustomize"
 

@@ -2,10 +2,10 @@
 
 import shutil
 
-import documents
-from containers import await_that
-from debian_machine import DebianMachine
-from machine import need, run
+from deploy.tests import documents
+from deploy.tests.debian_machine import DebianMachine
+from deploy.tests.machine import need, run
+from tests.harness.waiting import await_that
 
 _ADMIN = "rabbitmqadmin --username alice --password secret"
 # Commands in the text of the manuals that need a cluster or further arguments. Their tests are in cluster.py and in
@@ -94,13 +94,13 @@ def _upgrade_in_a_cluster(machine, later):
     machine.run("systemctl", "start", "warren")
     for number in (1, 2):
         machine.run("warrenctl", "-n", f"/tmp/n{number}", "await_startup")
-    await_that(lambda: machine.run("warrenctl", "list_critical_queues", "--silent") == "", 30, "all nodes vote")
+    await_that(lambda: machine.run("warrenctl", "list_critical_queues", "--silent") == "", "all nodes vote", 30)
     assert upgrade()
     for number in (1, 2):
         log = (machine.root / f"tmp/n{number}.log").read_text()
         assert "server.ready" in log and "node.clients_refused" not in log, log
     machine.run("warrenctl", "-n", "/tmp/n2", "shutdown")
-    await_that(lambda: machine.run("warrenctl", "list_critical_queues", "--silent") != "", 30, "the service is needed")
+    await_that(lambda: machine.run("warrenctl", "list_critical_queues", "--silent") != "", "the service is needed", 30)
     assert not upgrade()
     machine.run("warrenctl", "-n", "/tmp/n1", "shutdown")
     machine.run("systemctl", "stop", "warren")
@@ -109,7 +109,7 @@ def _upgrade_in_a_cluster(machine, later):
 
 def _check_notifications(machine):
     """Checks the notifications to systemd: ready, watchdog, stopping."""
-    await_that(lambda: "WATCHDOG=1" in machine.notifications(), 30, "the watchdog is fed")
+    await_that(lambda: "WATCHDOG=1" in machine.notifications(), "the watchdog is fed", 30)
     machine.run("systemctl", "stop", "warren")
     assert {"READY=1", "STOPPING=1"} <= set(machine.notifications()), machine.notifications()
     machine.run("systemctl", "start", "warren")

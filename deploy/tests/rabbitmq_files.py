@@ -6,15 +6,15 @@ import tempfile
 
 import yaml
 
-import kubernetes
-import network
-from client import Client
-from compose import Project
-from containers import await_that
-from load import Load
-from manifests import Manifests
-from player import Server
-from witness import ask, publish
+from chaos.hosts import network
+from chaos.hosts.witness import ask, publish
+from deploy.tests import kubernetes
+from deploy.tests.compose import Project
+from deploy.tests.load import Load
+from deploy.tests.manifests import Manifests
+from tests.harness.amqp.client import Client
+from tests.harness.amqp.player import Server
+from tests.harness.waiting import await_that
 
 _FILES = pathlib.Path(__file__).with_name("rabbitmq")
 _DURABLE = {"queue": "kept", "durable": True, "arguments": {}}
@@ -27,7 +27,7 @@ def _play_compose(folder, hosts, image):
         server = Server((service.address, 5672), "shop", "secret")
         service.start(image)
         service.await_healthy()
-        await_that(lambda: service.succeeds("rabbitmq-diagnostics", "check_running"), 30, "clients are served")
+        await_that(lambda: service.succeeds("rabbitmq-diagnostics", "check_running"), "clients are served", 30)
         client = Client(server, vhost="orders")
         ask(client, "queue.declare", _DURABLE, "queue.declare-ok")
         ask(client, "confirm.select", {}, "confirm.select-ok")
@@ -35,7 +35,7 @@ def _play_compose(folder, hosts, image):
         client.close()
         service.stop(60)
         service.start(image)
-        await_that(lambda: service.succeeds("rabbitmq-diagnostics", "check_running"), 30, "clients are served again")
+        await_that(lambda: service.succeeds("rabbitmq-diagnostics", "check_running"), "clients are served again", 30)
         client = Client(server, vhost="orders")
         assert ask(client, "queue.declare", _DURABLE, "queue.declare-ok").fields["message-count"] == 1
         service.execute("rabbitmqadmin", "-u", "shop", "-p", "secret", "list", "queues")
@@ -71,13 +71,13 @@ def _play_set(pods, file):
 
     pods.apply(_objects(file))
     pods.await_pods()
-    kubernetes.await_that(is_one_cluster, 300, "the pods are one cluster")
+    kubernetes.await_that(is_one_cluster, "the pods are one cluster", 300)
     pods.shell(f"kubectl exec {pods.name}-0 -- test -e /var/lib/rabbitmq/mnesia/warren/identity")  # On the volume.
     with Load(pods.get("services/clients")["spec"]["clusterIP"], ("shop", "secret")) as load:
         load.await_confirms()
         pods.shell(f"kubectl rollout restart statefulset {pods.name}")
         pods.await_pods(600)
-        kubernetes.await_that(is_one_cluster, 300, "the new pods are one cluster")
+        kubernetes.await_that(is_one_cluster, "the new pods are one cluster", 300)
         load.await_confirms()
         assert load.lost_at_last() == 0, "messages are lost"
 

@@ -5,7 +5,8 @@ import contextlib
 import http.client
 import json
 
-from kubernetes import HOSTS, Namespace, await_that
+from deploy.tests.kubernetes import HOSTS, Namespace, await_that
+from tests.harness import http_client
 
 UPGRADE = "helm upgrade warren deploy/helm/warren --reuse-values"
 
@@ -49,29 +50,28 @@ class Release(Namespace):
 
     def _api(self, pod, path):
         """Returns the answer of a pod's HTTP API, or None if it is not a success."""
-        login = base64.b64encode(":".join(self.user()).encode()).decode()
-        with contextlib.closing(http.client.HTTPConnection(pod["status"]["podIP"], 15672, timeout=10)) as connection:
-            try:
-                connection.request("GET", f"/api/{path}", headers={"Authorization": f"Basic {login}"})
-                answer = connection.getresponse()
-                return json.load(answer) if answer.status == 200 else None
-            except (OSError, http.client.HTTPException):
-                return None
+        try:
+            answer = http_client.request(15672, f"/api/{path}", login=self.user(),
+                                         host=pod["status"]["podIP"], seconds=10)
+        except (OSError, http.client.HTTPException):
+            return None
+        return json.loads(answer.body) if answer.status == 200 else None
 
     def await_whole(self):
         """Waits until all pods are one cluster, and every queue can do without any one of them."""
         pods = self.await_pods()
         expected = {f"warren@{name}": True for name in pods}
         for name, pod in pods.items():
-            await_that(lambda: {each["name"]: each["running"] for each in self._api(pod, "nodes") or []} == expected, 120,
-                       f"{name} knows exactly the nodes {list(expected)}, and they run")
-            await_that(lambda: self._api(pod, "health/checks/node-is-quorum-critical"), 120, f"queues can do without {name}")
+            await_that(lambda: {each["name"]: each["running"] for each in self._api(pod, "nodes") or []} == expected,
+                       f"{name} knows exactly the nodes {list(expected)}, and they run", 120)
+            await_that(lambda: self._api(pod, "health/checks/node-is-quorum-critical"),
+                       f"queues can do without {name}", 120)
 
     def await_waiting(self, pod):
-        await_that(lambda: "node.waits_to_stop" in self.log(pod), 120, f"{pod} waits to stop")
+        await_that(lambda: "node.waits_to_stop" in self.log(pod), f"{pod} waits to stop", 120)
 
     def await_gone(self, seconds=120):
-        await_that(lambda: not self.pods(), seconds, "all pods are gone")
+        await_that(lambda: not self.pods(), "all pods are gone", seconds)
 
     @contextlib.contextmanager
     def cordoned(self):
@@ -87,7 +87,7 @@ class Release(Namespace):
 
         before = restarts()
         self.kill(pod)
-        await_that(lambda: restarts() > before, 120, f"{pod} restarts")
+        await_that(lambda: restarts() > before, f"{pod} restarts", 120)
 
     def kill(self, pod):
         """Sends SIGKILL to the node in a pod. A process in the pod could not do that to the first process."""

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Runs the tests of deploy/: ./dev deploy test.
 
 Prints a line for each part, and measured values that can be compared between runs.
@@ -12,20 +11,10 @@ import sys
 import time
 import traceback
 
-_ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(_ROOT / "tests" / "amqp_scenarios"), str(_ROOT / "chaos" / "hosts")]
-# pylint: disable=wrong-import-position
-import checklist
-import documents
-import image
-import library
-import manifests
-import network
-import on_kubernetes
-import packages
-import rabbitmq_files
-import three_nodes
-from machine import Skipped
+from chaos.hosts import network
+from deploy.tests import (checklist, documents, image, library, manifests, on_kubernetes, packages, rabbitmq_files,
+                          three_nodes)
+from deploy.tests.machine import Skipped
 
 
 def test_manifests(options):

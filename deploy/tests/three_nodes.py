@@ -10,13 +10,13 @@ import urllib.parse
 
 import yaml
 
-import documents
-import network
-from compose import Project
-from containers import await_that
-from manifests import DEPLOY
-from player import Server
-from witness import Witness
+from chaos.hosts import network
+from chaos.hosts.witness import Witness
+from deploy.tests import documents
+from deploy.tests.compose import Project
+from deploy.tests.manifests import DEPLOY
+from tests.harness.amqp.player import Server
+from tests.harness.waiting import await_that
 
 _NODES = ("warren-1", "warren-2", "warren-3")
 
@@ -48,8 +48,8 @@ def _check_prometheus(prometheus, expressions):
     def ask(path):
         return json.loads(prometheus.read_page(9090, f"/api/v1/{path}"))["data"]
 
-    await_that(lambda: [each["health"] for each in ask("targets")["activeTargets"]] == ["up"] * len(_NODES), 40,
-               "Prometheus reads all nodes")
+    await_that(lambda: [each["health"] for each in ask("targets")["activeTargets"]] == ["up"] * len(_NODES),
+               "Prometheus reads all nodes", 40)
     for expression in expressions:
         ask(f"query?query={urllib.parse.quote(expression)}")
 
@@ -70,14 +70,14 @@ def _play(project, password, image, debian):
     proxy.execute("haproxy", "-c", "-f", "/usr/local/etc/haproxy/haproxy.cfg")
     witness = Witness([_Entrance(proxy.address, password)], "kept")
     witness.start()
-    await_that(lambda: witness.count() > 0, 30, "a message is confirmed")
+    await_that(lambda: witness.count() > 0, "a message is confirmed", 30)
     assert "<html" in proxy.read_page(15672, "/")
     expressions = _expressions()
     _check_metrics(nodes[0].read_page(15692, "/metrics"), expressions)
     _check_prometheus(prometheus, expressions)
     nodes[0].kill()
     before = witness.count()
-    await_that(lambda: witness.count() > before + 50, 30, "messages are confirmed without the first node")
+    await_that(lambda: witness.count() > before + 50, "messages are confirmed without the first node", 30)
     assert not witness.judge(), "messages are lost"
 
 

@@ -2,12 +2,13 @@
 if(NOT WARREN_FUZZ)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME scenarios.language
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/language_test.py")
+    COMMAND Python3::Interpreter -m tests.amqp_scenarios.language_test
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(scenarios.language PROPERTIES TIMEOUT 60 LABELS scenarios)
   if(TARGET warrend)
     add_test(NAME scenarios_amqp
-      COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/run.py"
-              --binary "$<TARGET_FILE:warrend>")
-    set_tests_properties(scenarios_amqp PROPERTIES TIMEOUT 240 LABELS scenarios)
+      COMMAND Python3::Interpreter -m tests.amqp_scenarios --bin $<TARGET_FILE_DIR:warrend>
+      WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    set_tests_properties(scenarios_amqp PROPERTIES TIMEOUT 600 LABELS scenarios)
   endif()
 endif()

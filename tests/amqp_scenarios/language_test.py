@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tests of the scenario language and of the AMQP codec. They need no server."""
 
 import json
@@ -6,12 +5,9 @@ import pathlib
 import tempfile
 import unittest
 
-import methods
-import password
-import script
-import values
-import wire
-from values import Syntax, Tokens, Value
+from tests.harness import definitions, runner
+from tests.harness.amqp import methods, script, values, wire
+from tests.harness.amqp.values import Syntax, Tokens, Value
 
 DATA = pathlib.Path(__file__).parents[3] / "shared" / "data" / "amqp" / "amqp-rabbitmq-0.9.1.json"
 
@@ -122,9 +118,9 @@ class WireTest(unittest.TestCase):
 class PasswordTest(unittest.TestCase):
     def test_a_hash_is_salt_and_digest(self):
         # This example is from RabbitMQ's documentation of password hashes.
-        self.assertEqual(password.hashed("test12", b"\x90\x8d\xc6\x0a"),
+        self.assertEqual(definitions.hashed("test12", b"\x90\x8d\xc6\x0a"),
                          "kI3GCqW5JLMJa4iX1lo7X4D6XbYqlLgxIs30+P6tENUV2POR")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

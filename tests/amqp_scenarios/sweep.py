@@ -6,13 +6,11 @@ the server must check the state first.
 """
 
 import concurrent.futures
-import time
 
-import methods
-import wire
-from connection import Connection
+from tests.harness.amqp import methods, wire
+from tests.harness.amqp.connection import Connection
 
-_STATES = {}
+STATES = {}
 _WORKERS = 24  # RabbitMQ closes each rejected connection only after three seconds.
 
 
@@ -21,7 +19,7 @@ def state(name, channel, legal):
     that are allowed there."""
 
     def register(enter):
-        _STATES[name] = (enter, channel, legal)
+        STATES[name] = (enter, channel, legal)
         return enter
 
     return register
@@ -153,19 +151,16 @@ def _fault(server, enter, channel, name):
         connection.close()
 
 
-def run(server, report):
+def faults(title, server):
+    """Tries the illegal methods in the state with this title. Returns a line for each one that is not refused."""
+    enter, channel, legal = STATES[title]
+
+    def look(name):
+        try:
+            return _fault(server, enter, channel, name)
+        except (OSError, wire.WireError) as error:
+            return f"{name}: {error}"
+
     with concurrent.futures.ThreadPoolExecutor(_WORKERS) as pool:
-        for title, (enter, channel, legal) in _STATES.items():
-            begun = time.monotonic()
-            names = [method.name for method in methods.METHODS if not legal(method.name)]
-
-            def look(name, enter=enter, channel=channel):
-                try:
-                    return _fault(server, enter, channel, name)
-                except (OSError, wire.WireError) as error:
-                    return f"{name}: {error}"
-
-            faults = [fault for fault in pool.map(look, names) if fault]
-            text = "\n".join(f"    {fault}" for fault in faults)
-            report.result(f"sweep: {title}", text or None, time.monotonic() - begun,
-                          f"{len(names)} methods are refused")
+        found = pool.map(look, [method.name for method in methods.METHODS if not legal(method.name)])
+    return "\n".join(f"    {fault}" for fault in found if fault)

@@ -5,26 +5,25 @@ import itertools
 import socket
 import threading
 
-import server as servers
+from tests.harness.ports import free_port
+from tests.harness.warren import Cluster
 
 NODES = ("a", "b", "c")
 
 
 @contextlib.contextmanager
-def started(binary, first, tls):
-    """Runs a new cluster during the block. Yields a Server and an address for TLS, each for all
+def started(first, tls):
+    """Runs a new cluster during the block. Yields a port for AMQP and one for TLS, each for all
     nodes. The first connection goes to node number `first`, and every other one to the following
     node. `tls` contains the nodes' settings for TLS. Queues are quorum queues where possible."""
-    tls_ports = {name: servers.free_port() for name in NODES}
-    settings = {name: {"default_queue_type": "quorum",
-                       "listeners.ssl.default": f"127.0.0.1:{port}", **tls}
-                for name, port in tls_ports.items()}
+    nodes = Cluster(NODES, {"default_queue_type": "quorum", **tls})
+    tls_ports = {name: free_port() for name in NODES}
+    for name, port in tls_ports.items():
+        nodes[name].settings["listeners.ssl.default"] = f"127.0.0.1:{port}"
     order = NODES[first:] + NODES[:first]
-    with servers.started_cluster(binary, NODES, settings) as nodes:
-        with _balanced([nodes[name][0].address for name in order]) as address, \
-             _balanced([("127.0.0.1", tls_ports[name]) for name in order]) as tls_address:
-            known = nodes[order[0]][0]
-            yield servers.Server(address, known.user, known.password, known.seconds), tls_address
+    with nodes, _balanced([("127.0.0.1", nodes[name].port) for name in order]) as address, \
+            _balanced([("127.0.0.1", tls_ports[name]) for name in order]) as tls_address:
+        yield address[1], tls_address[1]
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-# ./dev conformance: installs the clients, builds warrend and runs run.py. Sourced by ./dev.
+# ./dev conformance: installs the clients, builds warrend and runs the package. Sourced by ./dev.
 
 conformance_help() {
   cat <<'HELP'
@@ -24,7 +24,7 @@ conformance_packages() {
     go) echo golang-go golang-github-rabbitmq-amqp091-go-dev golang-uber-goleak-dev ;;
     bunny) echo ruby ruby-bunny ;;
     php_amqplib) echo php-cli php-amqplib ;;
-    server) echo openssl python3 ;;  # For TLS certificates and run.py.
+    server) echo openssl python3 ;;  # For TLS certificates and the package.
     java) echo default-jdk-headless librabbitmq-client-java ;;
   esac
 }
@@ -81,8 +81,8 @@ conformance() {
   if [[ " ${clients[*]} " == *" amqplib "* ]]; then conformance_npm; fi
   if [[ -z $server ]]; then
     build "$preset" warrend
-    options+=(--binary "$root/build/$preset/bin/warrend")
+    options+=(--bin "$root/build/$preset/bin")
   fi
-  exec python3 "$root/tests/conformance/run.py" --folder "$root/build/conformance" \
+  PYTHONPATH=$root exec python3 -m tests.conformance --folder "$root/build/conformance" \
     "${options[@]}" "${clients[@]}"
 }

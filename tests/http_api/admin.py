@@ -10,13 +10,17 @@ import sys
 import tempfile
 import unittest
 
-OURS = pathlib.Path(__file__).resolve().parents[2] / "cli" / "rabbitmqadmin" / "rabbitmqadmin"
+from tests.harness.definitions import ADMIN
+from tests.harness.programs import ROOT
+from tests.http_api.cluster import WithCluster
 
 
-class AdminTest(unittest.TestCase):
-    """Tests our program."""
-    program = str(OURS)
-    server = None  # (host, port, user, password); set by run.py
+class EveryCommand:
+    """The tests for both programs. A subclass sets `program`."""
+
+    @property
+    def server(self):
+        return "127.0.0.1", self.nodes["a"].management_port, *ADMIN
 
     def run_admin(self, *words, code=0, stdin=""):
         host, port, user, password = self.server
@@ -104,13 +108,14 @@ class AdminTest(unittest.TestCase):
 
 
 @unittest.skipUnless(shutil.which("rabbitmqadmin"), "RabbitMQ's rabbitmqadmin is not installed")
-class RabbitAdminTest(AdminTest):
+class RabbitAdminTest(EveryCommand, WithCluster):
     """Tests the unmodified program of Debian's package."""
     program = shutil.which("rabbitmqadmin") or ""
 
 
-class OwnAdminTest(AdminTest):
-    """Tests what RabbitMQ's program does not support."""
+class OwnAdminTest(EveryCommand, WithCluster):
+    """Tests our program, also what RabbitMQ's does not support."""
+    program = str(ROOT / "cli" / "rabbitmqadmin" / "rabbitmqadmin")
 
     def test_errors_say_what_would_be_right(self):
         self.assertIn("there are: name, auto_delete", self.run_admin("declare", "queue", "nme=x", code=1))

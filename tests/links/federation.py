@@ -1,20 +1,15 @@
-#!/usr/bin/env python3
-"""Federation between real servers.
-
-usage: federation.py --server WARREND --binary WARRENCTL [TEST...]
-"""
+"""Federation between real servers."""
 
 import json
-import signal
 
-import clusters  # First: it adds the folders of the other modules.
-import command
-import rabbitmq
-import server as servers
-from clusters import LinkTest
+from tests.harness import runner
+from tests.harness.definitions import ADMIN
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster, Node
+from tests.links.clusters import WITH_RABBITMQ, LinkTest, one_node, start_rabbitmq
 
 
-class Cluster(clusters.Cluster):
+class Federated(Node):
     def set_upstream(self, name, uri, vhost="/", **keys):
         self.ctl("set_parameter", "-p", vhost, "federation-upstream", name,
                  json.dumps({"uri": uri, "reconnect-delay": 1, **keys}))
@@ -29,44 +24,45 @@ class Cluster(clusters.Cluster):
 
 
 class FederationTest(LinkTest):
+    def start(self, name):
+        return one_node(self.enterContext, name, kind=Federated)
+
     def await_links(self, cluster, count, obj=None):
         """Waits until the cluster, or one of its exchanges or queues, has so many links, and all are running."""
         def are_running():
             return [link["status"] for link in cluster.links(obj)] == ["running"] * count
-        self.await_that(are_running, lambda: f"{count} links are running: {cluster.links()}")
+        await_that(are_running, lambda: f"{count} links are running: {cluster.links()}")
 
 
 class PairTest(FederationTest):
     def setUp(self):
-        self.east, self.west = Cluster(self.addCleanup, "east"), Cluster(self.addCleanup, "west")
+        self.east, self.west = self.start("east"), self.start("west")
         self.west.set_upstream("up", self.east.uri)
 
     def test_exchange(self):
-        self.exchange(self.east.client)
-        self.exchange(self.west.client)
-        self.queue(self.west.client, exchange="x")
-        next_event = self.watch(self.west.server(), "federation.link.*")
+        self.exchange(self.east.default_client)
+        self.exchange(self.west.default_client)
+        self.queue(self.west.default_client, exchange="x")
+        next_event = self.watch(self.west, "federation.link.*")
         self.west.federate("^x$", "exchanges")
         self.await_links(self.west, 1)
         for status in ("starting", "running"):
             name, fields = next_event()
             self.assertEqual((name, fields["upstream"], fields["status"]), ("federation.link.status", "up", status))
-        self.east.client.publish("x", "k", b"one")
-        message = self.get(self.west.client)
+        self.east.default_client.publish("x", "k", b"one")
+        message = self.get(self.west.default_client)
         self.assertEqual(message.body, b"one")
         self.assertIn("x-received-from", message.properties["headers"])
 
         # Messages wait while the link is down, and the link comes back.
-        self.assertNotIn(servers.ADMIN[1], self.west.ctl("federation_status"))
-        self.east.node.kill()
-        self.await_that(lambda: self.west.links()[0]["status"] != "running", "the link is down")
-        self.assertEqual(len(json.loads(self.west.ctl("federation_status", "--only-down",
-                                                      "--formatter", "json"))), 1)
-        self.east.node.start()
-        self.east.node.await_ready()
-        client = self.client(self.east.node.server())
+        self.assertNotIn(ADMIN[1], self.west.ctl("federation_status"))
+        self.east.kill()
+        await_that(lambda: self.west.links()[0]["status"] != "running", "the link is down")
+        self.assertEqual(len(self.west.rows("federation_status", "--only-down")), 1)
+        self.east.start()
+        client = self.east.client()
         client.publish("x", "k", b"two")
-        self.assertEqual(self.get(self.west.client).body, b"two")
+        self.assertEqual(self.get(self.west.default_client).body, b"two")
         self.west.ctl("restart_federation_link", self.west.links()[0]["id"])
         self.west.ctl("restart_federation_link", "nosuch", code=65)
 
@@ -77,69 +73,68 @@ class PairTest(FederationTest):
     def await_nothing_left(self, upstream):
         def is_clean():
             return all("federation: " not in upstream.ctl(listing, "name") for listing in ("list_queues", "list_exchanges"))
-        self.await_that(is_clean, "the upstream queue and exchanges are deleted")
+        await_that(is_clean, "the upstream queue and exchanges are deleted")
 
     def test_upstream_objects_are_removed_when_the_upstream_is_back(self):
         for cluster in (self.east, self.west):
-            self.exchange(cluster.client)
+            self.exchange(cluster.default_client)
         self.west.federate("^x$", "exchanges")
         self.await_links(self.west, 1)
         self.assertIn("federation: x -> west", self.east.ctl("list_queues", "name"))
-        self.east.node.kill()
-        self.await_that(lambda: self.west.links()[0]["status"] != "running", "the link is down")
+        self.east.kill()
+        await_that(lambda: self.west.links()[0]["status"] != "running", "the link is down")
         self.west.ctl("clear_policy", "federate")
-        self.await_that(lambda: not self.west.links(), "the link is gone")
-        self.east.node.start()
-        self.east.node.await_ready()
+        await_that(lambda: not self.west.links(), "the link is gone")
+        self.east.start()
         self.await_nothing_left(self.east)
 
     def test_renaming_the_cluster_moves_and_deletes_the_old_queue(self):
         for cluster in (self.east, self.west):
-            self.exchange(cluster.client)
-        self.queue(self.west.client, exchange="x")
+            self.exchange(cluster.default_client)
+        self.queue(self.west.default_client, exchange="x")
         self.west.federate("^x$", "exchanges")
         self.await_links(self.west, 1)
         self.west.ctl("pause_upstream", "up")
-        self.await_that(lambda: self.west.links()[0]["status"] == "paused", "the link is paused")
-        self.east.client.publish("x", "k", b"waits")
-        self.await_that(lambda: self.length(self.east.client, "federation: x -> west"), "the message waits")
+        await_that(lambda: self.west.links()[0]["status"] == "paused", "the link is paused")
+        self.east.default_client.publish("x", "k", b"waits")
+        await_that(lambda: self.length(self.east.default_client, "federation: x -> west"), "the message waits")
         self.west.ctl("set_cluster_name", "renamed")
         self.west.ctl("resume_upstream", "up")
-        self.assertEqual(self.get(self.west.client).body, b"waits")
-        self.await_that(lambda: [row["name"] for row in self.east.rows("list_queues", "name")]
-                        == ["federation: x -> renamed"], "only the new queue exists")
+        self.assertEqual(self.get(self.west.default_client).body, b"waits")
+        await_that(lambda: [row["name"] for row in self.east.rows("list_queues", "name")]
+                   == ["federation: x -> renamed"], "only the new queue exists")
 
     def test_a_silent_upstream_is_reported(self):
         for cluster in (self.east, self.west):
-            self.exchange(cluster.client)
+            self.exchange(cluster.default_client)
         self.west.federate("^x$", "exchanges")
         self.await_links(self.west, 1)
-        self.east.node.process.send_signal(signal.SIGSTOP)
+        self.east.group.freeze()
         try:
-            self.await_that(lambda: "stopped answering" in self.west.links()[0]["error"], "the link is stalled")
+            await_that(lambda: "stopped answering" in self.west.links()[0]["error"], "the link is stalled")
             self.assertEqual(self.west.links()[0]["status"], "error")
         finally:
-            self.east.node.process.send_signal(signal.SIGCONT)
+            self.east.group.thaw()
         self.await_links(self.west, 1)
 
     def test_queue(self):
-        self.queue(self.east.client)
-        self.queue(self.west.client)
+        self.queue(self.east.default_client)
+        self.queue(self.west.default_client)
         self.west.federate("^q$", "queues")
         self.await_links(self.west, 1)
         for number in range(40):
-            self.east.client.publish("", "q", b"%d" % number)
-        consumer = self.client(self.west.node.server())
+            self.east.default_client.publish("", "q", b"%d" % number)
+        consumer = self.west.client()
         consumer.ask("basic.consume", {"queue": "q", "consumer-tag": "c", "no-ack": True})
-        self.assertEqual([consumer.next(30).body for _ in range(40)],
+        self.assertEqual([consumer.next().body for _ in range(40)],
                          [b"%d" % number for number in range(40)])
 
 
 class VhostTest(FederationTest):
     def test_two_vhosts_of_one_cluster(self):
-        cluster = Cluster(self.addCleanup, "one")
+        cluster = self.start("one")
         cluster.ctl("add_vhost", "other")
-        self.exchange(cluster.client)
+        self.exchange(cluster.default_client)
         cluster.ctl("import_definitions", stdin=json.dumps({
             "queues": [{"vhost": "other", "name": "q", "durable": True}],
             "bindings": [{"vhost": "other", "source": "amq.fanout", "destination": "q",
@@ -147,13 +142,12 @@ class VhostTest(FederationTest):
         cluster.set_upstream("up", "amqp:///%2F", vhost="other", exchange="x")
         cluster.federate("^amq.fanout$", "exchanges", vhost="other")
         self.await_links(cluster, 1)
-        cluster.client.publish("x", "", b"one")
-        self.await_that(lambda: "q\t1" in cluster.ctl("list_queues", "-p", "other", "-q"),
-                        "the message is in the other vhost")
-
+        cluster.default_client.publish("x", "", b"one")
+        await_that(lambda: "q\t1" in cluster.ctl("list_queues", "-p", "other", "-q"),
+                   "the message is in the other vhost")
 
     def test_the_author_of_an_upstream_needs_permissions(self):
-        cluster = Cluster(self.addCleanup, "one")
+        cluster = self.start("one")
         for vhost in ("there", "here"):
             cluster.ctl("add_vhost", vhost)
         cluster.ctl("add_user", "ann", "secret")
@@ -164,8 +158,8 @@ class VhostTest(FederationTest):
         cluster.federate("^amq.fanout$", "exchanges", vhost="here")
 
         def await_error(part):
-            self.await_that(lambda: any(part in link["error"] for link in cluster.links()),
-                            lambda: f"'{part}' is the error: {cluster.links()}")
+            await_that(lambda: any(part in link["error"] for link in cluster.links()),
+                       lambda: f"'{part}' is the error: {cluster.links()}")
         await_error("user 'ann'")
         cluster.ctl("set_permissions", "-p", "there", "ann", "^federation: ", "^federation: ", "^federation: ")
         await_error("ACCESS_REFUSED")
@@ -177,103 +171,99 @@ class VhostTest(FederationTest):
 
 class RingTest(FederationTest):
     def test_each_cluster_gets_one_copy(self):
-        ring = [Cluster(self.addCleanup, name) for name in "abc"]
+        ring = [self.start(name) for name in "abc"]
         for cluster, upstream in zip(ring, ring[-1:] + ring[:-1]):
-            self.exchange(cluster.client)
-            self.queue(cluster.client, exchange="x")
+            self.exchange(cluster.default_client)
+            self.queue(cluster.default_client, exchange="x")
             cluster.set_upstream("up", upstream.uri, **{"max-hops": 2})
             cluster.federate("^x$", "exchanges")
         for cluster in ring:
             self.await_links(cluster, 1)
             # The binding of the next cluster and that of the one after it.
-            self.await_that(lambda each=cluster: each.ctl("list_bindings").count("federation: ") >= 3,
-                            "all bindings are there")
+            await_that(lambda each=cluster: each.ctl("list_bindings").count("federation: ") >= 3,
+                       "all bindings are there")
         for cluster in ring:
-            cluster.client.publish("x", "k", cluster.name.encode())
+            cluster.default_client.publish("x", "k", cluster.name.encode())
         for cluster in ring:
-            self.assertEqual(sorted(self.get(cluster.client).body for _ in ring), [b"a", b"b", b"c"])
+            self.assertEqual(sorted(self.get(cluster.default_client).body for _ in ring), [b"a", b"b", b"c"])
         for cluster in ring:
-            self.assertTrue(self.is_empty(cluster.client))
+            self.assertTrue(self.is_empty(cluster.default_client))
 
 
 class NodesTest(FederationTest):
     def test_links_leave_a_drained_node(self):
-        context = servers.started_cluster(clusters.programs.server, ["a", "b", "c"])
-        nodes = {f"warren@{name}": data for name, (_, data) in context.__enter__().items()}
-        self.addCleanup(context.__exit__, None, None, None)
-
-        def ctl(node, *words, stdin=""):
-            return command.run(clusters.programs.binary, nodes[node], *words, stdin=stdin)
+        nodes = {node.member: node for node in self.enterContext(Cluster("abc")).values()}
+        first = nodes["warren@a"]
 
         def place():
             """Returns the node that runs the link; None if none does, or several."""
-            rows = json.loads(ctl("warren@a", "federation_status", "node", "status", "--formatter", "json"))
+            rows = first.rows("federation_status", "node", "status")
             return rows[0]["node"] if [row["status"] for row in rows] == ["running"] else None
 
-        ctl("warren@a", "add_vhost", "other")
-        ctl("warren@a", "set_parameter", "federation-upstream", "up", '{"uri": "amqp:///other"}')
-        ctl("warren@a", "set_policy", "federate", "^amq.fanout$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
-        self.await_that(place, "the link runs")
-        before = place()
-        ctl(before, "drain")
-        self.await_that(lambda: place() not in (None, before), f"the link has left {before}")
-        ctl(before, "revive")
-        self.await_that(lambda: place() == before, f"the link is back on {before}")
+        first.ctl("add_vhost", "other")
+        first.ctl("set_parameter", "federation-upstream", "up", '{"uri": "amqp:///other"}')
+        first.ctl("set_policy", "federate", "^amq.fanout$", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
+        before = await_that(place, "the link runs")
+        nodes[before].ctl("drain")
+        await_that(lambda: place() not in (None, before), f"the link has left {before}")
+        nodes[before].ctl("revive")
+        await_that(lambda: place() == before, f"the link is back on {before}")
 
 
 class RabbitMqTest(FederationTest):
     """With one RabbitMQ for all tests, because it needs seconds to start. It federates exchanges and queues whose names
     begin with "to-rabbit"."""
 
+    only_if_named = WITH_RABBITMQ
+
     @classmethod
     def setUpClass(cls):
-        cls.warren = Cluster(cls.addClassCleanup, "warren")
-        cls.rabbit = rabbitmq.LinkedRabbitMq.prepare(cls.addClassCleanup)
-        cls.rabbit.define({
+        cls.warren = one_node(cls.enterClassContext, "warren", kind=Federated)
+        cls.rabbit = start_rabbitmq(cls.enterClassContext, lambda _: {
             "parameters": [{"vhost": "/", "component": "federation-upstream", "name": "warren",
                             "value": {"uri": cls.warren.uri, "reconnect-delay": 1}}],
             "policies": [{"vhost": "/", "name": "from-warren", "pattern": "^to-rabbit", "apply-to": "all",
                           "priority": 0, "definition": {"federation-upstream": "warren"}}]})
-        cls.rabbit.start()
         cls.warren.set_upstream("up", cls.rabbit.uri)
         cls.warren.federate("^from-rabbit", "all")
 
     def setUp(self):
-        self.rabbit_client = self.client(self.rabbit.server())
+        self.rabbit_client = self.rabbit.client()
+        self.addCleanup(self.rabbit_client.close)
 
     def test_exchange_from_rabbitmq(self):
         self.exchange(self.rabbit_client, "from-rabbit-x")
-        self.exchange(self.warren.client, "from-rabbit-x")
-        self.queue(self.warren.client, "copies", exchange="from-rabbit-x")
+        self.exchange(self.warren.default_client, "from-rabbit-x")
+        self.queue(self.warren.default_client, "copies", exchange="from-rabbit-x")
         self.await_links(self.warren, 1, "from-rabbit-x")
         self.rabbit_client.publish("from-rabbit-x", "k", b"from rabbit")
-        self.assertEqual(self.get(self.warren.client, "copies").body, b"from rabbit")
+        self.assertEqual(self.get(self.warren.default_client, "copies").body, b"from rabbit")
 
     def test_exchange_to_rabbitmq(self):
-        self.exchange(self.warren.client, "to-rabbit-x")
+        self.exchange(self.warren.default_client, "to-rabbit-x")
         self.exchange(self.rabbit_client, "to-rabbit-x")
         self.queue(self.rabbit_client, "copies", exchange="to-rabbit-x")
         # RabbitMQ creates this binding last.
-        self.await_that(lambda: "\nto-rabbit-x\t" in self.warren.ctl("list_bindings"), "the binding in the upstream")
-        self.warren.client.publish("to-rabbit-x", "k", b"from warren")
+        await_that(lambda: "\nto-rabbit-x\t" in self.warren.ctl("list_bindings"), "the binding in the upstream")
+        self.warren.default_client.publish("to-rabbit-x", "k", b"from warren")
         self.assertEqual(self.get(self.rabbit_client, "copies").body, b"from warren")
 
     def test_queue_from_rabbitmq(self):
         self.queue(self.rabbit_client, "from-rabbit-q")
-        self.queue(self.warren.client, "from-rabbit-q")
+        self.queue(self.warren.default_client, "from-rabbit-q")
         self.rabbit_client.publish("", "from-rabbit-q", b"from rabbit")
         self.await_links(self.warren, 1, "from-rabbit-q")
-        consumer = self.client(self.warren.node.server())
+        consumer = self.warren.client()
         consumer.ask("basic.consume", {"queue": "from-rabbit-q", "consumer-tag": "c", "no-ack": True})
-        self.assertEqual(consumer.next(30).body, b"from rabbit")
+        self.assertEqual(consumer.next().body, b"from rabbit")
 
     def test_queue_to_rabbitmq(self):
-        self.queue(self.warren.client, "to-rabbit-q")
+        self.queue(self.warren.default_client, "to-rabbit-q")
         self.queue(self.rabbit_client, "to-rabbit-q")
-        self.warren.client.publish("", "to-rabbit-q", b"from warren")
+        self.warren.default_client.publish("", "to-rabbit-q", b"from warren")
         self.rabbit_client.ask("basic.consume", {"queue": "to-rabbit-q", "consumer-tag": "c", "no-ack": True})
-        self.assertEqual(self.rabbit_client.next(30).body, b"from warren")
+        self.assertEqual(self.rabbit_client.next().body, b"from warren")
 
 
 if __name__ == "__main__":
-    clusters.main()
+    runner.main()

@@ -1,22 +1,17 @@
-#!/usr/bin/env python3
-"""warrenctl migrate, and the import of paused links. The old cluster is a Warren node, or RabbitMQ.
+"""warrenctl migrate, and the import of paused links. The old cluster is a Warren node, or RabbitMQ."""
 
-usage: migration.py --server WARREND --binary WARRENCTL [TEST...]
-"""
-
-import base64
 import collections
+import contextlib
 import json
-import subprocess
-import urllib.request
 
-import clusters  # First: it adds the folders of the other modules.
-import rabbitmq
-import server as servers
-from clusters import Cluster, LinkTest
-from traffic import Consumer, Publisher
+from tests.harness import runner
+from tests.harness.definitions import ADMIN
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
+from tests.links.clusters import WITH_RABBITMQ, LinkTest, one_node, save_queues, start_rabbitmq
+from tests.links.traffic import Consumer, Publisher
 
-USER, PASSWORD = servers.ADMIN
+USER, PASSWORD = ADMIN
 PATIENCE = 300
 SHOVEL = {"vhost": "/", "component": "shovel", "name": "relay", "value": {
     "src-uri": "amqp://", "src-queue": "outbox", "dest-uri": "amqp://", "dest-queue": "inbox"}}
@@ -34,29 +29,18 @@ def policy(name, definition):
 
 
 class MigrationTest(LinkTest):
-    """`self.port` is the old cluster's management port, and `self.data` the data directory of a new node."""
+    """`self.old` is the old cluster, and `self.new` a node of the new one."""
 
     def api(self, method, path, body=None):
-        login = base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.port}/api/{path}", method=method, data=body and json.dumps(body).encode(),
-            headers={"Authorization": f"Basic {login}", "Content-Type": "application/json"})
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=PATIENCE) as answer:
-            return json.loads(answer.read() or "null")
-
-    def run_ctl(self, *words, code=0, stdin=""):
-        ended = subprocess.run([clusters.programs.binary, "-n", self.data, *words], input=stdin, text=True,
-                               capture_output=True, timeout=PATIENCE, check=False)
-        self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
-        return ended
-
-    def rows(self, *words):
-        return json.loads(self.run_ctl(*words, "--formatter", "json").stdout)
+        status, answer = self.old.api(method, f"/{path}", body, seconds=PATIENCE)
+        self.assertLess(status, 300, answer)
+        return answer
 
     def migrate(self, step, *words, code=0, password=PASSWORD):
         """Only `check` and `start` get the URL and the password."""
-        login = [f"http://{USER}@127.0.0.1:{self.port}"] if step in ("check", "start") else []
-        ended = self.run_ctl("migrate", step, *login, *words, code=code, stdin=password if login else "")
+        login = [f"http://{USER}@127.0.0.1:{self.old.management_port}"] if step in ("check", "start") else []
+        ended = self.new.attempt("migrate", step, *login, *words, stdin=password if login else "")
+        self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
         self.assertNotIn(password, ended.stdout + ended.stderr)
         return ended
 
@@ -65,68 +49,58 @@ class MigrationTest(LinkTest):
         return {(row["result"], row["subject"]) for row in rows}
 
     def status(self):
-        return {row["name"]: row for row in self.rows("migrate", "status")}
+        return {row["name"]: row for row in self.new.rows("migrate", "status")}
 
     def parameters(self):
-        return {row["name"]: row["value"] for row in self.rows("list_parameters")}
+        return {row["name"]: row["value"] for row in self.new.rows("list_parameters")}
 
     def is_paused(self, name):
         return self.parameters()[name].get("paused", False)
 
     def assert_cleaned_up(self):
-        names = [*self.parameters(), *(row["name"] for row in self.rows("list_global_parameters"))]
+        names = [*self.parameters(), *(row["name"] for row in self.new.rows("list_global_parameters"))]
         self.assertEqual([name for name in names if "migration" in name], [])
         self.assertIn("no migration is in progress", self.migrate("status", code=69).stderr)
 
-    def fill(self, server, name, bodies):
-        client = self.client(server)
-        client.ask("confirm.select", {})
-        for body in bodies:
-            client.publish("", name, body, **{"delivery-mode": 2})
-            self.assertEqual(client.next(PATIENCE).name, "basic.ack")
-        client.close()
+    def fill(self, broker, name, bodies):
+        with contextlib.closing(broker.client()) as client:
+            client.publish_confirmed(name, bodies)
 
-    def drain(self, server, name):
-        client, bodies = self.client(server), []
-        while (frame := client.ask("basic.get", {"queue": name, "no-ack": True})).name == "basic.get-ok":
-            bodies.append(frame.body)
-        client.close()
-        return bodies
+    def drain(self, broker, name):
+        with contextlib.closing(broker.client()) as client:
+            return [frame.body for frame in client.take_all(name)]
 
-    def start_new_node(self, **settings):
-        self.new = Cluster(self.addCleanup, "new", **settings)
-        self.new.client.close()
-        self.data = self.new.node.data
+    def start_node(self, name, settings=None, **choices):
+        node = one_node(self.enterContext, name, settings, **choices)
+        node.default_client.close()
+        return node
 
-    def check_abort(self, old_server):
+    def check_abort(self):
         self.api("POST", "definitions", {"queues": [queue("both", "quorum")], "parameters": [SHOVEL]})
-        self.fill(old_server, "both", [b"old"])
+        self.fill(self.old, "both", [b"old"])
         self.migrate("start")
-        self.run_ctl("resume_shovel", "relay")
+        self.new.ctl("resume_shovel", "relay")
         self.api("DELETE", "parameters/shovel/%2F/relay")
-        client = self.client(self.new.server())
+        client = self.new.client()
         self.queue(client, "only-new")
         for name in ("both", "only-new"):
-            self.fill(self.new.server(), name, [b"new"])
+            self.fill(self.new, name, [b"new"])
         self.assertIn("is still connected", self.migrate("abort", code=69).stderr)
         client.close()
 
         self.assertIn("shovel 'relay' in vhost '/' is paused here and was deleted", self.migrate("abort").stderr)
 
-        self.assertEqual(self.drain(old_server, "both"), [b"old", b"new"])
-        self.assertEqual(self.drain(old_server, "only-new"), [b"new"])
-        self.assertEqual(self.drain(self.new.server(), "both"), [])
+        self.assertEqual(self.drain(self.old, "both"), [b"old", b"new"])
+        self.assertEqual(self.drain(self.old, "only-new"), [b"new"])
+        self.assertEqual(self.drain(self.new, "both"), [])
         self.assertTrue(self.is_paused("relay"))
         self.assert_cleaned_up()
 
 
 class WarrenTest(MigrationTest):
     def setUp(self):
-        self.port = servers.free_port()
-        self.old = Cluster(self.addCleanup, "old", **{
-            "warren.management.enabled": "true", "management.tcp.ip": "127.0.0.1", "management.tcp.port": self.port})
-        self.old.client.close()
-        self.start_new_node(max_message_size="1KiB")
+        self.old = self.start_node("old", management=True)
+        self.new = self.start_node("new", {"max_message_size": "1KiB"})
 
     def test_check_reports_and_changes_nothing(self):
         self.api("POST", "definitions", {"parameters": [SHOVEL], "queues": [
@@ -134,7 +108,7 @@ class WarrenTest(MigrationTest):
         self.assertLessEqual({("works", "definitions"), ("works", "1 quorum queues"),
                               ("differs", "queue 'brief' in vhost '/'"), ("differs", "queue 'strict' in vhost '/'"),
                               ("differs", "shovel 'relay' in vhost '/'")}, self.findings(code=0))
-        self.fill(self.old.server(), "large", [b"x" * 2000])
+        self.fill(self.old, "large", [b"x" * 2000])
         self.api("PUT", "vhosts/closed", {"description": "The user has no access."})
         self.old.ctl("clear_permissions", "-p", "closed", USER)
 
@@ -142,7 +116,7 @@ class WarrenTest(MigrationTest):
                          {"queue 'large' in vhost '/'", "vhost 'closed'"})
         self.assertIn("cannot connect", self.migrate("start", code=69).stderr)
         self.assertIn("wrong password", self.migrate("start", code=65, password="not-the-one").stderr)
-        self.assertEqual(self.rows("list_queues"), [])
+        self.assertEqual(self.new.rows("list_queues"), [])
 
     def test_finish_refuses_until_everything_has_moved(self):
         bodies = [b"%d" % number for number in range(10)]
@@ -150,30 +124,30 @@ class WarrenTest(MigrationTest):
         tap = {**SHOVEL, "name": "tap", "value": {"src-uri": "amqp://", "src-exchange": "amq.topic",
                                                   "dest-uri": "amqp://", "dest-queue": "inbox"}}
         self.api("POST", "definitions", {"queues": [queue("orders", "quorum")], "parameters": [SHOVEL, tap]})
-        self.fill(self.old.server(), "orders", bodies)
+        self.fill(self.old, "orders", bodies)
         self.api("POST", "definitions", {"policies": [limit]})
-        holder = self.client(self.old.server())
+        holder = self.old.client()
         holder.ask("basic.qos", {"prefetch-count": 1})
         holder.ask("basic.consume", {"queue": "orders", "consumer-tag": "c"})
         self.assertEqual(holder.next().body, b"0")
 
         self.migrate("start")
         self.assertEqual((self.is_paused("relay"), self.is_paused("tap")), (True, False))
-        self.assertEqual([row["name"] for row in self.rows("list_policies")], ["orders"])
-        self.assertEqual(self.rows("cluster_status")["cluster_name"], "new")
+        self.assertEqual([row["name"] for row in self.new.rows("list_policies")], ["orders"])
+        self.assertEqual(self.new.rows("cluster_status")["cluster_name"], "new")
         self.assertNotIn(PASSWORD, self.new.ctl("list_global_parameters"))
-        row = self.await_that(lambda: (row := self.status()["orders"])["link"] == "running" and row, "a running link")
+        row = await_that(lambda: (row := self.status()["orders"])["link"] == "running" and row, "a running link")
         self.assertEqual((row["old_ready"], row["old_unacked"], len(row["old_consumers"])), (9, 1, 1))
 
         refusal = self.migrate("finish", code=69).stderr
         self.assertIn("is still connected", refusal)
         self.assertIn("shovel 'relay' in vhost '/' is still defined", refusal)
         self.queue(holder, "late")
-        self.fill(self.old.server(), "late", [b"late"])
+        self.fill(self.old, "late", [b"late"])
         holder.close()
         for name in ("relay", "tap"):
             self.old.ctl("clear_parameter", "shovel", name)
-        self.await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients")
+        await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients")
         self.assertIn("queue 'late' in vhost '/' has 1 messages", self.migrate("finish", code=69).stderr)
         self.migrate("start")
         self.assertIn("messages to move", self.migrate("finish", "--timeout", "4", code=75).stderr)
@@ -181,12 +155,12 @@ class WarrenTest(MigrationTest):
 
         self.migrate("finish")
 
-        self.assertEqual(sorted(self.drain(self.new.server(), "orders")), bodies)
-        self.assertEqual(self.drain(self.new.server(), "late"), [b"late"])
-        self.assertEqual(self.drain(self.old.server(), "orders"), [])
+        self.assertEqual(sorted(self.drain(self.new, "orders")), bodies)
+        self.assertEqual(self.drain(self.new, "late"), [b"late"])
+        self.assertEqual(self.drain(self.old, "orders"), [])
         self.assertFalse(self.is_paused("relay"))
         self.assert_cleaned_up()
-        self.assertNotIn(PASSWORD, self.new.node.log())
+        self.assertNotIn(PASSWORD, self.new.log())
 
     def test_a_second_start_keeps_resumed_links_and_refuses_another_cluster(self):
         self.api("POST", "definitions", {"parameters": [SHOVEL]})
@@ -198,7 +172,7 @@ class WarrenTest(MigrationTest):
         self.assertIn("the URL leads to 'another'", self.migrate("finish", code=69).stderr)
 
     def test_abort_returns_all_messages(self):
-        self.check_abort(self.old.server())
+        self.check_abort()
 
     def test_links_are_imported_as_paused(self):
         upstream = {"vhost": "/", "component": "federation-upstream", "name": "up", "value": {"uri": "amqp://far"}}
@@ -209,20 +183,14 @@ class WarrenTest(MigrationTest):
             self.assertEqual([row["value"].get("paused") for row in cluster.rows("list_parameters")], [True, True])
 
 
-class ManagedRabbitMq(rabbitmq.LinkedRabbitMq):
-    plugins = ("rabbitmq_management", "rabbitmq_shovel")
-
-
 class RabbitMqTest(MigrationTest):
     """With one RabbitMQ for all tests, because it needs seconds to start."""
 
+    only_if_named = WITH_RABBITMQ
+
     @classmethod
     def setUpClass(cls):
-        cls.port = servers.free_port()
-        cls.rabbit = ManagedRabbitMq.prepare(cls.addClassCleanup)
-        cls.rabbit.settings.update({"management.tcp.ip": "127.0.0.1", "management.tcp.port": cls.port})
-        cls.rabbit.define({})
-        cls.rabbit.start()
+        cls.old = start_rabbitmq(cls.enterClassContext, lambda _: {}, ["rabbitmq_shovel"], management=True)
 
     def setUp(self):
         self.await_api()
@@ -230,34 +198,22 @@ class RabbitMqTest(MigrationTest):
     def await_api(self):
         def lists_listeners():
             try:
-                return self.api("GET", "overview").get("listeners")
-            except OSError:
+                return (self.old.api("GET", "/overview")[1] or {}).get("listeners")
+            except (OSError, ValueError):
                 return False
-        self.await_that(lists_listeners, "the management API answers", PATIENCE)
+        await_that(lists_listeners, "the management API answers", PATIENCE)
 
     def test_abort_returns_all_messages(self):
-        self.start_new_node()
-        self.check_abort(self.rabbit.server())
+        self.new = self.start_node("new")
+        self.check_abort()
 
     def test_check_names_a_stream(self):
-        self.start_new_node()
+        self.new = self.start_node("new")
         self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
         self.addCleanup(self.api, "DELETE", "queues/%2F/log")
         findings = self.findings(code=69)
         self.assertEqual([subject for result, subject in findings if result == "fails"], ["queues: 'log'"])
         self.assertIn(("works", "plugin rabbitmq_shovel"), findings)
-
-    def start_new_cluster(self):
-        peers = {name: f"127.0.0.1:{servers.free_port()}" for name in "abc"}
-        seeds = {f"cluster_formation.classic_config.nodes.{number}": peer
-                 for number, peer in enumerate(peers.values(), 1)}
-        nodes = {name: self.enterContext(servers.launched_node(clusters.programs.server, {
-            "node_name": name, "warren.cluster.listener": peer, "warren.cluster.secret": "test",
-            "disk_free_limit.absolute": "1MB", **seeds})) for name, peer in peers.items()}
-        for node in nodes.values():
-            node.await_ready(PATIENCE)
-        self.data = nodes["a"].data
-        return nodes
 
     def test_nothing_is_lost_under_load_with_a_killed_node_on_each_side(self):
         # Only "orders" and "events" have consumers. Rejected orders go to "dead", and "outbox" is shovelled to "inbox".
@@ -270,9 +226,10 @@ class RabbitMqTest(MigrationTest):
                           "routing_key": each["name"], "arguments": {}} for each in fed],
             "policies": [policy("orders", {"dead-letter-exchange": "", "dead-letter-routing-key": "dead",
                                            "dead-letter-strategy": "at-least-once", "overflow": "reject-publish"})]})
-        self.rabbit.save_queues()
-        nodes = self.start_new_cluster()
-        old, new = self.rabbit.server(), nodes["a"].server()
+        save_queues(self.old)
+        nodes = self.enterContext(Cluster("abc"))
+        self.new = nodes["a"]
+        old, new = self.old.server(10), self.new.server(10)
         received = collections.defaultdict(dict)
 
         def consume(server, name, origin=None):
@@ -283,12 +240,12 @@ class RabbitMqTest(MigrationTest):
         def await_more(name):
             for progress in (publisher.confirmed[name], received[name]):
                 goal = len(progress) + 100
-                self.await_that(lambda: len(progress) >= goal, f"progress in {name}", PATIENCE)
+                await_that(lambda: len(progress) >= goal, f"progress in {name}", PATIENCE)
 
         def await_received(name):
             wanted = set(publisher.confirmed[name])
-            self.await_that(lambda: not wanted - set(received[name].copy()),
-                            lambda: f"lost in {name}: {sorted(wanted - set(received[name].copy()))}", PATIENCE)
+            await_that(lambda: not wanted - set(received[name].copy()),
+                       lambda: f"lost in {name}: {sorted(wanted - set(received[name].copy()))}", PATIENCE)
 
         publisher = Publisher(old, [each["name"] for each in fed])
         self.addCleanup(publisher.stop)
@@ -301,14 +258,13 @@ class RabbitMqTest(MigrationTest):
         await_more("orders")
 
         # If the node of an auto-delete queue or of its consumer fails, the queue is deleted, as in RabbitMQ.
-        home = next(row["leader"] for row in self.rows("list_queues", "name", "leader") if row["name"] == "events")
-        links = collections.Counter(row["node"] for row in self.rows("federation_status", "node"))
+        home = next(row["leader"] for row in self.new.rows("list_queues", "name", "leader") if row["name"] == "events")
+        links = collections.Counter(row["node"] for row in self.new.rows("federation_status", "node"))
         victim = nodes[max((name for name in "bc" if f"warren@{name}" != home), key=lambda n: links[f"warren@{n}"])]
         victim.kill()
         await_more("orders")
         victim.start()
-        victim.await_ready(PATIENCE)
-        self.rabbit.restart()
+        self.old.restart()
         self.await_api()
         await_more("orders")
 
@@ -317,18 +273,18 @@ class RabbitMqTest(MigrationTest):
         await_more("events")
         await_received("events")
         old_events.stop()
-        self.run_ctl("resume_shovel", "relay")
+        self.new.ctl("resume_shovel", "relay")
         self.api("DELETE", "parameters/shovel/%2F/relay")
-        self.await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients", PATIENCE)
+        await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients", PATIENCE)
         left = self.status()
         self.assertTrue(all(left[name]["old_ready"] > 0 for name in ("dead", "inbox", "ranked", "unread")), left)
 
         self.migrate("finish")
 
-        self.rabbit.stop()
+        self.old.stop()
         publisher.stop()
         self.assert_cleaned_up()
-        consumer = self.client(new)
+        consumer = self.new.client()
         first = consumer.ask("basic.get", {"queue": "ranked"})
         self.assertEqual(first.properties["priority"], 4)
         consumer.close()
@@ -345,4 +301,4 @@ class RabbitMqTest(MigrationTest):
 
 
 if __name__ == "__main__":
-    clusters.main()
+    runner.main()

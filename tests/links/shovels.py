@@ -1,27 +1,18 @@
-#!/usr/bin/env python3
-"""Shovels between real servers.
-
-usage: shovels.py --server WARREND --binary WARRENCTL [TEST...]
-"""
+"""Shovels between real servers."""
 
 import base64
 import collections
 import json
-import os
-import pathlib
-import signal
-import subprocess
 import tempfile
-import urllib.error
-import urllib.request
 
-import clusters  # First: it adds the folders of the other modules.
-import command
-import rabbitmq
-import server as servers
-from clusters import Cluster, LinkTest
-from wire import Value
-from web_server import WebServer
+from tests.harness import certificates, runner
+from tests.harness.amqp.wire import Value
+from tests.harness.definitions import ADMIN
+from tests.harness.ports import free_port
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
+from tests.links.clusters import WITH_RABBITMQ, LinkTest, one_node, save_queues, start_rabbitmq
+from tests.links.web_server import WebServer
 
 LAST = b"last"
 MODES = ("on-confirm", "on-publish", "no-ack")
@@ -50,45 +41,35 @@ class ShovelTest(LinkTest):
         def holds():
             row = self.status(name)
             return row if row and all(text in str(row[field]) for field, text in wanted.items()) else None
-        return self.await_that(holds, lambda: f"{wanted}: {self.status(name)}")
+        return await_that(holds, lambda: f"{wanted}: {self.status(name)}")
 
-    def publish(self, server, queue, bodies, **properties):
-        """Publishes persistent messages, and waits until they are confirmed."""
-        client = self.client(server)
-        client.ask("confirm.select", {})
-        for body in bodies:
-            client.publish("", queue, body, **{"delivery-mode": 2, **properties})
-        waiting = set(range(1, len(bodies) + 1))
-        while waiting:
-            frame = client.next(30)
-            self.assertEqual(frame and frame.name, "basic.ack")
-            tag = frame.fields["delivery-tag"]
-            waiting -= set(range(min(waiting), tag + 1)) if frame.fields["multiple"] else {tag}
+    def publish(self, broker, queue, bodies, **properties):
+        broker.client().publish_confirmed(queue, bodies, **properties)
 
-    def receive(self, server, queue):
+    def receive(self, broker, queue):
         """Consumes until the message LAST has come. Returns those before it."""
-        client = self.client(server)
+        client = broker.client()
         client.ask("basic.consume", {"queue": queue, "consumer-tag": "c", "no-ack": True})
         messages = []
         while True:
-            frame = client.next(30)
+            frame = client.next()
             self.assertEqual(frame and frame.name, "basic.deliver", f"after {len(messages)} messages")
             if frame.body == LAST:
                 client.close()  # Otherwise it would get the next messages, too.
                 return messages
             messages.append(frame)
 
-    def bodies(self, server, queue):
-        return [message.body for message in self.receive(server, queue)]
+    def bodies(self, broker, queue):
+        return [message.body for message in self.receive(broker, queue)]
 
 
 class PairTest(ShovelTest):
     """Between two clusters of Warren."""
 
     def setUp(self):
-        self.near, self.far = Cluster(self.addCleanup, "near"), Cluster(self.addCleanup, "far")
+        self.near, self.far = one_node(self.enterContext, "near"), one_node(self.enterContext, "far")
         self.home = self.near
-        for client, queue in ((self.near.client, "in"), (self.far.client, "out")):
+        for client, queue in ((self.near.default_client, "in"), (self.far.default_client, "out")):
             self.queue(client, queue)
 
     def start(self, **keys):
@@ -96,49 +77,49 @@ class PairTest(ShovelTest):
         self.await_status(state="running")
 
     def test_moves_messages_to_another_cluster(self):
-        next_event = self.watch(self.near.server(), "shovel.worker.*")
-        self.publish(self.near.server(), "in", [*numbers(500), LAST])
+        next_event = self.watch(self.near, "shovel.worker.*")
+        self.publish(self.near, "in", [*numbers(500), LAST])
         self.start()
-        self.assertEqual(self.bodies(self.far.server(), "out"), numbers(500))
+        self.assertEqual(self.bodies(self.far, "out"), numbers(500))
         self.near.ctl("restart_shovel", "s")
-        self.publish(self.near.server(), "in", [b"again", LAST])
-        self.assertEqual(self.bodies(self.far.server(), "out"), [b"again"])
+        self.publish(self.near, "in", [b"again", LAST])
+        self.assertEqual(self.bodies(self.far, "out"), [b"again"])
         self.near.ctl("delete_shovel", "s")
-        self.await_that(lambda: self.status() is None, "the shovel is gone")
+        await_that(lambda: self.status() is None, "the shovel is gone")
         for status in ("starting", "running", "starting", "running"):
             name, fields = next_event()
             self.assertEqual((name, fields["name"], fields["status"]), ("shovel.worker.status", "s", status))
         self.assertEqual(next_event()[0], "shovel.worker.removed")
 
     def test_moves_large_messages(self):
-        self.publish(self.near.server(), "in", [b"x" * 300_000, LAST])
+        self.publish(self.near, "in", [b"x" * 300_000, LAST])
         self.start()
-        self.assertEqual(self.bodies(self.far.server(), "out"), [b"x" * 300_000])
+        self.assertEqual(self.bodies(self.far, "out"), [b"x" * 300_000])
 
     def test_each_message_arrives_once_although_nodes_are_killed(self):
-        self.publish(self.near.server(), "in", numbers(3000))
+        self.publish(self.near, "in", numbers(3000))
         self.start(rate_limit=1000)
         for killed, moved in ((self.far, 500), (self.near, 1000), (self.far, 1500)):
-            client = self.client(self.far.server())
-            self.await_that(lambda: self.length(client, "out") >= moved, f"{moved} messages have moved")
+            client = self.far.client()
+            await_that(lambda: self.length(client, "out") >= moved, f"{moved} messages have moved")
             killed.restart()
-        self.publish(self.near.server(), "in", [LAST])
-        self.assertEqual(sorted(self.bodies(self.far.server(), "out"), key=int), numbers(3000))
+        self.publish(self.near, "in", [LAST])
+        self.assertEqual(sorted(self.bodies(self.far, "out"), key=int), numbers(3000))
 
     def test_waits_while_the_destination_has_an_alarm(self):
         bodies = numbers(200, size=10_000)
         for mode in MODES:
             with self.subTest(mode):
                 self.far.ctl("set_vm_memory_high_watermark", "0")
-                self.await_that(lambda: "running" not in [row["state"] for row in self.far.rows("list_connections")],
-                                "clients of the destination are blocked")
+                await_that(lambda: "running" not in [row["state"] for row in self.far.rows("list_connections")],
+                           "clients of the destination are blocked")
                 self.start(ack_mode=mode)
-                self.publish(self.near.server(), "in", bodies)
+                self.publish(self.near, "in", bodies)
                 self.await_status(state="running", blocked_status="blocked")
-                self.assertLess(self.length(self.far.client, "out"), len(bodies) / 2)
+                self.assertLess(self.length(self.far.default_client, "out"), len(bodies) / 2)
                 self.far.ctl("set_vm_memory_high_watermark", "0.9")
-                self.publish(self.near.server(), "in", [LAST])
-                self.assertEqual(self.bodies(self.far.server(), "out"), bodies)
+                self.publish(self.near, "in", [LAST])
+                self.assertEqual(self.bodies(self.far, "out"), bodies)
                 self.await_status(blocked_status="running")
                 self.near.ctl("delete_shovel", "s")
 
@@ -146,21 +127,21 @@ class PairTest(ShovelTest):
         """Without acknowledgements, only the connections limit how much a shovel takes."""
         self.shovel("amqp://", self.far.uri + "?heartbeat=60", ack_mode="no-ack")
         self.await_status(state="running")
-        self.far.node.process.send_signal(signal.SIGSTOP)
+        self.far.group.freeze()
         try:
-            self.publish(self.near.server(), "in", [b"x" * 100_000] * 500)
+            self.publish(self.near, "in", [b"x" * 100_000] * 500)
             self.await_status(blocked_status="flow", termination_reason="has stopped answering")
-            self.assertGreater(self.length(self.near.client, "in"), 250)
+            self.assertGreater(self.length(self.near.default_client, "in"), 250)
         finally:
-            self.far.node.process.send_signal(signal.SIGCONT)
-        self.publish(self.near.server(), "in", [LAST])
-        self.assertEqual(len(self.bodies(self.far.server(), "out")), 500)
+            self.far.group.thaw()
+        self.publish(self.near, "in", [LAST])
+        self.assertEqual(len(self.bodies(self.far, "out")), 500)
 
     def test_deletes_itself_when_the_queue_is_empty(self):
-        self.publish(self.near.server(), "in", [*numbers(50), LAST])
+        self.publish(self.near, "in", [*numbers(50), LAST])
         self.shovel("amqp://", self.far.uri, src_delete_after="queue-length")
-        self.assertEqual(self.bodies(self.far.server(), "out"), numbers(50))
-        self.await_that(lambda: "src-queue" not in self.near.ctl("list_parameters"), "the shovel is deleted")
+        self.assertEqual(self.bodies(self.far, "out"), numbers(50))
+        await_that(lambda: "src-queue" not in self.near.ctl("list_parameters"), "the shovel is deleted")
 
     def test_the_queue_of_an_exchange_follows_the_definition(self):
         def own_queues():
@@ -171,23 +152,23 @@ class PairTest(ShovelTest):
         old, = own_queues()
         self.near.ctl("pause_shovel", "s")
         self.await_status(state="paused")
-        self.near.client.publish("amq.topic", "a", b"waits")
-        self.await_that(lambda: self.length(self.near.client, old), "the message waits")
+        self.near.default_client.publish("amq.topic", "a", b"waits")
+        await_that(lambda: self.length(self.near.default_client, old), "the message waits")
         self.start(src_exchange_key="b", **keys)
-        self.assertEqual(self.get(self.far.client, "out").body, b"waits")
-        self.await_that(lambda: len(queues := own_queues()) == 1 and old not in queues, "only the new queue exists")
+        self.assertEqual(self.get(self.far.default_client, "out").body, b"waits")
+        await_that(lambda: len(queues := own_queues()) == 1 and old not in queues, "only the new queue exists")
         self.near.ctl("delete_shovel", "s")
-        self.await_that(lambda: not own_queues(), "the queue is deleted")
+        await_that(lambda: not own_queues(), "the queue is deleted")
 
     def test_shows_why_it_does_not_run(self):
-        self.shovel("amqp://", f"amqp://nobody:secret@127.0.0.1:{self.far.node.port}")
+        self.shovel("amqp://", f"amqp://nobody:secret@127.0.0.1:{self.far.port}")
         row = self.await_status(state="terminated", termination_reason="refused")
         self.assertNotIn("secret", json.dumps(row))
 
 
 class AccessTest(ShovelTest):
     def test_the_author_of_a_shovel_needs_permissions(self):
-        self.home = Cluster(self.addCleanup, "one")
+        self.home = one_node(self.enterContext, "one")
         self.home.ctl("add_user", "ann", "secret")
         # As the HTTP API stores it, and as it is exported.
         self.home.ctl("import_definitions", stdin=json.dumps({"parameters": [{
@@ -203,56 +184,45 @@ class AccessTest(ShovelTest):
 
 class NodesTest(ShovelTest):
     def test_a_local_shovel_waits_while_its_destination_is_down(self):
-        nodes = self.enterContext(servers.started_cluster(clusters.programs.server, ["a", "b", "c"]))
-
-        def ctl(node, *words):
-            return command.run(clusters.programs.binary, nodes[node][1], *words)
-
-        self.queue(self.client(nodes["a"][0]), "in", queue_type="classic")
-        self.queue(self.client(nodes["c"][0]), "out", queue_type="classic")
-        ctl("a", "set_parameter", "shovel", "s", json.dumps({
+        nodes = self.enterContext(Cluster("abc"))
+        nodes.await_votes()
+        a, c = nodes["a"], nodes["c"]
+        self.queue(a.client(), "in", queue_type="classic")
+        self.queue(c.client(), "out", queue_type="classic")
+        a.ctl("set_parameter", "shovel", "s", json.dumps({
             "src-protocol": "local", "src-uri": "amqp://", "src-queue": "in", "reconnect-delay": 1,
             "dest-protocol": "local", "dest-uri": "amqp://", "dest-queue": "out"}))
-        self.await_that(lambda: "running" in ctl("a", "shovel_status", "state"), "the shovel runs")
-        pid = int(json.loads(ctl("c", "status", "--formatter", "json"))["pid"])
-        os.kill(pid, signal.SIGSTOP)
-        try:
-            self.await_that(lambda: "down" in ctl("a", "list_queues", "state"), "the destination is down")
-            self.publish(nodes["a"][0], "in", [*numbers(100), LAST])
-        finally:
-            os.kill(pid, signal.SIGCONT)
-        self.await_that(lambda: "out\t101" in ctl("a", "list_queues", "-q"), "all messages have arrived")
-        self.assertCountEqual(self.bodies(nodes["a"][0], "out"), numbers(100))
+        await_that(lambda: "running" in a.ctl("shovel_status", "state"), "the shovel runs")
+        c.group.freeze()
+        await_that(lambda: "down" in a.ctl("list_queues", "state"), "the destination is down")
+        self.publish(a, "in", [*numbers(100), LAST])
+        c.group.thaw()
+        await_that(lambda: "out\t101" in a.ctl("list_queues", "-q"), "all messages have arrived")
+        self.assertCountEqual(self.bodies(a, "out"), numbers(100))
 
 
 class TlsTest(ShovelTest):
     def test_the_certificate_of_the_destination_is_verified(self):
-        folder = tempfile.TemporaryDirectory(prefix="warren-test-")
-        self.addCleanup(folder.cleanup)
-        certificate, key = (pathlib.Path(folder.name) / name for name in ("certificate.pem", "key.pem"))
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj",
-                        "/CN=localhost", "-addext", "subjectAltName = DNS:localhost", "-keyout", key, "-out",
-                        certificate], check=True, capture_output=True)
-        port = servers.free_port()
-        self.home = Cluster(self.addCleanup, "one", **{
-            "listeners.ssl.default": f"127.0.0.1:{port}", "ssl_options.certfile": certificate,
-            "ssl_options.keyfile": key})
-        self.queue(self.home.client, "in")
-        self.publish(self.home.server(), "in", [b"secret", LAST])
-        uri = "amqps://{}:{}@localhost:{}".format(*servers.ADMIN, port)
+        issued = certificates.issue(self.enterContext(tempfile.TemporaryDirectory()))
+        port = free_port()
+        self.home = one_node(self.enterContext, "one", {
+            "listeners.ssl.default": f"127.0.0.1:{port}", **issued.settings("ssl_options")})
+        self.queue(self.home.default_client, "in")
+        self.publish(self.home, "in", [b"secret", LAST])
+        uri = "amqps://{}:{}@localhost:{}".format(*ADMIN, port)
         self.shovel("amqp://", uri)
         self.await_status(state="terminated", termination_reason="certificate")
-        self.shovel("amqp://", f"{uri}?cacertfile={certificate}&verify=verify_peer")
+        self.shovel("amqp://", f"{uri}?cacertfile={issued.cacertfile}&verify=verify_peer")
         self.await_status(state="running")
-        self.assertEqual(self.bodies(self.home.server(), "out"), [b"secret"])
+        self.assertEqual(self.bodies(self.home, "out"), [b"secret"])
 
 
 class WebServerTest(ShovelTest):
     def setUp(self):
-        self.home = Cluster(self.addCleanup, "one")
-        self.queue(self.home.client, "dead")
-        self.queue(self.home.client, "in", dead_letter_exchange="", dead_letter_routing_key="dead")
-        self.port = servers.free_port()
+        self.home = one_node(self.enterContext, "one")
+        self.queue(self.home.default_client, "dead")
+        self.queue(self.home.default_client, "in", dead_letter_exchange="", dead_letter_routing_key="dead")
+        self.port = free_port()
 
     def start_server(self, *statuses):
         server = WebServer(self.port, *statuses)
@@ -264,12 +234,12 @@ class WebServerTest(ShovelTest):
                     dest_queue=None)
 
     def await_posts(self, server, count):
-        self.await_that(lambda: len(server.posts) >= count, lambda: f"{count} posts: {server.posts}")
+        await_that(lambda: len(server.posts) >= count, lambda: f"{count} posts: {server.posts}")
         return server.posts
 
     def test_accepted_messages_are_acknowledged(self):
         server = self.start_server(200, 201, 204)
-        self.publish(self.home.server(), "in", numbers(20), **{"content-type": "text/plain"})
+        self.publish(self.home, "in", numbers(20), **{"content-type": "text/plain"})
         self.start()
         posts = self.await_posts(server, 20)
         self.assertEqual([post.body for post in posts], numbers(20))
@@ -277,14 +247,14 @@ class WebServerTest(ShovelTest):
         self.assertEqual(posts[0].fields["Content-Type"], "text/plain")
         self.assertEqual(base64.b64decode(posts[0].fields["Authorization"].split()[1]), b"ann:secret")
         self.assertEqual(len({post.fields["Idempotency-Key"] for post in posts}), 20)
-        self.await_that(lambda: self.status()["pending"] == 0, "the last answer has come")
+        await_that(lambda: self.status()["pending"] == 0, "the last answer has come")
         self.home.ctl("delete_shovel", "s")
-        self.await_that(lambda: self.status() is None, "the shovel is gone")
-        self.assertEqual(self.length(self.home.client, "in"), 0)
+        await_that(lambda: self.status() is None, "the shovel is gone")
+        self.assertEqual(self.length(self.home.default_client, "in"), 0)
 
     def test_refused_messages_are_posted_again_after_growing_delays(self):
         server = self.start_server(503, 500)
-        self.publish(self.home.server(), "in", numbers(2))
+        self.publish(self.home, "in", numbers(2))
         self.start()
         self.await_status(termination_reason="the server answered 50")
         posts = self.await_posts(server, 4)
@@ -294,7 +264,7 @@ class WebServerTest(ShovelTest):
         self.assertGreater(posts[2].time - posts[1].time, 1.9)
 
     def test_a_server_that_is_down_is_awaited(self):
-        self.publish(self.home.server(), "in", numbers(3))
+        self.publish(self.home, "in", numbers(3))
         self.start()
         row = self.await_status(termination_reason="refused")
         self.assertNotIn("secret", json.dumps(row))
@@ -302,57 +272,39 @@ class WebServerTest(ShovelTest):
 
     def test_a_message_that_the_server_will_never_take_is_dead_lettered(self):
         server = self.start_server(422)
-        self.publish(self.home.server(), "in", numbers(2))
+        self.publish(self.home, "in", numbers(2))
         self.start()
         self.await_posts(server, 2)
-        self.assertEqual(self.get(self.home.client, "dead").body, b"0")
+        self.assertEqual(self.get(self.home.default_client, "dead").body, b"0")
 
 
 class ManagementTest(ShovelTest):
-    def setUp(self):
-        self.port = servers.free_port()
-        self.home = Cluster(self.addCleanup, "one", **{
-            "warren.management.enabled": "true", "management.tcp.ip": "127.0.0.1", "management.tcp.port": self.port})
-
-    def api(self, method, path, body=None):
-        """Returns the status and the JSON of the answer."""
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port}/api/{path}", method=method,
-                                         data=None if body is None else json.dumps(body).encode())
-        login = base64.b64encode(":".join(servers.ADMIN).encode()).decode()
-        request.add_header("authorization", f"Basic {login}")
-        request.add_header("content-type", "application/json")
-        try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
-                text = answer.read()
-                return answer.status, json.loads(text) if text else None
-        except urllib.error.HTTPError as error:
-            return error.code, json.loads(error.read() or b"null")
-
     def test_the_management_api_has_shovels(self):
+        self.home = one_node(self.enterContext, "one", management=True)
         value = {"src-uri": "amqp://", "src-queue": "in", "dest-uri": "amqp://", "dest-queue": "out"}
-        self.assertEqual(self.api("PUT", "parameters/shovel/%2F/s", {"value": value})[0], 201)
-        self.assertEqual(self.api("GET", "shovels/vhost/%2F/s")[1]["value"], value)
-        row = self.await_that(lambda: next((row for row in self.api("GET", "shovels/%2F")[1]
-                                            if row["state"] == "running"), None), "the shovel runs")
+        self.assertEqual(self.home.api("PUT", "/parameters/shovel/%2F/s", {"value": value})[0], 201)
+        self.assertEqual(self.home.api("GET", "/shovels/vhost/%2F/s")[1]["value"], value)
+        row = await_that(lambda: next((row for row in self.home.api("GET", "/shovels/%2F")[1]
+                                       if row["state"] == "running"), None), "the shovel runs")
         self.assertEqual((row["src_uri"], row["dest_queue"], row["type"]), ("amqp://", "out", "dynamic"))
-        self.publish(self.home.server(), "in", [*numbers(10), LAST])
-        self.assertEqual(self.bodies(self.home.server(), "out"), numbers(10))
+        self.publish(self.home, "in", [*numbers(10), LAST])
+        self.assertEqual(self.bodies(self.home, "out"), numbers(10))
 
-        self.assertEqual(self.api("DELETE", "shovels/vhost/%2F/s/restart")[0], 204)
-        self.assertEqual(self.api("PUT", "shovels/vhost/%2F/s/paused", {"value": True})[0], 204)
-        self.await_that(lambda: self.api("GET", "shovels/%2F")[1][0]["state"] == "paused", "the shovel is paused")
-        self.assertEqual(self.api("DELETE", "shovels/vhost/%2F/s")[0], 204)
-        self.await_that(lambda: not self.api("GET", "shovels")[1], "the shovel is gone")
+        self.assertEqual(self.home.api("DELETE", "/shovels/vhost/%2F/s/restart")[0], 204)
+        self.assertEqual(self.home.api("PUT", "/shovels/vhost/%2F/s/paused", {"value": True})[0], 204)
+        await_that(lambda: self.home.api("GET", "/shovels/%2F")[1][0]["state"] == "paused", "the shovel is paused")
+        self.assertEqual(self.home.api("DELETE", "/shovels/vhost/%2F/s")[0], 204)
+        await_that(lambda: not self.home.api("GET", "/shovels")[1], "the shovel is gone")
 
         exchanges = {"src-uri": "amqp://", "src-exchange": "amq.direct", "src-exchange-key": "k",
                      "dest-uri": "amqp://", "dest-exchange": "amq.fanout"}
-        self.assertEqual(self.api("PUT", "parameters/shovel/%2F/x", {"value": exchanges})[0], 201)
-        row = self.await_that(lambda: next((row for row in self.api("GET", "shovels/%2F")[1]
-                                            if row["state"] == "running"), None), "the shovel of exchanges runs")
+        self.assertEqual(self.home.api("PUT", "/parameters/shovel/%2F/x", {"value": exchanges})[0], 201)
+        row = await_that(lambda: next((row for row in self.home.api("GET", "/shovels/%2F")[1]
+                                       if row["state"] == "running"), None), "the shovel of exchanges runs")
         self.assertEqual((row["src_exchange"], row["src_exchange_key"], row["dest_exchange"]),
                          ("amq.direct", "k", "amq.fanout"))
 
-        status, answer = self.api("PUT", "parameters/shovel/%2F/s", {"value": {"src-queue": "q"}})
+        status, answer = self.home.api("PUT", "/parameters/shovel/%2F/s", {"value": {"src-queue": "q"}})
         self.assertEqual(status, 400)
         self.assertIn('Key "src-uri" not found in s', answer["reason"])
 
@@ -361,17 +313,20 @@ class RabbitMqTest(ShovelTest):
     """With one RabbitMQ for all tests, because it needs seconds to start. It has two shovels of its own: "pull" and
     "push" move messages from and to the queues with these names at Warren."""
 
+    only_if_named = WITH_RABBITMQ
+
     @classmethod
     def setUpClass(cls):
-        cls.home = Cluster(cls.addClassCleanup, "warren")
-        cls.rabbit = rabbitmq.LinkedRabbitMq.prepare(cls.addClassCleanup)
-        uris = {"pull": (cls.home.uri, cls.rabbit.uri), "push": (cls.rabbit.uri, cls.home.uri)}
-        cls.rabbit.define({"parameters": [
-            {"vhost": "/", "component": "shovel", "name": name, "value": {
-                "src-uri": source, "src-queue": name, "dest-uri": destination, "dest-queue": name,
-                "reconnect-delay": 1}}
-            for name, (source, destination) in uris.items()]})
-        cls.rabbit.start()
+        def shovels(rabbit):
+            uris = {"pull": (cls.home.uri, rabbit.uri), "push": (rabbit.uri, cls.home.uri)}
+            return {"parameters": [
+                {"vhost": "/", "component": "shovel", "name": name, "value": {
+                    "src-uri": source, "src-queue": name, "dest-uri": destination, "dest-queue": name,
+                    "reconnect-delay": 1}}
+                for name, (source, destination) in uris.items()]}
+
+        cls.home = one_node(cls.enterClassContext, "warren")
+        cls.rabbit = start_rabbitmq(cls.enterClassContext, shovels)
 
     def for_each_direction(self, check):
         """Calls check(source, destination, queue_type) for both directions and both types of queues. The queue "in"
@@ -381,43 +336,43 @@ class RabbitMqTest(ShovelTest):
                 ends = ((source, "in"), (destination, "out"))
                 with self.subTest(f"from {source.name}, {queue_type} queues"):
                     for end, queue in ends:
-                        self.queue(self.client(end.server()), queue, queue_type=queue_type)
+                        self.queue(end.client(), queue, queue_type=queue_type)
                     try:
                         check(source, destination, queue_type)
                     finally:
                         self.home.ctl("clear_parameter", "shovel", "s")
-                        self.await_that(lambda: self.status() is None, "the shovel is gone")
+                        await_that(lambda: self.status() is None, "the shovel is gone")
                         for end, queue in ends:
-                            self.client(end.server()).ask("queue.delete", {"queue": queue})
+                            end.client().ask("queue.delete", {"queue": queue})
 
     def test_messages_arrive_once_and_complete(self):
         properties = {"content-type": "text/plain", "message-id": "1", "app-id": "before", "headers": {
             "text": Value("S", "a"), "list": Value("A", [Value("l", 1 << 40), Value("t", True)])}}
 
         def check(source, destination, _queue_type):
-            self.publish(source.server(), "in", [*numbers(1000), LAST], **properties)
+            self.publish(source, "in", [*numbers(1000), LAST], **properties)
             self.shovel(source.uri, destination.uri, dest_publish_properties={"app_id": "after"},
                         dest_add_forward_headers=True)
-            messages = self.receive(destination.server(), "out")
+            messages = self.receive(destination, "out")
             self.assertEqual([message.body for message in messages], numbers(1000))
             got = messages[0].properties
             shovelled = got["headers"].pop("x-shovelled").data[0].data
             self.assertEqual(shovelled["src-queue"].data, "in")
-            self.assertNotIn(servers.ADMIN[1], str(shovelled))
+            self.assertNotIn(ADMIN[1], str(shovelled))
             self.assertEqual(got, {**properties, "app-id": "after", "delivery-mode": 2})
 
         self.for_each_direction(check)
 
     def test_no_message_is_lost_when_rabbitmq_is_killed(self):
         def check(source, destination, queue_type):
-            self.rabbit.save_queues()
-            self.publish(source.server(), "in", numbers(1500))
+            save_queues(self.rabbit)
+            self.publish(source, "in", numbers(1500))
             self.shovel(source.uri, destination.uri, rate_limit=500, src_prefetch_count=100)
-            client = self.client(destination.server())
-            self.await_that(lambda: self.length(client, "out") >= 300, "300 messages have moved")
+            client = destination.client()
+            await_that(lambda: self.length(client, "out") >= 300, "300 messages have moved")
             self.rabbit.restart()
-            self.publish(source.server(), "in", [LAST])
-            counts = collections.Counter(self.bodies(destination.server(), "out"))
+            self.publish(source, "in", [LAST])
+            counts = collections.Counter(self.bodies(destination, "out"))
             self.assertEqual(sorted(counts, key=int), numbers(1500))
             # A classic queue of RabbitMQ writes acknowledgements when it is idle. After the restart it may deliver all
             # messages again.
@@ -428,41 +383,41 @@ class RabbitMqTest(ShovelTest):
         self.for_each_direction(check)
 
     def test_a_failing_destination_does_not_use_up_the_delivery_limit(self):
-        client = self.client(self.rabbit.server())
+        client = self.rabbit.client()
         self.addCleanup(client.ask, "queue.delete", {"queue": "limited"})
         client.ask("queue.declare", {"queue": "limited", "durable": True, "arguments": {
             "x-queue-type": Value("S", "quorum"), "x-delivery-limit": Value("I", 2)}})
-        self.publish(self.rabbit.server(), "limited", [*numbers(50), LAST])
+        self.publish(self.rabbit, "limited", [*numbers(50), LAST])
         self.home.ctl("add_user", "link", "link")
         self.home.ctl("set_permissions", "link", ".*", "^$", ".*")
         self.addCleanup(self.home.ctl, "delete_shovel", "limited")
-        self.shovel(self.rabbit.uri, f"amqp://link:link@127.0.0.1:{self.home.node.port}", "limited", src_queue="limited",
+        self.shovel(self.rabbit.uri, f"amqp://link:link@127.0.0.1:{self.home.port}", "limited", src_queue="limited",
                     dest_queue="limited")
-        self.await_that(lambda: self.home.node.log().count("ACCESS_REFUSED") > 8, "the destination has refused it often")
+        await_that(lambda: self.home.log().count("ACCESS_REFUSED") > 8, "the destination has refused it often")
         self.home.ctl("set_permissions", "link", ".*", ".*", ".*")
-        self.assertEqual(self.bodies(self.home.server(), "limited"), numbers(50))
+        self.assertEqual(self.bodies(self.home, "limited"), numbers(50))
 
     def test_waits_while_rabbitmq_has_an_alarm(self):
-        self.queue(self.home.client, "in")
-        self.publish(self.home.server(), "in", numbers(100))
+        self.queue(self.home.default_client, "in")
+        self.publish(self.home, "in", numbers(100))
         self.rabbit.ctl("set_vm_memory_high_watermark", "0")
         try:
             self.shovel("amqp://", self.rabbit.uri)
             self.await_status(state="running", blocked_status="blocked")
         finally:
             self.rabbit.ctl("set_vm_memory_high_watermark", "0.8")
-        self.publish(self.home.server(), "in", [LAST])
-        self.assertEqual(self.bodies(self.rabbit.server(), "out"), numbers(100))
+        self.publish(self.home, "in", [LAST])
+        self.assertEqual(self.bodies(self.rabbit, "out"), numbers(100))
         self.home.ctl("delete_shovel", "s")
 
     def test_rabbitmqs_own_shovels_work_with_warren(self):
         for queue, source, destination in (("pull", self.home, self.rabbit), ("push", self.rabbit, self.home)):
             with self.subTest(queue):
-                self.queue(self.client(source.server()), queue)
-                self.queue(self.client(destination.server()), queue)
-                self.publish(source.server(), queue, [*numbers(1000), LAST])
-                self.assertEqual(self.bodies(destination.server(), queue), numbers(1000))
+                self.queue(source.client(), queue)
+                self.queue(destination.client(), queue)
+                self.publish(source, queue, [*numbers(1000), LAST])
+                self.assertEqual(self.bodies(destination, queue), numbers(1000))
 
 
 if __name__ == "__main__":
-    clusters.main()
+    runner.main()

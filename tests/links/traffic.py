@@ -4,9 +4,9 @@ import contextlib
 import itertools
 import threading
 
-from client import Client
-from player import Mismatch
-from wire import Value
+from tests.harness.amqp.client import Client
+from tests.harness.amqp.player import Mismatch
+from tests.harness.amqp.wire import Value
 
 
 class _Worker:

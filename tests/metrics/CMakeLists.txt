@@ -2,7 +2,7 @@
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME dashboards
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/run.py" --server "$<TARGET_FILE:warrend>")
-  set_tests_properties(dashboards PROPERTIES
-    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" TIMEOUT 240 LABELS scenarios SKIP_RETURN_CODE 77)
+    COMMAND Python3::Interpreter -m tests.metrics --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(dashboards PROPERTIES TIMEOUT 600 LABELS scenarios SKIP_RETURN_CODE 77)
 endif()

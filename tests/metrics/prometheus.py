@@ -3,29 +3,24 @@
 import contextlib
 import json
 import pathlib
-import subprocess
-import sys
 import tempfile
-import time
-import urllib.error
 import urllib.parse
-import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "amqp_scenarios"))
-import server as servers
+from tests.harness import http_client
+from tests.harness.ports import free_port
+from tests.harness.processes import Group
+from tests.harness.waiting import await_that
 
 
 class Prometheus:
     def __init__(self, port):
-        self._url = f"http://127.0.0.1:{port}/api/v1/"
+        self._port = port
 
     def _get(self, path, **parameters):
-        query = urllib.parse.urlencode(parameters, doseq=True)
-        try:
-            with urllib.request.urlopen(f"{self._url}{path}?{query}", timeout=20) as response:
-                return json.loads(response.read())["data"]
-        except urllib.error.HTTPError as error:
-            raise ValueError(f"{parameters}: {error.read().decode()}") from None
+        answer = http_client.request(self._port, f"/api/v1/{path}?{urllib.parse.urlencode(parameters, doseq=True)}")
+        if answer.status != 200:
+            raise ValueError(f"{parameters}: {answer.body.decode()}")
+        return json.loads(answer.body)["data"]
 
     def values(self, expression):
         """Returns the current values of a PromQL expression. Leaves out NaN, which panels do not show."""
@@ -48,9 +43,9 @@ class Prometheus:
 
 
 @contextlib.contextmanager
-def running(program, jobs, rule_files):
+def running(jobs, rule_files):
     """Scrapes until the block ends. `jobs`: {name: (path with query, ports)}."""
-    port = servers.free_port()
+    port = free_port()
     scrapes = []
     for name, (path, ports) in jobs.items():
         path, _, query = path.partition("?")
@@ -62,18 +57,13 @@ def running(program, jobs, rule_files):
     with tempfile.TemporaryDirectory(prefix="warren-prometheus-") as folder:
         box = pathlib.Path(folder)
         (box / "prometheus.yml").write_text(json.dumps(config))  # JSON is YAML.
-        with open(box / "log", "wb") as log:
-            process = subprocess.Popen(
-                [program, f"--config.file={box}/prometheus.yml", f"--storage.tsdb.path={box}/data",
-                 f"--web.listen-address=127.0.0.1:{port}", "--log.level=warn"],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
+        group = Group(["prometheus", f"--config.file={box}/prometheus.yml", f"--storage.tsdb.path={box}/data",
+                       f"--web.listen-address=127.0.0.1:{port}", "--log.level=warn"], log=box / "log")
         try:
             server = Prometheus(port)
-            while process.poll() is None and not server.is_up():
-                time.sleep(0.05)  # A pause between two checks; Prometheus cannot notify us.
+            await_that(lambda: server.is_up() or not group.alive(), "Prometheus answers")
             yield server
-            if process.poll() is not None:
+            if not group.alive():
                 raise RuntimeError(f"Prometheus has ended:\n{(box / 'log').read_text()[-4000:]}")
         finally:
-            process.terminate()
-            process.wait(20)
+            group.kill()

@@ -2,7 +2,7 @@
 if(NOT WARREN_FUZZ AND TARGET warrend)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME permission_matrix
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/run.py"
-            --binary "$<TARGET_FILE:warrend>")
-  set_tests_properties(permission_matrix PROPERTIES TIMEOUT 120 LABELS scenarios)
+    COMMAND Python3::Interpreter -m tests.permissions --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(permission_matrix PROPERTIES TIMEOUT 600 LABELS scenarios)
 endif()

@@ -2,7 +2,7 @@
 if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME warrenctl
-    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/run.py"
-            --server "$<TARGET_FILE:warrend>" --binary "$<TARGET_FILE:warrenctl>")
+    COMMAND Python3::Interpreter -m tests.warrenctl --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(warrenctl PROPERTIES TIMEOUT 900 LABELS scenarios)
 endif()

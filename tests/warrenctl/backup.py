@@ -5,10 +5,9 @@ import pathlib
 import tempfile
 import unittest
 
-import command
-import server as servers
-import wire
-from client import Client
+from tests.harness.amqp import wire
+from tests.harness.definitions import ADMIN
+from tests.harness.warren import Cluster
 
 _QUORUM = {"x-queue-type": wire.Value("S", "quorum")}
 
@@ -16,23 +15,17 @@ _QUORUM = {"x-queue-type": wire.Value("S", "quorum")}
 class BackupTest(unittest.TestCase):
     """Uses three nodes. Clients use the node a, and the commands use the node b."""
 
-    programs = None  # Paths of warrend and warrenctl.
-
     @classmethod
     def setUpClass(cls):
-        started = servers.started_cluster(cls.programs[0], ["a", "b", "c"])
-        cls.nodes = started.__enter__()
-        cls.addClassCleanup(started.__exit__, None, None, None)
+        cls.nodes = cls.enterClassContext(Cluster("abc"))
+        cls.ctl = cls.nodes["b"].ctl
 
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.file = str(self.folder / "messages")
-        self.client = Client(self.nodes["a"][0])
+        self.client = self.nodes["a"].client()
         self.addCleanup(self.client.close)
         self.client.ask("confirm.select", {})
-
-    def ctl(self, *words, **choices):
-        return command.run(self.programs[1], self.nodes["b"][1], *words, **choices)
 
     def fill(self, queue, bodies, arguments=None, **properties):
         self.client.ask("queue.declare", {"queue": queue, "durable": True, "arguments": arguments or {}})
@@ -41,28 +34,23 @@ class BackupTest(unittest.TestCase):
             self.client.publish("", queue, body, **properties)
             self.assertEqual(self.client.next().name, "basic.ack")
 
-    def take_all(self, queue):
-        messages = []
-        while (got := self.client.ask("basic.get", {"queue": queue, "no-ack": True})).name == "basic.get-ok":
-            messages.append(got)
-        return messages
-
     def test_messages_come_back_in_their_order(self):
         bodies = [b"", os.urandom(3 << 20), *(b"%d" % number for number in range(30))]
         self.fill("replicated", bodies, _QUORUM)
         self.fill("other", [])
-        self.fill("single", [b"one"], **{"user-id": servers.ADMIN[0], "message-id": "m1",
+        self.fill("single", [b"one"], **{"user-id": ADMIN[0], "message-id": "m1",
                                          "headers": {"CC": wire.Value("A", [wire.Value("S", "other")])}})
         self.assertIn("34 messages were written", self.ctl("export_messages", self.file))
         self.assertEqual(os.stat(self.file).st_mode & 0o777, 0o600)
-        self.assertEqual([got.body for got in self.take_all("replicated")], bodies)  # They have stayed.
+        self.assertEqual([got.body for got in self.client.take_all("replicated")], bodies)  # They have stayed.
         for queue in ("single", "other"):
             self.ctl("purge_queue", queue)
         self.assertIn("34 messages were imported", self.ctl("import_messages", self.file))
-        self.assertEqual([got.body for got in self.take_all("replicated")], bodies)
-        self.assertEqual([(got.properties["user-id"], got.properties["message-id"]) for got in self.take_all("single")],
-                         [(servers.ADMIN[0], "m1")])
-        self.assertEqual(len(self.take_all("other")), 1)  # CC has not added a second copy.
+        self.assertEqual([got.body for got in self.client.take_all("replicated")], bodies)
+        self.assertEqual([(got.properties["user-id"], got.properties["message-id"])
+                          for got in self.client.take_all("single")],
+                         [(ADMIN[0], "m1")])
+        self.assertEqual(len(self.client.take_all("other")), 1)  # CC has not added a second copy.
 
     def test_unacknowledged_messages_are_reported(self):
         self.fill("held", [b"one", b"two"], _QUORUM)
@@ -83,7 +71,7 @@ class BackupTest(unittest.TestCase):
         for damaged in (whole[:-8], whole.replace(b"two", b"twO"), whole + b"x", b"{}"):
             pathlib.Path(self.file).write_bytes(damaged)
             self.ctl("import_messages", self.file, code=65)
-        self.assertEqual(self.take_all("whole"), [])
+        self.assertEqual(self.client.take_all("whole"), [])
 
     def test_an_import_needs_its_queues_and_room_in_them(self):
         self.fill("gone", [b"one", b"two"])

@@ -1,33 +1,28 @@
 """Tests of the commands for clusters."""
 
-import json
 import unittest
 
-import command
-import server as servers
-import wire
-from client import Client
+from tests.harness.amqp import wire
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
 
 
 class ClusterTest(unittest.TestCase):
     """Uses three nodes. Each of them must return information about all."""
 
-    programs = None  # Paths of warrend and warrenctl.
-
     @classmethod
     def setUpClass(cls):
-        started = servers.started_cluster(cls.programs[0], ["a", "b", "c"])
-        cls.nodes = started.__enter__()
-        cls.addClassCleanup(started.__exit__, None, None, None)
+        cls.nodes = cls.enterClassContext(Cluster("abc"))
+        cls.nodes.await_votes()
 
     def ctl(self, node, *words, **choices):
-        return command.run(self.programs[1], self.nodes[node][1], *words, **choices)
+        return self.nodes[node].ctl(*words, **choices)
 
     def rows(self, node, *words):
-        return json.loads(self.ctl(node, *words, "--formatter", "json"))
+        return self.nodes[node].rows(*words)
 
     def client(self, node):
-        client = Client(self.nodes[node][0])
+        client = self.nodes[node].client()
         self.addCleanup(client.close)
         return client
 
@@ -43,11 +38,8 @@ class ClusterTest(unittest.TestCase):
 
     def leader(self, name):
         """Returns the leader. Waits for it, because there is none for a moment after a transfer."""
-        for _ in range(100):
-            for node, state in self.members(name).items():
-                if state == "leader":
-                    return node
-        return self.fail(f"nobody leads the queue {name!r}")
+        return await_that(lambda: [node for node, state in self.members(name).items() if state == "leader"],
+                          f"the queue {name!r} has a leader")[0]
 
     def test_members_see_each_other(self):
         status = self.rows("b", "cluster_status")
@@ -130,7 +122,7 @@ class ClusterTest(unittest.TestCase):
         self.assertNotEqual(self.leader("kept"), "warren@c")
         self.assertEqual(self.rows("a", "list_critical_queues", "--member", "c"), [])
         with self.assertRaises(OSError):
-            Client(self.nodes["c"][0])
+            self.nodes["c"].client()
         members = self.rows("a", "cluster_status")["members"]
         self.assertEqual([each["in_maintenance"] for each in members], [False, False, True])
         self.ctl("c", "revive")
@@ -176,23 +168,14 @@ class ClusterTest(unittest.TestCase):
 
 
 class ClusterAlarmTest(unittest.TestCase):
-    programs = None
-
     def test_an_alarm_of_one_node_stops_publishers_on_all(self):
-        scarce = {"b": {"vm_memory_high_watermark.absolute": "0"}}
-        with servers.started_cluster(self.programs[0], ["a", "b"], scarce) as nodes:
-            client = Client(nodes["a"][0])
-            self.addCleanup(client.close)
-            blocked = None
-            for _ in range(100):  # Publish until "a" knows about the alarm and blocks the client.
-                client.publish("", "no queue", b"x")
-                blocked = client.connection.next(0, 0.2)
-                if blocked is not None:
-                    break
-            self.assertEqual((blocked.name, blocked.fields["reason"]),
-                             ("connection.blocked", "low on memory"))
-            alarms = command.run(self.programs[1], nodes["a"][1], "alarms", "--formatter", "json")
-            self.assertIn({"node": "warren@b", "resource": "memory"}, json.loads(alarms))
-            command.run(self.programs[1], nodes["a"][1], "check_local_alarms")
-            self.assertIn("warren@b is low on memory",
-                          command.run(self.programs[1], nodes["a"][1], "check_alarms", code=69))
+        nodes = Cluster("ab")
+        nodes["b"].settings["vm_memory_high_watermark.absolute"] = "0"
+        a = self.enterContext(nodes)["a"]
+        client = a.client()
+        blocked = await_that(lambda: client.publish("", "no queue", b"x") or client.next(0.2, channel=0),
+                             "a knows about the alarm and blocks the client")
+        self.assertEqual((blocked.name, blocked.fields["reason"]), ("connection.blocked", "low on memory"))
+        self.assertIn({"node": "warren@b", "resource": "memory"}, a.rows("alarms"))
+        a.ctl("check_local_alarms")
+        self.assertIn("warren@b is low on memory", a.ctl("check_alarms", code=69))

@@ -1,60 +1,46 @@
 """Tests of commands that control a node's process, change its settings at run time, or manage
 plugins."""
 
-import json
 import os
 import pathlib
-import signal
 import tempfile
 import unittest
 import unittest.mock
-import urllib.error
-import urllib.request
 
-import command
-import server as servers
-import wire
-from client import Client
+from tests.harness import http_client
+from tests.harness.amqp import wire
+from tests.harness.waiting import TIMEOUT
+from tests.harness.warren import Node
 
 
 class ControlTest(unittest.TestCase):
     """Uses a separate node with metrics."""
 
-    programs = None  # Paths of warrend and warrenctl.
-
     @classmethod
     def setUpClass(cls):
-        cls.http = f"127.0.0.1:{servers.free_port()}"
-        address, port = cls.http.split(":")
-        started = servers.started_node(cls.programs[0], {
-            "node_name": "controlled", "disk_free_limit.absolute": "1MB", "warren.http.enabled": "true",
-            "prometheus.tcp.ip": address, "prometheus.tcp.port": port})
-        cls.node = started.__enter__()
-        cls.addClassCleanup(started.__exit__, None, None, None)
+        # warrenctl finds nodes by name among all processes of the machine.
+        cls.node = cls.enterClassContext(Node(f"controlled-{os.getpid()}", metrics=True))
+        cls.ctl, cls.rows = cls.node.ctl, cls.node.rows
 
-    def ctl(self, *words, code=0, data=None):
-        return command.run(self.programs[1], data or self.node.data, *words, code=code)
+    def plugins(self, *words, **choices):
+        return self.ctl(*words, program="rabbitmq-plugins", **choices)
 
-    def plugins(self, *words, code=0, data=None):
-        program = os.path.join(os.path.dirname(self.programs[1]), "rabbitmq-plugins")
-        return command.run(program, data or self.node.data, *words, code=code)
-
-    def rows(self, *words):
-        return json.loads(self.ctl(*words, "--formatter", "json"))
+    def metrics(self):
+        return http_client.request(self.node.metrics_port, "/metrics")
 
     def client(self):
-        client = Client(self.node.server())
+        client = self.node.client()
         self.addCleanup(client.close)
         return client
 
     def assert_no_client_connects(self):
         with self.assertRaises(OSError):
-            Client(self.node.server())
+            self.node.client()
 
     def test_a_stopped_app_has_no_clients(self):
         client = self.client()
         self.ctl("stop_app")
-        self.assertEqual(client.connection.next(0, 10).name, "connection.close")
+        self.assertEqual(client.next(channel=0).name, "connection.close")
         self.assert_no_client_connects()
         self.assertIn("maintenance", self.ctl("check_running", code=69))
         self.assertTrue(self.rows("status")["is_under_maintenance"])
@@ -74,19 +60,20 @@ class ControlTest(unittest.TestCase):
         self.client()
 
     def test_a_node_is_stopped_and_awaited(self):
-        with servers.started_node(self.programs[0], {"disk_free_limit.absolute": "1MB"}) as node:
-            self.assertIn("can connect", self.ctl("await_startup", data=node.data))
-            node.process.send_signal(signal.SIGSTOP)
+        with Node() as node:
+            self.assertIn("can connect", node.ctl("await_startup"))
+            node.group.freeze()
             try:
-                self.ctl("stop", "--idempotent", "-t", "1", data=node.data, code=69)
+                node.ctl("stop", "--idempotent", "-t", "1", code=69)
             finally:
-                node.process.send_signal(signal.SIGCONT)
-            self.assertIn("stopped", self.ctl("stop", data=node.data))
-            self.assertEqual(node.process.wait(10), 0)
-            self.assertIn("no node is running", self.ctl("ping", data=node.data, code=69))
-            self.ctl("stop", data=node.data, code=69)
-            self.ctl("stop", "--idempotent", data=node.data)
-            self.ctl("wait", "no-such-file", "-t", "0.1", data=node.data, code=75)
+                node.group.thaw()
+            self.assertIn("stopped", node.ctl("stop"))
+            self.assertEqual(node.group.process.wait(TIMEOUT), 0)
+            node.stop()
+            self.assertIn("no node is running", node.ctl("ping", code=69))
+            node.ctl("stop", code=69)
+            node.ctl("stop", "--idempotent")
+            node.ctl("wait", "no-such-file", "-t", "0.1", code=75)
 
     def test_limits_change_at_once(self):
         self.ctl("set_vm_memory_high_watermark", "0")
@@ -107,7 +94,7 @@ class ControlTest(unittest.TestCase):
         self.ctl("set_log_level", "info")
         self.ctl("rotate_logs")
         self.ctl("add_user", "heard", "x")
-        lines = self.node.last_words()
+        lines = self.node.log()
         self.assertIn("user=heard", lines)
         self.assertNotIn("user=unheard", lines)
         self.ctl("set_log_level", "loud", code=65)
@@ -117,17 +104,17 @@ class ControlTest(unittest.TestCase):
         client.ask("queue.declare", {"queue": "labelled", "durable": True, "arguments": {
             "x-queue-type": wire.Value("S", "quorum")}})
         client.ask("basic.get", {"queue": "labelled"})  # Waits until the queue has a leader.
-        self.assertRegex(self.node.last_words(), "group.leads .*queue=labelled vhost=/")
+        self.assertRegex(self.node.log(), "group.leads .*queue=labelled vhost=/")
 
     def test_a_node_on_this_machine_is_found_by_its_name(self):
-        self.assertIn("controlled answers", self.ctl("ping", data="rabbit@controlled"))
-        self.assertIn(self.node.data, self.ctl("status", data="controlled"))
+        self.assertIn(f"{self.node.name} answers", self.ctl("ping", target=f"rabbit@{self.node.name}"))
+        self.assertIn(self.node.data, self.ctl("status", target=self.node.name))
         with unittest.mock.patch.dict(os.environ, WARREN_DATA_DIR=self.node.data):
-            self.assertIn("controlled answers", self.ctl("ping", data="rabbit"))
+            self.assertIn(f"{self.node.name} answers", self.ctl("ping", target="rabbit"))
         with tempfile.TemporaryDirectory() as folder:
             os.symlink(self.node.data, os.path.join(folder, "warren"))
             with unittest.mock.patch.dict(os.environ, RABBITMQ_MNESIA_BASE=folder):
-                self.assertIn("controlled answers", self.ctl("ping", data="rabbit"))
+                self.assertIn(f"{self.node.name} answers", self.ctl("ping", target="rabbit"))
 
     def test_status_has_each_figure_on_a_line_of_its_own(self):
         lines = self.ctl("status").splitlines()
@@ -151,8 +138,7 @@ class ControlTest(unittest.TestCase):
     def test_the_cluster_has_a_name(self):
         self.ctl("set_cluster_name", 'the "main" one')
         self.assertEqual(self.rows("cluster_status")["cluster_name"], 'the "main" one')
-        with urllib.request.urlopen(f"http://{self.http}/metrics") as metrics:
-            self.assertIn(r'rabbitmq_cluster="the \"main\" one"', metrics.read().decode())
+        self.assertIn(r'rabbitmq_cluster="the \"main\" one"', self.metrics().body.decode())
 
     def test_messages_are_traced(self):
         client = self.client()
@@ -173,13 +159,6 @@ class ControlTest(unittest.TestCase):
         self.assertIn("the node has none", self.ctl("check_protocol_listener", "mqtt", code=69))
         self.ctl("check_virtual_hosts")
 
-    def metrics_status(self):
-        try:
-            with urllib.request.urlopen(f"http://{self.http}/metrics") as reply:
-                return reply.status
-        except urllib.error.HTTPError as error:
-            return error.code
-
     def test_a_disabled_plugin_is_off_until_it_is_enabled(self):
         self.assertIn("[E*] rabbitmq_prometheus", self.plugins("list"))
         self.assertIn("rabbitmq_shovel\n", self.plugins("list", "-e", "-m"))
@@ -187,15 +166,14 @@ class ControlTest(unittest.TestCase):
         self.assertIn("rabbitmq_prometheus", explicit)
         self.assertNotIn("rabbitmq_shovel", explicit)
         self.plugins("disable", "rabbitmq_prometheus")
-        self.assertEqual(self.metrics_status(), 404)
+        self.assertEqual(self.metrics().status, 404)
         self.plugins("is_enabled", "rabbitmq_prometheus", code=69)
-        self.node.end()
+        self.node.stop()
         self.assertNotIn("rabbitmq_prometheus", self.plugins("list", "-e", "-m"))
         self.node.start()
-        self.node.await_ready()
-        self.assertEqual(self.metrics_status(), 404)
+        self.assertEqual(self.metrics().status, 404)
         self.plugins("enable", "rabbitmq_prometheus")
-        self.assertEqual(self.metrics_status(), 200)
+        self.assertEqual(self.metrics().status, 200)
         self.plugins("is_enabled", "rabbitmq_prometheus")
         self.plugins("disable", "rabbitmq_random_exchange", code=69)
 
@@ -213,9 +191,9 @@ class ControlTest(unittest.TestCase):
 
     def test_plugins_are_enabled_before_a_node_runs(self):
         with tempfile.TemporaryDirectory() as nobody:
-            self.plugins("enable", "rabbitmq_prometheus", data=nobody)
+            self.plugins("enable", "rabbitmq_prometheus", target=nobody)
             self.assertEqual(list(pathlib.Path(nobody).iterdir()), [])
-            self.assertIn("rabbitmq_coffee", self.plugins("enable", "rabbitmq_coffee", data=nobody, code=65))
-            self.plugins("disable", "rabbitmq_prometheus", data=nobody)
-            self.plugins("is_enabled", "rabbitmq_prometheus", data=nobody, code=69)
-            self.plugins("enable", "rabbitmq_prometheus", "--online", data=nobody, code=69)
+            self.assertIn("rabbitmq_coffee", self.plugins("enable", "rabbitmq_coffee", target=nobody, code=65))
+            self.plugins("disable", "rabbitmq_prometheus", target=nobody)
+            self.plugins("is_enabled", "rabbitmq_prometheus", target=nobody, code=69)
+            self.plugins("enable", "rabbitmq_prometheus", "--online", target=nobody, code=69)

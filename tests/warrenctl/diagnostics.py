@@ -1,34 +1,25 @@
 """Tests of commands that scripts and courses for RabbitMQ use."""
 
-import json
 import pathlib
 import subprocess
 import tempfile
 import unittest
 
-import command
-import server as servers
-from client import Client
+from tests.harness import certificates
+from tests.harness.definitions import ADMIN
+from tests.harness.ports import free_port
+from tests.harness.waiting import TIMEOUT
+from tests.harness.warren import Node
 
 
 class DiagnosticsTest(unittest.TestCase):
     """Uses a separate node that writes a log file."""
 
-    programs = None  # Paths of warrend and warrenctl.
-
     @classmethod
     def setUpClass(cls):
-        started = servers.started_node(cls.programs[0], {
-            "node_name": "examined", "disk_free_limit.absolute": "1MB", "log.file": "examined.log",
-            "cluster_formation.target_cluster_size_hint": "2"})
-        cls.node = started.__enter__()
-        cls.addClassCleanup(started.__exit__, None, None, None)
-
-    def ctl(self, *words, code=0, stdin=""):
-        return command.run(self.programs[1], self.node.data, *words, code=code, stdin=stdin)
-
-    def rows(self, *words):
-        return json.loads(self.ctl(*words, "--formatter", "json"))
+        cls.node = cls.enterClassContext(
+            Node("examined", {"log.file": "examined.log", "cluster_formation.target_cluster_size_hint": "2"}))
+        cls.ctl, cls.rows = cls.node.ctl, cls.node.rows
 
     def test_the_node_runs(self):
         self.assertIn("fully booted and running", self.ctl("is_running"))
@@ -42,37 +33,25 @@ class DiagnosticsTest(unittest.TestCase):
         self.assertRegex(self.ctl("status", "--unit", "mb"), r"(?m)^Free disk space: \d+\.\d+ mb$")
 
     def test_certificates_that_expire_are_found(self):
-        with tempfile.TemporaryDirectory() as folder:
-            certificate, key = f"{folder}/certificate.pem", f"{folder}/key.pem"
-            subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "10", "-subj",
-                            "/CN=localhost", "-keyout", key, "-out", certificate],
-                           check=True, capture_output=True)
-            with servers.started_node(self.programs[0], {
-                    "node_name": "secured", "disk_free_limit.absolute": "1MB",
-                    "listeners.ssl.default": f"127.0.0.1:{servers.free_port()}", "ssl_options.certfile": certificate,
-                    "ssl_options.keyfile": key, "ssl_options.cacertfile": certificate}) as node:
-                def ctl(*words, code=0):
-                    return command.run(self.programs[1], node.data, *words, code=code)
-                self.assertIn(certificate, ctl("certificates"))
-                self.assertIn(certificate, ctl("check_certificate_expiration", code=69))
-                self.assertIn("no certificate expires", ctl("check_certificate_expiration",
-                                                            "--within", "1", "--unit", "weeks"))
-                ctl("check_certificate_expiration", "--unit", "moons", code=65)
+        issued = certificates.issue(self.enterContext(tempfile.TemporaryDirectory()), days=10, key=certificates.RSA)
+        settings = {"listeners.ssl.default": f"127.0.0.1:{free_port()}", **issued.settings("ssl_options")}
+        with Node("secured", settings) as node:
+            self.assertIn(issued.certfile, node.ctl("certificates"))
+            self.assertIn(issued.certfile, node.ctl("check_certificate_expiration", code=69))
+            self.assertIn("no certificate expires",
+                          node.ctl("check_certificate_expiration", "--within", "1", "--unit", "weeks"))
+            node.ctl("check_certificate_expiration", "--unit", "moons", code=65)
         self.assertEqual(self.ctl("certificates"), "")
         self.ctl("check_certificate_expiration", "--within", "9", "--unit", "years")
 
     def test_a_detached_server_runs_in_the_background(self):
-        with tempfile.TemporaryDirectory() as folder:
-            data = f"{folder}/data"
-            settings = {"data_dir": data, "listeners.tcp.default": f"127.0.0.1:{servers.free_port()}",
-                        "warren.http.enabled": "false", "warren.management.enabled": "false",
-                        "disk_free_limit.absolute": "1MB"}
-            words = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
-            subprocess.run([self.programs[0], "-detached", *words], check=True, capture_output=True, timeout=60)
-            command.run(self.programs[1], data, "await_startup")
-            command.run(self.programs[1], data, "stop")
-            log = pathlib.Path(data, "log-files", "warren.log").read_text(encoding="utf-8")
-            self.assertIn("server.ready", log)
+        node = Node("detached")
+        self.addCleanup(node.close)
+        words = [word for key, value in node.settings.items() for word in ("--set", f"{key}={value}")]
+        subprocess.run([*node.command, "-detached", *words], check=True, capture_output=True, timeout=TIMEOUT)
+        node.ctl("await_startup")
+        node.ctl("stop")
+        self.assertIn("server.ready", pathlib.Path(node.data, "log-files", "warren.log").read_text(encoding="utf-8"))
 
     def test_the_log_is_found(self):
         path = self.ctl("log_location").strip()
@@ -101,7 +80,7 @@ class DiagnosticsTest(unittest.TestCase):
         self.assertEqual(self.rows("list_deprecated_features"),
                          [{"name": "global_qos", "state": "permitted"},
                           {"name": "transient_nonexcl_queues", "state": "permitted"}])
-        client = Client(self.node.server())
+        client = self.node.client()
         self.addCleanup(client.close)
         client.ask("queue.declare", {"queue": "transient"})
         self.assertEqual([row["name"] for row in self.rows("list_deprecated_features", "--used")],
@@ -133,8 +112,8 @@ class DiagnosticsTest(unittest.TestCase):
         self.assertEqual((row["description"], row["tags"]), ("the first", ["a", "b"]))
 
     def test_connections_of_one_user_are_closed(self):
-        client = Client(self.node.server())
+        client = self.node.client()
         self.addCleanup(client.close)
         self.assertIn("closing 0", self.ctl("close_all_user_connections", "nobody", "bye"))
-        self.assertIn("closing 1", self.ctl("close_all_user_connections", servers.ADMIN[0], "bye"))
-        self.assertEqual(client.connection.next(0, 10).name, "connection.close")
+        self.assertIn("closing 1", self.ctl("close_all_user_connections", ADMIN[0], "bye"))
+        self.assertEqual(client.next(channel=0).name, "connection.close")

@@ -1,7 +1,8 @@
 """Tests of what warrenctl reports about replicas that do not catch up."""
 
-from client import Client
-from formation import WithThreeSeeds
+from tests.harness.waiting import await_that
+from tests.warrenctl.formation import WithThreeSeeds
+from tests.warrenctl.queues import QUORUM, publish
 
 
 class StalledReplicaTest(WithThreeSeeds):
@@ -11,15 +12,13 @@ class StalledReplicaTest(WithThreeSeeds):
         a, b, c = self.launch("a"), self.launch("b", **small), self.launch("c", **small)
         for node in (a, b, c):
             node.await_ready()
-        self.publish(a, "q", b"small")
+        publish(a, "q", b"small", **QUORUM)
 
         def state():
-            row, = self.rows(a, "list_queues", "missing_members", "online")
+            row, = a.rows("list_queues", "missing_members", "online")
             return row["missing_members"], len(row["online"])
 
-        self.await_that(lambda: state() == (0, 3), "all replicas are complete")
-        client = Client(a.server())
-        self.addCleanup(client.close)
-        client.publish("", "q", bytes(3 << 20))
-        self.await_that(lambda: state() == (2, 1), "both followers are missing")
+        await_that(lambda: state() == (0, 3), "all replicas are complete")
+        a.client().publish("", "q", bytes(3 << 20))
+        await_that(lambda: state() == (2, 1), "both followers are missing")
         self.assertIn("group.member_behind", a.log())

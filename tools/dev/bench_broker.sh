@@ -2,14 +2,14 @@
 
 # bench_broker broker|cluster|links|management ARGUMENTS...
 bench_broker() {
-  local script="$root/bench/$1/compare.py"
-  if [[ ! -e $script ]]; then script="$root/bench/$1/measure.py"; fi
+  local module=bench.$1.compare
+  if [[ ! -e $root/bench/$1/compare.py ]]; then module=bench.$1.measure; fi
   shift
   local -a arguments=("$@")
   if [[ " $* " == *" --help "* || " $* " == *" -h "* ]]; then
-    exec python3 "$script" --help
+    PYTHONPATH=$root exec python3 -m "$module" --help
   fi
   build "$preset" warrend warrenctl warren-perf warren-librabbitmq-perf warren-bench
   if [[ " $* " == *" rabbitmq "* || " $* " == *"=rabbitmq "* ]]; then ensure_rabbitmq; fi
-  exec python3 "$script" --bin "$root/build/$preset/bin" "${arguments[@]}"
+  PYTHONPATH=$root exec python3 -m "$module" --bin "$root/build/$preset/bin" "${arguments[@]}"
 }

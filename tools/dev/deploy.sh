@@ -133,6 +133,6 @@ command_deploy() {
     command_package >/dev/null
   fi
   # Debian's Python has the required modules.
-  exec /usr/bin/python3 "$root/deploy/tests/run.py" --tools "$folder/tools" --packages "$root/build/dist" \
+  PYTHONPATH=$root exec /usr/bin/python3 -m deploy.tests.run --tools "$folder/tools" --packages "$root/build/dist" \
     --kubernetes "$programs/bin" --folder "$folder" "$@"
 }

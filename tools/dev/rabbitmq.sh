@@ -1,4 +1,4 @@
-# Installs the RabbitMQ for tests and comparisons, where tests/amqp_scenarios/rabbitmq_installation.py finds it.
+# Installs the RabbitMQ for tests and comparisons, where tests/harness/rabbitmq.py finds it.
 # Sourced by ./dev.
 
 # Prefers 4.2 from conda-forge, because Debian 12 has 3.10.

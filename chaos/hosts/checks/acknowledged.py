@@ -1,6 +1,6 @@
 """Messages that the broker has confirmed."""
 
-from bounds import AtLeast
+from chaos.hosts.bounds import AtLeast
 
 BOUND = AtLeast(1)
 

@@ -2,7 +2,7 @@
 
 If the publishers are pinned to their nodes, each node counts separately."""
 
-from bounds import Within
+from chaos.hosts.bounds import Within
 
 BOUND = Within(20)
 

@@ -1,6 +1,6 @@
 """Nodes that ended without being asked to."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

@@ -1,6 +1,6 @@
 """Queues that disappeared after their declaration, or that exist after their deletion, was confirmed."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

@@ -2,7 +2,7 @@
 
 import math
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(None)  # Depends on the settings and on the load.
 

@@ -1,6 +1,6 @@
 """Messages that overtook an earlier one of the same publisher, other than by being redelivered."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

@@ -10,8 +10,8 @@ If the run ends with turns for `slowdown`, the clients' CPU time includes the lo
 
 import statistics
 
-from bounds import AtMost
-from record import BUCKET, THIS_MACHINE
+from chaos.hosts.bounds import AtMost
+from chaos.hosts.record import BUCKET, THIS_MACHINE
 
 BOUND = AtMost(None)  # Faults delay confirms, so only runs without faults expect something.
 

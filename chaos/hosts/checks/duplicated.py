@@ -2,7 +2,7 @@
 
 `ledger.py` explains how a client can know that. With links, counts the messages that a link has stored twice."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

@@ -1,6 +1,6 @@
 """The longest time in which a link was reported as running although messages waited and none arrived."""
 
-from bounds import Within
+from chaos.hosts.bounds import Within
 
 BOUND = Within(5)
 

@@ -1,6 +1,6 @@
 """Faults that were injected."""
 
-from bounds import AtLeast
+from chaos.hosts.bounds import AtLeast
 
 BOUND = AtLeast(1)
 

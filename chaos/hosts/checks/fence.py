@@ -1,6 +1,6 @@
 """The longest time from a fault until a node that had lost its majority stopped serving clients."""
 
-from bounds import Within
+from chaos.hosts.bounds import Within
 
 BOUND = Within(5)
 

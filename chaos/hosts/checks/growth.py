@@ -2,7 +2,7 @@
 
 import statistics
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(None)  # Faults change all of these, so only runs without faults expect something.
 

@@ -1,6 +1,6 @@
 """The longest time from the end of a fault until all nodes served clients again."""
 
-from bounds import Within
+from chaos.hosts.bounds import Within
 
 BOUND = Within(30)
 

@@ -1,6 +1,6 @@
 """Confirmed messages that no consumer has received, after all queues were drained."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

@@ -1,6 +1,6 @@
 """Times at which a queue had more messages than its length limit permits."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

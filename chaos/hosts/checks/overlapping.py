@@ -1,6 +1,6 @@
 """Times at which two consumers of a queue with a single active consumer were active."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

@@ -1,6 +1,6 @@
 """Urgent messages that were delivered after a message of lower priority, although they were in the queue."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

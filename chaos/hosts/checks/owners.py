@@ -1,6 +1,6 @@
 """Times at which two connections owned the same exclusive queue."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

@@ -1,6 +1,6 @@
 """Queues whose replicas do not hold the same log at the end, or that lack replicas."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

@@ -8,7 +8,7 @@ started, use `drift`.
 
 import statistics
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(None)  # It needs a second cluster, so only long runs expect something.
 

@@ -1,6 +1,6 @@
 """The longest time without a fault in which messages waited for a link and none arrived."""
 
-from bounds import Within
+from chaos.hosts.bounds import Within
 
 BOUND = Within(10)
 

@@ -1,6 +1,6 @@
 """The largest number of files in a node's store."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(None)  # Depends on how many messages wait in the queues.
 

@@ -1,6 +1,6 @@
 """Messages that remain in the queues after all were received and acknowledged, as their leaders count."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

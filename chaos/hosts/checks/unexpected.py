@@ -1,6 +1,6 @@
 """Received messages that were never published to their queue, or whose content has changed."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

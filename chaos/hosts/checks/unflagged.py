@@ -1,6 +1,6 @@
 """Messages that came a second time without the flag `redelivered`."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(0)
 

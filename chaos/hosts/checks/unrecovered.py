@@ -3,7 +3,7 @@
 A cluster has recovered when all nodes serve clients, all publishers get confirms, every replica has caught up, and any
 one node may fail again. This is only measured if the scenario sets a bound. The first such fault is the last of a run."""
 
-from bounds import AtMost
+from chaos.hosts.bounds import AtMost
 
 BOUND = AtMost(None)
 

@@ -1,6 +1,6 @@
 """Which nodes a fault affects: an option that many faults have."""
 
-from options import Choice, Count
+from chaos.hosts.options import Choice, Count
 
 TARGET = Choice("any", "the first node that is affected", {
     "any": "chosen by the seed", "leader": "the node that leads the first queue",

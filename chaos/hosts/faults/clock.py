@@ -1,7 +1,7 @@
 """Sets the wall clock of one node, or of all, forward or back. The monotonic clock is not changed."""
 
-from faults._targets import TARGET, names, order
-from options import Choice, Count, Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Choice, Count, Duration
 
 MACHINE = {"own_clock": True}
 

@@ -5,8 +5,8 @@ nodes are a majority."""
 
 import os
 
-from faults._targets import TARGET, names, order
-from options import Choice, Count, Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Choice, Count, Duration
 
 OPTIONS = {
     "node": TARGET,

@@ -1,7 +1,7 @@
 """Packets from and to some nodes are late."""
 
-from faults._targets import NODES, TARGET, names, several
-from options import Duration
+from chaos.hosts.faults._targets import NODES, TARGET, names, several
+from chaos.hosts.options import Duration
 
 IS_CONDITION = True
 

@@ -1,7 +1,7 @@
 """The process of one node cannot open further files or sockets. It is started again if it stops."""
 
-from faults._targets import TARGET, names, order
-from options import Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Duration
 
 MACHINE = {}  # Only for nodes of Warren that this program has started.
 

@@ -1,7 +1,7 @@
 """The disk of one node reports errors when it is synced. The node must stop, and is started again."""
 
-from faults._targets import TARGET, names, order
-from options import Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Duration
 
 MACHINE = {"faulty_disk": True}
 

@@ -1,7 +1,7 @@
 """The links of one node fail and recover again and again."""
 
-from faults._targets import TARGET, names, order
-from options import Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Duration
 
 COMMANDS = ("block", "unblock")  # For clusters that are not started by warren-chaos.
 

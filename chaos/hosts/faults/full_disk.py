@@ -1,7 +1,7 @@
 """Fills the disk of one node. The node has a small disk of its own during the whole scenario."""
 
-from faults._targets import TARGET, names, order
-from options import Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Duration
 
 MACHINE = {"disk": "400m"}
 SETTINGS = {"warren.storage.segment_size": "8MiB", "max_message_size": "1MiB"}  # To fit on that disk.

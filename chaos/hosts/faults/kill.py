@@ -1,7 +1,7 @@
 """Kills nodes with SIGKILL, and starts them again."""
 
-from faults._targets import NODES, TARGET, names, several
-from options import Duration
+from chaos.hosts.faults._targets import NODES, TARGET, names, several
+from chaos.hosts.options import Duration
 
 COMMANDS = ("kill", "start")  # For clusters that are not started by warren-chaos.
 

@@ -1,7 +1,7 @@
 """Removes one node from the cluster for good. An empty node of the same name joins in its place."""
 
-from faults._targets import TARGET, names, order
-from options import Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Duration
 
 OPTIONS = {
     "node": TARGET,

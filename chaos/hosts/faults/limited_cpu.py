@@ -1,7 +1,7 @@
 """Nodes get only a part of a core, like containers with a CPU limit. Requires root and control groups."""
 
-from faults._targets import NODES, TARGET, names, several
-from options import Amount, Duration, Flag
+from chaos.hosts.faults._targets import NODES, TARGET, names, several
+from chaos.hosts.options import Amount, Duration, Flag
 
 MACHINE = {"limited_cpu": True, "is_slow": True}
 IS_CONDITION = True

@@ -5,8 +5,8 @@ second, so that its reads are slow, too."""
 
 import contextlib
 
-from faults._targets import NODES, TARGET, names, several
-from options import Count, Duration
+from chaos.hosts.faults._targets import NODES, TARGET, names, several
+from chaos.hosts.options import Count, Duration
 
 MACHINE = {"limited_disk": True, "is_slow": True}
 IS_CONDITION = True

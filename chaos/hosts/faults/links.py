@@ -2,8 +2,8 @@
 
 import asyncio
 
-import amqp
-from options import Choice, Duration
+from chaos.hosts import amqp
+from chaos.hosts.options import Choice, Duration
 
 OPTIONS = {
     "what": Choice("permission", "what happens", {

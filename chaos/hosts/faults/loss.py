@@ -1,7 +1,7 @@
 """A part of the packets from and to one node is lost."""
 
-from faults._targets import TARGET, names, order
-from options import Duration, Share
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Duration, Share
 
 IS_CONDITION = True
 

@@ -2,8 +2,8 @@
 
 import itertools
 
-from faults._targets import TARGET, names, order
-from options import Choice, Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Choice, Duration
 
 _SHAPES = {
     "one": "one node is alone",

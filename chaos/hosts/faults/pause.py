@@ -1,7 +1,7 @@
 """Stops the processes of nodes with SIGSTOP, and continues them: like a long pause of a virtual machine."""
 
-from faults._targets import TARGET, names, order
-from options import Count, Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Count, Duration
 
 COMMANDS = ("pause", "resume")  # For clusters that are not started by warren-chaos.
 

@@ -1,7 +1,7 @@
 """Cuts the power of nodes: their processes end, and their disks lose everything that was not synced."""
 
-from faults._targets import TARGET, names, order
-from options import Count, Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Count, Duration
 
 MACHINE = {"faulty_disk": True}
 

@@ -1,7 +1,7 @@
 """Connections between one node and the others are reset, as by a firewall that has lost its state."""
 
-from faults._targets import TARGET, names, order
-from options import Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Duration
 
 OPTIONS = {
     "node": TARGET,

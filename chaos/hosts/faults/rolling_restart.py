@@ -1,6 +1,6 @@
 """Restarts all nodes, one after the other. Each must serve before the next one stops."""
 
-from options import Duration, Text
+from chaos.hosts.options import Duration, Text
 
 COMMANDS = ("stop", "start")  # For clusters that are not started by warren-chaos.
 

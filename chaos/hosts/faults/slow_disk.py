@@ -1,7 +1,7 @@
 """Each sync of some nodes' disks takes longer."""
 
-from faults._targets import NODES, TARGET, names, several
-from options import Duration
+from chaos.hosts.faults._targets import NODES, TARGET, names, several
+from chaos.hosts.options import Duration
 
 MACHINE = {"faulty_disk": True}
 IS_CONDITION = True

@@ -1,6 +1,6 @@
 """Each answer of the DNS server is late. The nodes know each other by names during the whole scenario."""
 
-from options import Duration
+from chaos.hosts.options import Duration
 
 MACHINE = {"names": True}
 IS_CONDITION = True

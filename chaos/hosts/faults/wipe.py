@@ -1,7 +1,7 @@
 """Kills one node and deletes its data. It returns as a new node in its old place."""
 
-from faults._targets import TARGET, names, order
-from options import Duration
+from chaos.hosts.faults._targets import TARGET, names, order
+from chaos.hosts.options import Duration
 
 OPTIONS = {
     "node": TARGET,

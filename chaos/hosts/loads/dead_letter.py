@@ -1,8 +1,8 @@
 """Messages expire in one queue and are dead-lettered, at least once, to another one, which has consumers."""
 
-import wire
-from clients import Consumer, Publisher
-from options import Count, Duration
+from chaos.hosts.clients import Consumer, Publisher
+from chaos.hosts.options import Count, Duration
+from tests.harness.amqp import wire
 
 OPTIONS = {
     "ttl": Duration(1, "time after which a message expires"),

@@ -2,9 +2,9 @@
 
 import asyncio
 
-import wire
-from clients import Worker
-from options import Choice, Count
+from chaos.hosts.clients import Worker
+from chaos.hosts.options import Choice, Count
+from tests.harness.amqp import wire
 
 OPTIONS = {
     "type": Choice("quorum", "type of the queues", {"quorum": "replicated", "classic": "on one node"}),

@@ -2,9 +2,9 @@
 
 import asyncio
 
-import amqp
-from clients import Worker
-from options import Count
+from chaos.hosts import amqp
+from chaos.hosts.clients import Worker
+from chaos.hosts.options import Count
 
 OPTIONS = {
     "clients": Count(4, "number of clients", at_least=2),

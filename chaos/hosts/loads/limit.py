@@ -2,10 +2,10 @@
 
 import asyncio
 
-import wire
-from clients import Publisher, Worker
-from ledger import Reception
-from options import Count
+from chaos.hosts.clients import Publisher, Worker
+from chaos.hosts.ledger import Reception
+from chaos.hosts.options import Count
+from tests.harness.amqp import wire
 
 OPTIONS = {
     "length": Count(100, "the queue's x-max-length", at_least=1),

@@ -7,12 +7,11 @@ import asyncio
 import contextlib
 import json
 
-import amqp
-import clients
-import wire
-from clients import Consumer, Publisher
-from options import Choice, Count
-from rabbitmq import RabbitNode
+from chaos.hosts import amqp, clients
+from chaos.hosts.clients import Consumer, Publisher
+from chaos.hosts.options import Choice, Count
+from chaos.hosts.rabbitmq import RabbitNode
+from tests.harness.amqp import wire
 
 OPTIONS = {
     "kind": Choice("all", "how messages are moved", {

@@ -1,10 +1,10 @@
 """Messages with two priorities wait in a queue through all faults. Afterwards the urgent ones must arrive first."""
 
-import amqp
-import wire
-from clients import Publisher, Worker
-from ledger import Reception
-from options import Count
+from chaos.hosts import amqp
+from chaos.hosts.clients import Publisher, Worker
+from chaos.hosts.ledger import Reception
+from chaos.hosts.options import Count
+from tests.harness.amqp import wire
 
 OPTIONS = {"rate": Count(20, "messages per second for each priority", at_least=1)}
 

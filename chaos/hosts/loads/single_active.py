@@ -1,8 +1,8 @@
 """Queues with a single active consumer: one consumer gets all messages until its connection ends."""
 
-import wire
-from clients import Consumer, Publisher
-from options import Count
+from chaos.hosts.clients import Consumer, Publisher
+from chaos.hosts.options import Count
+from tests.harness.amqp import wire
 
 OPTIONS = {
     "queues": Count(2, "number of queues", at_least=1),

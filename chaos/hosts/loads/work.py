@@ -1,8 +1,8 @@
 """Publishers with confirms and consumers with acknowledgements on work queues."""
 
-import wire
-from clients import Consumer, Poller, Publisher
-from options import Choice, Count, Flag
+from chaos.hosts.clients import Consumer, Poller, Publisher
+from chaos.hosts.options import Choice, Count, Flag
+from tests.harness.amqp import wire
 
 OPTIONS = {
     "type": Choice("quorum", "type of the queues", {"quorum": "replicated", "classic": "on one node"}),

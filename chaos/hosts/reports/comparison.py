@@ -1,6 +1,6 @@
 """Writes the figures of several brokers side by side."""
 
-from reports.text import verdict
+from chaos.hosts.reports.text import verdict
 
 _ROWS = (("acknowledged", "messages confirmed"), ("lost", "lost"), ("unexpected", "unexpected"),
          ("duplicated", "duplicated after a certain acknowledgement"), ("faults", "faults"),

@@ -4,8 +4,8 @@ import collections
 import html
 import pathlib
 
-from reports import timeline
-from reports.text import verdict as verdict_of
+from chaos.hosts.reports import timeline
+from chaos.hosts.reports.text import verdict as verdict_of
 
 _CSS = pathlib.Path(__file__).with_name("page.css")
 

@@ -2,7 +2,7 @@
 
 import math
 
-from record import BUCKET, percentile
+from chaos.hosts.record import BUCKET, percentile
 
 _OF_LINKS = ("false_running.worst", "standstill.worst")
 

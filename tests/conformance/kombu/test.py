@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tests kombu with py-amqp, and celery with a worker process."""
 
 import contextlib
@@ -13,10 +12,10 @@ import uuid
 import celery
 import kombu
 
+from tests.conformance import checks
+from tests.conformance.checks import Skip, check, expect
+
 HERE = pathlib.Path(__file__).parent
-sys.path.insert(0, str(HERE.parent))
-import checks
-from checks import Skip, check, expect
 
 
 def connect(**more):

@@ -1,10 +1,7 @@
-#!/usr/bin/env python3
 """Tests pika with its blocking connection."""
 
 import decimal
-import pathlib
 import ssl
-import sys
 import time
 import uuid
 from datetime import datetime
@@ -12,9 +9,8 @@ from datetime import datetime
 import pika
 import pika.exceptions
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
-import checks
-from checks import Skip, check, expect
+from tests.conformance import checks
+from tests.conformance.checks import Skip, check, expect
 
 
 def parameters(**more):

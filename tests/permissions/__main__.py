@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Tests every operation with every combination of permissions, and compares the answers with
 table.py.
 
-usage: run.py (--binary WARREND | --address HOST:PORT [--user U --password P])
+usage: python3 -m tests.permissions [--bin FOLDER | --address HOST:PORT [--user U --password P]]
 
 A running server must have loaded the definitions of --write-definitions. There are eight users, one
 for each combination of configure, write and read. Their permissions apply to names that start with
@@ -17,11 +16,12 @@ import json
 import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "amqp_scenarios"))
-import server as servers
-import wire
-from player import Player, Server
-from table import ANY, CONFIGURE, OPERATIONS, READ, TOPIC, TOPIC_OPERATIONS, WRITE
+from tests.harness import programs
+from tests.harness.amqp import wire
+from tests.harness.amqp.player import Player, Server
+from tests.harness.definitions import ADMIN, permissions, with_admin
+from tests.harness.warren import Node
+from tests.permissions.table import ANY, CONFIGURE, OPERATIONS, READ, TOPIC_OPERATIONS, WRITE
 
 PASSWORD = "matrix-password"
 OWN = "^own-"
@@ -51,11 +51,11 @@ def definitions():
     for name, held in users().items():
         tags = ["administrator"] if not held else []  # The tag must not grant any permission.
         extra["users"].append({"name": name, "password": PASSWORD, "tags": tags})
-        extra["permissions"].append(servers.permissions(
+        extra["permissions"].append(permissions(
             name, **{p: OWN if p in held else "^$" for p in (CONFIGURE, WRITE, READ)}))
     for name, limited in topic_users().items():
         extra["users"].append({"name": name, "password": PASSWORD})
-        extra["permissions"].append(servers.permissions(name))
+        extra["permissions"].append(permissions(name))
         if limited:
             extra["topic_permissions"].append({
                 "user": name, "vhost": "/", "exchange": "own-topic",
@@ -199,24 +199,22 @@ def report(server):
 
 def main():
     parser = argparse.ArgumentParser(description="Tests every operation with every combination of permissions.")
-    parser.add_argument("--binary", help="the server to start")
+    programs.add_option(parser)
     parser.add_argument("--address", help="HOST:PORT of a running server")
-    parser.add_argument("--user", default=servers.ADMIN[0])
-    parser.add_argument("--password", default=servers.ADMIN[1])
+    parser.add_argument("--user", default=ADMIN[0])
+    parser.add_argument("--password", default=ADMIN[1])
     parser.add_argument("--write-definitions", type=pathlib.Path, metavar="FILE")
     options = parser.parse_args()
     if options.write_definitions:
-        options.write_definitions.write_text(json.dumps(servers.definitions(definitions())))
+        options.write_definitions.write_text(json.dumps(with_admin(definitions())))
         return 0
     if options.address:
         host, _, port = options.address.rpartition(":")
         server = Server((host, int(port)), options.user, options.password)
         print(f"against {server.look()}")
         return report(server)
-    if not options.binary:
-        parser.error("--binary or --address is required")
-    with servers.started(options.binary, extra=definitions()) as server:
-        return report(server)
+    with Node(definitions=definitions()) as node:
+        return report(node.server())
 
 
 if __name__ == "__main__":

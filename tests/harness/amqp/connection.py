@@ -6,9 +6,8 @@ import select
 import socket
 import time
 
-import methods
-import wire
-from values import show
+from tests.harness.amqp import methods, wire
+from tests.harness.amqp.values import show
 
 
 @dataclasses.dataclass

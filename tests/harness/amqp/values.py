@@ -18,7 +18,7 @@ meaning. Expected values can also be:
 import re
 import dataclasses
 
-from wire import Value
+from tests.harness.amqp.wire import Value
 
 
 class Syntax(Exception):

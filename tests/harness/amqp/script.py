@@ -5,9 +5,8 @@ import json
 import pathlib
 import re
 
-import methods
-import values
-from values import Syntax, Tokens
+from tests.harness.amqp import methods, values
+from tests.harness.amqp.values import Syntax, Tokens
 
 _STEP = re.compile(
     r"(?:(?P<connection>[A-Z]\w*)(?:/(?P<first>\d+))?\s+|(?P<second>\d+)\s+)?"

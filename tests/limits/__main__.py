@@ -1,10 +1,5 @@
-#!/usr/bin/env python3
-"""Tests of nodes without enough file descriptors, disk space or memory.
+"""Tests of nodes without enough file descriptors, disk space or memory."""
 
-usage: run.py --server WARREND [TEST...]
-"""
-
-import argparse
 import contextlib
 import os
 import pathlib
@@ -14,27 +9,21 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "amqp_scenarios"))
-import server as servers
-from client import Client
+from tests.harness import runner
+from tests.harness.warren import Node
 
 BODY = b"x" * 100_000
 # Small segments, so that the log often starts a new one.
 SETTINGS = {"max_message_size": len(BODY), "warren.storage.segment_size": "8MiB",
-            "memory_monitor_interval": "100ms", "default_queue_type": "classic"}
-
-_warrend = None
+            "memory_monitor_interval": "100ms", "default_queue_type": "classic", "disk_free_limit.absolute": None}
 
 
 class WithNode(unittest.TestCase):
-    def start(self, binary=None, **settings):
-        self.node = self.enterContext(
-            servers.started_node(binary or _warrend, {**SETTINGS, **settings}))
-
-    def client(self):
-        client = Client(self.node.server(seconds=30))
-        self.addCleanup(client.close)
-        return client
+    def start(self, *prefix, **settings):
+        """`prefix` is a command that runs the node."""
+        self.node = Node(settings=SETTINGS | settings)
+        self.node.command[:0] = prefix
+        self.enterContext(self.node)
 
     def declare(self, client, durable=True):
         declared = client.ask("queue.declare", {"queue": "q", "durable": durable})
@@ -44,7 +33,7 @@ class WithNode(unittest.TestCase):
     def publish(self, client, messages):
         for _ in range(messages):
             client.publish("", "q", BODY, **{"delivery-mode": 2})
-            self.assertEqual(client.next(30).name, "basic.ack")
+            self.assertEqual(client.next().name, "basic.ack")
 
     def publish_until_blocked(self, client):
         """Returns the number of confirmed messages."""
@@ -64,12 +53,8 @@ class WithNode(unittest.TestCase):
 
 class DescriptorsTest(WithNode):
     def test_clients_cannot_take_the_descriptors_of_the_log(self):
-        box = self.enterContext(tempfile.TemporaryDirectory(prefix="warren-test-"))
-        limited = pathlib.Path(box) / "warrend"
-        limited.write_text(f'#!/bin/sh\nulimit -n 400\nexec "{os.path.abspath(_warrend)}" "$@"\n')
-        limited.chmod(0o755)
-        self.start(limited, handshake_timeout="5m")
-        client = self.client()
+        self.start("prlimit", "--nofile=400", handshake_timeout="5m")
+        client = self.node.client()
         self.declare(client)
         crowd = self.enterContext(contextlib.ExitStack())
         for _ in range(450):
@@ -78,7 +63,7 @@ class DescriptorsTest(WithNode):
         self.publish(client, 300)  # This fills several segments.
         self.node.check()
         crowd.close()
-        Client(self.node.server(seconds=30)).close()
+        self.node.client()
 
 
 class DiskTest(WithNode):
@@ -101,63 +86,43 @@ class DiskTest(WithNode):
 
     def test_a_full_disk_blocks_only_publishers(self):
         self.start(data_dir=self.disk / "data")
-        publisher = self.client()
+        publisher = self.node.client()
         self.declare(publisher)
         confirmed = self.publish_until_blocked(publisher)
         self.assertGreater(confirmed, 100)
         self.fill()
 
-        self.node.kill()
-        self.node.start()
-        self.node.await_ready()
+        self.node.restart()
 
-        consumer = self.client()
-        got = 0
-        while (answer := consumer.ask("basic.get", {"queue": "q", "no-ack": True})).name == "basic.get-ok":
-            got += 1
-        self.assertEqual(answer.name, "basic.get-empty")
-        self.assertGreaterEqual(got, confirmed)
+        self.assertGreaterEqual(len(self.node.client().take_all("q")), confirmed)
 
         # The space of the consumed messages is free again, so publishers can continue.
-        publisher = self.client()
+        publisher = self.node.client()
         self.declare(publisher)
         publisher.publish("", "q", BODY)
         told = publisher.connection.next(0, 0.2)
         if told is not None:
             self.assertEqual(told.name, "connection.blocked")
-            self.assertEqual(publisher.connection.next(0, 60).name, "connection.unblocked")
-        self.assertEqual(publisher.next(30).name, "basic.ack")
+            self.assertEqual(publisher.next(channel=0).name, "connection.unblocked")
+        self.assertEqual(publisher.next().name, "basic.ack")
 
 
 class MemoryTest(WithNode):
     def test_the_alarm_ends_with_the_burst(self):
         self.start(**{"vm_memory_high_watermark.absolute": "300MB"})
-        publisher, other = self.client(), self.client()
+        publisher, other = self.node.client(), self.node.client()
         # The node keeps the messages of such a queue in memory.
         self.declare(publisher, durable=False)
         self.publish_until_blocked(publisher)
         self.assertEqual(other.ask("queue.purge", {"queue": "q"}).name, "queue.purge-ok")
-        self.assertEqual(publisher.connection.next(0, 60).name, "connection.unblocked")
+        self.assertEqual(publisher.next(channel=0).name, "connection.unblocked")
 
 
-def main():
-    global _warrend
-    parser = argparse.ArgumentParser(description="Tests nodes without enough file descriptors, disk space or memory.")
-    parser.add_argument("--server", required=True, help="warrend")
-    parser.add_argument("tests", nargs="*", help="DiskTest; all of them")
-    arguments = parser.parse_args()
-    _warrend = arguments.server
+if __name__ == "__main__":
     # In a separate namespace, a mount is invisible to other processes and ends with this one.
     if "WARREN_TEST_MAY_MOUNT" not in os.environ:
         os.environ["WARREN_TEST_MAY_MOUNT"] = "1"
         apart = ["unshare", "--mount", "--map-root-user"]
         if subprocess.run([*apart, "true"], capture_output=True, check=False).returncode == 0:
-            os.execvp(apart[0], [*apart, sys.executable, *sys.argv])
-    names = arguments.tests or ["DescriptorsTest", "DiskTest", "MemoryTest"]
-    suite = unittest.TestLoader().loadTestsFromNames(names, sys.modules[__name__])
-    result = unittest.TextTestRunner(verbosity=2).run(suite)
-    return 0 if result.wasSuccessful() else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+            os.execvp(apart[0], [*apart, sys.executable, *sys.orig_argv[1:]])
+    runner.main()

@@ -3,12 +3,9 @@
 import collections
 import time
 
-import methods
-import script as scripts
-import values
-import wire
-from connection import Connection, Frame
-from values import Syntax, fill, matches, show
+from tests.harness.amqp import methods, script as scripts, values, wire
+from tests.harness.amqp.connection import Connection, Frame
+from tests.harness.amqp.values import Syntax, fill, matches, show
 
 PROBE = 2040  # The player uses this channel for its own commands.
 _CAPABILITIES = ("publisher_confirms", "exchange_exchange_bindings", "basic.nack",

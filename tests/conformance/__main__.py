@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs the programs of clients with a server and counts their results. Used by ./dev conformance.
 
 For each check, a program prints `ok NAME`, `skipped NAME: REASON`, or `FAILED NAME` and lines with
@@ -12,21 +11,24 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "amqp_scenarios"))
-import cluster
-import server as servers
+from tests.conformance import cluster
+from tests.harness import certificates, programs
+from tests.harness.definitions import ADMIN
+from tests.harness.ports import free_port
+from tests.harness.warren import Node
 
+HERE = pathlib.Path(__file__).resolve().parent
 _DEADLINE_SECONDS = 600
 _JARS = ":".join(f"/usr/share/java/{jar}.jar" for jar in ("amqp-client", "slf4j-api", "slf4j-nop"))
 
 # The command for each client. Debian's Python is required for Debian's modules; PATH may contain
-# another one first.
+# another one first. -P keeps the folders pika/ and kombu/ from hiding them.
 COMMANDS = {
-    "pika": ["/usr/bin/python3", "pika/test.py"],
-    "kombu": ["/usr/bin/python3", "kombu/test.py"],
+    "pika": ["/usr/bin/python3", "-P", "-m", "tests.conformance.pika.test"],
+    "kombu": ["/usr/bin/python3", "-P", "-m", "tests.conformance.kombu.test"],
     "amqplib": ["node", "amqplib/test.js"],
     "amqp_tools": ["bash", "amqp_tools/test.sh"],
     "go": ["bash", "go/run.sh"],
@@ -40,33 +42,13 @@ def arguments():
     parser = argparse.ArgumentParser(description="Run clients against a server.")
     parser.add_argument("clients", nargs="+", choices=COMMANDS)
     parser.add_argument("--folder", type=pathlib.Path, required=True, help="folder for installed packages and logs")
-    parser.add_argument("--binary", help="the server to start")
+    programs.add_option(parser)
     where = parser.add_mutually_exclusive_group()
     where.add_argument("--cluster", action="store_true", help="start three nodes, with quorum queues")
     where.add_argument("--server", help="HOST:PORT of a running server")
     parser.add_argument("--user", default="guest")
     parser.add_argument("--password", default="guest")
     return parser.parse_args()
-
-
-def certificates(folder):
-    """Creates a CA and a certificate for localhost. Returns (CA file, certificate, key)."""
-    folder.mkdir(parents=True, exist_ok=True)
-    names = {name: folder / f"{name}.pem" for name in ("ca", "ca-key", "cert", "key", "request")}
-
-    def openssl(*words):
-        subprocess.run(["openssl", *map(str, words)], check=True, capture_output=True)
-
-    openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", 2, "-subj", "/CN=test CA",
-            "-keyout", names["ca-key"], "-out", names["ca"])
-    openssl("req", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-keyout",
-            names["key"], "-out", names["request"])
-    extensions = folder / "extensions"
-    extensions.write_text("subjectAltName = DNS:localhost, IP:127.0.0.1\n")
-    openssl("x509", "-req", "-in", names["request"], "-CA", names["ca"], "-CAkey",
-            names["ca-key"], "-CAcreateserial", "-days", 2, "-extfile", extensions, "-out",
-            names["cert"])
-    return names["ca"], names["cert"], names["key"]
 
 
 def environments(options):
@@ -76,9 +58,9 @@ def environments(options):
         host, _, port = options.server.rpartition(":")
         return [("", contextlib.nullcontext(_known((host, port), options.user, options.password)))]
     if options.cluster:
-        return [(f"from node {name}", _cluster(options, first))
+        return [(f"from node {name}", _own_nodes(first))
                 for first, name in enumerate(cluster.NODES)]
-    return [("", _one_node(options))]
+    return [("", _own_nodes())]
 
 
 def _known(address, user, password):
@@ -86,30 +68,19 @@ def _known(address, user, password):
             "AMQP_PASSWORD": password}
 
 
-def _tls(options):
-    """Returns the TLS settings of a node, and the environment variables that clients need to trust
-    it."""
-    ca_file, certificate, key = certificates(options.folder / "tls")
-    return {"ssl_options.certfile": certificate, "ssl_options.keyfile": key,
-            "ssl_options.cacertfile": ca_file}, {"AMQP_CA_FILE": str(ca_file)}
-
-
 @contextlib.contextmanager
-def _one_node(options):
-    settings, trust = _tls(options)
-    port = servers.free_port()
-    settings["listeners.ssl.default"] = f"127.0.0.1:{port}"
-    with servers.started(options.binary, settings) as server:
-        yield {**_known(server.address, server.user, server.password), **trust,
-               "AMQP_TLS_PORT": str(port)}
-
-
-@contextlib.contextmanager
-def _cluster(options, first):
-    settings, trust = _tls(options)
-    with cluster.started(options.binary, first, settings) as (server, tls_address):
-        yield {**_known(server.address, server.user, server.password), **trust,
-               "AMQP_TLS_PORT": str(tls_address[1]), "AMQP_QUORUM": "1"}
+def _own_nodes(first=None):
+    """Runs one node, or a cluster whose node number `first` gets the first connection."""
+    with contextlib.ExitStack() as stack:
+        issued = certificates.issue(stack.enter_context(tempfile.TemporaryDirectory()), key=certificates.RSA)
+        tls = issued.settings("ssl_options")
+        if first is None:
+            tls_port = free_port()
+            port = stack.enter_context(Node(settings={"listeners.ssl.default": f"127.0.0.1:{tls_port}", **tls})).port
+        else:
+            port, tls_port = stack.enter_context(cluster.started(first, tls))
+        yield {**_known(("127.0.0.1", port), *ADMIN), "AMQP_CA_FILE": issued.cacertfile, "AMQP_TLS_PORT": str(tls_port),
+               **({} if first is None else {"AMQP_QUORUM": "1"})}
 
 
 class Result:
@@ -132,8 +103,7 @@ class Result:
 def run(client, known, folder):
     environment = {**os.environ, **known, "CONFORMANCE_FOLDER": str(folder),
                    "NODE_PATH": str(folder / "amqplib" / "node_modules"),
-                   "PYTHONDONTWRITEBYTECODE": "1"}
-    environment.pop("PYTHONPATH", None)
+                   "PYTHONDONTWRITEBYTECODE": "1", "PYTHONPATH": str(programs.ROOT)}
     try:
         done = subprocess.run(COMMANDS[client], cwd=HERE, env=environment, text=True,
                               errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT,

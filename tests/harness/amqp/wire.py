@@ -8,7 +8,7 @@ long.
 import dataclasses
 import struct
 
-import methods
+from tests.harness.amqp import methods
 
 METHOD, HEADER, BODY, HEARTBEAT = 1, 2, 3, 8
 FRAME_END = 0xCE

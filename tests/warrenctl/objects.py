@@ -1,53 +1,39 @@
-#!/usr/bin/env python3
-"""Tests of the commands of warrenctl, with a separate server.
+"""Tests of the commands for the objects of one node: users, virtual hosts, queues and connections."""
 
-usage: run.py --server WARREND --binary WARRENCTL [TEST...]
-"""
-
-import argparse
 import csv
 import io
 import json
 import os
 import pathlib
-import re
-import subprocess
-import sys
 import tempfile
-import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "amqp_scenarios"))
-import command
-from cluster import ClusterAlarmTest, ClusterTest
-from control import ControlTest
-from diagnostics import DiagnosticsTest
-from formation import FormationTest
-from membership import MembershipTest
-from peer_tls import PeerTlsTest
-from replicas import StalledReplicaTest
-import server as servers
-import wire
-from backup import BackupTest
-from client import Client
+from tests.harness.amqp import wire
+from tests.harness.definitions import ADMIN
+from tests.harness.waiting import await_that
+from tests.harness.warren import Node
 
-_binary = None
-_data = None
-_server = None
+_node = None  # Each class runs in a process of its own.
 
 
-def ctl(*words, stdin="", code=0, program=None, data=None):
-    """Runs a command, which must end with `code`. Returns its output."""
-    return command.run(program or _binary, data or _data, *words, stdin=stdin, code=code)
+def ctl(*words, **choices):
+    return _node.ctl(*words, **choices)
 
 
-def rows(*words, data=None):
-    return json.loads(ctl(*words, "--formatter", "json", data=data))
+def rows(*words):
+    return _node.rows(*words)
 
 
-class WithClient(unittest.TestCase):
+class WithNode(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        global _node
+        _node = cls.enterClassContext(Node("tested", {"default_user": "unused", "default_pass": "secret"}))
+
+
+class WithClient(WithNode):
     def setUp(self):
-        self.client = Client(_server)
+        self.client = _node.client()
         self.addCleanup(self.client.close)
 
     def queue(self, name, *bodies, **arguments):
@@ -60,15 +46,15 @@ class WithClient(unittest.TestCase):
         self.addCleanup(ctl, "delete_queue", name)
 
 
-class NodeTest(unittest.TestCase):
+class NodeTest(WithNode):
     def test_status_tells_what_the_node_is(self):
         status = rows("status")
         self.assertTrue(status["runtime"]["node"].startswith("warren@"))
-        self.assertEqual((status["runtime"]["data_directory"], status["data_directory"]), (_data, _data))
+        self.assertEqual((status["runtime"]["data_directory"], status["data_directory"]), (_node.data, _node.data))
         self.assertEqual(status["rabbitmq_version"], ctl("server_version").strip())
         self.assertGreater(status["memory"]["used_bytes"], 0)
-        self.assertIn(_server.address[1], [each["port"] for each in status["listeners"]])
-        self.assertIn("Node data directory: " + _data, ctl("status"))
+        self.assertIn(_node.port, [each["port"] for each in status["listeners"]])
+        self.assertIn("Node data directory: " + _node.data, ctl("status"))
 
     def test_the_cluster_has_one_member_that_runs(self):
         status = rows("cluster_status")
@@ -86,30 +72,26 @@ class NodeTest(unittest.TestCase):
         ctl("check_if_metadata_store_is_initialized")
         ctl("check_if_metadata_store_is_initialized_with_data")
         self.assertEqual(rows("alarms"), [])
-        self.assertEqual(rows("listeners", "port")[0], {"port": _server.address[1]})
+        self.assertEqual(rows("listeners", "port")[0], {"port": _node.port})
 
     def test_the_configuration_has_no_secrets(self):
         settings = {row["key"]: row["value"] for row in rows("environment")}
-        self.assertEqual(settings["data_dir"], _data)
+        self.assertEqual(settings["data_dir"], _node.data)
         self.assertEqual(settings["default_pass"], "<redacted>")
 
     def test_a_node_that_does_not_run_is_named(self):
         with tempfile.TemporaryDirectory() as nobody:
-            ended = subprocess.run([_binary, "list_queues", "-n", nobody], capture_output=True,
-                                   text=True, timeout=30, check=False)
-            self.assertEqual(ended.returncode, 69)
-            self.assertIn(nobody, ended.stderr)
+            self.assertIn(nobody, ctl("list_queues", target=nobody, code=69))
 
     def test_the_socket_is_for_its_owner(self):
-        self.assertEqual(os.stat(os.path.join(_data, "admin.sock")).st_mode & 0o777, 0o600)
+        self.assertEqual(os.stat(os.path.join(_node.data, "admin.sock")).st_mode & 0o777, 0o600)
 
     def test_it_answers_to_rabbitmqs_names(self):
         for name in ("rabbitmqctl", "rabbitmq-queues", "rabbitmq-diagnostics", "rabbitmq-upgrade"):
-            program = os.path.join(os.path.dirname(_binary), name)
-            self.assertIn("answers", ctl("ping", program=program))
+            self.assertIn("answers", ctl("ping", program=name))
 
 
-class UserTest(unittest.TestCase):
+class UserTest(WithNode):
     def test_a_user_from_its_first_password_to_its_end(self):
         ctl("add_user", "ann", stdin="first\n")
         self.addCleanup(ctl, "delete_user", "ann", code=67)
@@ -160,7 +142,7 @@ class UserTest(unittest.TestCase):
         ctl("set_permissions", "eve", "(", "", "", code=69)
 
 
-class VhostTest(unittest.TestCase):
+class VhostTest(WithNode):
     def test_a_virtual_host_from_its_beginning_to_its_end(self):
         ctl("add_vhost", "v", "--description", "for tests", "--tags", "a,b")
         ctl("set_vhost_limits", "-p", "v", '{"max-queues": 3}')
@@ -265,18 +247,15 @@ class FederationTest(WithClient):
         ctl("set_policy", "federated", r"^federated\.", '{"federation-upstream": "up"}', "--apply-to", "exchanges")
         self.addCleanup(ctl, "clear_policy", "federated")
         self.client.ask("exchange.declare", {"exchange": "federated.x", "type": "fanout", "durable": True})
-        deadline = time.monotonic() + 30
-        while not (links := [row for row in rows("federation_status") if row["status"] == "running"]):
-            self.assertLess(time.monotonic(), deadline, rows("federation_status"))
-            time.sleep(0.1)  # A pause between two checks; the node cannot notify us.
+        links = await_that(lambda: [row for row in rows("federation_status") if row["status"] == "running"],
+                           lambda: f"the link runs: {rows('federation_status')}")
         self.assertEqual((links[0]["exchange"], links[0]["upstream"]), ("federated.x", "up"))
         ctl("restart_federation_link", links[0]["id"])
         ctl("restart_federation_link", "nosuch", code=65)
         ctl("limit_upstream", "up", "100")
         ctl("pause_upstream", "up")
-        while [row["status"] for row in rows("federation_status")] != ["paused"]:
-            self.assertLess(time.monotonic(), deadline, rows("federation_status"))
-            time.sleep(0.1)
+        await_that(lambda: [row["status"] for row in rows("federation_status")] == ["paused"],
+                   lambda: f"the link is paused: {rows('federation_status')}")
         ctl("resume_upstream", "up")
         ctl("pause_upstream", "nosuch", code=65)
 
@@ -356,7 +335,7 @@ class ConnectionTest(WithClient):
         self.client.ask("basic.qos", {"prefetch-count": 9})
         self.client.ask("basic.consume", {"queue": "consumed", "consumer-tag": "tag"})
         connection = rows("list_connections", "pid", "user", "state", "protocol")[-1]
-        self.assertEqual((connection["user"], connection["state"]), (_server.user, "running"))
+        self.assertEqual((connection["user"], connection["state"]), (ADMIN[0], "running"))
         self.assertIn('{"product","scenarios"}', ctl("list_connections", "client_properties"))
         channel = rows("list_channels", "pid", "connection", "confirm", "consumer_count")[-1]
         self.assertEqual(channel, {"pid": channel["pid"], "connection": connection["pid"],
@@ -368,7 +347,7 @@ class ConnectionTest(WithClient):
     def test_a_connection_is_closed_with_a_reason(self):
         pid = rows("list_connections", "pid")[-1]["pid"]
         ctl("close_connection", pid, "maintenance")
-        close = self.client.connection.next(0, 10)
+        close = self.client.next(channel=0)
         self.assertEqual((close.name, close.fields["reply-code"]), ("connection.close", 320))
         self.assertIn("maintenance", close.fields["reply-text"])
         ctl("close_connection", "<nobody.1>", "x", code=65)
@@ -378,50 +357,4 @@ class ConnectionTest(WithClient):
         self.addCleanup(ctl, "delete_vhost", "quiet")
         self.assertIn("0 connections", ctl("close_all_connections", "-p", "quiet", "x"))
         ctl("close_all_connections", "--global", "--per-connection-delay", "1", "bye")
-        self.assertIn("bye", self.client.connection.next(0, 10).fields["reply-text"])
-
-
-class EveryCommandTest(unittest.TestCase):
-    """Must run last: see main()."""
-
-    def test_each_was_tried(self):
-        ctl("version")
-        self.assertIn("_warrenctl", ctl("completion"))
-        self.assertTrue(ctl("help", "--man").startswith(".TH WARRENCTL 1"))
-        listed = re.findall(r"^  ([a-z_]+) ", ctl("help").split("Options of all")[0], re.MULTILINE)
-        listed += re.findall(r"^  ([a-z_]+)$", ctl("help"), re.MULTILINE)
-        self.assertGreater(len(listed), 60)
-        self.assertEqual([name for name in listed if name not in command.typed], [])
-
-
-def main():
-    global _binary, _data, _server
-    parser = argparse.ArgumentParser(description="Commands of warrenctl against a server.")
-    parser.add_argument("--server", required=True, help="warrend")
-    parser.add_argument("--binary", required=True, help="warrenctl")
-    parser.add_argument("tests", nargs="*", help="QueueTest, QueueTest.test_..; all of them")
-    arguments = parser.parse_args()
-    _binary = os.path.abspath(arguments.binary)
-    cases = [NodeTest, UserTest, VhostTest, FederationTest, QueueTest, ConnectionTest, ClusterTest,
-             ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, FormationTest, BackupTest,
-             PeerTlsTest, StalledReplicaTest, EveryCommandTest]
-    for case in (ClusterTest, ClusterAlarmTest, ControlTest, DiagnosticsTest, MembershipTest, FormationTest,
-                 BackupTest, PeerTlsTest, StalledReplicaTest):
-        case.programs = (arguments.server, _binary)
-    loader = unittest.TestLoader()
-    suite = unittest.TestSuite()
-    if arguments.tests:
-        suite.addTests(loader.loadTestsFromNames(arguments.tests, sys.modules[__name__]))
-    else:
-        suite.addTests(loader.loadTestsFromTestCase(case) for case in cases)
-    with tempfile.TemporaryDirectory(prefix="warrenctl-") as folder:
-        _data = os.path.join(folder, "data")
-        settings = {"data_dir": _data, "node_name": "tested", "default_user": "unused",
-                    "default_pass": "secret", "disk_free_limit.absolute": "1MB"}
-        with servers.started(arguments.server, settings) as _server:
-            result = unittest.TextTestRunner(verbosity=2).run(suite)
-    return 0 if result.wasSuccessful() else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        self.assertIn("bye", self.client.next(channel=0).fields["reply-text"])
