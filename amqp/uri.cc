@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/percent_encoding.h"
 #include "base/status_macros.h"
 
 namespace warren::amqp {
@@ -18,11 +19,10 @@ absl::Status Bad(const char* why) {
   return absl::InvalidArgumentError(absl::StrCat("AMQP URI: ", why));
 }
 
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
+absl::StatusOr<std::string> PercentDecode(std::string_view text) {
+  std::optional<std::string> decoded = base::DecodePercent(text);
+  if (!decoded.has_value()) return Bad("% must be followed by two hexadecimal digits");
+  return *std::move(decoded);
 }
 
 bool IsSecret(std::string_view name) {
@@ -181,16 +181,16 @@ std::string HttpUri::ToText() const {
 
 std::string Uri::ToText() const {
   std::string text = tls ? "amqps://" : "amqp://";
-  if (username) absl::StrAppend(&text, PercentEncode(*username), "@");
-  absl::StrAppend(
-      &text, absl::StrContains(host, ':') ? absl::StrCat("[", host, "]") : PercentEncode(host));
+  if (username) absl::StrAppend(&text, base::EncodePercent(*username), "@");
+  absl::StrAppend(&text, absl::StrContains(host, ':') ? absl::StrCat("[", host, "]")
+                                                      : base::EncodePercent(host));
   if (port) absl::StrAppend(&text, ":", *port);
-  if (vhost) absl::StrAppend(&text, "/", PercentEncode(*vhost));
+  if (vhost) absl::StrAppend(&text, "/", base::EncodePercent(*vhost));
   char before = '?';
   for (const auto& [name, value] : parameters) {
     if (IsSecret(name)) continue;
     text += std::exchange(before, '&');
-    absl::StrAppend(&text, PercentEncode(name), "=", PercentEncode(value));
+    absl::StrAppend(&text, base::EncodePercent(name), "=", base::EncodePercent(value));
   }
   return text;
 }
@@ -203,37 +203,6 @@ std::string WithoutCredentials(std::string_view text) {
   uri->password.reset();
   uri->parameters.clear();
   return uri->ToText();
-}
-
-std::string PercentEncode(std::string_view text) {
-  static constexpr char kDigits[] = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (absl::ascii_isalnum(byte) || c == '-' || c == '.' || c == '_' || c == '~') {
-      encoded += c;
-    } else {
-      encoded += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
-    }
-  }
-  return encoded;
-}
-
-absl::StatusOr<std::string> PercentDecode(std::string_view text) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      decoded += text[i];
-      continue;
-    }
-    const int high = i + 2 < text.size() ? HexDigit(text[i + 1]) : -1;
-    const int low = high < 0 ? -1 : HexDigit(text[i + 2]);
-    if (low < 0) return Bad("% must be followed by two hexadecimal digits");
-    decoded += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return decoded;
 }
 
 }  // namespace warren::amqp

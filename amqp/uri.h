@@ -54,7 +54,4 @@ absl::StatusOr<HttpUri> ParseHttpUri(std::string_view text);
 // and port. Returns "" for a malformed URI.
 std::string WithoutCredentials(std::string_view uri);
 
-std::string PercentEncode(std::string_view text);
-absl::StatusOr<std::string> PercentDecode(std::string_view text);
-
 }  // namespace warren::amqp

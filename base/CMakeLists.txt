@@ -19,6 +19,7 @@ warren_library(
     interval_set_codec.cc
     interval_set_run_list.cc
     interval_set_tree.cc
+    percent_encoding.cc
     spelling.cc
     plugins.cc
   DEPS
@@ -59,6 +60,7 @@ warren_test(
     mailbox_test.cc
     spelling_test.cc
     ordinal_test.cc
+    percent_encoding_test.cc
     persistent_array_test.cc
     persistent_map_test.cc
     plugins_test.cc

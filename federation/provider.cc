@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
-#include "amqp/uri.h"
+#include "base/percent_encoding.h"
 #include "broker/routing/stable_hash.h"
 #include "federation/queue_link.h"
 #include "federation/upstream_objects.h"
@@ -26,9 +26,9 @@ links::LinkId IdOf(const FederationLink& link) {
   return {.component = kComponent,
           .vhost = link.vhost,
           .name = absl::StrCat(link.kind == Kind::kExchange ? "exchange/" : "queue/",
-                               amqp::PercentEncode(link.object), "/",
-                               amqp::PercentEncode(link.upstream.name), "/",
-                               amqp::PercentEncode(link.upstream.object))};
+                               base::EncodePercent(link.object), "/",
+                               base::EncodePercent(link.upstream.name), "/",
+                               base::EncodePercent(link.upstream.object))};
 }
 
 // Returns a hash of all settings whose change must restart the link. A hash reveals no passwords.

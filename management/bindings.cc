@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/percent_encoding.h"
 #include "cluster/definitions/table_json.h"
 #include "management/binding_hash.h"
 #include "management/body.h"
@@ -243,8 +244,9 @@ HttpResponse PostBinding(const Context& context, const Request& request) {
   if (!refusal) refusal = ChangeBinding</*add=*/true>(&client, binding);
   if (refusal) return Refused(*refusal);
   HttpResponse response = Empty(201);
-  response.headers.Add("location", absl::StrCat(EncodePercent(request.Argument("destination")), "/",
-                                                EncodePercent(PropertiesKey(binding))));
+  response.headers.Add("location",
+                       absl::StrCat(base::EncodePercent(request.Argument("destination")), "/",
+                                    base::EncodePercent(PropertiesKey(binding))));
   return response;
 }
 

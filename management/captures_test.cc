@@ -13,6 +13,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "base/percent_encoding.h"
 #include "management/numbers.h"
 #include "management/testing/test_api.h"
 
@@ -185,7 +186,8 @@ class CapturesTest : public ApiTest {
     std::string path = absl::StrReplaceAll(captured, {{"rabbit@node2", "rabbit@node1"}});
     net::Peer local;
     local.address = "127.0.0.1";
-    static const std::string* const kOurs = new std::string(EncodePercent(broker::NameOf(local)));
+    static const std::string* const kOurs =
+        new std::string(base::EncodePercent(broker::NameOf(local)));
     const size_t begin = path.find("127.0.0.1%3A");
     if (begin == std::string::npos) return path;
     size_t end = path.find_first_of("/?", begin);

@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "base/percent_encoding.h"
 #include "management/numbers.h"
 #include "management/testing/test_api.h"
 
@@ -279,7 +280,8 @@ TEST_F(ResourcesTest, BindingKeysMayBeEncodedDifferently) {
     EXPECT_EQ(found.body.at("properties_key"), row.properties_key);
     const bool has_tilde = std::string_view(row.key).find('~') != std::string_view::npos;
     if (*row.key != '\0') {
-      EXPECT_EQ(Get(base + "q/" + EncodePercent(row.key)).status, has_tilde ? 404 : 200) << row.key;
+      EXPECT_EQ(Get(base + "q/" + base::EncodePercent(row.key)).status, has_tilde ? 404 : 200)
+          << row.key;
     }
     EXPECT_EQ(Delete(base + row.location).status, 204);
     EXPECT_EQ(Delete(base + row.location).status, 404);
@@ -403,7 +405,7 @@ TEST_F(ResourcesTest, ConnectionsCanBeListedAndClosed) {
   ASSERT_EQ(connections.body.get_array().size(), 1U);
   EXPECT_EQ(connections.body.at(0).at("user"), "app");
   EXPECT_EQ(Get("/api/connections", "manager").text, "[]");
-  const std::string name = EncodePercent(TextAt(connections.body.at(0).get_object(), "name"));
+  const std::string name = base::EncodePercent(TextAt(connections.body.at(0).get_object(), "name"));
   EXPECT_EQ(Get("/api/connections/" + name, "manager").status, 401);
   EXPECT_EQ(Get(absl::StrCat("/api/connections/", name, "/channels")).body.get_array().size(), 1U);
   EXPECT_EQ(Get(absl::StrCat("/api/channels/", name, "%20%281%29"))

@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_join.h"
 
+#include "base/percent_encoding.h"
+
 namespace warren::management {
 namespace {
 
@@ -59,7 +61,7 @@ RouteTable::Match RouteTable::Find(std::string_view path) const {
   const std::vector<std::string_view> pattern = SplitPath(first->path);
   for (size_t i = 0; i < segments.size(); ++i) {
     if (!IsArgument(pattern[i])) continue;
-    std::optional<std::string> value = DecodePercent(segments[i]);
+    std::optional<std::string> value = base::DecodePercent(segments[i]);
     match.is_malformed = match.is_malformed || !value;
     match.arguments.emplace_back(NameOf(pattern[i]), std::move(value).value_or(""));
   }

@@ -11,9 +11,9 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/percent_encoding.h"
 #include "base/status_macros.h"
 #include "base/text.h"
-#include "management/url.h"
 
 namespace warren::management {
 namespace {
@@ -31,7 +31,7 @@ absl::Status FileError(const std::string& path, int code) {
 }  // namespace
 
 std::string TraceFolder::PathOf(std::string_view file) const {
-  return absl::StrCat(path_, "/", EncodePercent(file));
+  return absl::StrCat(path_, "/", base::EncodePercent(file));
 }
 
 std::vector<TraceFolder::File> TraceFolder::List() const {
@@ -41,7 +41,7 @@ std::vector<TraceFolder::File> TraceFolder::List() const {
        each.increment(error)) {
     std::error_code no_size;
     const uint64_t bytes = each->file_size(no_size);
-    std::optional<std::string> name = DecodePercent(each->path().filename().string());
+    std::optional<std::string> name = base::DecodePercent(each->path().filename().string());
     const bool is_trace = name && (name->ends_with(kCurrent) || name->ends_with(kPrevious));
     if (!no_size && is_trace) files.push_back({.name = *std::move(name), .bytes = bytes});
   }

@@ -2,69 +2,24 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_replace.h"
+
+#include "base/percent_encoding.h"
+
 namespace warren::management {
 namespace {
-
-constexpr char kHexDigits[] = "0123456789ABCDEF";
-
-int HexValue(char digit) {
-  if (digit >= '0' && digit <= '9') return digit - '0';
-  if (digit >= 'a' && digit <= 'f') return digit - 'a' + 10;
-  if (digit >= 'A' && digit <= 'F') return digit - 'A' + 10;
-  return -1;
-}
-
-bool IsUnreserved(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-         c == '.' || c == '_';
-}
-
-std::string Encode(std::string_view text, std::string_view kept, bool plus_for_space) {
-  std::string encoded;
-  for (const char c : text) {
-    if (IsUnreserved(c) || kept.find(c) != std::string_view::npos) {
-      encoded += c;
-    } else if (c == ' ' && plus_for_space) {
-      encoded += '+';
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      encoded += {'%', kHexDigits[byte >> 4], kHexDigits[byte & 15]};
-    }
-  }
-  return encoded;
-}
 
 std::string DecodeForm(std::string_view text) {
   std::string spaced(text);
   std::replace(spaced.begin(), spaced.end(), '+', ' ');
-  return DecodePercent(spaced).value_or(spaced);
+  return base::DecodePercent(spaced).value_or(spaced);
 }
 
 }  // namespace
 
-std::optional<std::string> DecodePercent(std::string_view text) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      decoded += text[i];
-      continue;
-    }
-    if (i + 2 >= text.size()) return std::nullopt;
-    const int high = HexValue(text[i + 1]);
-    const int low = HexValue(text[i + 2]);
-    if (high < 0 || low < 0) return std::nullopt;
-    decoded += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return decoded;
+std::string EncodeForm(std::string_view text) {
+  return absl::StrReplaceAll(base::EncodePercent(text), {{"%20", "+"}, {"~", "%7E"}});
 }
-
-std::string EncodePercent(std::string_view text) {
-  return Encode(text, "~", /*plus_for_space=*/false);
-}
-
-std::string EncodeForm(std::string_view text) { return Encode(text, "", /*plus_for_space=*/true); }
 
 std::vector<std::string_view> SplitPath(std::string_view path) {
   std::vector<std::string_view> segments;

@@ -1,7 +1,6 @@
 // Functions to encode and decode URLs.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,11 +8,6 @@
 
 namespace warren::management {
 
-// Decodes "a%2Fb" to "a/b"; a plus remains a plus. Returns nullopt if an escape sequence is
-// invalid.
-std::optional<std::string> DecodePercent(std::string_view text);
-// Escapes all characters except letters, digits and -._~.
-std::string EncodePercent(std::string_view text);
 // Encodes like a browser's form: a space becomes a plus, and "~" is escaped.
 std::string EncodeForm(std::string_view text);
 

@@ -18,7 +18,7 @@ warren_library(
   DEPS
     warren::base warren::base_logging absl::any_invocable absl::btree
     absl::cleanup absl::flat_hash_map absl::flat_hash_set absl::status absl::statusor absl::strings
-    absl::synchronization absl::time Boost::headers OpenSSL::SSL OpenSSL::Crypto)
+    absl::synchronization absl::time OpenSSL::SSL OpenSSL::Crypto)
 
 add_subdirectory(http)
 add_subdirectory(testing)

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <utility>
@@ -15,46 +14,18 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/check.h"
-#include "boost/asio/io_context.hpp"
-#include "boost/asio/posix/stream_descriptor.hpp"
 
 namespace warren::net {
 namespace {
 
-// Maximum descriptors and io_context handlers per turn, so that the shard's other tasks are not
-// delayed.
+// Maximum descriptors per turn, so that the shard's other tasks are not delayed.
 constexpr int kEventsMax = 256;
-constexpr int kHandlersMax = 256;
 
 constexpr DescriptorSlot SlotOf(uint32_t index, uint32_t generation) {
   return (uint64_t{generation} << 32) | index;
 }
 
 }  // namespace
-
-struct Loop::Asio {
-  explicit Asio(int epoll) : work(boost::asio::make_work_guard(context)), sockets(context, epoll) {}
-  ~Asio() { sockets.release(); }  // The descriptor belongs to Loop.
-
-  // Waits until a handler of the context or a descriptor of the epoll set is ready.
-  void RunOne(absl::Duration at_most) {
-    if (!std::exchange(watches, true)) {
-      sockets.async_wait(boost::asio::posix::stream_descriptor::wait_read,
-                         [this](const boost::system::error_code&) { watches = false; });
-    }
-    context.run_one_for(absl::ToChronoNanoseconds(at_most));
-  }
-  void Poll() {
-    for (int i = 0; i < kHandlersMax && context.poll_one() > 0; ++i) {
-    }
-  }
-
-  boost::asio::io_context context{1};
-  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work;
-  boost::asio::posix::stream_descriptor sockets;
-  bool watches = false;
-  bool used = false;  // io_context() was called.
-};
 
 absl::StatusOr<std::unique_ptr<Loop>> Loop::Make(const base::Clock* clock) {
   std::signal(SIGPIPE, SIG_IGN);
@@ -63,12 +34,7 @@ absl::StatusOr<std::unique_ptr<Loop>> Loop::Make(const base::Clock* clock) {
     return absl::ResourceExhaustedError(absl::StrCat("epoll_create1: ", std::strerror(errno)));
   }
   std::unique_ptr<Loop> loop(new Loop(clock, std::move(epoll)));
-  try {
-    loop->asio_ = std::make_unique<Asio>(loop->epoll_.number());
-    loop->wake_ = Descriptor(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
-  } catch (const std::exception& error) {
-    return absl::ResourceExhaustedError(absl::StrCat("the event loop: ", error.what()));
-  }
+  loop->wake_ = Descriptor(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
   if (!loop->wake_.is_open() || loop->Add(loop->wake_.number(), EPOLLIN, loop.get()) == kNoSlot) {
     return absl::ResourceExhaustedError(absl::StrCat("eventfd: ", std::strerror(errno)));
   }
@@ -76,12 +42,6 @@ absl::StatusOr<std::unique_ptr<Loop>> Loop::Make(const base::Clock* clock) {
 }
 
 Loop::Loop(const base::Clock* clock, Descriptor epoll) : clock_(clock), epoll_(std::move(epoll)) {}
-Loop::~Loop() = default;
-
-boost::asio::io_context& Loop::io_context() {
-  asio_->used = true;
-  return asio_->context;
-}
 
 void Loop::Wait(absl::Duration at_most) {
   if (!std::exchange(may_wait_, true)) at_most = absl::ZeroDuration();
@@ -92,14 +52,8 @@ void Loop::Wait(absl::Duration at_most) {
     asleep_ = true;
     if (woken_) at_most = absl::ZeroDuration();
   }
-  if (asio_->used) {
-    // The context watches the whole epoll set as one descriptor.
-    if (at_most > absl::ZeroDuration()) asio_->RunOne(at_most);
-    at_most = absl::ZeroDuration();
-  }
   Serve(at_most);
   woken_ = false;  // Reset before posted tasks are read, so that no Wake() is lost.
-  if (asio_->used) asio_->Poll();
   FireTimers();
 }
 

@@ -1,4 +1,4 @@
-// Loop: the event loop of a shard, with sockets, timers and an io_context.
+// Loop: the event loop of a shard, with sockets and timers.
 #pragma once
 
 #include <atomic>
@@ -16,10 +16,6 @@
 #include "base/loop_waiter.h"
 #include "base/monotonic_time.h"
 #include "net/descriptor.h"
-
-namespace boost::asio {
-class io_context;
-}
 
 namespace warren::net {
 
@@ -40,7 +36,7 @@ inline constexpr DescriptorSlot kNoSlot = UINT64_MAX;
 // Waits for posted tasks, sockets and timers of a shard's thread.
 //
 // Sockets are in one level-triggered epoll set, so a busy connection needs only one system call per
-// read. If the io_context is used, it watches the whole set as one descriptor.
+// read.
 //
 // Thread safety: the loop's thread only, except Wake().
 class Loop final : public base::LoopWaiter, private DescriptorListener {
@@ -48,7 +44,6 @@ class Loop final : public base::LoopWaiter, private DescriptorListener {
   // Also makes the process ignore SIGPIPE, because OpenSSL writes to sockets that the peer may have
   // closed.
   static absl::StatusOr<std::unique_ptr<Loop>> Make(const base::Clock* clock);
-  ~Loop() override;
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
@@ -72,11 +67,6 @@ class Loop final : public base::LoopWaiter, private DescriptorListener {
 
   base::MonotonicTime Now() const { return clock_->Now(); }
 
-  // For code that uses Asio, such as links between nodes.
-  //
-  // Thread safety: the loop's thread, or any thread before the loop runs.
-  boost::asio::io_context& io_context();
-
  private:
   friend class Timer;
   struct Slot {
@@ -85,7 +75,6 @@ class Loop final : public base::LoopWaiter, private DescriptorListener {
     uint32_t generation = 0;
     DescriptorListener* listener = nullptr;
   };
-  struct Asio;
 
   Loop(const base::Clock* clock, Descriptor epoll);
   Slot* Find(DescriptorSlot slot);
@@ -97,7 +86,6 @@ class Loop final : public base::LoopWaiter, private DescriptorListener {
   const base::Clock* const clock_;
   const Descriptor epoll_;
   Descriptor wake_;
-  std::unique_ptr<Asio> asio_;
   absl::AnyInvocable<bool()> before_wait_;
   bool may_wait_ = true;  // The last result of before_wait_.
 

@@ -11,8 +11,6 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "boost/asio/io_context.hpp"
-#include "boost/asio/post.hpp"
 #include "net/testing/test_server.h"
 
 namespace warren::net {
@@ -133,13 +131,6 @@ TEST_F(LoopTest, HookRunsBeforeEachWaitAndCanPreventIt) {
   loop_->Turn(absl::Hours(1));
   loop_->Turn(absl::Hours(1));
   EXPECT_EQ(calls, 2);
-}
-
-TEST_F(LoopTest, IoContextHandlersRun) {
-  bool ran = false;
-  boost::asio::post(loop_->io_context(), [&] { ran = true; });
-  loop_->Wait(absl::Hours(1));
-  EXPECT_TRUE(ran);
 }
 
 }  // namespace

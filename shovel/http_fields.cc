@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
+#include "base/percent_encoding.h"
 #include "broker/messages/message_position.h"
 #include "cluster/definitions/table_json.h"
 
@@ -15,17 +16,8 @@ namespace warren::shovel {
 namespace {
 
 void Add(std::string_view name, std::string_view value, std::string* fields) {
-  static constexpr char kDigits[] = "0123456789ABCDEF";
-  fields->append(name).append(": ");
-  for (const char c : value) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (c >= ' ' && c < 0x7f && c != '%') {
-      fields->push_back(c);
-    } else {
-      fields->append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
-    }
-  }
-  fields->append("\r\n");
+  const auto is_kept = [](char c) { return c >= ' ' && c < 0x7f && c != '%'; };
+  fields->append(name).append(": ").append(base::EncodePercent(value, is_kept)).append("\r\n");
 }
 
 // "message_id" -> "AMQP-Message-Id"

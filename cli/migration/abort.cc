@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/percent_encoding.h"
 #include "base/status_macros.h"
 #include "cli/migration/backlog.h"
 #include "cli/migration/json_fields.h"
@@ -65,7 +66,7 @@ absl::StatusOr<std::string> ReturnMessages(const Migration& migration,
         {{"component", "shovel"},
          {"vhost", queue.vhost()},
          {"name", absl::StrCat(kMigrationName, " ", queue.name())},
-         {"value", json::object{{"src-uri", "amqp:///" + amqp::PercentEncode(queue.vhost())},
+         {"value", json::object{{"src-uri", "amqp:///" + base::EncodePercent(queue.vhost())},
                                 {"src-queue", queue.name()},
                                 {"src-predeclared", true},
                                 {"dest-uri", migration.old().UrisOf(queue.vhost())},

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/percent_encoding.h"
 #include "base/status_macros.h"
 #include "cli/migration/json_fields.h"
 
@@ -75,7 +76,7 @@ json::array OldCluster::UrisOf(const std::string& vhost) const {
   for (amqp::Uri uri : amqp_uris_) {
     uri.vhost = vhost;
     std::string text = uri.ToText();
-    text.insert(text.find('@'), absl::StrCat(":", amqp::PercentEncode(uri.password->Reveal())));
+    text.insert(text.find('@'), absl::StrCat(":", base::EncodePercent(uri.password->Reveal())));
     uris.push_back(ToJsonString(text));
   }
   return uris;

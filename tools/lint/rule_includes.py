@@ -6,7 +6,7 @@ import floors
 from tree import Fault, line_of
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]+"([^"]+)"', re.MULTILINE)
-_LIBRARIES = ("absl/", "gtest/", "gmock/", "benchmark/", "fmt/", "spdlog/", "CLI/", "rocksdb/", "boost/")
+_LIBRARIES = ("absl/", "gtest/", "gmock/", "fmt/", "spdlog/", "CLI/", "rocksdb/", "boost/")
 
 
 def _allowed(path, included):
