@@ -24,7 +24,7 @@ warren_library(
     warren::partitions
     warren::queue
     warren::session
-    warren::sim
+    warren::seed_runs
     absl::any_invocable
     absl::btree
     absl::strings

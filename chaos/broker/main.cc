@@ -3,7 +3,7 @@
 
 int main(int argc, char** argv) {
   using namespace warren;  // NOLINT(google-build-using-namespace): the whole of main().
-  sim::SeedProgram program;
+  seed_runs::SeedProgram program;
   program.name = "warren-broker-sim";
   program.command = "sim broker";
   program.about =
@@ -11,17 +11,17 @@ int main(int argc, char** argv) {
   program.figures = "broker.sim";
   program.bugs = broker::kPlantedBugNames;
   program.faults = node_sim::kFaultNames;
-  static constexpr auto kSetupOf = [](const sim::SeedChoice& choice) {
+  static constexpr auto kSetupOf = [](const seed_runs::SeedChoice& choice) {
     broker_sim::BrokerSetup setup = broker_sim::DrawSetup(choice.seed);
     setup.broker.planted_bug = static_cast<broker::PlantedBug>(choice.bug);
-    sim::DisableFaults(choice, node_sim::kFaultNames, setup.every);
+    seed_runs::DisableFaults(choice, node_sim::kFaultNames, setup.every);
     return setup;
   };
-  program.run = [](const sim::SeedChoice& choice, const sim::SeedTrace& trace) {
+  program.run = [](const seed_runs::SeedChoice& choice, const seed_runs::SeedTrace& trace) {
     return broker_sim::Simulate(kSetupOf(choice), trace);
   };
-  program.describe = [](const sim::SeedChoice& choice) {
+  program.describe = [](const seed_runs::SeedChoice& choice) {
     return broker_sim::Describe(kSetupOf(choice));
   };
-  return sim::RunSeedProgram(program, argc, argv);
+  return seed_runs::RunSeedProgram(program, argc, argv);
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/rng.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 #include "replication/log/disk/file_system.h"
 
@@ -11,7 +11,7 @@ namespace warren::broker_sim {
 namespace {
 
 using node_sim::FaultKind;
-using sim::DrawBetween;
+using seed_runs::DrawBetween;
 
 constexpr uint64_t kStream = 0x42'524F'4B45'5200;  // Differs from all streams within a run.
 constexpr size_t kKilobyte = 1024;

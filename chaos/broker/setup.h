@@ -19,10 +19,10 @@ using node_sim::Node;
 using replication::NodeId;
 using replication::Shard;
 using replication::ShardNo;
-using sim::Duration;
-using sim::Milliseconds;
-using sim::Seconds;
-using sim::Time;
+using seed_runs::Duration;
+using seed_runs::Milliseconds;
+using seed_runs::Seconds;
+using seed_runs::Time;
 
 struct BrokerSetup : node_sim::NodeSetup {
   uint64_t seed = 0;

@@ -19,7 +19,7 @@ uint64_t CountMerged(const World& world) {
 
 }  // namespace
 
-sim::SeedResult Simulate(const BrokerSetup& setup, const sim::SeedTrace& trace) {
+seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTrace& trace) {
   World world(setup, trace);
   node_sim::Timeline& timeline = world.timeline();
   if (world.Prepare()) {
@@ -32,10 +32,10 @@ sim::SeedResult Simulate(const BrokerSetup& setup, const sim::SeedTrace& trace) 
   return ResultOf(world);
 }
 
-sim::SeedResult ResultOf(World& world) {
+seed_runs::SeedResult ResultOf(World& world) {
   const BrokerSetup& setup = world.setup();
   node_sim::Timeline& timeline = world.timeline();
-  sim::SeedResult result;
+  seed_runs::SeedResult result;
   result.violation = timeline.verdict().first();
   result.hash = timeline.hash();
   result.simulated = timeline.simulated();

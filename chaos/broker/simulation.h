@@ -2,15 +2,16 @@
 #pragma once
 
 #include "chaos/broker/setup.h"
-#include "chaos/sim/seed_program.h"
+#include "chaos/seed_runs/seed_program.h"
 
 namespace warren::broker_sim {
 
 class World;
 
-sim::SeedResult Simulate(const BrokerSetup& setup, const sim::SeedTrace& trace = nullptr);
+seed_runs::SeedResult Simulate(const BrokerSetup& setup,
+                               const seed_runs::SeedTrace& trace = nullptr);
 
 // Returns the verdict and the figures of a run that has ended.
-sim::SeedResult ResultOf(World& world);
+seed_runs::SeedResult ResultOf(World& world);
 
 }  // namespace warren::broker_sim

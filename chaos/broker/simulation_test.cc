@@ -16,9 +16,9 @@ namespace warren::broker_sim {
 namespace {
 
 TEST(BrokerSimTest, FixedSeedsHaveNoViolations) {
-  sim::Tally tally;
+  seed_runs::Tally tally;
   for (uint64_t seed = 1; seed <= 10; ++seed) {
-    const sim::SeedResult result = Simulate(DrawSetup(seed));
+    const seed_runs::SeedResult result = Simulate(DrawSetup(seed));
     EXPECT_FALSE(result.violation.has_value())
         << "seed " << seed << ": " << result.violation->rule << ": " << result.violation->details;
     tally.Add(result.tally);
@@ -33,7 +33,7 @@ TEST(BrokerSimTest, ClusterSurvivesEachKindOfFault) {
     BrokerSetup setup = DrawSetup(1);
     setup.every = {};
     setup.every[kind] = Seconds(1);
-    const sim::SeedResult result = Simulate(setup);
+    const seed_runs::SeedResult result = Simulate(setup);
     const std::string name(node_sim::kFaultNames[kind]);
     EXPECT_FALSE(result.violation.has_value())
         << name << ": " << result.violation->rule << ": " << result.violation->details;

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "chaos/broker/broker_process.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 
 namespace warren::broker_sim {
@@ -19,7 +19,7 @@ constexpr int kRoundsMax = 2;
 }  // namespace
 
 Duration BrokerProcess::DrawDelay() {
-  return sim::DrawBetween(rng_, Duration(20), setup_.client_delay_max);
+  return seed_runs::DrawBetween(rng_, Duration(20), setup_.client_delay_max);
 }
 
 BrokerProcess::Socket* BrokerProcess::Find(SocketId id) {

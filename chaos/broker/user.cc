@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "chaos/broker/world.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 
 namespace warren::broker_sim {
@@ -29,7 +29,7 @@ void User::At(Time at, absl::AnyInvocable<void()> action) {
 }
 
 void User::Later(Duration mean, absl::AnyInvocable<void()> action) {
-  At(world_->timeline().now() + sim::DrawAround(rng_, mean), std::move(action));
+  At(world_->timeline().now() + seed_runs::DrawAround(rng_, mean), std::move(action));
 }
 
 void User::ActLater(absl::AnyInvocable<void()> action) {
@@ -37,8 +37,8 @@ void User::ActLater(absl::AnyInvocable<void()> action) {
 }
 
 void User::ConnectSoon() {
-  world_->timeline().In(sim::DrawBetween(rng_, Milliseconds(1), Milliseconds(200)), kConnectLabel,
-                        [this] { Connect(); });
+  world_->timeline().In(seed_runs::DrawBetween(rng_, Milliseconds(1), Milliseconds(200)),
+                        kConnectLabel, [this] { Connect(); });
 }
 
 void User::Connect() {

@@ -12,7 +12,7 @@
 #include "chaos/broker/limited_user.h"
 #include "chaos/broker/publisher.h"
 #include "chaos/broker/racer.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 
 namespace warren::broker_sim {
@@ -214,7 +214,7 @@ void World::StartFaults() {
 
 void World::Schedule(node_sim::FaultKind kind) {
   const auto index = static_cast<size_t>(kind);
-  timeline_.In(sim::DrawAround(rng_, setup_.every[index]), kFaultLabel, [this, kind, index] {
+  timeline_.In(seed_runs::DrawAround(rng_, setup_.every[index]), kFaultLabel, [this, kind, index] {
     if (!is_disturbed_) return;
     timeline_.Trace([&] { return fmt::format("-- {} --", node_sim::kFaultNames[index]); });
     faults_.Strike(kind);
@@ -224,7 +224,7 @@ void World::Schedule(node_sim::FaultKind kind) {
 
 // Moves a queue to other nodes, like an operator.
 void World::MoveQueues() {
-  timeline_.In(sim::DrawAround(rng_, setup_.move_every), kMoveLabel, [this] {
+  timeline_.In(seed_runs::DrawAround(rng_, setup_.move_every), kMoveLabel, [this] {
     if (!is_disturbed_) return;
     MoveQueues();
     const std::shared_ptr<BrokerProcess> process = AnyReady(rng_);

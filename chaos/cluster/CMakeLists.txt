@@ -23,7 +23,7 @@ warren_library(
     warren::queue
     warren::raft
     warren::session
-    warren::sim
+    warren::seed_runs
     absl::any_invocable
     absl::strings
     fmt::fmt)

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "chaos/cluster/world.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 
 namespace warren::cluster_sim {
@@ -44,7 +44,7 @@ void Client::Begin(replication::Shard& shard) {
 }
 
 void Client::ActLater() {
-  node_->In(sim::DrawAround(rng_, world_->setup().workload.act_every), 200, [this] {
+  node_->In(seed_runs::DrawAround(rng_, world_->setup().workload.act_every), 200, [this] {
     if (over_) return;
     node_->Do(shard_, [this](replication::Shard&) { Act(); });
   });
@@ -156,7 +156,7 @@ void Client::Take(ConsumerNumber consumer, const DeliveredMessage& message) {
   }
   const Duration think =
       plan_.drains ? Duration(100)
-                   : sim::DrawBetween(rng_, Duration(10), world_->setup().workload.think_max);
+                   : seed_runs::DrawBetween(rng_, Duration(10), world_->setup().workload.think_max);
   node_->In(think, 201, [this, consumer, key = message.key] {
     if (over_) return;
     node_->Do(shard_, [this, consumer, key](replication::Shard&) { Answer(consumer, key); });

@@ -4,12 +4,12 @@
 
 #include "chaos/cluster/world.h"
 #include "chaos/nodes/decay.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 
 namespace warren::cluster_sim {
 
-using sim::DrawAround;
+using seed_runs::DrawAround;
 
 Nemesis::Nemesis(World* world)
     : world_(world),

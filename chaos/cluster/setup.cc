@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/rng.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 #include "replication/log/disk/file_system.h"
 
@@ -106,15 +106,15 @@ GroupPlan DrawGroup(base::Rng& rng, size_t nodes, bool small) {
 
 void DrawNetwork(base::Rng& rng, ClusterSetup& setup) {
   node_sim::NetworkSetup& network = setup.network;
-  network.delay_max =
-      rng.OneIn(4) ? Milliseconds(30) : sim::DrawBetween(rng, Milliseconds(1), Milliseconds(5));
-  network.slow_max = sim::DrawBetween(rng, Milliseconds(50), Milliseconds(2500));
-  network.broken_after_max = sim::DrawBetween(rng, Milliseconds(500), Seconds(5));
+  network.delay_max = rng.OneIn(4) ? Milliseconds(30)
+                                   : seed_runs::DrawBetween(rng, Milliseconds(1), Milliseconds(5));
+  network.slow_max = seed_runs::DrawBetween(rng, Milliseconds(50), Milliseconds(2500));
+  network.broken_after_max = seed_runs::DrawBetween(rng, Milliseconds(500), Seconds(5));
   network.queued_bytes_max = rng.OneIn(4) ? 16 * kKilobyte : 1024 * kKilobyte;
   network.stragglers_one_in = rng.OneIn(2) ? rng.Between(1, 6) : 0;
   node_sim::DiskSetup& disk = setup.disk;
-  disk.round_max =
-      rng.OneIn(4) ? Milliseconds(25) : sim::DrawBetween(rng, Milliseconds(1), Milliseconds(4));
+  disk.round_max = rng.OneIn(4) ? Milliseconds(25)
+                                : seed_runs::DrawBetween(rng, Milliseconds(1), Milliseconds(4));
   disk.read_max = rng.OneIn(4) ? Milliseconds(80) : Milliseconds(3);
   disk.maintain_max = rng.OneIn(3) ? Milliseconds(300) : Milliseconds(5);
   setup.pass_delay_max = rng.OneIn(3) ? Milliseconds(3) : Duration(100);
@@ -124,17 +124,17 @@ void DrawNetwork(base::Rng& rng, ClusterSetup& setup) {
 // In one of six runs, connecting takes up to 100 times its usual maximum, also after the faults.
 void DrawConnects(base::Rng& rng, node_sim::NetworkSetup& network) {
   constexpr Duration kUsualMax = Milliseconds(50);
-  network.connect_max = rng.OneIn(6) ? sim::DrawBetween(rng, kUsualMax, 100 * kUsualMax)
-                                     : sim::DrawBetween(rng, Duration(0), kUsualMax);
+  network.connect_max = rng.OneIn(6) ? seed_runs::DrawBetween(rng, kUsualMax, 100 * kUsualMax)
+                                     : seed_runs::DrawBetween(rng, Duration(0), kUsualMax);
 }
 
 void DrawWorkload(base::Rng& rng, WorkloadSetup& workload) {
   workload.clients_per_node = static_cast<uint32_t>(rng.Between(1, 4));
-  workload.act_every = sim::DrawBetween(rng, Milliseconds(8), Milliseconds(60));
+  workload.act_every = seed_runs::DrawBetween(rng, Milliseconds(8), Milliseconds(60));
   workload.batch_max = static_cast<uint32_t>(rng.Between(1, 8));
   workload.content_max = static_cast<uint32_t>(rng.OneIn(3) ? 1500 : 200);
-  workload.think_max = sim::DrawBetween(rng, Milliseconds(1), Milliseconds(300));
-  workload.session_life = sim::DrawBetween(rng, Seconds(1), Seconds(12));
+  workload.think_max = seed_runs::DrawBetween(rng, Milliseconds(1), Milliseconds(300));
+  workload.session_life = seed_runs::DrawBetween(rng, Seconds(1), Seconds(12));
   workload.backlog_max = static_cast<uint32_t>(rng.Between(20, 600));
 }
 
@@ -142,7 +142,7 @@ void DrawWorkload(base::Rng& rng, WorkloadSetup& workload) {
 // recover.
 void DrawFaults(base::Rng& rng, bool may_lose, ClusterSetup& setup) {
   const auto set = [&](FaultKind kind, uint64_t one_in, Duration low, Duration high) {
-    const Duration every = sim::DrawBetween(rng, low, high);
+    const Duration every = seed_runs::DrawBetween(rng, low, high);
     if (rng.OneIn(one_in)) setup.every[static_cast<size_t>(kind)] = every;
   };
   set(FaultKind::kCrash, 2, Milliseconds(1500), Seconds(6));
@@ -210,8 +210,8 @@ ClusterSetup DrawSetup(uint64_t seed) {
     setup.groups.push_back(DrawGroup(rng, setup.nodes, !may_lose));
   }
   DrawFaults(rng, may_lose, setup);
-  setup.downtime_max = sim::DrawBetween(rng, Milliseconds(100), Seconds(3));
-  setup.chaos = sim::DrawBetween(rng, Seconds(4), Seconds(14));
+  setup.downtime_max = seed_runs::DrawBetween(rng, Milliseconds(100), Seconds(3));
+  setup.chaos = seed_runs::DrawBetween(rng, Seconds(4), Seconds(14));
   DrawLargeMessages(rng, setup);
   DrawSlowness(rng, setup);
   DrawConnects(rng, setup.network);

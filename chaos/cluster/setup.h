@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "chaos/nodes/setup.h"
-#include "chaos/sim/time.h"
+#include "chaos/seed_runs/time.h"
 #include "queue/config.h"
 #include "raft/node_set.h"
 #include "replication/session/queue_replica.h"
@@ -28,10 +28,10 @@ using replication::GroupId;
 using replication::NodeId;
 using replication::ShardNo;
 using replication::StreamClass;
-using sim::Duration;
-using sim::Milliseconds;
-using sim::Seconds;
-using sim::Time;
+using seed_runs::Duration;
+using seed_runs::Milliseconds;
+using seed_runs::Seconds;
+using seed_runs::Time;
 
 // Kinds of faults. The first ones are those of node_sim::FaultKind.
 enum class FaultKind : uint8_t {

@@ -8,9 +8,9 @@
 namespace warren::cluster_sim {
 namespace {
 
-sim::Tally TallyOf(Timeline& timeline) {
+seed_runs::Tally TallyOf(Timeline& timeline) {
   const Stats& stats = timeline.stats();
-  sim::Tally tally;
+  seed_runs::Tally tally;
   for (size_t i = 0; i < kFaults; ++i) {
     tally.Add("fault." + std::string(kFaultNames[i]), stats.faults[i], "times");
   }
@@ -31,7 +31,7 @@ sim::Tally TallyOf(Timeline& timeline) {
 
 }  // namespace
 
-sim::SeedResult Simulate(const ClusterSetup& setup, const sim::SeedTrace& trace) {
+seed_runs::SeedResult Simulate(const ClusterSetup& setup, const seed_runs::SeedTrace& trace) {
   World world(setup, trace);
   Timeline& timeline = world.timeline();
   Ending ending(&world);

@@ -2,10 +2,11 @@
 #pragma once
 
 #include "chaos/cluster/setup.h"
-#include "chaos/sim/seed_program.h"
+#include "chaos/seed_runs/seed_program.h"
 
 namespace warren::cluster_sim {
 
-sim::SeedResult Simulate(const ClusterSetup& setup, const sim::SeedTrace& trace = nullptr);
+seed_runs::SeedResult Simulate(const ClusterSetup& setup,
+                               const seed_runs::SeedTrace& trace = nullptr);
 
 }  // namespace warren::cluster_sim

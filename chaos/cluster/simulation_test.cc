@@ -9,7 +9,7 @@ namespace {
 
 TEST(ClusterSimTest, FixedSeedsHaveNoViolations) {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
-    const sim::SeedResult result = Simulate(DrawSetup(seed));
+    const seed_runs::SeedResult result = Simulate(DrawSetup(seed));
     EXPECT_FALSE(result.violation.has_value())
         << "seed " << seed << ": " << result.violation->rule << ": " << result.violation->details;
   }
@@ -23,7 +23,7 @@ TEST(ClusterSimTest, SeedDeterminesTheRun) {
 }
 
 TEST(ClusterSimTest, RunsContainEnoughEvents) {
-  sim::Tally tally;
+  seed_runs::Tally tally;
   for (uint64_t seed = 1; seed <= 20; ++seed) tally.Add(Simulate(DrawSetup(seed)).tally);
   EXPECT_GT(tally.Of("confirmed"), 1000u);
   EXPECT_GT(tally.Of("redelivered"), 100u);

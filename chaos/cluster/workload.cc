@@ -4,7 +4,7 @@
 #include <array>
 
 #include "chaos/cluster/world.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 
 namespace warren::cluster_sim {
 namespace {

@@ -1,7 +1,7 @@
 #include "chaos/cluster/worst_moment.h"
 
 #include "chaos/cluster/world.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 #include "raft/core.h"
 
@@ -31,7 +31,7 @@ bool WorstMoment::Begin(Node& node) {
     if (member != node.id() && member != leader_->id()) StallEntries(member);
   }
   const uint64_t number = ++number_;
-  world_->timeline().In(sim::DrawBetween(rng_, Milliseconds(50), Milliseconds(500)), 510,
+  world_->timeline().In(seed_runs::DrawBetween(rng_, Milliseconds(50), Milliseconds(500)), 510,
                         [this, number] {
                           if (is_under_way_ && number == number_) Lose();
                         });

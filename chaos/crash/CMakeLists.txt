@@ -1,7 +1,6 @@
 warren_library(
   NAME crash
   SOURCES
-    arguments.cc
     crash_points.cc
     damage.cc
     damage_trial.cc
@@ -14,9 +13,8 @@ warren_library(
     machine.cc
     oracle.cc
     oracle_damage.cc
-    planted.cc
+    program.cc
     read_check.cc
-    runner.cc
     setup.cc
     store_check.cc
     trial.cc
@@ -26,13 +24,10 @@ warren_library(
     warren::log_store
     warren::log_wal
     warren::log_wal_testing
-    warren::queue_sim
     warren::seed_runs
-    warren::sim
     absl::strings
     absl::time
     fmt::fmt
-    CLI11::CLI11
     Threads::Threads)
 
 warren_program(
@@ -43,7 +38,6 @@ warren_program(
 warren_test(
   NAME crash_tests
   SOURCES
-    arguments_test.cc
     group_model_test.cc
     memory_log_test.cc
     oracle_test.cc

@@ -6,39 +6,30 @@
 
 namespace warren::crash {
 
-void CrashPoints::Add(const CrashPoints& other) {
-  for (size_t step = 0; step < counts_.size(); ++step) {
-    for (size_t moment = 0; moment < 2; ++moment) {
-      counts_[step][moment] += other.counts_[step][moment];
-    }
-  }
-  changes_ += other.changes_;
-  openings_ += other.openings_;
-  failures_ += other.failures_;
-}
-
 uint64_t CrashPoints::total() const {
   uint64_t sum = changes_ + openings_ + failures_;
   for (const auto& [before, after] : counts_) sum += before + after;
   return sum;
 }
 
-uint64_t CrashPoints::Least() const {
-  uint64_t least = UINT64_MAX;
-  for (const auto& [before, after] : counts_) least = std::min({least, before, after});
-  return least;
+void CrashPoints::AddTo(seed_runs::Tally& tally) const {
+  for (size_t step = 0; step < counts_.size(); ++step) {
+    tally.Add(fmt::format("points.before.{}", log::kLogStepNames[step]), counts_[step][0],
+              "points");
+    tally.Add(fmt::format("points.after.{}", log::kLogStepNames[step]), counts_[step][1], "points");
+  }
+  tally.Add("points.disk_operation", changes_, "points");
+  tally.Add("points.opening", openings_, "points");
+  tally.Add("points.failure", failures_, "points");
 }
 
-std::string CrashPoints::Table() const {
-  std::string text = fmt::format("{:<20} {:>8} {:>8}\n", "power cut at", "before", "after");
-  for (size_t step = 0; step < counts_.size(); ++step) {
-    text += fmt::format("{:<20} {:>8} {:>8}\n", log::kLogStepNames[step], counts_[step][0],
-                        counts_[step][1]);
+uint64_t CrashPoints::LeastIn(const seed_runs::Tally& tally) {
+  uint64_t least = UINT64_MAX;
+  for (const std::string_view step : log::kLogStepNames) {
+    least = std::min({least, tally.Of(fmt::format("points.before.{}", step)),
+                      tally.Of(fmt::format("points.after.{}", step))});
   }
-  text += fmt::format("{:<20} {:>8}\n", "a disk operation", changes_);
-  text += fmt::format("{:<20} {:>8}\n", "opening", openings_);
-  text += fmt::format("{:<20} {:>8}\n", "a failure", failures_);
-  return text;
+  return least;
 }
 
 }  // namespace warren::crash

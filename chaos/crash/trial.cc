@@ -60,7 +60,7 @@ TrialResult Trial::Run() {
   }
   // Check the final state, too.
   if (!result_.fault.has_value()) result_.fault = Live({.end = End::kStop});
-  result_.points.Add(machine_.points());
+  result_.points = machine_.points();
   return std::move(result_);
 }
 

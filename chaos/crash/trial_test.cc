@@ -2,22 +2,23 @@
 
 #include <gtest/gtest.h>
 
-#include "chaos/crash/planted.h"
-#include "chaos/crash/runner.h"
+#include "chaos/crash/program.h"
+#include "chaos/seed_runs/planted_search.h"
 
 namespace warren::crash {
 namespace {
 
 TEST(CrashTrialTest, FixedSeedsHaveNoViolations) {
-  TrialResult sum;
+  uint64_t points = 0;
+  uint64_t damages = 0;
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     const TrialResult result = RunTrial(DrawSetup(seed), log::PlantedBug::kNone, {});
     ASSERT_EQ(result.fault, std::nullopt) << "seed " << seed;
-    sum.points.Add(result.points);
-    sum.damages += result.damages;
+    points += result.points.total();
+    damages += result.damages;
   }
-  EXPECT_GE(sum.points.total(), 50u);
-  EXPECT_GE(sum.damages, 20u);
+  EXPECT_GE(points, 50u);
+  EXPECT_GE(damages, 20u);
 }
 
 TEST(CrashTrialTest, SeedDeterminesTheRun) {
@@ -32,8 +33,8 @@ TEST(CrashTrialTest, SeedDeterminesTheRun) {
 
 // Tests a single planted bug; `./dev crash --planted` searches for all of them.
 TEST(CrashTrialTest, FindsAWatermarkAheadOfTheSync) {
-  const PlantedSearch search = FindPlanted(log::PlantedBug::kWatermarkAheadOfSync, 1);
-  EXPECT_TRUE(search.finding.has_value());
+  const auto bug = static_cast<size_t>(log::PlantedBug::kWatermarkAheadOfSync);
+  EXPECT_TRUE(seed_runs::FindPlanted(MakeProgram(), bug, /*processes=*/1).has_value());
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 warren_library(
   NAME formation_sim
   SOURCES catalogs.cc host.cc setup.cc simulation.cc world.cc
-  DEPS warren::base warren::formation warren::sim absl::statusor absl::strings absl::time)
+  DEPS warren::base warren::formation warren::seed_runs absl::statusor absl::strings absl::time)
 
 warren_program(
   NAME warren-formation-sim

@@ -53,7 +53,7 @@ void Host::CreateWithoutMissing() {
   if (finder_ && finder_->CreateWithoutMissing().ok()) world_.Note(*this, "is told to create");
 }
 
-void Host::Later(sim::Duration delay, std::function<void()> action) {
+void Host::Later(seed_runs::Duration delay, std::function<void()> action) {
   world_.In(delay, [this, process = process_, action = std::move(action)] {
     if (process == process_) action();
   });
@@ -67,7 +67,7 @@ void Host::Tick() {
     detector_->SetSeeds(world_.LookUpSeeds(number_));
     Watch();
   }
-  Later(world_.Draw(sim::Milliseconds(finder_ ? 100 : 500)), [this] { Tick(); });
+  Later(world_.Draw(seed_runs::Milliseconds(finder_ ? 100 : 500)), [this] { Tick(); });
 }
 
 // ---- Without data -------------------------------------------------------------------------------
@@ -78,13 +78,13 @@ void Host::Find() {
   if (calls.join.has_value()) Join(*calls.join);
   if (finder_->decision() == ClusterFinder::Decision::kNone || is_storing_) return;
   is_storing_ = true;
-  Later(world_.Draw(sim::Milliseconds(30)), [this] { Store(); });
+  Later(world_.Draw(seed_runs::Milliseconds(30)), [this] { Store(); });
 }
 
 void Host::Join(const cluster::SeedCall& call) {
   const auto cluster = std::make_shared<std::string>();
   world_.Call(*this, call,
-              {.work = sim::Milliseconds(100),
+              {.work = seed_runs::Milliseconds(100),
                .serve =
                    [this, cluster, joiner = self_](Host& seed) {
                      if (!seed.has_started()) return absl::UnavailableError("not started");
@@ -162,7 +162,7 @@ void Host::Ask(const cluster::SeedCall& call, std::optional<NodeReport> own) {
     Find();
   };
   world_.Call(*this, call,
-              {.work = sim::Milliseconds(1),
+              {.work = seed_runs::Milliseconds(1),
                .serve =
                    [report, own = std::move(own)](Host& seed) {
                      *report = seed.Answer(own);

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/sim/time.h"
+#include "chaos/seed_runs/time.h"
 #include "cluster/formation/cluster_finder.h"
 #include "cluster/formation/split_detector.h"
 
@@ -39,7 +39,7 @@ class Host {
 
  private:
   // Runs `action` after the delay, unless the process has ended.
-  void Later(sim::Duration delay, std::function<void()> action);
+  void Later(seed_runs::Duration delay, std::function<void()> action);
   void Tick();
   void Find();
   void Join(const cluster::SeedCall& call);

@@ -5,12 +5,12 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/rng.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 
 namespace warren::formation_sim {
 
 FormationSetup DrawSetup(uint64_t seed) {
-  using sim::DrawOneOf;
+  using seed_runs::DrawOneOf;
   base::Rng rng(seed);
   FormationSetup setup;
   setup.seed = seed;
@@ -21,7 +21,7 @@ FormationSetup DrawSetup(uint64_t seed) {
   setup.slowness = DrawOneOf<int64_t>(rng, {1, 1, 1, 3, 10, 30, 100});
   setup.faults = DrawOneOf<uint64_t>(rng, {0, 10, 40, 120});
   setup.fault_interval =
-      sim::Milliseconds(DrawOneOf<int64_t>(rng, {100, 300, 1000})) * setup.slowness;
+      seed_runs::Milliseconds(DrawOneOf<int64_t>(rng, {100, 300, 1000})) * setup.slowness;
   setup.loses_one_in = DrawOneOf<uint64_t>(rng, {0, 0, 20, 5});
   setup.delays_one_in = DrawOneOf<uint64_t>(rng, {0, 10, 3});
   setup.operator_creates = rng.OneIn(5);

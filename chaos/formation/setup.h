@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "chaos/sim/time.h"
+#include "chaos/seed_runs/time.h"
 #include "cluster/formation/planted_bug.h"
 
 namespace warren::formation_sim {
@@ -23,7 +23,7 @@ struct FormationSetup {
   SeedSource source = SeedSource::kList;
   int64_t slowness = 1;  // All delays are this many times longer, also after the faults.
   uint64_t faults = 0;
-  sim::Duration fault_interval{0};  // The mean.
+  seed_runs::Duration fault_interval{0};  // The mean.
   // During the faults, once in this many calls; 0 for never.
   uint64_t loses_one_in = 0;
   uint64_t delays_one_in = 0;

@@ -58,7 +58,7 @@ void Strike(World& world) {
     Host& companion = world.host(other);
     StrandWith(world, host, companion);
     if (rng.OneIn(2))
-      world.In(world.Draw(sim::Seconds(1)), [&] { LeaveOneDisk(world, companion); });
+      world.In(world.Draw(seed_runs::Seconds(1)), [&] { LeaveOneDisk(world, companion); });
   } else if (kind == 21) {
     LeaveOneDisk(world, world.host(other));
   } else if (kind < 5) {
@@ -85,23 +85,23 @@ void Strike(World& world) {
 void CreateApart(World& world) {
   Host& host = world.host(world.rng().Below(world.setup().nodes));
   StrandWith(world, host, world.host(world.rng().Below(world.setup().nodes)));
-  world.timeline().Run(sim::Seconds(5) * world.setup().slowness);
+  world.timeline().Run(seed_runs::Seconds(5) * world.setup().slowness);
   host.CreateWithoutMissing();
-  world.timeline().Run(sim::Seconds(5) * world.setup().slowness);
+  world.timeline().Run(seed_runs::Seconds(5) * world.setup().slowness);
 }
 
 void Rage(World& world) {
   const FormationSetup& setup = world.setup();
   for (Host& host : world.hosts()) {
-    const auto delay = sim::Milliseconds(world.rng().OneIn(3) ? 3000 : 100);
+    const auto delay = seed_runs::Milliseconds(world.rng().OneIn(3) ? 3000 : 100);
     world.In(world.Draw(delay), [&host] { host.Start(); });
   }
   for (uint64_t i = 0; i < setup.faults && world.timeline().verdict().IsClean(); ++i) {
     const auto limit = static_cast<uint64_t>(2 * setup.fault_interval.count());
-    world.timeline().Run(sim::Duration(static_cast<int64_t>(world.rng().Below(limit))));
+    world.timeline().Run(seed_runs::Duration(static_cast<int64_t>(world.rng().Below(limit))));
     Strike(world);
   }
-  world.timeline().Run(sim::Seconds(5) * setup.slowness);
+  world.timeline().Run(seed_runs::Seconds(5) * setup.slowness);
   if (setup.operator_creates) CreateApart(world);
 }
 
@@ -138,11 +138,12 @@ void Operate(World& world) {
 
 void Await(World& world, const std::string& rule, const std::function<bool()>& holds) {
   // A lost answer may have doubled a time limit several times.
-  const sim::Time end = world.timeline().now() + sim::Seconds(3600 + 60 * world.setup().slowness);
+  const seed_runs::Time end =
+      world.timeline().now() + seed_runs::Seconds(3600 + 60 * world.setup().slowness);
   while (world.timeline().verdict().IsClean()) {
     Operate(world);
     if (holds()) return;
-    world.timeline().Run(sim::Seconds(1) * world.setup().slowness);
+    world.timeline().Run(seed_runs::Seconds(1) * world.setup().slowness);
     if (world.timeline().now() < end) continue;
     std::string nodes;
     for (const Host& host : world.hosts()) absl::StrAppend(&nodes, "\n  ", host.Describe());
@@ -191,7 +192,7 @@ void ExpectOneCluster(World& world) {
 
 }  // namespace
 
-sim::SeedResult Simulate(const FormationSetup& setup, const sim::SeedTrace& trace) {
+seed_runs::SeedResult Simulate(const FormationSetup& setup, const seed_runs::SeedTrace& trace) {
   World world(setup, trace);
   Rage(world);
   ExpectOneCluster(world);

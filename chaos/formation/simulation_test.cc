@@ -6,9 +6,9 @@ namespace warren::formation_sim {
 namespace {
 
 TEST(FormationSimTest, FixedSeedsHaveNoViolations) {
-  sim::Tally tally;
+  seed_runs::Tally tally;
   for (uint64_t seed = 1; seed <= 100; ++seed) {
-    const sim::SeedResult result = Simulate(DrawSetup(seed));
+    const seed_runs::SeedResult result = Simulate(DrawSetup(seed));
     EXPECT_FALSE(result.violation.has_value())
         << "seed " << seed << ": " << result.violation->rule << ": " << result.violation->details;
     tally.Add(result.tally);
@@ -29,7 +29,7 @@ TEST(FormationSimTest, FindsAClusterThatIsCreatedAfterSilence) {
   for (uint64_t seed = 1; seed <= 100 && !is_found; ++seed) {
     FormationSetup setup = DrawSetup(seed);
     setup.bug = cluster::FormationPlantedBug::kCreatesAfterSilence;
-    const sim::SeedResult result = Simulate(setup);
+    const seed_runs::SeedResult result = Simulate(setup);
     is_found = result.violation.has_value() && result.violation->rule == "OneCluster";
   }
   EXPECT_TRUE(is_found);

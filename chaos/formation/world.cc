@@ -6,11 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 
 namespace warren::formation_sim {
 
-World::World(const FormationSetup& setup, const sim::SeedTrace& trace)
+World::World(const FormationSetup& setup, const seed_runs::SeedTrace& trace)
     : setup_(setup),
       timeline_(setup.seed, trace),
       rng_(base::Rng(setup.seed).Fork(1)),
@@ -26,12 +26,12 @@ base::MonotonicTime World::Now() const {
   return base::MonotonicTime(absl::FromChrono(timeline_.simulated()));
 }
 
-void World::In(sim::Duration delay, std::function<void()> action) {
+void World::In(seed_runs::Duration delay, std::function<void()> action) {
   timeline_.In(delay, 0, std::move(action));
 }
 
-sim::Duration World::Draw(sim::Duration usual) {
-  return sim::DrawAround(rng_, usual * setup_.slowness);
+seed_runs::Duration World::Draw(seed_runs::Duration usual) {
+  return seed_runs::DrawAround(rng_, usual * setup_.slowness);
 }
 
 void World::Note(const Host& host, std::string_view event) {
@@ -41,9 +41,9 @@ void World::Note(const Host& host, std::string_view event) {
 
 // ---- Network and DNS ----------------------------------------------------------------------------
 
-sim::Duration World::DrawTravel(sim::Duration usual) {
+seed_runs::Duration World::DrawTravel(seed_runs::Duration usual) {
   const bool is_late = !is_healed_ && rng_.OneIn(setup_.delays_one_in);
-  return Draw(usual) + (is_late ? Draw(sim::Seconds(1)) : sim::Duration(0));
+  return Draw(usual) + (is_late ? Draw(seed_runs::Seconds(1)) : seed_runs::Duration(0));
 }
 
 void World::Call(const Host& from, const cluster::SeedCall& call, Exchange exchange) {
@@ -55,15 +55,16 @@ void World::Call(const Host& from, const cluster::SeedCall& call, Exchange excha
      [finish] { finish(absl::DeadlineExceededError("timeout")); });
   if (Loses()) return;
   // DNS, TCP, TLS and the proof of the secret.
-  In(DrawTravel(sim::Milliseconds(40)), [this, caller = from.number(), &to = HostAt(call.address),
-                                         finish, exchange = std::move(exchange)] {
-    if (!IsLinked(caller, to.number()) || !to.is_running()) {
-      if (!Loses()) finish(absl::UnavailableError("no connection"));
-      return;
-    }
-    const absl::Status result = exchange.serve(to);
-    if (!Loses()) In(DrawTravel(exchange.work), [finish, result] { finish(result); });
-  });
+  In(DrawTravel(seed_runs::Milliseconds(40)),
+     [this, caller = from.number(), &to = HostAt(call.address), finish,
+      exchange = std::move(exchange)] {
+       if (!IsLinked(caller, to.number()) || !to.is_running()) {
+         if (!Loses()) finish(absl::UnavailableError("no connection"));
+         return;
+       }
+       const absl::Status result = exchange.serve(to);
+       if (!Loses()) In(DrawTravel(exchange.work), [finish, result] { finish(result); });
+     });
 }
 
 cluster::Seeds World::LookUpSeeds(size_t host) {
@@ -80,7 +81,7 @@ cluster::Seeds World::LookUpSeeds(size_t host) {
 
 void World::OnAdmitted(Host& by) {
   if (is_healed_ || !rng_.OneIn(setup_.wipes_admitter_one_in)) return;
-  In(sim::Duration(0), [&by] {
+  In(seed_runs::Duration(0), [&by] {
     by.Wipe();
     by.Start();
   });

@@ -13,34 +13,34 @@
 #include "chaos/formation/catalogs.h"
 #include "chaos/formation/host.h"
 #include "chaos/formation/setup.h"
-#include "chaos/sim/seed_program.h"
-#include "chaos/sim/timeline.h"
+#include "chaos/seed_runs/seed_program.h"
+#include "chaos/seed_runs/timeline.h"
 
 namespace warren::formation_sim {
 
 class World {
  public:
-  World(const FormationSetup& setup, const sim::SeedTrace& trace);
+  World(const FormationSetup& setup, const seed_runs::SeedTrace& trace);
 
   const FormationSetup& setup() const { return setup_; }
-  sim::Timeline& timeline() { return timeline_; }
+  seed_runs::Timeline& timeline() { return timeline_; }
   base::Rng& rng() { return rng_; }
-  sim::Tally& tally() { return tally_; }
+  seed_runs::Tally& tally() { return tally_; }
   Catalogs& catalogs() { return catalogs_; }
   std::deque<Host>& hosts() { return hosts_; }
   Host& host(size_t number) { return hosts_[number]; }
   Host& HostAt(const std::string& address);
 
   base::MonotonicTime Now() const;
-  void In(sim::Duration delay, std::function<void()> action);
-  sim::Duration Draw(sim::Duration usual);  // Returns a delay in this slow world.
+  void In(seed_runs::Duration delay, std::function<void()> action);
+  seed_runs::Duration Draw(seed_runs::Duration usual);  // Returns a delay in this slow world.
   raft::NodeId NewId() { return raft::NodeId(++last_id_); }
   void Note(const Host& host, std::string_view event);  // For the trace and the tally.
 
   // ---- Network and DNS
 
   struct Exchange {
-    sim::Duration work;                             // The usual time that the callee needs.
+    seed_runs::Duration work;                       // The usual time that the callee needs.
     std::function<absl::Status(Host&)> serve;       // May also run after a timeout.
     std::function<void(const absl::Status&)> done;  // Once, unless the caller's process has ended.
   };
@@ -56,13 +56,13 @@ class World {
   void CheckSingleCluster(const Host& stored);
 
  private:
-  sim::Duration DrawTravel(sim::Duration usual);
+  seed_runs::Duration DrawTravel(seed_runs::Duration usual);
   bool Loses() { return !is_healed_ && rng_.OneIn(setup_.loses_one_in); }
 
   const FormationSetup setup_;
-  sim::Timeline timeline_;
+  seed_runs::Timeline timeline_;
   base::Rng rng_;
-  sim::Tally tally_;
+  seed_runs::Tally tally_;
   Catalogs catalogs_{this};
   std::deque<Host> hosts_;
   std::vector<std::vector<bool>> cuts_;

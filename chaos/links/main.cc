@@ -3,7 +3,7 @@
 
 int main(int argc, char** argv) {
   using namespace warren;  // NOLINT(google-build-using-namespace): the whole of main().
-  sim::SeedProgram program;
+  seed_runs::SeedProgram program;
   program.name = "warren-link-sim";
   program.command = "sim links";
   program.about =
@@ -11,18 +11,18 @@ int main(int argc, char** argv) {
   program.figures = "links.sim";
   program.bugs = link_sim::kPlantedBugNames;
   program.faults = node_sim::kFaultNames;
-  static constexpr auto kSetupOf = [](const sim::SeedChoice& choice) {
+  static constexpr auto kSetupOf = [](const seed_runs::SeedChoice& choice) {
     link_sim::LinkSetup setup = link_sim::DrawSetup(choice.seed);
     setup.planted_bug = static_cast<link_sim::PlantedBug>(choice.bug);
-    sim::DisableFaults(choice, node_sim::kFaultNames, setup.source.every);
-    sim::DisableFaults(choice, node_sim::kFaultNames, setup.destination.every);
+    seed_runs::DisableFaults(choice, node_sim::kFaultNames, setup.source.every);
+    seed_runs::DisableFaults(choice, node_sim::kFaultNames, setup.destination.every);
     return setup;
   };
-  program.run = [](const sim::SeedChoice& choice, const sim::SeedTrace& trace) {
+  program.run = [](const seed_runs::SeedChoice& choice, const seed_runs::SeedTrace& trace) {
     return link_sim::Simulate(kSetupOf(choice), trace);
   };
-  program.describe = [](const sim::SeedChoice& choice) {
+  program.describe = [](const seed_runs::SeedChoice& choice) {
     return link_sim::Describe(kSetupOf(choice));
   };
-  return sim::RunSeedProgram(program, argc, argv);
+  return seed_runs::RunSeedProgram(program, argc, argv);
 }

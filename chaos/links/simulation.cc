@@ -11,7 +11,7 @@
 #include "chaos/links/definitions.h"
 #include "chaos/links/link_host.h"
 #include "chaos/links/traffic.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 
 namespace warren::link_sim {
@@ -27,7 +27,7 @@ constexpr uint64_t kStepLabel = 666;
 constexpr Duration kWatchEvery = Milliseconds(20);
 constexpr Duration kStep = Milliseconds(1);
 
-sim::SeedTrace WithPrefix(const char* prefix, const sim::SeedTrace& trace) {
+seed_runs::SeedTrace WithPrefix(const char* prefix, const seed_runs::SeedTrace& trace) {
   if (trace == nullptr) return nullptr;
   return [prefix, trace](std::string_view line) { trace(fmt::format("{} {}", prefix, line)); };
 }
@@ -35,14 +35,14 @@ sim::SeedTrace WithPrefix(const char* prefix, const sim::SeedTrace& trace) {
 // Each cluster has its own timeline. The one that runs takes the other along in small steps.
 class Simulation {
  public:
-  Simulation(const LinkSetup& setup, const sim::SeedTrace& trace)
+  Simulation(const LinkSetup& setup, const seed_runs::SeedTrace& trace)
       : setup_(setup),
         source_(setup.source, WithPrefix("S", trace)),
         destination_(setup.destination, WithPrefix("D", trace)),
         timeline_(destination_.timeline()),
         rng_(timeline_.MakeRng(node_sim::RngUse::kWorkload)) {}
 
-  sim::SeedResult Run() {
+  seed_runs::SeedResult Run() {
     if (source_.Prepare() && destination_.Prepare() && Define() && AwaitLinks()) {
       StartUsers();
       timeline_.Run(Seconds(1));
@@ -53,10 +53,10 @@ class Simulation {
       timeline_.Run(setup_.chaos);
       End();
     }
-    sim::SeedResult result = broker_sim::ResultOf(destination_);
-    const sim::SeedResult of_source = broker_sim::ResultOf(source_);
+    seed_runs::SeedResult result = broker_sim::ResultOf(destination_);
+    const seed_runs::SeedResult of_source = broker_sim::ResultOf(source_);
     if (!result.violation) result.violation = of_source.violation;
-    result.hash ^= of_source.hash;
+    result.hash = result.hash.value_or(0) ^ of_source.hash.value_or(0);
     result.tally.Add("fault.link_connection", cuts_, "times");
     result.tally.Add("fault.definition", changes_, "times");
     return result;
@@ -156,7 +156,7 @@ class Simulation {
   }
 
   void CutForEver() {
-    timeline_.In(sim::DrawAround(rng_, setup_.connection_life / kLinks), kCutLabel, [this] {
+    timeline_.In(seed_runs::DrawAround(rng_, setup_.connection_life / kLinks), kCutLabel, [this] {
       if (!is_disturbed_) return;
       CutForEver();
       if (hosts_.empty()) return;
@@ -171,7 +171,7 @@ class Simulation {
   // Acts like an operator. After the faults, keeps repairing: a change without an answer may take
   // effect at any later time.
   void ChangeForEver() {
-    timeline_.In(sim::DrawAround(rng_, setup_.change_every), kChangeLabel, [this] {
+    timeline_.In(seed_runs::DrawAround(rng_, setup_.change_every), kChangeLabel, [this] {
       ChangeForEver();
       const auto source = source_.AnyReady(rng_);
       const auto destination = destination_.AnyReady(rng_);
@@ -223,8 +223,8 @@ LinkSetup DrawSetup(uint64_t seed) {
     setup.chaos *= 4;
     setup.source.act_every *= 4;
   }
-  setup.connection_life = sim::DrawBetween(rng, Seconds(1), Seconds(20));
-  setup.change_every = sim::DrawBetween(rng, setup.chaos / 40, setup.chaos / 6);
+  setup.connection_life = seed_runs::DrawBetween(rng, Seconds(1), Seconds(20));
+  setup.change_every = seed_runs::DrawBetween(rng, setup.chaos / 40, setup.chaos / 6);
   if (rng.OneIn(3)) setup.delivery_limit = 1;
   if (rng.OneIn(3)) setup.memory = {.link_bytes_max = 4096, .node_bytes_max = 8192};
   return setup;
@@ -239,7 +239,7 @@ std::string Describe(const LinkSetup& setup) {
       setup.change_every.count() / 1000);
 }
 
-sim::SeedResult Simulate(const LinkSetup& setup, const sim::SeedTrace& trace) {
+seed_runs::SeedResult Simulate(const LinkSetup& setup, const seed_runs::SeedTrace& trace) {
   return Simulation(setup, trace).Run();
 }
 

@@ -12,12 +12,12 @@
 #include <string>
 
 #include "chaos/links/setup.h"
-#include "chaos/sim/seed_program.h"
+#include "chaos/seed_runs/seed_program.h"
 
 namespace warren::link_sim {
 
 LinkSetup DrawSetup(uint64_t seed);
 std::string Describe(const LinkSetup& setup);
-sim::SeedResult Simulate(const LinkSetup& setup, const sim::SeedTrace& trace = nullptr);
+seed_runs::SeedResult Simulate(const LinkSetup& setup, const seed_runs::SeedTrace& trace = nullptr);
 
 }  // namespace warren::link_sim

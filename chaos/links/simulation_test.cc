@@ -6,9 +6,9 @@ namespace warren::link_sim {
 namespace {
 
 TEST(LinkSimTest, FixedSeedsHaveNoViolations) {
-  sim::Tally tally;
+  seed_runs::Tally tally;
   for (uint64_t seed = 1; seed <= 2; ++seed) {
-    const sim::SeedResult result = Simulate(DrawSetup(seed));
+    const seed_runs::SeedResult result = Simulate(DrawSetup(seed));
     EXPECT_FALSE(result.violation.has_value())
         << "seed " << seed << ": " << result.violation->rule << ": " << result.violation->details;
     tally.Add(result.tally);
@@ -26,7 +26,8 @@ TEST(LinkSimTest, LinksRunInASlowNetwork) {
     setup.source.every = setup.destination.every = {};
     setup.chaos = Seconds(2);
     setup.destination.network.delay_min = setup.destination.network.delay_max = delay;
-    const sim::Violation violation = Simulate(setup).violation.value_or(sim::Violation());
+    const seed_runs::Violation violation =
+        Simulate(setup).violation.value_or(seed_runs::Violation());
     EXPECT_EQ(violation.rule, "") << delay.count() << " us: " << violation.details;
   }
 }
@@ -42,7 +43,7 @@ TEST(LinkSimTest, ALinkRunsOnOneNodeInAPartialPartition) {
   setup.chaos = Seconds(20);
   EXPECT_FALSE(Simulate(setup).violation.has_value());
   setup.planted_bug = PlantedBug::kOwnViewOfNodes;
-  EXPECT_EQ(Simulate(setup).violation.value_or(sim::Violation()).rule, "ALinkRunsOnOneNode");
+  EXPECT_EQ(Simulate(setup).violation.value_or(seed_runs::Violation()).rule, "ALinkRunsOnOneNode");
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ warren_library(
     warren::log_disk_testing
     warren::raft
     warren::session
-    warren::sim
+    warren::seed_runs
     warren::transport
     warren::wire
     absl::any_invocable

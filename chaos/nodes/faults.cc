@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "chaos/nodes/decay.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 
 namespace warren::node_sim {
 
-using sim::DrawBetween;
+using seed_runs::DrawBetween;
 
 void Faults::Strike(FaultKind kind) {
   const bool concerns_links = kind >= FaultKind::kPartition && kind <= FaultKind::kStall;

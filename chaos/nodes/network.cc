@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 
 namespace warren::node_sim {
 namespace {
@@ -41,9 +41,9 @@ bool Network::Reaches(NodeId from, NodeId to) const {
 }
 
 Duration Network::DrawDelay(const Key& key) {
-  Duration delay = sim::DrawBetween(rng_, setup_.delay_min, setup_.delay_max);
+  Duration delay = seed_runs::DrawBetween(rng_, setup_.delay_min, setup_.delay_max);
   const auto slow = slow_.find({std::get<0>(key), std::get<1>(key)});
-  if (slow != slow_.end()) delay += sim::DrawAround(rng_, slow->second);
+  if (slow != slow_.end()) delay += seed_runs::DrawAround(rng_, slow->second);
   return delay;
 }
 
@@ -56,7 +56,7 @@ void Network::OnUp(NodeId node, Endpoint* endpoint) {
   for (const NodeId peer : members_) {
     if (peer == node) continue;
     for (const StreamClass stream : kAllStreamClasses) {
-      TryOpenIn(sim::DrawBetween(rng_, Duration(100), Milliseconds(5)), {node, peer, stream});
+      TryOpenIn(seed_runs::DrawBetween(rng_, Duration(100), Milliseconds(5)), {node, peer, stream});
     }
   }
 }
@@ -95,7 +95,8 @@ void Network::SetMembers(const std::set<NodeId>& members) {
     for (const NodeId peer : members_) {
       if (peer == node || (before.contains(peer) && before.contains(node))) continue;
       for (const StreamClass stream : kAllStreamClasses) {
-        TryOpenIn(sim::DrawBetween(rng_, Duration(100), Milliseconds(5)), {node, peer, stream});
+        TryOpenIn(seed_runs::DrawBetween(rng_, Duration(100), Milliseconds(5)),
+                  {node, peer, stream});
       }
     }
   }
@@ -133,7 +134,7 @@ void Network::InThisTry(Duration delay, const Key& key, std::function<void()> st
 // A peer that does not answer refuses the attempt after one round trip.
 void Network::TryOpen(const Key& key) {
   if (At(key).open || Find(std::get<0>(key)) == nullptr) return;
-  const Duration needs = sim::DrawBetween(rng_, setup_.connect_max / 2, setup_.connect_max);
+  const Duration needs = seed_runs::DrawBetween(rng_, setup_.connect_max / 2, setup_.connect_max);
   const Duration round_trip = needs / kRoundTripsPerConnect;
   const Duration dial_limit = ToSimulated(ScheduleOf(key).dial_limit());
   const Duration attempt_limit = ToSimulated(ScheduleOf(key).attempt_limit());
@@ -244,8 +245,8 @@ void Network::BreakStream(const Key& key, EndNotice to_sender, EndNotice to_rece
   }
   const auto draw = [this](EndNotice notice) {
     return notice == EndNotice::kReset
-               ? sim::DrawBetween(rng_, Duration(0), kNewsMax)
-               : sim::DrawBetween(rng_, setup_.broken_after_min, setup_.broken_after_max);
+               ? seed_runs::DrawBetween(rng_, Duration(0), kNewsMax)
+               : seed_runs::DrawBetween(rng_, setup_.broken_after_min, setup_.broken_after_max);
   };
   const Duration sender_hears = draw(to_sender);
   const Duration receiver_hears = draw(to_receiver);
@@ -262,7 +263,7 @@ void Network::BreakStream(const Key& key, EndNotice to_sender, EndNotice to_rece
     endpoint->OnDisconnected(receiver, stream_kind, absl::AbortedError("the stream broke"));
     const absl::Duration delay = ScheduleOf(key).OnBroken(
         absl::FromChrono(timeline_->now() - At(key).opened), ConnectSchedule::Break::kOther);
-    TryOpenIn(ToSimulated(delay) + sim::DrawBetween(rng_, Duration(50), kNewsMax), key);
+    TryOpenIn(ToSimulated(delay) + seed_runs::DrawBetween(rng_, Duration(50), kNewsMax), key);
   });
 }
 
@@ -273,7 +274,7 @@ void Network::TellLost(const Key& key) {
 }
 
 void Network::LetStraggle(const Key& key, Frame frame) {
-  const Duration late = sim::DrawBetween(rng_, Duration(0), Milliseconds(400));
+  const Duration late = seed_runs::DrawBetween(rng_, Duration(0), Milliseconds(400));
   timeline_->In(late, Label(5, key), [this, key, messages = std::move(frame.messages)]() mutable {
     const auto& [from, to, kind] = key;
     Endpoint* const receiver = Find(to);
@@ -298,7 +299,7 @@ void Network::Cut(NodeId from, NodeId to) {
   for (const StreamClass kind : kAllStreamClasses) {
     for (const Key& key : {Key{from, to, kind}, Key{to, from, kind}}) {
       const Duration after =
-          sim::DrawBetween(rng_, setup_.broken_after_min, setup_.broken_after_max);
+          seed_runs::DrawBetween(rng_, setup_.broken_after_min, setup_.broken_after_max);
       timeline_->In(after, Label(6, key), [this, key, number, from, to] {
         const auto cut = cuts_.find({from, to});
         if (cut == cuts_.end() || cut->second != number || !At(key).open) return;
@@ -321,7 +322,7 @@ void Network::EndStall(NodeId from, NodeId to, StreamClass kind) {
 void Network::DeliverLate(const Key& key) {
   Stream& stream = At(key);
   if (!stream.open || stream.frames.empty()) return;
-  Time at = timeline_->now() + sim::DrawBetween(rng_, Duration(0), Milliseconds(200));
+  Time at = timeline_->now() + seed_runs::DrawBetween(rng_, Duration(0), Milliseconds(200));
   for (Frame& frame : stream.frames) {
     frame.arrives = at = std::max(at, frame.arrives);
     Schedule(key, at);

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "chaos/nodes/describe.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 #include "replication/log/disk/testing/simulated_env.h"
 
@@ -275,7 +275,7 @@ void Node::Do(ShardNo shard, replication::ShardTask task) { Post(shard, std::mov
 void Node::Post(ShardNo shard, replication::ShardItem item) {
   if (!IsUp() || process_->shards.empty()) return;
   process_->shards[shard].items.push_back(std::move(item));
-  PassIn(shard, sim::DrawBetween(rng_, Duration(1), setup_.pass_delay_max));
+  PassIn(shard, seed_runs::DrawBetween(rng_, Duration(1), setup_.pass_delay_max));
 }
 
 void Node::PassIn(ShardNo shard, Duration delay) {

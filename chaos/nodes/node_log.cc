@@ -3,7 +3,7 @@
 
 #include "base/status_macros.h"
 #include "chaos/nodes/node.h"
-#include "chaos/sim/draw.h"
+#include "chaos/seed_runs/draw.h"
 #include "replication/host/entry_reader.h"
 
 namespace warren::node_sim {
@@ -35,7 +35,7 @@ absl::Status Node::OpenLog(log::Recovery* recovery) {
 void Node::KickLog() {
   if (std::exchange(process_->round_due, true)) return;
   const DiskSetup& disk = setup_.disk;
-  In(disk_delay_ + sim::DrawBetween(rng_, disk.round_min, disk.round_max), Label(2),
+  In(disk_delay_ + seed_runs::DrawBetween(rng_, disk.round_min, disk.round_max), Label(2),
      [this] { Round(); });
 }
 
@@ -54,7 +54,7 @@ void Node::Round() {
 void Node::KickMaintenance(Duration delay) {
   if (std::exchange(process_->maintenance_due, true)) return;
   const Duration most = setup_.disk.maintain_max;
-  In(delay + disk_delay_ + sim::DrawBetween(rng_, Duration(0), most), Label(4), [this] {
+  In(delay + disk_delay_ + seed_runs::DrawBetween(rng_, Duration(0), most), Label(4), [this] {
     process_->maintenance_due = false;
     const bool did_something = process_->log->Maintain();
     if (disk_->is_off() || process_->failed) return;
@@ -70,7 +70,7 @@ void Node::MaintainForEver() {
 
 void Node::Read(replication::ReadJob job) {
   const DiskSetup& disk = setup_.disk;
-  In(disk_delay_ + sim::DrawBetween(rng_, disk.read_min, disk.read_max), Label(6),
+  In(disk_delay_ + seed_runs::DrawBetween(rng_, disk.read_min, disk.read_max), Label(6),
      [this, job = std::move(job)]() mutable {
        const ShardNo shard = job.shard;
        replication::EntriesRead read =

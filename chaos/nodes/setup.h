@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "chaos/sim/time.h"
+#include "chaos/seed_runs/time.h"
 #include "replication/host/config.h"
 #include "replication/host/planted_bug.h"
 #include "replication/liveness/config.h"
@@ -16,10 +16,10 @@ namespace warren::node_sim {
 
 using replication::GroupId;
 using replication::NodeId;
-using sim::Duration;
-using sim::Milliseconds;
-using sim::Seconds;
-using sim::Time;
+using seed_runs::Duration;
+using seed_runs::Milliseconds;
+using seed_runs::Seconds;
+using seed_runs::Time;
 
 struct NetworkSetup {
   Duration delay_min{100};  // Microseconds, the unit of Duration.

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "chaos/sim/seed_program.h"
+#include "chaos/seed_runs/seed_program.h"
 
 namespace warren::node_sim {
 
@@ -14,7 +14,7 @@ struct Stats {
   uint64_t stragglers = 0;
   uint64_t starts = 0;  // Of processes.
 
-  void AddTo(sim::Tally& tally) const {
+  void AddTo(seed_runs::Tally& tally) const {
     tally.Add("frames", frames, "frames");
     tally.Add("streams_broken", streams_broken, "times");
     tally.Add("connect_timeouts", connect_timeouts, "times");

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "chaos/nodes/stats.h"
-#include "chaos/sim/timeline.h"
+#include "chaos/seed_runs/timeline.h"
 
 namespace warren::node_sim {
 
@@ -20,9 +20,9 @@ enum class RngUse : uint64_t {
   kProcess,
 };
 
-class Timeline : public sim::Timeline {
+class Timeline : public seed_runs::Timeline {
  public:
-  using sim::Timeline::Timeline;
+  using seed_runs::Timeline::Timeline;
 
   Stats& stats() { return stats_; }
 

@@ -21,7 +21,7 @@ warren_library(
     warren::catalog
     warren::liveness
     warren::partitions
-    warren::sim
+    warren::seed_runs
     absl::any_invocable
     absl::strings
     fmt::fmt)

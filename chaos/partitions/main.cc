@@ -4,7 +4,7 @@
 
 int main(int argc, char** argv) {
   using namespace warren;  // NOLINT(google-build-using-namespace): the whole of main().
-  sim::SeedProgram program;
+  seed_runs::SeedProgram program;
   program.name = "warren-partition-sim";
   program.command = "sim partitions";
   program.about =
@@ -12,13 +12,13 @@ int main(int argc, char** argv) {
   program.figures = "partition.sim";
   program.bugs = cluster::kPartitionPlantedBugNames;
   program.planted_seeds_max = 2000;
-  program.run = [](const sim::SeedChoice& choice, const sim::SeedTrace& trace) {
+  program.run = [](const seed_runs::SeedChoice& choice, const seed_runs::SeedTrace& trace) {
     partition_sim::PartitionSetup setup = partition_sim::DrawSetup(choice.seed);
     setup.bug = static_cast<cluster::PartitionPlantedBug>(choice.bug);
     return partition_sim::Simulate(setup, trace);
   };
-  program.describe = [](const sim::SeedChoice& choice) {
+  program.describe = [](const seed_runs::SeedChoice& choice) {
     return partition_sim::Describe(partition_sim::DrawSetup(choice.seed));
   };
-  return sim::RunSeedProgram(program, argc, argv);
+  return seed_runs::RunSeedProgram(program, argc, argv);
 }

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "chaos/sim/time.h"
+#include "chaos/seed_runs/time.h"
 #include "cluster/partitions/planted_bug.h"
 #include "cluster/partitions/policy.h"
 #include "replication/liveness/config.h"
@@ -15,10 +15,10 @@
 namespace warren::partition_sim {
 
 using cluster::PartitionPlantedBug;
-using sim::Duration;
-using sim::Milliseconds;
-using sim::Seconds;
-using sim::Time;
+using seed_runs::Duration;
+using seed_runs::Milliseconds;
+using seed_runs::Seconds;
+using seed_runs::Time;
 
 enum class FaultKind : uint8_t {
   kIsolate,  // One node reaches no other.

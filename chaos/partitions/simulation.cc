@@ -12,8 +12,8 @@ namespace warren::partition_sim {
 namespace {
 
 // `rounds`: the number of healings that were started.
-sim::Tally TallyOf(const Stats& stats, uint64_t rounds) {
-  sim::Tally tally;
+seed_runs::Tally TallyOf(const Stats& stats, uint64_t rounds) {
+  seed_runs::Tally tally;
   for (size_t i = 0; i < kFaults; ++i) {
     tally.Add("fault." + std::string(kFaultNames[i]), stats.faults[i], "times");
   }
@@ -32,7 +32,7 @@ sim::Tally TallyOf(const Stats& stats, uint64_t rounds) {
 
 }  // namespace
 
-sim::SeedResult Simulate(const PartitionSetup& setup, const sim::SeedTrace& trace) {
+seed_runs::SeedResult Simulate(const PartitionSetup& setup, const seed_runs::SeedTrace& trace) {
   World world(setup, trace);
   Users users(world);
   Nemesis nemesis(world);

@@ -2,10 +2,11 @@
 #pragma once
 
 #include "chaos/partitions/setup.h"
-#include "chaos/sim/seed_program.h"
+#include "chaos/seed_runs/seed_program.h"
 
 namespace warren::partition_sim {
 
-sim::SeedResult Simulate(const PartitionSetup& setup, const sim::SeedTrace& trace = nullptr);
+seed_runs::SeedResult Simulate(const PartitionSetup& setup,
+                               const seed_runs::SeedTrace& trace = nullptr);
 
 }  // namespace warren::partition_sim

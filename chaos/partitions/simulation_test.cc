@@ -6,15 +6,15 @@ namespace warren::partition_sim {
 namespace {
 
 TEST(PartitionSimTest, FixedSeedsHaveNoViolations) {
-  sim::Tally tally;
+  seed_runs::Tally tally;
   for (uint64_t seed = 1; seed <= 50; ++seed) {
-    const sim::SeedResult result = Simulate(DrawSetup(seed));
+    const seed_runs::SeedResult result = Simulate(DrawSetup(seed));
     EXPECT_FALSE(result.violation.has_value())
         << "seed " << seed << ": " << result.violation->rule << ": " << result.violation->details;
     tally.Add(result.tally);
   }
   // The runs must contain enough events.
-  EXPECT_GT(tally.times().front().us.count(), 50u);
+  EXPECT_GT(tally.Of("fence"), 50u);
   EXPECT_GT(tally.Of("healings"), 30u);
   EXPECT_GT(tally.Of("strikes"), 5u);
   EXPECT_GT(tally.Of("renamed"), 20u);

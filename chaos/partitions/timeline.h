@@ -5,17 +5,17 @@
 #include <utility>
 
 #include "chaos/partitions/stats.h"
-#include "chaos/sim/timeline.h"
+#include "chaos/seed_runs/timeline.h"
 
 namespace warren::partition_sim {
 
 enum class RngUse : uint64_t { kNode = 1, kNetwork, kCatalog, kUsers, kNemesis };
 
-class Timeline final : public sim::Timeline {
+class Timeline final : public seed_runs::Timeline {
  public:
-  using sim::Timeline::Timeline;
+  using seed_runs::Timeline::Timeline;
 
-  void In(Duration delay, Action action) { sim::Timeline::In(delay, 0, std::move(action)); }
+  void In(Duration delay, Action action) { seed_runs::Timeline::In(delay, 0, std::move(action)); }
   Stats& stats() { return stats_; }
 
  private:

@@ -26,18 +26,8 @@ warren_library(
 
 warren_library(
   NAME queue_sim
-  SOURCES
-    arguments.cc
-    machine_subject.cc
-    planted.cc
-    runner.cc
-  DEPS
-    warren::queue_model
-    warren::seed_runs
-    warren::sim
-    absl::time
-    CLI11::CLI11
-    Threads::Threads)
+  SOURCES machine_subject.cc program.cc
+  DEPS warren::queue_model warren::seed_runs)
 
 warren_program(
   NAME warren-queue-sim
@@ -47,7 +37,6 @@ warren_program(
 warren_test(
   NAME queue_model_tests
   SOURCES
-    arguments_test.cc
     driver_test.cc
     machine_test.cc
     model_delivering_test.cc

@@ -84,12 +84,14 @@ std::optional<Difference> Trial::Restore() {
       .details = fmt::format("{:016x} and {:016x}", subject_->Digest(), twin_->Digest())};
 }
 
-Outcome RunSetupOf(const RunSetup& setup, const MakeSubject& make_subject) {
+Outcome RunSetupOf(const RunSetup& setup, const MakeSubject& make_subject,
+                   const OnEntry& on_entry) {
   Driver driver(setup);
   Trial trial(setup.config, make_subject);
   Outcome outcome;
   for (uint64_t after_end = 0; outcome.steps < setup.commands && after_end < 10;) {
     Entry entry = driver.Next(trial.model());
+    if (on_entry) on_entry(entry);
     const bool looks = ++outcome.steps % kLookEvery == 0 || outcome.steps == setup.commands;
     outcome.difference = trial.Step(entry, looks ? Trial::Look::kYes : Trial::Look::kNo);
     outcome.operations += OperationsOf(entry.command);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -52,8 +53,10 @@ struct Outcome {
   std::optional<Difference> difference;  // Found in the last step.
 };
 
-// Runs all commands of one setup.
-Outcome RunSetupOf(const RunSetup& setup, const MakeSubject& make_subject);
+// Runs all commands of one setup. Calls `on_entry`, if it is set, before each of them.
+using OnEntry = std::function<void(const Entry&)>;
+Outcome RunSetupOf(const RunSetup& setup, const MakeSubject& make_subject,
+                   const OnEntry& on_entry = nullptr);
 
 // Returns the first `steps` commands of the setup. Needs no subject.
 History HistoryOf(const RunSetup& setup, uint64_t steps);

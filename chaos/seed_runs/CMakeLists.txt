@@ -1,8 +1,20 @@
 warren_library(
   NAME seed_runs
-  SOURCES child_run.cc command_line.cc planted_search.cc program.cc
+  SOURCES
+    child_run.cc
+    command_line.cc
+    crash_report.cc
+    failed_seeds.cc
+    planted_search.cc
+    seed_pool.cc
+    seed_program.cc
+    tally.cc
+    timeline.cc
   DEPS
     warren::base
+    absl::any_invocable
+    absl::status
+    absl::statusor
     absl::strings
     absl::time
     fmt::fmt
@@ -11,5 +23,10 @@ warren_library(
 
 warren_test(
   NAME seed_runs_tests
-  SOURCES command_line_test.cc planted_search_test.cc
+  SOURCES
+    command_line_test.cc
+    event_queue_test.cc
+    failed_seeds_test.cc
+    planted_search_test.cc
+    seed_program_test.cc
   DEPS warren::seed_runs)

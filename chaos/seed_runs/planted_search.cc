@@ -3,44 +3,41 @@
 #include <algorithm>
 #include <deque>
 
-#include "fmt/format.h"
+#include "chaos/seed_runs/child_run.h"
 
 namespace warren::seed_runs {
 namespace {
 
-std::string FirstLine(const std::string& text) { return text.substr(0, text.find('\n')); }
+ChildTask TaskOf(const SeedProgram& program, const SeedChoice& choice) {
+  return [&program, choice](uint64_t& /*step*/) -> std::optional<std::string> {
+    const SeedResult result = program.run(choice, nullptr);
+    if (!result.violation.has_value()) return std::nullopt;
+    return result.violation->rule + "\n" + result.violation->details;
+  };
+}
 
 }  // namespace
 
-std::optional<Finding> FindLowest(const SearchPlan& plan) {
-  for (uint64_t first = 1; first <= plan.seeds_max; first += plan.processes) {
-    const uint64_t last = std::min<uint64_t>(first + plan.processes - 1, plan.seeds_max);
+std::optional<Violation> ViolationInChild(const SeedProgram& program, const SeedChoice& choice) {
+  const std::optional<std::string> fault = ChildRun(TaskOf(program, choice)).Result();
+  if (!fault.has_value()) return std::nullopt;
+  return ViolationOf(*fault);
+}
+
+std::optional<Finding> FindPlanted(const SeedProgram& program, size_t bug, size_t processes) {
+  for (uint64_t first = 1; first <= program.planted_seeds_max; first += processes) {
+    const uint64_t last = std::min<uint64_t>(first + processes - 1, program.planted_seeds_max);
     std::deque<ChildRun> children;
-    for (uint64_t seed = first; seed <= last; ++seed) children.emplace_back(plan.with_bug(seed));
-    std::optional<Finding> lowest;
+    for (uint64_t seed = first; seed <= last; ++seed) {
+      children.emplace_back(TaskOf(program, {.seed = seed, .bug = bug}));
+    }
     for (uint64_t seed = first; seed <= last; ++seed) {
       const std::optional<std::string> fault = children[seed - first].Result();
-      if (!fault.has_value() || lowest.has_value() || !plan.is_fine_without(seed)) continue;
-      lowest = Finding{.seed = seed, .by = FirstLine(*fault)};
+      if (!fault.has_value() || ViolationInChild(program, {.seed = seed}).has_value()) continue;
+      return Finding{.seed = seed, .by = ViolationOf(*fault).rule};
     }
-    if (lowest.has_value()) return lowest;
   }
   return std::nullopt;
-}
-
-std::optional<std::string> FaultInChild(const ChildTask& task) {
-  const std::optional<std::string> fault = ChildRun(task).Result();
-  if (!fault.has_value()) return std::nullopt;
-  return FirstLine(*fault);
-}
-
-std::string TableHead() {
-  return fmt::format("{:<30} {:>6}  {}\n", "planted bug", "seeds", "found by");
-}
-
-std::string TableLine(std::string_view bug, const std::optional<Finding>& finding) {
-  if (!finding.has_value()) return fmt::format("{:<30} {:>6}  not found\n", bug, "-");
-  return fmt::format("{:<30} {:>6}  {}\n", bug, finding->seed, finding->by);
 }
 
 }  // namespace warren::seed_runs

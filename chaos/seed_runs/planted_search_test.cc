@@ -1,33 +1,32 @@
 #include "chaos/seed_runs/planted_search.h"
 
-#include <algorithm>
-#include <vector>
+#include <set>
 
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
+
+#include "base/check.h"
 
 namespace warren::seed_runs {
 namespace {
 
 // Runs with the seeds in `guilty` fail only with the bug. Those in `broken` always fail.
-SearchPlan PlanOf(size_t processes, const std::vector<uint64_t>& guilty,
-                  const std::vector<uint64_t>& broken) {
-  const auto has = [](const std::vector<uint64_t>& seeds, uint64_t seed) {
-    return std::find(seeds.begin(), seeds.end(), seed) != seeds.end();
+SeedProgram FailingAt(const std::set<uint64_t>& guilty, const std::set<uint64_t>& broken) {
+  SeedProgram program;
+  program.planted_seeds_max = 10;
+  program.run = [=](const SeedChoice& choice, const SeedTrace&) {
+    SeedResult result;
+    if ((choice.bug != 0 && guilty.contains(choice.seed)) || broken.contains(choice.seed)) {
+      result.violation = Violation{"a rule", "and details"};
+    }
+    return result;
   };
-  return {.seeds_max = 10,
-          .processes = processes,
-          .with_bug = [=](uint64_t seed) -> ChildTask {
-            return [=](uint64_t& /*step*/) -> std::optional<std::string> {
-              if (!has(guilty, seed) && !has(broken, seed)) return std::nullopt;
-              return "a rule\nand details";
-            };
-          },
-          .is_fine_without = [=](uint64_t seed) { return !has(broken, seed); }};
+  return program;
 }
 
 TEST(PlantedSearchTest, ResultDoesNotDependOnTheNumberOfProcesses) {
   for (const size_t processes : {1U, 3U, 20U}) {
-    const auto finding = FindLowest(PlanOf(processes, {5, 6, 9}, {}));
+    const auto finding = FindPlanted(FailingAt({5, 6, 9}, {}), 1, processes);
     ASSERT_TRUE(finding.has_value());
     EXPECT_EQ(finding->seed, 5U);
     EXPECT_EQ(finding->by, "a rule");
@@ -35,12 +34,23 @@ TEST(PlantedSearchTest, ResultDoesNotDependOnTheNumberOfProcesses) {
 }
 
 TEST(PlantedSearchTest, SeedThatFailsWithoutTheBugDoesNotCount) {
-  EXPECT_EQ(FindLowest(PlanOf(2, {4}, {1, 3}))->seed, 4U);
-  EXPECT_FALSE(FindLowest(PlanOf(2, {}, {1, 3})).has_value());
+  EXPECT_EQ(FindPlanted(FailingAt({4}, {1, 3}), 1, 2).value().seed, 4U);
+  EXPECT_FALSE(FindPlanted(FailingAt({}, {1, 3}), 1, 2).has_value());
 }
 
 TEST(PlantedSearchTest, SeedsBeyondTheLastAreNotTried) {
-  EXPECT_FALSE(FindLowest(PlanOf(4, {11, 12}, {})).has_value());
+  EXPECT_FALSE(FindPlanted(FailingAt({11, 12}, {}), 1, 4).has_value());
+}
+
+TEST(PlantedSearchTest, FailedCheckIsAViolation) {
+  SeedProgram program;
+  program.run = [](const SeedChoice& choice, const SeedTrace&) {
+    WARREN_CHECK(choice.seed != 2);
+    return SeedResult();
+  };
+  EXPECT_FALSE(ViolationInChild(program, {.seed = 1}).has_value());
+  EXPECT_THAT(ViolationInChild(program, {.seed = 2}).value().rule,
+              ::testing::HasSubstr("choice.seed != 2"));
 }
 
 }  // namespace

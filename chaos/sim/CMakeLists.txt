@@ -1,11 +1,8 @@
 warren_library(
   NAME sim
   SOURCES
-    arguments.cc
     beats.cc
     configs_in_play.cc
-    crash_report.cc
-    failed_seeds.cc
     disk.cc
     disk_image.cc
     faults/bit_rot.cc
@@ -36,20 +33,13 @@ warren_library(
     oracles/entry_history.cc
     oracles/member_view.cc
     oracles/reads.cc
-    planted.cc
-    report.cc
-    runner.cc
-    seed_pool.cc
-    seed_program.cc
+    program.cc
     setup.cc
     simulation.cc
-    stats.cc
     swarm.cc
     through_codec.cc
-    timeline.cc
     workload.cc
     world.cc
-  APART crash_report.cc
   DEPS
     warren::raft
     warren::seed_runs
@@ -59,9 +49,7 @@ warren_library(
     absl::status
     absl::statusor
     absl::strings
-    absl::time
-    CLI11::CLI11
-    Threads::Threads)
+    absl::time)
 
 warren_program(
   NAME warren-sim
@@ -71,12 +59,9 @@ warren_program(
 warren_test(
   NAME sim_tests
   SOURCES
-    arguments_test.cc
     beats_test.cc
     disk_image_test.cc
     disk_test.cc
-    event_queue_test.cc
-    failed_seeds_test.cc
     machine_test.cc
     message_pool_test.cc
     network_test.cc
@@ -87,7 +72,6 @@ warren_test(
     oracles/elections_test.cc
     oracles/entry_history_test.cc
     oracles/reads_test.cc
-    report_test.cc
     simulation_test.cc
     swarm_test.cc
     through_codec_test.cc

@@ -1,33 +1,16 @@
-// Random durations and choices.
+// Random events, durations and choices.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <vector>
-
 #include "base/rng.h"
+#include "chaos/seed_runs/draw.h"
 #include "chaos/sim/setup.h"
-#include "chaos/sim/time.h"
 
 namespace warren::sim {
 
+using seed_runs::DrawAround;
+using seed_runs::DrawBetween;
+using seed_runs::DrawOneOf;
+
 inline bool Happens(base::Rng& rng, Chance chance) { return rng.Chance(chance, kAlways); }
-
-// Both bounds are inclusive. Requires: low <= high.
-inline Duration DrawBetween(base::Rng& rng, Duration low, Duration high) {
-  return low +
-         Duration(static_cast<int64_t>(rng.Below(static_cast<uint64_t>((high - low).count()) + 1)));
-}
-
-// Returns a duration between 0.5 and 1.5 times `mean`.
-inline Duration DrawAround(base::Rng& rng, Duration mean) {
-  return DrawBetween(rng, mean / 2, mean + mean / 2);
-}
-
-// Requires: `choices` is not empty.
-template <typename T>
-const T& DrawOneOf(base::Rng& rng, const std::vector<T>& choices) {
-  return choices[rng.Below(choices.size())];
-}
 
 }  // namespace warren::sim

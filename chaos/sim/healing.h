@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/rng.h"
-#include "chaos/sim/time.h"
+#include "chaos/sim/types.h"
 #include "raft/node_set.h"
 
 namespace warren::sim {

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/coding.h"
-#include "chaos/sim/trace_hash.h"
+#include "chaos/seed_runs/trace_hash.h"
 
 namespace warren::sim {
 
@@ -32,7 +32,7 @@ std::optional<Command> Command::Decode(std::string_view payload) {
 }
 
 uint64_t Fingerprint(const raft::Entry& entry) {
-  TraceHash hash;
+  seed_runs::TraceHash hash;
   hash.Mix(entry.id.index.value());
   hash.Mix(entry.id.term.value());
   hash.Mix(entry.time.value());
@@ -57,7 +57,7 @@ void Machine::Apply(const raft::Entry& entry) {
   WARREN_CHECK(entry.id.index == last_.id.index + 1);
   last_ = entry.Head();
   terms_.Append(entry.id.term);
-  TraceHash chain;
+  seed_runs::TraceHash chain;
   chain.Mix(chain_);
   chain.Mix(Fingerprint(entry));
   chain_ = chain.value();

@@ -1,6 +1,6 @@
 #include "chaos/sim/setup.h"
 
-#include "chaos/sim/time.h"
+#include "chaos/sim/types.h"
 #include "fmt/format.h"
 
 namespace warren::sim {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "chaos/sim/time.h"
+#include "chaos/sim/types.h"
 #include "raft/config.h"
 
 namespace warren::sim {

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "chaos/sim/oracles/verdict.h"
 #include "chaos/sim/setup.h"
 #include "chaos/sim/stats.h"
+#include "chaos/sim/types.h"
 #include "chaos/sim/world.h"
 
 namespace warren::sim {

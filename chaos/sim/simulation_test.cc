@@ -1,13 +1,16 @@
 #include "chaos/sim/simulation.h"
 
+#include <algorithm>
+#include <array>
 #include <string>
-#include <vector>
 
 #include "gtest/gtest.h"
 
-#include "chaos/sim/planted.h"
-#include "chaos/sim/runner.h"
+#include "chaos/seed_runs/planted_search.h"
+#include "chaos/seed_runs/seed_pool.h"
+#include "chaos/sim/program.h"
 #include "chaos/sim/swarm.h"
+#include "raft/planted_bug.h"
 
 namespace warren::sim {
 namespace {
@@ -49,17 +52,17 @@ TEST(SimulationTest, ClusterWithoutFaultsElectsOnceAndCommitsEverything) {
   for (const uint64_t count : result.stats.faults) EXPECT_EQ(count, 0U);
 }
 
-TEST(SimulationTest, RunnerGivesTheSameHashesOnAnyNumberOfThreads) {
-  RunPlan plan{.first_seed = 1, .last_seed = 8, .threads = 1, .make_setup = [](uint64_t seed) {
-                 return DrawSetup(seed);
-               }};
-  const RunTotals one = RunSeeds(plan, [](uint64_t /*done*/) {});
-  plan.threads = 3;
-  const RunTotals three = RunSeeds(plan, [](uint64_t /*done*/) {});
-
-  EXPECT_EQ(one.seeds, 8U);
-  EXPECT_EQ(one.hashes, three.hashes);
-  EXPECT_EQ(one.stats.steps, three.stats.steps);
+TEST(SimulationTest, RunsOnOtherThreadsChangeNothing) {
+  const auto hashes_with = [](size_t threads) {
+    std::array<uint64_t, 8> hashes{};
+    const auto run = [&](uint64_t seed, const seed_runs::KeepResult& /*keep*/) {
+      hashes[seed - 1] = Simulate(DrawSetup(seed)).hash;
+      return true;
+    };
+    seed_runs::RunOnThreads({.last = hashes.size(), .threads = threads}, run, [] {});
+    return hashes;
+  };
+  EXPECT_EQ(hashes_with(1), hashes_with(3));
 }
 
 // The seeds that every test run includes; `./dev sim` runs further ones.
@@ -78,18 +81,20 @@ TEST_P(FixedSeedsTest, HaveNoViolations) {
 INSTANTIATE_TEST_SUITE_P(Seeds, FixedSeedsTest, ::testing::Range(uint64_t{0}, uint64_t{8}));
 
 // Proves that the simulator detects mistakes: each planted bug must be found.
-class PlantedTest : public ::testing::TestWithParam<raft::PlantedBug> {};
+class PlantedTest : public ::testing::TestWithParam<size_t> {};
 
 TEST_P(PlantedTest, IsFoundWithinAFewSeeds) {
-  const PlantedSearch search = FindPlanted(GetParam(), /*processes=*/1, /*nodes=*/0);
-  ASSERT_TRUE(search.finding.has_value());
-  EXPECT_LE(search.finding->seed, 200U);
-  EXPECT_FALSE(search.finding->by.empty());
+  ProgramOptions options;
+  const auto finding = seed_runs::FindPlanted(MakeProgram(&options), GetParam(), /*processes=*/1);
+  ASSERT_TRUE(finding.has_value());
+  EXPECT_LE(finding->seed, 200U);
+  EXPECT_FALSE(finding->by.empty());
 }
 
-INSTANTIATE_TEST_SUITE_P(Bugs, PlantedTest, testing::ValuesIn(AllPlantedBugs()),
+INSTANTIATE_TEST_SUITE_P(Bugs, PlantedTest,
+                         ::testing::Range(size_t{1}, raft::kPlantedBugNames.size()),
                          [](const auto& bug) {
-                           std::string name(Name(bug.param));
+                           std::string name(raft::kPlantedBugNames[bug.param]);
                            std::replace(name.begin(), name.end(), '-', '_');
                            return name;
                          });

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "chaos/sim/time.h"
+#include "chaos/sim/types.h"
 
 namespace warren::sim {
 
@@ -75,7 +75,6 @@ struct Stats {
   Duration simulated{0};
 
   void Count(FaultKind kind) { ++faults[static_cast<size_t>(kind)]; }
-  void Add(const Stats& other);
 };
 
 }  // namespace warren::sim

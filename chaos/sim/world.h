@@ -9,8 +9,9 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "chaos/seed_runs/event_queue.h"
+#include "chaos/seed_runs/trace_hash.h"
 #include "chaos/sim/beats.h"
-#include "chaos/sim/event_queue.h"
 #include "chaos/sim/message_pool.h"
 #include "chaos/sim/nemesis.h"
 #include "chaos/sim/network.h"
@@ -18,7 +19,6 @@
 #include "chaos/sim/oracles/checker.h"
 #include "chaos/sim/setup.h"
 #include "chaos/sim/stats.h"
-#include "chaos/sim/trace_hash.h"
 #include "chaos/sim/wakeup.h"
 #include "chaos/sim/workload.h"
 
@@ -124,8 +124,8 @@ class World {
   const RunSetup setup_;
   TraceSink trace_;
   Time now_;
-  EventQueue<Wakeup> queue_;
-  TraceHash hash_;
+  seed_runs::EventQueue<Wakeup> queue_;
+  seed_runs::TraceHash hash_;
   Stats stats_;
   Verdict verdict_;
   MessagePool messages_;

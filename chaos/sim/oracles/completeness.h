@@ -4,7 +4,7 @@
 #include "chaos/sim/oracles/committed_log.h"
 #include "chaos/sim/oracles/entry_history.h"
 #include "chaos/sim/oracles/member_view.h"
-#include "chaos/sim/oracles/verdict.h"
+#include "chaos/sim/types.h"
 #include "raft/types.h"
 
 namespace warren::sim {

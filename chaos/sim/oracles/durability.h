@@ -6,7 +6,7 @@
 
 #include "chaos/sim/oracles/committed_log.h"
 #include "chaos/sim/oracles/member_view.h"
-#include "chaos/sim/oracles/verdict.h"
+#include "chaos/sim/types.h"
 #include "raft/message.h"
 #include "raft/output.h"
 #include "raft/types.h"

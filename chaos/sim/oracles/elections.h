@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "chaos/sim/oracles/member_view.h"
-#include "chaos/sim/oracles/verdict.h"
+#include "chaos/sim/types.h"
 #include "raft/types.h"
 
 namespace warren::sim {

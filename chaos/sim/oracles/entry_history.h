@@ -7,7 +7,7 @@
 
 #include "absl/container/inlined_vector.h"
 
-#include "chaos/sim/oracles/verdict.h"
+#include "chaos/sim/types.h"
 #include "raft/types.h"
 
 namespace warren::sim {

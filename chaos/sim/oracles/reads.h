@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "chaos/sim/oracles/verdict.h"
+#include "chaos/sim/types.h"
 #include "raft/types.h"
 
 namespace warren::sim {
