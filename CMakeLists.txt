@@ -45,7 +45,7 @@ elseif(NOT WARREN_PLANTED_BUGS)
   warren_add_folders(chaos/hosts)  # The package warren-chaos has two libraries of it.
 endif()
 
-warren_install(raft queue replication transport_grpc)  # The last: a transport for replication.
+warren_install(raft queue replication simple_machine transport_grpc)  # The last: a transport for replication.
 warren_check_planted_bugs(raft queue log log_wal session host partitions formation)
 warren_check_headers_alone()
 if(WARREN_TOOLS)

@@ -136,8 +136,8 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   replication::NodePlatform platform = platform_;
   platform.dead_letters = core_.get();
   platform.queue_events = core_.get();
-  platform.other_machines = [this](replication::GroupKind kind, replication::GroupHandle* group) {
-    return core_->MakeMachine(kind, group);
+  platform.machines[replication::GroupKind::kCatalog] = [this](replication::GroupHandle* group) {
+    return core_->MakeMachine(replication::GroupKind::kCatalog, group);
   };
   if (!platform.transport) platform.transport = StandaloneTransport();
   WARREN_ASSIGN_OR_RETURN(node_, replication::Node::Open(std::move(node), std::move(platform)));

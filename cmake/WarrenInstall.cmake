@@ -3,14 +3,24 @@
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 
+# The headers that other projects may include. The test examples.headers compares docs/embedding.md with them.
+set(WARREN_PUBLIC_HEADERS
+  base/spdlog_sink.h
+  queue/machine.h
+  raft/core.h
+  replication/node.h
+  replication/protocol/state_machine.h
+  replication/simple/group_client.h
+  replication/simple/simple_machine.h
+  replication/transport/grpc/over_grpc.h
+  replication/transport/grpc/peer_authenticator.h)
+
 # warren_install(raft queue replication)
 #
-# Installs these libraries, and all libraries of this project that they link, with the headers of their
-# folders. Other projects include headers by the same paths, such as "replication/node.h". Tests, test
-# helpers and programs are not installed.
+# Installs these libraries, all libraries of this project that they link, and the public headers. Other
+# projects include headers by the same paths, such as "replication/node.h".
 function(warren_install)
   _warren_closure(names ${ARGN})
-  set(folders "")
   foreach(name IN LISTS names)
     set(target warren_${name})
     set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
@@ -18,17 +28,35 @@ function(warren_install)
     install(TARGETS ${target} EXPORT warren
       ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}"
       INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/warren")
-    get_target_property(folder ${target} SOURCE_DIR)
-    list(APPEND folders "${folder}")
   endforeach()
-  list(REMOVE_DUPLICATES folders)
-  foreach(folder IN LISTS folders)
-    file(GLOB headers CONFIGURE_DEPENDS "${folder}/*.h")
-    cmake_path(RELATIVE_PATH folder BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
-    install(FILES ${headers} DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/warren/${folder}")
-  endforeach()
+  _warren_install_headers()
   _warren_install_package()
   _warren_install_pkgconfig(${names})
+endfunction()
+
+# Installs the public headers, and the headers of this project that they include. The includes are read during
+# the installation, because CMake does not run again when a header changes.
+function(_warren_install_headers)
+  string(CONFIGURE [[
+    set(waiting "@WARREN_PUBLIC_HEADERS@")
+    set(found "${waiting}")
+    while(waiting)
+      list(POP_FRONT waiting header)
+      cmake_path(GET header PARENT_PATH folder)
+      cmake_path(APPEND CMAKE_INSTALL_PREFIX "@CMAKE_INSTALL_INCLUDEDIR@/warren/${folder}" OUTPUT_VARIABLE to)
+      file(INSTALL "@PROJECT_SOURCE_DIR@/${header}" DESTINATION "${to}")
+      file(STRINGS "@PROJECT_SOURCE_DIR@/${header}" includes REGEX "^#include \"")
+      list(TRANSFORM includes REPLACE "^#include \"([^\"]+)\".*" "\\1")
+      list(REMOVE_ITEM includes ${found})
+      foreach(included IN LISTS includes)
+        if(EXISTS "@PROJECT_SOURCE_DIR@/${included}")
+          list(APPEND found "${included}")
+          list(APPEND waiting "${included}")
+        endif()
+      endforeach()
+    endwhile()
+  ]] code @ONLY)
+  install(CODE "${code}")
 endfunction()
 
 # Sets `result` to the given libraries and all libraries of this project that they link.

@@ -1,4 +1,4 @@
-warren_add_folders(protocol log transport liveness wire host session)
+warren_add_folders(protocol log transport liveness wire host session simple)
 
 warren_library(
   NAME replication

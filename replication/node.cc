@@ -33,6 +33,19 @@ absl::Status CheckMessageSize(const NodeConfig& config, size_t message_bytes_max
       entry_bytes, " bytes (host.group.core.entry_bytes_max) need ", largest));
 }
 
+// Returns all kinds of state machines for one shard, whose queues share their scratch memory.
+std::map<GroupKind, MakeMachineFn> WithQueues(const QueueReplicaConfig& config,
+                                              const NodePlatform& platform) {
+  const QueueEventSinks sinks{.dead_letters = platform.dead_letters,
+                              .events = platform.queue_events};
+  std::map<GroupKind, MakeMachineFn> machines = platform.machines;
+  machines[GroupKind::kQueue] = [config, sinks,
+                                 scratch = std::make_shared<QueueScratch>()](Group* group) {
+    return std::make_unique<QueueReplica>(config, group, sinks, scratch);
+  };
+  return machines;
+}
+
 [[noreturn]] void StopTheProcess(const absl::Status&) { std::_Exit(EXIT_FAILURE); }
 
 }  // namespace
@@ -100,6 +113,12 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(NodeConfig config, NodePlatform
   if (const std::vector<std::string> faults = config.Faults(); !faults.empty()) {
     return absl::InvalidArgumentError(absl::StrJoin(faults, "; "));
   }
+  for (const auto& [kind, make] : platform.machines) {
+    if (kind > GroupKind::kQueue && make) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat("node: kind ", static_cast<int>(kind),
+                     " of state machines is reserved or has no function"));
+  }
   const size_t waiters = platform.waiters.size();
   std::unique_ptr<Node> node(new Node(std::move(config), std::move(platform)));
   if (waiters != 0 && waiters != node->config_.shards) {
@@ -166,17 +185,10 @@ absl::Status Node::StartShards() {
   shard_platform.logger = platform_.logger;
   for (ShardNo shard = 0; shard < config_.shards; ++shard) {
     shard_platform.shard = shard;
-    shard_platform.machines = [this, scratch = std::make_shared<QueueScratch>()](
-                                  GroupKind kind,
-                                  GroupHandle* group) -> std::unique_ptr<StateMachine> {
-      if (kind == GroupKind::kQueue) {
-        return std::make_unique<QueueReplica>(
-            config_.queues, group,
-            QueueEventSinks{.dead_letters = platform_.dead_letters,
-                            .events = platform_.queue_events},
-            scratch);
-      }
-      return platform_.other_machines ? platform_.other_machines(kind, group) : nullptr;
+    const auto machines = WithQueues(config_.queues, platform_);
+    shard_platform.has_kind = [machines](GroupKind kind) { return machines.contains(kind); };
+    shard_platform.machines = [machines](GroupKind kind, Group* group) {
+      return machines.contains(kind) ? machines.at(kind)(group) : nullptr;
     };
     shards_.push_back(std::make_unique<ShardThread>(
         config_.host, shard_platform,

@@ -1,8 +1,9 @@
-// Node: replicated queues as a library. The main interface for brokers.
+// Node: replicated queues and state machines as a library. The main interface for brokers.
 #pragma once
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -79,8 +80,9 @@ struct NodePlatform {
   // serve sockets. The objects must outlive the node. If empty, the shards only wait for posted
   // items.
   std::vector<base::LoopWaiter*> waiters;
-  // Creates the machines of groups that are not queues. May be empty.
-  MachineFactory other_machines;
+  // The kinds of state machines besides queues. For a SimpleMachine use Replicate(). Applications
+  // choose kinds from 64 to 255; Warren's own are below. Kinds are stored on disk: never reuse one.
+  std::map<GroupKind, MakeMachineFn> machines;
   // Called once, on any thread, when the disk has failed; nothing is durable from then on. By
   // default the process is aborted.
   std::function<void(const absl::Status&)> failed;
@@ -101,8 +103,8 @@ struct NodePlatform {
 class Node final : public ShardedNode {
  public:
   // Recovers the data in the directory and starts the node. Returns an error if the directory
-  // belongs to another node or cluster, if its data is damaged beyond repair, or if the
-  // configuration has faults. The message names the directory and says what to do.
+  // belongs to another node or cluster, if its data is damaged beyond repair or has a group of an
+  // unregistered kind, or if the configuration has faults. The message says what to do.
   static absl::StatusOr<std::unique_ptr<Node>> Open(NodeConfig config, NodePlatform platform);
   // Stops the node.
   ~Node() override;

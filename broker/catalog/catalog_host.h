@@ -58,7 +58,7 @@ class CatalogHost final : public CatalogListener {
   // Sets where the node stores its local definitions. Call before the node opens.
   void SetDisk(OverlayDisk disk) { disk_ = std::move(disk); }
   void SetPlantedBug(PlantedBug bug) { planted_bug_ = bug; }
-  // For NodePlatform::other_machines.
+  // For NodePlatform::machines.
   std::unique_ptr<replication::StateMachine> MakeMachine(replication::GroupKind kind,
                                                          replication::GroupHandle* group);
 

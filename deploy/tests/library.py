@@ -1,4 +1,4 @@
-"""Tests the package libwarren-dev: the example builds and runs with only the files of this package."""
+"""Tests the package libwarren-dev: the examples build and run with only the files of this package."""
 
 import pathlib
 import shutil
@@ -7,7 +7,7 @@ import tempfile
 
 from deploy.tests.machine import Skipped, run
 
-_EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "examples" / "embed" / "embed_test.py"
+_ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def test(options):
@@ -16,7 +16,8 @@ def test(options):
     folder = tempfile.mkdtemp(prefix="warren-library-")
     try:
         run("dpkg-deb", "--extract", next(options.packages.glob("libwarren-dev_*.deb")), folder)
-        run(sys.executable, _EXAMPLE, "--prefix", f"{folder}/usr", "-D", "CMAKE_BUILD_TYPE=Release")
+        for example in ("embed", "key_value"):
+            run(sys.executable, "-m", f"examples.tests.{example}", "--prefix", f"{folder}/usr", cwd=_ROOT)
     finally:
         shutil.rmtree(folder)
     return {}

@@ -181,8 +181,7 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
     kind_ = sealed.kind;
     machine_ = machines_(kind_, this);
     if (machine_ == nullptr) {
-      return absl::UnimplementedError(absl::StrCat(
-          "group ", id_.value(), ": this version does not support kind ", static_cast<int>(kind_)));
+      return UnknownKindError(id_, kind_, self());
     }
     TellCommitsIfWaitedFor();
   }
@@ -388,6 +387,24 @@ void Group::SuspectLeader() {
   if (!core_->membership().IsVoter(self())) return;
   eager_ticks_ = kEagerTicks;
   Step(raft::Campaign{});
+}
+
+// ---- Linearizable reads
+
+void Group::StartRead(raft::ReadId id) {
+  if (!IsRunning()) return;
+  ports_->Touch(id_);
+  Step(raft::ReadRequest{id});
+}
+
+raft::ReadId Group::TakeReadyRead() {
+  raft::ReadId latest;
+  std::erase_if(confirmed_reads_, [&](const raft::ReadReady& read) {
+    if (read.index > applied_.id.index) return false;
+    latest = std::max(latest, read.id);
+    return true;
+  });
+  return latest;
 }
 
 // ---- State

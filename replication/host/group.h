@@ -31,9 +31,13 @@
 
 namespace warren::replication {
 
-// Creates the state machine for a group of the given kind.
-using MachineFactory =
-    std::function<std::unique_ptr<StateMachine>(GroupKind kind, GroupHandle* group)>;
+class Group;
+
+// Creates the state machine for a group of the given kind. Returns null if the kind is unknown.
+using MachineFactory = std::function<std::unique_ptr<StateMachine>(GroupKind kind, Group* group)>;
+// Creates a state machine of one kind, on the group's shard. The group outlives the machine. Most
+// machines use only its GroupHandle.
+using MakeMachineFn = std::function<std::unique_ptr<StateMachine>(Group* group)>;
 
 // The state of a replica, for display.
 struct GroupView {
@@ -131,6 +135,15 @@ class Group final : public GroupHandle {
   bool ResumeVoting();
   // For the permanent loss of a majority. Read raft::GoOnAlone first.
   raft::StepResult GoOnAlone();
+
+  // ---- Linearizable reads, for the machine of the leader
+
+  // Asks a majority to confirm that this replica still leads (Raft thesis section 6.4). Ids must
+  // increase. The read is lost if the replica stops leading.
+  void StartRead(raft::ReadId id);
+  // Returns the latest read that the machine may now answer from its state, together with all
+  // earlier ones; none if there is no further one. Call it in StateMachine::Flush().
+  raft::ReadId TakeReadyRead();
 
   // ---- State
 
@@ -272,6 +285,7 @@ class Group final : public GroupHandle {
   // Reads of both kinds that failed; repeated when nothing is missing.
   std::vector<uint64_t> after_repair_;
   uint64_t next_read_ = 1;
+  std::vector<raft::ReadReady> confirmed_reads_;  // Until TakeReadyRead() returns them.
 
   LogClock log_clock_;  // Used while this replica leads.
   struct TimedEntry {

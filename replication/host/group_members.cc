@@ -93,12 +93,14 @@ void Group::MaybePromote() {
 }
 
 // A voter that has never answered may have no replica, and an amnesiac does not vote. Both need a
-// leader to recover. So a working voter is removed only if a majority of the others can vote.
+// leader to recover. A suspected voter may never return. So a working voter is removed only if a
+// majority of the others can vote now.
 bool Group::PreventsElections(const raft::ConfigChange& change) const {
   if (core_->role().role != raft::Role::kLeader) return false;
   raft::NodeSet can_vote = {self()};
   for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
-    if (peer.progress.match > raft::Index() && !peer.progress.amnesiac) can_vote.Insert(peer.node);
+    const bool has_replica = peer.progress.match > raft::Index() && !peer.progress.amnesiac;
+    if (has_replica && ports_->Trusts(peer.node)) can_vote.Insert(peer.node);
   }
   raft::NodeSet voters = core_->membership().voters;
   bool removes_working_voter = false;

@@ -89,6 +89,7 @@ void Group::Perform() {
     ports_->Read(id_, {.purpose = ReadTag::Purpose::kCatchUp, .number = number}, load.first,
                  load.last, load.bytes_max);
   }
+  for (const raft::ReadReady& read : output_.reads) confirmed_reads_.push_back(read);
   if (!output_.commit.empty()) Apply();
   StartOrStopLeading();
 }

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "raft/quorum.h"
+#include "replication/host/later_nodes.h"
 
 namespace warren::replication {
 namespace {
@@ -133,10 +134,14 @@ void GroupRequestClient::OnCreated(NodeId from, GroupId group, const absl::Statu
 }
 
 void GroupRequestClient::OnNode(NodeId node, NodeNews news) {
-  if (news == NodeNews::kTrusted) return;
   const base::MonotonicTime now = host_->Now();
   for (auto& [id, asked] : asked_) {
-    if (asked.asks == node) asked.again_at = now;
+    if (news != NodeNews::kTrusted) {
+      if (asked.asks == node) asked.again_at = now;
+    } else if (std::ranges::count(asked.members, kLaterNodes) > 0 &&
+               std::ranges::count(asked.members, node) == 0) {
+      asked.members.push_back(node);
+    }
   }
 }
 

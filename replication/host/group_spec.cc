@@ -28,11 +28,6 @@ absl::Status Damaged(std::string_view what) {
   return absl::DataLossError(absl::StrCat("group: ", absl::string_view(what.data(), what.size())));
 }
 
-bool IsKnown(uint8_t kind) {
-  return kind == static_cast<uint8_t>(GroupKind::kQueue) ||
-         kind == static_cast<uint8_t>(GroupKind::kCatalog);
-}
-
 bool IsDurability(uint8_t durability) {
   return durability <= static_cast<uint8_t>(Durability::kInMemory);
 }
@@ -100,7 +95,7 @@ absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
   const auto kind = reader.Fixed8();
   if (!reader.ok()) return Damaged("the kind of a snapshot's state is missing");
   const bool is_known = *version == kPlainState || *version == kCompressedState;
-  if (!is_known || !IsKnown(*kind)) {
+  if (!is_known || *kind == 0) {
     return absl::UnimplementedError(absl::StrCat("group: version ", int{*version}, " or kind ",
                                                  int{*kind}, " of a snapshot's state is unknown"));
   }
@@ -111,6 +106,16 @@ absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
   WARREN_ASSIGN_OR_RETURN(opened.bytes, Decompress(reader.rest()));
   opened.begin = 0;
   return opened;
+}
+
+GroupKind KindOfState(const base::Bytes& state) {
+  return state.size() < 2 ? GroupKind() : static_cast<GroupKind>(state.view()[1]);
+}
+
+absl::Status UnknownKindError(GroupId group, GroupKind kind, NodeId node) {
+  return absl::UnimplementedError(absl::StrCat(
+      "group ", group.value(), ": node ", node.value(), " has no state machine of kind ",
+      static_cast<int>(kind), "; run a version of the program that registers this kind"));
 }
 
 raft::Recovered FirstOf(const GroupSpec& spec, Incarnation incarnation) {
@@ -150,7 +155,7 @@ absl::StatusOr<GroupSpec> DecodeGroupSpec(const base::Bytes& bytes) {
   const auto kind = reader.Fixed8();
   const auto durability = reader.Fixed8();
   if (!reader.ok()) return Damaged("the specification is truncated");
-  if (*version != kVersion || !IsKnown(*kind) || !IsDurability(*durability)) {
+  if (*version != kVersion || *kind == 0 || !IsDurability(*durability)) {
     return absl::UnimplementedError(absl::StrCat("group: version ", int{*version}, ", kind ",
                                                  int{*kind}, " or durability ", int{*durability},
                                                  " is unknown"));

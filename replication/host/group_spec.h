@@ -45,6 +45,9 @@ struct KindAndState {
   std::string_view state() const { return bytes.view().substr(begin); }
 };
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state);
+// Returns the kind without decompressing the state; 0 if the state is truncated.
+GroupKind KindOfState(const base::Bytes& state);
+absl::Status UnknownKindError(GroupId group, GroupKind kind, NodeId node);
 
 // Returns the initial Recovered of a member: a snapshot at index 1 of term 1.
 raft::Recovered FirstOf(const GroupSpec& spec, Incarnation incarnation);

@@ -122,7 +122,8 @@ TEST(GroupSpecTest, SnapshotStateContainsItsKind) {
   EXPECT_EQ(opened->kind, GroupKind::kCatalog);
   EXPECT_EQ(opened->state(), "state");
   EXPECT_THAT(OpenState(base::Bytes()), StatusIs(absl::StatusCode::kDataLoss));
-  EXPECT_THAT(OpenState(base::Bytes::Copy("\1\x7fstate")),
+  EXPECT_EQ(KindOfState(sealed), GroupKind::kCatalog);
+  EXPECT_THAT(OpenState(base::Bytes::Copy("\x7f\1state")),
               StatusIs(absl::StatusCode::kUnimplemented));
 }
 

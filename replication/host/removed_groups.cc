@@ -67,6 +67,15 @@ absl::Status RemovedGroups::RecordRemovedAtRestart(GroupId group) {
   return absl::OkStatus();
 }
 
+absl::Status RemovedGroups::RecordLost(GroupId group) {
+  const absl::MutexLock lock(&mutex_);
+  const GroupId lost(kLost + group.value());
+  if (gone_.Contains(lost.value())) return absl::OkStatus();
+  WARREN_RETURN_IF_ERROR(WriteWith(lost));
+  gone_.Insert(lost.value());
+  return absl::OkStatus();
+}
+
 void RemovedGroups::Add(GroupId group) {
   const absl::MutexLock lock(&mutex_);
   gone_.Insert(group.value());

@@ -260,6 +260,11 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
                                                         " already exists on this node, ",
                                                         Name(here->durability())));
     }
+    if (here->machine() != nullptr && here->kind() != spec.kind) {
+      return absl::FailedPreconditionError(absl::StrCat("group ", spec.group.value(),
+                                                        " already exists with kind ",
+                                                        static_cast<int>(here->kind())));
+    }
     return absl::AlreadyExistsError(
         absl::StrCat("group ", spec.group.value(), " already exists on this node"));
   }
@@ -272,8 +277,14 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
   }
   // A lost replica may have voted and acknowledged entries, so the new one must not vote yet. If
   // the group is in fact new, the other members can elect a leader without this replica.
-  const bool may_be_old =
-      spec.voters.size() > 1 && platform_.removed_groups->MayHaveLost(spec.group);
+  const bool may_be_lost = platform_.removed_groups->MayHaveLost(spec.group);
+  const bool may_be_old = may_be_lost && spec.voters.size() > 1;
+  // The broker decides itself whether a lost queue or catalog starts again.
+  if (may_be_lost && !may_be_old && spec.kind > GroupKind::kCatalog) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "group ", spec.group.value(), " may have existed before: node ", self().value(),
+        " has left it, or has lost its log. Use another number or another node"));
+  }
   WARREN_ASSIGN_OR_RETURN(
       std::unique_ptr<Group> group,
       may_be_old

@@ -56,6 +56,8 @@ struct ShardPlatform {
   ShardPorts* ports = nullptr;
   RemovedGroups* removed_groups = nullptr;
   MachineFactory machines;
+  // Returns whether `machines` supports a kind. Null: it supports all kinds.
+  std::function<bool(GroupKind)> has_kind = nullptr;
   base::Logger logger;
   HostBug bug = HostBug::kNone;
 };
@@ -91,7 +93,8 @@ class Shard final : public GroupPorts, public SessionHost {
 
   absl::Status Recover(const log::RecoveredGroup& found);
   // Returns ALREADY_EXISTS, FAILED_PRECONDITION if the group was removed or exists with another
-  // durability, RESOURCE_EXHAUSTED if the caller must retry, and INVALID_ARGUMENT as Validate().
+  // kind or durability, UNIMPLEMENTED for an unknown kind, RESOURCE_EXHAUSTED if the caller must
+  // retry, and INVALID_ARGUMENT as Validate().
   absl::Status CreateGroup(const GroupSpec& spec);
   Group* Find(GroupId group);
   template <typename Fn>  // fn(const Group&)
@@ -104,6 +107,9 @@ class Shard final : public GroupPorts, public SessionHost {
   // nodes on which the leader may be. If a leader adds this node again later, it creates a new
   // replica here.
   void LeaveGroup(GroupId group, std::vector<NodeId> members);
+  // Call before LeaveGroup() if the group's creation may be repeated with its first members. The
+  // former members then create amnesiacs, which cannot form a second group.
+  absl::Status RecordLost(GroupId group) { return platform_.removed_groups->RecordLost(group); }
 
   // Deletes the replica of a removed group if it was created by a leader's message and has received
   // nothing since. Such a replica knows no member that could tell it about the removal.
@@ -222,6 +228,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void OnNewRoute(const Route& route, bool was_trusted);
   void Announce(NodeId node, NodeNews news, Incarnation incarnation);
   void OnRaft(NodeId from, const Envelope& envelope);
+  bool SupportsKind(GroupId group, const raft::Snapshot& snapshot) const;
   void OnForUnknownGroup(NodeId from, GroupId group, raft::MessageType type);
   void OnToLeader(NodeId from, GroupId group, SessionMessage message);
   void OnToSession(NodeId from, GroupId group, SessionMessage message);

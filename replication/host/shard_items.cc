@@ -104,7 +104,19 @@ void Shard::OnRaft(NodeId from, const Envelope& envelope) {
   }
   append_timer_.OnReceived(envelope.group, received_);
   if (Find(envelope.group) == nullptr) OnForUnknownGroup(from, envelope.group, received_.type);
+  const bool is_snapshot = received_.type == raft::MessageType::kSnapshot;
+  if (is_snapshot && received_.snapshot && !SupportsKind(envelope.group, *received_.snapshot))
+    return;
   if (Group* const group = Find(envelope.group)) group->OnRaft(received_);
+}
+
+// A snapshot of an unknown kind must not be stored, because the node could not start with it.
+bool Shard::SupportsKind(GroupId group, const raft::Snapshot& snapshot) const {
+  const GroupKind kind = KindOfState(snapshot.state);
+  if (!platform_.has_kind || platform_.has_kind(kind)) return true;
+  LoggerOf(group).Warning("group.create_failed",
+                          {{"why", UnknownKindError(group, kind, self()).ToString()}});
+  return false;
 }
 
 // The group does not exist on this node. Either it was removed, or this node should be a member and

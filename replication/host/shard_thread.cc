@@ -15,6 +15,8 @@ namespace {
 // Interval at which an idle shard increases its progress counter.
 constexpr absl::Duration kIdleMax = absl::Seconds(1);
 
+thread_local bool is_shard_thread = false;
+
 }  // namespace
 
 ShardThread::ShardThread(const HostConfig& config, ShardPlatform platform, base::LoopWaiter* waiter)
@@ -26,6 +28,8 @@ ShardThread::ShardThread(const HostConfig& config, ShardPlatform platform, base:
       shard_(config, std::move(platform)) {}
 
 ShardThread::~ShardThread() { Stop(); }
+
+bool ShardThread::IsCurrent() { return is_shard_thread; }
 
 void ShardThread::Start() {
   thread_ = std::thread([this] { Loop(); });
@@ -41,6 +45,7 @@ void ShardThread::Stop() {
 
 void ShardThread::Loop() {
   base::NameThisThread(absl::StrCat("shard ", shard_.shard()));
+  is_shard_thread = true;
   std::vector<ShardItem> items;
   while (true) {
     const bool last = stopping_;

@@ -17,6 +17,9 @@ class ShardThread {
   ShardThread(const HostConfig& config, ShardPlatform platform, base::LoopWaiter* waiter);
   ~ShardThread();
 
+  // Returns whether the calling thread is a shard of any node.
+  static bool IsCurrent();
+
   void Start();
   // Processes the items that were posted before, and ends the thread. Later items are discarded.
   void Stop();

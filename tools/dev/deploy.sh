@@ -29,7 +29,8 @@ command_package() {
   if ! command -v node >/dev/null || ! command -v npm >/dev/null; then ensure_installed nodejs npm; fi
   if lacks_web_ui; then rm "$root/build/package/ui/ui_files.cc"; fi # To try again.
   # With the libraries of libwarren-dev, and the check that nothing contains planted bugs.
-  build package warrend warrenctl warren-inspect warren_replication warren_transport_grpc planted_bugs
+  build package warrend warrenctl warren-inspect warren_replication warren_simple_machine warren_transport_grpc \
+    planted_bugs
   mkdir -p "$folder"
   rm -f "$folder"/*.deb
   "$root/deploy/debian/build.sh" "$root/build/package" "$(package_version)" "$folder"
@@ -50,7 +51,7 @@ usage: ./dev deploy test [PART...] [--steps STEP,...] [--keep]
 test    tests all parts of deploy/ and runs the commands of its manuals. Or only these parts:
           manifests   checks the Helm chart and the Kubernetes overlays with schemas and a checklist
           packages    installs, upgrades and removes the Debian packages in a folder
-          library     builds an example with the package libwarren-dev
+          library     builds the examples with the package libwarren-dev
           image       builds the container image, and runs it like RabbitMQ's image
           rabbitmq    starts a compose file that was written for RabbitMQ's image
           compose     starts deploy/compose without Grafana, and checks its configuration files

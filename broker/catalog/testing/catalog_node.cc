@@ -96,8 +96,8 @@ void CatalogNode::Open(CatalogBeginning beginning, std::vector<replication::Peer
     return absl::StatusOr<std::unique_ptr<replication::Transport>>(
         hub_->Join(self, address().address, listener));
   };
-  platform.other_machines = [this](replication::GroupKind kind, replication::GroupHandle* group) {
-    return host_->MakeMachine(kind, group);
+  platform.machines[replication::GroupKind::kCatalog] = [this](replication::GroupHandle* group) {
+    return host_->MakeMachine(replication::GroupKind::kCatalog, group);
   };
   auto opened = replication::Node::Open(std::move(config), std::move(platform));
   WARREN_CHECK_MSG(opened.ok(), opened.status().ToString().c_str());
