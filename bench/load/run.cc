@@ -117,7 +117,7 @@ asio::awaitable<absl::Status> LoadRun::OpenControl() {
   server.connection_name = absl::StrCat(options_.id, "-control");
   WARREN_CO_ASSIGN_OR_RETURN(control_, co_await co::Open(&context_, std::move(server)));
   if (options_.predeclared) co_return absl::OkStatus();
-  co_return co_await DeclareTopology(control_, &options_, &plan_);
+  co_return co_await DeclareTopology(control_, &options_, &plan_, &declared_queues_);
 }
 
 asio::awaitable<absl::Status> LoadRun::OpenWorkers() {

@@ -82,6 +82,7 @@ class LoadRun {
   Summary summary_;
   int signals_seen_ = 0;
   bool drained_ = false;
+  std::vector<std::string> declared_queues_;
   int64_t cpu_before_ = 0;
   uint64_t received_before_ = 0;  // Value at the last check.
   uint64_t received_when_asked_ = 0;

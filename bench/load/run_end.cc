@@ -68,7 +68,7 @@ asio::awaitable<void> LoadRun::Drain() {
 asio::awaitable<void> LoadRun::CloseAll() {
   for (const auto& worker : workers_) co_await On(worker.get(), worker->Close());
   if (control_ == nullptr) co_return;
-  if (!options_.predeclared) co_await DeleteTopology(control_, &options_, &plan_);
+  if (options_.auto_delete) co_await DeleteQueues(control_, declared_queues_);
   co_await co::Close(control_);
 }
 

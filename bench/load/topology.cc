@@ -59,7 +59,8 @@ amqp::Table TableOf(const Arguments& arguments) {
 }
 
 asio::awaitable<absl::Status> DeclareTopology(co::ConnectionPtr connection, const Options* options,
-                                              const Plan* plan) {
+                                              const Plan* plan,
+                                              std::vector<std::string>* declared) {
   WARREN_CO_RETURN_IF_ERROR(co_await DeclareTheExchange(connection, options));
   WARREN_CO_ASSIGN_OR_RETURN(const co::ChannelPtr channel, co_await co::OpenChannel(connection));
   for (const std::string& queue : plan->queues) {
@@ -68,11 +69,12 @@ asio::awaitable<absl::Status> DeclareTopology(co::ConnectionPtr connection, cons
     spec.durable = options->IsDurable();
     spec.auto_delete = options->auto_delete;
     spec.arguments = TableOf(options->queue_arguments);
-    const absl::Status declared = (co_await co::DeclareQueue(channel, std::move(spec))).status();
-    if (!declared.ok()) {
-      co_return absl::Status(declared.code(),
-                             absl::StrCat("declare queue '", queue, "': ", declared.message()));
+    const absl::Status status = (co_await co::DeclareQueue(channel, std::move(spec))).status();
+    if (!status.ok()) {
+      co_return absl::Status(status.code(),
+                             absl::StrCat("declare queue '", queue, "': ", status.message()));
     }
+    declared->push_back(queue);
     if (options->exchange.empty()) continue;
     BindingSpec binding;
     binding.source = options->exchange;
@@ -83,12 +85,11 @@ asio::awaitable<absl::Status> DeclareTopology(co::ConnectionPtr connection, cons
   co_return (co_await co::Close(channel)).status();
 }
 
-asio::awaitable<void> DeleteTopology(co::ConnectionPtr connection, const Options* options,
-                                     const Plan* plan) {
-  if (!options->auto_delete || !connection->is_open()) co_return;
+asio::awaitable<void> DeleteQueues(co::ConnectionPtr connection, std::vector<std::string> queues) {
+  if (!connection->is_open()) co_return;
   const absl::StatusOr<co::ChannelPtr> channel = co_await co::OpenChannel(connection);
   if (!channel.ok()) co_return;
-  for (const std::string& queue : plan->queues) {
+  for (const std::string& queue : queues) {
     (co_await co::DeleteQueue(*channel, queue)).IgnoreError();  // The queue may be deleted already.
   }
 }

@@ -3,6 +3,8 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 
@@ -12,15 +14,16 @@
 
 namespace warren::load {
 
-// Declares the queues and bindings, and the exchange unless it exists. Requires: both pointers
-// remain valid until it is finished.
+// Declares the queues and bindings, and the exchange unless it exists. Adds each queue to
+// `declared` when the broker has accepted it. Requires: all pointers remain valid until it is
+// finished.
 boost::asio::awaitable<absl::Status> DeclareTopology(
-    std::shared_ptr<amqp::client::Connection> connection, const Options* options, const Plan* plan);
+    std::shared_ptr<amqp::client::Connection> connection, const Options* options, const Plan* plan,
+    std::vector<std::string>* declared);
 
-// Deletes the queues if they are auto-delete, because a queue that never had a consumer is not
-// deleted automatically.
-boost::asio::awaitable<void> DeleteTopology(std::shared_ptr<amqp::client::Connection> connection,
-                                            const Options* options, const Plan* plan);
+// A queue that never had a consumer is not deleted automatically, even if it is auto-delete.
+boost::asio::awaitable<void> DeleteQueues(std::shared_ptr<amqp::client::Connection> connection,
+                                          std::vector<std::string> queues);
 
 // Returns the number of ready messages in all queues.
 boost::asio::awaitable<absl::StatusOr<uint64_t>> CountReady(
