@@ -37,7 +37,7 @@ if(WARREN_TOOLS)
   warren_add_folders(${tools})
   # ctest --test-dir build/PRESET/tools_only runs the tests of these folders alone, and those that start
   # hundreds of processes.
-  list(APPEND tools tests/http_api tests/limits tests/links tests/metrics tests/warrenctl)
+  list(APPEND tools tests/guides tests/http_api tests/limits tests/links tests/metrics tests/warrenctl)
   list(TRANSFORM tools REPLACE "(.+)" "subdirs(\"${CMAKE_BINARY_DIR}/\\1\")")
   list(JOIN tools "\n" tools)
   file(WRITE "${CMAKE_BINARY_DIR}/tools_only/CTestTestfile.cmake" "${tools}\n")

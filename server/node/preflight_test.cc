@@ -112,6 +112,9 @@ std::vector<DocumentedConfiguration> DocumentedConfigurations() {
   std::vector<DocumentedConfiguration> found;
   for (const auto& entry : fs::recursive_directory_iterator("docs")) {
     if (entry.path().extension() != ".md") continue;
+    // tests/guides runs the examples of these pages, with the files that they need.
+    const fs::path name = entry.path().filename();
+    if (name == "production.md" || name == "differences-from-rabbitmq.md") continue;
     std::ifstream file(entry.path());
     const std::string page{std::istreambuf_iterator<char>(file), {}};
     const std::vector<std::string> parts = absl::StrSplit(page, "\n```");
@@ -171,7 +174,7 @@ TEST_F(DocumentedConfigurationTest, IsValidAndStarts) {
     SCOPED_TRACE(absl::StrCat(each.document, ":\n", each.text));
     documents.push_back(each.document);
     const Assembled loaded = Load(each.text);
-    EXPECT_THAT(loaded.remarks.faults, IsEmpty());
+    ASSERT_THAT(loaded.remarks.faults, IsEmpty());
     EXPECT_THAT(FaultsAtStart(loaded.config), IsEmpty());
     const auto started = Server::Start(
         Completed(loaded.config),
