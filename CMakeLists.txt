@@ -33,18 +33,12 @@ option(WARREN_TOOLS "Build simulators, fault tests, benchmarks and examples, too
 warren_add_folders(base net proto raft queue amqp replication cluster broker links federation shovel management ui server cli
                    tests)
 if(WARREN_TOOLS)
-  set(tools chaos bench examples tools)
-  warren_add_folders(${tools})
-  # ctest --test-dir build/PRESET/tools_only runs the tests of these folders alone, and those that start
-  # hundreds of processes.
-  list(APPEND tools tests/guides tests/http_api tests/limits tests/links tests/metrics tests/warrenctl)
-  list(TRANSFORM tools REPLACE "(.+)" "subdirs(\"${CMAKE_BINARY_DIR}/\\1\")")
-  list(JOIN tools "\n" tools)
-  file(WRITE "${CMAKE_BINARY_DIR}/tools_only/CTestTestfile.cmake" "${tools}\n")
+  warren_add_folders(chaos bench examples tools)
 elseif(NOT WARREN_PLANTED_BUGS)
   warren_add_folders(chaos/hosts)  # The package warren-chaos has two libraries of it.
 endif()
 
+warren_link_libraries_before_tests()
 warren_install(raft queue replication simple_machine transport_grpc)  # The last: a transport for replication.
 warren_check_planted_bugs(raft queue log log_wal session host partitions formation)
 warren_check_headers_alone()

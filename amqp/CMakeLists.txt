@@ -1,6 +1,5 @@
 warren_library(
   NAME amqp
-  HOT
   SOURCES
     methods.cc
     packed_table.cc

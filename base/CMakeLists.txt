@@ -1,7 +1,6 @@
 warren_library(
   NAME base
   OPTIMISED
-  HOT
   SOURCES
     bytes.cc
     bytes_chain.cc

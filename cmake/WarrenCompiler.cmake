@@ -14,13 +14,14 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 
 if(NOT CMAKE_BUILD_TYPE)
-  set(CMAKE_BUILD_TYPE RelWithDebInfo)
+  set(CMAKE_BUILD_TYPE Release)
 endif()
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-O")
   set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g")
 endif()
-# -g1: line numbers for backtraces and profiles. Information about variables would make the build take a
-# third longer; the preset dev has it.
+# Backtraces and profiles have the names of functions. Line numbers would take a seventh of the build time; the
+# preset dev has them, and variables.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 
 include_directories("${PROJECT_SOURCE_DIR}")  # Includes are paths from the root: "base/check.h".
@@ -43,19 +44,11 @@ if(WARREN_TOGETHER AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage -Wno-maybe-uninitialized)
 endif()
 
-# g++ spends a tenth of its time on its garbage collector. With 3 GiB for each core, it need not collect.
-cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
-cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-math(EXPR memory_mib_per_core "${memory_mib} / ${cores}")
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND memory_mib_per_core GREATER 3072)
-  add_compile_options(--param=ggc-min-heapsize=2097152)
-endif()
-
 if(WARREN_FUZZ AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "Fuzzing needs clang: use the preset 'fuzz'.")
 endif()
 if(WARREN_SANITIZE)
-  # The reports of sanitizers need only line numbers; see -g1 above.
+  # The reports of sanitizers need only line numbers.
   add_compile_options(-g1)
   set(sanitize -fsanitize=${WARREN_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_compile_options(${sanitize})
@@ -76,7 +69,8 @@ endif()
 find_program(WARREN_CCACHE ccache)
 if(WARREN_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # With relative paths, all checkouts on a machine can use each other's results from the cache.
+  # With huge pages, the compiler is a tenth faster.
   set(CMAKE_CXX_COMPILER_LAUNCHER
-    env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=true
+    env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=true
     CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=true "${WARREN_CCACHE}")
 endif()

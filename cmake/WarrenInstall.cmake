@@ -59,23 +59,6 @@ function(_warren_install_headers)
   install(CODE "${code}")
 endfunction()
 
-# Sets `result` to the given libraries and all libraries of this project that they link.
-function(_warren_closure result)
-  set(found "")
-  set(waiting ${ARGN})
-  while(waiting)
-    list(POP_FRONT waiting name)
-    if(NOT name IN_LIST found)
-      list(APPEND found ${name})
-      get_target_property(links warren_${name} INTERFACE_LINK_LIBRARIES)
-      string(REGEX MATCHALL "warren::[a-z0-9_]+" ours "${links}")
-      list(TRANSFORM ours REPLACE "^warren::" "")
-      list(APPEND waiting ${ours})
-    endif()
-  endwhile()
-  set(${result} "${found}" PARENT_SCOPE)
-endfunction()
-
 # Installs the files that find_package(warren) reads.
 function(_warren_install_package)
   set(destination "${CMAKE_INSTALL_LIBDIR}/cmake/warren")

@@ -1,45 +1,74 @@
-# Precompiled headers for test builds, whose sources then compile in half the time. Release builds do not
-# use them, so a missing #include is still an error there.
+# Precompiled headers (docs/decisions/0035). Most of the time to compile a source of the broker would go into the
+# variants and containers that our own headers instantiate. So the headers in precompiled/ are compiled once,
+# each on top of the one before it.
 #
-# CMake's target_precompile_headers() passes the absolute path of the header to the compiler. The compiler
-# cache would then not find results from another checkout.
+# CMake's target_precompile_headers() cannot chain headers, and passes absolute paths to the compiler. The
+# compiler cache would then not find results from another checkout.
 
-option(WARREN_PRECOMPILED "Compile the headers of tests/support/precompiled.h once for all targets (clang)" OFF)
+option(WARREN_PRECOMPILED "Compile the headers in cmake/precompiled once for all targets (clang only)" OFF)
 
-if(WARREN_PRECOMPILED)
-  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    message(FATAL_ERROR "WARREN_PRECOMPILED needs clang. With g++, it would save only a tenth of the time.")
-  endif()
+# The optimisation of most libraries: O0, O1 or O2. WarrenTargets.cmake has the exceptions.
+string(TOUPPER "CMAKE_CXX_FLAGS_${CMAKE_BUILD_TYPE}" flags)
+set(WARREN_LEVEL O2)
+if(${flags} MATCHES "-(O[01])")
+  set(WARREN_LEVEL ${CMAKE_MATCH_1})
+endif()
+
+# The folders that use engine.h and broker.h. All others use packages.h.
+set(WARREN_ENGINE_FOLDERS "raft|queue|replication|chaos/(cluster|crash|nodes|processes|queue_model|sim)|tests/scenario_runner")
+set(WARREN_BROKER_FOLDERS "broker|cluster|links|federation|shovel|management|server|bench$|chaos/(broker|links|partitions)|tests/fuzz")
+
+# Adds the targets precompiled_LAYER_LEVEL. Code with and without optimisation cannot share a precompiled header.
+function(_warren_add_precompiled level)
   get_directory_property(options COMPILE_OPTIONS)
   string(TOUPPER "CMAKE_CXX_FLAGS_${CMAKE_BUILD_TYPE}" flags)
   separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${${flags}}")
-  set(header "${PROJECT_SOURCE_DIR}/tests/support/precompiled.h")
-  set(command ${CMAKE_CXX_COMPILER} -pthread ${flags} ${options} -std=c++${CMAKE_CXX_STANDARD}
-    -DFMT_SHARED -DGTEST_HAS_PTHREAD=1 -fpch-instantiate-templates -Xclang -fno-pch-timestamp)
-  add_custom_command(
-    OUTPUT precompiled.pch
-    COMMAND ${command} -x c++-header "${header}" -o precompiled.pch
-    DEPENDS "${header}"
-    COMMENT "Precompiling headers"
-    VERBATIM)
-  add_custom_target(warren_precompiled DEPENDS precompiled.pch)
-  # The compiler cache identifies precompiled.pch by this file, because precompiled.pch contains paths of
-  # this checkout (CCACHE_PCH_EXTSUM).
-  file(SHA256 "${header}" sum)
-  string(REPLACE "${PROJECT_SOURCE_DIR}" "" command "${command}")
-  file(CONFIGURE OUTPUT precompiled.pch.sum CONTENT "${sum} ${CMAKE_CXX_COMPILER_VERSION} ${command}\n")
+  if(WARREN_PLANTED_BUGS)
+    list(APPEND options -DWARREN_PLANTED_BUGS)  # The compiler does not report a macro that is missing here.
+  endif()
+  set(previous "")
+  foreach(layer IN ITEMS packages engine broker)
+    set(name precompiled_${layer}_${level})
+    list(TRANSFORM previous PREPEND "-include-pch;" OUTPUT_VARIABLE include_previous)
+    add_custom_command(
+      OUTPUT ${name}.pch
+      COMMAND "${PROJECT_SOURCE_DIR}/cmake/precompile.sh" ${name}.pch "${PROJECT_SOURCE_DIR}"
+        ${CMAKE_CXX_COMPILER} -pthread ${flags} ${options} -${level} -std=c++${CMAKE_CXX_STANDARD}
+        "-I${PROJECT_SOURCE_DIR}" -DFMT_SHARED -DBOOST_JSON_DYN_LINK -DGTEST_HAS_PTHREAD=1
+        -fpch-instantiate-templates -Xclang -fno-pch-timestamp ${include_previous}
+        -x c++-header "${PROJECT_SOURCE_DIR}/cmake/precompiled/${layer}.h"
+      DEPENDS ${previous} "${PROJECT_SOURCE_DIR}/cmake/precompile.sh"
+      DEPFILE ${name}.pch.d
+      COMMENT "Precompiling ${layer}.h with -${level}"
+      VERBATIM)
+    add_custom_target(${name} DEPENDS ${name}.pch)
+    set(previous ${name}.pch)
+  endforeach()
+endfunction()
+
+if(WARREN_PRECOMPILED)
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    message(FATAL_ERROR "WARREN_PRECOMPILED needs clang. With g++, use the preset gcc.")
+  endif()
+  _warren_add_precompiled(O0)
+  _warren_add_precompiled(O1)
 endif()
 
-# Compiles the sources of `target` with the precompiled headers, if the build has them. They are compiled
-# with -O0, so an OPTIMISED target cannot use them.
-function(warren_use_precompiled target is_optimised)
+# Compiles the sources of `target` with the optimisation `level` (O0, O1 or O2), and with the precompiled headers
+# of its folder if the build has them.
+function(warren_compile_with target level)
+  target_compile_options(${target} PRIVATE -${level})
   if(NOT WARREN_PRECOMPILED)
     return()
   endif()
-  if(is_optimised)
-    target_compile_options(${target} PRIVATE -O1)
-    return()
+  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY "${PROJECT_SOURCE_DIR}" OUTPUT_VARIABLE folder)
+  set(layer packages)
+  if(folder MATCHES "^(${WARREN_ENGINE_FOLDERS})")
+    set(layer engine)
+  elseif(folder MATCHES "^(${WARREN_BROKER_FOLDERS})")
+    set(layer broker)
   endif()
-  add_dependencies(${target} warren_precompiled)
-  target_compile_options(${target} PRIVATE -pthread "SHELL:-include-pch precompiled.pch")
+  string(REPLACE O2 O1 name precompiled_${layer}_${level})
+  add_dependencies(${target} ${name})
+  target_compile_options(${target} PRIVATE -pthread "SHELL:-include-pch ${name}.pch")
 endfunction()

@@ -22,30 +22,25 @@ function(warren_add_folders)
   endforeach()
 endfunction()
 
-# warren_library(NAME raft [OPTIMISED] [HOT | COLD] SOURCES log.cc node.cc DEPS warren::base absl::status [APART log.cc])
+# warren_library(NAME raft [OPTIMISED] [COLD] SOURCES log.cc node.cc DEPS warren::base absl::status [APART log.cc])
 #
 # Declares the target warren_raft with the alias warren::raft. Without SOURCES, it has only headers.
 #   APART      sources to compile separately, because they define the same local names as others. The other
 #              functions have this argument, too.
 #   OPTIMISED  uses -O1 in builds that otherwise use -O0: tests call this library millions of times.
-#   COLD       uses -O1 in releases, too: its speed does not matter, and it compiles in two thirds of the time.
-#   HOT        inlines more functions in releases, because each message passes through this library.
+#   COLD       uses -O1 in releases: no message passes through this library.
 function(warren_library)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED;HOT;COLD" "NAME" "SOURCES;DEPS;APART")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED;COLD" "NAME" "SOURCES;DEPS;APART")
   _warren_check_arguments(warren_library)
   _warren_compile_apart()
   set(target warren_${arg_NAME})
   if(arg_SOURCES)
     add_library(${target} STATIC ${arg_SOURCES})
     target_link_libraries(${target} PUBLIC ${arg_DEPS})
-    warren_use_precompiled(${target} ${arg_OPTIMISED})
-    if(arg_COLD AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-      target_compile_options(${target} PRIVATE -O1)
-    endif()
-    if(arg_HOT AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-      # By default, g++ stops inlining when a translation unit has grown by 40 %. Groups of sources reach
-      # this limit, and each message then needs a tenth more instructions.
-      target_compile_options(${target} PRIVATE --param=inline-unit-growth=300)
+    if((arg_OPTIMISED AND WARREN_LEVEL STREQUAL "O0") OR (arg_COLD AND WARREN_LEVEL STREQUAL "O2"))
+      warren_compile_with(${target} O1)
+    else()
+      warren_compile_with(${target} ${WARREN_LEVEL})
     endif()
   else()
     add_library(${target} INTERFACE)
@@ -76,13 +71,10 @@ function(warren_test)
   add_executable(${arg_NAME} ${arg_SOURCES})
   target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS} GTest::gmock GTest::gtest_main)
   set_target_properties(${arg_NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 8)  # Larger groups have more conflicts of names.
-  warren_use_precompiled(${arg_NAME} ${arg_OPTIMISED})
+  _warren_compile_test()
+  set_property(GLOBAL APPEND PROPERTY WARREN_TESTS ${arg_NAME})
   if(arg_RUNS)
     add_dependencies(${arg_NAME} ${arg_RUNS})
-  endif()
-  if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    # The tested libraries keep their optimisation. The tests themselves compile in half the time with -O1.
-    target_compile_options(${arg_NAME} PRIVATE -O1 -g1)
   endif()
   gtest_discover_tests(${arg_NAME}
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
@@ -101,7 +93,7 @@ function(warren_program)
   _warren_compile_apart()
   add_executable(${arg_NAME} ${arg_SOURCES})
   target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS})
-  warren_use_precompiled(${arg_NAME} FALSE)
+  warren_compile_with(${arg_NAME} ${WARREN_LEVEL})
 endfunction()
 
 # warren_fuzz(NAME fuzz_raft_codec SOURCES raft_codec_fuzz.cc DEPS warren::raft
@@ -126,7 +118,7 @@ function(warren_fuzz)
   set_property(GLOBAL APPEND_STRING PROPERTY WARREN_FUZZ_TARGETS "${arg_NAME} ${arg_CORPUS}\n")
   add_executable(${arg_NAME} ${arg_SOURCES})
   target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS})
-  warren_use_precompiled(${arg_NAME} FALSE)
+  _warren_compile_test()
   if(NOT TARGET fuzz_targets)
     add_custom_target(fuzz_targets)  # All fuzz targets, for ./dev fuzz.
   endif()
@@ -142,11 +134,56 @@ function(warren_fuzz)
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" TIMEOUT 120 LABELS fuzz)
 endfunction()
 
+# Call it when all targets are declared. Of several copies of an inline function or a template, the linker takes the
+# first one. If that were the copy of an unoptimised test, the libraries would use it too, and be four times as slow.
+function(warren_link_libraries_before_tests)
+  get_property(tests GLOBAL PROPERTY WARREN_TESTS)
+  foreach(test IN LISTS tests)
+    get_target_property(links ${test} LINK_LIBRARIES)
+    string(REGEX MATCHALL "warren::[a-z0-9_]+" ours "${links}")
+    list(TRANSFORM ours REPLACE "^warren::" "")
+    _warren_closure(names ${ours})
+    list(FILTER names EXCLUDE REGEX "_proto$")
+    foreach(name IN LISTS names)
+      get_target_property(type warren_${name} TYPE)
+      if(type STREQUAL "STATIC_LIBRARY")
+        target_link_options(${test} PRIVATE "-Wl,--whole-archive,$<TARGET_FILE:warren_${name}>,--no-whole-archive")
+      endif()
+    endforeach()
+  endforeach()
+endfunction()
+
+# Sets `result` to the given libraries and all libraries of this project that they link.
+function(_warren_closure result)
+  set(found "")
+  set(waiting ${ARGN})
+  while(waiting)
+    list(POP_FRONT waiting name)
+    if(NOT name IN_LIST found)
+      list(APPEND found ${name})
+      get_target_property(links warren_${name} INTERFACE_LINK_LIBRARIES)
+      string(REGEX MATCHALL "warren::[a-z0-9_]+" ours "${links}")
+      list(TRANSFORM ours REPLACE "^warren::" "")
+      list(APPEND waiting ${ours})
+    endif()
+  endwhile()
+  set(${result} "${found}" PARENT_SCOPE)
+endfunction()
+
 # Reports missing and unknown arguments of the caller, such as a misspelt keyword.
 macro(_warren_check_arguments function)
   if(NOT arg_NAME OR arg_UNPARSED_ARGUMENTS OR arg_KEYWORDS_MISSING_VALUES)
     message(FATAL_ERROR "${function}(${arg_NAME}): NAME is missing, or these arguments are invalid: "
                         "${arg_UNPARSED_ARGUMENTS} ${arg_KEYWORDS_MISSING_VALUES}")
+  endif()
+endmacro()
+
+# The tested libraries keep their optimisation. The tests themselves compile in a third of the time without it.
+macro(_warren_compile_test)
+  if(arg_OPTIMISED OR WARREN_LEVEL STREQUAL "O1")
+    warren_compile_with(${arg_NAME} O1)
+  else()
+    warren_compile_with(${arg_NAME} O0)
   endif()
 endmacro()
 

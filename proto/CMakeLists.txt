@@ -9,7 +9,7 @@ protobuf_generate(
 # No unity build, because the generated files define static objects with the same names.
 set_target_properties(warren_proto PROPERTIES UNITY_BUILD OFF)
 target_include_directories(warren_proto SYSTEM PUBLIC "${PROJECT_BINARY_DIR}")
-target_compile_options(warren_proto PRIVATE -w -g0)
+target_compile_options(warren_proto PRIVATE -w -O1 -g0)
 target_link_libraries(warren_proto PUBLIC protobuf::libprotobuf)
 add_library(warren::proto ALIAS warren_proto)
 

@@ -1,7 +1,6 @@
 warren_library(
   NAME queue
   OPTIMISED
-  HOT
   SOURCES
     accepted_times.cc
     bit_packed.cc

@@ -1,6 +1,5 @@
 warren_library(
   NAME raft
-  HOT
   SOURCES
     amnesia.cc
     codec_entry.cc

@@ -2,7 +2,6 @@ warren_add_folders(protocol log transport liveness wire host session simple)
 
 warren_library(
   NAME replication
-  HOT
   SOURCES node.cc
   DEPS warren::host warren::queue)
 

@@ -1,6 +1,5 @@
 warren_library(
   NAME consuming
-  HOT
   SOURCES channel_prefetch.cc consumer.cc subscriber.cc unacked_deliveries.cc
   DEPS warren::amqp warren::base warren::broker_ports warren::queue absl::btree)
 

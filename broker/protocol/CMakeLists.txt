@@ -1,6 +1,5 @@
 warren_library(
   NAME protocol
-  HOT
   SOURCES
     channel.cc
     confirms.cc

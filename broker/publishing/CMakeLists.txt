@@ -1,6 +1,5 @@
 warren_library(
   NAME publishing
-  HOT
   SOURCES exchange_traffic.cc message_headers.cc message_router.cc publish_links.cc publisher.cc
   DEPS
     warren::amqp warren::base warren::broker_access warren::broker_message warren::broker_ports

@@ -1,6 +1,5 @@
 warren_library(
   NAME broker_queues
-  HOT
   SOURCES unreachable_nodes.cc publish_runs.cc session_link.cc session_links.cc
   DEPS
     warren::broker_ports warren::replication warren::base absl::any_invocable absl::btree

@@ -1,6 +1,5 @@
 warren_library(
   NAME routing
-  HOT
   SOURCES
     consistent_hash.cc
     destination_set.cc

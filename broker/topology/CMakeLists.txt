@@ -1,6 +1,5 @@
 warren_library(
   NAME topology
-  HOT
   SOURCES
     route.cc
     topology.cc

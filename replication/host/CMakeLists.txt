@@ -1,6 +1,5 @@
 warren_library(
   NAME host
-  HOT
   SOURCES
     config.cc
     dispatcher.cc

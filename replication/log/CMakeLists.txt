@@ -6,7 +6,6 @@ add_subdirectory(inspect)
 warren_library(
   NAME log
   OPTIMISED
-  HOT
   SOURCES
     config.cc
     engine_maintenance.cc

@@ -1,7 +1,6 @@
 warren_library(
   NAME replication_protocol
   OPTIMISED
-  HOT
   SOURCES message_codec.cc message_codec_reply.cc session_id.cc
   DEPS warren::base warren::queue warren::raft absl::status absl::statusor absl::strings absl::time)
 

@@ -1,7 +1,6 @@
 warren_library(
   NAME session
   OPTIMISED
-  HOT
   SOURCES
     session_consumers.cc
     content_reader.cc

@@ -128,18 +128,44 @@ run door up
 expect "up fails with the server" test "$status" = 1
 expect "up shows why" contains "$err" "the port is in use"
 
-# Each build has one test.
-printf '#!/bin/sh\necho "$*" >>"$BOX/ctest.log"\necho "Total Tests: 1"\n' >"$box/bin/ctest"
+# A build that ends when its progress was reported.
+cat >"$box/bin/cmake" <<'FAKE'
+#!/bin/sh
+echo "[1/2] Building"
+for _ in $(seq 6000); do grep -q 'so far: .1/2. Building' "$BOX/err" && exit 0; sleep 0.01; done
+exit 1
+FAKE
+WARREN_PROGRESS_SECONDS=0.05 run door build
+expect "a long step reports its progress" test "$status" = 0
+printf '#!/bin/sh\nexit 0\n' >"$box/bin/cmake"
+
+cat >"$box/bin/ctest" <<'FAKE'
+#!/bin/sh
+case " $* " in *" -N "*) echo "Total Tests: 6" && exit ;; esac
+echo "$*" >"$BOX/ctest.log"
+cat >"$2/tests.xml" <<'REPORT'
+<testsuite>
+<testcase status="run"><system-out>[  PASSED  ] 10 tests.
+[  SKIPPED ] 2 tests.</system-out></testcase>
+<testcase status="fail"><system-out>[  PASSED  ] 5 tests.
+[  FAILED  ] 2 tests, listed below:</system-out></testcase>
+<testcase status="fail"><system-out>100 passed, 3 failed, 1 skipped</system-out></testcase>
+<testcase status="fail"><system-out>Segmentation fault</system-out></testcase>
+<testcase status="notrun"><skipped message="Unable to find executable"/></testcase>
+<testcase status="notrun"><skipped message="SKIP_RETURN_CODE=77"/></testcase>
+<testcase status="run"><system-out>all checks passed</system-out></testcase>
+</testsuite>
+REPORT
+exit 8
+FAKE
 chmod +x "$box/bin/ctest"
 run door test
-expect "test runs all programs, with sanitizers and as they ship" test "$status" = 0
-expect "each program is one process" \
-  test "$(sed 's/ --parallel.*-LE/ -LE/' "$box/ctest.log")" = \
-  $'--test-dir build/test -LE ^single$\n--test-dir build/release/tools_only -LE ^single$'
-rm "$box/ctest.log"
+expect "test fails if a test fails" test "$status" = 1
+expect "test ends with the totals of all programs" test "${out##*$'\n'}" = "116 passed, 7 failed"
+expect "test counts skipped tests" contains "$out" "4 skipped"
+expect "each program is one process" contains "$(<"$box/ctest.log")" '-LE ^single$'
 run door test LogTest
-expect "a test that is named runs where it is found first" \
-  test "$(tail -n 1 "$box/ctest.log" | sed 's/ --parallel.*-R/ -R/')" = "--test-dir build/test -R LogTest"
+expect "test selects by name" contains "$(<"$box/ctest.log")" '-R LogTest'
 rm "$box/bin/cmake" "$box/bin/ctest"
 
 forget
@@ -167,7 +193,7 @@ expect "without root and sudo it says what to run" contains "$err" "As root, run
 
 rm "$box/bin/dpkg-query" "$box/bin/apt-get"
 run env BOX="$box" PATH="$box/bin" "$box/dev" setup
-expect "without apt-get it names the tools" contains "$err" "missing: g++ cmake ninja git python3"
+expect "without apt-get it names the tools" contains "$err" "missing: clang++ cmake ninja git python3"
 expect "without apt-get it names the packages" contains "$err" "libabsl-dev"
 
 if ((failures > 0)); then exit 1; fi

@@ -57,12 +57,12 @@ install_packages() {
 ensure_tools_by_hand() {
   local tool
   local -a absent=()
-  for tool in g++ cmake ninja git python3; do
+  for tool in clang++ cmake ninja git python3; do
     command -v "$tool" >/dev/null || absent+=("$tool")
   done
   if ((${#absent[@]} > 0)); then
     fail "this is not Debian, and these tools are missing: ${absent[*]}" \
-      "Install the equivalents of these Debian packages (g++ 12 or later, CMake 3.25 or later):" "$*"
+      "Install the equivalents of these Debian packages (clang 14 or later, CMake 3.25 or later):" "$*"
   fi
   say "this is not Debian; continuing with the installed tools. The required Debian packages are:"
   say "  $*"

@@ -74,6 +74,8 @@ print_cluster() {
   printf 'web UI    http://%s\n' "$(node_address 1 management)"
   printf 'metrics   http://%s/metrics\n' "$(node_address 1 http)"
   printf 'status    build/%s/bin/warrenctl -n build/up/node-1/data cluster_status\n' "$preset"
+  printf 'load      ./dev build %s warren-perf && build/%s/bin/warren-perf -h amqp://%s:%s@%s -u demo -qq -r 1000\n' \
+    "$preset" "$preset" "$user" "$password" "$(node_address 1 amqp)"
   printf 'logs      build/up/node-*/stderr\n'
   printf 'stop      ./dev down\n'
 }

@@ -12,17 +12,39 @@ fail() {
   exit 1
 }
 
+# with_progress WHAT LOG COMMAND...: runs the command. Without a terminal, it prints the elapsed time and the last line
+# of LOG every 30 seconds.
+with_progress() {
+  local what=$1 log=$2 begun=$SECONDS status=0 reporter
+  shift 2
+  if [[ -t 2 ]]; then
+    "$@"
+    return
+  fi
+  # The loop ends when its input is closed, which also happens if ./dev is killed.
+  exec {reporter}> >(
+    until read -r -t "${WARREN_PROGRESS_SECONDS:-30}" || (($? <= 128)); do
+      say "$what, $((SECONDS - begun)) s so far$(tail -n 1 "$log" | cut -c 1-100 | sed 's/^/: /')"
+    done
+  )
+  "$@" {reporter}>&- || status=$?
+  exec {reporter}>&-
+  return "$status"
+}
+
+to_file() { "${@:2}" >"$1" 2>&1; }
+
 # quietly LOG_NAME COMMAND...: shows the command's output on a terminal. Otherwise writes it to
-# build/logs/LOG_NAME.log, and shows it only if the command fails.
+# build/logs/LOG_NAME.log, reports progress, and shows the output only if the command fails.
 quietly() {
-  local log="$root/build/logs/$1.log"
+  local name=$1 log="$root/build/logs/$1.log"
   shift
   if [[ -t 2 ]]; then
     "$@" >&2
     return
   fi
   mkdir -p "$root/build/logs"
-  if ! "$@" >"$log" 2>&1; then
+  if ! with_progress "$name" "$log" to_file "$log" "$@"; then
     cat "$log" >&2
     say "the output above is in ${log#"$root"/}"
     return 1

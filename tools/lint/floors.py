@@ -28,6 +28,7 @@ MAY_INCLUDE = {
     "chaos": _ALL + ["tests"],
     "bench": _ALL + ["chaos", "tests"],
     "tests": _ALL + ["chaos"],
+    "cmake": _ALL,
     "examples": _LOGIC + ["replication", "replication/log"],
 }
 

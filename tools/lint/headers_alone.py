@@ -53,8 +53,12 @@ class Compiler:
         text = f'#include "{header}"\n'
         if not unit.exists() or unit.read_text() != text:
             unit.write_text(text)
+        flags = list(command.flags)
+        if "-include-pch" in flags:
+            at = flags.index("-include-pch")
+            del flags[at : at + 2]
         done = subprocess.run(
-            [*self._prefix, command.compiler, *command.flags, "-O0", "-g0", "-c", str(unit), "-o",
+            [*self._prefix, command.compiler, *flags, "-O0", "-g0", "-c", str(unit), "-o",
              str(unit.with_suffix(".o"))],
             capture_output=True,
             text=True,

@@ -18,7 +18,7 @@ namespace {
 //        7        the payload
 //
 // If less than a header fits at the end of a block, the rest is filled with zeros.
-constexpr size_t kBlockBytes = 32768;
+constexpr size_t kManifestBlockBytes = 32768;
 constexpr size_t kHeaderBytes = 7;
 constexpr uint8_t kWhole = 1;
 constexpr uint8_t kFirst = 2;
@@ -38,7 +38,8 @@ struct Record {
 
 // Returns the record at `at`, or nullopt if it is incomplete.
 std::optional<Record> ReadRecord(std::string_view manifest, size_t at) {
-  const size_t block_end = std::min(manifest.size(), (at / kBlockBytes + 1) * kBlockBytes);
+  const size_t block_end =
+      std::min(manifest.size(), (at / kManifestBlockBytes + 1) * kManifestBlockBytes);
   if (at + kHeaderBytes > block_end) return std::nullopt;
   const size_t length = ByteAt(manifest, at + 4) | size_t{ByteAt(manifest, at + 5)} << 8;
   const Record record{.type = ByteAt(manifest, at + 6), .end = at + kHeaderBytes + length};
@@ -63,7 +64,7 @@ uint64_t BytesBeforeTornWrite(std::string_view manifest) {
   size_t change = 0;  // The start of the last change.
   size_t at = 0;
   while (at < manifest.size()) {
-    const size_t room = kBlockBytes - at % kBlockBytes;
+    const size_t room = kManifestBlockBytes - at % kManifestBlockBytes;
     if (room < kHeaderBytes) {
       at += room;
       continue;

@@ -1,7 +1,6 @@
 warren_library(
   NAME log_wal
   OPTIMISED
-  HOT
   SOURCES
     assemble.cc
     chain_walk.cc
