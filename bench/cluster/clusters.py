@@ -2,10 +2,11 @@
 
 import contextlib
 import json
+import pathlib
 import time
 
 from bench.broker.load import Failed
-from tests.harness import warren
+from tests.harness import programs, warren
 from tests.harness.broker import Broker
 from tests.harness.rabbitmq import RabbitMq
 from tests.harness.waiting import await_that
@@ -114,6 +115,20 @@ class WarrenCluster(Cluster):
             return []
         return [(row["Node Name"], row["Raft State"], row["Last Log Index"])
                 for row in self._ask("quorum_status", queue) or [] if row["Membership"] == "voter"]
+
+
+class BaselineCluster(WarrenCluster):
+    """Runs the warrend of another build. All other programs are still those of --bin."""
+
+    name = "baseline"
+
+    def __init__(self, folder):
+        program = pathlib.Path(folder).resolve() / "warrend"
+        if not program.exists():
+            raise programs.Missing(f"there is no {program}; --against takes 'rabbitmq' or a folder with warrend")
+        super().__init__()
+        for node in self.nodes:
+            node.command[0] = str(program)
 
 
 class RabbitMqCluster(Cluster):

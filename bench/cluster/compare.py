@@ -1,5 +1,7 @@
 """Compares clusters of three nodes of warrend and RabbitMQ: ./dev bench cluster --against rabbitmq.
 
+With --against FOLDER, the second cluster is another build of warrend, named baseline.
+
 The load tool runs on the same machine. While one cluster is measured, the other is stopped with
 SIGSTOP. Each row runs several times with both clusters in turn. Prints the medians as lines `figure
 NAME VALUE UNIT`, and then as a table. Progress goes to stderr.
@@ -8,11 +10,12 @@ NAME VALUE UNIT`, and then as a table. Progress goes to stderr.
 import dataclasses
 import statistics
 import sys
+import time
 
 from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
 from bench.broker.load import Failed, LoadTool
 from bench.cluster import rows
-from bench.cluster.clusters import RabbitMqCluster, WarrenCluster
+from bench.cluster.clusters import BaselineCluster, RabbitMqCluster, WarrenCluster
 
 
 @dataclasses.dataclass
@@ -31,12 +34,17 @@ TINY = Scale(seconds=0.5, rounds=1, queues=10, backlog=2000, kills=1, stops=1, r
 
 
 def parse(arguments):
-    parser = new_parser("cluster", __doc__)
-    parser.add_argument("--only", action="append", choices=list(rows.ALL), metavar="ROW",
-                        help="measure only this one; can be repeated. Choices: " + ", ".join(rows.ALL))
+    parser = new_parser("cluster", __doc__, compares_builds=True)
+    parser.add_argument("--only", action="extend", nargs="+", choices=list(rows.ALL), metavar="ROW",
+                        help="measure only these rows. Choices: " + ", ".join(rows.ALL))
+    parser.add_argument("--skip", action="extend", nargs="+", choices=list(rows.ALL), metavar="ROW", default=[],
+                        help="do not measure these rows")
     parser.add_argument("--rounds", type=int, default=3, help="number of runs (default: 3)")
     parser.add_argument("--seconds", type=float, default=5, help="duration of each run (default: 5)")
     parser.add_argument("--kills", type=int, default=20, help="how often leaders are killed (default: 20)")
+    parser.add_argument("--stops", type=int, default=2, help="how often leaders are stopped (default: 2)")
+    parser.add_argument("--restarts", type=int, default=3, choices=(1, 2, 3),
+                        help="number of rolling restarts (default: 3)")
     parser.add_argument("--tiny", action="store_true",
                         help="only check that the comparison works, with short runs")
     return parser.parse_args(arguments)
@@ -48,7 +56,7 @@ def measure_once(name, cluster, others, tool, scale):
         other.freeze()
     try:
         return rows.ALL[name](cluster, tool, scale)
-    except Failed as failure:
+    except (Failed, AssertionError) as failure:  # The harness raises AssertionError if a node does not start.
         say(f"{cluster.name}.{name} failed: {failure}")
         return None
     finally:
@@ -57,57 +65,70 @@ def measure_once(name, cluster, others, tool, scale):
 
 
 def measure(clusters, tool, scale, names):
-    """Returns {(row, key): {cluster: median}}, the units, and the names of failed rows."""
-    rounds, units, failures = {}, {}, []
+    """Returns {(row, key, unit): {cluster: [value of each round]}}, and (cluster, row) for each failed round."""
+    rounds, failures = {}, []
     for name in names:
         for number in range(1 if name in rows.ONCE else scale.rounds):
             for cluster in clusters:
                 others = [other for other in clusters if other is not cluster]
+                begun = time.monotonic()
                 figures = measure_once(name, cluster, others, tool, scale)
                 if figures is None:
-                    failures.append(f"{cluster.name}.{name}")
+                    failures.append((cluster.name, name))
                     continue
                 told = ", ".join(f"{key} {value:.5g} {unit}" for key, (value, unit) in figures.items())
-                say(f"{cluster.name}.{name}, round {number + 1}: {told}")
+                say(f"{cluster.name}.{name}, round {number + 1} ({time.monotonic() - begun:.0f} s): {told}")
                 for key, (value, unit) in figures.items():
-                    units[name, key] = unit
-                    rounds.setdefault((name, key), {}).setdefault(cluster.name, []).append(value)
-    medians = {figure: {cluster: statistics.median(values) for cluster, values in by_cluster.items()}
-               for figure, by_cluster in rounds.items()}
-    return medians, units, failures
+                    rounds.setdefault((name, key, unit), {}).setdefault(cluster.name, []).append(value)
+    return rounds, failures
 
 
-def report(medians, units):
-    table = [("figure", "cluster", "rabbitmq", "ratio", "")]
-    for (row, key), by_cluster in medians.items():
-        name = f"{row}.{key}"
-        ours, theirs = by_cluster.get("cluster"), by_cluster.get("rabbitmq")
-        ratio = ours / theirs if ours is not None and theirs else None
-        for prefix, value in (("cluster", ours), ("rabbitmq", theirs)):
-            if value is not None:
-                print_figure(f"{prefix}.{name}", value, units[row, key])
-        if ratio is not None:
-            print_figure(f"cluster.{name}.ratio", ratio, "times")
-        table.append((name, *("" if value is None else f"{value:.4g}" for value in
-                              (ours, theirs, ratio)), units[row, key]))
+def _number(value):
+    return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"
+
+
+def _cell(values):
+    spread = f" ({_number(min(values))} to {_number(max(values))})" if len(values) > 1 else ""
+    return _number(statistics.median(values)) + spread
+
+
+def report(names, rounds, failures):
+    """Prints the figures of the clusters with these names. If any round of a row failed with a cluster, that cluster
+    has no figures in the row."""
+    table = [("figure", *names, "ratio", "")]
+    for (row, key, unit), values in rounds.items():
+        medians = {name: statistics.median(values[name]) for name in names if (name, row) not in failures}
+        for name, median in medians.items():
+            print_figure(f"{name}.{row}.{key}", median, unit)
+        ratio = ""
+        if len(medians) == 2 and medians[names[1]]:
+            times = medians[names[0]] / medians[names[1]]
+            print_figure(f"{names[0]}.{row}.{key}.ratio", times, "times")
+            ratio = _number(times)
+        cells = [_cell(values[name]) if name in medians else "failed" for name in names]
+        table.append((f"{row}.{key}", *cells, ratio, unit))
+    for row in sorted({row for _, row in failures} - {row for row, *_ in rounds}):
+        table.append((row, *["failed"] * len(names), "", ""))
     widths = [max(len(line[column]) for line in table) for column in range(len(table[0]))]
     for line in table:
         print("  ".join(cell.ljust(width) for cell, width in zip(line, widths)).rstrip())
 
 
 def run(options, stack):
-    scale = TINY if options.tiny else Scale(seconds=options.seconds, rounds=options.rounds,
-                                            kills=options.kills)
+    scale = TINY if options.tiny else Scale(seconds=options.seconds, rounds=options.rounds, kills=options.kills,
+                                            stops=options.stops, rolling_restarts=options.restarts)
     tool = LoadTool()
     clusters = [stack.enter_context(WarrenCluster())]
     if options.against == "rabbitmq":
         clusters.append(stack.enter_context(RabbitMqCluster()))
+    elif options.against:
+        clusters.append(stack.enter_context(BaselineCluster(options.against)))
     for cluster in clusters:
         say(f"three nodes of {cluster.name} are running")
-    names = [name for name in rows.ALL if options.only is None or name in options.only]
-    medians, units, failures = measure(clusters, tool, scale, names)
-    report(medians, units)
-    return failures
+    names = [name for name in rows.ALL if name in (options.only or rows.ALL) and name not in options.skip]
+    rounds, failures = measure(clusters, tool, scale, names)
+    report([cluster.name for cluster in clusters], rounds, failures)
+    return [f"{cluster}.{row}" for cluster, row in failures]
 
 
 def main(arguments):

@@ -1,5 +1,6 @@
 """The rows of the comparison of clusters. Each returns the figures of one round."""
 
+import dataclasses
 import statistics
 import threading
 import time
@@ -7,7 +8,6 @@ import time
 from bench.broker.load import Failed
 
 _DRAIN = 60
-_PERCENTILES = {"p50": "p50", "p99": "p99", "p999": "p99.9"}
 
 
 def _run(cluster, tool, arguments, seconds, uris=None):
@@ -20,37 +20,35 @@ def _run(cluster, tool, arguments, seconds, uris=None):
     return summary, cluster.cpu_seconds() - before
 
 
-def _latency(summary, which, *names):
-    if summary[which] is None:
-        raise Failed(f"nothing was measured: {which}")
-    return {name: (summary[which][_PERCENTILES[name]], "ms") for name in names}
+@dataclasses.dataclass(frozen=True)
+class Load:
+    """A row that is one run of warren-perf. `latency` names the part of its summary with the percentiles."""
 
+    arguments: str
+    figures: str = "rate cpu_per_100k p50 p99"
+    latency: str = "confirm_ms"
 
-def _throughput(cluster, tool, scale, *arguments):
-    # The prefetch is as large as the largest confirm window of all rows.
-    summary, cpu = _run(cluster, tool, ["-q", 2000, "-A", 100, *arguments], scale.seconds)
-    messages = max(summary["received"]["total"] + summary["drained"], 1)
-    return {
-        "rate": (summary["received"]["median"], "msg/s"),
-        "cpu_per_100k": (cpu / messages * 1e5, "s"),
-        **_latency(summary, "confirm_ms", "p50", "p99"),
-    }
-
-
-def quorum_1k_w256(cluster, tool, scale):
-    return _throughput(cluster, tool, scale, "-s", 1024, "-c", 256)
-
-
-def quorum_1k_w2000(cluster, tool, scale):
-    return _throughput(cluster, tool, scale, "-s", 1024, "-c", 2000)
-
-
-def quorum_16b_w2000(cluster, tool, scale):
-    return _throughput(cluster, tool, scale, "-s", 16, "-c", 2000)
+    def __call__(self, cluster, tool, scale):
+        summary, cpu = _run(cluster, tool, self.arguments.split(), scale.seconds)
+        messages = summary["received"]["total"] + summary["drained"]
+        latency = summary[self.latency]
+        if messages == 0 or latency is None:
+            raise Failed(f"nothing was measured: {messages} messages were received, {self.latency} is {latency}")
+        figures = {
+            "rate": (summary["received"]["median"], "msg/s"),
+            "confirm_rate": (summary["confirmed"]["median"], "msg/s"),
+            "cpu": (cpu / summary["seconds"] * 100, "% of a core"),
+            "cpu_per_100k": (cpu / messages * 1e5, "s"),
+            "cpu_per_gb": (cpu / (messages * summary["size"]) * 1e9, "s"),
+            "p50": (latency["p50"], "ms"),
+            "p99": (latency["p99"], "ms"),
+            "p999": (latency["p99.9"], "ms"),
+        }
+        return {name: figures[name] for name in self.figures.split()}
 
 
 def quorum_1k_w256_librabbitmq(cluster, tool, scale):
-    """The same with another client library: RabbitMQ's C client."""
+    """The row quorum_1k_w256 with another client library: RabbitMQ's C client."""
     before = cluster.cpu_seconds()
     figures = tool.run_librabbitmq(
         ["--publish", cluster.uris[0], "--consume", cluster.uris[1], "--size", 1024, "--window", 256,
@@ -58,34 +56,6 @@ def quorum_1k_w256_librabbitmq(cluster, tool, scale):
     cpu = cluster.cpu_seconds() - before
     sent, _ = figures.pop("sent")
     return {**figures, "cpu_per_100k": (cpu / sent * 1e5, "s")}
-
-
-def _many(cluster, tool, scale, queues):
-    return _throughput(cluster, tool, scale, "-s", 1024, "-c", 256, "--queue-pattern",
-                       "bench-%d", "--queue-pattern-from", 1, "--queue-pattern-to", queues, "-x",
-                       queues, "-y", queues)
-
-
-def quorum_10q(cluster, tool, scale):
-    return _many(cluster, tool, scale, 10)
-
-
-def quorum_100q(cluster, tool, scale):
-    return _many(cluster, tool, scale, 100)
-
-
-def steady_5k(cluster, tool, scale):
-    """5,000 messages per second. Measures the latency from publisher to consumer."""
-    summary, cpu = _run(cluster, tool, ["-s", 1024, "-c", 2000, "-r", 5000, "-q", 500],
-                        scale.seconds)
-    return {**_latency(summary, "end_to_end_ms", "p50", "p99", "p999"),
-            "cpu": (cpu / summary["seconds"] * 100, "% of a core")}
-
-
-def sync_confirm(cluster, tool, scale):
-    """One message at a time. The next one follows after the confirm."""
-    summary, _ = _run(cluster, tool, ["-s", 1024, "-c", 1, "-q", 10], scale.seconds)
-    return _latency(summary, "confirm_ms", "p50", "p99")
 
 
 def _idle_cpu(cluster, seconds):
@@ -218,17 +188,26 @@ def rolling_gap(cluster, tool, scale):
     return {"worst": (max(gaps), "ms"), "lost": (lost, "messages")}
 
 
-# In the order of execution.
+# The prefetch is as large as the largest confirm window of all rows.
+_FAST_CONSUMER = "-q 2000 -A 100"
+_QUEUES = "--queue-pattern bench-%d --queue-pattern-from 1 --queue-pattern-to {0} -x {0} -y {0}"
+
+# In the order of execution. Rows with little load come first, because brokers clean up for a while after a high load.
 ALL = {
     "idle": idle,
-    "quorum_1k_w256": quorum_1k_w256,
+    "steady_1k": Load("-s 1024 -c 2000 -r 1000 -q 500", "rate cpu p50 p99 p999", "end_to_end_ms"),
+    "steady_5k": Load("-s 1024 -c 2000 -r 5000 -q 500", "rate cpu p50 p99 p999", "end_to_end_ms"),
+    "sync_confirm": Load("-s 1024 -c 1 -q 10", "rate p50 p99"),
+    "sync_100p_prefetch_1": Load("-s 1024 -c 1 -x 100 -y 20 -q 1", "confirm_rate rate p50 p99"),
+    "quorum_1k_w256": Load(f"-s 1024 -c 256 {_FAST_CONSUMER}"),
     "quorum_1k_w256.librabbitmq": quorum_1k_w256_librabbitmq,
-    "quorum_1k_w2000": quorum_1k_w2000,
-    "quorum_16b_w2000": quorum_16b_w2000,
-    "quorum_10q": quorum_10q,
-    "quorum_100q": quorum_100q,
-    "steady_5k": steady_5k,
-    "sync_confirm": sync_confirm,
+    "quorum_1k_w2000": Load(f"-s 1024 -c 2000 {_FAST_CONSUMER}"),
+    "quorum_16b_w2000": Load(f"-s 16 -c 2000 {_FAST_CONSUMER}"),
+    "quorum_64k_w64": Load("-s 65536 -c 64 -q 256", "rate cpu_per_gb p50 p99"),
+    "quorum_1m_w8": Load("-s 1048576 -c 8 -q 32", "rate cpu_per_gb p50 p99"),
+    "quorum_10q": Load(f"-s 1024 -c 256 {_FAST_CONSUMER} {_QUEUES.format(10)}"),
+    "quorum_100q_w32": Load(f"-s 1024 -c 32 {_FAST_CONSUMER} {_QUEUES.format(100)}"),
+    "quorum_100q": Load(f"-s 1024 -c 256 {_FAST_CONSUMER} {_QUEUES.format(100)}"),
     "failover_gap": failover_gap,
     "stop_gap": stop_gap,
     "rolling_gap": rolling_gap,
