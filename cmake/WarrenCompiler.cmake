@@ -33,6 +33,14 @@ endif()
 # With the compiler cache, the compiler gets paths relative to build/PRESET; the second option is for these.
 add_compile_options("-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=" "-fmacro-prefix-map=../../=")
 
+# The hardening of Debian's own packages (dpkg-buildflags with hardening=+all). Sanitizers replace the checked
+# functions of the C library, and those need optimisation.
+add_compile_options(-fstack-protector-strong -Wformat -Werror=format-security)
+add_link_options(-Wl,-z,relro -Wl,-z,now)
+if(NOT WARREN_SANITIZE)
+  add_compile_options(-D_FORTIFY_SOURCE=2)
+endif()
+
 # The compiler spends nine tenths of its time on headers. Sources that are compiled as a group read them
 # only once (docs/decisions/0022). So names in anonymous namespaces must be unique within a target.
 # Sources for which this is impractical are listed after APART (WarrenTargets.cmake).

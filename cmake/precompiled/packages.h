@@ -1,7 +1,7 @@
 #pragma once
 
-// Headers of the standard library and of packages that many sources include. Do not add headers that
-// define objects, such as those of gRPC, because every program would have to link them.
+// Headers of the standard library and of packages that many sources include. Do not add headers
+// that define objects, such as those of gRPC, because every program would have to link them.
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,6 @@
 """Installs, upgrades and removes the Debian packages on a fresh Debian, with the commands of the manuals."""
 
+import re
 import shutil
 
 from deploy.tests import documents
@@ -116,7 +117,7 @@ def _check_notifications(machine):
 
 
 def test(options):
-    need("mmdebstrap", "dpkg-deb", "unshare", "nsenter")
+    need("mmdebstrap", "dpkg-deb", "readelf", "unshare", "nsenter")
     with DebianMachine(options) as machine:
         try:
             _play(options, machine)
@@ -128,6 +129,7 @@ def test(options):
 def _play(options, machine):
     _install(options, machine)
     _check_unit(machine.root)
+    _check_hardening(machine.root)
     _check_notifications(machine)
     _manage(machine)
 
@@ -150,6 +152,18 @@ def _play(options, machine):
     assert identity.exists()
     assert "are kept in /var/lib/warren" in machine.run("dpkg", "--purge", "warren")
     assert identity.exists()
+
+
+def _check_hardening(root):
+    """The installed programs have the protections of Debian's build flags."""
+    signs = {"position independence": r"Flags:.* PIE", "read-only relocations": "GNU_RELRO",
+             "immediate binding": "BIND_NOW", "a stack protector": "__stack_chk_fail",
+             "_FORTIFY_SOURCE": r" __(?!stack)\w+_chk@", "a stack that cannot be executed": r"GNU_STACK .* RW +0"}
+    for name in ("warrend", "warrenctl"):  # Smaller programs may call no function that _FORTIFY_SOURCE checks.
+        program, = root.glob(f"usr/*bin/{name}")
+        headers = run("readelf", "--wide", "--program-headers", "--dynamic", "--dyn-syms", program)
+        missing = [protection for protection, sign in signs.items() if not re.search(sign, headers)]
+        assert not missing, f"{name} lacks {missing}"
 
 
 def _check_unit(root):
