@@ -1,10 +1,11 @@
 # A cluster of three nodes behind a load balancer, with metrics, alerts and a dashboard:
 #
-#   WARREN_PASSWORD=choose-one docker compose up --detach --wait       (or: podman compose)
+#   for name in WARREN_PASSWORD WARREN_SECRET GRAFANA_PASSWORD; do echo "$name=$(openssl rand -hex 16)"; done >.env
+#   docker compose up --detach --wait       (or: podman compose)
 #
 # AMQP       amqp://admin:$WARREN_PASSWORD@localhost:5672
-# Web UI     http://localhost:15672  user admin, the same password
-# Grafana    http://localhost:3000   user admin, the same password
+# Web UI     http://localhost:15672  user admin, $WARREN_PASSWORD
+# Grafana    http://localhost:3000   user admin, $GRAFANA_PASSWORD
 # Prometheus http://localhost:9090
 name: warren
 
@@ -18,7 +19,7 @@ x-node: &node
     RABBITMQ_DEFAULT_USER: admin
     RABBITMQ_DEFAULT_PASS: ${WARREN_PASSWORD:?set WARREN_PASSWORD, here or in the file .env}
     # The secret that nodes use to authenticate each other.
-    RABBITMQ_ERLANG_COOKIE: ${WARREN_SECRET:-${WARREN_PASSWORD}}
+    RABBITMQ_ERLANG_COOKIE: ${WARREN_SECRET:?set WARREN_SECRET, here or in the file .env}
   healthcheck:
     test: [CMD, warrenctl, check_running, --quiet]
     interval: 5s
@@ -58,7 +59,7 @@ services:
     image: docker.io/grafana/grafana:12.1.0
     restart: unless-stopped
     ports: ["127.0.0.1:3000:3000"]
-    environment: {GF_SECURITY_ADMIN_PASSWORD: "${WARREN_PASSWORD}"}
+    environment: {GF_SECURITY_ADMIN_PASSWORD: "${GRAFANA_PASSWORD:?set GRAFANA_PASSWORD, here or in the file .env}"}
     volumes:
       - ./grafana/provisioning:/etc/grafana/provisioning:ro
       - ./grafana/dashboards:/var/lib/grafana/dashboards:ro

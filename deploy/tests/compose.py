@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import shlex
 import subprocess
 
@@ -13,7 +14,8 @@ from tests.harness.waiting import await_that
 
 def _filled(file, variables):
     """Returns the file with the values of its variables. Uses bash, which has the same syntax: ${VARIABLE:-default}."""
-    script = f"cat <<__END_OF_FILE__\n{file.read_text(encoding='utf-8')}\n__END_OF_FILE__\n"
+    without_comments = re.sub(r"(?m)^#.*", "", file.read_text(encoding="utf-8"))
+    script = f"cat <<__END_OF_FILE__\n{without_comments}\n__END_OF_FILE__\n"
     done = subprocess.run(["bash", "-euc", script], env=variables, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     return yaml.safe_load(done.stdout)

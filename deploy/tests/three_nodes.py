@@ -14,6 +14,7 @@ from chaos.hosts import network
 from chaos.hosts.witness import Witness
 from deploy.tests import documents
 from deploy.tests.compose import Project
+from deploy.tests.machine import run
 from deploy.tests.manifests import DEPLOY
 from tests.harness.amqp.player import Server
 from tests.harness.waiting import await_that
@@ -56,6 +57,8 @@ def _check_prometheus(prometheus, expressions):
 
 def _play(project, password, image, debian):
     nodes = [project.services[name] for name in _NODES]
+    assert list(nodes[0].description["environment"].values()).count(password) == 1, "the password has another use"
+    assert (DEPLOY / "compose" / "compose.yaml").read_text().count("${WARREN_PASSWORD") == 1, "Grafana needs its own"
     proxy, prometheus = project.services["haproxy"], project.services["prometheus"]
     for node in nodes:
         node.start(image)
@@ -83,14 +86,15 @@ def _play(project, password, image, debian):
 
 def play(image, debian):
     """`debian` is an image with HAProxy."""
-    _, start = documents.commands("install.md", "Three nodes with one command")
-    name, _, password = shlex.split(start)[0].partition("=")
+    _, create_secrets, _ = documents.commands("install.md", "Three nodes with one command")
     folder, hosts = tempfile.mkdtemp(prefix="warren-compose-"), network.Network(len(_NODES) + 2)
     try:
-        with Project(DEPLOY / "compose" / "compose.yaml", hosts, folder, {name: password},
+        lines = run("bash", "-c", f"cd {shlex.quote(folder)} && {create_secrets} && cat .env").split()
+        secrets = dict(line.split("=") for line in lines)
+        with Project(DEPLOY / "compose" / "compose.yaml", hosts, folder, secrets,
                      [*_NODES, "haproxy", "prometheus"]) as project:
             try:
-                _play(project, password, image, debian)
+                _play(project, secrets["WARREN_PASSWORD"], image, debian)
             except AssertionError as failure:
                 logs = "".join(f"\n--- {each.name}\n{each.log()}" for each in project.services.values())
                 raise AssertionError(f"{failure}{logs}") from None
