@@ -39,12 +39,13 @@ struct Alias {
   std::string_view given;
   std::string_view meant;
 };
-constexpr std::array<Alias, 19> kAliases = {{
+constexpr std::array<Alias, 20> kAliases = {{
     {"-ad", "--auto-delete"},
     {"-ca", "--consumer-args"},
     {"-ct", "--confirm-timeout"},
     {"-ew", "--exit-when"},
     {"-mpr", "--metrics-prometheus"},
+    {"-ms", "--use-millis"},
     {"-qa", "--queue-args"},
     {"-qp", "--queue-pattern"},
     {"-qpf", "--queue-pattern-from"},
@@ -170,6 +171,8 @@ void AddOutput(CLI::App* app, Options* options) {
   Head(app, "Output");
   app->add_option("--json-output", options->json_output,
                   "Write the summary as JSON to this file. -: standard output");
+  app->add_flag("--use-millis",
+                "Accepted for PerfTest's scripts. Latencies always have their unit (-ms)");
   app->add_option("--html", options->html, "Write an HTML page with plots");
   app->add_option("--metrics-prometheus", options->metrics_prometheus,
                   "Serve metrics at [ADDRESS:]PORT (default: port 8080) (-mpr)")

@@ -33,10 +33,10 @@ TEST(LoadOptionsTest, DefaultsAreOneProducerAndOneConsumer) {
 TEST(LoadOptionsTest, OptionsOfPerfTestAreAccepted) {
   WARREN_ASSERT_OK_AND_ASSIGN(
       const Options options,
-      Parse({"-x", "3",          "-y", "2",   "-s", "1024",   "-c", "256",
-             "-f", "persistent", "-q", "200", "-A", "50",     "-r", "100",
-             "-R", "50",         "-z", "30",  "-u", "orders", "-h", "amqp://u:p@h:1",
-             "-C", "10",         "-D", "20",  "-d", "run1"}));
+      Parse({"-x", "3",          "-y", "2",   "-s", "1024",   "-c",          "256",
+             "-f", "persistent", "-q", "200", "-A", "50",     "-r",          "100",
+             "-R", "50",         "-z", "30",  "-u", "orders", "-h",          "amqp://u:p@h:1",
+             "-C", "10",         "-D", "20",  "-d", "run1",   "--use-millis"}));
   EXPECT_EQ(options.producers, 3u);
   EXPECT_EQ(options.consumers, 2u);
   EXPECT_EQ(options.size, 1024u);
