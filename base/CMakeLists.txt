@@ -21,6 +21,7 @@ warren_library(
     percent_encoding.cc
     spelling.cc
     plugins.cc
+    utf8.cc
   DEPS
     absl::any_invocable absl::function_ref absl::hash absl::inlined_vector absl::span absl::status
     absl::statusor absl::strings absl::synchronization absl::time)
@@ -70,6 +71,7 @@ warren_test(
     thread_name_test.cc
     timed_wait_test.cc
     tsan_abseil_test.cc
+    utf8_test.cc
   APART
     identity_test.cc interval_set_model_test.cc interval_set_run_list_test.cc interval_set_test.cc
     ordinal_test.cc timed_wait_test.cc

@@ -9,6 +9,7 @@ warren_library(
     listeners.cc
     loop.cc
     loop_thread.cc
+    network.cc
     proxy_header.cc
     socket_connection.cc
     socket_shard.cc
@@ -28,6 +29,7 @@ warren_test(
   SOURCES
     half_open_test.cc
     listen_test.cc
+    network_test.cc
     loop_test.cc
     loop_thread_test.cc
     proxy_header_test.cc
