@@ -6,6 +6,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/utf8.h"
+
 namespace warren::amqp {
 namespace {
 
@@ -87,6 +89,23 @@ absl::StatusOr<Method> DecodeMethod(std::string_view payload) {
         absl::StrCat(absl::string_view(entry->name.data(), entry->name.size()), why));
   }
   return method;
+}
+
+bool HasValidNames(const Method& method) {
+  return std::visit(
+      [](const auto& each) {
+        const auto is_valid = [&each](const auto& field) {
+          if constexpr (requires { base::IsUtf8(each.*field.member); }) {
+            return field.kind != FieldKind::kShortString || base::IsUtf8(each.*field.member);
+          } else {
+            return true;
+          }
+        };
+        return each.kHasContent ||
+               std::apply([&](const auto&... field) { return (is_valid(field) && ...); },
+                          each.Fields());
+      },
+      method);
 }
 
 MethodId IdOf(const Method& method) { return kEntries[method.index()].id; }

@@ -37,6 +37,8 @@ using Method = std::variant<
 // validated. Returns UNIMPLEMENTED for an unknown method, and INVALID_ARGUMENT if the payload is
 // too short or too long.
 absl::StatusOr<Method> DecodeMethod(std::string_view payload);
+// Returns whether all short strings are UTF-8. As in RabbitMQ, methods with content are exempt.
+bool HasValidNames(const Method& method);
 // Returns the method id of any payload; {0, 0} if it is too short.
 MethodId PeekMethodId(std::string_view payload);
 

@@ -197,12 +197,12 @@ std::string Uri::ToText() const {
 
 std::string WithoutCredentials(std::string_view text) {
   if (const absl::StatusOr<HttpUri> http = ParseHttpUri(text); http.ok()) return http->ToText();
-  absl::StatusOr<Uri> uri = ParseUri(text);
-  if (!uri.ok()) return "";
-  uri->username.reset();
-  uri->password.reset();
-  uri->parameters.clear();
-  return uri->ToText();
+  if (!ParseUri(text).ok()) return "";
+  // The rest keeps its spelling, because tools compare it with the definition.
+  const size_t begin = text.find("://") + 3;
+  const std::string_view rest = text.substr(begin, text.find('?') - begin);
+  const size_t at = rest.rfind('@');
+  return std::string(text.substr(0, begin)).append(rest.substr(at == rest.npos ? 0 : at + 1));
 }
 
 }  // namespace warren::amqp

@@ -12,7 +12,7 @@
 namespace warren::base {
 namespace {
 
-constexpr std::array<Plugin, 17> kPlugins = {{
+constexpr std::array<Plugin, 18> kPlugins = {{
     {"rabbitmq_auth_mechanism_ssl", "Users log in with a certificate (EXTERNAL)"},
     {"rabbitmq_consistent_hash_exchange", "Exchanges of the type x-consistent-hash"},
     {"rabbitmq_delayed_message_exchange", "Exchanges of the type x-delayed-message"},
@@ -28,6 +28,7 @@ constexpr std::array<Plugin, 17> kPlugins = {{
     {"rabbitmq_recent_history_exchange", "Exchanges of the type x-recent-history"},
     {"rabbitmq_shovel", "Shovels move messages between queues and clusters"},
     {"rabbitmq_shovel_management", "The state of shovels in the management API"},
+    {kStatsdPlugin, "Metrics are sent to a statsd server", true},
     {"rabbitmq_tracing", "The management API writes copies of messages to files"},
     {"rabbitmq_web_dispatch", "The HTTP servers of other plugins"},
 }};
@@ -39,58 +40,57 @@ const Plugin* Find(std::string_view name) {
 }
 
 std::filesystem::path FileIn(const std::string& data_directory) {
-  return std::filesystem::path(data_directory) / "disabled_plugins";
+  return std::filesystem::path(data_directory) / "plugin_choices";
 }
 
 }  // namespace
 
 std::span<const Plugin> AllPlugins() { return kPlugins; }
 
-absl::StatusOr<PluginNames> Switch(PluginNames disabled, const std::vector<std::string>& names,
-                                   PluginSwitch to) {
+absl::StatusOr<PluginChoices> Switch(PluginChoices choices, const std::vector<std::string>& names,
+                                     PluginSwitch to) {
   for (const std::string& name : names) {
-    const Plugin* const plugin = Find(name);
-    if (plugin == nullptr) {
+    if (Find(name) == nullptr) {
       return absl::NotFoundError(absl::StrCat(
           "there is no plugin '", name, "'; there are ",
           absl::StrJoin(kPlugins, ", ",
                         [](std::string* out, const Plugin& each) { out->append(each.name); })));
     }
-    if (to == PluginSwitch::kEnable) {
-      disabled.erase(name);
-    } else if (plugin->can_be_disabled) {
-      disabled.insert(name);
-    } else {
-      return absl::FailedPreconditionError(
-          absl::StrCat("the plugin '", name, "' is built in and cannot be disabled"));
-    }
+    choices[name] = to;
   }
-  return disabled;
+  return choices;
 }
 
-PluginNames ReadDisabledPlugins(const std::string& data_directory) {
-  PluginNames disabled;
+PluginState StateOf(std::string_view name, const PluginChoices& choices) {
+  const Plugin* const plugin = Find(name);
+  if (plugin == nullptr) return PluginState::kDisabled;
+  const auto choice = choices.find(name);
+  const bool is_wanted =
+      choice == choices.end() ? name != kStatsdPlugin : choice->second == PluginSwitch::kEnable;
+  if (is_wanted) return PluginState::kEnabled;
+  return plugin->can_be_disabled ? PluginState::kDisabled : PluginState::kImplicit;
+}
+
+PluginChoices ReadPluginChoices(const std::string& data_directory) {
+  PluginChoices choices;
   std::ifstream file(FileIn(data_directory));
-  for (std::string name; std::getline(file, name);) {
-    const Plugin* const plugin = Find(name);
-    if (plugin != nullptr && plugin->can_be_disabled) disabled.insert(name);
+  for (std::string line; std::getline(file, line);) {
+    if (line.empty() || Find(line.substr(1)) == nullptr) continue;
+    choices[line.substr(1)] = line[0] == '+' ? PluginSwitch::kEnable : PluginSwitch::kDisable;
   }
-  return disabled;
+  return choices;
 }
 
-absl::Status WriteDisabledPlugins(const std::string& data_directory, const PluginNames& disabled) {
+absl::Status WritePluginChoices(const std::string& data_directory, const PluginChoices& choices) {
   const std::filesystem::path path = FileIn(data_directory);
   const std::filesystem::path written = path.string() + ".new";
+  std::ofstream file(written);
+  for (const auto& [name, to] : choices)
+    file << (to == PluginSwitch::kEnable ? '+' : '-') << name << "\n";
+  file.close();
+  if (!file) return absl::UnavailableError(absl::StrCat(written.string(), " cannot be written"));
   std::error_code error;
-  if (disabled.empty()) {
-    std::filesystem::remove(path, error);
-  } else {
-    std::ofstream file(written);
-    for (const std::string& name : disabled) file << name << "\n";
-    file.close();
-    if (!file) return absl::UnavailableError(absl::StrCat(written.string(), " cannot be written"));
-    std::filesystem::rename(written, path, error);
-  }
+  std::filesystem::rename(written, path, error);
   if (!error) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(path.string(), ": ", error.message()));
 }

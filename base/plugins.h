@@ -2,7 +2,7 @@
 #pragma once
 
 #include <functional>
-#include <set>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,22 +16,28 @@ namespace warren::base {
 struct Plugin {
   std::string_view name;
   std::string_view description;
-  bool can_be_disabled = false;  // If false, the plugin is always enabled.
+  // If false, the plugin is built in. Disabling it makes it implicit, like a plugin of RabbitMQ
+  // that another one needs: it still works, but `list --enabled` omits it. Ansible relies on that.
+  bool can_be_disabled = false;
 };
 std::span<const Plugin> AllPlugins();
 
-using PluginNames = std::set<std::string, std::less<>>;
+// The only plugin that is disabled by default, unless it is configured.
+inline constexpr std::string_view kStatsdPlugin = "rabbitmq_statsd";
 
 enum class PluginSwitch { kEnable, kDisable };
-// Enables or disables the plugins `names`: takes the set of disabled plugins and returns the new
-// one. Returns NOT_FOUND if Warren has no such plugin, and FAILED_PRECONDITION if it cannot be
-// disabled.
-absl::StatusOr<PluginNames> Switch(PluginNames disabled, const std::vector<std::string>& names,
-                                   PluginSwitch to);
+using PluginChoices = std::map<std::string, PluginSwitch, std::less<>>;  // Of operators, by name.
 
-// Read and write the list of disabled plugins in the file "disabled_plugins" of the data directory,
-// one name per line. Plugins that are not listed are enabled. Unknown names are ignored.
-PluginNames ReadDisabledPlugins(const std::string& data_directory);
-absl::Status WriteDisabledPlugins(const std::string& data_directory, const PluginNames& disabled);
+// Adds a choice for each of `names`. Returns NOT_FOUND if Warren has no such plugin.
+absl::StatusOr<PluginChoices> Switch(PluginChoices choices, const std::vector<std::string>& names,
+                                     PluginSwitch to);
+
+enum class PluginState { kDisabled, kImplicit, kEnabled };
+PluginState StateOf(std::string_view name, const PluginChoices& choices);
+
+// Read and write the file "plugin_choices" of the data directory, with lines such as "+name" and
+// "-name". Unknown names are ignored.
+PluginChoices ReadPluginChoices(const std::string& data_directory);
+absl::Status WritePluginChoices(const std::string& data_directory, const PluginChoices& choices);
 
 }  // namespace warren::base

@@ -9,40 +9,42 @@
 namespace warren::base {
 namespace {
 
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
+PluginState After(PluginSwitch to, const std::string& name) {
+  return StateOf(name, *Switch({}, {name}, to));
+}
+
 TEST(PluginsTest, OnlyPluginsThatExistAreEnabled) {
-  const auto enabled =
-      Switch({"rabbitmq_prometheus"}, {"rabbitmq_prometheus"}, PluginSwitch::kEnable);
-  ASSERT_TRUE(enabled.ok());
-  EXPECT_THAT(*enabled, IsEmpty());
   // Plugins that RabbitMQ enables together with others can also be named.
-  EXPECT_TRUE(Switch({}, {"rabbitmq_management_agent"}, PluginSwitch::kEnable).ok());
+  EXPECT_EQ(After(PluginSwitch::kEnable, "rabbitmq_management_agent"), PluginState::kEnabled);
   const auto unknown = Switch({}, {"rabbitmq_coffee"}, PluginSwitch::kEnable);
   EXPECT_TRUE(absl::IsNotFound(unknown.status()));
   EXPECT_THAT(std::string(unknown.status().message()), HasSubstr("rabbitmq_prometheus"));
 }
 
-TEST(PluginsTest, BuiltInPluginsCannotBeDisabled) {
-  const auto disabled = Switch({}, {"rabbitmq_event_exchange"}, PluginSwitch::kDisable);
-  ASSERT_TRUE(disabled.ok());
-  EXPECT_THAT(*disabled, ElementsAre("rabbitmq_event_exchange"));
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      Switch({}, {"rabbitmq_random_exchange"}, PluginSwitch::kDisable).status()));
+TEST(PluginsTest, BuiltInPluginsOnlyBecomeImplicit) {
+  EXPECT_EQ(After(PluginSwitch::kDisable, "rabbitmq_event_exchange"), PluginState::kDisabled);
+  EXPECT_EQ(After(PluginSwitch::kDisable, "rabbitmq_random_exchange"), PluginState::kImplicit);
 }
 
-TEST(PluginsTest, DisabledPluginsAreStoredInTheDataDirectory) {
+TEST(PluginsTest, OnlyStatsdIsDisabledByDefault) {
+  for (const Plugin& plugin : AllPlugins()) {
+    EXPECT_EQ(StateOf(plugin.name, {}) == PluginState::kDisabled, plugin.name == kStatsdPlugin);
+  }
+  EXPECT_EQ(After(PluginSwitch::kEnable, "rabbitmq_statsd"), PluginState::kEnabled);
+}
+
+TEST(PluginsTest, ChoicesAreStoredInTheDataDirectory) {
   const std::filesystem::path folder = std::filesystem::path(::testing::TempDir()) / "plugins";
   std::filesystem::create_directories(folder);
-  EXPECT_THAT(ReadDisabledPlugins(folder), IsEmpty());
-  EXPECT_TRUE(WriteDisabledPlugins(folder, {"rabbitmq_prometheus"}).ok());
-  std::ofstream(folder / "disabled_plugins", std::ios::app) << "rabbitmq_random_exchange\nx\n\n";
-  EXPECT_THAT(ReadDisabledPlugins(folder), ElementsAre("rabbitmq_prometheus"));
-  EXPECT_TRUE(WriteDisabledPlugins(folder, {}).ok());
-  EXPECT_TRUE(std::filesystem::is_empty(folder));
-  EXPECT_TRUE(WriteDisabledPlugins(folder, {}).ok());
+  EXPECT_THAT(ReadPluginChoices(folder), IsEmpty());
+  const PluginChoices choices = {{"rabbitmq_prometheus", PluginSwitch::kDisable},
+                                 {"rabbitmq_statsd", PluginSwitch::kEnable}};
+  EXPECT_TRUE(WritePluginChoices(folder, choices).ok());
+  std::ofstream(folder / "plugin_choices", std::ios::app) << "+rabbitmq_coffee\nx\n\n";
+  EXPECT_EQ(ReadPluginChoices(folder), choices);
   std::filesystem::remove_all(folder);
 }
 

@@ -29,7 +29,7 @@ warren_library(
     vhost_defaults.cc
   DEPS
     warren::broker_limits warren::broker_catalog warren::broker_queues warren::broker_dead_letters
-    warren::broker_events warren::protocol warren::access warren::definitions warren::transport absl::any_invocable
+    warren::broker_events warren::protocol warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
     absl::flat_hash_map absl::strings absl::synchronization fmt::fmt)
 
 # For tests.

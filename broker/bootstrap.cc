@@ -26,10 +26,10 @@ BootstrapBatch CatalogWriter::NewBatch(const Topology& now) const {
 }
 
 absl::StatusOr<CatalogStep> CatalogWriter::Import(const Topology& now, std::string_view source,
-                                                  std::string_view json, const std::string& vhost,
-                                                  const std::string& digest) const {
+                                                  std::string_view json,
+                                                  const ImportRequest& request) const {
   cluster::Import import =
-      cluster::ParseDefinitions(json, {.vhost = vhost,
+      cluster::ParseDefinitions(json, {.vhost = request.vhost,
                                        .members = platform_.members(),
                                        .home_incarnation = platform_.incarnation,
                                        .default_type = config().default_queue_type,
@@ -52,13 +52,20 @@ absl::StatusOr<CatalogStep> CatalogWriter::Import(const Topology& now, std::stri
   step.left_out = std::move(import.left_out);
   BootstrapBatch batch = NewBatch(now);
   for (size_t i = 0; i < import.batch.steps.size(); ++i) {
+    const auto* const vhost = std::get_if<cluster::PutVhost>(&import.batch.steps[i]);
+    const std::string new_vhost =
+        vhost != nullptr && now.FindVhost(vhost->name) == nullptr ? vhost->name : "";
     WARREN_RETURN_IF_ERROR(batch.Add(std::move(import.batch.steps[i])), import.paths[i]);
+    // The permissions in the file come later, and replace these.
+    const bool grants = !new_vhost.empty() && !request.user.empty();
+    WARREN_RETURN_IF_ERROR(grants ? batch.Add(AllPermissions(request.user, new_vhost))
+                                  : absl::OkStatus());
     // Also applies to the defaults of a new vhost.
     step.paths.resize(batch.size(), import.paths[i]);
   }
-  if (!digest.empty()) {
+  if (!request.digest.empty()) {
     cluster::GlobalParameter imported{.name = cluster::kImportedDigest,
-                                      .value_json = absl::StrCat("\"", digest, "\"")};
+                                      .value_json = absl::StrCat("\"", request.digest, "\"")};
     WARREN_RETURN_IF_ERROR(batch.Add(cluster::PutGlobalParameter{std::move(imported)}));
   }
   step.command = batch.Take();
@@ -201,7 +208,7 @@ Bootstrap::MaybeStep Bootstrap::MakeDefinitions(const Topology& now) {
   const bool is_last = file_ == config.definitions.size();
   WARREN_ASSIGN_OR_RETURN(
       CatalogStep step,
-      writer_.Import(now, next.source, next.json, "", is_last ? digest : std::string()),
+      writer_.Import(now, next.source, next.json, {.digest = is_last ? digest : std::string()}),
       "load_definitions");
   step.what = "load_definitions";
   return step;

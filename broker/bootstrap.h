@@ -60,12 +60,15 @@ class CatalogWriter {
   absl::StatusOr<cluster::PasswordHash> HashPassword(const base::Secret& password) const;
   // The batch borrows `now` and this object.
   BootstrapBatch NewBatch(const Topology& now) const;
+  struct ImportRequest {
+    std::string vhost{};   // For objects without a vhost.
+    std::string user{};    // Gets all permissions in new vhosts. Empty: nobody.
+    std::string digest{};  // The catalog stores it with the definitions, unless it is empty.
+  };
   // Returns a command that imports the whole file or nothing. Returns INVALID_ARGUMENT with all
-  // faults of the file. Objects without a vhost are imported to `vhost`. The catalog stores
-  // `digest` with the definitions, unless it is empty.
+  // faults of the file.
   absl::StatusOr<CatalogStep> Import(const Topology& now, std::string_view source,
-                                     std::string_view json, const std::string& vhost,
-                                     const std::string& digest) const;
+                                     std::string_view json, const ImportRequest& request) const;
   // Converts the outcome of the step's command to an error message for operators.
   absl::Status Check(const CatalogStep& step, const cluster::Outcome& outcome) const;
 

@@ -68,12 +68,24 @@ class Broker {
   // Executes a command on the catalog. Returns when its effect is visible on all reachable nodes.
   // New virtual hosts get the configured defaults.
   absl::Status Submit(cluster::Command command);
+  // Sets one key of a parameter's value; see cluster::ChangeKey(). Changes of other keys at the
+  // same time are not lost. Returns NOT_FOUND if there is no such parameter.
+  struct KeyChange {
+    std::string vhost;
+    std::string component;
+    std::string name;
+    std::string key;
+    std::string value_json;  // "null" removes the key.
+  };
+  absl::Status ChangeParameterKey(const KeyChange& change);
   // Imports all definitions, or none if one is invalid: the error then lists all faults. Objects
   // that Warren does not support are skipped and returned. Definitions without a vhost are imported
-  // to `vhost`; see cluster::ImportOptions.
+  // to `vhost`; see cluster::ImportOptions. `user` gets all permissions in the vhosts that the
+  // import creates.
   using LeftOut = std::vector<cluster::DefinitionFault>;
   absl::StatusOr<LeftOut> ImportDefinitions(std::string_view source, std::string_view json,
-                                            const std::string& vhost = "");
+                                            const std::string& vhost = "",
+                                            const std::string& user = "");
   // Hashes with the configured algorithm. Returns INVALID_ARGUMENT if the password is blank, or not
   // allowed by the configuration.
   absl::StatusOr<cluster::PasswordHash> HashPassword(const base::Secret& password) const;

@@ -96,6 +96,9 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
     HomeOf(group).OnDeadLettersLost(group, letters);
   }
   void OnQueueExpired(replication::GroupId group) override { HomeOf(group).OnExpired(group); }
+  void OnDeliveryLimit(replication::GroupId group, uint64_t messages) override {
+    HomeOf(group).OnDeliveryLimit(group, messages);
+  }
   void OnUnused(replication::GroupId group) override { HomeOf(group).OnUnused(group); }
 
  private:

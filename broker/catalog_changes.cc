@@ -12,6 +12,8 @@
 #include "base/status_macros.h"
 #include "broker/broker.h"
 #include "broker/reply_status.h"
+#include "cluster/parameters/component.h"
+#include "cluster/parameters/json_text.h"
 
 namespace warren::broker {
 namespace {
@@ -23,10 +25,6 @@ cluster::Salt NewSalt() {
   cluster::Salt salt;
   for (char& each : salt) each = static_cast<char>(random());
   return salt;
-}
-
-cluster::PutPermission Everything(const std::string& user, const std::string& vhost) {
-  return {{.user = user, .vhost = vhost, .configure = ".*", .write = ".*", .read = ".*"}};
 }
 
 }  // namespace
@@ -103,11 +101,34 @@ absl::Status Broker::Submit(cluster::Command command) {
   return SubmitAsItIs(batch.Take());
 }
 
+absl::Status Broker::ChangeParameterKey(const KeyChange& change) {
+  constexpr int kAttemptsMax = 100;  // An attempt fails only if another request has succeeded.
+  WARREN_ASSIGN_OR_RETURN(const boost::json::value value, cluster::ParseJson(change.value_json));
+  absl::Status status;
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    const std::shared_ptr<const Topology> now = topology();
+    const VhostView* const vhost = now->FindVhost(change.vhost);
+    const cluster::Parameter* const stored =
+        vhost == nullptr ? nullptr : vhost->FindParameter(change.component, change.name);
+    if (stored == nullptr) {
+      return absl::NotFoundError(absl::StrCat("no ", change.component, " '", change.name,
+                                              "' in vhost '", change.vhost, "'"));
+    }
+    WARREN_ASSIGN_OR_RETURN(cluster::Parameter changed,
+                            cluster::ChangeKey(*stored, change.key, value));
+    status = SubmitAsItIs(cluster::PutParameter{std::move(changed), stored->value_json});
+    if (!absl::IsAborted(status)) break;
+  }
+  return status;
+}
+
 absl::StatusOr<Broker::LeftOut> Broker::ImportDefinitions(std::string_view source,
                                                           std::string_view json,
-                                                          const std::string& vhost) {
+                                                          const std::string& vhost,
+                                                          const std::string& user) {
   const std::shared_ptr<const Topology> now = topology();
-  WARREN_ASSIGN_OR_RETURN(CatalogStep step, writer_->Import(*now, source, json, vhost, ""));
+  WARREN_ASSIGN_OR_RETURN(CatalogStep step,
+                          writer_->Import(*now, source, json, {.vhost = vhost, .user = user}));
   WARREN_RETURN_IF_ERROR(writer_->Check(step, Ask(step.command)));
   return std::move(step.left_out);
 }
@@ -120,7 +141,7 @@ absl::Status Broker::PutAdministrator(std::string_view name, const base::Secret&
   cluster::Batch batch;
   batch.steps.emplace_back(put);
   topology()->ForEachVhost([&](const VhostView& vhost) {
-    batch.steps.emplace_back(Everything(put.name, vhost.record().name));
+    batch.steps.emplace_back(AllPermissions(put.name, vhost.record().name));
   });
   return SubmitAsItIs(std::move(batch));
 }

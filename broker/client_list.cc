@@ -1,19 +1,17 @@
 #include "broker/client_list.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
 
+#include "broker/access/authorizer.h"
 #include "fmt/format.h"
 
 namespace warren::broker {
 namespace {
 
 std::string ToText(const Peer& peer) { return EndText(peer.address, peer.port); }
-
-std::optional<uint64_t> Wide(std::optional<uint32_t> limit) {
-  return limit ? std::optional<uint64_t>(*limit) : std::nullopt;
-}
 
 Admission Verdict(OverLimit over, const ConnectionCounts::Limits& limits) {
   switch (over) {
@@ -147,6 +145,22 @@ uint64_t ClientList::DisconnectIf(absl::FunctionRef<bool(const Client&)> which,
   return closed;
 }
 
+void ClientList::DisconnectClientsOf(const cluster::Queue& queue) {
+  const std::string reason =
+      fmt::format("queue '{}' was deleted while this node could not reach the cluster", queue.name);
+  if (queue.owner) {
+    if (Client* const owner = Find(queue.owner->connection)) owner->Disconnect(reason);
+    return;
+  }
+  DisconnectIf(
+      [&queue](const Client& client) {
+        std::vector<ConsumerRow> consumers;
+        if (client.vhost() == queue.vhost) client.AddTo(&consumers);
+        return std::ranges::count(consumers, queue.name, &ConsumerRow::queue) > 0;
+      },
+      reason);
+}
+
 // ---- Limits -------------------------------------------------------------------------------------
 
 Admission ClientList::AdmitConnection(const Topology& topology, std::string_view user,
@@ -155,8 +169,8 @@ Admission ClientList::AdmitConnection(const Topology& topology, std::string_view
   const VhostView* view = topology.FindVhost(vhost);
   const cluster::User* record = topology.FindUser(user);
   limits.node = platform_.connections_max;
-  if (view != nullptr) limits.vhost = Wide(view->record().limits.max_connections);
-  if (record != nullptr) limits.user = Wide(record->limits.max_connections);
+  if (view != nullptr) limits.vhost = cluster::Enforced(view->record().limits.max_connections);
+  if (record != nullptr) limits.user = cluster::Enforced(record->limits.max_connections);
   const OverLimit over = platform_.counts->Add(vhost, user, limits);
   if (over == OverLimit::kNone) platform_.counts_changed();
   return Verdict(over, limits);
@@ -166,7 +180,7 @@ Admission ClientList::AdmitChannel(const Topology& topology, std::string_view us
   ConnectionCounts::Limits limits;
   const cluster::User* record = topology.FindUser(user);
   limits.node = platform_.channels_max;
-  if (record != nullptr) limits.user = Wide(record->limits.max_channels);
+  if (record != nullptr) limits.user = cluster::Enforced(record->limits.max_channels);
   return Verdict(platform_.counts->AddChannel(user, limits), limits);
 }
 
@@ -181,6 +195,26 @@ void ClientList::OnLoginRefused(const Client& client, std::string_view user,
   platform_.logger.Warning("connection.login_refused",
                            {{"peer", ToText(client.peer())}, {"user", user}, {"why", reason}});
   platform_.events->OnLoginRefused(client, user, reason);
+}
+
+absl::Duration ClientList::ThrottleLogin(const Client& client, const Login& login) {
+  // A malformed response is no guess.
+  if (platform_.logins == nullptr || login.is_malformed) return absl::ZeroDuration();
+  const std::string& address = client.peer().address;
+  const base::MonotonicTime now = platform_.clock->Now();
+  const bool is_refused = login.user.empty();
+  const absl::Duration delay =
+      platform_.logins->DelayOf(address, is_refused ? login.claimed : login.user, now);
+  if (is_refused) platform_.logins->OnFailure(address, login.claimed, now);
+  return delay;
+}
+
+void ClientList::OnBlocked(const Client& client, std::string_view reason) {
+  platform_.logger.Warning("connection.blocked", {{"peer", ToText(client.peer())},
+                                                  {"connection", client.id()},
+                                                  {"user", client.user()},
+                                                  {"vhost", client.vhost()},
+                                                  {"why", reason}});
 }
 
 void ClientList::OnOpened(const Client& client) {

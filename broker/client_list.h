@@ -21,6 +21,7 @@
 #include "broker/events/connection_events.h"
 #include "broker/limits/alarms.h"
 #include "broker/limits/connection_counts.h"
+#include "broker/limits/login_throttle.h"
 #include "cluster/catalog/change.h"
 
 namespace warren::broker {
@@ -40,6 +41,7 @@ class ClientList final : public ClientRegistry {
     const base::Clock* clock = nullptr;
     ConnectionEvents* events = nullptr;
     base::Logger logger;
+    LoginThrottle* logins = nullptr;  // Null: logins are never delayed.
   };
   explicit ClientList(Platform platform) : platform_(std::move(platform)) {}
 
@@ -52,6 +54,8 @@ class ClientList final : public ClientRegistry {
   // Disconnects the clients of deleted users and vhosts; tells the others if permissions changed.
   void OnChanges(const std::vector<cluster::Change>& changes);
   // Disconnects the clients for which `which` returns true, and returns their number.
+  // Disconnects the owner and the consumers of a queue that the cluster has deleted.
+  void DisconnectClientsOf(const cluster::Queue& queue);
   uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason);
   void AddTo(Counters* counters, Slice* slice) const;
   void AddTo(std::vector<ConnectionRow>* rows, Slice* slice) const;
@@ -75,7 +79,9 @@ class ClientList final : public ClientRegistry {
   }
   void OnLoginRefused(const Client& client, std::string_view user,
                       std::string_view reason) override;
+  absl::Duration ThrottleLogin(const Client& client, const Login& login) override;
   void OnOpened(const Client& client) override;
+  void OnBlocked(const Client& client, std::string_view reason) override;
   void OnConnectionError(const Client& client, const amqp::ReplyError& error) override;
   void OnChannelError(const Client& client, uint16_t channel,
                       const amqp::ReplyError& error) override;

@@ -91,7 +91,8 @@ struct BrokerConfig {
     bool balances_homes = false;  // New queues get the preferred leader with the fewest queues.
     // When to replace replicas on unavailable nodes.
     absl::Duration replace_after = absl::InfiniteDuration();
-    bool founds = false;  // This node creates the cluster that others join.
+    bool serves_in_minority = false;  // The partition mode is not pause_minority.
+    bool founds = false;              // This node creates the cluster that others join.
     // The known nodes, used until the catalog contains them.
     std::vector<replication::PeerAddress> peers;
     // Called on the catalog's shard with each new list of members. May be empty.

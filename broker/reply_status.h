@@ -13,6 +13,8 @@ inline absl::Status ToStatus(const amqp::ReplyError& error) {
       return absl::NotFoundError(error.text);
     case amqp::ReplyCode::kAccessRefused:
       return absl::PermissionDeniedError(error.text);
+    case amqp::ReplyCode::kResourceLocked:
+      return absl::AbortedError(error.text);
     case amqp::ReplyCode::kInternalError:
     case amqp::ReplyCode::kResourceError:
       return absl::UnavailableError(error.text);

@@ -128,7 +128,8 @@ ShardBroker::ShardBroker(SharedState* shared, ShardNo number)
                 .channels_max = shared->config->limits.channels_max,
                 .clock = shared->clock,
                 .events = event_publisher_.connections(),
-                .logger = shared->logger}),
+                .logger = shared->logger,
+                .logins = &shared->logins}),
       replies_(std::make_unique<Replies>(this)),
       recorder_(std::make_unique<History>(shared)),
       protocol_config_(ProtocolOf(*shared->config)),
@@ -259,6 +260,7 @@ void ShardBroker::Tick() {
   count_exchange_->Tick();
   members_->Tick(shared_->alarms.Get().alarms);
   replacer_->Tick();
+  remover_->Tick();
 }
 
 template <typename Task>
@@ -295,6 +297,10 @@ void ShardBroker::BeginNodeTasks() {
                                .shard = shard_,
                                .after = shared_->config->cluster.replace_after,
                                .logger = logger_});
+  remover_ = std::make_unique<TemporaryQueueRemover>(shared_->catalog, shard_,
+                                                     shared_->config->cluster.serves_in_minority
+                                                         ? cluster::DeletionCause::kNodeCutOff
+                                                         : cluster::DeletionCause::kNodeDown);
   members_ = std::make_unique<ClusterStateMonitor>(ClusterStateMonitor::Platform{
       .catalog = shared_->catalog,
       .node = shared_->node,
@@ -328,6 +334,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
     const auto* const gone = std::get_if<cluster::QueueGone>(&change);
     const bool concerns = (put != nullptr && put->queue->has_moved) ||
                           (gone != nullptr && gone->queue->type == cluster::QueueType::kQuorum) ||
+                          (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
                           std::holds_alternative<cluster::ExchangeGone>(change) ||
                           std::holds_alternative<cluster::UserGone>(change) ||
                           std::holds_alternative<cluster::UserPut>(change) ||
@@ -349,7 +356,12 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) links_->OnMoved(put->queue);
     if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
-      links_->OnDeleted(gone->queue->group);
+      const cluster::Queue& queue = *gone->queue;
+      const bool was_served_here = gone->cause != cluster::DeletionCause::kRequest &&
+                                   queue.members.front() == shard_->self() &&
+                                   queue.born == shared_->node->identity().incarnation;
+      if (was_served_here) clients_.DisconnectClientsOf(queue);
+      links_->OnDeleted(queue.group);
     }
   }
 }
@@ -422,6 +434,17 @@ void ShardBroker::OnDeadLettersLost(GroupId group, uint64_t letters) {
   if (queue == nullptr) return;  // The queue was deleted with its messages.
   logger_.Warning("dead_letter.lost",
                   {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
+}
+
+void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
+  const auto queue = FindQueue(group);
+  if (queue == nullptr) return;
+  logger_.Warning("queue.delivery_limit_reached",
+                  {{"queue", queue->name},
+                   {"vhost", queue->vhost},
+                   {"messages", messages},
+                   {"limit", queue->config.delivery_limit.value_or(0)},
+                   {"outcome", queue->dead_letter.enabled ? "dead-lettered" : "dropped"}});
 }
 
 // Before the broker serves clients, this event is about consumers of the previous process. An

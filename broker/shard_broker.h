@@ -20,6 +20,7 @@
 #include "broker/catalog/member_replacer.h"
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/catalog/replica_reconciler.h"
+#include "broker/catalog/temporary_queue_remover.h"
 #include "broker/catalog/topology_publisher.h"
 #include "broker/client_list.h"
 #include "broker/config.h"
@@ -30,6 +31,7 @@
 #include "broker/limits/alarm_state.h"
 #include "broker/limits/alarms.h"
 #include "broker/limits/connection_counts.h"
+#include "broker/limits/login_throttle.h"
 #include "broker/limits/resource_monitor.h"
 #include "broker/ports/latencies.h"
 #include "broker/ports/metrics.h"
@@ -58,6 +60,7 @@ struct SharedState {
   std::function<absl::StatusOr<Resources>()> read_resources;
   std::vector<ShardBroker*> shards;  // By number.
   ConnectionCounts counts;
+  LoginThrottle logins;
   ReplyConsumers replies;
   AlarmState alarms;
   base::Logger logger;
@@ -144,6 +147,7 @@ class ShardBroker {
     dead_letters_.Take(group, letters);
   }
   void OnDeadLettersLost(replication::GroupId group, uint64_t letters);
+  void OnDeliveryLimit(replication::GroupId group, uint64_t messages);
   void OnUnused(replication::GroupId group);
   void OnExpired(replication::GroupId group);
 
@@ -201,6 +205,7 @@ class ShardBroker {
   std::unique_ptr<ResourceMonitor> resource_monitor_;
   std::unique_ptr<ClusterStateMonitor> members_;
   std::unique_ptr<MemberReplacer> replacer_;
+  std::unique_ptr<TemporaryQueueRemover> remover_;
 };
 
 }  // namespace warren::broker

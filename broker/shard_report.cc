@@ -130,6 +130,10 @@ void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
     row.voters = VotersOf(*group);
     row.stalled.assign(group->stalled().begin(), group->stalled().end());
     row.serves = group->leads();
+    if (row.serves) row.memory_bytes = type->memory_bytes(*group->machine());
+    if (queue->durability() == cluster::Durability::kInMemory) {
+      row.memory_bytes += row.counts.total_bytes() + row.counts.delayed_bytes;
+    }
     if (row.serves) row.oldest_age = OldestAge(*group, row.counts);
     row.log = PositionsOf(*group);
     return 1;

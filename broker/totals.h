@@ -87,6 +87,7 @@ struct QueueRow {
   uint64_t voters = 0;                   // Without the stalled ones.
   std::vector<cluster::NodeId> stalled;  // See replication/host/stall_watch.h.
   bool serves = false;
+  uint64_t memory_bytes = 0;  // The state of the queue; with its messages if it is in memory.
   absl::Duration oldest_age;  // Of the oldest ready message; zero if there is none.
   LogPositions log;
 };

@@ -29,6 +29,10 @@ struct FirstUser {
   std::string read = ".*";
 };
 
+inline cluster::PutPermission AllPermissions(const std::string& user, const std::string& vhost) {
+  return {{.user = user, .vhost = vhost, .configure = ".*", .write = ".*", .read = ".*"}};
+}
+
 using NamePattern = std::shared_ptr<const cluster::Pattern>;
 
 // A new virtual host gets the first matching limits, and all matching policies and users, as in

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
+#include "base/utf8.h"
 #include "cli/erlang_term.h"
 #include "proto/admin.pb.h"
 
@@ -96,33 +97,6 @@ std::string ValueText(const Place& at) {
   return Printable(json);
 }
 
-// Returns the length of the UTF-8 character at the position; 0 if it is invalid.
-size_t Utf8Length(std::string_view text) {
-  const auto at = [&text](size_t i) { return static_cast<unsigned char>(text[i]); };
-  const unsigned char first = at(0);
-  size_t length = 0;
-  uint32_t code = 0;
-  if (first < 0x80) return 1;
-  if (first >= 0xc2 && first < 0xe0) {
-    length = 2;
-    code = first & 0x1fu;
-  } else if (first >= 0xe0 && first < 0xf0) {
-    length = 3;
-    code = first & 0x0fu;
-  } else if (first >= 0xf0 && first < 0xf5) {
-    length = 4;
-    code = first & 0x07u;
-  }
-  if (length == 0 || text.size() < length) return 0;
-  for (size_t i = 1; i < length; ++i) {
-    if ((at(i) & 0xc0) != 0x80) return 0;
-    code = (code << 6) | (at(i) & 0x3fu);
-  }
-  const bool is_overlong = (length == 3 && code < 0x800) || (length == 4 && code < 0x10000);
-  const bool is_surrogate = code >= 0xd800 && code < 0xe000;
-  return is_overlong || is_surrogate || code > 0x10ffff ? 0 : length;
-}
-
 }  // namespace
 
 std::string ColumnName(const FieldDescriptor& field) {
@@ -207,7 +181,7 @@ void AppendJson(const Message& message, std::string* json) {
 void AppendJsonString(std::string_view text, std::string* json) {
   json->push_back('"');
   while (!text.empty()) {
-    const size_t length = Utf8Length(text);
+    const size_t length = base::Utf8CharacterSize(text);
     const auto code = static_cast<unsigned char>(text[0]);
     if (length == 0) {
       json->append("\\ufffd");

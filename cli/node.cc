@@ -171,6 +171,10 @@ absl::StatusOr<NodeAddress> FindNamedNode(const NodeChoice& choice, const NodeAd
 
 }  // namespace
 
+bool IsDefaultNodeName(const std::string& node) {
+  return node == "rabbit" || (node.starts_with("rabbit@") && IsThisMachine(node.substr(7)));
+}
+
 absl::StatusOr<NodeAddress> FindNode(const NodeChoice& choice, const LocalNodesFn& local,
                                      const NodeNameFn& name_of) {
   const std::string& node = choice.node;
@@ -313,7 +317,7 @@ absl::Status Node::AwaitReady() {
   while (std::chrono::steady_clock::now() < deadline_) {
     admin::v1::Pong pong;
     const absl::Status answer = Ask(&admin::v1::NodeAdmin::Stub::Ping, {}, &pong);
-    if (answer.ok() && pong.ready()) return absl::OkStatus();
+    if (answer.ok() && (pong.ready() || pong.is_started())) return absl::OkStatus();
     // A starting node cancels calls when it replaces its first admin server.
     if (!answer.ok() && !absl::IsUnavailable(answer) && !absl::IsCancelled(answer)) return answer;
     why = answer.ok() ? pong.why_not_ready() : std::string(answer.message());

@@ -43,6 +43,9 @@ using LocalNodesFn = std::function<std::vector<LocalNode>()>;
 using NodeNameFn = std::function<std::string(const std::string& data_directory)>;
 std::string AskName(const std::string& data_directory);
 
+// Returns whether this is the name that RabbitMQ's tools use by default.
+bool IsDefaultNodeName(const std::string& node);
+
 // Selects the node. A path is a data directory. Without certificates, a name selects the node with
 // this name on this machine; this machine's own name, "rabbit" and "warren" select the default
 // node. `local` returns the nodes on this machine. Returns INVALID_ARGUMENT for an invalid port, if

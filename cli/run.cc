@@ -55,7 +55,9 @@ absl::StatusOr<General> GeneralOf(const Line& line, NodeChoice choice) {
   general.tls = {.authorities = line.Get("tls-ca-cert-file"),
                  .certificate = line.Get("tls-cert-file"),
                  .key = line.Get("tls-key-file")};
-  choice.node = line.Get("node", choice.node);
+  // Tools such as Ansible always pass the default name, which must not override WARRENCTL_NODE.
+  const std::string named = line.Get("node", choice.node);
+  if (choice.node.empty() || !IsDefaultNodeName(named)) choice.node = named;
   choice.has_certificates = !general.tls.authorities.empty();
   choice.is_harmful = line.command->is_harmful;
   if (line.command->needs_node) {

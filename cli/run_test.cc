@@ -98,8 +98,10 @@ TEST(CliRunTest, SettingAnUnknownPluginWarnsAndSetsTheKnownOnes) {
                                           folder, "--offline"};
   EXPECT_EQ(cli::Run(words, {.program = "rabbitmq-plugins"}, &out, &err), 0);
   EXPECT_THAT(err.str(), HasSubstr("warning: Warren has no plugin 'rabbitmq_stream'"));
-  EXPECT_EQ(base::ReadDisabledPlugins(folder),
-            (base::PluginNames{"rabbitmq_event_exchange", "rabbitmq_management"}));
+  EXPECT_EQ(base::ReadPluginChoices(folder),
+            (base::PluginChoices{{"rabbitmq_event_exchange", base::PluginSwitch::kDisable},
+                                 {"rabbitmq_management", base::PluginSwitch::kDisable},
+                                 {"rabbitmq_statsd", base::PluginSwitch::kDisable}}));
   std::filesystem::remove_all(folder);
 }
 

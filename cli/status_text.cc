@@ -38,6 +38,7 @@ std::string TotalsText(const NodeStatus::Totals& totals) {
 std::string RuntimeText(const NodeStatus::Runtime& runtime) {
   return absl::StrCat(
       "OS PID: ", runtime.os_pid(), "\nOS: Linux\nUptime (seconds): ", runtime.uptime_seconds(),
+      "\nIs under maintenance?: ", runtime.in_maintenance() ? "true" : "false",
       "\nWarren version: ", runtime.version(),
       "\nCompatible with RabbitMQ version: ", base::kRabbitMqVersion,
       "\nNode name: ", runtime.node(), "\nEvent loops: ", runtime.shards(), "\nAccepts clients: ",

@@ -1,5 +1,7 @@
 #include "federation/link_json.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
 #include "absl/time/time.h"
@@ -26,6 +28,26 @@ const char* FlowText(links::LinkFlow flow) {
 }
 
 }  // namespace
+
+// The figures that monitoring tools read from the channel on which RabbitMQ's link publishes. Links
+// use no transactions, and consume only on the upstream.
+json::object LocalChannel(const links::LinkStatus& status, const FederationLink& link) {
+  const links::LinkCounters& counters = status.counters;
+  return {{"name", JsonText(status.id.name)},
+          {"vhost", JsonText(link.vhost)},
+          {"state", FlowText(status.flow)},
+          {"transactional", false},
+          {"acks_uncommitted", 0},
+          {"messages_uncommitted", 0},
+          {"consumer_count", 0},
+          {"messages_unacknowledged", 0},
+          {"messages_unconfirmed", status.held_messages},
+          {"message_stats",
+           json::object{
+               {"publish", counters.forwarded},
+               {"confirm", counters.settled - std::min(counters.settled,
+                                                       counters.dropped + counters.set_aside)}}}};
+}
 
 std::string TimeText(absl::Time time) {
   const absl::CivilSecond at = absl::ToCivilSecond(time, absl::UTCTimeZone());
@@ -76,6 +98,7 @@ json::object LinkJson(const links::LinkStatus& status, std::string_view node) {
   if (state == "running") {
     row["local_connection"] = JsonText(status.id.name);
     row["flow"] = FlowText(status.flow);
+    row["local_channel"] = LocalChannel(status, link);
   }
   if (!status.last_error.empty()) row["error"] = JsonText(status.last_error);
   row["forwarded"] = status.counters.forwarded;

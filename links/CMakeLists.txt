@@ -10,7 +10,7 @@ warren_library(
 
 warren_library(
   NAME links
-  SOURCES http_poster.cc in_process_handshake.cc in_process_stream.cc link_supervisor.cc
+  SOURCES http_poster.cc in_process_handshake.cc in_process_stream.cc link_access.cc link_supervisor.cc
   DEPS
     warren::links_core warren::broker warren::net_http absl::status absl::statusor absl::synchronization absl::time
     Boost::headers)
@@ -25,5 +25,5 @@ endif()
 warren_test(
   NAME links_tests
   SOURCES assignment_test.cc attempts_test.cc endpoint_test.cc http_poster_test.cc
-    link_runner_test.cc rate_limit_test.cc throughput_test.cc transfer_test.cc
+    link_access_test.cc link_runner_test.cc rate_limit_test.cc throughput_test.cc transfer_test.cc
   DEPS warren::links warren::links_testing warren::test_support)

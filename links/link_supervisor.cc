@@ -7,7 +7,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <condition_variable>
 #include <functional>
-#include <future>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -17,6 +16,7 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/notification.h"
+#include "base/status_macros.h"
 #include "base/thread_name.h"
 #include "base/timed_wait.h"
 #include "broker/cluster_name.h"
@@ -32,6 +32,7 @@ namespace asio = boost::asio;
 
 constexpr absl::Duration kWatchInterval = absl::Milliseconds(100);
 constexpr absl::Duration kUpdateTimeout = absl::Seconds(1);
+constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
 constexpr absl::Duration kStopAllTimeout = absl::Seconds(6);
 constexpr absl::Duration kCloseTimeout = absl::Seconds(1);
 
@@ -68,6 +69,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
         links_(PlatformOfLinks(), platform_.broker->node().identity().node) {}
 
   void Begin() {
+    if (platform_.beat) Beat();
     runner_thread_ = std::thread([this] {
       base::NameThisThread("links");
       context_.run();
@@ -112,17 +114,13 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     });
   }
 
-  std::vector<LinkStatus> List() override {
+  absl::StatusOr<std::vector<LinkStatus>> List() override {
     AwaitDefinitions();
-    std::vector<LinkStatus> list;
-    OnContext([&] { list = links_.List(); });
-    return list;
+    return OnContext<absl::StatusOr<std::vector<LinkStatus>>>([this] { return links_.List(); });
   }
 
   absl::Status Restart(const LinkId& link) override {
-    absl::Status result;
-    OnContext([&] { result = links_.Restart(link); });
-    return result;
+    return OnContext<absl::Status>([this, link] { return links_.Restart(link); });
   }
 
  private:
@@ -135,10 +133,12 @@ class LinkSupervisorImpl final : public LinkSupervisor {
         .limits = platform_.limits,
         .post = [this](base::Callback<void()> task) { asio::post(context_, std::move(task)); },
         .make_timer = [this] { return std::make_unique<AsioTimer>(&context_); },
-        .resolve =
-            [this](const Endpoint& endpoint, size_t uri) {
-              return ResolveTarget(endpoint, uri, *platform_.broker->topology());
-            },
+        .resolve = [this](const Endpoint& endpoint, size_t uri) -> absl::StatusOr<Target> {
+          const std::shared_ptr<const broker::Topology> now = platform_.broker->topology();
+          WARREN_ASSIGN_OR_RETURN(Target target, ResolveTarget(endpoint, uri, *now));
+          WARREN_RETURN_IF_ERROR(platform_.access.Restrict(endpoint, *now, &target));
+          return target;
+        },
         .connect =
             [this](const Target& to, Connection::OnOpened opened) {
               if (!to.is_local) return Connection::Open(&context_, to.options, std::move(opened));
@@ -152,15 +152,25 @@ class LinkSupervisorImpl final : public LinkSupervisor {
         .changed = platform_.changed};
   }
 
-  // Runs the task on the links' thread and waits for it.
-  template <typename Task>
-  void OnContext(Task task) {
-    std::promise<void> done;
-    asio::post(context_, [&] {
-      task();
-      done.set_value();
+  // Runs the task on the links' thread and waits for it. After a timeout, further calls fail at
+  // once until the thread has caught up, so that their callers' threads stay free.
+  template <typename Result, typename Task>
+  Result OnContext(Task task) {
+    const absl::Status stuck = absl::UnavailableError("the thread of the links does not answer");
+    {
+      const absl::MutexLock lock(&mutex_);
+      if (overdue_ != nullptr && !overdue_->WaitFor(absl::ZeroDuration())) return stuck;
+    }
+    const auto result = std::make_shared<Result>();
+    const auto done = std::make_shared<base::Notification>();
+    asio::post(context_, [task = std::move(task), result, done] {
+      *result = task();
+      done->Notify();
     });
-    done.get_future().wait();
+    if (done->WaitFor(kAnswerTimeout)) return std::move(*result);
+    const absl::MutexLock lock(&mutex_);
+    overdue_ = done;
+    return stuck;
   }
 
   // Waits up to kUpdateTimeout until the links' thread has the current definitions. Otherwise, a
@@ -223,6 +233,11 @@ class LinkSupervisorImpl final : public LinkSupervisor {
 
   // ---- The links' thread
 
+  void Beat() {
+    platform_.beat();
+    beat_timer_.Set(absl::Seconds(1), [this] { Beat(); });
+  }
+
   // Starts and stops links as the definitions and the leases of this node require. Repeats itself
   // while there are links.
   void Select() {
@@ -239,6 +254,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     asio::post(context_, [this, done] {
       is_stopped_ = true;
       select_timer_.Cancel();
+      beat_timer_.Cancel();
       links_.StopAll([done] { done->Notify(); });
     });
     (void)done->WaitFor(kStopAllTimeout);
@@ -255,6 +271,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   base::Notification has_run_;  // The context has no more work.
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   AsioTimer select_timer_{&context_};
+  AsioTimer beat_timer_{&context_};
   LinkLease lease_;
   LinkSet links_;
   bool serves_ = false;
@@ -262,6 +279,8 @@ class LinkSupervisorImpl final : public LinkSupervisor {
 
   absl::Mutex mutex_;
   std::vector<LinkSpec> finished_ ABSL_GUARDED_BY(mutex_);
+  // Of the last task that was not answered in time.
+  std::shared_ptr<base::Notification> overdue_ ABSL_GUARDED_BY(mutex_);
 
   absl::Mutex stopping_mutex_ ABSL_ACQUIRED_BEFORE(mutex_);
 

@@ -7,11 +7,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 
 #include "base/clock.h"
 #include "base/logging.h"
 #include "broker/broker.h"
 #include "links/link.h"
+#include "links/link_access.h"
 #include "links/link_status.h"
 
 namespace warren::links {
@@ -45,6 +47,8 @@ class LinkSupervisor {
     base::Logger log{};
     uint64_t seed = 0;  // For the random choice of the first URI.
     MemoryLimits limits{};
+    LinkAccess access{};
+    std::function<void()> beat{};  // Called once a second on the links' thread. May be null.
     // Called when the state of a link of this node has changed, or the link was deleted. Must not
     // block. May be null.
     std::function<void(const LinkStatus&, LinkChange)> changed{};
@@ -65,8 +69,8 @@ class LinkSupervisor {
 
   // Returns the links that this node runs or will soon start, sorted. First waits, for a second at
   // most, until changed definitions have taken effect: links with an old definition then move no
-  // more messages.
-  virtual std::vector<LinkStatus> List() = 0;
+  // more messages. Like Restart(), returns UNAVAILABLE if the links' thread is stuck.
+  virtual absl::StatusOr<std::vector<LinkStatus>> List() = 0;
   // Restarts the link with all its workers. Returns NOT_FOUND if this node runs none of them.
   virtual absl::Status Restart(const LinkId& link) = 0;
 };

@@ -1,12 +1,14 @@
 // Requests every route as a user with each tag, with and without permissions in the vhost.
 #include <re2/re2.h>
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "gtest/gtest.h"
 
 #include "base/text.h"
@@ -31,6 +33,7 @@ const std::pair<const char*, const char*> kExpected[] = {
     {"GET /(version|auth)|DELETE /login", kEverybody},
     {"POST /login", ""},  // Its credentials are in the body, and the test sends none.
     {"GET /health/checks/(is-in-service|below-.*|ready-to-.*|reached-.*)", kEverybody},
+    {"GET /health/checks/.*/vhost/.*", kVhostReaders},
     {"GET /(health/checks/|healthchecks/).*", kAnyTag},
     {"GET /(overview|whoami|cluster-name|extensions|feature-flags|deprecated-features.*|live)",
      kAnyTag},
@@ -86,14 +89,17 @@ class AccessTest : public ApiTest {
     users_.emplace_back();
   }
 
-  // Does nothing if the vhost exists.
+  // With some objects, so that 404 shows a refusal.
   void CreateVhost() const {
-    if (Put("/api/vhosts/guarded", "{}").status != 201) return;
+    Put("/api/vhosts/guarded", "{}");
     for (const TestUser& user : users_) {
       if (!user.has_permissions) continue;
       Put("/api/permissions/guarded/" + user.name,
           R"({"configure":".*","write":".*","read":".*"})");
     }
+    Put("/api/queues/guarded/other", R"({"durable":true})");
+    Put("/api/exchanges/guarded/other", R"({"type":"direct"})");
+    Put("/api/policies/guarded/other", R"({"pattern":"x","definition":{"max-length":1}})");
   }
 
   std::vector<TestUser> users_;
@@ -108,19 +114,29 @@ TEST_F(AccessTest, EveryRouteAdmitsTheSameUsersAsRabbitMq) {
     RE2::GlobalReplace(&path, "{vhost\\??}", "guarded");
     RE2::GlobalReplace(&path, "{[a-z]+}", "other");
     const std::string_view admitted = Admitted(route);
+    std::set<int> statuses_of_admitted;
     for (const TestUser& user : users_) {
       const auto has = [admitted](int letter) {
         return admitted.find(static_cast<char>(letter)) != std::string_view::npos;
       };
-      const bool expected = has(user.tag) || (user.has_permissions && has(user.tag - 'a' + 'A'));
       // The body is invalid, so that admitted requests create nothing.
-      const Reply reply =
-          Ask({.method = std::string(route.method), .path = path, .user = user.name, .body = "["});
-      const bool is_hidden = reply.text == R"({"error":"not_found","reason":"Not Found"})";
-      const bool is_refused = reply.status == 401 || is_hidden;
-      EXPECT_EQ(!is_refused, expected) << route.method << " " << route.path << " by '" << user.name
-                                       << "': " << reply.status << " " << reply.text;
-      if (route.method == "DELETE" && route.path.starts_with("/api/vhosts/")) CreateVhost();
+      const auto ask = [&](const std::string& asked) {
+        return Ask(
+            {.method = std::string(route.method), .path = asked, .user = user.name, .body = "["});
+      };
+      SCOPED_TRACE(::testing::Message()
+                   << route.method << " " << route.path << " by " << user.name);
+      const Reply reply = ask(path);
+      if (has(user.tag) || (user.has_permissions && has(user.tag - 'a' + 'A'))) {
+        EXPECT_NE(reply.status, 401) << reply.text;
+        statuses_of_admitted.insert(reply.status);
+        EXPECT_EQ(statuses_of_admitted.size(), 1u) << reply.status << " " << reply.text;
+      } else if (reply.status != 401) {  // The vhost must look like a missing one.
+        EXPECT_EQ(reply.status, 404);
+        EXPECT_THAT(path, ::testing::HasSubstr("guarded"));
+        EXPECT_EQ(reply.text, ask(absl::StrReplaceAll(path, {{"guarded", "missing"}})).text);
+      }
+      if (route.method == "DELETE" && reply.status < 300) CreateVhost();
     }
   }
 }

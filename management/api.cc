@@ -46,7 +46,8 @@ net::HttpResponse WithAllow(int status, const std::string& allowed) {
 }
 
 net::HttpResponse WithCommonHeaders(net::HttpResponse response) {
-  response.headers.Add("cache-control", "no-cache");
+  // Definitions, users and parameters contain secrets, and messages may.
+  response.headers.Add("cache-control", "no-cache, no-store");
   response.headers.Add("vary", "accept, accept-encoding, origin");
   response.headers.Add("content-security-policy",
                        "default-src 'self'; object-src 'none'; frame-ancestors 'none'");
@@ -65,6 +66,19 @@ bool IsLocked(const NodeFacts& facts, const Route& route) {
   if (route.method == "GET") return false;
   return (facts.locks_operator_policies && route.path.starts_with("/api/operator-policies/")) ||
          (facts.locks_replicas && route.path.starts_with("/api/queues/quorum/"));
+}
+
+size_t BodyBytesMax(const Route& route) {
+  if (route.access == Access::kPublic) return net::HttpScreen::kSmallBodyBytesMax;
+  const bool may_be_large = route.path.starts_with("/api/definitions") ||
+                            route.path == "/api/all-configuration" ||
+                            route.path.ends_with("/publish");
+  return may_be_large ? SIZE_MAX : size_t{2} << 20;  // A parameter's value may have 1 MiB.
+}
+
+net::HttpResponse NoSuchVhost(const Request& request) {
+  const bool creates = request.http.method == "PUT" || request.http.method == "POST";
+  return creates ? NotFound("vhost_not_found") : NotFound();
 }
 
 // Null: the path has no such argument.
@@ -104,15 +118,36 @@ Api::Api(Platform platform)
 
 net::HttpResponse Api::Answer(const net::HttpRequest& http) const {
   std::string methods;
-  net::HttpResponse response = WithCommonHeaders(Dispatch(http, &methods));
+  net::HttpResponse response = Dispatch(
+      http, [this](const Route& route, Request& request) { return Serve(route, request); },
+      &methods);
+  return Finish(http, std::move(response), methods);
+}
+
+net::HttpAdmission Api::Admit(const net::HttpRequest& head) const {
+  std::optional<net::HttpAdmission> admission;
+  const auto admit = [&](const Route& route, Request& request) {
+    admission = {.body_bytes_max = BodyBytesMax(route), .user = request.caller.user};
+    return Empty(204);
+  };
+  std::string methods;
+  net::HttpResponse refusal = Dispatch(head, admit, &methods);
+  if (admission) return *std::move(admission);
+  return {.refusal = Finish(head, std::move(refusal), methods)};
+}
+
+net::HttpResponse Api::Finish(const net::HttpRequest& http, net::HttpResponse response,
+                              const std::string& methods) const {
+  response = WithCommonHeaders(std::move(response));
   AllowOrigin(cors_, http, methods, &response);
   Compress(http, &response);
   return response;
 }
 
-// Finds the route of a request and executes it. Sets `methods` to the methods that the path
-// supports.
-net::HttpResponse Api::Dispatch(const net::HttpRequest& http, std::string* methods) const {
+// Finds the route of a request, checks the login and the access, and calls `serve`. Sets `methods`
+// to the methods that the path supports.
+net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
+                                std::string* methods) const {
   if (std::find(kMethods.begin(), kMethods.end(), http.method) == kMethods.end()) return Empty(501);
   RouteTable::Match match = routes_.Find(http.path);
   if (match.routes.empty()) return NotFound();
@@ -125,23 +160,22 @@ net::HttpResponse Api::Dispatch(const net::HttpRequest& http, std::string* metho
                   .peer = PeerOf(http),
                   .query = Query(http.query),
                   .arguments = std::move(match.arguments)};
-  return Serve(*route, std::move(request));
-}
-
-net::HttpResponse Api::Serve(const Route& route, Request request) const {
-  if (IsLocked(context_.host.facts(), route)) return Empty(405);
-  if (route.access != Access::kPublic) {
+  if (IsLocked(context_.host.facts(), *route)) return Empty(405);
+  if (route->access != Access::kPublic) {
     if (std::optional<net::HttpResponse> refusal = LogIn(&request)) return *std::move(refusal);
   }
-  if (std::optional<net::HttpResponse> refusal = CheckAccess(route.access, request)) {
+  if (std::optional<net::HttpResponse> refusal = CheckAccess(route->access, request)) {
     return *std::move(refusal);
   }
+  return serve(*route, request);
+}
+
+net::HttpResponse Api::Serve(const Route& route, Request& request) const {
   if (!Accepts(request.http.headers.Get("accept"), route.content_type)) return Empty(406);
   const std::string* const vhost = FindArgument(request, "vhost");
   const bool must_exist = !absl::StrContains(base::Text(route.path), "{vhost?}");
   if (vhost != nullptr && must_exist && context_.broker.topology()->FindVhost(*vhost) == nullptr) {
-    const bool creates = route.method == "PUT" || route.method == "POST";
-    return creates ? NotFound("vhost_not_found") : NotFound();
+    return NoSuchVhost(request);
   }
   const std::string wrong_range = request.ReadSampleRanges();
   if (!wrong_range.empty()) return BadRequest(wrong_range);
@@ -152,6 +186,7 @@ net::HttpResponse Api::Serve(const Route& route, Request request) const {
   if (!missing_nodes.empty()) {
     response.headers.Add("x-warren-missing-nodes", absl::StrJoin(missing_nodes, ", "));
   }
+  response.user = request.caller.user;
   if (route.method != "GET") LogChange(request, response);
   return response;
 }
@@ -199,15 +234,14 @@ std::optional<net::HttpResponse> Api::CheckAccess(Access access, const Request& 
   return std::nullopt;
 }
 
-// Checks that the user has permissions in the path's vhost. For other users, the vhost does not
-// exist, so that they cannot find out its name. If it does not exist, the handler says so.
+// Checks that the user has permissions in the path's vhost. Other users get the same answer
+// whether it exists or not, so that they cannot find out its name.
 std::optional<net::HttpResponse> Api::CheckVhost(const Request& request, bool sees_all) const {
   const std::string* const vhost = FindArgument(request, "vhost");
-  if (vhost == nullptr || sees_all || MayEnter(context_, request, *vhost) ||
-      context_.broker.topology()->FindVhost(*vhost) == nullptr) {
-    return std::nullopt;
-  }
-  return request.IsAdministrator() ? NotAuthorised("Access refused.") : NotFound("Not Found");
+  if (vhost == nullptr || sees_all || MayEnter(context_, request, *vhost)) return std::nullopt;
+  const bool exists = context_.broker.topology()->FindVhost(*vhost) != nullptr;
+  return exists && request.IsAdministrator() ? NotAuthorised("Access refused.")
+                                             : NoSuchVhost(request);
 }
 
 // Logs a successful change with its user and address.

@@ -3,6 +3,8 @@
 
 #include <optional>
 
+#include "absl/functional/function_ref.h"
+
 #include "base/clock.h"
 #include "base/logging.h"
 #include "broker/broker.h"
@@ -38,6 +40,10 @@ class Api {
   explicit Api(Platform platform);
 
   net::HttpResponse Answer(const net::HttpRequest& http) const;
+  // For net::HttpScreen. These do not block.
+  absl::Duration DelayOf(const net::HttpRequest& http) const { return logins_.DelayOf(http); }
+  // Admits a large body only if the user may use the route.
+  net::HttpAdmission Admit(const net::HttpRequest& head) const;
 
   // Answers the requests that other nodes send with Host::AskOthers().
   const NodeReporter& reporter() const { return reporter_; }
@@ -50,10 +56,14 @@ class Api {
   std::optional<net::HttpResponse> LogIn(Request* request) const;
   std::optional<net::HttpResponse> CheckAccess(Access access, const Request& request) const;
   std::optional<net::HttpResponse> CheckVhost(const Request& request, bool sees_all) const;
-  net::HttpResponse Serve(const Route& route, Request request) const;
+  net::HttpResponse Serve(const Route& route, Request& request) const;
+  net::HttpResponse Finish(const net::HttpRequest& http, net::HttpResponse response,
+                           const std::string& methods) const;
   void LogChange(const Request& request, const net::HttpResponse& response) const;
 
-  net::HttpResponse Dispatch(const net::HttpRequest& http, std::string* methods) const;
+  using Serving = absl::FunctionRef<net::HttpResponse(const Route&, Request&)>;
+  net::HttpResponse Dispatch(const net::HttpRequest& http, Serving serve,
+                             std::string* methods) const;
 
   const base::Logger log_;
   const CorsSettings cors_;

@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "base/utf8.h"
 #include "management/numbers.h"
 #include "management/testing/test_api.h"
 
@@ -111,7 +112,7 @@ TEST_F(ApiTest, HostileRequestsAreRefusedOrHarmless) {
                                .body = bodies[next % bodies.size()]});
       ++next;
       EXPECT_TRUE(reply.status < 500 || reply.status == 503) << route.method << " " << path;
-      EXPECT_EQ(reply.text, ToValidUtf8(reply.text)) << path;
+      EXPECT_EQ(reply.text, base::ToValidUtf8(reply.text)) << path;
       const bool is_json = reply.headers.Get("content-type") == "application/json";
       if (reply.status == 200 && is_json && !reply.text.empty()) {
         EXPECT_FALSE(reply.body.is_null() && reply.text != "null") << path << ": " << reply.text;

@@ -179,9 +179,14 @@ std::shared_ptr<const Binding> FindBinding(const Context& context, const Request
   for (const auto& binding : bindings) {
     if (PropertiesKey(*binding) == wanted) return binding;
   }
-  if (wanted.find('~') != std::string::npos) return nullptr;  // "~" separates key and hash.
+  // Clients put the key into the path without encoding it again, so it was decoded once too often.
   for (const auto& binding : bindings) {
-    if (binding->arguments.empty() && binding->key == wanted) return binding;
+    const bool has_hash = !binding->arguments.empty();
+    if (!has_hash && wanted.find('~') != std::string::npos) continue;  // It separates key and hash.
+    if ((!has_hash && binding->key == wanted) ||
+        base::DecodePercent(PropertiesKey(*binding)) == wanted) {
+      return binding;
+    }
   }
   return nullptr;
 }
@@ -262,7 +267,7 @@ HttpResponse DeleteBinding(const Context& context, const Request& request) {
 }  // namespace
 
 void AddBindingRoutes(Routes* routes) {
-  constexpr std::string_view kBetween = "/api/bindings/{vhost}/e/{source}/{kind}/{destination}";
+  constexpr std::string_view kBetween = "/api/bindings/{vhost?}/e/{source}/{kind}/{destination}";
   constexpr std::string_view kOne =
       "/api/bindings/{vhost}/e/{source}/{kind}/{destination}/{properties}";
   routes->insert(
@@ -278,11 +283,11 @@ void AddBindingRoutes(Routes* routes) {
         "binding's path"},
        {"GET", kOne, Access::kVhostVisible, GetBinding, "One binding, by its properties_key"},
        {"DELETE", kOne, Access::kVhost, DeleteBinding, "Deletes a binding"},
-       {"GET", "/api/exchanges/{vhost}/{name}/bindings/source", Access::kVhostVisible,
+       {"GET", "/api/exchanges/{vhost?}/{name}/bindings/source", Access::kVhostVisible,
         ListFromExchange, "Bindings with this exchange as the source"},
-       {"GET", "/api/exchanges/{vhost}/{name}/bindings/destination", Access::kVhostVisible,
+       {"GET", "/api/exchanges/{vhost?}/{name}/bindings/destination", Access::kVhostVisible,
         ListToExchange, "Bindings with this exchange as the destination"},
-       {"GET", "/api/queues/{vhost}/{name}/bindings", Access::kVhostVisible, ListToQueue,
+       {"GET", "/api/queues/{vhost?}/{name}/bindings", Access::kVhostVisible, ListToQueue,
         "Bindings with this queue as the destination"}});
 }
 

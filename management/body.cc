@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/json/array.hpp>
-#include <boost/json/parse.hpp>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -10,6 +9,7 @@
 
 #include "base/text.h"
 #include "cluster/definitions/table_json.h"
+#include "cluster/parameters/json_text.h"
 
 namespace warren::management {
 namespace {
@@ -38,11 +38,12 @@ bool HoldsNull(const json::value& value) {
 
 Body::Body(std::string_view text) {
   if (text.empty()) return;
-  boost::system::error_code error;
-  json::value value = json::parse({text.data(), text.size()}, error);
-  if (!error && value.is_object()) {
-    object_ = std::move(value.get_object());
-  } else if (!error && value.is_string()) {
+  absl::StatusOr<json::value> value = cluster::ParseJson(text, cluster::kObjectLimits);
+  if (value.ok() && value->is_object()) {
+    object_ = std::move(value->get_object());
+  } else if (absl::IsResourceExhausted(value.status())) {
+    Fail(Text(std::string(value.status().message())));
+  } else if (value.ok() && value->is_string()) {
     Fail(
         Text("invalid payload: the request body JSON-decoded to a string. Is the input "
              "doubly-JSON-encoded?"));

@@ -121,7 +121,7 @@ json::array ReportChannels(const ReportSource& source, const json::object& detai
   return rows;
 }
 
-json::array ReportConsumers(const ReportSource& source, const json::object&) {
+json::array ReportConsumers(const ReportSource& source, const json::object& details) {
   const std::string& node = source.host.facts().name;
   // Channels with consumers, by connection id and channel number.
   absl::flat_hash_map<std::pair<uint64_t, uint16_t>, json::object> channels;
@@ -149,6 +149,8 @@ json::array ReportConsumers(const ReportSource& source, const json::object&) {
   };
   json::array rows;
   for (const broker::ConsumerRow& consumer : source.broker.ListConsumers()) {
+    const bool is_sole = consumer.exclusive || (consumer.active && is_single(consumer));
+    if (!is_sole && details.contains(kOnlySoleConsumers)) continue;
     json::object row;
     row["consumer_tag"] = Text(consumer.tag);
     row["queue"] = json::object{{"name", Text(consumer.queue)}, {"vhost", Text(consumer.vhost)}};

@@ -1,18 +1,22 @@
 #include "management/cluster_reports.h"
 
-#include <boost/json/parse.hpp>
 #include <utility>
+
+#include "cluster/parameters/json_text.h"
 
 namespace warren::management {
 
 ClusterReport Collect(const Context& context, const ReportRequest& request) {
   ClusterReport report;
   report.rows = context.reporter.Report(request);
+  if (IsFailure(report.rows)) {
+    report.rows.clear();
+    report.missing.push_back(context.host.facts().name);
+  }
   for (Host::Answer& answer : context.host.AskOthers(NodeReporter::Encode(request))) {
-    boost::system::error_code error;
-    json::value rows = answer.text ? json::parse({answer.text->data(), answer.text->size()}, error)
-                                   : json::value();
-    if (error || !rows.is_array()) {
+    json::value rows =
+        cluster::ParseJson(std::move(answer.text).value_or("")).value_or(json::value());
+    if (!rows.is_array() || IsFailure(rows.get_array())) {
       report.missing.push_back(std::move(answer.node));
       continue;
     }

@@ -1,6 +1,5 @@
 // Routes for definitions: users, vhosts, queues and so on in one JSON document.
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -13,6 +12,7 @@
 #include "cluster/catalog/state_of.h"
 #include "cluster/definitions/export.h"
 #include "cluster/definitions/paused_links.h"
+#include "cluster/parameters/json_text.h"
 #include "management/reply.h"
 #include "management/route.h"
 
@@ -73,13 +73,20 @@ std::string_view UploadedFile(const net::HttpRequest& request) {
 // Imports all definitions, or none if one is invalid.
 HttpResponse Import(const Context& context, const Request& request, const std::string& vhost) {
   const std::string_view text = UploadedFile(request.http);
-  boost::system::error_code error;
-  const json::value value = json::parse({text.data(), text.size()}, error);
-  if (!text.empty() && (error || !value.is_object())) return BadRequest("failed_to_parse_json");
   std::string definitions(text.empty() ? "{}" : text);
   if (request.query.IsTrue("pause_links")) definitions = cluster::WithLinksPaused(definitions);
-  const auto left_out = context.broker.ImportDefinitions("definitions", definitions, vhost);
-  return left_out.ok() ? Empty(204) : Refused(left_out.status());
+  const auto left_out =
+      context.broker.ImportDefinitions("definitions", definitions, vhost, request.caller.user);
+  if (!left_out.ok()) {
+    const bool is_object = cluster::ParseStoredJson(definitions).is_object();
+    return is_object ? Refused(left_out.status()) : BadRequest("failed_to_parse_json");
+  }
+  if (left_out->empty()) return Empty(204);
+  json::array skipped;
+  for (const cluster::DefinitionFault& each : *left_out) {
+    skipped.push_back(json::object{{"object", Text(each.path)}, {"reason", Text(each.what)}});
+  }
+  return Json(200, json::value(json::object{{"skipped", std::move(skipped)}}));
 }
 
 HttpResponse PostDefinitions(const Context& context, const Request& request) {
@@ -101,7 +108,8 @@ void AddDefinitionRoutes(Routes* routes) {
       {{"GET", "/api/definitions", kAdministrator, GetDefinitions,
         "Definitions of the cluster, including users with their password hashes"},
        {"POST", "/api/definitions", kAdministrator, PostDefinitions,
-        "Imports definitions. If one is invalid, nothing is changed. With `?pause_links=true`, "
+        "Imports definitions. If one is invalid, nothing is changed. If unsupported objects are "
+        "skipped, the status is 200 and `skipped` lists them. With `?pause_links=true`, "
         "shovels and upstreams are imported as paused"},
        {"GET", "/api/all-configuration", kAdministrator, GetDefinitions,
         "Same as GET /api/definitions"},

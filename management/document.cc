@@ -24,6 +24,9 @@ Each node answers for the whole cluster. This page is generated from the routes 
 - Names in paths are percent-encoded: the virtual host `/` is `%2F`.
 - Request bodies are JSON objects. The column *function* lists their fields after a colon: "Sets a parameter: value"
   means the body `{"value":...}`.
+- A body may have 2 MiB and 100,000 values. Only definitions and published messages may be larger, up to
+  `management.http.max_body_size`.
+- After many failed logins, requests from the same address wait up to two seconds.
 - While an alarm is active, only administrators can publish messages.
 - Browsers may only send changes from the web UI, and from the sites in `management.cors.allow_origins`.
 

@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 
 #include "base/rng.h"
+#include "base/utf8.h"
 #include "management/reply.h"
 #include "management/testing/test_api.h"
 
@@ -149,7 +150,7 @@ TEST_F(ExampleTest, ChangedExamplesAreRefusedOrHarmless) {
     ++statuses[reply.status / 100];
     ASSERT_TRUE(reply.status < 500 || reply.status == 503)
         << route.method << " " << example.path << " " << example.body << ": " << reply.text;
-    ASSERT_EQ(reply.text, ToValidUtf8(reply.text)) << example.path;
+    ASSERT_EQ(reply.text, base::ToValidUtf8(reply.text)) << example.path;
   }
   EXPECT_GT(statuses[2], kRequests / 5);
   EXPECT_GT(statuses[4], kRequests / 5);

@@ -27,30 +27,6 @@ std::string ExchangeName(const Request& request) {
   return name == "amq.default" ? "" : name;
 }
 
-// The message counters of exchanges, summed over all nodes.
-class ExchangeMessages {
- public:
-  ExchangeMessages(const Context& context, const Request& request) {
-    const ClusterReport report =
-        Collect(context, {.report = kExchangesReport, .details = request.sample_ranges});
-    for (const json::value& each : report.rows) {
-      json::object row = each.get_object();
-      json::object& sum = exchanges_[{TextAt(row, "vhost"), TextAt(row, "name")}];
-      row.erase("vhost");
-      row.erase("name");
-      AddNumbers(row, &sum);
-    }
-  }
-  // Returns null if nothing was published to the exchange.
-  const json::object* Find(const cluster::Exchange& exchange) const {
-    const auto found = exchanges_.find({exchange.vhost, exchange.name});
-    return found == exchanges_.end() ? nullptr : &found->second;
-  }
-
- private:
-  std::map<std::pair<std::string, std::string>, json::object> exchanges_;
-};
-
 json::object MakeExchange(const cluster::Exchange& exchange, const ExchangeMessages& messages,
                           const Columns& columns) {
   Fields fields(columns);
@@ -66,7 +42,13 @@ json::object MakeExchange(const cluster::Exchange& exchange, const ExchangeMessa
   fields.Put("user_who_performed_action",
              exchange.user.empty() ? std::string("rmq-internal") : exchange.user);
   if (const json::object* const counted = messages.Find(exchange)) {
-    fields.Put("message_stats", [&] { return *counted; });
+    fields.Put("message_stats", [&] {
+      json::object stats;
+      for (const auto& [name, value] : *counted) {
+        if (name.starts_with("publish_")) stats[name] = value;
+      }
+      return stats;
+    });
   }
   return fields.Take();
 }
@@ -163,6 +145,7 @@ HttpResponse TraceMessage(const Context& context, const Request& request) {
   Body body(request.http.body);
   const std::string key = body.TextOr("routing_key", "");
   const amqp::Table headers = body.Table("headers");
+  if (key.size() > 255) body.Fail(Text("the routing key is longer than 255 bytes"));
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   const broker::VhostView* const vhost = topology->FindVhost(request.Argument("vhost"));

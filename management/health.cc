@@ -148,14 +148,18 @@ HttpResponse CheckCertificates(const Context& context, const Request& request) {
 
 // ---- Queues and vhosts --------------------------------------------------------------------------
 
-HttpResponse CheckCritical(const Context& context, const Request&) {
+HttpResponse CheckCritical(const Context& context, const Request& request) {
   // A single node has no other members that could keep a majority.
   if (context.Nodes().nodes().size() == 1) return Ok({{"reason", "single node cluster"}});
   const auto critical = context.host.ListCritical(context.host.facts().name);
   if (!critical.ok()) return Failed(std::string(critical.status().message()));
   if (critical->empty()) return Ok();
   json::array queues;
-  for (const Host::Critical& each : *critical) queues.push_back(DescribeCritical(each));
+  for (const Host::Critical& each : *critical) {
+    if (each.vhost.empty() || MaySee(context, request, each.vhost)) {
+      queues.push_back(DescribeCritical(each));
+    }
+  }
   return Failed(
       "There are quorum queues that would lose their quorum if the target node is shut down",
       {{"queues", std::move(queues)}});
@@ -169,11 +173,19 @@ HttpResponse CheckLeaders(const Context& context, const Request& request, std::s
   const QueueReports reports(context, request);
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   json::array queues;
+  std::optional<HttpResponse> refusal;
+  cluster::PatternBudget budget = cluster::PatternBudget::ForNames(0);
   topology->ForEachVhost([&](const broker::VhostView& view) {
     if (!vhost.empty() && view.record().name != vhost) return;
+    // Even the result of a pattern would reveal names.
+    if (!MaySee(context, request, view.record().name)) return;
     view.ForEachQueue([&](const broker::QueuePointer& queue) {
       if (queue->type != cluster::QueueType::kQuorum || reports.Find(*queue) != nullptr) return;
-      if (!(*compiled)->Matches(queue->name)) return;
+      const cluster::Pattern::Result result = (*compiled)->Compare(queue->name, &budget);
+      if (result == cluster::Pattern::Result::kAborted) {
+        refusal = BadRequest("the regular expression takes too long");
+      }
+      if (result != cluster::Pattern::Result::kMatch) return;
       queues.push_back(json::object{
           {"name", Text(queue->name)},
           {"readable_name",
@@ -182,6 +194,7 @@ HttpResponse CheckLeaders(const Context& context, const Request& request, std::s
           {"type", "quorum"}});
     });
   });
+  if (refusal) return *std::move(refusal);
   if (queues.empty()) return Ok();
   return Failed("There are quorum queues without elected leaders", {{"queues", std::move(queues)}});
 }
@@ -250,7 +263,14 @@ HttpResponse CheckTotals(const json::value& totals) {
   return Failed("There are alarms in effect on the node", {{"alarms", std::move(alarms)}});
 }
 
-HttpResponse CheckThisNode(const Context& context, const Request&) {
+HttpResponse CheckThreads(const Context& context, const Request&) {
+  const std::string why_stuck = context.host.WhyStuck();
+  return why_stuck.empty() ? Ok() : Failed(why_stuck);
+}
+
+HttpResponse CheckThisNode(const Context& context, const Request& request) {
+  // The report would wait for a stuck event loop.
+  if (HttpResponse threads = CheckThreads(context, request); threads.status != 200) return threads;
   return CheckTotals(context.reporter.Report({.report = kTotalsReport}).front());
 }
 
@@ -293,13 +313,14 @@ void AddHealthRoutes(Routes* routes) {
   add("/api/health/checks/node-is-mirror-sync-critical", kUsers, AlwaysSucceed,
       "Always succeeds: there are no mirrored queues");
   add("/api/health/checks/quorum-queues-without-elected-leaders/all-vhosts", kUsers,
-      CheckAllLeaders, "All quorum queues have a leader");
+      CheckAllLeaders, "All quorum queues that the user may see have a leader");
   add("/api/health/checks/quorum-queues-without-elected-leaders/all-vhosts/pattern/{pattern}",
       kUsers, CheckAllLeadersLike, "All quorum queues with a matching name have a leader");
-  add("/api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}", kUsers,
-      CheckVhostLeaders, "All quorum queues of a virtual host have a leader");
+  add("/api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}",
+      Access::kVhostVisible, CheckVhostLeaders,
+      "All quorum queues of a virtual host have a leader");
   add("/api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}/pattern/{pattern}",
-      kUsers, CheckVhostLeadersLike,
+      Access::kVhostVisible, CheckVhostLeadersLike,
       "All quorum queues of a virtual host with a matching name have a leader");
   add("/api/health/checks/metadata-store/initialized", kUsers, CheckMetadataStore,
       "The catalog is available");
@@ -313,8 +334,10 @@ void AddHealthRoutes(Routes* routes) {
       "The node accepts clients and has not reached its limit on connections");
   add("/api/health/checks/reached-target-cluster-size", Access::kPublic, CheckClusterSize,
       "As many nodes are running as cluster_formation.target_cluster_size_hint says");
+  add("/api/health/checks/threads", kUsers, CheckThreads,
+      "The event loops and the thread of the links make progress. Not in RabbitMQ");
   add("/api/healthchecks/node", kUsers, CheckThisNode,
-      "This node accepts clients and has no alarm");
+      "This node accepts clients, and has no alarm and no stuck thread");
   add("/api/healthchecks/node/{node}", kUsers, CheckNamedNode,
       "The node runs, accepts clients and has no alarm");
   add("/api/aliveness-test/{vhost}", Access::kVhost, TestAliveness,

@@ -66,6 +66,7 @@ class Host {
   // Returns the settings in use, in the format of the configuration file, without secrets.
   virtual std::string Configuration() const = 0;
   virtual std::string WhyNotReady() const = 0;  // Empty: the node is ready for clients.
+  virtual std::string WhyStuck() const = 0;     // Empty: all threads make progress.
   virtual bool IsPluginEnabled(std::string_view name) const = 0;
 
   // The answer of another node's NodeReporter.

@@ -5,7 +5,6 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
-#include <limits>
 #include <map>
 #include <optional>
 #include <utility>
@@ -34,7 +33,6 @@ json::object ToJson(Limits limits) {
   return object;
 }
 
-// A negative value means no limit.
 template <typename Limits>
 void SetLimit(std::string_view name, const json::value& value, Limits* limits, Body* body) {
   const auto all = cluster::LimitsOf(limits);
@@ -48,10 +46,8 @@ void SetLimit(std::string_view name, const json::value& value, Limits* limits, B
     body->Fail(
         Text(absl::StrCat("Validation failed\n\n", base::Text(name),
                           " should be a number, actually was ", json::serialize(value), "\n")));
-  } else if (*number > std::numeric_limits<uint32_t>::max()) {
-    body->Fail(Text(absl::StrCat(base::Text(name), " is too large")));
   } else {
-    *limit->value = *number < 0 ? std::nullopt : std::optional(static_cast<uint32_t>(*number));
+    *limit->value = *number;
   }
 }
 
@@ -98,7 +94,8 @@ cluster::VhostLimits VhostLimitsOf(const Context& context, const std::string& na
 
 HttpResponse PutVhostLimit(const Context& context, const Request& request) {
   const std::string& name = request.Argument("vhost");
-  cluster::SetVhostLimits set{.vhost = name, .limits = VhostLimitsOf(context, name)};
+  cluster::SetVhostLimits set{
+      .vhost = name, .limits = VhostLimitsOf(context, name), .only = {request.Argument("name")}};
   if (auto refusal = ReadLimit(request, &set.limits)) return *std::move(refusal);
   const absl::Status status = context.broker.Submit(std::move(set));
   return status.ok() ? Empty(204) : Refused(status);
@@ -106,7 +103,8 @@ HttpResponse PutVhostLimit(const Context& context, const Request& request) {
 
 HttpResponse DeleteVhostLimit(const Context& context, const Request& request) {
   const std::string& name = request.Argument("vhost");
-  cluster::SetVhostLimits set{.vhost = name, .limits = VhostLimitsOf(context, name)};
+  cluster::SetVhostLimits set{
+      .vhost = name, .limits = VhostLimitsOf(context, name), .only = {request.Argument("name")}};
   if (!ClearLimit(request.Argument("name"), &set.limits)) return NotFound();
   const absl::Status status = context.broker.Submit(std::move(set));
   return status.ok() ? Empty(204) : Refused(status);
@@ -177,7 +175,8 @@ std::optional<cluster::SetUserLimits> LimitsOfUser(const Context& context, const
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   const cluster::User* const user = topology->FindUser(name);
   if (user == nullptr) return std::nullopt;
-  return cluster::SetUserLimits{.user = name, .limits = user->limits};
+  return cluster::SetUserLimits{
+      .user = name, .limits = user->limits, .only = {request.Argument("name")}};
 }
 
 HttpResponse NoSuchUser(const Request& request) {
@@ -194,7 +193,7 @@ HttpResponse PutUserLimit(const Context& context, const Request& request) {
 
 HttpResponse DeleteUserLimit(const Context& context, const Request& request) {
   std::optional<cluster::SetUserLimits> set = LimitsOfUser(context, request);
-  if (!set) return NoSuchUser(request);
+  if (!set) return NotFound();
   if (!ClearLimit(request.Argument("name"), &set->limits)) return NotFound();
   const absl::Status status = context.broker.Submit(*std::move(set));
   return status.ok() ? Empty(204) : Refused(status);

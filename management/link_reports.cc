@@ -12,26 +12,25 @@
 namespace warren::management {
 namespace {
 
-json::array ReportShovels(const ReportSource& source, const json::object&) {
+template <typename ToRow>
+json::array ReportLinks(const ReportSource& source, std::string_view component, ToRow to_row) {
   json::array rows;
   links::LinkSupervisor* const links = source.host.links();
   if (links == nullptr) return rows;
-  for (const links::LinkStatus& status : links->List()) {
-    if (status.id.component != shovel::kComponent) continue;
-    rows.push_back(shovel::StatusJson(status, source.host.facts().name));
+  const absl::StatusOr<std::vector<links::LinkStatus>> list = links->List();
+  if (!list.ok()) return FailedReport(std::string(list.status().message()));
+  for (const links::LinkStatus& status : *list) {
+    if (status.id.component == component) rows.push_back(to_row(status, source.host.facts().name));
   }
   return rows;
 }
 
+json::array ReportShovels(const ReportSource& source, const json::object&) {
+  return ReportLinks(source, shovel::kComponent, shovel::StatusJson);
+}
+
 json::array ReportFederationLinks(const ReportSource& source, const json::object&) {
-  json::array rows;
-  links::LinkSupervisor* const links = source.host.links();
-  if (links == nullptr) return rows;
-  for (const links::LinkStatus& status : links->List()) {
-    if (status.id.component != federation::kComponent) continue;
-    rows.push_back(federation::LinkJson(status, source.host.facts().name));
-  }
-  return rows;
+  return ReportLinks(source, federation::kComponent, federation::LinkJson);
 }
 
 // Returns one row if this node runs the link, otherwise none.

@@ -90,7 +90,8 @@ std::optional<Order> Filter(const Request& request, const Rows& rows) {
   }
   const std::string lower = absl::AsciiStrToLower(wanted);
   const Columns columns("name");
-  bool is_aborted = false;  // One slow comparison is enough: there may be 100,000 names.
+  cluster::PatternBudget budget = cluster::PatternBudget::ForNames(rows.size);
+  bool is_aborted = false;
   std::erase_if(order, [&](size_t row) {
     if (is_aborted) return true;
     const json::object object = rows.make(row, columns);
@@ -98,7 +99,7 @@ std::optional<Order> Filter(const Request& request, const Rows& rows) {
     if (name == nullptr || !name->is_string()) return true;
     const std::string text(name->get_string().data(), name->get_string().size());
     if (pattern == nullptr) return !absl::StrContains(absl::AsciiStrToLower(text), lower);
-    const cluster::Pattern::Result result = pattern->Compare(text);
+    const cluster::Pattern::Result result = pattern->Compare(text, &budget);
     is_aborted = result == cluster::Pattern::Result::kAborted;
     return result != cluster::Pattern::Result::kMatch;
   });

@@ -63,7 +63,7 @@ TEST(ListTest, SlowRegularExpressionsAreRefused) {
   std::vector<json::object> rows;
   rows.push_back({{"name", Text(std::string(200, 'a') + "!")}});
   const net::HttpRequest http;
-  const Query query("page=1&use_regex=true&name=%5E(a%2B)%2B%24");  // ^(a+)+$
+  const Query query("page=1&use_regex=true&name=%5E(?!x)(a%2B)%2B%24");  // ^(?!x)(a+)+$
   EXPECT_EQ(AnswerPages({.http = http, .query = query}, RowsOf(std::move(rows))).status, 400);
 }
 

@@ -21,7 +21,9 @@
 
 #include "base/text.h"
 #include "base/thread_name.h"
+#include "base/utf8.h"
 #include "management/gzip_stream.h"
+#include "management/login.h"
 #include "management/reply.h"
 #include "management/url.h"
 
@@ -31,7 +33,9 @@ namespace {
 constexpr char kLivePath[] = "/api/live";
 constexpr size_t kStreamsMax = 200;
 constexpr size_t kStreamsOfUserMax = 100;
-constexpr size_t kWatchesMax = 16;  // In one stream.
+constexpr size_t kWatchesMax = 16;        // In one stream.
+constexpr size_t kRunningOfUserMax = 32;  // Requests, so that other users get their turn.
+constexpr absl::Duration kLoginCheckInterval = absl::Seconds(2);
 constexpr int64_t kWatchSecondsMax = 3600;
 // If nothing was sent for this time, the server sends a comment. This prevents proxies from closing
 // the connection, and detects clients that have disconnected.
@@ -83,7 +87,7 @@ net::HttpRequest RequestFor(const Watch& watch, const net::HttpRequest& stream) 
 std::string LineOf(const net::HttpResponse& response) {
   if (response.body.empty()) return "null";
   if (response.headers.Get("content-type") != "application/json") {
-    return json::serialize(Text(ToValidUtf8(response.body)));
+    return json::serialize(Text(base::ToValidUtf8(response.body)));
   }
   std::string line = response.body;
   std::replace(line.begin(), line.end(), '\n', ' ');  // Strings in JSON contain no line breaks.
@@ -100,10 +104,9 @@ net::HttpResponse CheckWatches(const Context&, const Request& request) {
 // A client that waits for events.
 class LiveStream {
  public:
-  // `login` is the authorization header.
-  LiveStream(std::string login, std::unique_ptr<net::HttpBodyStream> body, bool compresses,
+  LiveStream(std::string user, std::unique_ptr<net::HttpBodyStream> body, bool compresses,
              base::MonotonicTime now)
-      : login_(std::move(login)), body_(std::move(body)), last_sent_(now) {
+      : user_(std::move(user)), body_(std::move(body)), last_sent_(now) {
     if (compresses) gzip_ = std::make_unique<GzipStream>();
   }
 
@@ -116,10 +119,10 @@ class LiveStream {
   // Writing an empty part sends nothing, but fails if the client has disconnected.
   bool IsOver() const { return body_ == nullptr || !body_->Write(""); }
   base::MonotonicTime last_sent() const { return last_sent_; }
-  const std::string& login() const { return login_; }
+  const std::string& user() const { return user_; }
 
  private:
-  const std::string login_;
+  const std::string user_;
   std::unique_ptr<net::HttpBodyStream> body_;  // Null: the stream has ended.
   std::unique_ptr<GzipStream> gzip_;           // Null: the client does not accept gzip.
   base::MonotonicTime last_sent_;
@@ -129,10 +132,11 @@ class LiveStream {
 struct WatchedRequest {
   struct Listener {
     std::shared_ptr<LiveStream> stream;
-    size_t watch = 0;
+    std::optional<size_t> watch;   // nullopt: the request only checks the login.
     std::optional<size_t> last{};  // The hash of the last answer that was sent.
   };
   net::HttpRequest request;
+  std::string user;
   absl::Duration interval;
   base::MonotonicTime due;
   bool is_running = false;
@@ -151,32 +155,24 @@ class LiveUpdates::Hub {
     const auto watches = ParseWatches(Query(request.query));
     const bool compresses =
         absl::StrContains(base::Text(request.headers.Get("accept-encoding")), "gzip");
-    const std::string login(request.headers.Get("authorization"));
+    const auto credentials = ParseBasic(request.headers.Get("authorization"));
+    const std::string user = credentials ? credentials->username : "";
     const base::MonotonicTime now = clock_.Now();
     const absl::MutexLock lock(&mutex_);
-    if (is_closed_ || !watches || !HasRoomFor(login)) {
+    if (is_closed_ || !watches || !HasRoomFor(user)) {
       return replier->Reply(Failure(503, "service_unavailable", Text("too many open streams")));
     }
     net::HttpResponse head = Empty(200);
+    head.user = user;
     head.headers.Add("content-type", "text/event-stream");
     head.headers.Add("cache-control", "no-store");
     head.headers.Add("x-accel-buffering", "no");  // Tells nginx not to buffer.
     head.headers.Add("x-content-type-options", "nosniff");
     if (compresses) head.headers.Add("content-encoding", "gzip");
-    streams_.push_back(std::make_shared<LiveStream>(login, replier->ReplyInParts(std::move(head)),
+    streams_.push_back(std::make_shared<LiveStream>(user, replier->ReplyInParts(std::move(head)),
                                                     compresses, now));
-    for (size_t i = 0; i < watches->size(); ++i) {
-      const Watch& watch = (*watches)[i];
-      const std::string key = absl::StrCat(login, "\n", request.peer_address, "\n", request.is_tls,
-                                           absl::FormatDuration(watch.interval), watch.target);
-      const auto [found, is_new] = requests_.try_emplace(key);
-      if (is_new) {
-        found->second = {.request = RequestFor(watch, request),
-                         .interval = watch.interval,
-                         .due = now + watch.interval};
-      }
-      found->second.listeners.push_back({.stream = streams_.back(), .watch = i});
-    }
+    for (size_t i = 0; i < watches->size(); ++i) Listen((*watches)[i], i, request);
+    Listen({.interval = kLoginCheckInterval, .target = "/api/whoami"}, std::nullopt, request);
   }
 
   // Returns the requests to execute now, with their keys. Removes the streams of clients that have
@@ -188,19 +184,28 @@ class LiveUpdates::Hub {
       if (now - stream->last_sent() >= kKeepAliveInterval) stream->Send(":\n\n", now);
     }
     std::erase_if(streams_, [](const auto& stream) { return stream->IsOver(); });
-    std::vector<std::pair<std::string, net::HttpRequest>> due;
+    std::map<std::string, size_t> running;                 // By user.
+    std::multimap<base::MonotonicTime, std::string> keys;  // Of due requests, the oldest first.
     for (auto next = requests_.begin(); next != requests_.end();) {
       const auto at = next++;
       WatchedRequest& watched = at->second;
       std::erase_if(watched.listeners,
                     [](const auto& listener) { return listener.stream->IsOver(); });
-      if (watched.listeners.empty()) {
+      if (watched.is_running) {
+        ++running[watched.user];
+      } else if (watched.listeners.empty()) {
         requests_.erase(at);
-      } else if (!watched.is_running && watched.due <= now) {
-        watched.is_running = true;
-        watched.due = now + watched.interval;
-        due.emplace_back(at->first, watched.request);
+      } else if (watched.due <= now) {
+        keys.emplace(watched.due, at->first);
       }
+    }
+    std::vector<std::pair<std::string, net::HttpRequest>> due;
+    for (const auto& [time, key] : keys) {
+      WatchedRequest& watched = requests_.at(key);
+      if (running[watched.user]++ >= kRunningOfUserMax) continue;
+      watched.is_running = true;
+      watched.due = now + watched.interval;
+      due.emplace_back(key, watched.request);
     }
     return due;
   }
@@ -215,8 +220,9 @@ class LiveUpdates::Hub {
     if (found == requests_.end()) return;
     found->second.is_running = false;
     for (WatchedRequest::Listener& listener : found->second.listeners) {
-      if (std::exchange(listener.last, hash) == hash) continue;
-      listener.stream->Send(absl::StrCat("data: {\"watch\":", listener.watch, ",\"status\":",
+      if (!listener.watch && response.status == 401) listener.stream->End();
+      if (!listener.watch || std::exchange(listener.last, hash) == hash) continue;
+      listener.stream->Send(absl::StrCat("data: {\"watch\":", *listener.watch, ",\"status\":",
                                          response.status, ",\"body\":", line, "}\n\n"),
                             now);
       if (is_login_refused) listener.stream->End();
@@ -232,10 +238,25 @@ class LiveUpdates::Hub {
   }
 
  private:
-  bool HasRoomFor(const std::string& login) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    const auto of_user = std::count_if(streams_.begin(), streams_.end(), [&](const auto& stream) {
-      return stream->login() == login;
-    });
+  // Adds the newest stream to the listeners of a request.
+  void Listen(const Watch& watch, std::optional<size_t> number, const net::HttpRequest& request)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    const std::string key =
+        absl::StrCat(base::Text(request.headers.Get("authorization")), "\n", request.peer_address,
+                     "\n", request.is_tls, absl::FormatDuration(watch.interval), watch.target);
+    const auto [found, is_new] = requests_.try_emplace(key);
+    if (is_new) {
+      found->second = {.request = RequestFor(watch, request),
+                       .user = streams_.back()->user(),
+                       .interval = watch.interval,
+                       .due = clock_.Now() + watch.interval};
+    }
+    found->second.listeners.push_back({.stream = streams_.back(), .watch = number});
+  }
+
+  bool HasRoomFor(const std::string& user) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    const auto of_user = std::count_if(streams_.begin(), streams_.end(),
+                                       [&](const auto& stream) { return stream->user() == user; });
     return streams_.size() < kStreamsMax && static_cast<size_t>(of_user) < kStreamsOfUserMax;
   }
 
@@ -294,8 +315,9 @@ class LiveUpdates::Receiver final : public net::HttpReplier {
   bool has_answer_ = false;
 };
 
-LiveUpdates::LiveUpdates(net::HttpHandler* next, const base::Clock* clock)
-    : next_(*next), hub_(std::make_shared<Hub>(clock)) {}
+LiveUpdates::LiveUpdates(net::HttpHandler* next, net::HttpHandler* watches,
+                         const base::Clock* clock)
+    : next_(*next), watches_(*watches), hub_(std::make_shared<Hub>(clock)) {}
 
 LiveUpdates::~LiveUpdates() {
   if (thread_.joinable()) {
@@ -314,7 +336,7 @@ void LiveUpdates::Start() {
 
 void LiveUpdates::RepeatDueRequests() {
   for (auto& [key, request] : hub_->TakeDue()) {
-    next_.Handle(std::move(request), std::make_unique<Receiver>(hub_, std::move(key)));
+    watches_.Handle(std::move(request), std::make_unique<Receiver>(hub_, std::move(key)));
   }
 }
 

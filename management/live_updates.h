@@ -20,16 +20,17 @@ namespace warren::management {
 // `watch` is the number of the parameter, starting at 0. The first event follows after the
 // interval. A client that needs the data immediately must send the request itself, too.
 //
-// `next` executes the requests with the client's authorization header. So the user's permissions
-// apply, and the stream ends if the password is changed. If several streams have the same request,
-// user and address, the request is executed once for all of them.
+// `watches` executes the requests with the client's authorization header, so the user's permissions
+// apply. The login is checked again every two seconds, and the stream ends if it is refused. If
+// several streams have the same request, user and address, the request is executed once for all of
+// them. The requests of a user who has many are repeated less often.
 //
 // Thread safety: any thread.
 class LiveUpdates final : public net::HttpHandler {
  public:
-  // Borrows both arguments. Forwards all other requests to `next`, which may reply on any thread,
-  // even after this object was destroyed.
-  LiveUpdates(net::HttpHandler* next, const base::Clock* clock);
+  // Borrows the arguments. Forwards all other requests to `next`. Both handlers may reply on any
+  // thread, even after this object was destroyed.
+  LiveUpdates(net::HttpHandler* next, net::HttpHandler* watches, const base::Clock* clock);
   ~LiveUpdates() override;  // Ends all streams.
   LiveUpdates(const LiveUpdates&) = delete;
   LiveUpdates& operator=(const LiveUpdates&) = delete;
@@ -47,6 +48,7 @@ class LiveUpdates final : public net::HttpHandler {
   class Receiver;
 
   net::HttpHandler& next_;
+  net::HttpHandler& watches_;
   const std::shared_ptr<Hub> hub_;
   base::Notification stopped_;
   std::thread thread_;

@@ -55,16 +55,17 @@ class FakeApi final : public net::HttpHandler {
  public:
   void Handle(net::HttpRequest request, std::unique_ptr<net::HttpReplier> replier) override {
     paths.push_back(request.path);
-    replier->Reply(response);
+    replier->Reply(request.path == "/api/whoami" ? whoami : response);
   }
   std::vector<std::string> paths;
   net::HttpResponse response = JsonText(200, "1");
+  net::HttpResponse whoami = JsonText(200, "{}");
 };
 
 class LiveUpdatesTest : public ::testing::Test {
  protected:
   std::shared_ptr<Received> Open(const std::string& query,
-                                 const std::string& login = "Basic YQ==") {
+                                 const std::string& login = "Basic YTpw") {
     net::HttpRequest request;
     request.method = "GET";
     request.path = "/api/live";
@@ -81,7 +82,7 @@ class LiveUpdatesTest : public ::testing::Test {
 
   base::ManualClock clock_;
   FakeApi api_;
-  LiveUpdates live_{&api_, &clock_};
+  LiveUpdates live_{&api_, &api_, &clock_};
 };
 
 TEST_F(LiveUpdatesTest, ClientsReceiveChangedResponses) {
@@ -104,7 +105,7 @@ TEST_F(LiveUpdatesTest, StreamsOfOneUserShareTheirRequests) {
   const auto second = Open("watch=5:/api/overview");
   api_.paths.clear();
   Pass(5);
-  EXPECT_THAT(api_.paths, ElementsAre("/api/overview"));
+  EXPECT_THAT(api_.paths, ElementsAre("/api/whoami", "/api/overview"));
   EXPECT_EQ(first->parts, second->parts);
   EXPECT_EQ(first->parts.size(), 1u);
 }
@@ -138,10 +139,29 @@ TEST_F(LiveUpdatesTest, OneUserCannotOccupyAllStreams) {
   } while (clients.back()->status == 200);
   EXPECT_EQ(clients.back()->status, 503);
   EXPECT_EQ(clients.size(), 101u);
-  EXPECT_EQ(Open("watch=5:/api/overview", "Basic Yg==")->status, 200);
+  EXPECT_EQ(Open("watch=5:/api/overview", "bASIC YTpw")->status, 503);
+  EXPECT_EQ(Open("watch=5:/api/overview", "Basic Yjpw")->status, 200);
   clients.front()->is_connected = false;
   Pass(5);
   EXPECT_EQ(Open("watch=5:/api/overview")->status, 200) << "a stream has ended";
+}
+
+TEST_F(LiveUpdatesTest, AStreamOfAPublicPathEndsWithItsUser) {
+  const auto client = Open("watch=3600:/api/version");
+  Pass(2);
+  EXPECT_FALSE(client->has_ended);
+  api_.whoami = Empty(401);
+  Pass(2);
+  EXPECT_TRUE(client->has_ended);
+}
+
+TEST_F(LiveUpdatesTest, AUserWithManyWatchesDoesNotDelayOthers) {
+  for (int i = 0; i < 100; ++i) Open("watch=1:/api/queues?page=" + std::to_string(i));
+  const auto other = Open("watch=1:/api/overview", "Basic Yjpw");
+  api_.paths.clear();
+  Pass(1);
+  EXPECT_EQ(api_.paths.size(), 33u);
+  EXPECT_EQ(other->parts.size(), 1u);
 }
 
 }  // namespace

@@ -252,6 +252,7 @@ void LocalClient::PublishAhead(std::string_view exchange, std::string_view routi
   while (!body.empty()) {
     amqp::AppendBodyFrame(&bytes, kChannel, body.substr(0, frame_max));
     body.remove_prefix(std::min(frame_max, body.size()));
+    if (!body.empty()) Send(std::exchange(bytes, {}));
   }
   Send(bytes);
   unconfirmed_.insert(++published_);

@@ -22,6 +22,9 @@ namespace warren::management {
 std::optional<amqp::Credentials> ParseBasic(std::string_view authorization);
 bool IsBasic(std::string_view authorization);
 
+// Returns the credentials in the body of POST /api/login; nullopt if the form is too long.
+std::optional<amqp::Credentials> ParseLoginForm(std::string_view body);
+
 broker::Peer PeerOf(const net::HttpRequest& request);
 
 // Uses the same users and password hashes as AMQP logins. Users who may only connect from the local
@@ -34,6 +37,9 @@ class LoginCheck {
 
   // Returns a login without a user, and logs the reason, if the credentials are refused.
   broker::Login Check(const amqp::Credentials& credentials, const broker::Peer& peer) const;
+
+  // Returns how long the request must wait because of failed logins; see broker::LoginThrottle.
+  absl::Duration DelayOf(const net::HttpRequest& request) const;
 
   struct Counts {
     uint64_t accepted = 0;

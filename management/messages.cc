@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/utf8.h"
 #include "cluster/definitions/table_json.h"
 #include "management/body.h"
 #include "management/local_client.h"
@@ -22,12 +23,10 @@ namespace {
 using net::HttpResponse;
 
 // GetMessages() stops when the messages in the response have this size.
-constexpr size_t kAnswerBytesMax = size_t{64} << 20;
+constexpr size_t kAnswerBytesMax = size_t{16} << 20;
 // GetMessages() and MoveMessages() stop after this time, before the server or a proxy times out.
 // The client can repeat the request for the remaining messages.
 constexpr absl::Duration kMessagesTimeout = absl::Seconds(10);
-
-bool IsUtf8(const std::string& text) { return ToValidUtf8(text) == text; }
 
 // Errors of message requests contain the reply code: "406 PRECONDITION_FAILED - ...".
 HttpResponse RefusedWithCode(const amqp::ReplyError& error) {
@@ -136,6 +135,7 @@ HttpResponse Publish(const Context& context, const Request& request) {
   const amqp::Properties properties = ReadProperties(body.Require("properties"), &body);
   const std::string payload = ReadPayload(&body);
   if (auto refusal = body.Refusal()) return *std::move(refusal);
+  body = Body("");  // Frees its copy of the payload.
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   const broker::VhostView* const view = topology->FindVhost(vhost);
   if (view == nullptr || view->FindExchange(exchange) == nullptr) {
@@ -165,7 +165,7 @@ std::optional<AckMode> FindAckMode(const std::string& mode) {
 
 json::object Describe(const LocalClient::Message& message, bool as_base64, size_t shown_max) {
   std::string payload = message.body.substr(0, shown_max);
-  const bool is_text = !as_base64 && IsUtf8(payload);
+  const bool is_text = !as_base64 && base::IsUtf8(payload);
   if (!is_text) payload = absl::Base64Escape(payload);
   return {{"payload_bytes", message.body.size()},
           {"redelivered", message.redelivered},
@@ -233,23 +233,21 @@ HttpResponse GetMessages(const Context& context, const Request& request) {
   LocalClient client(&context.broker, request.peer);
   auto refusal = client.Open(request.caller, vhost);
   const base::MonotonicTime until = context.clock.Now() + kMessagesTimeout;
-  json::array messages;
+  JsonList messages;
   // The messages are settled at the end. Otherwise the loop would get the requeued messages again.
   std::vector<uint64_t> tags;
-  size_t bytes = 0;
   while (!refusal && (get.count < 0 || static_cast<int64_t>(tags.size()) < get.count) &&
-         bytes < kAnswerBytesMax && context.clock.Now() < until) {
+         messages.bytes() < kAnswerBytesMax && context.clock.Now() < until) {
     std::optional<LocalClient::Message> message;
     refusal = client.Get(queue, &message);
     if (refusal || !message) break;
-    bytes += std::min(message->body.size(), get.shown_max) + message->routing_key.size() + 256;
     tags.push_back(message->delivery_tag);
-    messages.push_back(Describe(*message, get.as_base64, get.shown_max));
+    messages.Add(Describe(*message, get.as_base64, get.shown_max));
   }
   if (refusal) return RefusedWithCode(*refusal);
   for (const uint64_t tag : tags) Settle(&client, tag, *get.mode);
   client.Close();
-  return Json(200, json::value(std::move(messages)));
+  return std::move(messages).ToResponse();
 }
 
 // ---- Moving -------------------------------------------------------------------------------------

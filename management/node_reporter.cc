@@ -3,6 +3,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "base/utf8.h"
+
 namespace warren::management {
 
 NodeReporter::NodeReporter(ReportSource source) : source_(source) {
@@ -27,7 +29,7 @@ std::string NodeReporter::Answer(std::string_view request) const {
   const json::string& name = report->get_string();
   ReportRequest asked{.report = {name.data(), name.size()}};
   if (details != nullptr && details->is_object()) asked.details = details->get_object();
-  return ToValidUtf8(json::serialize(Report(asked)));
+  return base::ToValidUtf8(json::serialize(Report(asked)));
 }
 
 json::array NodeReporter::Report(const ReportRequest& request) const {

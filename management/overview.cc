@@ -2,7 +2,6 @@
 #include <array>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
 #include <string>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/rabbitmq_version.h"
+#include "cluster/parameters/json_text.h"
 #include "management/body.h"
 #include "management/cluster_reports.h"
 #include "management/exchange_types.h"
@@ -39,9 +39,8 @@ json::value ClusterTags(const Context& context) {
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   const cluster::GlobalParameter* const tags = topology->FindGlobalParameter("cluster_tags");
   if (tags == nullptr) return json::object();
-  boost::system::error_code error;
-  json::value value = json::parse({tags->value_json.data(), tags->value_json.size()}, error);
-  return !error && value.is_object() ? value : json::object();
+  json::value value = cluster::ParseStoredJson(tags->value_json);
+  return value.is_object() ? value : json::object();
 }
 
 // Returns the fields that all users may see.
@@ -116,11 +115,12 @@ HttpResponse GetOverview(const Context& context, const Request& request) {
   json::object lengths;
   json::object traffic;
   const QueueReports reports(context, request);
+  const ExchangeMessages published(context, request);
   for (const broker::VhostView* const vhost : visible.vhosts()) {
     vhost->ForEachQueue([&](const broker::QueuePointer& queue) {
       if (const json::object* const report = reports.Find(*queue)) AddNumbers(*report, &lengths);
-      AddNumbers(reports.Messages(*queue), &traffic);
     });
+    AddNumbers(VhostMessages(*vhost, reports, published), &traffic);
   }
   overview["message_stats"] = std::move(traffic);
   overview["queue_totals"] = QueueTotals(lengths);
@@ -150,12 +150,9 @@ HttpResponse GetWhoami(const Context&, const Request& request) {
 // Checks the login form of a browser. The browser sends the returned token with each later request,
 // so no node has to store a session.
 HttpResponse LogIn(const Context& context, const Request& request) {
-  // Anyone can send this request. A decoded form needs up to 60 times its size.
-  constexpr size_t kFormBytesMax = 4096;
-  if (request.http.body.size() > kFormBytesMax) return BadRequest("the form is too long");
-  const Query form(request.http.body);
-  const amqp::Credentials credentials{.username = form.Get("username"),
-                                      .password = base::Secret(form.Get("password"))};
+  const std::optional<amqp::Credentials> form = ParseLoginForm(request.http.body);
+  if (!form) return BadRequest("the form is too long");
+  const amqp::Credentials& credentials = *form;
   const broker::Login login = context.logins.Check(credentials, request.peer);
   if (login.user.empty()) {
     HttpResponse refused = Failure(401, "not_authorized", Text("Login failed"));

@@ -3,14 +3,16 @@
 
 #include <algorithm>
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
+#include "broker/messages/message_position.h"
+#include "cluster/definitions/import.h"
 #include "cluster/parameters/component.h"
+#include "cluster/parameters/json_text.h"
 #include "management/body.h"
 #include "management/limits.h"
 #include "management/list.h"
@@ -23,13 +25,6 @@ namespace {
 
 using net::HttpResponse;
 
-// Parses a parameter's value. The catalog stores the client's JSON text unchanged.
-json::value Parsed(const std::string& text) {
-  boost::system::error_code error;
-  json::value value = json::parse({text.data(), text.size()}, error);
-  return error ? json::value(Text(text)) : value;
-}
-
 bool IsWanted(const Request& request, std::string_view vhost, std::string_view component,
               std::string_view parameter) {
   return std::all_of(request.arguments.begin(), request.arguments.end(), [&](const auto& argument) {
@@ -38,7 +33,8 @@ bool IsWanted(const Request& request, std::string_view vhost, std::string_view c
   });
 }
 
-std::vector<json::object> Parameters(const Context& context, const Request& request) {
+// Parsed values can need 70 times the memory of their text, so only one row exists at a time.
+Rows Parameters(const Context& context, const Request& request) {
   const VisibleVhosts visible(context, request);
   std::vector<std::shared_ptr<const cluster::Parameter>> found;
   context.broker.LookAtCatalog([&](const cluster::Catalog& catalog) {
@@ -48,25 +44,27 @@ std::vector<json::object> Parameters(const Context& context, const Request& requ
       for (const auto& [key, parameter] : content->parameters) found.push_back(parameter);
     }
   });
-  std::vector<json::object> rows;
-  for (const auto& parameter : found) {
-    if (!IsWanted(request, parameter->vhost, parameter->component, parameter->name)) continue;
-    rows.push_back(ParameterRow(*parameter));
-  }
+  std::erase_if(found, [&](const auto& parameter) {
+    return !IsWanted(request, parameter->vhost, parameter->component, parameter->name);
+  });
+  std::vector<json::object> limits;
   for (const auto* const vhost : visible.vhosts()) {
     if (!IsWanted(request, vhost->record().name, "vhost-limits", "limits")) continue;
-    if (auto limits = LimitsParameter(vhost->record())) rows.push_back(*std::move(limits));
+    if (auto row = LimitsParameter(vhost->record())) limits.push_back(*std::move(row));
   }
-  return rows;
+  return {.size = found.size() + limits.size(),
+          .make = [found, limits](size_t row, const Columns&) {
+            return row < found.size() ? ParameterRow(*found[row]) : limits[row - found.size()];
+          }};
 }
 
 HttpResponse ListParameters(const Context& context, const Request& request) {
-  return AnswerList(request, RowsOf(Parameters(context, request)));
+  return AnswerList(request, Parameters(context, request));
 }
 
 HttpResponse GetParameter(const Context& context, const Request& request) {
-  const std::vector<json::object> found = Parameters(context, request);
-  return found.empty() ? NotFound() : AnswerObject(request, found.front());
+  const Rows found = Parameters(context, request);
+  return found.size == 0 ? NotFound() : AnswerObject(request, found.make(0, request.columns()));
 }
 
 // Returns the reasons why the caller may not store this value, one per line.
@@ -97,14 +95,14 @@ HttpResponse PutParameter(const Context& context, const Request& request) {
   if (!why_invalid.empty()) {
     return BadRequest(absl::StrCat("Validation failed\n\n", why_invalid, "\n"));
   }
-  const bool is_new = Parameters(context, request).empty();
+  const bool is_new = Parameters(context, request).size == 0;
   const absl::Status status =
       context.broker.Submit(cluster::PutParameter{.parameter = std::move(parameter)});
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 
 HttpResponse DeleteParameter(const Context& context, const Request& request) {
-  if (Parameters(context, request).empty()) return NotFound();
+  if (Parameters(context, request).size == 0) return NotFound();
   const absl::Status status =
       context.broker.Submit(cluster::DeleteParameter{.vhost = request.Argument("vhost"),
                                                      .component = request.Argument("component"),
@@ -115,38 +113,44 @@ HttpResponse DeleteParameter(const Context& context, const Request& request) {
 // ---- Global parameters --------------------------------------------------------------------------
 
 json::object ToRow(const cluster::GlobalParameter& parameter) {
-  return {{"name", Text(parameter.name)}, {"value", Parsed(parameter.value_json)}};
+  return {{"name", Text(parameter.name)},
+          {"value", cluster::ParseStoredJson(parameter.value_json)}};
 }
 
+using Globals = std::vector<std::shared_ptr<const cluster::GlobalParameter>>;
+
 // Also returns cluster_name if it is not set, because RabbitMQ always has it.
-std::vector<json::object> GlobalParameters(const Context& context) {
-  std::vector<std::shared_ptr<const cluster::GlobalParameter>> found;
+Globals GlobalParameters(const Context& context) {
+  Globals found;
   context.broker.LookAtCatalog([&](const cluster::Catalog& catalog) {
     for (const auto& [name, parameter] : catalog.state().global_parameters()) {
       found.push_back(parameter);
     }
   });
-  std::vector<json::object> rows;
   const bool has_name = std::any_of(found.begin(), found.end(), [](const auto& parameter) {
     return parameter->name == broker::kClusterNameParameter;
   });
   if (!has_name) {
-    rows.push_back(
-        {{"name", broker::kClusterNameParameter}, {"value", Text(context.ClusterName())}});
+    const cluster::GlobalParameter name{
+        .name = std::string(broker::kClusterNameParameter),
+        .value_json = json::serialize(json::value(Text(context.ClusterName())))};
+    found.insert(found.begin(), std::make_shared<const cluster::GlobalParameter>(name));
   }
-  for (const auto& parameter : found) rows.push_back(ToRow(*parameter));
-  return rows;
+  return found;
 }
 
 std::optional<json::object> FindGlobal(const Context& context, const Request& request) {
-  for (json::object& row : GlobalParameters(context)) {
-    if (TextAt(row, "name") == request.Argument("name")) return std::move(row);
+  for (const auto& parameter : GlobalParameters(context)) {
+    if (parameter->name == request.Argument("name")) return ToRow(*parameter);
   }
   return std::nullopt;
 }
 
 HttpResponse ListGlobalParameters(const Context& context, const Request& request) {
-  return AnswerList(request, RowsOf(GlobalParameters(context)));
+  const Globals found = GlobalParameters(context);
+  return AnswerList(request, {.size = found.size(), .make = [&found](size_t row, const Columns&) {
+                                return ToRow(*found[row]);
+                              }});
 }
 
 HttpResponse GetGlobalParameter(const Context& context, const Request& request) {
@@ -154,8 +158,16 @@ HttpResponse GetGlobalParameter(const Context& context, const Request& request) 
   return parameter ? AnswerObject(request, *parameter) : NotFound();
 }
 
+// The broker's own parameters identify the cluster and its messages, for all vhosts.
+bool MayChangeGlobal(const Request& request, std::string_view name) {
+  const bool is_own = name.starts_with("internal") || name == broker::kHistoryParameter ||
+                      name == broker::kClusterNameParameter || name == cluster::kImportedDigest;
+  return !is_own || request.IsAdministrator();
+}
+
 HttpResponse PutGlobalParameter(const Context& context, const Request& request) {
   const std::string& name = request.Argument("name");
+  if (!MayChangeGlobal(request, name)) return NotAuthorised("Not administrator user");
   Body body(request.http.body);
   const json::value* const value = body.Require("value");
   if (auto refusal = body.Refusal()) return *std::move(refusal);
@@ -167,6 +179,7 @@ HttpResponse PutGlobalParameter(const Context& context, const Request& request) 
 
 HttpResponse DeleteGlobalParameter(const Context& context, const Request& request) {
   const std::string& name = request.Argument("name");
+  if (!MayChangeGlobal(request, name)) return NotAuthorised("Not administrator user");
   if (context.broker.topology()->FindGlobalParameter(name) == nullptr) return NotFound();
   const absl::Status status = context.broker.Submit(cluster::DeleteGlobalParameter{.name = name});
   return status.ok() ? Empty(204) : Refused(status);
@@ -178,7 +191,7 @@ json::object ParameterRow(const cluster::Parameter& parameter) {
   return {{"vhost", Text(parameter.vhost)},
           {"component", Text(parameter.component)},
           {"name", Text(parameter.name)},
-          {"value", Parsed(parameter.value_json)}};
+          {"value", cluster::ParseStoredJson(parameter.value_json)}};
 }
 
 void AddParameterRoutes(Routes* routes) {

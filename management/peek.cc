@@ -6,8 +6,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
+#include "base/utf8.h"
 #include "broker/messages/message.h"
 #include "cluster/access/permissions.h"
 #include "cluster/definitions/table_json.h"
@@ -20,9 +22,9 @@ namespace {
 
 using net::HttpResponse;
 
-constexpr uint64_t kShownMax = 100;                         // Messages in a response.
-constexpr size_t kPayloadShownMax = size_t{64} << 10;       // Bytes of one payload.
-constexpr size_t kAllPayloadsShownMax = size_t{2} << 20;    // Bytes of all payloads in a response.
+constexpr uint64_t kShownMax = 100;                    // Messages in a response.
+constexpr size_t kPayloadShownMax = size_t{64} << 10;  // Bytes of one payload.
+constexpr size_t kShownBytesMax = size_t{2} << 20;     // No message is added to a larger response.
 constexpr absl::Duration kPeekTimeout = absl::Seconds(10);  // For a request.
 
 const char* NameOf(queue::MessageState state) {
@@ -53,7 +55,7 @@ json::object Describe(uint64_t position, const replication::PeekedMessage& peeke
     }
   }
   const std::string payload(stored.body.view().substr(0, kPayloadShownMax));
-  const bool is_text = ToValidUtf8(payload) == payload;
+  const bool is_text = base::IsUtf8(payload);
   return {{"position", position},
           {"state", NameOf(peeked.message.state)},
           {"fingerprint", std::move(fingerprint)},
@@ -83,23 +85,26 @@ HttpResponse PeekMessages(const Context& context, const Request& request) {
   const broker::QueuePointer queue = FindQueue(context, request);
   if (queue == nullptr) return NotFound();
   if (!MayRead(context, request, *queue)) return NotAuthorised("Access refused.");
+  if (queue->owner) {  // The same answer as for a request that gets messages.
+    return BadRequest(
+        absl::StrCat("405 RESOURCE_LOCKED - cannot obtain exclusive access to locked queue '",
+                     queue->name, "' in vhost '", queue->vhost, "'"));
+  }
   const uint64_t first = std::max<uint64_t>(1, NumberIn(request, "first", 1));
   const uint64_t count = std::min(NumberIn(request, "count", 20), kShownMax);
   const base::MonotonicTime until = context.clock.Now() + kPeekTimeout;
-  json::array messages;
-  size_t bytes = 0;
+  JsonList messages;
   for (uint64_t position = first;
-       messages.size() < count && bytes < kAllPayloadsShownMax && context.clock.Now() < until;
+       position - first < count && messages.bytes() < kShownBytesMax && context.clock.Now() < until;
        ++position) {
     const auto peeked = context.broker.PeekQueue(*queue, position - 1);
     if (peeked.status().code() == absl::StatusCode::kNotFound) break;
     if (!peeked.ok()) return Refused(peeked.status());
     const absl::StatusOr<broker::StoredMessage> stored = broker::ParseMessage(peeked->content);
     if (!stored.ok()) return Refused(stored.status());
-    bytes += std::min(stored->body.size(), kPayloadShownMax);
-    messages.push_back(Describe(position, *peeked, *stored));
+    messages.Add(Describe(position, *peeked, *stored));
   }
-  return Json(200, json::value(std::move(messages)));
+  return std::move(messages).ToResponse();
 }
 
 }  // namespace

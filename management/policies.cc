@@ -45,11 +45,10 @@ std::vector<PolicyPointer> PoliciesIn(const Context& context, PolicyKind kind,
 
 HttpResponse AnswerPolicies(const Context& context, const Request& request, PolicyKind kind,
                             const std::vector<std::string>& vhosts) {
-  std::vector<json::object> rows;
-  for (const PolicyPointer& policy : PoliciesIn(context, kind, vhosts)) {
-    rows.push_back(MakePolicy(*policy));
-  }
-  return AnswerList(request, RowsOf(std::move(rows)));
+  const std::vector<PolicyPointer> found = PoliciesIn(context, kind, vhosts);
+  return AnswerList(request, {.size = found.size(), .make = [&found](size_t row, const Columns&) {
+                                return MakePolicy(*found[row]);
+                              }});
 }
 
 template <PolicyKind kind>

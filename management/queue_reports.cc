@@ -38,6 +38,13 @@ constexpr std::array<std::pair<const char*, uint64_t broker::QueueTraffic::*>, 8
      {"ack", &broker::QueueTraffic::acknowledged},
      {"redeliver", &broker::QueueTraffic::redelivered}}};
 
+constexpr std::array<std::pair<const char*, uint64_t broker::ExchangeTraffic::*>, 5>
+    kExchangeTraffic = {{{"publish_in", &broker::ExchangeTraffic::published},
+                         {"publish_out", &broker::ExchangeTraffic::routed},
+                         {"confirm", &broker::ExchangeTraffic::confirmed},
+                         {"return_unroutable", &broker::ExchangeTraffic::unroutable_returned},
+                         {"drop_unroutable", &broker::ExchangeTraffic::unroutable_dropped}}};
+
 // Like PutDetails(), but omits a rate of 0 to keep the report short. AddMissingRates() restores it.
 void PutNonzeroDetails(json::object* object, const char* name, const Trends& trends,
                        Trends::ValueFn value) {
@@ -89,6 +96,7 @@ json::array ReportQueues(const ReportSource& source, const json::object& details
     json::object object = DescribeCounts(row.counts);
     object.emplace("group", group.value());
     object.emplace("node", node);
+    object.emplace("memory", row.memory_bytes);
     if (!row.stalled.empty()) {
       json::array& stalled = object["stalled"].emplace_array();
       for (const cluster::NodeId member : row.stalled) stalled.emplace_back(member.value());
@@ -147,12 +155,13 @@ json::array ReportExchanges(const ReportSource& source, const json::object& deta
       return trends.Of(
           [&](const Sample& sample) { return ValueIn(sample.exchanges, key, counter); });
     };
-    rows.push_back(json::object{{"vhost", Text(counted.exchange->vhost)},
-                                {"name", Text(counted.exchange->name)},
-                                {"publish_in", counted.traffic.published},
-                                {"publish_in_details", trend(&broker::ExchangeTraffic::published)},
-                                {"publish_out", counted.traffic.routed},
-                                {"publish_out_details", trend(&broker::ExchangeTraffic::routed)}});
+    json::object row{{"vhost", Text(counted.exchange->vhost)},
+                     {"name", Text(counted.exchange->name)}};
+    for (const auto& [name, counter] : kExchangeTraffic) {
+      row[name] = counted.traffic.*counter;
+      PutDetails(&row, name, trend(counter));
+    }
+    rows.push_back(std::move(row));
   }
   return rows;
 }

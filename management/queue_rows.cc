@@ -26,7 +26,8 @@ std::optional<cluster::GroupId> GroupOf(const json::value& row) {
 }
 
 // Adds the numbers in the leader's report with RabbitMQ's names.
-void PutLengths(const json::object& report, Fields* fields) {
+void PutLengths(const json::object& report, cluster::Durability durability, Fields* fields) {
+  const bool is_in_memory = durability == cluster::Durability::kInMemory;
   const auto put = [&](std::string_view name, std::string_view in_report) {
     fields->Put(name, [&] { return static_cast<int64_t>(NumberAt(report, in_report)); });
   };
@@ -46,20 +47,19 @@ void PutLengths(const json::object& report, Fields* fields) {
   fields->Put("messages_unacknowledged_details",
               [&] { return details({"unacknowledged_details"}); });
   put("messages_persistent", "persistent");
-  fields->Put("messages_ram", 0);
+  put("messages_ram", is_in_memory ? "total" : "");
   put("messages_delayed", "delayed");
   put("message_bytes", "total_bytes");
   put("message_bytes_ready", "ready_bytes");
   put("message_bytes_unacknowledged", "unacknowledged_bytes");
   put("message_bytes_persistent", "persistent_bytes");
-  fields->Put("message_bytes_ram", 0);
+  put("message_bytes_ram", is_in_memory ? "total_bytes" : "");
   put("consumers", "consumers");
   // Not measured. In RabbitMQ, 1 means that consumers are always ready for the next message.
   const auto capacity = [&report] { return NumberAt(report, "consumers") > 0 ? 1.0 : 0.0; };
   fields->Put("consumer_capacity", capacity);
   fields->Put("consumer_utilisation", capacity);
-  // Not measured. Message bodies are stored in the node's log, not in the queue.
-  fields->Put("memory", 0);
+  put("memory", "memory");
 }
 
 }  // namespace
@@ -118,6 +118,60 @@ const json::object* QueueReports::Find(const cluster::Queue& queue) const {
   return found == lengths.by_group.end() ? nullptr : found->second.back();
 }
 
+ExchangeMessages::ExchangeMessages(const Context& context, const Request& request) {
+  const ClusterReport report =
+      Collect(context, {.report = kExchangesReport, .details = request.sample_ranges});
+  for (const json::value& each : report.rows) {
+    json::object row = each.get_object();
+    json::object& sum = exchanges_[{TextAt(row, "vhost"), TextAt(row, "name")}];
+    row.erase("vhost");
+    row.erase("name");
+    AddNumbers(row, &sum);
+  }
+}
+
+const json::object* ExchangeMessages::Find(const cluster::Exchange& exchange) const {
+  const auto found = exchanges_.find({exchange.vhost, exchange.name});
+  return found == exchanges_.end() ? nullptr : &found->second;
+}
+
+json::object VhostMessages(const broker::VhostView& vhost, const QueueReports& queues,
+                           const ExchangeMessages& exchanges) {
+  json::object sums;
+  vhost.ForEachQueue(
+      [&](const broker::QueuePointer& queue) { AddNumbers(queues.Messages(*queue), &sums); });
+  vhost.ForEachExchange([&](const broker::ExchangeView& exchange) {
+    if (const json::object* const counted = exchanges.Find(exchange.record())) {
+      AddNumbers(*counted, &sums);
+    }
+  });
+  if (!sums.empty()) PutSum("publish", json::object(sums), {"publish_in"}, &sums);
+  for (const char* const name :
+       {"publish_in", "publish_in_details", "publish_out", "publish_out_details"}) {
+    sums.erase(name);
+  }
+  return sums;
+}
+
+json::value QueueRows::SoleConsumerTag(const cluster::Queue& queue, bool is_exclusive) const {
+  if (!tags_) {
+    tags_.emplace();
+    const ReportRequest request{.report = kConsumersReport,
+                                .details = {{kOnlySoleConsumers, true}}};
+    for (const json::value& each : Collect(context_, request).rows) {
+      const json::object& row = each.get_object();
+      const json::object& of = ObjectAt(row, "queue");
+      const json::value* const exclusive = row.if_contains("exclusive");
+      const bool row_is_exclusive = exclusive != nullptr && *exclusive == json::value(true);
+      if (!row_is_exclusive && TextAt(row, "activity_status") != "single_active") continue;
+      (*tags_)[{TextAt(of, "vhost"), TextAt(of, "name"), row_is_exclusive}] =
+          TextAt(row, "consumer_tag");
+    }
+  }
+  const auto found = tags_->find({queue.vhost, queue.name, is_exclusive});
+  return found == tags_->end() ? json::value() : Text(found->second);
+}
+
 void QueueRows::PutMembers(const cluster::Queue& queue, const json::object* report,
                            Fields* fields) const {
   const json::value* const stalled = report == nullptr ? nullptr : report->if_contains("stalled");
@@ -154,6 +208,7 @@ void QueueRows::PutMembers(const cluster::Queue& queue, const json::object* repo
 json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns) const {
   Fields fields(columns);
   const json::object* const report = reports_.Find(queue);
+  const double consumers = report == nullptr ? 0 : NumberAt(*report, "consumers");
   fields.Put("name", queue.name);
   fields.Put("vhost", queue.vhost);
   fields.Put("type", cluster::QueueTypeName(queue.type));
@@ -176,11 +231,16 @@ json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns
     PutMembers(queue, report, &fields);
   } else {
     fields.Put("storage_version", 2);
-    fields.Put("exclusive_consumer_tag", json::value());
+    fields.Put("exclusive_consumer_tag", [&] {
+      return consumers == 1 ? SoleConsumerTag(queue, /*is_exclusive=*/true) : json::value();
+    });
     fields.Put("head_message_timestamp", json::value());
   }
-  fields.Put("single_active_consumer_tag", json::value());
-  if (report != nullptr) PutLengths(*report, &fields);
+  fields.Put("single_active_consumer_tag", [&] {
+    const bool has_one = consumers > 0 && queue.config.single_active_consumer;
+    return has_one ? SoleConsumerTag(queue, /*is_exclusive=*/false) : json::value();
+  });
+  if (report != nullptr) PutLengths(*report, queue.durability(), &fields);
   fields.Put("message_stats", [&] { return reports_.Messages(queue); });
   return fields.Take();
 }

@@ -2,10 +2,13 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -65,12 +68,29 @@ class QueueReports {
   mutable std::optional<Report> traffic_;
 };
 
+// The message counters of exchanges, summed over all nodes.
+class ExchangeMessages {
+ public:
+  ExchangeMessages(const Context& context, const Request& request);
+  // Returns null if nothing was published to the exchange.
+  const json::object* Find(const cluster::Exchange& exchange) const;
+
+ private:
+  std::map<std::pair<std::string, std::string>, json::object> exchanges_;  // By vhost and name.
+};
+
+// Returns the message counters of a vhost. Those of publishers come from its exchanges, because its
+// queues count each copy.
+json::object VhostMessages(const broker::VhostView& vhost, const QueueReports& queues,
+                           const ExchangeMessages& exchanges);
+
 // Creates the JSON object that describes a queue in responses. Borrows the arguments of the
 // constructor. If `only` is set, Make() must not be called for other queues.
 class QueueRows {
  public:
   QueueRows(const Context& context, const Request& request, const cluster::Queue* only = nullptr)
-      : nodes_(context.Nodes()),
+      : context_(context),
+        nodes_(context.Nodes()),
         topology_(context.broker.topology()),
         reports_(context, request, only) {}
 
@@ -78,10 +98,15 @@ class QueueRows {
 
  private:
   void PutMembers(const cluster::Queue& queue, const json::object* report, Fields* fields) const;
+  // Returns the tag of the queue's only active consumer, an exclusive or a single active one.
+  json::value SoleConsumerTag(const cluster::Queue& queue, bool is_exclusive) const;
 
+  const Context& context_;
   const broker::MemberList nodes_;
   const std::shared_ptr<const broker::Topology> topology_;
   const QueueReports reports_;
+  // By vhost, queue, and whether the consumer is exclusive. Fetched on first use.
+  mutable std::optional<std::map<std::tuple<std::string, std::string, bool>, std::string>> tags_;
 };
 
 // Returns the queue that the request's path names; null if it does not exist.

@@ -79,18 +79,12 @@ HttpResponse GetQueue(const Context& context, const Request& request) {
   if (queue == nullptr) return NotFound();
   const Columns columns = request.columns();
   json::object row = QueueRows(context, request, queue.get()).Make(*queue, columns);
-  if (columns.Has("consumer_details") || columns.Has("single_active_consumer_tag")) {
+  if (columns.Has("consumer_details")) {
     json::array consumers;
     for (json::value& each : Collect(context, {.report = kConsumersReport}).rows) {
       const json::object& consumer = each.get_object();
       const json::object& of = ObjectAt(consumer, "queue");
       if (TextAt(of, "name") != queue->name || TextAt(of, "vhost") != queue->vhost) continue;
-      if (TextAt(consumer, "activity_status") == "single_active") {
-        row["single_active_consumer_tag"] = Text(TextAt(consumer, "consumer_tag"));
-      }
-      if (consumer.contains("exclusive") && consumer.at("exclusive") == json::value(true)) {
-        row["exclusive_consumer_tag"] = Text(TextAt(consumer, "consumer_tag"));
-      }
       consumers.push_back(std::move(each));
     }
     row["consumer_details"] = std::move(consumers);

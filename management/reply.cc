@@ -5,64 +5,27 @@
 #include <boost/json/serialize.hpp>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+
 #include "base/text.h"
+#include "base/utf8.h"
 
 namespace warren::management {
-namespace {
-
-// Returns the length of the first UTF-8 character; 0 if it is invalid.
-size_t CharacterSize(std::string_view text) {
-  const auto at = [text](size_t i) { return static_cast<unsigned char>(text[i]); };
-  const auto follows = [&](size_t i) { return i < text.size() && (at(i) & 0xC0) == 0x80; };
-  const unsigned char first = at(0);
-  if (first < 0x80) return 1;
-  if (first >= 0xC2 && first <= 0xDF) return follows(1) ? 2 : 0;
-  if (first >= 0xE0 && first <= 0xEF) {
-    if (!follows(1) || !follows(2)) return 0;
-    const bool is_overlong = first == 0xE0 && at(1) < 0xA0;
-    const bool is_surrogate = first == 0xED && at(1) >= 0xA0;
-    return is_overlong || is_surrogate ? 0 : 3;
-  }
-  if (first >= 0xF0 && first <= 0xF4) {
-    if (!follows(1) || !follows(2) || !follows(3)) return 0;
-    const bool is_overlong = first == 0xF0 && at(1) < 0x90;
-    const bool is_too_large = first == 0xF4 && at(1) >= 0x90;
-    return is_overlong || is_too_large ? 0 : 4;
-  }
-  return 0;
-}
-
-}  // namespace
-
-std::string ToValidUtf8(std::string text) {
-  const bool is_ascii = std::all_of(text.begin(), text.end(),
-                                    [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-  if (is_ascii) return text;
-  std::string valid;
-  valid.reserve(text.size());
-  for (std::string_view rest = text; !rest.empty();) {
-    const size_t size = CharacterSize(rest);
-    if (size == 0) {
-      valid += "\xEF\xBF\xBD";  // U+FFFD
-      rest.remove_prefix(1);
-    } else {
-      valid += rest.substr(0, size);
-      rest.remove_prefix(size);
-    }
-  }
-  return valid;
-}
-
 net::HttpResponse Empty(int status) { return {.status = status, .headers = {}, .body = ""}; }
 
 net::HttpResponse JsonText(int status, std::string text) {
-  net::HttpResponse response{.status = status, .headers = {}, .body = ToValidUtf8(std::move(text))};
+  net::HttpResponse response{
+      .status = status, .headers = {}, .body = base::ToValidUtf8(std::move(text))};
   response.headers.Add("content-type", "application/json");
   return response;
 }
 
 net::HttpResponse Json(int status, const json::value& value) {
   return JsonText(status, json::serialize(value));
+}
+
+void JsonList::Add(const json::value& value) {
+  absl::StrAppend(&text_, text_.size() > 1 ? "," : "", json::serialize(value));
 }
 
 net::HttpResponse Failure(int status, std::string_view error, json::value reason) {

@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 
@@ -16,12 +17,20 @@ namespace json = boost::json;
 
 inline json::string Text(std::string_view text) { return json::string(text.data(), text.size()); }
 
-// Replaces invalid bytes. Names from clients may be invalid UTF-8, but JSON must be valid.
-std::string ToValidUtf8(std::string text);
-
 net::HttpResponse Empty(int status);
 net::HttpResponse JsonText(int status, std::string text);
 net::HttpResponse Json(int status, const json::value& value);
+
+// Builds a JSON list as text. A parsed value can need 25 times the memory of its text.
+class JsonList {
+ public:
+  void Add(const json::value& value);
+  size_t bytes() const { return text_.size(); }
+  net::HttpResponse ToResponse() && { return JsonText(200, std::move(text_) + "]"); }
+
+ private:
+  std::string text_ = "[";
+};
 
 // {"error":ERROR,"reason":REASON}
 net::HttpResponse Failure(int status, std::string_view error, json::value reason);

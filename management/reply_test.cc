@@ -2,20 +2,22 @@
 
 #include "gtest/gtest.h"
 
+#include "base/utf8.h"
+
 namespace warren::management {
 namespace {
 
 TEST(ReplyTest, InvalidUtf8IsReplaced) {
   constexpr char kReplacement[] = "\xEF\xBF\xBD";
-  EXPECT_EQ(ToValidUtf8("plain"), "plain");
-  EXPECT_EQ(ToValidUtf8("\xC3\xBC \xE2\x82\xAC \xF0\x9F\x90\x87"),
+  EXPECT_EQ(base::ToValidUtf8("plain"), "plain");
+  EXPECT_EQ(base::ToValidUtf8("\xC3\xBC \xE2\x82\xAC \xF0\x9F\x90\x87"),
             "\xC3\xBC \xE2\x82\xAC \xF0\x9F\x90\x87");
-  EXPECT_EQ(ToValidUtf8("a\xFF"
-                        "b"),
+  EXPECT_EQ(base::ToValidUtf8("a\xFF"
+                              "b"),
             std::string("a") + kReplacement + "b");
-  EXPECT_EQ(ToValidUtf8("\xC3"), kReplacement);
-  EXPECT_EQ(ToValidUtf8("\xC0\x80"), std::string(kReplacement) + kReplacement);
-  EXPECT_EQ(ToValidUtf8("\xED\xA0\x80").size(), 9U);  // Half of a surrogate pair.
+  EXPECT_EQ(base::ToValidUtf8("\xC3"), kReplacement);
+  EXPECT_EQ(base::ToValidUtf8("\xC0\x80"), std::string(kReplacement) + kReplacement);
+  EXPECT_EQ(base::ToValidUtf8("\xED\xA0\x80").size(), 9U);  // Half of a surrogate pair.
 }
 
 TEST(ReplyTest, RefusedRequestsGetJson) {

@@ -58,6 +58,16 @@ inline constexpr char kNodeRange[] = "node_stats";     // Memory, disk and other
 
 // Limits reports about queues to the queue with this group id.
 inline constexpr char kOnlyGroup[] = "group";
+// Limits the report of consumers to exclusive and single active ones.
+inline constexpr char kOnlySoleConsumers[] = "sole";
+
+// A node that cannot make a report answers with this one, and counts as missing.
+inline json::array FailedReport(std::string_view why) {
+  return {json::object{{"report_failed", json::string_view(why.data(), why.size())}}};
+}
+inline bool IsFailure(const json::array& rows) {
+  return rows.size() == 1 && rows[0].is_object() && rows[0].get_object().contains("report_failed");
+}
 
 class LoginCheck;
 

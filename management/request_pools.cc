@@ -15,6 +15,7 @@ constexpr size_t kChangesThreads = 32;
 // Large lists use much memory and CPU time.
 constexpr size_t kReadsThreads = 8;
 constexpr size_t kHealthChecksThreads = 8;
+constexpr size_t kWatchesThreads = 2;
 constexpr size_t kWaitingMax = 256;  // In each pool.
 
 bool IsHealthCheck(std::string_view path) {
@@ -33,7 +34,8 @@ bool IsChange(std::string_view method) {
 RequestPools::RequestPools(const base::Clock* clock, const net::BlockingHttpHandler::Answer& answer)
     : changes_(clock, kChangesThreads, kWaitingMax, answer, RefuseRequest),
       reads_(clock, kReadsThreads, kWaitingMax, answer, RefuseRequest),
-      health_checks_(clock, kHealthChecksThreads, kWaitingMax, answer, RefuseRequest) {}
+      health_checks_(clock, kHealthChecksThreads, kWaitingMax, answer, RefuseRequest),
+      watches_(clock, kWatchesThreads, kWaitingMax, answer, RefuseRequest) {}
 
 void RequestPools::Handle(net::HttpRequest request, std::unique_ptr<net::HttpReplier> replier) {
   net::BlockingHttpHandler& pool = IsHealthCheck(request.path) ? health_checks_

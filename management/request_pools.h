@@ -19,11 +19,14 @@ class RequestPools final : public net::HttpHandler {
   RequestPools(const base::Clock* clock, const net::BlockingHttpHandler::Answer& answer);
 
   void Handle(net::HttpRequest request, std::unique_ptr<net::HttpReplier> replier) override;
+  // A further pool for the requests that LiveUpdates repeats.
+  net::HttpHandler* watches() { return &watches_; }
 
  private:
   net::BlockingHttpHandler changes_;
   net::BlockingHttpHandler reads_;
   net::BlockingHttpHandler health_checks_;
+  net::BlockingHttpHandler watches_;
 };
 
 }  // namespace warren::management

@@ -129,9 +129,12 @@ HttpResponse ChangeShovel(const Context& context, const Request& request) {
   Body body(request.http.body);
   const json::value* const value = body.Require("value");
   if (auto refusal = body.Refusal()) return *std::move(refusal);
-  auto changed = cluster::ChangeKey(*definition, key, *value);
-  if (!changed.ok()) return BadRequest(std::string(changed.status().message()));
-  const absl::Status status = context.broker.Submit(cluster::PutParameter{*std::move(changed)});
+  const absl::Status status =
+      context.broker.ChangeParameterKey({.vhost = definition->vhost,
+                                         .component = definition->component,
+                                         .name = definition->name,
+                                         .key = key,
+                                         .value_json = json::serialize(*value)});
   return status.ok() ? Empty(204) : Refused(status);
 }
 

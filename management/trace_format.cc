@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "cluster/catalog/refusals.h"
 #include "cluster/definitions/table_json.h"
 #include "management/reply.h"
@@ -161,7 +162,7 @@ std::string FormatJson(const amqp::Table& headers, const Traced& traced) {
       {"routing_keys", Listed(headers, "routing_keys")},
       {"properties", table == nullptr ? json::object() : cluster::TableToJson(*table)},
       {"payload", Text(absl::Base64Escape(base::Text(traced.payload)))}};
-  return ToValidUtf8(json::serialize(record)) + "\n";
+  return base::ToValidUtf8(json::serialize(record)) + "\n";
 }
 
 }  // namespace

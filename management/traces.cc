@@ -120,6 +120,7 @@ absl::Status SetTracing(const Context& context, const std::string& vhost, bool i
   cluster::PutVhost put;
   put.name = vhost;
   put.tracing = is_traced;
+  put.must_exist = true;
   return context.broker.Submit(std::move(put));
 }
 

@@ -18,7 +18,9 @@ using net::HttpResponse;
 class VhostRows {
  public:
   VhostRows(const Context& context, const Request& request)
-      : nodes_(context.Nodes()),
+      : context_(context),
+        request_(request),
+        nodes_(context.Nodes()),
         reports_(context, request),
         default_type_(cluster::QueueTypeName(context.broker.config().default_queue_type)) {}
 
@@ -53,10 +55,8 @@ class VhostRows {
       PutLengths(view, &fields);
     }
     fields.Put("message_stats", [&] {
-      json::object sums;
-      view.ForEachQueue(
-          [&](const broker::QueuePointer& queue) { AddNumbers(reports_.Messages(*queue), &sums); });
-      return sums;
+      if (!exchanges_) exchanges_.emplace(context_, request_);
+      return VhostMessages(view, reports_, *exchanges_);
     });
     return fields.Take();
   }
@@ -76,8 +76,11 @@ class VhostRows {
     }
   }
 
+  const Context& context_;
+  const Request& request_;
   const broker::MemberList nodes_;
   const QueueReports reports_;
+  mutable std::optional<ExchangeMessages> exchanges_;  // Fetched on first use.
   const std::string_view default_type_;
 };
 
@@ -131,13 +134,7 @@ HttpResponse PutVhost(const Context& context, const Request& request) {
   cluster::Batch batch;
   batch.steps.emplace_back(std::move(put));
   // The creator gets permissions, so that scripts can use the vhost immediately.
-  if (is_new) {
-    batch.steps.emplace_back(cluster::PutPermission{{.user = request.caller.user,
-                                                     .vhost = name,
-                                                     .configure = ".*",
-                                                     .write = ".*",
-                                                     .read = ".*"}});
-  }
+  if (is_new) batch.steps.emplace_back(broker::AllPermissions(request.caller.user, name));
   const absl::Status status = context.broker.Submit(std::move(batch));
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
@@ -160,6 +157,7 @@ HttpResponse Protect(const Context& context, const Request& request, bool is_pro
   cluster::PutVhost put;
   put.name = request.Argument("vhost");
   put.protected_from_deletion = is_protected;
+  put.must_exist = true;
   const absl::Status status = context.broker.Submit(std::move(put));
   return status.ok() ? Empty(204) : Refused(status);
 }

@@ -250,7 +250,7 @@ int Serve(const CommandLine& line, const Config& config,
   const base::Logger logger = log.logger();
   const auto heartbeats = std::make_shared<LoopHeartbeats>();
   const ServiceNotifier service(ReadServiceManager(), [&log, heartbeats] {
-    return heartbeats->FindHanging(log.clock().Now()) < 0;
+    return heartbeats->LongestSilence(log.clock().Now()) <= LoopHeartbeats::kDeadAfter;
   });
   bool goes_on = true;
   while (goes_on) {

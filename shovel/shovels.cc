@@ -107,9 +107,12 @@ bool Shovels::OnFinished(const links::LinkSpec& link) {
       vhost == nullptr ? nullptr : vhost->FindParameter(kComponent, link.id.name);
   // The finished shovel may have been replaced by a new one with the same name.
   if (parameter == nullptr || RevisionOf(*parameter) != link.revision) return true;
-  const absl::Status deleted = broker_.Submit(cluster::DeleteParameter{
-      .vhost = link.id.vhost, .component = kComponent, .name = link.id.name});
-  if (deleted.ok()) return true;
+  const absl::Status deleted =
+      broker_.Submit(cluster::DeleteParameter{.vhost = link.id.vhost,
+                                              .component = kComponent,
+                                              .name = link.id.name,
+                                              .expected_json = parameter->value_json});
+  if (deleted.ok() || absl::IsAborted(deleted)) return true;
   log_.Error("shovel.not_deleted",
              {{"vhost", link.id.vhost}, {"shovel", link.id.name}, {"why", deleted.ToString()}});
   return false;

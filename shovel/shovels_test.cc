@@ -89,7 +89,7 @@ TEST_F(ShovelsTest, AShovelRunsAsLongAsItIsDefined) {
   Define("");
   for (int i = 0; i < 100; ++i) client.Publish("", "in", "message");
   EXPECT_TRUE(Await([&] { return Length(&client, "out") == 100; }));
-  const auto running = links_->List();
+  const auto running = links_->List().value();
   ASSERT_EQ(running.size(), 1);
   EXPECT_EQ(running[0].state, links::LinkState::kRunning) << running[0].last_error;
   EXPECT_TRUE(links_->Restart(running[0].id).ok());
@@ -98,7 +98,7 @@ TEST_F(ShovelsTest, AShovelRunsAsLongAsItIsDefined) {
   ASSERT_TRUE(
       broker_->Submit(cluster::DeleteParameter{.vhost = "/", .component = kComponent, .name = "s"})
           .ok());
-  EXPECT_TRUE(Await([&] { return links_->List().empty(); }));
+  EXPECT_TRUE(Await([&] { return links_->List().value().empty(); }));
 }
 
 TEST_F(ShovelsTest, APausedShovelMovesNothingUntilItIsResumed) {
@@ -109,11 +109,11 @@ TEST_F(ShovelsTest, APausedShovelMovesNothingUntilItIsResumed) {
   Define(R"(, "paused": true)");
   client.Publish("", "in", "message");
   EXPECT_TRUE(Await([&] {
-    const auto links = links_->List();
+    const auto links = links_->List().value();
     return links.size() == 1 && links[0].state == links::LinkState::kPaused;
   }));
-  EXPECT_TRUE(links_->Restart(links_->List()[0].id).ok());  // It stays paused.
-  EXPECT_EQ(links_->List()[0].state, links::LinkState::kPaused);
+  EXPECT_TRUE(links_->Restart(links_->List().value()[0].id).ok());  // It stays paused.
+  EXPECT_EQ(links_->List().value()[0].state, links::LinkState::kPaused);
   EXPECT_EQ(Length(&client, "in"), 1);
   const auto resumed =
       cluster::ChangeKey(*broker_->topology()->FindVhost("/")->FindParameter(kComponent, "s"),
@@ -136,7 +136,7 @@ TEST_F(ShovelsTest, AStaticShovelNeedsNoDefinitionInTheCluster) {
   client.Publish("", "in", "message");
   EXPECT_TRUE(Await([&] { return Length(&client, "out") == 1; }));
   links_->SetServing(false);
-  EXPECT_TRUE(Await([&] { return links_->List().empty(); }));
+  EXPECT_TRUE(Await([&] { return links_->List().value().empty(); }));
 }
 
 TEST_F(ShovelsTest, WorkersShareTheMessagesOfAQueue) {
@@ -145,7 +145,7 @@ TEST_F(ShovelsTest, WorkersShareTheMessagesOfAQueue) {
   Length(&client, "in");
   Define(R"(, "workers": 3, "src-prefetch-count": 1)");
   EXPECT_TRUE(Await([&] {
-    const auto links = links_->List();
+    const auto links = links_->List().value();
     return links.size() == 3 && std::all_of(links.begin(), links.end(), [](const auto& link) {
              return link.state == links::LinkState::kRunning;
            });
@@ -219,10 +219,10 @@ TEST_F(ShovelsTest, ALinkStopsButIsNotDeletedIfItsDefinitionCannotBeRead) {
       {&provider});
   links_->SetServing(true);
   Define("");
-  EXPECT_TRUE(Await([&] { return !links_->List().empty(); }));
+  EXPECT_TRUE(Await([&] { return !links_->List().value().empty(); }));
   provider.is_unreadable = true;
   Define(R"(, "src-prefetch-count": 1)");
-  EXPECT_TRUE(Await([&] { return links_->List().empty(); }));
+  EXPECT_TRUE(Await([&] { return links_->List().value().empty(); }));
   EXPECT_EQ(deleted, 0);
   links_.reset();  // It refers to `provider`.
 }
@@ -235,7 +235,7 @@ TEST_F(ShovelsTest, AChangedDefinitionTakesEffect) {
   client.Publish("", "in", "message");
   EXPECT_TRUE(Await([&] { return Length(&client, "out") == 1; }));
   Define(R"(, "dest-queue": "other")");  // The last value of a key counts.
-  EXPECT_EQ(links_->List().size(), 1);
+  EXPECT_EQ(links_->List().value().size(), 1);
   client.Publish("", "in", "message");
   EXPECT_TRUE(Await([&] { return Length(&client, "other") == 1; }));
   EXPECT_EQ(Length(&client, "out"), 1);
@@ -253,7 +253,7 @@ TEST_F(ShovelsTest, ADeletedShovelMovesNothingOnceItIsNotListed) {
         broker_
             ->Submit(cluster::DeleteParameter{.vhost = "/", .component = kComponent, .name = "s"})
             .ok());
-    EXPECT_TRUE(links_->List().empty());
+    EXPECT_TRUE(links_->List().value().empty());
     client.Publish("", "in", "stays");
     EXPECT_TRUE(Await([&] { return Length(&client, "in") == 1; }));
     client.Call<amqp::QueuePurgeOk>(amqp::QueuePurge{.queue = "in"});
@@ -263,13 +263,13 @@ TEST_F(ShovelsTest, ADeletedShovelMovesNothingOnceItIsNotListed) {
 TEST_F(ShovelsTest, AShovelThatCannotStartCanBeDeleted) {
   Define(R"(, "src-uri": "amqp://127.0.0.1:1")");
   EXPECT_TRUE(Await([&] {
-    const auto links = links_->List();
+    const auto links = links_->List().value();
     return !links.empty() && !links[0].last_error.empty();
   }));
   ASSERT_TRUE(
       broker_->Submit(cluster::DeleteParameter{.vhost = "/", .component = kComponent, .name = "s"})
           .ok());
-  EXPECT_TRUE(Await([&] { return links_->List().empty(); }));
+  EXPECT_TRUE(Await([&] { return links_->List().value().empty(); }));
 }
 
 // A newer version of Warren may have stored such a definition.
@@ -281,17 +281,17 @@ TEST_F(ShovelsTest, AnInvalidDefinitionDoesNotStopOtherShovels) {
                                                   .value_json = "{\"src-uri\": 5}"}})
                   .ok());
   Define("");
-  EXPECT_TRUE(Await([&] { return links_->List().size() == 1; }));
-  EXPECT_EQ(links_->List()[0].id.name, "s");
+  EXPECT_TRUE(Await([&] { return links_->List().value().size() == 1; }));
+  EXPECT_EQ(links_->List().value()[0].id.name, "s");
 }
 
 TEST_F(ShovelsTest, ANodeThatDoesNotServeRunsNoShovels) {
   Define("");
-  EXPECT_TRUE(Await([&] { return !links_->List().empty(); }));
+  EXPECT_TRUE(Await([&] { return !links_->List().value().empty(); }));
   links_->SetServing(false);
-  EXPECT_TRUE(Await([&] { return links_->List().empty(); }));
+  EXPECT_TRUE(Await([&] { return links_->List().value().empty(); }));
   links_->SetServing(true);
-  EXPECT_TRUE(Await([&] { return !links_->List().empty(); }));
+  EXPECT_TRUE(Await([&] { return !links_->List().value().empty(); }));
 }
 
 }  // namespace

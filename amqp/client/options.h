@@ -2,9 +2,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
@@ -56,6 +58,11 @@ struct ConnectionOptions {
   uint64_t received_message_bytes_max = 512u << 20;
   // Connection::WouldBlock() returns true when at least this many bytes are waiting for the socket.
   size_t unwritten_bytes_high = 128 * 1024;
+
+  // For options that users have chosen. They return an error if the file must not be read, or the
+  // IP address must not be contacted. Null: no restriction. They are called on any thread.
+  std::function<absl::Status(const std::string& absolute_path)> check_file;
+  std::function<absl::Status(const std::string& address)> check_address;
 
   std::string connection_name;  // Shown by the server's tools; empty for none.
   Table properties;             // Additional client properties.

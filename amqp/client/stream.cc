@@ -1,5 +1,7 @@
 #include "amqp/client/stream.h"
 
+#include <algorithm>
+#include <atomic>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/co_spawn.hpp>
@@ -13,12 +15,17 @@
 #include <boost/asio/write.hpp>
 #include <chrono>
 #include <exception>
+#include <filesystem>
+#include <optional>
 #include <span>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+
+#include "base/status_macros.h"
 
 namespace warren::amqp::client {
 namespace {
@@ -85,6 +92,21 @@ class SocketStream final : public Stream, public std::enable_shared_from_this<So
 using PlainStream = SocketStream<tcp::socket>;
 using TlsStream = SocketStream<asio::ssl::stream<tcp::socket>>;
 
+// Reading a device or a pipe could block for ever, and a large file would use up the memory.
+absl::Status CheckFile(const ConnectionOptions& options, std::string* path) {
+  constexpr uintmax_t kFileBytesMax = 1 << 20;
+  if (path->empty()) return absl::OkStatus();
+  std::error_code error;
+  *path = std::filesystem::absolute(path->c_str(), error).lexically_normal();
+  if (options.check_file) WARREN_RETURN_IF_ERROR(options.check_file(*path));
+  const uintmax_t bytes = std::filesystem::file_size(*path, error);  // Only of regular files.
+  if (!error && bytes <= kFileBytesMax) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "'", *path, "' cannot be used: ",
+      error && error != std::errc::not_supported ? error.message()
+                                                 : "it is not a regular file of at most 1 MiB"));
+}
+
 absl::Status SetUpTls(const TlsOptions& options, asio::ssl::context* context) {
   error_code error;
   if (!options.verify_peer) {
@@ -117,6 +139,75 @@ absl::Status SetUpTls(const TlsOptions& options, asio::ssl::context* context) {
                                                  "' cannot be used: ", error.message()));
 }
 
+// The results of the steps before connecting that may block.
+struct Preparation {
+  std::vector<tcp::endpoint> endpoints;
+  std::optional<asio::ssl::context> tls;
+  absl::Status status;
+  std::atomic<bool> is_done = false;
+};
+
+absl::Status FindEndpoints(const ConnectionOptions& options, std::vector<tcp::endpoint>* found) {
+  error_code error;
+  const auto address = asio::ip::make_address(options.host, error);
+  if (!error) {
+    found->emplace_back(address, options.port);
+  } else {
+    asio::io_context unused;
+    for (const auto& entry :
+         tcp::resolver(unused).resolve(options.host, absl::StrCat(options.port), error)) {
+      found->push_back(entry.endpoint());
+    }
+    if (error) return StatusOf(error, absl::StrCat("look up ", options.host, ":", options.port));
+  }
+  // Only the checked addresses are used, so a name cannot change its address in between.
+  absl::Status refusal;
+  std::erase_if(*found, [&](const tcp::endpoint& endpoint) {
+    const absl::Status checked = options.check_address
+                                     ? options.check_address(endpoint.address().to_string())
+                                     : absl::OkStatus();
+    refusal.Update(checked);
+    return !checked.ok();
+  });
+  return found->empty() ? refusal : absl::OkStatus();
+}
+
+absl::Status PrepareTls(const ConnectionOptions& options, Preparation* result) {
+  TlsOptions tls = options.tls;
+  if (!tls.verify_peer) tls.ca_file.clear();
+  for (std::string* const path : {&tls.ca_file, &tls.certificate_file, &tls.key_file}) {
+    WARREN_RETURN_IF_ERROR(CheckFile(options, path));
+  }
+  return SetUpTls(tls, &result->tls.emplace(asio::ssl::context::tls_client));
+}
+
+absl::Status Prepare(const ConnectionOptions& options, Preparation* result) try {
+  WARREN_RETURN_IF_ERROR(options.tls.enabled ? PrepareTls(options, result) : absl::OkStatus());
+  return FindEndpoints(options, &result->endpoints);
+} catch (const std::exception& thrown) {
+  return absl::UnavailableError(thrown.what());
+}
+
+// Prepares on a thread of its own, because a file system or a name server may never answer. The
+// thread refers to nothing of the caller. Returns false if too many such threads are running.
+bool StartPreparing(const ConnectionOptions& options, std::shared_ptr<Preparation> result) {
+  constexpr int kThreadsMax = 128;
+  static std::atomic<int> threads = 0;
+  if (++threads <= kThreadsMax) {
+    try {
+      std::thread([options, result = std::move(result)]() mutable {
+        result->status = Prepare(options, result.get());
+        std::exchange(result, nullptr)->is_done = true;
+        --threads;
+      }).detach();
+      return true;
+    } catch (const std::system_error&) {  // NOLINT(bugprone-empty-catch): the caller tries again.
+    }
+  }
+  --threads;
+  return false;
+}
+
 // An attempt to open a stream.
 class Opening : public std::enable_shared_from_this<Opening> {
  public:
@@ -124,7 +215,6 @@ class Opening : public std::enable_shared_from_this<Opening> {
 
   Opening(asio::io_context* context, ConnectionOptions options, Done done)
       : options_(std::move(options)),
-        resolver_(*context),
         socket_(*context),
         deadline_(*context),
         done_(std::move(done)) {}
@@ -144,7 +234,6 @@ class Opening : public std::enable_shared_from_this<Opening> {
  private:
   void GiveUp() {
     expired_ = true;
-    resolver_.cancel();
     error_code ignored;
     socket_.close(ignored);
     if (tls_ != nullptr) tls_->Close();
@@ -178,23 +267,31 @@ class Opening : public std::enable_shared_from_this<Opening> {
     self->Finish(std::shared_ptr<Stream>(std::make_shared<PlainStream>(std::move(self->socket_))));
   }
 
+  // Polls, because the other thread may outlive the context and so cannot post to it.
+  static asio::awaitable<absl::Status> AwaitPreparation(std::shared_ptr<Opening> self) {
+    constexpr std::chrono::microseconds kPauseMax(50'000);
+    error_code no_address;
+    asio::ip::make_address(self->options_.host, no_address);
+    if (!no_address && !self->options_.tls.enabled) {
+      co_return Prepare(self->options_, self->prepared_.get());  // Nothing can block.
+    }
+    asio::steady_timer timer(self->socket_.get_executor());
+    bool is_started = false;
+    for (std::chrono::microseconds pause(250); !self->prepared_->is_done && !self->expired_;
+         pause = std::min(2 * pause, kPauseMax)) {
+      is_started = is_started || StartPreparing(self->options_, self->prepared_);
+      timer.expires_after(pause);
+      co_await timer.async_wait(kAsTuple);
+    }
+    co_return self->expired_ ? absl::DeadlineExceededError("") : self->prepared_->status;
+  }
+
   static asio::awaitable<absl::Status> Connect(std::shared_ptr<Opening> self) {
     const std::string target = absl::StrCat(self->options_.host, ":", self->options_.port);
-    // Name resolution uses an extra thread, which an IP address does not need.
-    std::vector<tcp::endpoint> endpoints;
-    error_code no_address;
-    const auto address = asio::ip::make_address(self->options_.host, no_address);
-    if (!no_address) {
-      endpoints.emplace_back(address, self->options_.port);
-    } else {
-      const auto [unresolved, found] = co_await self->resolver_.async_resolve(
-          self->options_.host, absl::StrCat(self->options_.port), kAsTuple);
-      if (unresolved) co_return StatusOf(unresolved, absl::StrCat("look up ", target));
-      for (const auto& entry : found) endpoints.push_back(entry.endpoint());
-    }
-    if (self->expired_) co_return absl::DeadlineExceededError(target);
+    const absl::Status prepared = co_await AwaitPreparation(self);
+    if (!prepared.ok()) co_return prepared;
     const auto [refused, endpoint] =
-        co_await asio::async_connect(self->socket_, endpoints, kAsTuple);
+        co_await asio::async_connect(self->socket_, self->prepared_->endpoints, kAsTuple);
     if (refused) co_return StatusOf(refused, absl::StrCat("connect to ", target));
     error_code ignored;
     self->socket_.set_option(tcp::no_delay(true), ignored);
@@ -203,11 +300,8 @@ class Opening : public std::enable_shared_from_this<Opening> {
 
   static asio::awaitable<absl::Status> ShakeHands(std::shared_ptr<Opening> self) {
     const TlsOptions& tls = self->options_.tls;
-    asio::ssl::context context(asio::ssl::context::tls_client);
-    const absl::Status set_up = SetUpTls(tls, &context);
-    if (!set_up.ok()) co_return set_up;
-    // The stream holds a reference to the OpenSSL context, so `context` may be destroyed.
-    self->tls_ = std::make_shared<TlsStream>(std::move(self->socket_), context);
+    // The stream holds a reference to the OpenSSL context, so the preparation may be destroyed.
+    self->tls_ = std::make_shared<TlsStream>(std::move(self->socket_), *self->prepared_->tls);
     auto* stream = self->tls_->stream();
     if (tls.has_server_name) {
       const std::string& name = tls.server_name.empty() ? self->options_.host : tls.server_name;
@@ -224,7 +318,7 @@ class Opening : public std::enable_shared_from_this<Opening> {
   }
 
   const ConnectionOptions options_;
-  tcp::resolver resolver_;
+  const std::shared_ptr<Preparation> prepared_ = std::make_shared<Preparation>();
   tcp::socket socket_;
   asio::steady_timer deadline_;
   std::shared_ptr<TlsStream> tls_;

@@ -45,6 +45,26 @@ std::optional<amqp::ReplyError> AccessCache::CheckTopic(const Topology& topology
   return cluster::TopicAccessRefused(right, key, exchange, actor.vhost, actor.user);
 }
 
+std::optional<amqp::ReplyError> AccessCache::CheckForwarding(const Topology& topology,
+                                                             const Actor& actor,
+                                                             std::string_view exchange,
+                                                             const std::string* key) {
+  const VhostView* const vhost = topology.FindVhost(actor.vhost);
+  const ExchangeView* const known = vhost == nullptr ? nullptr : vhost->FindExchange(exchange);
+  // An exchange that does not exist may be declared as a topic exchange later.
+  if (known != nullptr && known->kind() != ExchangeKind::kTopic) return std::nullopt;
+  if (key != nullptr) return CheckTopic(topology, actor, Right::kWrite, exchange, *key);
+  const cluster::TopicPermission* const topic =
+      topology.FindTopicPermission(actor.user, actor.vhost, exchange);
+  if (topic == nullptr || topic->write == ".*" || topic->write == "^.*" || topic->write == "^.*$") {
+    return std::nullopt;
+  }
+  amqp::ReplyError error =
+      cluster::TopicAccessRefused(Right::kWrite, "#", exchange, actor.vhost, actor.user);
+  error.text += ": forwarded messages could have any routing key";
+  return error;
+}
+
 bool AccessCache::AllowsTopic(const Topology& topology, const Actor& actor, Right right,
                               std::string_view exchange, std::string_view key) {
   // Without such a permission every key is permitted, which is the usual case.

@@ -34,6 +34,11 @@ class AccessCache {
   std::optional<amqp::ReplyError> CheckTopic(const Topology& topology, const Actor& actor,
                                              Right right, std::string_view exchange,
                                              std::string_view key);
+  // For a client that makes the broker publish to `exchange` on its behalf, such as dead letters.
+  // Checks the topic permission for `key`; without a key, the permission must allow all keys.
+  std::optional<amqp::ReplyError> CheckForwarding(const Topology& topology, const Actor& actor,
+                                                  std::string_view exchange,
+                                                  const std::string* key);
 
  private:
   static constexpr size_t kEntriesMax = 64;

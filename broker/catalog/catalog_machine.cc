@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "cluster/catalog/codec.h"
 #include "cluster/partitions/healing_codec.h"
+#include "replication/transport/hello.h"
 
 namespace warren::broker {
 namespace {
@@ -43,7 +44,7 @@ CatalogMachine::~CatalogMachine() = default;
 std::string CatalogMachine::StateAt(raft::Index applied, const cluster::State& state,
                                     const cluster::Healing& healing) {
   std::string bytes;
-  if (healing.round() != cluster::HealingRound()) {
+  if (healing.round() != cluster::HealingRound() || !healing.history().empty()) {
     base::PutVarint64(&bytes, 0);
     base::PutLengthPrefixed(&bytes, cluster::EncodeHealing(healing));
   }
@@ -230,7 +231,12 @@ void CatalogMachine::Apply(const raft::Entry& entry) {
 cluster::Outcome CatalogMachine::ApplyCommand(const raft::Entry& entry) {
   const auto command = cluster::DecodeCommand(entry.payload.view());
   if (!command.ok()) return NotUnderstood(entry, command.status());
+  const size_t earlier = changes_.size();
   cluster::Outcome outcome = catalog_->Apply(*command, &changes_);
+  if (catalog_->state().settings().protocol >= replication::kProtocolListingLostQueues &&
+      healing_.RecordLostQueues(std::span(changes_).subspan(earlier), TimeOf(entry))) {
+    ++healing_version_;
+  }
   const auto* const removed = std::get_if<cluster::RemoveMember>(&*command);
   if (removed != nullptr && outcome.ok()) {  // The removed node takes no part in merges any more.
     TakeSteps(healing_.Forget(removed->node, TimeOf(entry), catalog_->state()));

@@ -88,8 +88,9 @@ void MemberReplacer::Tick() {
       std::vector<NodeId> members = MembersOf(*queue, now, &places);
       if (members == queue->members) continue;
       Log(*queue, members);
-      batch.steps.emplace_back(
-          cluster::PlaceQueue{.group = queue->group, .members = std::move(members)});
+      batch.steps.emplace_back(cluster::PlaceQueue{.group = queue->group,
+                                                   .members = std::move(members),
+                                                   .expected_members = queue->members});
     }
   }
   if (batch.steps.empty()) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/catalog/queue_types.h"
+#include "broker/catalog/temporary_queue_remover.h"
 #include "broker/ports/home_node.h"
 #include "cluster/catalog/effective_config.h"
 #include "cluster/placement/placement.h"
@@ -165,6 +166,7 @@ std::vector<NodeId> QueueReconciler::Trusted() const {
 void QueueReconciler::Tick() {
   if (!started_) return;
   RecordDeleted();
+  for (Declaration& each : std::exchange(postponed_, {})) Submit(std::move(each));
   if (++ticks_ % kLeaderlessTicks == 0) CollectLeaderless();
   if (!platform_.catalog->is_alone()) {
     for (const GroupId group : std::exchange(to_delete_, {})) DeleteIfUnused(group);
@@ -203,27 +205,45 @@ std::vector<NodeId> QueueReconciler::Place(const cluster::DeclareQueue& command)
 // ---- Creating queues --------------------------------------------------------------------------
 
 void QueueReconciler::Declare(cluster::DeclareQueue command, DeclaredFn done) {
+  const absl::Duration wait = 5 * TemporaryQueueRemover::kDelay * platform_.shard->timeout_factor();
+  Submit({.command = std::move(command),
+          .done = std::move(done),
+          .deadline = platform_.shard->Now() + wait});
+}
+
+// A client of a crashed node declares its queue again before the old one is deleted. An error would
+// end many applications, so the declaration waits.
+void QueueReconciler::Submit(Declaration declaration) {
+  cluster::DeclareQueue& command = declaration.command;
+  const QueuePointer* const known =
+      platform_.catalog->catalog()->state().FindQueue(command.vhost, command.name);
+  if (known != nullptr && (*known)->durability() == cluster::Durability::kInMemory &&
+      IsDown(**known, *platform_.shard) && !platform_.catalog->is_alone()) {
+    if (platform_.shard->Now() >= declaration.deadline)
+      return declaration.done(HomeIsDown(**known));
+    return postponed_.push_back(std::move(declaration));
+  }
   command.members = Place(command);
   command.home_incarnation = platform_.node->identity().incarnation;
-  platform_.catalog->SubmitHere(
-      std::move(command), [this, done = std::move(done)](cluster::Outcome outcome) mutable {
-        if (outcome.error) return done(*std::move(outcome.error));
-        if (outcome.queue == nullptr) {
-          return done(amqp::Refuse(amqp::ReplyCode::kInternalError,
-                                   "the queue could not be created, or was deleted immediately"));
-        }
-        Creating* const creating = queues_.Find<Creating>(outcome.queue->group);
-        // All nodes know the queue when the answer arrives, so the responsible node may already
-        // have created the group.
-        const bool is_at_home = outcome.queue->members.front() == platform_.shard->self();
-        if (creating != nullptr) {
-          creating->waiting.emplace_back(std::move(done), outcome.made);
-        } else if (outcome.made && !(is_at_home && is_current_)) {
-          AwaitLeader(outcome.queue, std::move(done), outcome.made);
-        } else {
-          done(Declared{.queue = std::move(outcome.queue), .made = outcome.made});
-        }
-      });
+  platform_.catalog->SubmitHere(std::move(command), [this, done = std::move(declaration.done)](
+                                                        cluster::Outcome outcome) mutable {
+    if (outcome.error) return done(*std::move(outcome.error));
+    if (outcome.queue == nullptr) {
+      return done(amqp::Refuse(amqp::ReplyCode::kInternalError,
+                               "the queue could not be created, or was deleted immediately"));
+    }
+    Creating* const creating = queues_.Find<Creating>(outcome.queue->group);
+    // All nodes know the queue when the answer arrives, so the responsible node may already
+    // have created the group.
+    const bool is_at_home = outcome.queue->members.front() == platform_.shard->self();
+    if (creating != nullptr) {
+      creating->waiting.emplace_back(std::move(done), outcome.made);
+    } else if (outcome.made && !(is_at_home && is_current_)) {
+      AwaitLeader(outcome.queue, std::move(done), outcome.made);
+    } else {
+      done(Declared{.queue = std::move(outcome.queue), .made = outcome.made});
+    }
+  });
 }
 
 // A single member leads immediately; others must hold an election first.

@@ -127,6 +127,12 @@ class QueueReconciler final : public CatalogListener {
   std::vector<cluster::NodeId> Trusted() const;  // Returns the reachable members of the cluster.
   bool IsResponsibleFor(const std::vector<cluster::NodeId>& members) const;
   std::vector<cluster::NodeId> Place(const cluster::DeclareQueue& command) const;
+  struct Declaration {
+    cluster::DeclareQueue command;
+    DeclaredFn done;
+    base::MonotonicTime deadline;  // For waiting until a lost queue with its name is deleted.
+  };
+  void Submit(Declaration declaration);
   void Create(const QueuePointer& queue, Origin origin);
   void AwaitLeader(const QueuePointer& queue, DeclaredFn done, bool made);
   void DeleteRecord(const QueuePointer& queue, uint64_t messages, DeletedFn done);
@@ -163,6 +169,7 @@ class QueueReconciler final : public CatalogListener {
   ReconcilerStats stats_;
 
   QueueStates queues_;
+  std::vector<Declaration> postponed_;        // See TemporaryQueueRemover.
   std::vector<std::vector<QueueNews>> news_;  // Changes to report, by shard.
   std::vector<GroupId> to_forget_;            // Tombstones for the next ForgetGroups command.
   std::vector<GroupId> deleted_;              // Deleted queues that this node has not recorded yet.

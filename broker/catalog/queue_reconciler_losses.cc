@@ -7,11 +7,20 @@
 
 namespace warren::broker {
 
-// Names the durable queues that existed only on a removed node. The number of their messages was
-// stored only there, so it is unknown.
+// Names the durable queues that existed only on a removed node, and the temporary queues of an
+// unreachable one. The number of their messages was stored only there, so it is unknown.
 void QueueReconciler::LogLostQueues(std::span<const cluster::Change> changes) const {
   const cluster::State& state = platform_.catalog->catalog()->state();
   for (const cluster::Change& removal : changes) {
+    const auto* const temporary = std::get_if<cluster::QueueGone>(&removal);
+    if (temporary != nullptr && temporary->cause != cluster::DeletionCause::kRequest) {
+      const auto node = state.members().find(temporary->queue->members.front());
+      logger_.Warning(
+          "queue.temporary_deleted",
+          {{"vhost", temporary->queue->vhost},
+           {"queue", temporary->queue->name},
+           {"unreachable_node", node == state.members().end() ? "" : node->second->name}});
+    }
     const auto* const removed = std::get_if<cluster::MemberGone>(&removal);
     if (removed == nullptr) continue;
     for (const cluster::Change& change : changes) {

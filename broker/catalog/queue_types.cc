@@ -21,6 +21,8 @@ constexpr std::array kTypes = {QueueMachineType{
     .kind = GroupKind::kQueue,
     .initial_state = &QueueReplica::InitialState,
     .counts = [](const StateMachine& machine) { return ReplicaOf(machine).machine().GetCounts(); },
+    .memory_bytes =
+        [](const StateMachine& machine) { return ReplicaOf(machine).machine().MemoryBytes(); },
     .config = [](const StateMachine& machine) -> const queue::QueueConfig& {
       return ReplicaOf(machine).machine().config();
     },

@@ -21,6 +21,7 @@ struct QueueMachineType {
   // Returns the initial state of a new queue. Requires: config.Validate().ok().
   std::string (*initial_state)(const queue::QueueConfig& config);
   queue::Counts (*counts)(const replication::StateMachine& machine);
+  size_t (*memory_bytes)(const replication::StateMachine& machine);  // Without the messages.
   const queue::QueueConfig& (*config)(const replication::StateMachine& machine);
   // Tells the queue which of its dead letters were confirmed or refused. Has no effect unless this
   // replica leads the queue.

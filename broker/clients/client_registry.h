@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "absl/time/time.h"
+
 #include "amqp/reply.h"
 #include "broker/clients/client.h"
 #include "broker/topology/topology.h"
@@ -11,6 +13,7 @@
 namespace warren::broker {
 
 class Consumer;
+struct Login;
 
 struct Admission {
   enum Verdict : uint8_t { kYes, kNodeFull, kVhostFull, kUserFull };
@@ -29,11 +32,15 @@ class ClientRegistry {
   virtual Admission AdmitChannel(const Topology& topology, std::string_view user) = 0;
   virtual void ChannelsGone(std::string_view user, uint32_t count) = 0;
 
+  // Call for each login, before it is answered. Returns how long the answer must wait.
+  virtual absl::Duration ThrottleLogin(const Client&, const Login&) { return absl::ZeroDuration(); }
   virtual void OnLogin(const Client& client, std::string_view mechanism) = 0;
   // `user` is the name that the client has sent; may be empty.
   virtual void OnLoginRefused(const Client& client, std::string_view user,
                               std::string_view reason) = 0;
   virtual void OnOpened(const Client& client) = 0;
+  // An alarm has stopped the client, because it has published.
+  virtual void OnBlocked(const Client&, std::string_view /*reason*/) {}
   // The broker closes the connection or the channel because of this error.
   virtual void OnConnectionError(const Client& client, const amqp::ReplyError& error) = 0;
   virtual void OnChannelError(const Client& client, uint16_t channel,

@@ -26,9 +26,10 @@ inline bool HasReachableMajority(const cluster::Queue& queue,
 }
 
 inline amqp::ReplyError HomeIsDown(const cluster::Queue& queue) {
-  return amqp::Refuse(amqp::ReplyCode::kNotFound,
-                      absl::StrCat("home node of durable queue '", queue.name, "' in vhost '",
-                                   queue.vhost, "' is down or inaccessible"));
+  return amqp::Refuse(
+      amqp::ReplyCode::kNotFound,
+      absl::StrCat("home node of ", queue.durable ? "durable " : "", "queue '", queue.name,
+                   "' in vhost '", queue.vhost, "' is down or inaccessible"));
 }
 
 }  // namespace warren::broker

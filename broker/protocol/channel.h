@@ -152,6 +152,9 @@ class Channel final : public Publisher::Client, public Subscriber::Client, publi
   void RefuseLeaderless(const cluster::Queue& queue);
   bool Allowed(Right right, ResourceKind kind, std::string_view name);
   bool AllowedToLook(ResourceKind kind, std::string_view name);
+  bool AllowedToForward(std::string_view exchange, const std::string* key);
+  bool AllowedDeadLetters(const std::string& queue, const amqp::Table& arguments,
+                          const amqp::PackedTable* known);
   bool AllowedTopic(Right right, const ExchangeView& exchange, std::string_view key);
   // Refuses the method unless `refusal` is empty.
   bool Passes(std::optional<amqp::ReplyError> refusal);

@@ -211,7 +211,9 @@ void Connection::SetBlocked(std::string_view reason) {
 
 void Connection::StopPublisher() {
   is_stopped_ = true;
-  if (std::exchange(said_blocked_, true) || !Can("connection.blocked")) return;
+  if (std::exchange(said_blocked_, true)) return;
+  platform_->registry->OnBlocked(*this, blocked_);
+  if (!Can("connection.blocked")) return;
   amqp::AppendMethodFrame(&output_, 0, amqp::ConnectionBlocked{.reason = blocked_});
   Dirty();
 }
@@ -246,7 +248,7 @@ void Connection::OnReply(const ReplyAddress& address, const base::Bytes& content
 std::optional<base::MonotonicTime> Connection::NextDeadline() const {
   if (state_ == State::kOver) return std::nullopt;
   std::optional<base::MonotonicTime> next;
-  for (const auto& each : {next_beat_, close_deadline_, channels_deadline_}) {
+  for (const auto& each : {next_beat_, close_deadline_, channels_deadline_, answer_login_at_}) {
     if (each && (!next || *each < *next)) next = each;
   }
   return next;
@@ -268,6 +270,12 @@ void Connection::CheckChannelDeadlines(base::MonotonicTime now) {
 // Called twice per heartbeat interval. It only checks whether data was sent and received since the
 // last call, so that messages need no clock.
 void Connection::OnDeadline(base::MonotonicTime now) {
+  if (answer_login_at_ && now >= *answer_login_at_) {
+    answer_login_at_.reset();
+    const std::unique_ptr<Login> login = std::move(delayed_login_);
+    if (state_ == State::kStart) AnswerLogin(std::move(*login));
+    dirty_();  // The connection is read again.
+  }
   if (close_deadline_ && now >= *close_deadline_) return OnCloseTimeout();
   if (channels_deadline_ && now >= *channels_deadline_) CheckChannelDeadlines(now);
   if (!next_beat_ || now < *next_beat_) return;

@@ -219,6 +219,7 @@ class Connection final : public Client {
   void OnStartOk(const amqp::ConnectionStartOk& start);
   std::vector<std::string> Mechanisms() const;  // Offered to this client.
   void Authenticate(std::string_view mechanism, std::string_view response);
+  void AnswerLogin(Login login);
   void RefuseLogin(std::string_view mechanism, const Login& login);
   void OnTuneOk(const amqp::ConnectionTuneOk& tune);
   void OnOpen(const amqp::ConnectionOpen& open);
@@ -259,6 +260,8 @@ class Connection final : public Client {
   // Deadline while the connection closes or waits to close.
   std::optional<base::MonotonicTime> close_deadline_;
   std::optional<base::MonotonicTime> channels_deadline_;  // See NoteDeadline().
+  std::optional<base::MonotonicTime> answer_login_at_;    // The connection is not read until then.
+  std::unique_ptr<Login> delayed_login_;
   bool sent_since_ = false;
   bool heard_since_ = true;
   int silent_looks_ = 0;

@@ -49,7 +49,8 @@ void Channel::Handle(const amqp::ExchangeDeclare& method) {
   const std::string* alternate = NewTarget(
       *arguments, known == nullptr ? nullptr : &known->record().arguments, "alternate-exchange");
   if (alternate != nullptr && (!Allowed(Right::kRead, ResourceKind::kExchange, name) ||
-                               !Allowed(Right::kWrite, ResourceKind::kExchange, *alternate))) {
+                               !Allowed(Right::kWrite, ResourceKind::kExchange, *alternate) ||
+                               !AllowedToForward(*alternate, nullptr))) {
     return;
   }
   cluster::DeclareExchange command;
@@ -110,6 +111,8 @@ void Channel::ChangeBinding(cluster::Binding binding, bool add, bool no_wait) {
   }
   if (const ExchangeView* source = vhost->FindExchange(binding.source)) {
     if (!AllowedTopic(Right::kRead, *source, binding.key)) return;
+    // Any key can pass a binding: a message with CC or BCC keeps all of its keys.
+    if (add && !to_queue && !AllowedToForward(binding.destination, nullptr)) return;
   }
   binding.vhost = connection_->vhost();
   cluster::Command command;

@@ -74,7 +74,7 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
 }
 
 bool Connection::WantsToRead() const {
-  if (route_steps_ > kRouteStepsPerTurn) return false;
+  if (route_steps_ > kRouteStepsPerTurn || answer_login_at_) return false;
   return state_ != State::kOver && !is_stuck_ && !IsBlocked();
 }
 
@@ -114,7 +114,11 @@ bool Connection::MustWaitToClose() {
 
 std::optional<amqp::Method> Connection::Decode(const amqp::FrameView& frame) {
   absl::StatusOr<amqp::Method> method = amqp::DecodeMethod(frame.payload);
-  if (method.ok()) return *std::move(method);
+  if (method.ok() && amqp::HasValidNames(*method)) return *std::move(method);
+  if (method.ok()) {
+    Fail(amqp::Refuse(ReplyCode::kFrameError, "Malformed UTF-8 in shortstr", amqp::IdOf(*method)));
+    return std::nullopt;
+  }
   const bool unknown = method.status().code() == absl::StatusCode::kUnimplemented;
   Fail(amqp::Refuse(unknown ? ReplyCode::kCommandInvalid : ReplyCode::kSyntaxError,
                     std::string(method.status().message()), amqp::PeekMethodId(frame.payload)));

@@ -100,12 +100,20 @@ void Connection::OnStartOk(const amqp::ConnectionStartOk& start) {
 void Connection::Authenticate(std::string_view mechanism, std::string_view response) {
   Login login =
       platform_->authorizer->Authenticate(*platform_->topology(), mechanism, response, peer_);
-  if (login.user.empty()) return RefuseLogin(mechanism, login);
+  mechanism_ = std::string(mechanism);
+  const absl::Duration delay = platform_->registry->ThrottleLogin(*this, login);
+  if (delay == absl::ZeroDuration()) return AnswerLogin(std::move(login));
+  delayed_login_ = std::make_unique<Login>(std::move(login));
+  answer_login_at_ = platform_->now() + delay;
+  Dirty();
+}
+
+void Connection::AnswerLogin(Login login) {
+  if (login.user.empty()) return RefuseLogin(mechanism_, login);
   ++platform_->counters->logins_accepted;
   user_ = std::move(login.user);
-  mechanism_ = std::string(mechanism);
   tags_ = std::move(login.tags);
-  platform_->registry->OnLogin(*this, mechanism);
+  platform_->registry->OnLogin(*this, mechanism_);
   state_ = State::kTune;
   const auto heartbeat = static_cast<uint16_t>(
       std::clamp<int64_t>(absl::ToInt64Seconds(config().heartbeat), 0, UINT16_MAX));

@@ -319,7 +319,7 @@ TEST_F(HostileTest, FramesAfterClose) {
 TEST_F(HostileTest, LongTextsInErrors) {
   TestClient client(&broker_);
   Open(client);
-  const std::string name(255, '\xff');
+  const std::string name(255, 'x');
   const auto close = client.Call<amqp::ChannelClose>(1, amqp::QueuePurge{.queue = name});
   EXPECT_EQ(close.reply_code, 404);
   EXPECT_EQ(close.reply_text.size(), 255u);

@@ -85,6 +85,21 @@ bool Channel::AllowedTopic(Right right, const ExchangeView& exchange, std::strin
       access_.CheckTopic(*now_, connection_->actor(), right, exchange.record().name, key));
 }
 
+bool Channel::AllowedToForward(std::string_view exchange, const std::string* key) {
+  return Passes(access_.CheckForwarding(*now_, connection_->actor(), exchange, key));
+}
+
+// GHSA-8c56-38wg-g99q: dead letters must not evade topic permissions.
+bool Channel::AllowedDeadLetters(const std::string& queue, const amqp::Table& arguments,
+                                 const amqp::PackedTable* known) {
+  const std::string* const exchange = NewTarget(arguments, known, "x-dead-letter-exchange");
+  if (exchange == nullptr) return true;
+  const amqp::Value* const key = arguments.Find("x-dead-letter-routing-key");
+  return Allowed(Right::kRead, ResourceKind::kQueue, queue) &&
+         Allowed(Right::kWrite, ResourceKind::kExchange, *exchange) &&
+         AllowedToForward(*exchange, key == nullptr ? nullptr : key->AsString());
+}
+
 bool Channel::Passes(std::optional<amqp::ReplyError> refusal) {
   if (!refusal) return true;
   refusal->method = method_;

@@ -67,16 +67,17 @@ void Channel::ActiveDeclare(const amqp::QueueDeclare& method, const std::string&
   }
   if (!Allowed(Right::kConfigure, ResourceKind::kQueue, name)) return;
   const auto* known = vhost->FindQueue(name);
+  // The cluster is about to delete such a queue, and the declaration waits for that.
+  const auto& is_down = connection_->platform().is_down;
+  if (known != nullptr && (*known)->durability() == cluster::Durability::kInMemory &&
+      is_down != nullptr && is_down(**known)) {
+    known = nullptr;
+  }
   if (known != nullptr && (!CheckOwner(**known) || !CheckIsUp(**known))) return;
   std::optional<amqp::Table> arguments = Arguments(method.arguments);
   if (!arguments) return;
-  const std::string* dead_letters = NewTarget(
-      *arguments, known == nullptr ? nullptr : &(*known)->arguments, "x-dead-letter-exchange");
-  if (dead_letters != nullptr &&
-      (!Allowed(Right::kRead, ResourceKind::kQueue, name) ||
-       !Allowed(Right::kWrite, ResourceKind::kExchange, *dead_letters))) {
+  if (!AllowedDeadLetters(name, *arguments, known == nullptr ? nullptr : &(*known)->arguments))
     return;
-  }
   if (known == nullptr && !method.durable && !method.exclusive &&
       !connection_->config().permits_transient_queues) {
     return Refuse(ReplyCode::kInternalError,

@@ -148,11 +148,11 @@ TEST_F(TopologyMethodsTest, QueueDeletionSupportsConditions) {
 }
 
 TEST_F(TopologyMethodsTest, QueueOfAStoppedNodeIsNotFound) {
-  Declare("q");
+  client_.Call<amqp::QueueDeclareOk>(1, amqp::QueueDeclare{.queue = "q", .durable = true});
   broker_.TakeDown("q");
   const char* const text =
       "NOT_FOUND - home node of durable queue 'q' in vhost '/' is down or inaccessible";
-  EXPECT_EQ(Refused(amqp::QueueDeclare{.queue = "q"}), text);
+  EXPECT_EQ(Refused(amqp::QueueDeclare{.queue = "q", .durable = true}), text);
   EXPECT_EQ(Refused(amqp::QueueDeclare{.queue = "q", .passive = true}), text);
   EXPECT_EQ(Refused(amqp::QueuePurge{.queue = "q"}), text);
   EXPECT_EQ(Refused(amqp::BasicConsume{.queue = "q"}), text);

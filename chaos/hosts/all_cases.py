@@ -1,7 +1,7 @@
 """The cases in Python by name, and the suites that they form."""
 
 from chaos.hosts import (cases, catch_up_cases, clock_cases, formation_cases, healing_cases, hostile_cases,
-                         recovery_cases, slow_cases)
+                         recovery_cases, slow_cases, tenant_cases)
 
 
 def _of(module):
@@ -9,12 +9,12 @@ def _of(module):
 
 
 _MODULES = (cases, formation_cases, healing_cases, recovery_cases, catch_up_cases, slow_cases, clock_cases,
-            hostile_cases)
+            hostile_cases, tenant_cases)
 ALL = {name: play for module in _MODULES for name, play in _of(module).items()}
 
 SUITES = {
     "cases": list(ALL),
-    "hostile": list(_of(hostile_cases)),
+    "hostile": [*_of(hostile_cases), *_of(tenant_cases)],
     # The cases from RabbitMQ's test suite, and others about partitions.
     "partitions": [*list(ALL)[:list(ALL).index("a_stopped_leader_wakes_up")], "fenced_before_the_others_act",
                    *_of(healing_cases)],

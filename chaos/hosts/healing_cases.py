@@ -154,3 +154,27 @@ def an_operator_heals(stage):
         raise Failed("the definitions were merged without the command")
     stage.await_that(lambda: stage.cluster[2].ctl("heal") is not None, 20, "the command heal succeeds on n2")
     _await_healed(stage, {"alone": ["n0"] * 3})
+
+
+@case(nodes=3, settings=_AUTOHEAL)
+def temporary_queues_of_a_node_that_is_cut_off(stage):
+    """The majority deletes the queues. When the node returns, it disconnects their clients, and no others."""
+    node, other = stage.cluster[2], stage.cluster[0]
+    owner, consumer, unconcerned = node.client(), node.client(), node.client()
+    owner.ask("queue.declare", {"queue": "exclusive", "exclusive": True})
+    consumer.ask("queue.declare", {"queue": "transient"})
+    consumer.ask("basic.consume", {"queue": "transient"})
+    _split(stage, [0, 1], [2], alone=[2])
+    stage.await_that(lambda: len(other.events("queue.temporary_deleted")) == 2, 30, "the queues are deleted")
+    if owner.ask("basic.get", {"queue": "exclusive"}).name != "basic.get-empty":
+        raise Failed(f"{node.name} does not serve its queue during the partition")
+    stage.cluster.network.heal()
+    for client in (owner, consumer):
+        frame = client.next(30, channel=0)
+        if frame is None or "was deleted while" not in frame.fields.get("reply-text", ""):
+            raise Failed(f"a client of a deleted queue is not disconnected: {frame}")
+    if unconcerned.ask("basic.qos", {}).name != "basic.qos-ok":
+        raise Failed("another client was disconnected")
+    listed = {(row["name"], row["fate"]) for row in node.ctl("healing_history")}
+    if listed != {("exclusive", "discarded"), ("transient", "discarded")}:
+        raise Failed(f"healing_history lists {listed}")

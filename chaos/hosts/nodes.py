@@ -263,6 +263,10 @@ class Node(Member):
         """Returns whether the node is ready for clients, according to its health check."""
         return self._has_health("/health/ready", 5 if self._machine.is_slow else 0.3)
 
+    def api(self, method, path, body=None, login=(_USER, _PASSWORD)):
+        """Sends a request to the management API, and returns the http_client.Answer."""
+        return http_client.request(15672, "/api" + path, method, body, login=login, host=self.address)
+
     def is_live(self):
         """Requests the liveness check up to three times, like Kubernetes."""
         return any(self._has_health("/health/live", 5) for _ in range(3))
@@ -276,6 +280,9 @@ class Node(Member):
     def memory(self):
         """Returns the bytes that the process occupies."""
         return self.resources()["memory"]
+
+    def peak_memory(self):
+        return usage.peak_memory(self._process.pid)
 
     def resources(self):
         return usage.measure(self._process.pid, self._data)

@@ -28,6 +28,11 @@ def measure(pid, data):
             "disk": sum(_each(os.path.getsize, data.rglob("*")))}
 
 
+def peak_memory(pid):
+    """Returns the most bytes that the process has ever occupied."""
+    return 1024 * int(re.search(r"VmHWM:\s+(\d+) kB", pathlib.Path(f"/proc/{pid}/status").read_text("ascii"))[1])
+
+
 def measure_machine():
     """Returns {name: seconds} of figures that show how fast this machine is.
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <fstream>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -10,9 +11,11 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 
 #include "base/rabbitmq_version.h"
 #include "cli/building.h"
@@ -112,14 +115,55 @@ absl::Status CheckClusterSize(Call& call) {
 }
 
 // The startup probe of RabbitMQ's cluster operator searches the output for the line "true".
+// Removes an Erlang string with its conversion from the beginning of `text`: list_to_binary("a").
+std::optional<std::string> ConsumeBinary(absl::string_view* text) {
+  *text = absl::StripLeadingAsciiWhitespace(*text);
+  const bool is_call = absl::ConsumePrefix(text, "list_to_binary(\"");
+  if (!is_call && !absl::ConsumePrefix(text, "<<\"")) return std::nullopt;
+  std::string value;
+  for (; !text->empty() && text->front() != '"'; text->remove_prefix(1)) {
+    if (text->front() == '\\' && text->size() > 1) text->remove_prefix(1);
+    value += text->front();
+  }
+  if (!absl::ConsumePrefix(text, is_call ? "\")" : "\">>")) return std::nullopt;
+  return value;
+}
+
+// Puppet looks for the word "refused" in the answer. `arguments`: the text after the parenthesis.
+absl::Status EvaluateLogin(Call& call, absl::string_view arguments) {
+  const std::optional<std::string> user = ConsumeBinary(&arguments);
+  const bool has_comma = absl::ConsumePrefix(&arguments, ",");
+  const std::optional<std::string> password = ConsumeBinary(&arguments);
+  if (!user || !has_comma || !password || absl::StripAsciiWhitespace(arguments) != ").") {
+    return absl::InvalidArgumentError(
+        R"(expected check_user_pass_login(list_to_binary("USER"), list_to_binary("PASSWORD")).)");
+  }
+  admin::v1::AuthenticateUserRequest request;
+  request.set_user(*user);
+  request.set_password(*password);
+  admin::v1::Done done;
+  const absl::Status checked =
+      call.node().Ask(&admin::v1::UserAdmin::Stub::AuthenticateUser, request, &done);
+  if (!checked.ok() && !absl::IsUnauthenticated(checked)) return checked;
+  const std::string name = absl::StrCat("<<\"", absl::CEscape(*user), "\">>");
+  call.output().Write(checked.ok()
+                          ? absl::StrCat("{ok,{user,", name, "}}\n")
+                          : absl::StrCat("{refused,", name,
+                                         ",\"user '~ts' - invalid credentials\",[", name, "]}\n"));
+  return absl::OkStatus();
+}
+
 absl::Status Evaluate(Call& call) {
+  constexpr char kCheckLogin[] = "rabbit_access_control:check_user_pass_login(";
   constexpr char kReachedTarget[] = "rabbit_nodes:reached_target_cluster_size().";
   std::string expression = call.Get("expression");
+  absl::string_view rest = absl::StripLeadingAsciiWhitespace(expression);
+  if (absl::ConsumePrefix(&rest, kCheckLogin)) return EvaluateLogin(call, rest);
   std::erase_if(expression, [](char c) { return absl::ascii_isspace(static_cast<uint8_t>(c)); });
   if (expression != kReachedTarget) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("Warren does not run on Erlang, and answers only '", kReachedTarget,
-                     "'; for the state of a node use status, memory_breakdown or report"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "Warren does not run on Erlang, and answers only '", kReachedTarget, "' and '", kCheckLogin,
+        "...).'; for the state of a node use status, memory_breakdown or report"));
   }
   WARREN_ASSIGN_OR_RETURN(const int64_t target, ReadTargetSize(call));
   WARREN_ASSIGN_OR_RETURN(const int64_t running, CountRunningNodes(call));
@@ -297,8 +341,8 @@ CommandGroup DiagnosticCommands() {
            .run = CheckClusterSize},
           {.name = "eval",
            .help =
-               "Answer the Erlang expression of the probe of RabbitMQ's cluster operator: print "
-               "true or false, like has_reached_target_cluster_size. Other expressions fail.",
+               "Answer two Erlang expressions: the probe of RabbitMQ's cluster operator, like "
+               "has_reached_target_cluster_size, and Puppet's check_user_pass_login. Others fail.",
            .arguments = {{"expression", "rabbit_nodes:reached_target_cluster_size()."}},
            .run = Evaluate},
           {.name = "await_online_nodes",

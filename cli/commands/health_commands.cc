@@ -35,6 +35,14 @@ absl::Status CheckRunning(Call& call) {
   return absl::OkStatus();
 }
 
+absl::Status CheckThreads(Call& call) {
+  admin::v1::Pong pong;
+  WARREN_RETURN_IF_ERROR(call.node().Ask(&Nodes::Ping, admin::v1::PingRequest(), &pong));
+  if (!pong.why_stuck().empty()) return absl::UnavailableError(pong.why_stuck());
+  call.output().Remark(absl::StrCat("no thread of node ", pong.node(), " is stuck"));
+  return absl::OkStatus();
+}
+
 enum class AlarmScope { kNode, kCluster };
 
 absl::Status CheckAlarms(Call& call, AlarmScope scope) {
@@ -272,6 +280,9 @@ CommandGroup HealthCommands() {
           {.name = "check_running",
            .help = "Check that clients can connect to the node.",
            .run = CheckRunning},
+          {.name = "check_threads",
+           .help = "Check that the node's event loops and the thread of its links make progress.",
+           .run = CheckThreads},
           {.name = "check_local_alarms",
            .help = "Check that this node has no memory or disk alarm.",
            .run = [](Call& call) { return CheckAlarms(call, AlarmScope::kNode); }},

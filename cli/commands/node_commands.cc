@@ -36,6 +36,7 @@ absl::Status ShowStatus(Call& call) {
 absl::Status RunPart(Call& call, std::string_view name, const std::string& vhost) {
   Line line{.command = FindCommand(name, call.table())};
   if (!vhost.empty()) line.values["vhost"] = {vhost};
+  if (name == "list_parameters") line.values["hide-secrets"] = {"true"};
   call.output().Write(
       absl::StrCat("\n== ", base::Text(name), vhost.empty() ? "" : " in ", vhost, "\n\n"));
   Call part(line, call.table(), &call.node(), &call.output());

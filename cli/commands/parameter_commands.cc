@@ -18,6 +18,7 @@ CommandGroup ParameterCommands() {
           {
               Lists({.name = "list_parameters",
                      .help = "List the runtime parameters of a virtual host.",
+                     .options = {{"hide-secrets", "", "omit credentials and queries of URIs"}},
                      .columns = {"component", "name", "value"}},
                     &Parameters::ListParameters),
               Changes({.name = "set_parameter",

@@ -36,11 +36,13 @@ absl::StatusOr<PluginList> ReadPlugins(Call& call) {
         [&list](const admin::v1::Plugin& plugin) { list.plugins.push_back(plugin); }));
     return list;
   }
-  const base::PluginNames disabled = base::ReadDisabledPlugins(call.node().where().folder);
+  const base::PluginChoices choices = base::ReadPluginChoices(call.node().where().folder);
   for (const base::Plugin& plugin : base::AllPlugins()) {
     admin::v1::Plugin& row = list.plugins.emplace_back();
     row.set_name(std::string(plugin.name));
-    row.set_enabled(!disabled.contains(plugin.name));
+    const base::PluginState state = base::StateOf(plugin.name, choices);
+    row.set_enabled(state != base::PluginState::kDisabled);
+    row.set_implicit(state == base::PluginState::kImplicit);
     row.set_description(std::string(plugin.description));
   }
   return list;
@@ -57,7 +59,7 @@ absl::Status List(Call& call) {
   WARREN_ASSIGN_OR_RETURN(PluginList list, ReadPlugins(call));
   const std::string pattern = call.Get("pattern");
   std::erase_if(list.plugins, [&](const admin::v1::Plugin& plugin) {
-    const bool is_explicit = plugin.enabled() && CanBeDisabled(plugin.name());
+    const bool is_explicit = plugin.enabled() && !plugin.implicit();
     const bool is_hidden = (call.Has("enabled") && !is_explicit) ||
                            (call.Has("implicitly-enabled") && !plugin.enabled());
     return is_hidden || plugin.name().find(pattern) == std::string::npos;
@@ -71,12 +73,14 @@ absl::Status List(Call& call) {
   }
   const bool is_minimal = call.Has("minimal");
   if (!is_minimal) {
-    output.Remark(" Configured: E = enabled");
+    output.Remark(" Configured: E = enabled; e = implicitly enabled, because it is built in");
     output.Remark(absl::StrCat(" | Status: * = running on ", call.node().ToText()));
     output.Remark(" |/");
   }
   for (const admin::v1::Plugin& plugin : list.plugins) {
-    const char* const state = !plugin.enabled() ? "[  ] " : list.is_running ? "[E*] " : "[E ] ";
+    const std::string state = plugin.enabled() ? absl::StrCat(plugin.implicit() ? "[e" : "[E",
+                                                              list.is_running ? "*] " : " ] ")
+                                               : "[  ] ";
     output.Write(absl::StrCat(is_minimal ? "" : state, plugin.name(),
                               call.Has("verbose") ? absl::StrCat("  ", plugin.description()) : "",
                               "\n"));
@@ -94,18 +98,34 @@ std::vector<std::string> NamesOf(const Call& call) {
   return names;
 }
 
+void ReportSwitch(base::PluginSwitch to, std::vector<std::string> names, const std::string& when,
+                  Call& call) {
+  const bool enables = to == base::PluginSwitch::kEnable;
+  std::erase_if(names, [&](const std::string& name) {
+    if (enables || CanBeDisabled(name)) return false;
+    call.output().Warn(absl::StrCat("the plugin '", name,
+                                    "' is built in and still works; it is now implicitly enabled"));
+    return true;
+  });
+  if (names.empty()) return;
+  call.output().Remark(
+      absl::StrCat(absl::StrJoin(names, ", "), enables ? ": enabled" : ": disabled", when));
+}
+
 absl::Status SwitchTo(base::PluginSwitch to, const std::vector<std::string>& names, Call& call) {
   if (names.empty())
     return absl::InvalidArgumentError("no plugin given: pass plugin names, or --all");
   const absl::Status connected = call.node().Connect();
   if (IsOffline(call, connected)) {
     const std::string& directory = call.node().where().folder;
-    const base::PluginNames before = base::ReadDisabledPlugins(directory);
-    WARREN_ASSIGN_OR_RETURN(const base::PluginNames now, base::Switch(before, names, to));
-    if (now != before) WARREN_RETURN_IF_ERROR(base::WriteDisabledPlugins(directory, now));
-    call.output().Remark(absl::StrCat(
-        absl::StrJoin(names, ", "), to == base::PluginSwitch::kEnable ? ": enabled" : ": disabled",
-        " for the next start with the data directory ", directory));
+    const base::PluginChoices before = base::ReadPluginChoices(directory);
+    WARREN_ASSIGN_OR_RETURN(const base::PluginChoices now, base::Switch(before, names, to));
+    const bool has_effect = std::any_of(names.begin(), names.end(), [&](const std::string& name) {
+      return name == base::kStatsdPlugin || base::StateOf(name, now) != base::StateOf(name, before);
+    });
+    if (has_effect) WARREN_RETURN_IF_ERROR(base::WritePluginChoices(directory, now));
+    ReportSwitch(to, names, absl::StrCat(" for the next start with the data directory ", directory),
+                 call);
     return absl::OkStatus();
   }
   admin::v1::SwitchPluginsRequest request;
@@ -113,8 +133,7 @@ absl::Status SwitchTo(base::PluginSwitch to, const std::vector<std::string>& nam
   request.set_enable(to == base::PluginSwitch::kEnable);
   admin::v1::Done done;
   WARREN_RETURN_IF_ERROR(call.node().Ask(&PluginControl::SwitchPlugins, request, &done));
-  call.output().Remark(
-      absl::StrCat(absl::StrJoin(names, ", "), request.enable() ? ": enabled" : ": disabled"));
+  ReportSwitch(to, names, "", call);
   return absl::OkStatus();
 }
 
@@ -165,7 +184,7 @@ CommandGroup PluginCommands() {
               {.name = "list",
                .help = "List the built-in plugins and whether they are enabled.",
                .arguments = {{"pattern", "part of the plugin name", Count::kOptional}},
-               .options = {{"enabled", "", "show enabled plugins that can be disabled", 'E'},
+               .options = {{"enabled", "", "show explicitly enabled plugins", 'E'},
                            {"implicitly-enabled", "", "show all enabled plugins", 'e'},
                            {"minimal", "", "show names only", 'm'},
                            {"verbose", "", "show descriptions", 'v'},
@@ -183,7 +202,8 @@ CommandGroup PluginCommands() {
                      return SwitchTo(base::PluginSwitch::kEnable, NamesOf(call), call);
                    }},
               {.name = "disable",
-               .help = "Disable plugins, also for future starts.",
+               .help = "Disable plugins, also for future starts. Built-in plugins keep working, "
+                       "and are listed as implicitly enabled.",
                .arguments = {plugins},
                .options = {kAllPlugins, kOffline, kOnline},
                .is_harmful = true,

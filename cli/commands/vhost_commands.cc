@@ -83,7 +83,7 @@ CommandGroup VhostCommands() {
                            "default queue type.",
                    .arguments = {kVhostName},
                    .options = metadata,
-                   .done = "virtual host '{name}' exists"},
+                   .done = "virtual host '{name}' was added"},
                   &Vhosts::AddVhost),
           Changes({.name = "update_vhost_metadata",
                    .help = "Change the description, tags, default queue type or protection of a "

@@ -32,7 +32,7 @@ warren_library(
   APART policy_keys.cc
   DEPS
     warren::amqp warren::base warren::proto warren::queue warren::raft absl::btree absl::function_ref absl::status
-    absl::statusor absl::strings PkgConfig::PCRE2)
+    absl::statusor absl::strings PkgConfig::PCRE2 PkgConfig::RE2)
 
 # Only for tests.
 warren_library(
@@ -50,6 +50,7 @@ warren_test(
     effective_config_test.cc
     exchanges_test.cc
     members_test.cc
+    concurrent_changes_test.cc
     pattern_test.cc
     policies_test.cc
     queues_test.cc

@@ -48,6 +48,7 @@ Refusal Apply(const AddBinding& command, Work& work) {
   if (!HasDestination(work.state, binding)) return NotFound(DestinationOf(binding));
   if (binding.key.size() > 255)
     return PreconditionFailed("the binding key has more than 255 bytes");
+  if (Refusal refusal = CheckUtf8("binding key", binding.key)) return refusal;
   if (Refusal refusal = CheckTable("binding arguments", binding.arguments.Unpack())) return refusal;
   if (Refusal refusal = CheckBinding(**source, binding)) return refusal;
 

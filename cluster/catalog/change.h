@@ -17,6 +17,7 @@ struct QueuePut {
 };
 struct QueueGone {
   std::shared_ptr<const Queue> queue;
+  DeletionCause cause = DeletionCause::kRequest;
 };
 
 struct ExchangePut {

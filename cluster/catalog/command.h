@@ -21,6 +21,10 @@ enum class IfExists : uint8_t {
   kKeep = 1,
 };
 
+// A condition for changing a user. Callers cannot check it themselves, because another
+// command may be executed between their check and their command.
+enum class Presence : uint8_t { kAny = 0, kMustExist = 1, kMustBeNew = 2 };
+
 struct DeclareQueue {
   std::string vhost;
   std::string name;
@@ -47,6 +51,7 @@ struct DeleteQueue {
   std::string vhost;
   std::string name;
   GroupId group;  // If none, the queue with this name.
+  DeletionCause cause = DeletionCause::kRequest;
   friend bool operator==(const DeleteQueue&, const DeleteQueue&) = default;
 };
 
@@ -87,6 +92,7 @@ struct PutVhost {
   std::optional<std::string> default_queue_type;
   std::optional<bool> tracing;
   std::optional<bool> protected_from_deletion;
+  bool must_exist = false;
   friend bool operator==(const PutVhost&, const PutVhost&) = default;
 };
 // Also deletes everything in the vhost.
@@ -97,6 +103,7 @@ struct DeleteVhost {
 struct SetVhostLimits {
   std::string vhost;
   VhostLimits limits;
+  std::vector<std::string> only = {};  // The names of the limits to change. Empty: all.
   friend bool operator==(const SetVhostLimits&, const SetVhostLimits&) = default;
 };
 
@@ -107,6 +114,7 @@ struct PutUser {
   std::optional<PasswordHash> password;
   std::optional<std::vector<std::string>> tags;
   std::optional<UserLimits> limits;
+  Presence presence = Presence::kAny;
   friend bool operator==(const PutUser&, const PutUser&) = default;
 };
 struct DeleteUser {
@@ -116,6 +124,7 @@ struct DeleteUser {
 struct SetUserLimits {
   std::string user;
   UserLimits limits;
+  std::vector<std::string> only = {};  // The names of the limits to change. Empty: all.
   friend bool operator==(const SetUserLimits&, const SetUserLimits&) = default;
 };
 
@@ -153,12 +162,15 @@ struct DeletePolicy {
 
 struct PutParameter {
   Parameter parameter;
+  // If set, the command is refused unless the parameter has this value, or already the new one.
+  std::optional<std::string> expected_json = {};
   friend bool operator==(const PutParameter&, const PutParameter&) = default;
 };
 struct DeleteParameter {
   std::string vhost;
   std::string component;
   std::string name;
+  std::optional<std::string> expected_json = {};  // If set, the parameter must have this value.
   friend bool operator==(const DeleteParameter&, const DeleteParameter&) = default;
 };
 struct PutGlobalParameter {
@@ -219,6 +231,9 @@ struct PlaceQueue {
   std::vector<NodeId> members;
   // Set if an operator has chosen the number of members; see Queue::chosen_group_size.
   std::optional<uint32_t> chosen_group_size = {};
+  // If not empty, the command is refused unless the queue has these members, or already the new
+  // ones.
+  std::vector<NodeId> expected_members = {};
   friend bool operator==(const PlaceQueue&, const PlaceQueue&) = default;
 };
 

@@ -34,6 +34,7 @@ void Write(const DeleteQueue& from, wire::Command* command) {
   to->set_vhost(from.vhost);
   to->set_name(from.name);
   to->set_group(from.group.value());
+  to->set_cause(static_cast<uint32_t>(from.cause));
 }
 
 void Write(const DeclareExchange& from, wire::Command* command) {
@@ -74,6 +75,7 @@ void Write(const PutVhost& from, wire::Command* command) {
   if (from.default_queue_type) to->set_default_queue_type(*from.default_queue_type);
   if (from.tracing) to->set_tracing(*from.tracing);
   if (from.protected_from_deletion) to->set_protected_from_deletion(*from.protected_from_deletion);
+  to->set_must_exist(from.must_exist);
 }
 
 void Write(const DeleteVhost& from, wire::Command* to) {
@@ -83,6 +85,7 @@ void Write(const DeleteVhost& from, wire::Command* to) {
 void Write(const SetVhostLimits& from, wire::Command* to) {
   to->mutable_set_vhost_limits()->set_vhost(from.vhost);
   ToWire(from.limits, to->mutable_set_vhost_limits()->mutable_limits());
+  for (const std::string& name : from.only) to->mutable_set_vhost_limits()->add_only(name);
 }
 
 void Write(const PutUser& from, wire::Command* command) {
@@ -94,6 +97,8 @@ void Write(const PutUser& from, wire::Command* command) {
     for (const std::string& tag : *from.tags) to->mutable_tags()->add_tags(tag);
   }
   if (from.limits) ToWire(*from.limits, to->mutable_limits());
+  to->set_must_exist(from.presence == Presence::kMustExist);
+  to->set_must_be_new(from.presence == Presence::kMustBeNew);
 }
 
 void Write(const DeleteUser& from, wire::Command* to) {
@@ -103,6 +108,7 @@ void Write(const DeleteUser& from, wire::Command* to) {
 void Write(const SetUserLimits& from, wire::Command* to) {
   to->mutable_set_user_limits()->set_user(from.user);
   ToWire(from.limits, to->mutable_set_user_limits()->mutable_limits());
+  for (const std::string& name : from.only) to->mutable_set_user_limits()->add_only(name);
 }
 
 void Write(const PutPermission& from, wire::Command* to) {
@@ -135,12 +141,14 @@ void Write(const DeletePolicy& from, wire::Command* command) {
 
 void Write(const PutParameter& from, wire::Command* to) {
   ToWire(from.parameter, to->mutable_put_parameter());
+  if (from.expected_json) to->mutable_put_parameter()->set_expected_json(*from.expected_json);
 }
 void Write(const DeleteParameter& from, wire::Command* command) {
   wire::DeleteParameter* to = command->mutable_delete_parameter();
   to->set_vhost(from.vhost);
   to->set_component(from.component);
   to->set_name(from.name);
+  if (from.expected_json) to->set_expected_json(*from.expected_json);
 }
 void Write(const PutGlobalParameter& from, wire::Command* to) {
   ToWire(from.parameter, to->mutable_put_global_parameter());
@@ -184,6 +192,7 @@ void Write(const PlaceQueue& from, wire::Command* command) {
   to->set_group(from.group.value());
   for (const NodeId member : from.members) to->add_members(member.value());
   if (from.chosen_group_size) to->set_chosen_group_size(*from.chosen_group_size);
+  for (const NodeId member : from.expected_members) to->add_expected_members(member.value());
 }
 
 void Write(const Batch& from, wire::Command* to) {
@@ -215,6 +224,19 @@ DeclareQueue Read(const wire::DeclareQueue& from, WireReader* reader) {
   return command;
 }
 
+DeleteQueue Read(const wire::DeleteQueue& from) {
+  const bool is_known = from.cause() <= static_cast<uint32_t>(DeletionCause::kNodeCutOff);
+  return {.vhost = from.vhost(),
+          .name = from.name(),
+          .group = GroupId(from.group()),
+          .cause = is_known ? static_cast<DeletionCause>(from.cause()) : DeletionCause::kRequest};
+}
+
+template <typename Message>
+std::optional<std::string> ExpectedJson(const Message& from) {
+  return from.has_expected_json() ? std::optional(from.expected_json()) : std::nullopt;
+}
+
 DeclareExchange Read(const wire::DeclareExchange& from, WireReader* reader) {
   return {.vhost = from.vhost(),
           .name = from.name(),
@@ -237,6 +259,7 @@ PutVhost Read(const wire::PutVhost& from) {
   if (from.has_protected_from_deletion()) {
     command.protected_from_deletion = from.protected_from_deletion();
   }
+  command.must_exist = from.must_exist();
   return command;
 }
 
@@ -246,6 +269,8 @@ PutUser Read(const wire::PutUser& from, WireReader* reader) {
   if (from.has_password()) command.password = reader->Read(from.password());
   if (from.has_tags()) command.tags = Strings(from.tags().tags());
   if (from.has_limits()) command.limits = reader->Read(from.limits());
+  if (from.must_exist()) command.presence = Presence::kMustExist;
+  if (from.must_be_new()) command.presence = Presence::kMustBeNew;
   return command;
 }
 
@@ -272,6 +297,7 @@ MarkMember Read(const wire::MarkMember& from) {
 PlaceQueue Read(const wire::PlaceQueue& from) {
   PlaceQueue command{.group = GroupId(from.group()), .members = Ids<NodeId>(from.members())};
   if (from.has_chosen_group_size()) command.chosen_group_size = from.chosen_group_size();
+  command.expected_members = Ids<NodeId>(from.expected_members());
   return command;
 }
 
@@ -290,9 +316,7 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
     case Kind::kDeclareQueue:
       return Read(from.declare_queue(), reader);
     case Kind::kDeleteQueue:
-      return DeleteQueue{.vhost = from.delete_queue().vhost(),
-                         .name = from.delete_queue().name(),
-                         .group = GroupId(from.delete_queue().group())};
+      return Read(from.delete_queue());
     case Kind::kDeclareExchange:
       return Read(from.declare_exchange(), reader);
     case Kind::kDeleteExchange:
@@ -309,14 +333,16 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
       return DeleteVhost{from.delete_vhost().name()};
     case Kind::kSetVhostLimits:
       return SetVhostLimits{.vhost = from.set_vhost_limits().vhost(),
-                            .limits = reader->Read(from.set_vhost_limits().limits())};
+                            .limits = reader->Read(from.set_vhost_limits().limits()),
+                            .only = Strings(from.set_vhost_limits().only())};
     case Kind::kPutUser:
       return Read(from.put_user(), reader);
     case Kind::kDeleteUser:
       return DeleteUser{from.delete_user().name()};
     case Kind::kSetUserLimits:
       return SetUserLimits{.user = from.set_user_limits().user(),
-                           .limits = reader->Read(from.set_user_limits().limits())};
+                           .limits = reader->Read(from.set_user_limits().limits()),
+                           .only = Strings(from.set_user_limits().only())};
     case Kind::kPutPermission:
       return PutPermission{reader->Read(from.put_permission())};
     case Kind::kClearPermission:
@@ -334,11 +360,12 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
                           .vhost = from.delete_policy().vhost(),
                           .name = from.delete_policy().name()};
     case Kind::kPutParameter:
-      return PutParameter{reader->Read(from.put_parameter())};
+      return PutParameter{reader->Read(from.put_parameter()), ExpectedJson(from.put_parameter())};
     case Kind::kDeleteParameter:
       return DeleteParameter{.vhost = from.delete_parameter().vhost(),
                              .component = from.delete_parameter().component(),
-                             .name = from.delete_parameter().name()};
+                             .name = from.delete_parameter().name(),
+                             .expected_json = ExpectedJson(from.delete_parameter())};
     case Kind::kPutGlobalParameter:
       return PutGlobalParameter{reader->Read(from.put_global_parameter())};
     case Kind::kDeleteGlobalParameter:

@@ -1,10 +1,13 @@
 // The limits of users and virtual hosts, with the names that operators use.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/catalog/records.h"
 
@@ -12,7 +15,7 @@ namespace warren::cluster {
 
 struct Limit {
   std::string_view name;  // "max-connections"
-  std::optional<uint32_t>* value;
+  LimitValue* value;
 };
 
 inline std::array<Limit, 2> LimitsOf(UserLimits* limits) {
@@ -20,6 +23,17 @@ inline std::array<Limit, 2> LimitsOf(UserLimits* limits) {
 }
 inline std::array<Limit, 2> LimitsOf(VhostLimits* limits) {
   return {{{"max-connections", &limits->max_connections}, {"max-queues", &limits->max_queues}}};
+}
+
+// Returns `stored` with the values that `wanted` has for the limits `names`. No names: all limits.
+template <typename Limits>
+Limits WithLimits(Limits stored, Limits wanted, const std::vector<std::string>& names) {
+  const auto from = LimitsOf(&wanted);
+  const auto to = LimitsOf(&stored);
+  for (size_t i = 0; i < to.size(); ++i) {
+    if (names.empty() || std::ranges::count(names, to[i].name) > 0) *to[i].value = *from[i].value;
+  }
+  return stored;
 }
 
 }  // namespace warren::cluster

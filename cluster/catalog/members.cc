@@ -96,6 +96,11 @@ Refusal Apply(const RemoveMember& command, Work& work) {
     }
   }
   for (const Shared<Queue>& queue : concerned) RemoveFrom(queue, command, work);
+  std::vector<GroupId> lost;  // No other node has their data, or would remove their tombstones.
+  for (const auto& [group, tombstone] : work.state.groups_to_delete()) {
+    if (tombstone.members == std::vector{command.node}) lost.push_back(group);
+  }
+  for (const GroupId group : lost) work.state.RemoveTombstone(group);
   work.state.RemoveMember(command.node);
   work.changes.emplace_back(MemberGone{member});
   return command.successor ? Apply(PutMember{*command.successor}, work) : std::nullopt;
@@ -106,6 +111,12 @@ Refusal Apply(const PlaceQueue& command, Work& work) {
   if (found == nullptr) return std::nullopt;
   if ((*found)->members == command.members && !command.chosen_group_size) return std::nullopt;
   const Shared<Queue> queue = *found;
+  const bool is_expected = command.expected_members.empty() ||
+                           queue->members == command.expected_members ||
+                           queue->members == command.members;
+  if (!is_expected) {
+    return ChangedMeanwhile({.kind = "queue", .name = queue->name, .vhost = queue->vhost});
+  }
   if (queue->type != QueueType::kQuorum) {
     return PreconditionFailed(absl::StrCat("queue '", queue->name, "' in vhost '", queue->vhost,
                                            "' is not a quorum queue, so it cannot be moved"));

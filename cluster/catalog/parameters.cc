@@ -27,6 +27,11 @@ Refusal Apply(const PutParameter& command, Work& work) {
   if (Refusal refusal = CheckValue(parameter.value_json)) return refusal;
   const auto before = content->parameters.find(std::pair(parameter.component, parameter.name));
   if (before != content->parameters.end() && *before->second == parameter) return std::nullopt;
+  if (command.expected_json && (before == content->parameters.end() ||
+                                before->second->value_json != *command.expected_json)) {
+    return ChangedMeanwhile(
+        {.kind = "parameter", .name = parameter.name, .vhost = parameter.vhost});
+  }
   const auto made = std::make_shared<const Parameter>(parameter);
   work.state.PutParameter(made);
   work.changes.emplace_back(ParameterPut{made});
@@ -41,6 +46,9 @@ Refusal Apply(const DeleteParameter& command, Work& work) {
     return NotFound({.kind = "parameter", .name = command.name, .vhost = command.vhost});
   }
   const Shared<Parameter> parameter = found->second;
+  if (command.expected_json && parameter->value_json != *command.expected_json) {
+    return ChangedMeanwhile({.kind = "parameter", .name = command.name, .vhost = command.vhost});
+  }
   work.state.RemoveParameter(*parameter);
   work.changes.emplace_back(ParameterGone{parameter});
   return std::nullopt;

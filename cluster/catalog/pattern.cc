@@ -2,22 +2,35 @@
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
+#include <re2/filtered_re2.h>
+#include <re2/re2.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+
+#include "base/utf8.h"
 
 namespace warren::cluster {
 namespace {
 
 constexpr uint32_t kHeapKibMax = 4096;
+constexpr uint64_t kStepsOfOneComparison = 100'000;
+constexpr int64_t kLinearBytesMax = 128 << 10;  // For RE2's program and its cache of states.
+constexpr uint64_t kInstructionsPerStep = 2;    // Of RE2, for one byte of the text.
+constexpr size_t kBytesPerStep = 64;
+constexpr int kWordBytesMin = 2;
 
 template <auto kFree>
 struct Free {
   template <typename T>
-  void operator()(T* thing) const {
-    kFree(thing);
+  void operator()(T* object) const {
+    kFree(object);
   }
 };
 
@@ -27,11 +40,112 @@ std::string ErrorText(int code) {
   return reinterpret_cast<const char*>(text.data());
 }
 
+// Whether a letter is followed by its other case, as in [Aa] or (a|A).
+bool HasCasePair(std::string_view pattern) {
+  char last = 0;
+  for (const char c : pattern) {
+    if (!absl::ascii_isalpha(static_cast<unsigned char>(c))) continue;
+    if ((c ^ last) == ('a' ^ 'A')) return true;
+    last = c;
+  }
+  return false;
+}
+
+// Whether RE2 may accept the pattern, but answer differently from PCRE2. It has other meanings for
+// \v, \p, [[:<:]] and numbers with a leading zero. Debian 12's version also confuses alternatives
+// with bytes above 127, and those of which only some ignore the case.
+bool IsRiskyForRe2(std::string_view pattern) {
+  static const RE2 risky(R"([\x80-\xff]|\\[vpPx0-9]|[{,]0\d|\[:[<>^]|.\(\?[a-zA-Z-]*i|i:)",
+                         RE2::Latin1);
+  return RE2::PartialMatch({pattern.data(), pattern.size()}, risky) ||
+         (pattern.find('|') != std::string_view::npos && HasCasePair(pattern));
+}
+
+// A pattern as RE2 has compiled it.
+class Linear {
+ public:
+  // Returns null if RE2 cannot express the pattern.
+  static std::unique_ptr<const Linear> Compile(std::string_view pattern) {
+    if (IsRiskyForRe2(pattern)) return nullptr;
+    RE2::Options options(RE2::Latin1);
+    options.set_log_errors(false);
+    options.set_never_capture(true);
+    options.set_max_mem(kLinearBytesMax);
+    auto linear = std::make_unique<Linear>();
+    int id = 0;
+    if (linear->filter_.Add({pattern.data(), pattern.size()}, options, &id) != RE2::NoError) {
+      return nullptr;
+    }
+    linear->filter_.Compile(&linear->words_);
+    linear->may_ignore_case_ = pattern.starts_with("(?");
+    return linear;
+  }
+
+  // The engines differ in whether $ matches before a line feed, whether \s matches a vertical tab,
+  // and whether bytes above 127 have a case.
+  bool AgreesOn(std::string_view text) const {
+    return std::none_of(text.begin(), text.end(), [this](char c) {
+      return c == '\n' || c == '\v' || (may_ignore_case_ && static_cast<unsigned char>(c) >= 0x80);
+    });
+  }
+
+  // Whether the text lacks the words that a match needs, such as "orders" for .*orders.*
+  bool LacksWords(std::string_view text) const {
+    if (words_.empty()) return false;
+    const std::string lower = absl::AsciiStrToLower({text.data(), text.size()});
+    std::vector<int> found;
+    for (size_t i = 0; i < words_.size(); ++i) {
+      if (absl::StrContains(lower, words_[i])) found.push_back(static_cast<int>(i));
+    }
+    std::vector<int> possible;
+    filter_.AllPotentials(found, &possible);
+    return possible.empty();
+  }
+  uint64_t StepsOfWords(std::string_view text) const {
+    return (words_.size() + 1) * (2 + text.size() / 16);
+  }
+
+  bool Matches(std::string_view text) const {
+    return RE2::PartialMatch({text.data(), text.size()}, filter_.GetRE2(0));
+  }
+  uint64_t StepsOfWorstCase(std::string_view text) const {
+    const auto instructions = static_cast<uint64_t>(filter_.GetRE2(0).ProgramSize());
+    return (text.size() + 1) * instructions / kInstructionsPerStep;
+  }
+
+ private:
+  re2::FilteredRE2 filter_{kWordBytesMin};
+  std::vector<std::string> words_;
+  bool may_ignore_case_ = false;
+};
+
+// PCRE2 calls this before each item of the pattern. Its own limit starts again at each position of
+// the text, and does not count that one item can read the whole rest.
+int CountStep(pcre2_callout_block* at, void* budget) {
+  const size_t rest = at->subject_length - at->current_position;
+  const bool may_continue = static_cast<PatternBudget*>(budget)->Spend(1 + rest / kBytesPerStep);
+  return may_continue ? 0 : PCRE2_ERROR_CALLOUT;
+}
+
+Pattern::Result Backtrack(const pcre2_code& code, std::string_view text, PatternBudget* budget) {
+  const std::unique_ptr<pcre2_match_data, Free<pcre2_match_data_free>> data(
+      pcre2_match_data_create(1, nullptr));
+  const std::unique_ptr<pcre2_match_context, Free<pcre2_match_context_free>> context(
+      pcre2_match_context_create(nullptr));
+  if (data == nullptr || context == nullptr) return Pattern::Result::kAborted;
+  pcre2_set_callout(context.get(), CountStep, budget);
+  pcre2_set_heap_limit(context.get(), kHeapKibMax);
+  const int result = pcre2_match(&code, reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), 0,
+                                 0, data.get(), context.get());
+  if (result >= 0) return Pattern::Result::kMatch;
+  return result == PCRE2_ERROR_NOMATCH ? Pattern::Result::kNoMatch : Pattern::Result::kAborted;
+}
+
 }  // namespace
 
 struct Pattern::Code {
-  std::unique_ptr<pcre2_code, Free<pcre2_code_free>> code;
-  std::unique_ptr<pcre2_match_context, Free<pcre2_match_context_free>> limits;
+  std::unique_ptr<pcre2_code, Free<pcre2_code_free>> backtracking;
+  std::unique_ptr<const Linear> linear;  // May be null.
 };
 
 Pattern::Pattern(std::string text, std::unique_ptr<Code> code)
@@ -44,29 +158,45 @@ absl::StatusOr<std::shared_ptr<const Pattern>> Pattern::Compile(std::string_view
     return absl::InvalidArgumentError(absl::StrCat(
         "the pattern has ", pattern.size(), " bytes, at most ", kPatternBytesMax, " are taken"));
   }
+  if (!base::IsUtf8(pattern)) return absl::InvalidArgumentError("the pattern is not valid UTF-8");
   auto code = std::make_unique<Code>();
   int error = 0;
   PCRE2_SIZE offset = 0;
-  code->code.reset(pcre2_compile(reinterpret_cast<PCRE2_SPTR>(pattern.data()), pattern.size(),
-                                 PCRE2_NEVER_UTF, &error, &offset, nullptr));
-  code->limits.reset(pcre2_match_context_create(nullptr));
-  if (code->code == nullptr || code->limits == nullptr) {
+  code->backtracking.reset(pcre2_compile(reinterpret_cast<PCRE2_SPTR>(pattern.data()),
+                                         pattern.size(), PCRE2_NEVER_UTF | PCRE2_AUTO_CALLOUT,
+                                         &error, &offset, nullptr));
+  if (code->backtracking == nullptr) {
     return absl::InvalidArgumentError(absl::StrCat(ErrorText(error), " at offset ", offset));
   }
-  pcre2_set_match_limit(code->limits.get(), kPatternMatchLimit);
-  pcre2_set_depth_limit(code->limits.get(), kPatternMatchLimit);
-  pcre2_set_heap_limit(code->limits.get(), kHeapKibMax);
+  code->linear = Linear::Compile(pattern);
   return std::shared_ptr<const Pattern>(new Pattern(std::string(pattern), std::move(code)));
 }
 
-Pattern::Result Pattern::Compare(std::string_view text) const {
-  const std::unique_ptr<pcre2_match_data, Free<pcre2_match_data_free>> data(
-      pcre2_match_data_create(1, nullptr));
-  if (data == nullptr) return Result::kAborted;
-  const int result = pcre2_match(code_->code.get(), reinterpret_cast<PCRE2_SPTR>(text.data()),
-                                 text.size(), 0, 0, data.get(), code_->limits.get());
-  if (result >= 0) return Result::kMatch;
-  return result == PCRE2_ERROR_NOMATCH ? Result::kNoMatch : Result::kAborted;
+Pattern::Result Pattern::Compare(std::string_view text, PatternBudget* budget) const {
+  const Linear* const linear = code_->linear.get();
+  if (linear == nullptr || !linear->AgreesOn(text)) {
+    return Backtrack(*code_->backtracking, text, budget);
+  }
+  const auto backtrack_within = [&](uint64_t steps) {
+    const uint64_t allowed = std::min(steps, budget->left());
+    PatternBudget trial(allowed);
+    const Result result = Backtrack(*code_->backtracking, text, &trial);
+    budget->Spend(result == Result::kAborted ? allowed : allowed - trial.left());
+    return result;
+  };
+  // RE2 does not tell how much work it has done, and its worst case is far above the usual one. So
+  // each of its parts runs only after PCRE2 has used as many steps as that part may need.
+  Result result = backtrack_within(linear->StepsOfWords(text));
+  if (result != Result::kAborted || budget->left() == 0) return result;
+  if (linear->LacksWords(text)) return Result::kNoMatch;
+  result = backtrack_within(linear->StepsOfWorstCase(text));
+  if (result != Result::kAborted || budget->left() == 0) return result;
+  return linear->Matches(text) ? Result::kMatch : Result::kNoMatch;
+}
+
+bool Pattern::Matches(std::string_view text) const {
+  PatternBudget budget(kStepsOfOneComparison);
+  return Compare(text, &budget) == Result::kMatch;
 }
 
 }  // namespace warren::cluster

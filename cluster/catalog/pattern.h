@@ -12,15 +12,33 @@
 namespace warren::cluster {
 
 inline constexpr size_t kPatternBytesMax = 1024;
-// Maximum number of steps and maximum depth of one match.
-inline constexpr uint32_t kPatternMatchLimit = 50'000;
+
+// The work that comparisons with patterns may still do. It counts steps instead of time, so that
+// all replicas get the same result. A step takes at most about 100 ns.
+class PatternBudget {
+ public:
+  // For a command or request that compares this number of names.
+  static PatternBudget ForNames(size_t names) { return PatternBudget(2'000'000 + 2500 * names); }
+  explicit PatternBudget(uint64_t steps) : left_(steps) {}
+
+  // Returns false, and leaves nothing, if fewer steps are left.
+  bool Spend(uint64_t steps) {
+    const bool is_enough = steps <= left_;
+    left_ = is_enough ? left_ - steps : 0;
+    return is_enough;
+  }
+  uint64_t left() const { return left_; }
+
+ private:
+  uint64_t left_;
+};
 
 // A compiled regular expression. It matches anywhere in the text unless it contains ^ or $, and it
 // matches bytes, not characters.
 //
-// Users control both the pattern and the text. A match that takes more than kPatternMatchLimit
-// steps is aborted and counts as no match. The limit counts steps instead of time, so that all
-// replicas get the same result.
+// Users control both the pattern and the text, so the work of a comparison is bounded:
+// each step counts towards a budget. If RE2 can express the pattern, the steps grow only linearly
+// with the text. Others, such as those with look-around or back references, depend on PCRE2 alone.
 //
 // Thread safety: immutable; may be used on several threads at the same time.
 class Pattern {
@@ -34,8 +52,10 @@ class Pattern {
   Pattern& operator=(const Pattern&) = delete;
 
   enum class Result : uint8_t { kNoMatch, kMatch, kAborted };
-  Result Compare(std::string_view text) const;
-  bool Matches(std::string_view text) const { return Compare(text) == Result::kMatch; }
+  // Returns kAborted if the budget is not sufficient.
+  Result Compare(std::string_view text, PatternBudget* budget) const;
+  // Has a budget for one comparison. An aborted comparison counts as no match.
+  bool Matches(std::string_view text) const;
   const std::string& text() const { return text_; }
 
  private:

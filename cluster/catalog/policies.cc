@@ -64,19 +64,28 @@ const Policy* MatchExchange(const VhostContent& vhost, std::string_view name) {
   });
 }
 
-Refusal CheckComparable(const VhostContent& vhost, const Subject& subject) {
-  for (const PolicyKind kind : {PolicyKind::kUser, PolicyKind::kOperator}) {
-    for (const auto& [name, compiled] : vhost.Policies(kind)) {
-      if (compiled.pattern == nullptr ||
-          compiled.pattern->Compare(subject.name) != Pattern::Result::kAborted) {
-        continue;
-      }
-      return PreconditionFailed(absl::StrCat("cannot declare ", ToText(subject),
-                                             ": comparing its name with the pattern of policy '",
-                                             name, "' takes too long"));
+const Policy* FindSlowPolicy(const VhostContent& vhost, PolicyKind kind, std::string_view name,
+                             PatternBudget* budget) {
+  const uint64_t allowed = std::min<uint64_t>(budget->left(), 12'000 + 32 * name.size());
+  PatternBudget of_name(allowed);
+  for (const auto& [policy_name, compiled] : vhost.Policies(kind)) {
+    if (compiled.pattern != nullptr &&
+        compiled.pattern->Compare(name, &of_name) == Pattern::Result::kAborted) {
+      return compiled.policy.get();
     }
   }
-  return std::nullopt;
+  budget->Spend(allowed - of_name.left());
+  return nullptr;
+}
+
+Refusal CheckComparable(const VhostContent& vhost, const Subject& subject) {
+  PatternBudget budget = PatternBudget::ForNames(1);
+  const Policy* slow = FindSlowPolicy(vhost, PolicyKind::kUser, subject.name, &budget);
+  if (slow == nullptr) slow = FindSlowPolicy(vhost, PolicyKind::kOperator, subject.name, &budget);
+  if (slow == nullptr) return std::nullopt;
+  return PreconditionFailed(absl::StrCat("cannot declare ", ToText(subject),
+                                         ": comparing its name with the pattern of policy '",
+                                         slow->name, "' takes too long"));
 }
 
 amqp::Table EffectivePolicy(const Policy* policy, const Policy* operator_policy) {

@@ -17,8 +17,12 @@ const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string
                          QueueType type);
 const Policy* MatchExchange(const VhostContent& vhost, std::string_view name);
 
-// Refuses a new object if comparing its name with the pattern of a policy takes too long. Such an
-// object would evade the policy, and many of them would block the catalog when a policy changes.
+// Returns a policy whose pattern takes too long to compare with `name`; null if there is none. All
+// policies of this kind share a limit for the name, and they spend `budget`.
+const Policy* FindSlowPolicy(const VhostContent& vhost, PolicyKind kind, std::string_view name,
+                             PatternBudget* budget);
+// Refuses a new object if there is such a policy. The object would evade the policy, and many of
+// them would block the catalog when a policy changes.
 Refusal CheckComparable(const VhostContent& vhost, const Subject& subject);
 
 // Merges a user policy and an operator policy, either of which may be null. If both have a key,

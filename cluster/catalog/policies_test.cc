@@ -149,13 +149,27 @@ TEST_F(CatalogPolicyTest, RaisingTheProtocolChangesNoOtherSetting) {
 TEST_F(CatalogPolicyTest, SlowCombinationsOfNameAndPatternAreRefused) {
   const std::string slow = std::string(100, 'a') + "!";
   Do(QueueOf(slow));
-  EXPECT_THAT(Refused(PolicyOf("p", "^(a+)+$", {{"max-length", 5}})), HasSubstr("takes too long"));
-  Do(PolicyOf("p", "^(b+)+$", {{"max-length", 5}}));
+  EXPECT_THAT(Refused(PolicyOf("p", "^(?!x)(a+)+$", {{"max-length", 5}})),
+              HasSubstr("takes too long"));
+  Do(PolicyOf("p", "^(?!x)(b+)+$", {{"max-length", 5}}));
   Do(QueueOf(slow + "2"));
   Do(QueueOf("bbb"));
   const std::string evasive = std::string(100, 'b') + "!";
   EXPECT_THAT(Refused(QueueOf(evasive)), HasSubstr("policy 'p' takes too long"));
   EXPECT_THAT(Refused(ExchangeOf(evasive)), HasSubstr("policy 'p' takes too long"));
+}
+
+TEST_F(CatalogPolicyTest, PoliciesShareALimitThatDoesNotBlockOperators) {
+  Do(QueueOf(std::string(250, 'a')));
+  const auto slow = [](std::string name) {
+    return PolicyOf(std::move(name), "[ab]*a[ab]{50}[c-x]", {{"max-length", 5}});
+  };
+  Do(slow("first"));
+  Do(slow("second"));
+  EXPECT_THAT(Refused(slow("third")), HasSubstr("takes too long"));
+  PutPolicy of_operator = slow("third");
+  of_operator.kind = PolicyKind::kOperator;
+  Do(of_operator);
 }
 
 TEST_F(CatalogPolicyTest, InvalidPoliciesAreRefused) {

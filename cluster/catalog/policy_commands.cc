@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
@@ -13,15 +14,17 @@
 namespace warren::cluster {
 namespace {
 
-// Refuses a pattern if comparing it with an existing name takes too long. See CheckComparable().
-Refusal CheckPattern(const VhostContent& content, const Policy& policy) {
-  const auto pattern = Pattern::Compile(policy.pattern);
+// Refuses the policies if comparing them with the existing names takes too long.
+Refusal CheckPatterns(const VhostContent& content, PolicyKind policies) {
+  PatternBudget budget = PatternBudget::ForNames(content.queues.size() + content.exchanges.size());
   const auto check = [&](const char* kind, const auto& objects) -> Refusal {
     for (const auto& [name, object] : objects) {
-      if ((*pattern)->Compare(name) != Pattern::Result::kAborted) continue;
+      const Policy* const slow = FindSlowPolicy(content, policies, name, &budget);
+      if (slow == nullptr) continue;
       return PreconditionFailed(absl::StrCat(
-          "Validation failed: comparing the pattern with the name of ",
-          ToText({.kind = kind, .name = name, .vhost = policy.vhost}), " takes too long"));
+          "Validation failed: comparing the pattern of policy '", slow->name, "' with the name of ",
+          ToText({.kind = kind, .name = name, .vhost = slow->vhost}),
+          " takes too long. Use fewer policies, or patterns that begin with ^ and a fixed text"));
     }
     return std::nullopt;
   };
@@ -29,11 +32,16 @@ Refusal CheckPattern(const VhostContent& content, const Policy& policy) {
   return check("exchange", content.exchanges);
 }
 
+// Whether an object with this name and current policy must be compared with all policies again.
+using MayChange = absl::FunctionRef<bool(const std::string& name, const std::string& policy)>;
+
 // Updates the queues whose policies have changed, and reports the changes.
-void ResolveQueues(const std::string& vhost, Work& work) {
+void ResolveQueues(const std::string& vhost, PolicyKind kind, MayChange may_change, Work& work) {
   const VhostContent& content = *work.state.FindVhost(vhost);
   std::vector<QueuePut> changed;
   for (const auto& [name, queue] : content.queues) {
+    if (!may_change(name, kind == PolicyKind::kUser ? queue->policy : queue->operator_policy))
+      continue;
     Queue resolved = *queue;
     Resolve(content, work.state.settings(), &resolved);
     if (resolved == *queue) continue;
@@ -46,10 +54,11 @@ void ResolveQueues(const std::string& vhost, Work& work) {
   }
 }
 
-void ResolveExchanges(const std::string& vhost, Work& work) {
+void ResolveExchanges(const std::string& vhost, MayChange may_change, Work& work) {
   const VhostContent& content = *work.state.FindVhost(vhost);
   std::vector<Shared<Exchange>> changed;
   for (const auto& [name, exchange] : content.exchanges) {
+    if (!may_change(name, exchange->policy)) continue;
     Exchange resolved = *exchange;
     Resolve(content, &resolved);
     if (resolved != *exchange) changed.push_back(std::make_shared<const Exchange>(resolved));
@@ -60,9 +69,16 @@ void ResolveExchanges(const std::string& vhost, Work& work) {
   }
 }
 
-void ResolveAll(const std::string& vhost, PolicyKind kind, Work& work) {
-  ResolveQueues(vhost, work);
-  if (kind == PolicyKind::kUser) ResolveExchanges(vhost, work);
+// Call after the policy was set or deleted.
+void ResolveAffected(const Policy& changed, PolicyKind kind, Work& work) {
+  const PolicyMap& policies = work.state.FindVhost(changed.vhost)->Policies(kind);
+  const auto found = policies.find(changed.name);
+  const Pattern* const pattern = found == policies.end() ? nullptr : found->second.pattern.get();
+  const auto may_change = [&](const std::string& name, const std::string& policy) {
+    return policy == changed.name || (pattern != nullptr && pattern->Matches(name));
+  };
+  ResolveQueues(changed.vhost, kind, may_change, work);
+  if (kind == PolicyKind::kUser) ResolveExchanges(changed.vhost, may_change, work);
 }
 
 }  // namespace
@@ -71,15 +87,20 @@ Refusal Apply(const PutPolicy& command, Work& work) {
   const VhostContent* content = work.state.FindVhost(command.policy.vhost);
   if (content == nullptr) return NoSuchVhost(command.policy.vhost);
   if (Refusal refusal = CheckPolicy(command.kind, command.policy)) return refusal;
-  if (Refusal refusal = CheckPattern(*content, command.policy)) return refusal;
   const PolicyMap& policies = content->Policies(command.kind);
-  const auto before = policies.find(command.policy.name);
-  if (before != policies.end() && *before->second.policy == command.policy) return std::nullopt;
+  const auto found = policies.find(command.policy.name);
+  const Shared<Policy> before = found == policies.end() ? nullptr : found->second.policy;
+  if (before != nullptr && *before == command.policy) return std::nullopt;
 
   const auto made = std::make_shared<const Policy>(command.policy);
   work.state.PutPolicy(command.kind, made);
+  if (Refusal refusal = CheckPatterns(*content, command.kind)) {
+    work.state.RemovePolicy(command.kind, *made);
+    if (before != nullptr) work.state.PutPolicy(command.kind, before);
+    return refusal;
+  }
   work.changes.emplace_back(PolicyPut{command.kind, made});
-  ResolveAll(made->vhost, command.kind, work);
+  ResolveAffected(*made, command.kind, work);
   return std::nullopt;
 }
 
@@ -94,7 +115,7 @@ Refusal Apply(const DeletePolicy& command, Work& work) {
   const Shared<Policy> policy = found->second.policy;
   work.state.RemovePolicy(command.kind, *policy);
   work.changes.emplace_back(PolicyGone{command.kind, policy});
-  ResolveAll(command.vhost, command.kind, work);
+  ResolveAffected(*policy, command.kind, work);
   return std::nullopt;
 }
 
@@ -112,7 +133,9 @@ Refusal Apply(const SetClusterSettings& command, Work& work) {
   work.changes.emplace_back(SettingsPut{settings});
   std::vector<std::string> vhosts;
   for (const auto& [name, content] : work.state.vhosts()) vhosts.push_back(name);
-  for (const std::string& vhost : vhosts) ResolveQueues(vhost, work);
+  for (const std::string& vhost : vhosts)
+    ResolveQueues(
+        vhost, PolicyKind::kUser, [](const auto&, const auto&) { return true; }, work);
   return std::nullopt;
 }
 

@@ -46,7 +46,7 @@ Refusal Compare(const DeclareQueue& command, const VhostContent& vhost, const Qu
 }
 
 Refusal CheckLimits(const DeclareQueue& command, const VhostContent& vhost, const State& state) {
-  const auto& vhost_max = vhost.vhost->limits.max_queues;
+  const std::optional<uint64_t> vhost_max = Enforced(vhost.vhost->limits.max_queues);
   if (vhost_max && vhost.queues.size() >= *vhost_max) {
     return PreconditionFailed(absl::StrCat("cannot declare queue '", command.name,
                                            "': queue limit in vhost '", command.vhost, "' (",
@@ -93,7 +93,9 @@ Refusal CheckNew(const DeclareQueue& command, const VhostContent& vhost, const S
     if (Refusal refusal = CheckLimits(command, vhost, state)) return refusal;
     if (Refusal refusal = CheckComparable(vhost, subject)) return refusal;
   }
-  if (Refusal refusal = CheckTable(ToText(subject), command.arguments)) return refusal;
+  amqp::Table stored = command.arguments;  // An import of the queue must pass the same check.
+  stored.Set("x-queue-type", QueueTypeName(QueueType::kClassic));
+  if (Refusal refusal = CheckTable(ToText(subject), stored)) return refusal;
   if (Refusal refusal = ResolveQueueType(command, *vhost.vhost, subject, type)) return refusal;
   if (Refusal refusal = CheckQueueArguments(*type, command.arguments, subject)) return refusal;
   if (*type == QueueType::kQuorum) {
@@ -155,7 +157,7 @@ Refusal Apply(const DeleteQueue& command, Work& work) {
   if (found == nullptr) return std::nullopt;
   if (!command.group.IsNone() && (*found)->group != command.group) return std::nullopt;
   const Shared<Queue> queue = *found;
-  Remove(queue, DataCleanup::kNeeded, work);
+  Remove(queue, DataCleanup::kNeeded, work, command.cause);
   work.outcome.queue = queue;
   return std::nullopt;
 }

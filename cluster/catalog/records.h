@@ -90,6 +90,14 @@ struct Queue {
   friend bool operator==(const Queue&, const Queue&) = default;
 };
 
+// Why a queue is deleted.
+enum class DeletionCause : uint8_t {
+  kRequest = 0,
+  // The queue is in the memory of a node that the majority cannot reach.
+  kNodeDown = 1,    // That node serves no clients without a majority.
+  kNodeCutOff = 2,  // That node may still serve the queue.
+};
+
 struct Exchange {
   std::string vhost;
   std::string name;  // "" for the default exchange.
@@ -120,10 +128,15 @@ struct Binding {
   friend bool operator==(const Binding&, const Binding&) = default;
 };
 
-// Unset fields mean no limit.
+// Unset or negative: no limit. A negative value is stored, because tools read it back.
+using LimitValue = std::optional<int64_t>;
+inline std::optional<uint64_t> Enforced(LimitValue limit) {
+  return limit.value_or(-1) < 0 ? std::nullopt : std::optional(static_cast<uint64_t>(*limit));
+}
+
 struct VhostLimits {
-  std::optional<uint32_t> max_connections;
-  std::optional<uint32_t> max_queues;
+  LimitValue max_connections;
+  LimitValue max_queues;
   friend bool operator==(const VhostLimits&, const VhostLimits&) = default;
 };
 
@@ -148,10 +161,9 @@ struct PasswordHash {
   friend bool operator==(const PasswordHash&, const PasswordHash&) = default;
 };
 
-// Unset fields mean no limit.
 struct UserLimits {
-  std::optional<uint32_t> max_connections;
-  std::optional<uint32_t> max_channels;
+  LimitValue max_connections;
+  LimitValue max_channels;
   friend bool operator==(const UserLimits&, const UserLimits&) = default;
 };
 

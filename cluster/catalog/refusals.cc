@@ -8,6 +8,7 @@
 
 #include "amqp/wire.h"
 #include "base/text.h"
+#include "base/utf8.h"
 
 namespace warren::cluster {
 namespace {
@@ -116,10 +117,21 @@ amqp::ReplyError DefaultExchangeRefused() {
   return amqp::Refuse(ReplyCode::kAccessRefused, "operation not permitted on the default exchange");
 }
 
+amqp::ReplyError ChangedMeanwhile(const Subject& subject) {
+  return amqp::Refuse(ReplyCode::kResourceLocked,
+                      ToText(subject) + " was changed by another request; try again");
+}
+
+Refusal CheckUtf8(std::string_view what, std::string_view text) {
+  if (base::IsUtf8(text)) return std::nullopt;
+  return PreconditionFailed(absl::StrCat("the ", base::Text(what), " is not valid UTF-8"));
+}
+
 Refusal CheckName(std::string_view kind, std::string_view name) {
   if (name.empty())
     return PreconditionFailed(absl::StrCat("the ", base::Text(kind), " has no name"));
-  if (name.size() <= kNameBytesMax) return std::nullopt;
+  if (name.size() <= kNameBytesMax)
+    return CheckUtf8(absl::StrCat("name of the ", base::Text(kind)), name);
   return PreconditionFailed(absl::StrCat("the name of the ", base::Text(kind), " has ", name.size(),
                                          " bytes, at most ", kNameBytesMax, " are taken"));
 }

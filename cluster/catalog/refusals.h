@@ -31,7 +31,12 @@ amqp::ReplyError NoSuchVhost(std::string_view name);
 amqp::ReplyError NoSuchUser(std::string_view name);
 amqp::ReplyError DefaultExchangeRefused();
 
-// Checks that a name has 1 to 255 bytes.
+// The object is not in the state that the command expects.
+amqp::ReplyError ChangedMeanwhile(const Subject& subject);
+
+// JSON can contain only UTF-8, so other texts could not be exported.
+Refusal CheckUtf8(std::string_view what, std::string_view text);
+// Checks that a name has 1 to 255 bytes of UTF-8.
 Refusal CheckName(std::string_view kind, std::string_view name);
 // Checks a value that names an exchange or a routing key. Returns the error, or nullopt if the
 // value is valid.

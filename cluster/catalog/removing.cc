@@ -53,12 +53,12 @@ void RemoveUnused(const std::string& vhost, std::vector<std::string> names, Work
 
 }  // namespace
 
-void Remove(const Shared<Queue>& queue, DataCleanup cleanup, Work& work) {
+void Remove(const Shared<Queue>& queue, DataCleanup cleanup, Work& work, DeletionCause cause) {
   const BindingIndex& index = work.state.FindVhost(queue->vhost)->bindings;
   const std::vector<std::string> sources =
       RemoveAll(index.ToDestination(DestinationKind::kQueue, queue->name), work);
   work.state.RemoveQueue(*queue);
-  work.changes.emplace_back(QueueGone{queue});
+  work.changes.emplace_back(QueueGone{queue, cause});
   if (cleanup == DataCleanup::kNeeded) {
     const Tombstone tombstone{
         .group = queue->group, .members = queue->members, .durability = queue->durability()};

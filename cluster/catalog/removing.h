@@ -17,7 +17,8 @@ enum class DataCleanup : uint8_t {
 
 // Also removes the object's bindings, and auto-delete exchanges that have thereby lost their last
 // binding.
-void Remove(const Shared<Queue>& queue, DataCleanup cleanup, Work& work);
+void Remove(const Shared<Queue>& queue, DataCleanup cleanup, Work& work,
+            DeletionCause cause = DeletionCause::kRequest);
 void Remove(const Shared<Exchange>& exchange, Work& work);
 void Remove(const Shared<Binding>& binding, Work& work);
 

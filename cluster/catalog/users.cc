@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
+#include "cluster/catalog/limits.h"
 #include "cluster/catalog/pattern.h"
 #include "cluster/catalog/removing.h"
 
@@ -70,11 +71,17 @@ Refusal Apply(const PutUser& command, Work& work) {
   }
   const Shared<User>* found = work.state.FindUser(command.name);
   const Shared<User> before = found == nullptr ? nullptr : *found;
+  if (before == nullptr && command.presence == Presence::kMustExist)
+    return NoSuchUser(command.name);
   User user = before == nullptr ? User() : *before;
   user.name = command.name;
   if (command.password) user.password = *command.password;
   if (command.tags) user.tags = *command.tags;
   if (command.limits) user.limits = *command.limits;
+  // An equal user is the result of the same command, which may be executed twice.
+  if (before != nullptr && command.presence == Presence::kMustBeNew && user != *before) {
+    return PreconditionFailed(absl::StrCat("user '", command.name, "' already exists"));
+  }
   Put(std::move(user), before, work);
   return std::nullopt;
 }
@@ -104,7 +111,7 @@ Refusal Apply(const SetUserLimits& command, Work& work) {
   const Shared<User>* found = work.state.FindUser(command.user);
   if (found == nullptr) return NoSuchUser(command.user);
   User user = **found;
-  user.limits = command.limits;
+  user.limits = WithLimits(user.limits, command.limits, command.only);
   Put(std::move(user), Shared<User>(*found), work);
   return std::nullopt;
 }
@@ -142,6 +149,7 @@ Refusal Apply(const PutTopicPermission& command, Work& work) {
     return refusal;
   if (permission.exchange.size() > 255)
     return PreconditionFailed("the exchange's name is too long");
+  if (Refusal refusal = CheckUtf8("name of the exchange", permission.exchange)) return refusal;
   for (const std::string* pattern : {&permission.write, &permission.read}) {
     if (Refusal refusal = CheckPattern(*pattern)) return refusal;
   }

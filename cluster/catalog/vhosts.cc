@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
+#include "cluster/catalog/limits.h"
 #include "cluster/catalog/policies.h"
 #include "cluster/catalog/removing.h"
 
@@ -109,6 +110,7 @@ Refusal Apply(const PutVhost& command, Work& work) {
         absl::StrCat("unsupported queue type '", *command.default_queue_type, "'"));
   }
   const VhostContent* content = work.state.FindVhost(command.name);
+  if (content == nullptr && command.must_exist) return NoSuchVhost(command.name);
   const Shared<Vhost> before = content == nullptr ? nullptr : content->vhost;
   Vhost vhost = before == nullptr ? Vhost() : *before;
   vhost.name = command.name;
@@ -147,7 +149,7 @@ Refusal Apply(const SetVhostLimits& command, Work& work) {
   const VhostContent* content = work.state.FindVhost(command.vhost);
   if (content == nullptr) return NoSuchVhost(command.vhost);
   Vhost vhost = *content->vhost;
-  vhost.limits = command.limits;
+  vhost.limits = WithLimits(vhost.limits, command.limits, command.only);
   Put(std::move(vhost), Shared<Vhost>(content->vhost), work);
   return std::nullopt;
 }

@@ -2,15 +2,18 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+
+#include "base/utf8.h"
 #include "cluster/access/password.h"
 #include "cluster/definitions/import.h"
 #include "cluster/definitions/table_json.h"
+#include "cluster/parameters/json_text.h"
 
 namespace warren::cluster {
 namespace {
@@ -25,16 +28,29 @@ json::array Words(const std::vector<std::string>& words) {
   return array;
 }
 
-void PutLimit(json::object* to, const char* name, std::optional<uint32_t> limit) {
-  if (limit) (*to)[name] = int64_t{*limit};
+void PutLimit(json::object* to, const char* name, LimitValue limit) {
+  if (limit) (*to)[name] = *limit;
 }
 
-// Values are stored as text. Returns the parsed JSON, or a string if the text is not JSON.
-json::value Parsed(const std::string& text) {
-  boost::system::error_code error;
-  json::value value = json::parse({text.data(), text.size()}, error);
-  return error ? json::value(Text(text)) : value;
+void PutArguments(const amqp::PackedTable& arguments, json::object* object) {
+  const amqp::Table table = arguments.Unpack();
+  (*object)["arguments"] = TableToJson(table);
+  if (NeedsExactForm(table)) (*object)[kExactArgumentsField] = Text(ToExactForm(table));
 }
+
+// A section of the file. It is kept as text, because parsed objects can need 70 times the memory.
+class SectionText {
+ public:
+  void Add(const json::object& object) {
+    absl::StrAppend(&text_, text_.empty() ? "" : ",", base::ToValidUtf8(json::serialize(object)));
+  }
+  void MoveTo(std::string* file, const char* name) {
+    absl::StrAppend(file, ",\"", name, "\":[", std::exchange(text_, {}), "]");
+  }
+
+ private:
+  std::string text_;
+};
 
 // ---- Users and vhosts ---------------------------------------------------------------------------
 
@@ -110,13 +126,13 @@ class Sections {
     });
   }
 
-  json::array permissions;
-  json::array topic_permissions;
-  json::array parameters;
-  json::array policies;
-  json::array queues;
-  json::array exchanges;
-  json::array bindings;
+  SectionText permissions;
+  SectionText topic_permissions;
+  SectionText parameters;
+  SectionText policies;
+  SectionText queues;
+  SectionText exchanges;
+  SectionText bindings;
 
  private:
   // Bindings to queues that are not exported are omitted.
@@ -137,7 +153,7 @@ class Sections {
     object["configure"] = Text(permission.configure);
     object["write"] = Text(permission.write);
     object["read"] = Text(permission.read);
-    permissions.push_back(std::move(object));
+    permissions.Add(object);
   }
 
   void AddTopic(const TopicPermission& permission) {
@@ -147,17 +163,19 @@ class Sections {
     object["exchange"] = Text(permission.exchange);
     object["write"] = Text(permission.write);
     object["read"] = Text(permission.read);
-    topic_permissions.push_back(std::move(object));
+    topic_permissions.Add(object);
   }
 
   void AddParameterValue(const std::string& vhost, std::string_view component,
-                         std::string_view name, json::value value) {
+                         std::string_view name, json::value value, std::string_view user = "") {
     json::object object;
     object["value"] = std::move(value);
     PutVhost(&object, vhost);
     object["component"] = Text(component);
     object["name"] = Text(name);
-    parameters.push_back(std::move(object));
+    // RabbitMQ ignores this field. Without it, a restored link would have all permissions.
+    if (!user.empty()) object["user"] = Text(user);
+    parameters.Add(object);
   }
 
   void AddLimits(const Vhost& vhost) {
@@ -168,9 +186,7 @@ class Sections {
 
   void AddParameter(const Parameter& parameter) {
     AddParameterValue(parameter.vhost, parameter.component, parameter.name,
-                      Parsed(parameter.value_json));
-    // RabbitMQ ignores this field. Without it, a restored link would have all permissions.
-    if (!parameter.user.empty()) parameters.back().as_object()["user"] = Text(parameter.user);
+                      ParseStoredJson(parameter.value_json), parameter.user);
   }
 
   static json::object PolicyFields(const Policy& policy) {
@@ -191,7 +207,7 @@ class Sections {
     PutVhost(&object, policy.vhost);
     object["name"] = Text(policy.name);
     for (const auto& [name, value] : PolicyFields(policy)) object[name] = value;
-    policies.push_back(std::move(object));
+    policies.Add(object);
   }
 
   void AddQueue(const Queue& queue) {
@@ -201,8 +217,8 @@ class Sections {
     object["type"] = Text(QueueTypeName(queue.type));
     object["durable"] = queue.durable;
     object["auto_delete"] = queue.auto_delete;
-    object["arguments"] = TableToJson(queue.arguments.Unpack());
-    queues.push_back(std::move(object));
+    PutArguments(queue.arguments, &object);
+    queues.Add(object);
   }
 
   void AddExchange(const Exchange& exchange) {
@@ -213,8 +229,8 @@ class Sections {
     object["durable"] = exchange.durable;
     object["auto_delete"] = exchange.auto_delete;
     object["internal"] = exchange.internal;
-    object["arguments"] = TableToJson(exchange.arguments.Unpack());
-    exchanges.push_back(std::move(object));
+    PutArguments(exchange.arguments, &object);
+    exchanges.Add(object);
   }
 
   void AddBinding(const Binding& binding) {
@@ -224,8 +240,8 @@ class Sections {
     object["destination"] = Text(binding.destination);
     object["destination_type"] = binding.kind == DestinationKind::kQueue ? "queue" : "exchange";
     object["routing_key"] = Text(binding.key);
-    object["arguments"] = TableToJson(binding.arguments.Unpack());
-    bindings.push_back(std::move(object));
+    PutArguments(binding.arguments, &object);
+    bindings.Add(object);
   }
 
   bool with_vhost_;
@@ -242,12 +258,12 @@ json::object Head(const ExportOptions& options) {
   return file;
 }
 
-void PutTopology(Sections sections, json::object* file) {
-  (*file)["parameters"] = std::move(sections.parameters);
-  (*file)["policies"] = std::move(sections.policies);
-  (*file)["queues"] = std::move(sections.queues);
-  (*file)["exchanges"] = std::move(sections.exchanges);
-  (*file)["bindings"] = std::move(sections.bindings);
+void PutTopology(Sections sections, std::string* file) {
+  sections.parameters.MoveTo(file, "parameters");
+  sections.policies.MoveTo(file, "policies");
+  sections.queues.MoveTo(file, "queues");
+  sections.exchanges.MoveTo(file, "exchanges");
+  sections.bindings.MoveTo(file, "bindings");
 }
 
 constexpr char kClusterName[] = "cluster_name";
@@ -259,49 +275,52 @@ json::object ToGlobal(const std::string& name, json::value value) {
   return object;
 }
 
-void PutWholeCluster(const State& state, const ExportOptions& options, json::object* file) {
+void PutWholeCluster(const State& state, const ExportOptions& options, std::string* file) {
   Sections sections(true);
-  json::array users;
-  for (const auto& [name, user] : state.users()) users.push_back(ToJson(*user, options.hashes));
-  json::array vhosts;
+  SectionText users;
+  for (const auto& [name, user] : state.users()) users.Add(ToJson(*user, options.hashes));
+  SectionText vhosts;
   for (const auto& [name, content] : state.vhosts()) {
-    vhosts.push_back(ToJson(*content.vhost));
+    vhosts.Add(ToJson(*content.vhost));
     sections.Add(content);
   }
-  json::array globals;
+  SectionText globals;
   for (const auto& [name, parameter] : state.global_parameters()) {
     // As in RabbitMQ, the identifier stays with its cluster.
     if (name == kImportedDigest || name.starts_with("internal")) continue;
-    globals.push_back(ToGlobal(name, Parsed(parameter->value_json)));
+    globals.Add(ToGlobal(name, ParseStoredJson(parameter->value_json)));
   }
   // RabbitMQ always has this parameter, so tools expect it.
   if (!state.global_parameters().contains(kClusterName) && !options.cluster_name.empty()) {
-    globals.push_back(ToGlobal(kClusterName, Text(options.cluster_name)));
+    globals.Add(ToGlobal(kClusterName, Text(options.cluster_name)));
   }
-  (*file)["users"] = std::move(users);
-  (*file)["vhosts"] = std::move(vhosts);
-  (*file)["permissions"] = std::move(sections.permissions);
-  (*file)["topic_permissions"] = std::move(sections.topic_permissions);
-  (*file)["global_parameters"] = std::move(globals);
+  users.MoveTo(file, "users");
+  vhosts.MoveTo(file, "vhosts");
+  sections.permissions.MoveTo(file, "permissions");
+  sections.topic_permissions.MoveTo(file, "topic_permissions");
+  globals.MoveTo(file, "global_parameters");
   PutTopology(std::move(sections), file);
 }
 
 }  // namespace
 
 std::string ExportDefinitions(const State& state, const ExportOptions& options) {
-  json::object file = Head(options);
+  json::object head = Head(options);
+  const VhostContent* const content = options.vhost ? state.FindVhost(*options.vhost) : nullptr;
+  for (auto& field : content == nullptr ? json::object() : ToJson(*content->vhost)) {
+    head[field.key() == "name" ? "original_vhost_name" : field.key()] = std::move(field.value());
+  }
+  std::string file = base::ToValidUtf8(json::serialize(head));
+  file.pop_back();  // The sections follow before the closing brace.
   if (!options.vhost) {
     PutWholeCluster(state, options, &file);
-  } else if (const VhostContent* content = state.FindVhost(*options.vhost)) {
+  } else if (content != nullptr) {
     Sections sections(false);
     sections.Add(*content);
-    for (auto& field : ToJson(*content->vhost)) {
-      const bool is_name = field.key() == "name";
-      file[is_name ? "original_vhost_name" : field.key()] = std::move(field.value());
-    }
     PutTopology(std::move(sections), &file);
   }
-  return json::serialize(file);
+  file += '}';
+  return file;
 }
 
 }  // namespace warren::cluster

@@ -1,5 +1,6 @@
 #include "cluster/definitions/export.h"
 
+#include <cmath>
 #include <memory>
 #include <string>
 #include <vector>
@@ -7,10 +8,13 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "base/rng.h"
 #include "cluster/catalog/catalog.h"
 #include "cluster/catalog/state_of.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
+#include "cluster/catalog/testing/random_command.h"
 #include "cluster/definitions/import.h"
+#include "cluster/definitions/table_json.h"
 
 namespace warren::cluster {
 namespace {
@@ -137,6 +141,86 @@ TEST_F(ExportTest, AStateCreatedFromChangesIsExportedEqually) {
   copy->CheckInvariants();
   const ExportOptions options = Options(PasswordHashes::kWrite);
   EXPECT_EQ(ExportDefinitions(*copy, options), ExportDefinitions(catalog_.state(), options));
+}
+
+// Any value that a client can send, with a preference for those that JSON lacks.
+amqp::Value AnyValue(base::Rng& rng, int depth) {
+  const std::vector<amqp::Value> simple = {amqp::Value(),
+                                           true,
+                                           int8_t{-1},
+                                           int64_t{INT64_MIN},
+                                           0.1F,
+                                           0.1 + 0.2,
+                                           std::nan(""),
+                                           amqp::Decimal{.scale = 255, .unscaled = 1},
+                                           "text",
+                                           std::string(1000, '\xff'),
+                                           amqp::ByteArray{"\xff"},
+                                           amqp::Timestamp{uint64_t{1} << 63}};
+  amqp::Value value = simple[rng.Below(simple.size())];
+  for (int i = 0; i < depth; ++i) {
+    const std::string name = rng.Below(8) == 0 ? std::string(255, '\xfe') : "a";
+    value = rng.Below(2) == 0 ? amqp::Value(amqp::Array{value})
+                              : amqp::Value(amqp::Table{{name, value}});
+  }
+  return value;
+}
+
+// The declaration may be refused; whatever is accepted must survive.
+void AddOddArguments(base::Rng& rng, Step* step) {
+  amqp::Table odd;
+  const int depth = rng.Below(2) == 0 ? 0 : static_cast<int>(rng.Below(amqp::kTableDepthMax + 1));
+  odd.Set("note", AnyValue(rng, depth));
+  const uint64_t more = rng.Below(20) == 0 ? 1022 + rng.Below(2) : 0;
+  for (uint64_t i = 0; i < more; ++i) odd.Set(std::to_string(i), true);
+  const char* const suffix = rng.Below(10) == 0 ? "\xff" : "";
+  if (auto* const queue = std::get_if<DeclareQueue>(step)) {
+    queue->arguments = odd;
+    queue->name += suffix;
+  } else if (auto* const exchange = std::get_if<DeclareExchange>(step)) {
+    exchange->arguments = odd;
+    exchange->name += suffix;
+  } else if (auto* const bind = std::get_if<AddBinding>(step)) {
+    bind->binding.arguments = odd;
+    bind->binding.key += suffix;
+  }
+}
+
+TEST(ExportPropertyTest, EveryCatalogSurvivesExportAndImport) {
+  ExportOptions options;
+  options.hashes = PasswordHashes::kWrite;
+  ImportOptions import_options;
+  import_options.members = {NodeId(1)};
+  int exact_forms = 0;
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    base::Rng rng(seed);
+    Catalog catalog;
+    std::vector<Change> changes;
+    for (int i = 0; i < 200; ++i) {
+      Step step = testing::AnyStep(rng);
+      // The interfaces check the values of parameters, and every new catalog has the vhost "/".
+      if (std::holds_alternative<PutParameter>(step) || std::holds_alternative<DeleteVhost>(step)) {
+        continue;
+      }
+      if (rng.Below(2) == 0) AddOddArguments(rng, &step);
+      catalog.Apply(ToCommand(step), &changes);
+    }
+    const std::string text = ExportDefinitions(catalog.state(), options);
+    exact_forms += text.find("arguments_amqp") == std::string::npos ? 0 : 1;
+    const Import import = ParseDefinitions(text, import_options);
+    ASSERT_THAT(import.faults, IsEmpty()) << "seed " << seed << ": " << ToText(import.faults);
+    Catalog other;
+    const Outcome outcome = other.Apply(import.batch, &changes);
+    ASSERT_TRUE(outcome.ok()) << "seed " << seed << ": " << outcome.error->text;
+    ASSERT_EQ(ExportDefinitions(other.state(), options), text) << "seed " << seed;
+  }
+  EXPECT_GT(exact_forms, 20);
+}
+
+TEST(ExportPropertyTest, EditedArgumentsTakePrecedenceOverTheirExactForm) {
+  const std::string exact = ToExactForm({{"at", amqp::Timestamp{5}}});
+  EXPECT_EQ(FromExactForm(exact, {{"at", 5}}), (amqp::Table{{"at", amqp::Timestamp{5}}}));
+  EXPECT_EQ(FromExactForm(exact, {{"at", 6}}), std::nullopt);
 }
 
 }  // namespace

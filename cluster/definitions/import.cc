@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/json/array.hpp>
-#include <boost/json/parse.hpp>
 #include <memory>
 #include <utility>
 
@@ -10,6 +9,7 @@
 
 #include "cluster/catalog/catalog.h"
 #include "cluster/definitions/sections.h"
+#include "cluster/parameters/json_text.h"
 
 namespace warren::cluster {
 namespace {
@@ -55,6 +55,41 @@ void ReadSectionOf(const json::object& file, const Section& section, const Impor
   }
 }
 
+// Converts a list of pairs, [["a", 1], ["b", 2]], to an object. Leaves other values unchanged.
+void PairsToObject(json::value* value) {
+  if (value == nullptr || !value->is_array() || value->get_array().empty()) return;
+  json::object object;
+  for (const json::value& each : value->get_array()) {
+    const json::array* const pair = each.if_array();
+    if (pair == nullptr || pair->size() != 2 || !pair->front().is_string()) return;
+    object[pair->front().get_string()] = pair->back();
+  }
+  *value = std::move(object);
+}
+
+// `rabbitmqctl export_definitions` writes some objects as lists of pairs.
+void RestoreObjects(json::object* file) {
+  const auto restore = [file](const char* section, const char* field) {
+    json::value* const list = file->if_contains(section);
+    if (list == nullptr || !list->is_array()) return;
+    for (json::value& each : list->get_array()) {
+      json::value* const value = each.is_object() ? each.get_object().if_contains(field) : nullptr;
+      PairsToObject(value);
+      // RabbitMQ 3.10 does the same within operator policies.
+      if (value != nullptr && value->is_object() && each.get_object().contains("component")) {
+        PairsToObject(value->get_object().if_contains("definition"));
+      }
+    }
+  };
+  restore("vhosts", "limits");
+  restore("users", "limits");
+  // Any value is possible here, and Warren writes only real lists.
+  const json::value* const product = file->if_contains("product_name");
+  if (product != nullptr && *product == "Warren") return;
+  restore("global_parameters", "value");
+  restore("parameters", "value");
+}
+
 // True if an error was found at `path` or below it.
 bool HasFault(const std::string& path, const std::vector<DefinitionFault>& faults) {
   return std::any_of(faults.begin(), faults.end(), [&path](const DefinitionFault& fault) {
@@ -86,18 +121,18 @@ void CheckSteps(const ImportOptions& options, Import* import) {
 
 Import ParseDefinitions(std::string_view text, const ImportOptions& options) {
   Import import;
-  boost::system::error_code error;
-  const json::value file = json::parse({text.data(), text.size()}, error);
-  if (error) {
-    import.faults.push_back({"", absl::StrCat("not valid JSON: ", error.message())});
+  absl::StatusOr<json::value> file = ParseJson(text);
+  if (!file.ok()) {
+    import.faults.push_back({"", absl::StrCat("not valid JSON: ", file.status().message())});
     return import;
   }
-  if (!file.is_object()) {
+  if (!file->is_object()) {
     import.faults.push_back({"", "must be an object"});
     return import;
   }
+  RestoreObjects(&file->get_object());
   for (const Section& section : kSections) {
-    ReadSectionOf(file.get_object(), section, options, &import);
+    ReadSectionOf(file->get_object(), section, options, &import);
   }
   CheckSteps(options, &import);
   return import;

@@ -1,5 +1,4 @@
 #include <cstdint>
-#include <limits>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,17 +9,6 @@
 
 namespace warren::cluster {
 namespace {
-
-// A negative value means no limit.
-std::optional<uint32_t> Limit(ObjectReader& from, std::string_view field) {
-  const std::optional<int64_t> number = from.Integer(field);
-  if (!number || *number < 0) return std::nullopt;
-  if (*number > std::numeric_limits<uint32_t>::max()) {
-    from.Fault(field, "is too large");
-    return std::nullopt;
-  }
-  return static_cast<uint32_t>(*number);
-}
 
 // Older files do not contain the algorithm; it is derived from the length of the hash.
 HashAlgorithm AlgorithmOf(ObjectReader& from, std::string_view base64) {
@@ -89,8 +77,8 @@ void ReadVhost(ObjectReader& from, const ImportOptions& options, Import* import)
   if (from.Object("limits") == nullptr) return;
   ObjectReader limits(*from.Find("limits"), from.path() + ".limits", &import->faults);
   SetVhostLimits set{.vhost = name, .limits = {}};
-  set.limits.max_connections = Limit(limits, "max-connections");
-  set.limits.max_queues = Limit(limits, "max-queues");
+  set.limits.max_connections = limits.Integer("max-connections");
+  set.limits.max_queues = limits.Integer("max-queues");
   AddStep(limits, std::move(set), import);
 }
 
@@ -101,8 +89,8 @@ void ReadUser(ObjectReader& from, const ImportOptions& options, Import* import) 
   user.tags = from.Words("tags");
   if (from.Object("limits") != nullptr) {
     ObjectReader limits(*from.Find("limits"), from.path() + ".limits", &import->faults);
-    user.limits = UserLimits{.max_connections = Limit(limits, "max-connections"),
-                             .max_channels = Limit(limits, "max-channels")};
+    user.limits = UserLimits{.max_connections = limits.Integer("max-connections"),
+                             .max_channels = limits.Integer("max-channels")};
   }
   AddStep(from, std::move(user), import);
 }
@@ -130,8 +118,8 @@ void ReadTopicPermission(ObjectReader& from, const ImportOptions& options, Impor
 // RabbitMQ stores the limits of vhosts as parameters, so import_settings.cc calls this function.
 void ReadVhostLimits(ObjectReader& value, std::string vhost, Import* import) {
   SetVhostLimits set{.vhost = std::move(vhost), .limits = {}};
-  set.limits.max_connections = Limit(value, "max-connections");
-  set.limits.max_queues = Limit(value, "max-queues");
+  set.limits.max_connections = value.Integer("max-connections");
+  set.limits.max_queues = value.Integer("max-queues");
   AddStep(value, std::move(set), import);
 }
 

@@ -96,7 +96,7 @@ TEST(ImportTest, ImportsACompleteFile) {
   EXPECT_TRUE(VerifyPassword(ann.password, base::Secret("x")));
   EXPECT_THAT(ann.tags, ElementsAre("administrator", "mine"));
   EXPECT_EQ(ann.limits.max_connections, 5u);
-  EXPECT_EQ(ann.limits.max_channels, std::nullopt);
+  EXPECT_EQ(ann.limits.max_channels, -1);
   EXPECT_THAT((*state.FindUser("bob"))->tags, ElementsAre("monitoring", "policymaker"));
   const VhostContent& v = *state.FindVhost("v");
   EXPECT_EQ(v.vhost->description, "new");

@@ -6,11 +6,20 @@
 
 #include "cluster/catalog/exchange_arguments.h"
 #include "cluster/definitions/sections.h"
+#include "cluster/definitions/table_json.h"
 
 namespace warren::cluster {
 namespace {
 
 constexpr std::string_view kFederationPrefix = "federation: ";
+
+amqp::Table ReadArguments(ObjectReader& from) {
+  const std::optional<std::string> exact = from.Text(kExactArgumentsField);
+  const boost::json::object* const readable = exact ? from.Object("arguments") : nullptr;
+  std::optional<amqp::Table> table;
+  if (readable != nullptr) table = FromExactForm(*exact, *readable);
+  return table ? *std::move(table) : from.Table("arguments");
+}
 
 bool IsMissing(const Import& import, DestinationKind kind, const std::string& vhost,
                const std::string& name) {
@@ -36,7 +45,7 @@ void ReadExchange(ObjectReader& from, const ImportOptions& options, Import* impo
   declare.durable = from.Flag("durable", true);
   declare.auto_delete = from.Flag("auto_delete", false);
   declare.internal = from.Flag("internal", false);
-  declare.arguments = from.Table("arguments");
+  declare.arguments = ReadArguments(from);
   declare.user = options.user;
   declare.if_exists = IfExists::kKeep;
   if (declare.name.empty()) return;  // Every vhost has the default exchange.
@@ -64,7 +73,7 @@ void ReadQueue(ObjectReader& from, const ImportOptions& options, Import* import)
   }
   declare.durable = from.Flag("durable", true);
   declare.auto_delete = from.Flag("auto_delete", false);
-  declare.arguments = from.Table("arguments");
+  declare.arguments = ReadArguments(from);
   const std::string told = from.Text("type").value_or("");
   if (!told.empty() && !declare.arguments.Find("x-queue-type")) {
     declare.arguments.Set("x-queue-type", told);
@@ -91,7 +100,7 @@ void ReadBinding(ObjectReader& from, const ImportOptions& options, Import* impor
   binding.source = from.Required("source");
   binding.destination = from.Required("destination");
   binding.key = from.Text("routing_key").value_or("");
-  binding.arguments = from.Table("arguments");
+  binding.arguments = ReadArguments(from);
   const std::string kind = from.Text("destination_type").value_or("queue");
   if (kind == "exchange") {
     binding.kind = DestinationKind::kExchange;

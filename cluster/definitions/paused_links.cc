@@ -1,8 +1,8 @@
 #include "cluster/definitions/paused_links.h"
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "cluster/parameters/json_text.h"
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/shovel.h"
 #include "cluster/parameters/upstream.h"
@@ -13,8 +13,7 @@ std::string WithLinksPaused(std::string_view json) {
   const auto field = [](boost::json::value& object, const char* name) {
     return object.is_object() ? object.get_object().if_contains(name) : nullptr;
   };
-  boost::system::error_code error;
-  boost::json::value file = boost::json::parse({json.data(), json.size()}, error);
+  boost::json::value file = ParseJson(json).value_or(boost::json::value());
   boost::json::value* const parameters = field(file, "parameters");
   if (parameters == nullptr || !parameters->is_array()) return std::string(json);
   for (boost::json::value& parameter : parameters->get_array()) {

@@ -1,16 +1,23 @@
 #include "cluster/definitions/table_json.h"
 
+#include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <cmath>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <type_traits>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "base/text.h"
+#include "base/utf8.h"
+#include "cluster/parameters/json_text.h"
 
 namespace warren::cluster {
 namespace {
@@ -95,7 +102,46 @@ json::value ToJson(const Value& value) {
       value.data);
 }
 
+bool SurvivesJson(const amqp::Table& table);
+
+// Only the width of integers may change.
+bool SurvivesJson(const Value& value) {
+  if (const std::string* const text = value.AsString()) return base::IsUtf8(*text);
+  if (const amqp::Table* const table = value.AsTable()) return SurvivesJson(*table);
+  if (const amqp::Array* const array = value.AsArray()) {
+    return std::ranges::all_of(*array, [](const Value& each) { return SurvivesJson(each); });
+  }
+  return std::string_view("VtbBsuIil").find(value.tag()) != std::string_view::npos;
+}
+
+bool SurvivesJson(const amqp::Table& table) {
+  std::set<std::string_view> names;
+  return std::ranges::all_of(table, [&names](const amqp::Table::Field& field) {
+    return names.insert(field.first).second && base::IsUtf8(field.first) &&
+           SurvivesJson(field.second);
+  });
+}
+
 }  // namespace
+
+bool NeedsExactForm(const amqp::Table& table) {
+  constexpr size_t kLargeBytes = 32 << 10;  // With wider integers, it could exceed the size limit.
+  return !SurvivesJson(table) || amqp::EncodeTable(table).size() > kLargeBytes;
+}
+
+std::string ToExactForm(const amqp::Table& table) {
+  return absl::Base64Escape(amqp::EncodeTable(table));
+}
+
+std::optional<amqp::Table> FromExactForm(std::string_view exact, const json::object& readable) {
+  std::string bytes;
+  if (!absl::Base64Unescape(base::Text(exact), &bytes)) return std::nullopt;
+  absl::StatusOr<amqp::Table> table = amqp::TableView(bytes).Decode();
+  if (!table.ok()) return std::nullopt;
+  const auto exported = ParseJson(base::ToValidUtf8(json::serialize(TableToJson(*table))));
+  if (!exported.ok() || exported->get_object() != readable) return std::nullopt;
+  return *std::move(table);
+}
 
 absl::StatusOr<amqp::Table> TableFromJson(const json::object& object) {
   WARREN_RETURN_IF_ERROR(CheckSize(object.size()));
@@ -113,7 +159,7 @@ absl::StatusOr<amqp::Table> TableFromJson(const json::object& object) {
 
 json::object TableToJson(const amqp::Table& table) {
   json::object object;
-  for (const auto& [name, value] : table) object[name] = ToJson(value);
+  for (const auto& [name, value] : table) object.emplace(name, ToJson(value));
   return object;
 }
 

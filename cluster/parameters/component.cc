@@ -1,7 +1,6 @@
 #include "cluster/parameters/component.h"
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <utility>
 
@@ -9,6 +8,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/text.h"
+#include "cluster/parameters/json_text.h"
 #include "cluster/parameters/parameter_reader.h"
 #include "cluster/parameters/shovel.h"
 #include "cluster/parameters/upstream.h"
@@ -82,10 +82,8 @@ ParameterCheck CheckParameter(std::string_view vhost, std::string_view component
 
 absl::StatusOr<Parameter> ChangeKey(Parameter parameter, std::string_view key,
                                     boost::json::value value) {
-  boost::system::error_code error;
-  boost::json::value all =
-      boost::json::parse({parameter.value_json.data(), parameter.value_json.size()}, error);
-  if (error || !all.is_object()) return absl::InvalidArgumentError("the value is not an object");
+  boost::json::value all = ParseStoredJson(parameter.value_json);
+  if (!all.is_object()) return absl::InvalidArgumentError("the value is not an object");
   if (value.is_null()) {
     all.get_object().erase({key.data(), key.size()});
   } else {

@@ -13,6 +13,7 @@
 
 #include "amqp/uri.h"
 #include "base/text.h"
+#include "cluster/parameters/json_text.h"
 
 namespace warren::cluster {
 namespace {
@@ -23,16 +24,6 @@ constexpr int64_t kExactMax = int64_t{1} << 53;  // Above it, doubles skip integ
 constexpr size_t kNameMax = 255;
 
 std::string_view View(const json::string& text) { return {text.data(), text.size()}; }
-
-// Removes "user:password@" from anything that looks like a URI, valid or not.
-std::string WithoutCredentials(std::string_view text) {
-  const size_t scheme = text.find("://");
-  const size_t at = text.rfind('@');
-  if (scheme == std::string_view::npos || at == std::string_view::npos || at < scheme) {
-    return std::string(text);
-  }
-  return absl::StrCat(base::Text(text.substr(0, scheme + 3)), base::Text(text.substr(at + 1)));
-}
 
 // Formats `{key, value}` pairs with the given notation.
 std::string Fields(const json::object& object, std::string_view begin, std::string_view middle,
@@ -49,7 +40,7 @@ std::string Fields(const json::object& object, std::string_view begin, std::stri
 
 std::string ErlangText(const json::value& value) {
   if (const json::string* const text = value.if_string()) {
-    return absl::StrCat("<<\"", WithoutCredentials(View(*text)), "\">>");
+    return absl::StrCat("<<\"", WithoutUriSecrets(View(*text)), "\">>");
   }
   if (const json::array* const list = value.if_array()) {
     return absl::StrCat("[",
@@ -193,7 +184,7 @@ void ParameterReader::AddUri(std::string_view key, const json::value& value, Uri
   }
   const absl::StatusOr<amqp::Uri> uri = amqp::ParseUri(text);
   if (!uri.ok()) {
-    Fail(absl::StrCat("\"", WithoutCredentials(text), "\" not a valid URI: ",
+    Fail(absl::StrCat("\"", WithoutUriSecrets(text), "\" not a valid URI: ",
                       absl::StripPrefix(uri.status().message(), "AMQP URI: ")));
     return;
   }

@@ -1,7 +1,6 @@
 #include "cluster/parameters/shovel.h"
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <limits>
 #include <string_view>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/text.h"
+#include "cluster/parameters/json_text.h"
 
 namespace warren::cluster {
 namespace {
@@ -196,11 +196,9 @@ ShovelKeys ReadShovel(ParameterReader* reader) {
 }
 
 absl::StatusOr<ShovelKeys> ParseShovel(const Parameter& parameter) {
-  boost::system::error_code error;
-  const json::value value =
-      json::parse({parameter.value_json.data(), parameter.value_json.size()}, error);
-  if (error) return absl::InvalidArgumentError("the definition is not JSON");
-  ParameterReader reader(parameter.name, value, UnknownKeys::kIgnored);
+  const absl::StatusOr<json::value> value = ParseJson(parameter.value_json);
+  if (!value.ok()) return absl::InvalidArgumentError("the definition is not JSON");
+  ParameterReader reader(parameter.name, *value, UnknownKeys::kIgnored);
   ShovelKeys keys = ReadShovel(&reader);
   const std::vector<std::string> errors = reader.Errors();
   if (errors.empty()) return keys;

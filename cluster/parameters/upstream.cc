@@ -1,13 +1,14 @@
 #include "cluster/parameters/upstream.h"
 
 #include <boost/json/array.hpp>
-#include <boost/json/parse.hpp>
 #include <limits>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+
+#include "cluster/parameters/json_text.h"
 
 namespace warren::cluster {
 namespace {
@@ -62,10 +63,8 @@ UpstreamKeys ReadSharedKeys(ParameterReader* reader) {
 }
 
 absl::StatusOr<json::value> ParseValue(const Parameter& parameter) {
-  boost::system::error_code error;
-  const std::string& text = parameter.value_json;
-  json::value value = json::parse({text.data(), text.size()}, error);
-  if (error) return absl::InvalidArgumentError("the value is not JSON");
+  absl::StatusOr<json::value> value = ParseJson(parameter.value_json);
+  if (!value.ok()) return absl::InvalidArgumentError("the value is not JSON");
   return value;
 }
 

@@ -168,9 +168,13 @@ std::string_view ObjectKindName(ObjectKind kind) {
 }
 
 std::string_view AdoptionReasonText(AdoptionReason reason) {
-  constexpr std::array<std::string_view, 5> kTexts = {
-      "", "another object has its name", "it was transient or exclusive",
-      "its source or destination was deleted", "its vhost was deleted"};
+  constexpr std::array<std::string_view, 6> kTexts = {
+      "",
+      "another object has its name",
+      "it was transient or exclusive",
+      "its source or destination was deleted",
+      "its vhost was deleted",
+      "it was transient or exclusive, and the majority could not reach its node"};
   return kTexts[static_cast<size_t>(reason)];
 }
 

@@ -22,10 +22,11 @@ enum class AdoptionOutcome : uint8_t {
 enum class ObjectKind : uint8_t { kQueue, kExchange, kBinding };
 enum class AdoptionReason : uint8_t {
   kNone,
-  kNameTaken,  // The name belongs to another object.
-  kTransient,  // A transient or exclusive queue of a loser.
-  kEndGone,    // A binding whose queue or exchange was renamed, discarded or deleted.
-  kVhostGone,  // The vhost was deleted during the partition.
+  kNameTaken,   // The name belongs to another object.
+  kTransient,   // A transient or exclusive queue of a loser.
+  kEndGone,     // A binding whose queue or exchange was renamed, discarded or deleted.
+  kVhostGone,   // The vhost was deleted during the partition.
+  kNodeCutOff,  // A transient or exclusive queue of a node that the majority could not reach.
 };
 std::string_view AdoptionOutcomeName(AdoptionOutcome fate);  // For example "adopted".
 std::string_view ObjectKindName(ObjectKind kind);            // For example "queue".

@@ -172,7 +172,27 @@ Healing::Steps Healing::Decide(Stopping& stopping, queue::Time at, const State& 
   Adoption adoption = Adopt(stopping.overlays, catalog, bug_);
   record.fates = std::move(adoption.fates);
   phase_ = std::move(settling);
+  AddToHistory(std::move(record));
+  return std::move(adoption.steps);
+}
 
+bool Healing::RecordLostQueues(std::span<const Change> changes, queue::Time at) {
+  HealingRecord record{.round = HealingRound(), .began = at, .decided = at};
+  for (const Change& change : changes) {
+    const auto* const gone = std::get_if<QueueGone>(&change);
+    if (gone == nullptr || gone->cause != DeletionCause::kNodeCutOff) continue;
+    record.fates.push_back({.home = gone->queue->members.front(),
+                            .vhost = gone->queue->vhost,
+                            .name = gone->queue->name,
+                            .fate = AdoptionOutcome::kDiscarded,
+                            .reason = AdoptionReason::kNodeCutOff});
+  }
+  if (record.fates.empty()) return false;
+  AddToHistory(std::move(record));
+  return true;
+}
+
+void Healing::AddToHistory(HealingRecord record) {
   size_t fates = 0;
   for (const HealingRecord& old : history_) fates += old.fates.size();
   while (!history_.empty() && (history_.size() >= kRecordsMax || fates > kFatesMax)) {
@@ -180,7 +200,6 @@ Healing::Steps Healing::Decide(Stopping& stopping, queue::Time at, const State& 
     history_.pop_front();
   }
   history_.push_back(std::move(record));
-  return std::move(adoption.steps);
 }
 
 }  // namespace warren::cluster

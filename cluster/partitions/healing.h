@@ -4,12 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <span>
 #include <variant>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 
+#include "cluster/catalog/change.h"
 #include "cluster/catalog/state.h"
 #include "cluster/partitions/adoption.h"
 #include "cluster/partitions/healing_entry.h"
@@ -54,6 +56,9 @@ class Healing {
   std::vector<Step> Apply(const HealingEntry& entry, queue::Time at, const State& catalog);
   // Call this when a node is no longer a member, so that the healing does not wait for it.
   std::vector<Step> Forget(NodeId node, queue::Time at, const State& catalog);
+  // Adds the queues that `changes` delete with DeletionCause::kNodeCutOff to the history, as a
+  // record of round 0. Returns whether there are any.
+  bool RecordLostQueues(std::span<const Change> changes, queue::Time at);
 
   struct Idle {};
   struct Gathering {
@@ -115,6 +120,7 @@ class Healing {
   Steps Advance(queue::Time at, const State& catalog);
   void ChooseWinners(const Gathering& gathering);
   Steps Decide(Stopping& stopping, queue::Time at, const State& catalog);
+  void AddToHistory(HealingRecord record);
 
   PartitionPlantedBug bug_;
   HealingRound round_;

@@ -188,7 +188,7 @@ void Write(const AdoptionResult& from, wire::FateOf* to) {
 absl::StatusOr<AdoptionResult> Read(const wire::FateOf& from) {
   const bool is_known = from.kind() <= static_cast<uint32_t>(ObjectKind::kBinding) &&
                         from.fate() <= static_cast<uint32_t>(AdoptionOutcome::kDiscarded) &&
-                        from.reason() <= static_cast<uint32_t>(AdoptionReason::kVhostGone);
+                        from.reason() <= static_cast<uint32_t>(AdoptionReason::kNodeCutOff);
   if (!is_known) return absl::InvalidArgumentError("healing: unknown result");
   return AdoptionResult{.home = NodeId(from.home()),
                         .kind = static_cast<ObjectKind>(from.kind()),

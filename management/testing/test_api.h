@@ -29,6 +29,7 @@ class FakeHost final : public Host {
   }
   std::string Configuration() const override { return "heartbeat = 60  # default\n"; }
   std::string WhyNotReady() const override { return why_not_ready; }
+  std::string WhyStuck() const override { return why_stuck; }
   bool IsPluginEnabled(std::string_view) const override { return true; }
   std::vector<Answer> AskOthers(const std::string&) const override { return others; }
   links::LinkSupervisor* links() const override { return nullptr; }
@@ -67,6 +68,7 @@ class FakeHost final : public Host {
       {.protocol = "http", .ip_address = "127.0.0.1", .port = 15672}};
   std::vector<CertificateFacts> certificates;
   std::string why_not_ready;
+  std::string why_stuck;
   std::vector<Answer> others;
   std::vector<Critical> critical;
 };

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
 
 namespace warren::net {
 
@@ -22,6 +25,7 @@ std::list<HttpConversation*>& HttpConversation::ListOf(Stage stage) {
   switch (stage) {
     case Stage::kIdle:
     case Stage::kReceiving:
+    case Stage::kDelayed:
       return shared_.idle;
     case Stage::kAnswering:
     case Stage::kStreaming:
@@ -55,27 +59,13 @@ Conversation::Taken HttpConversation::OnBytes(const base::Bytes& bytes) {
     if (stage_ == Stage::kIdle) {
       MoveTo(Stage::kReceiving, shared_.limits.request_timeout);
       parser_ = std::make_unique<HttpRequestParser>(shared_.limits);
+      parser_->request().peer_address = peer_address_;
+      parser_->request().is_tls = is_tls_;
+      screening_ = {};
     }
     taken.consumed += parser_->Parse(bytes.view().substr(taken.consumed));
-    switch (parser_->state()) {
-      case HttpRequestParser::State::kHead:
-        return taken;
-      case HttpRequestParser::State::kBody:
-        CountBody(parser_->request().body.size());
-        if (shared_.body_bytes >
-            std::max(shared_.limits.all_bodies_bytes_max, shared_.limits.body_bytes_max)) {
-          Refuse(503, "the server is receiving too many large requests");
-          break;
-        }
-        if (parser_->TakeExpectation()) Send("HTTP/1.1 100 Continue\r\n\r\n");
-        return taken;
-      case HttpRequestParser::State::kWhole:
-        HandleRequest();
-        break;
-      case HttpRequestParser::State::kRefused:
-        Refuse(parser_->fault().status, parser_->fault().text);
-        break;
-    }
+    Advance();
+    if (stage_ == Stage::kReceiving) return taken;
   }
   if (!keeps_open_) taken.consumed = bytes.size();
   // The rest is the next request, which is read after this response.
@@ -83,17 +73,74 @@ Conversation::Taken HttpConversation::OnBytes(const base::Bytes& bytes) {
   return taken;
 }
 
+void HttpConversation::Advance() {
+  switch (parser_->state()) {
+    case HttpRequestParser::State::kHead:
+      return;
+    case HttpRequestParser::State::kRefused:
+      return Refuse(shared_.refuse(parser_->fault().status, parser_->fault().text));
+    case HttpRequestParser::State::kBody:
+    case HttpRequestParser::State::kWhole:
+      break;
+  }
+  const bool is_whole = parser_->state() == HttpRequestParser::State::kWhole;
+  const bool is_large = parser_->BodyBytes() > HttpScreen::kSmallBodyBytesMax;
+  if ((is_whole || is_large) && Delay()) return;
+  std::optional<HttpAdmission>& admission = screening_.admission;
+  if (!admission && (is_large || shared_.screen.admit == nullptr)) {
+    admission = shared_.screen.admit ? shared_.screen.admit(parser_->request()) : HttpAdmission();
+  }
+  if (admission && !admission->refusal) CheckBody();
+  const bool expects_continue = parser_->TakeExpectation();
+  if (admission && admission->refusal) {
+    CountBody(0);
+    parser_->DiscardBody();
+    // Most clients read no response before they have sent their body.
+    if (is_whole || expects_continue) Refuse(*admission->refusal);
+  } else if (is_whole) {
+    HandleRequest();
+  } else if (expects_continue) {
+    Send("HTTP/1.1 100 Continue\r\n\r\n");
+  }
+}
+
+bool HttpConversation::Delay() {
+  if (shared_.screen.delay == nullptr || std::exchange(screening_.was_delayed, true)) return false;
+  const absl::Duration delay = shared_.screen.delay(parser_->request());
+  if (delay <= absl::ZeroDuration()) return false;
+  MoveTo(Stage::kDelayed, delay);
+  return true;
+}
+
+void HttpConversation::CheckBody() {
+  HttpAdmission& admission = *screening_.admission;
+  if (parser_->BodyBytes() > admission.body_bytes_max) {
+    admission.refusal = shared_.refuse(
+        413, absl::StrCat("the body is longer than ", admission.body_bytes_max, " bytes"));
+    return;
+  }
+  CountBody(parser_->request().body.size());
+  if (body_bytes_ == 0) return;
+  const HttpLimits& limits = shared_.limits;
+  if (shared_.body_bytes > std::max(limits.all_bodies_bytes_max, limits.body_bytes_max) ||
+      (!admission.user.empty() &&
+       shared_.body_bytes_of_users[admission.user] > limits.body_bytes_max)) {
+    admission.refusal = shared_.refuse(503, "the server is receiving too many large requests");
+  }
+}
+
 void HttpConversation::CountBody(size_t bytes) {
-  shared_.body_bytes -= body_bytes_;
-  shared_.body_bytes += bytes;
+  if (bytes == body_bytes_) return;
+  const auto of_user = shared_.body_bytes_of_users.try_emplace(screening_.admission->user).first;
+  of_user->second += bytes - body_bytes_;
+  if (of_user->second == 0) shared_.body_bytes_of_users.erase(of_user);
+  shared_.body_bytes += bytes - body_bytes_;
   body_bytes_ = bytes;
 }
 
 void HttpConversation::HandleRequest() {
   HttpRequest request = std::move(parser_->request());
-  CountBody(request.body.size());
-  request.peer_address = peer_address_;
-  request.is_tls = is_tls_;
+  may_be_repeated_ = request.method == "GET";
   exchange_ = std::make_shared<HttpExchange>();
   exchange_->conversation = this;
   exchange_->tasks = shared_.tasks;
@@ -106,11 +153,10 @@ void HttpConversation::HandleRequest() {
   shared_.handler->Handle(std::move(request), MakeReplier(exchange_));
 }
 
-void HttpConversation::Refuse(int status, std::string text) {
+void HttpConversation::Refuse(HttpResponse response) {
   keeps_open_ = false;
   parser_.reset();
   EndExchange();
-  HttpResponse response = shared_.refuse(status, std::move(text));
   SendHead(response, HttpFraming::Kind::kLength);
   Send(std::move(response.body));
   MoveTo(Stage::kSending, shared_.limits.idle_timeout);
@@ -123,7 +169,31 @@ void HttpConversation::SendHead(const HttpResponse& head, HttpFraming::Kind kind
                 shared_.clock->WallNow()));
 }
 
+bool HttpConversation::MakeRoomFor(size_t bytes) {
+  if (bytes <= HttpScreen::kSmallBodyBytesMax) return true;
+  constexpr size_t kQuicklySentBytes = size_t{1} << 20;
+  size_t held = 0;
+  std::vector<HttpConversation*> slow;
+  for (HttpConversation* const each : shared_.busy) {
+    if (each->held_bytes_ == 0 || each->user_ != user_) continue;
+    held += each->held_bytes_;
+    const bool is_old =
+        shared_.clock->Now() - each->held_since_ >= shared_.limits.slow_response_after;
+    if (each != this && (is_old || std::max(bytes, each->held_bytes_) <= kQuicklySentBytes)) {
+      slow.push_back(each);
+    }
+  }
+  for (HttpConversation* const each : slow) {  // Those that were idle for the longest time first.
+    if (held <= shared_.limits.all_responses_bytes_max) break;
+    held -= each->held_bytes_;
+    each->Abort();
+  }
+  return held <= shared_.limits.all_responses_bytes_max;
+}
+
 void HttpConversation::Send(std::string text) {
+  if (unsent_bytes_ == 0) held_since_ = shared_.clock->Now();
+  held_bytes_ += text.size();
   unsent_bytes_ += text.size();
   output_.Append(base::Bytes::Adopt(std::move(text)));
   port_->WantsAttention();
@@ -132,6 +202,10 @@ void HttpConversation::Send(std::string text) {
 void HttpConversation::Reply(HttpResponse response) {
   const bool never_has_body = response.status == 204 || response.status == 304;
   const bool has_body = exchange_->has_body && !never_has_body;
+  user_ = response.user;
+  if (has_body && !MakeRoomFor(response.body.size()) && may_be_repeated_) {
+    return Refuse(shared_.refuse(503, "the server is sending too many large responses"));
+  }
   EndExchange();
   SendHead(response, never_has_body ? HttpFraming::Kind::kNoBody : HttpFraming::Kind::kLength);
   if (has_body && !response.body.empty()) Send(std::move(response.body));
@@ -145,11 +219,13 @@ void HttpConversation::BeginReply(const HttpResponse& head) {
     if (!exchange_->is_chunked) keeps_open_ = false;
   }
   CountBody(0);
+  user_ = head.user;
   SendHead(head, kind);
   MoveTo(Stage::kStreaming, shared_.limits.idle_timeout);
 }
 
 void HttpConversation::AddPart(std::string part) {
+  if (!MakeRoomFor(part.size())) return Abort();
   if (unsent_bytes_ == 0) MoveTo(Stage::kStreaming, shared_.limits.idle_timeout);
   Send(std::move(part));
   exchange_->unsent_bytes = unsent_bytes_;
@@ -181,6 +257,7 @@ void HttpConversation::TakeOutput(base::BytesChain* out, size_t /*bytes_max*/) {
 
 void HttpConversation::OnWritten(size_t bytes, size_t /*left*/) {
   unsent_bytes_ -= bytes;
+  if (unsent_bytes_ == 0) held_bytes_ = 0;
   // Before that, only "100 Continue" is written, which does not extend the deadline.
   if (stage_ != Stage::kStreaming && stage_ != Stage::kSending) return;
   if (exchange_ != nullptr) exchange_->unsent_bytes = unsent_bytes_;
@@ -201,9 +278,13 @@ void HttpConversation::OnDeadline(base::MonotonicTime /*now*/) {
     case Stage::kIdle:
       return MoveTo(Stage::kOver, absl::ZeroDuration());
     case Stage::kReceiving:
-      return Refuse(408, "the request did not arrive in time");
+      return Refuse(shared_.refuse(408, "the request did not arrive in time"));
+    case Stage::kDelayed:
+      MoveTo(Stage::kReceiving, shared_.limits.request_timeout);
+      Advance();
+      return port_->WantsAttention();  // The rest may already be in the buffer.
     case Stage::kAnswering:
-      return Refuse(503, "the response was not ready in time");
+      return Refuse(shared_.refuse(503, "the response was not ready in time"));
     case Stage::kStreaming:
     case Stage::kSending:
       return Abort();

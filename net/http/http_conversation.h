@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,8 +33,10 @@ struct HttpShared {
   HttpHandler* handler = nullptr;
   std::shared_ptr<LoopTasks> tasks;
   HttpRefusal refuse = RefuseWithText;
+  HttpScreen screen{};
 
   size_t body_bytes = 0;  // The received bodies of all unanswered requests.
+  std::map<std::string, size_t> body_bytes_of_users{};  // See HttpAdmission::user.
   // The connections, each list sorted by their last activity.
   std::list<HttpConversation*> idle{};     // Waiting for a request, or receiving one.
   std::list<HttpConversation*> busy{};     // With a request in progress.
@@ -77,6 +80,7 @@ class HttpConversation final : public Conversation {
   enum class Stage : uint8_t {
     kIdle,       // Waits for a request.
     kReceiving,  // Has received a part of a request.
+    kDelayed,    // See HttpScreen::delay.
     kAnswering,  // The handler processes the request.
     kStreaming,  // Sends a response that is not complete yet.
     kSending,    // The response is complete, but the client has not received all of it.
@@ -90,8 +94,16 @@ class HttpConversation final : public Conversation {
   void MoveTo(Stage stage, absl::Duration timeout);
   // Sets the size of the body in `shared_.body_bytes`.
   void CountBody(size_t bytes);
+  // Acts on the parser's state.
+  void Advance();
+  // Returns whether the request must wait now.
+  bool Delay();
+  // Counts the body, and sets the refusal of the admission if it exceeds a limit.
+  void CheckBody();
   void HandleRequest();
-  void Refuse(int status, std::string text);
+  void Refuse(HttpResponse response);  // Closes the connection afterwards.
+  // Returns whether `bytes` may be added to the responses that wait for their clients.
+  bool MakeRoomFor(size_t bytes);
   void SendHead(const HttpResponse& head, HttpFraming::Kind kind);
   void Send(std::string text);
   void FinishReply();  // The client has received the response.
@@ -106,13 +118,23 @@ class HttpConversation final : public Conversation {
   Stage stage_ = Stage::kIdle;
   base::MonotonicTime deadline_;
   std::unique_ptr<HttpRequestParser> parser_;  // Null between requests.
-  size_t body_bytes_ = 0;                      // This connection's part of `shared_.body_bytes`.
-  std::shared_ptr<HttpExchange> exchange_;     // Null unless the handler has a request.
+  struct Screening {                           // Of the current request.
+    bool was_delayed = false;
+    std::optional<HttpAdmission> admission;
+  };
+  Screening screening_;
+  size_t body_bytes_ = 0;                   // This connection's part of `shared_.body_bytes`.
+  std::shared_ptr<HttpExchange> exchange_;  // Null unless the handler has a request.
   bool keeps_open_ = true;
 
   base::BytesChain output_;
   // Bytes of `output_`, and those taken from it that the kernel has not accepted yet.
   size_t unsent_bytes_ = 0;
+  // The output since nothing was unsent for the last time. Its memory is freed in large pieces.
+  size_t held_bytes_ = 0;
+  base::MonotonicTime held_since_;
+  std::string user_;              // Of the response.
+  bool may_be_repeated_ = false;  // The request is a GET.
 };
 
 }  // namespace warren::net

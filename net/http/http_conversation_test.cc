@@ -167,9 +167,10 @@ TEST_F(HttpConversationTest, UnansweredBodiesHaveACommonLimit) {
   second.Send(kPost + std::string(500, 'x'));
   EXPECT_EQ(second.ReceiveAll(), "");
   second.Send("x");
+  EXPECT_EQ(shared_.body_bytes, 500u);
+  second.Send(std::string(99, 'x'));
   EXPECT_THAT(second.ReceiveAll(), StartsWith("HTTP/1.1 503 "));
   EXPECT_TRUE(second.IsClosed());
-  EXPECT_EQ(shared_.body_bytes, 500u);
 
   first.Send(std::string(100, 'x'));
   ASSERT_EQ(requests_.size(), 1u);
@@ -316,6 +317,74 @@ TEST_F(HttpConversationTest, StreamsMayPause) {
   clock_.Advance(shared_.limits.idle_timeout);
   client.CheckDeadline();
   EXPECT_TRUE(client.IsClosed());
+}
+
+std::string PostHead(size_t bytes, const std::string& user = "ann") {
+  return "POST /" + user + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + std::to_string(bytes) +
+         "\r\n\r\n";
+}
+
+TEST_F(HttpConversationTest, ARefusedBodyIsNotStored) {
+  shared_.limits.body_bytes_max = 1 << 20;
+  shared_.screen.admit = [](const HttpRequest&) {
+    return HttpAdmission{.refusal = RefuseWithText(401, "who?")};
+  };
+  FakeHttpSocket client(&shared_);
+  client.Send(PostHead(200'001) + std::string(200'000, 'x'));
+  EXPECT_EQ(shared_.body_bytes, 0u);
+  EXPECT_EQ(client.ReceiveAll(), "");
+  client.Send("x");
+  EXPECT_THAT(client.ReceiveAll(), StartsWith("HTTP/1.1 401"));
+  EXPECT_TRUE(requests_.empty());
+}
+
+TEST_F(HttpConversationTest, OneUserCannotTakeTheRoomForAllBodies) {
+  shared_.limits.body_bytes_max = 300'000;
+  shared_.screen.admit = [](const HttpRequest& head) { return HttpAdmission{.user = head.path}; };
+  const std::string body(200'000, 'x');
+  FakeHttpSocket unfinished(&shared_);
+  unfinished.Send(PostHead(200'001) + body);
+  FakeHttpSocket second(&shared_);
+  second.Send(PostHead(200'000) + body);
+  EXPECT_THAT(second.ReceiveAll(), StartsWith("HTTP/1.1 503"));
+  FakeHttpSocket other(&shared_);
+  other.Send(PostHead(200'000, "bob") + body);
+  EXPECT_EQ(requests_.size(), 1u);
+}
+
+TEST_F(HttpConversationTest, UnreadResponsesAreBounded) {
+  shared_.limits.all_responses_bytes_max = 100'000;
+  const std::string page(2'000'000, 'x');
+  const auto ask = [&](FakeHttpSocket* client) {
+    client->Send(kGet);
+    Answer(page);
+    return client->Receive(12);
+  };
+  FakeHttpSocket unread(&shared_);
+  EXPECT_EQ(ask(&unread), "HTTP/1.1 200");
+  FakeHttpSocket early(&shared_);
+  EXPECT_EQ(ask(&early), "HTTP/1.1 503");
+  FakeHttpSocket of_user(&shared_);
+  of_user.Send(kGet);
+  repliers_.back()->Reply({.headers = {}, .body = page, .user = "ann"});
+  EXPECT_EQ(of_user.Receive(12), "HTTP/1.1 200");
+  EXPECT_FALSE(unread.IsClosed());
+  clock_.Advance(shared_.limits.slow_response_after);
+  FakeHttpSocket late(&shared_);
+  EXPECT_EQ(ask(&late), "HTTP/1.1 200");
+  EXPECT_TRUE(unread.IsClosed());
+}
+
+TEST_F(HttpConversationTest, UnreadFilesDoNotKeepOthersFromLoadingThem) {
+  shared_.limits.all_responses_bytes_max = 100'000;
+  FakeHttpSocket unread(&shared_);
+  FakeHttpSocket next(&shared_);
+  for (FakeHttpSocket* const client : {&unread, &next}) {
+    client->Send(kGet);
+    Answer(std::string(200'000, 'x'));
+    EXPECT_EQ(client->Receive(12), "HTTP/1.1 200");
+  }
+  EXPECT_TRUE(unread.IsClosed());
 }
 
 }  // namespace

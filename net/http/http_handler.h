@@ -1,12 +1,17 @@
 // HttpHandler: the interface for code that answers HTTP requests, with requests and responses.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "absl/time/time.h"
 
 namespace warren::net {
 
@@ -38,6 +43,7 @@ struct HttpResponse {
   int status = 200;
   HttpHeaders headers;  // The server adds Content-Length, Date and Connection.
   std::string body;
+  std::string user{};  // Who has logged in; see HttpLimits::all_responses_bytes_max.
 };
 
 // Makes the response to a request that the server refuses itself, for example because it is too
@@ -45,6 +51,24 @@ struct HttpResponse {
 using HttpRefusal = std::function<HttpResponse(int status, std::string reason)>;
 // The default: the reason as plain text.
 HttpResponse RefuseWithText(int status, std::string reason);
+
+// The decision about a large body, before it is received.
+struct HttpAdmission {
+  std::optional<HttpResponse> refusal{};
+  size_t body_bytes_max = SIZE_MAX;  // In addition to the server's limit.
+  // The unanswered bodies of one user together may be as large as one body of the maximum size.
+  std::string user{};
+};
+
+// Screens requests before the server spends memory or a thread on them. Called on the server's
+// thread, so the functions must not block. Either may be null.
+struct HttpScreen {
+  // Returns how long the request must wait. Called once: before `admit`, or when it is complete.
+  std::function<absl::Duration(const HttpRequest&)> delay{};
+  // Called with the head of a request whose body is larger than kSmallBodyBytesMax.
+  std::function<HttpAdmission(const HttpRequest&)> admit{};
+  static constexpr size_t kSmallBodyBytesMax = size_t{64} << 10;
+};
 
 // HttpBodyStream: sends a response's body in parts (chunked), such as server-sent events. The
 // destructor ends the body.

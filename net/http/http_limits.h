@@ -29,6 +29,12 @@ struct HttpLimits {
   // Maximum number of unsent bytes of a response that is sent in parts (HttpBodyStream). If there
   // are more, the connection is closed.
   size_t unsent_bytes_max = size_t{1} << 20;
+  // The responses that the clients of one user, or those without a login, have not received yet.
+  // While there are more, a new response replaces those that are older than `slow_response_after`,
+  // and one of up to 1 MiB also replaces others of this size. If that is not sufficient, GET
+  // requests get status 503 instead, and streams are closed.
+  size_t all_responses_bytes_max = size_t{32} << 20;
+  absl::Duration slow_response_after = absl::Seconds(5);
 };
 
 }  // namespace warren::net

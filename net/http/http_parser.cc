@@ -85,7 +85,7 @@ class HttpRequestParser::Parser final : public beast::http::basic_parser<true> {
     owner_.request_.headers.Add({name.data(), name.size()}, {value.data(), value.size()});
   }
   size_t on_body_impl(Text body, ErrorCode& /*error*/) override {
-    owner_.request_.body.append(body.data(), body.size());
+    if (!owner_.discards_body_) owner_.request_.body.append(body.data(), body.size());
     return body.size();
   }
   size_t on_chunk_body_impl(uint64_t /*left*/, Text body, ErrorCode& error) override {
@@ -112,6 +112,15 @@ HttpRequestParser::~HttpRequestParser() = default;
 void HttpRequestParser::Refuse(int status, std::string text) {
   state_ = State::kRefused;
   fault_ = {.status = status, .text = std::move(text)};
+}
+
+size_t HttpRequestParser::BodyBytes() const {
+  return parser_->content_length().value_or(request_.body.size());
+}
+
+void HttpRequestParser::DiscardBody() {
+  discards_body_ = true;
+  std::string().swap(request_.body);
 }
 
 size_t HttpRequestParser::Parse(std::string_view bytes) {

@@ -42,6 +42,10 @@ class HttpRequestParser {
   State state() const { return state_; }
   const Fault& fault() const { return fault_; }
   HttpRequest& request() { return request_; }
+  // The Content-Length; for a body in chunks, the bytes so far.
+  size_t BodyBytes() const;
+  // Frees the body, and does not store the rest of it.
+  void DiscardBody();
   // Returns true once if the client waits for "100 Continue" before it sends the body.
   bool TakeExpectation() { return std::exchange(expects_continue_, false); }
   bool is_version_1_1() const { return is_version_1_1_; }
@@ -63,6 +67,7 @@ class HttpRequestParser {
   HttpRequest request_;
   bool skipped_empty_line_ = false;
   bool expects_continue_ = false;
+  bool discards_body_ = false;
   bool is_version_1_1_ = true;
   bool keeps_open_ = false;
   std::unique_ptr<Parser> parser_;

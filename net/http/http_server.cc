@@ -35,7 +35,8 @@ class HttpServer::Impl final : public ConversationFactory {
         shared_{.limits = settings_.limits,
                 .clock = clock,
                 .tasks = thread_.tasks(),
-                .refuse = settings_.refuse},
+                .refuse = settings_.refuse,
+                .screen = settings_.screen},
         shard_(&thread_.loop(), &plan_, this) {}
 
   absl::Status Listen() {

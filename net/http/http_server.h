@@ -24,6 +24,7 @@ struct HttpServerSettings {
   // Refuses connections while this many descriptors are open; see base/descriptor_limit.h.
   uint64_t descriptors_max = UINT64_MAX;
   HttpRefusal refuse = RefuseWithText;
+  HttpScreen screen{};
 };
 
 // Supports HTTP/1.1 and HTTP/1.0, plaintext and TLS.

@@ -1,12 +1,14 @@
 // QueueEvents: events of queues for the application.
 #pragma once
 
+#include <cstdint>
+
 #include "replication/protocol/types.h"
 
 namespace warren::replication {
 
-// Events after which the application may delete a queue; the queue cannot decide that alone,
-// because it does not know its definition. Called on the group's shard, only on the leader. Must
+// The application decides whether to delete a queue after these events, because the queue does not
+// know its definition. Called on the group's shard, only on the leader. Must
 // not call back before it returns. A new leader may repeat an event.
 class QueueEvents {
  public:
@@ -16,6 +18,8 @@ class QueueEvents {
   // The last consumer has left. Another one may have come since, so delete the queue with
   // queue::Remove and `if_unused`.
   virtual void OnUnused(GroupId group) = 0;
+  // Messages have left the queue because too many of their deliveries have failed.
+  virtual void OnDeliveryLimit(GroupId /*group*/, uint64_t /*messages*/) {}
 };
 
 }  // namespace warren::replication

@@ -204,6 +204,9 @@ void QueueLeader::TellDeadLetters(const queue::Effects& effects) {
 void QueueLeader::TellUse(const queue::Effects& effects) const {
   if (sinks_.events == nullptr) return;
   if (effects.queue_expired) sinks_.events->OnQueueExpired(group_->group());
+  if (effects.departures.delivery_limit > 0) {
+    sinks_.events->OnDeliveryLimit(group_->group(), effects.departures.delivery_limit);
+  }
   const bool one_went =
       std::any_of(effects.consumers.begin(), effects.consumers.end(), [](const auto& event) {
         return !event.of_link && (event.kind == queue::ConsumerEventKind::kCancelled ||

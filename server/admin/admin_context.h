@@ -87,6 +87,9 @@ class AdminContext {
     std::function<std::string(const std::string& question)> report;
     // Returns null until the node has started. The admin API may be open before that.
     std::function<links::LinkSupervisor*()> links = [] { return nullptr; };
+    // Only maintenance mode or suspended listeners keep clients out.
+    std::function<bool()> is_closed_by_operator = [] { return false; };
+    std::function<std::string()> why_stuck = [] { return std::string(); };  // See LoopHeartbeats.
     // Restarts the node. It continues with the reset that its data directory describes.
     std::function<void()> restart_for_reset;
     const Config* config = nullptr;  // Must outlive the AdminContext.

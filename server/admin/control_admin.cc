@@ -167,6 +167,8 @@ class ControlAdmin final : public api::ControlAdmin::Service {
       api::Plugin row;
       row.set_name(std::string(plugin.name));
       row.set_enabled(admin_.platform().plugins->IsEnabled(plugin.name));
+      row.set_implicit(admin_.platform().plugins->StateOf(plugin.name) ==
+                       base::PluginState::kImplicit);
       row.set_description(std::string(plugin.description));
       return row;
     });

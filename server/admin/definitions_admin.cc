@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <array>
-#include <boost/json/parse.hpp>
 #include <string_view>
 #include <utility>
 
@@ -11,6 +10,7 @@
 #include "cluster/definitions/export.h"
 #include "cluster/definitions/import.h"
 #include "cluster/definitions/paused_links.h"
+#include "cluster/parameters/json_text.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/pieces.h"
 #include "server/admin/services.h"
@@ -26,9 +26,8 @@ constexpr size_t kDefinitionsBytesMax = size_t{256} << 20;
 // single one. `json` may be invalid; the import then reports the error.
 bool AreOfOneVhost(const std::string& json) {
   constexpr std::array<std::string_view, 3> kOfClusters = {"vhosts", "users", "global_parameters"};
-  boost::system::error_code error;
-  const boost::json::value file = boost::json::parse(json, error);
-  if (error || !file.is_object()) return false;
+  const boost::json::value file = cluster::ParseStoredJson(json);
+  if (!file.is_object()) return false;
   for (const auto& [key, value] : file.get_object()) {
     if (!value.is_array()) continue;
     const boost::json::array& list = value.get_array();

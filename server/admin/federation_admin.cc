@@ -50,7 +50,9 @@ class FederationAdmin final : public api::FederationAdmin::Service {
                                    const api::ListFederationLinksRequest* request,
                                    grpc::ServerWriter<api::FederationLink>* writer) override {
     std::vector<api::FederationLink> rows;
-    for (const links::LinkStatus& status : LinksOf(admin_.platform().links())) {
+    const auto own = LinksOf(admin_.platform().links());
+    if (!own.ok()) return ToGrpc(own.status());
+    for (const links::LinkStatus& status : *own) {
       if (request->only_down() && !federation::IsDown(federation::StateOf(status))) continue;
       rows.push_back(ToLinkRow(status, admin_.facts().name));
     }
@@ -65,7 +67,9 @@ class FederationAdmin final : public api::FederationAdmin::Service {
   grpc::Status RestartFederationLink(ServerContext* call, const api::FederationLinkRequest* request,
                                      api::Done*) override {
     links::LinkSupervisor* const supervisor = admin_.platform().links();
-    for (const links::LinkStatus& status : LinksOf(supervisor)) {
+    const auto own = LinksOf(supervisor);
+    if (!own.ok()) return ToGrpc(own.status());
+    for (const links::LinkStatus& status : *own) {
       if (federation::ShortId(status.id) != request->id()) continue;
       return admin_.Done(
           *call,
@@ -105,12 +109,12 @@ class FederationAdmin final : public api::FederationAdmin::Service {
                        {.component = cluster::kUpstreamComponent, .key = key, .value = value});
   }
 
-  static std::vector<links::LinkStatus> LinksOf(links::LinkSupervisor* supervisor) {
-    std::vector<links::LinkStatus> own;
-    if (supervisor == nullptr) return own;
-    for (links::LinkStatus& status : supervisor->List()) {
-      if (status.id.component == federation::kComponent) own.push_back(std::move(status));
-    }
+  static absl::StatusOr<std::vector<links::LinkStatus>> LinksOf(links::LinkSupervisor* supervisor) {
+    if (supervisor == nullptr) return std::vector<links::LinkStatus>();
+    absl::StatusOr<std::vector<links::LinkStatus>> own = supervisor->List();
+    if (!own.ok()) return own;
+    std::erase_if(*own,
+                  [](const auto& each) { return each.id.component != federation::kComponent; });
     return own;
   }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
-#include <limits>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -59,11 +58,11 @@ absl::Status ReadLimits(const admin::v1::Json& json, std::span<const Limit> limi
           absl::StrCat("unknown limit '", base::Text(name), "'; the limits are ", known));
     }
     const int64_t* const number = value.if_int64();
-    if (number == nullptr || *number > std::numeric_limits<uint32_t>::max()) {
+    if (number == nullptr) {
       return absl::InvalidArgumentError(
-          absl::StrCat("the limit '", base::Text(name), "' must be a 32-bit integer"));
+          absl::StrCat("the limit '", base::Text(name), "' must be an integer"));
     }
-    *limit->value = *number < 0 ? std::nullopt : std::optional(static_cast<uint32_t>(*number));
+    *limit->value = *number;
   }
   return absl::OkStatus();
 }

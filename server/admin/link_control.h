@@ -17,7 +17,7 @@ struct KeyChange {
 // Changes the parameter that defines a shovel or an upstream; `entry` names it. The change is
 // permanent and applies on all nodes.
 grpc::Status ChangeLinks(const AdminContext& admin, const grpc::ServerContext& call,
-                         const AuditEntry& entry, KeyChange change);
+                         const AuditEntry& entry, const KeyChange& change);
 
 // Null for 0, which means no limit.
 boost::json::value RateLimitJson(uint32_t rate);

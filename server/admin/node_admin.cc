@@ -35,6 +35,8 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     pong->set_version(admin_.facts().version);
     pong->set_why_not_ready(admin_.platform().why_not_ready());
     pong->set_ready(pong->why_not_ready().empty());
+    pong->set_is_started(pong->ready() || admin_.platform().is_closed_by_operator());
+    pong->set_why_stuck(admin_.platform().why_stuck());
     pong->set_is_split_off(admin_.platform().is_split_off());
     pong->set_id(admin_.broker().node().identity().node.value());
     pong->set_wants_to_stop(stop_advisor_.WantsToStop());
@@ -239,7 +241,8 @@ class NodeAdmin final : public api::NodeAdmin::Service {
             row.set_name(fate.name);
             row.set_fate(std::string(cluster::AdoptionOutcomeName(fate.fate)));
             row.set_new_name(fate.new_name);
-            row.set_messages(fate.messages);
+            if (fate.reason != cluster::AdoptionReason::kNodeCutOff)
+              row.set_messages(fate.messages);
             row.set_why(std::string(cluster::AdoptionReasonText(fate.reason)));
             return row;
           });

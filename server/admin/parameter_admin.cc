@@ -1,9 +1,10 @@
-#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
 #include "cluster/parameters/component.h"
+#include "cluster/parameters/json_text.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 
@@ -12,11 +13,11 @@ namespace {
 
 using grpc::ServerContext;
 
-absl::StatusOr<boost::json::value> ParseJson(const std::string& text) {
-  boost::system::error_code error;
-  boost::json::value value = boost::json::parse({text.data(), text.size()}, error);
-  if (!error) return value;
-  return absl::InvalidArgumentError(absl::StrCat("the value is not JSON: ", error.message()));
+absl::StatusOr<boost::json::value> ParseValue(const std::string& text) {
+  absl::StatusOr<boost::json::value> value = cluster::ParseJson(text, cluster::kObjectLimits);
+  if (value.ok()) return value;
+  return absl::InvalidArgumentError(
+      absl::StrCat("the value is not JSON: ", value.status().message()));
 }
 
 class ParameterAdmin final : public api::ParameterAdmin::Service {
@@ -31,19 +32,22 @@ class ParameterAdmin final : public api::ParameterAdmin::Service {
           for (const auto& [key, parameter] : content.parameters) parameters.push_back(parameter);
         });
     if (!found.ok()) return found;
-    return WriteAll(writer, parameters, [](const auto& parameter) {
+    return WriteAll(writer, parameters, [request](const auto& parameter) {
       api::Parameter row;
       row.set_vhost(parameter->vhost);
       row.set_component(parameter->component);
       row.set_name(parameter->name);
-      row.mutable_value()->set_text(parameter->value_json);
+      row.mutable_value()->set_text(request->hide_secrets()
+                                        ? boost::json::serialize(cluster::WithoutUriSecretsIn(
+                                              cluster::ParseStoredJson(parameter->value_json)))
+                                        : parameter->value_json);
       return row;
     });
   }
 
   grpc::Status SetParameter(ServerContext* call, const api::Parameter* request,
                             api::Done*) override {
-    const absl::StatusOr<boost::json::value> value = ParseJson(request->value().text());
+    const absl::StatusOr<boost::json::value> value = ParseValue(request->value().text());
     if (!value.ok()) return ToGrpc(value.status());
     const cluster::ParameterCheck check =
         cluster::CheckParameter(request->vhost(), request->component(), request->name(), *value);
@@ -90,7 +94,7 @@ class ParameterAdmin final : public api::ParameterAdmin::Service {
 
   grpc::Status SetGlobalParameter(ServerContext* call, const api::GlobalParameter* request,
                                   api::Done*) override {
-    const absl::StatusOr<boost::json::value> value = ParseJson(request->value().text());
+    const absl::StatusOr<boost::json::value> value = ParseValue(request->value().text());
     if (!value.ok()) return ToGrpc(value.status());
     return admin_.Change(*call, {.event = "parameter.global_set", .name = request->name()},
                          cluster::PutGlobalParameter{

@@ -7,8 +7,8 @@
 namespace warren::server {
 namespace {
 
-base::PluginNames OffIn(const Config& config) {
-  base::PluginNames off;
+std::set<std::string, std::less<>> OffIn(const Config& config) {
+  std::set<std::string, std::less<>> off;
   if (!config.http.enabled) off.emplace(kMetricsPlugin);
   if (!config.management.enabled) off.emplace(kManagementPlugin);
   if (!config.events.enabled) off.emplace(kEventsPlugin);
@@ -27,32 +27,36 @@ const char* KeyOf(std::string_view plugin) {
 PluginSwitches::PluginSwitches(const Config& config)
     : directory_(config.node.data_dir),
       off_in_configuration_(OffIn(config)),
-      disabled_(base::ReadDisabledPlugins(directory_)) {}
+      has_statsd_host_(!config.statsd.host.empty()),
+      choices_(base::ReadPluginChoices(directory_)) {}
 
-bool PluginSwitches::IsEnabled(std::string_view name) const {
-  if (off_in_configuration_.contains(name)) return false;
+base::PluginState PluginSwitches::StateOf(std::string_view name) const {
+  if (off_in_configuration_.contains(name)) return base::PluginState::kDisabled;
   const absl::MutexLock lock(&mutex_);
-  return !disabled_.contains(name);
+  if (name == base::kStatsdPlugin && has_statsd_host_ && !choices_.contains(name)) {
+    return base::PluginState::kEnabled;
+  }
+  return base::StateOf(name, choices_);
 }
 
 absl::Status PluginSwitches::Switch(const std::vector<std::string>& names, base::PluginSwitch to,
                                     const std::function<void()>& apply) {
   const absl::MutexLock one_at_a_time(&switching_);
-  base::PluginNames disabled;
+  base::PluginChoices choices;
   {
     const absl::MutexLock lock(&mutex_);
-    disabled = disabled_;
+    choices = choices_;
   }
-  WARREN_ASSIGN_OR_RETURN(disabled, base::Switch(std::move(disabled), names, to));
+  WARREN_ASSIGN_OR_RETURN(choices, base::Switch(std::move(choices), names, to));
   for (const std::string& name : names) {
     if (to == base::PluginSwitch::kDisable || !off_in_configuration_.contains(name)) continue;
     return absl::FailedPreconditionError(absl::StrCat(
         "the plugin '", name, "' is disabled in the configuration, with ", KeyOf(name)));
   }
-  WARREN_RETURN_IF_ERROR(base::WriteDisabledPlugins(directory_, disabled));
+  WARREN_RETURN_IF_ERROR(base::WritePluginChoices(directory_, choices));
   {
     const absl::MutexLock lock(&mutex_);
-    disabled_ = std::move(disabled);
+    choices_ = std::move(choices);
   }
   apply();
   return absl::OkStatus();

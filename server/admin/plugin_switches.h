@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,8 +15,8 @@
 
 namespace warren::server {
 
-// PluginSwitches: which plugins (base/plugins.h) are enabled. A plugin is enabled unless the
-// configuration or an operator has disabled it. The changes of operators are stored in the data
+// PluginSwitches: which plugins (base/plugins.h) are enabled. The configuration and operators
+// can change their defaults. The choices of operators are stored in the data
 // directory.
 //
 // Thread safety: any thread.
@@ -23,7 +24,10 @@ class PluginSwitches {
  public:
   explicit PluginSwitches(const Config& config);
 
-  bool IsEnabled(std::string_view name) const;
+  base::PluginState StateOf(std::string_view name) const;
+  bool IsEnabled(std::string_view name) const {
+    return StateOf(name) != base::PluginState::kDisabled;
+  }
 
   // Enables or disables all of the plugins, or none if there is an error; see base::Switch(). Also
   // returns FAILED_PRECONDITION for enabling a plugin that the configuration disables. After a
@@ -33,10 +37,11 @@ class PluginSwitches {
 
  private:
   const std::string directory_;
-  const base::PluginNames off_in_configuration_;
+  const std::set<std::string, std::less<>> off_in_configuration_;
+  const bool has_statsd_host_;
   absl::Mutex switching_ ABSL_ACQUIRED_BEFORE(mutex_);
   mutable absl::Mutex mutex_;
-  base::PluginNames disabled_ ABSL_GUARDED_BY(mutex_);
+  base::PluginChoices choices_ ABSL_GUARDED_BY(mutex_);
 };
 
 inline constexpr std::string_view kMetricsPlugin = "rabbitmq_prometheus";

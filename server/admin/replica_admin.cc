@@ -99,8 +99,8 @@ class ReplicaAdmin final : public api::ReplicaAdmin::Service {
                              "; add one with add_member first")};
       }
       std::iter_swap(members.begin(), at);
-      const absl::Status placed =
-          admin_.broker().Submit(cluster::PlaceQueue{.group = queue->group, .members = members});
+      const absl::Status placed = admin_.broker().Submit(cluster::PlaceQueue{
+          .group = queue->group, .members = members, .expected_members = queue->members});
       if (!placed.ok()) return ToGrpc(placed);
     }
     grpc::Status status = ToGrpc(admin_.broker().TransferLeadership(*queue, node.record.node));
@@ -157,8 +157,9 @@ class ReplicaAdmin final : public api::ReplicaAdmin::Service {
       });
       --homes[old->members.front()];
       ++homes[placement.members.front()];
-      steps.emplace_back(
-          cluster::PlaceQueue{.group = placement.group, .members = std::move(placement.members)});
+      steps.emplace_back(cluster::PlaceQueue{.group = placement.group,
+                                             .members = std::move(placement.members),
+                                             .expected_members = old->members});
     }
     const absl::Status moved = SubmitSteps(admin_, std::move(steps));
     if (!moved.ok()) return ToGrpc(moved);
@@ -185,7 +186,8 @@ class ReplicaAdmin final : public api::ReplicaAdmin::Service {
   // would revert the change (broker/catalog/member_replacer.h).
   static cluster::PlaceQueue Placement(const cluster::Queue& queue, std::vector<NodeId> members) {
     const auto size = static_cast<uint32_t>(members.size());
-    cluster::PlaceQueue command{.group = queue.group, .members = std::move(members)};
+    cluster::PlaceQueue command{
+        .group = queue.group, .members = std::move(members), .expected_members = queue.members};
     const bool has_fewer = size < queue.members.size();
     if (has_fewer || size > queue.target_group_size) command.chosen_group_size = size;
     return command;

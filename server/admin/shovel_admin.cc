@@ -83,7 +83,9 @@ class ShovelAdmin final : public api::ShovelAdmin::Service {
                            grpc::ServerWriter<api::Shovel>* writer) override {
     std::vector<api::Shovel> rows;
     if (links::LinkSupervisor* const links = admin_.platform().links()) {
-      for (const links::LinkStatus& status : links->List()) {
+      const absl::StatusOr<std::vector<links::LinkStatus>> own = links->List();
+      if (!own.ok()) return ToGrpc(own.status());
+      for (const links::LinkStatus& status : *own) {
         if (status.id.component != shovel::kComponent) continue;
         rows.push_back(ToRow(status, admin_.facts().name));
       }

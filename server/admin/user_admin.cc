@@ -39,14 +39,15 @@ class UserAdmin final : public api::UserAdmin::Service {
               absl::StrCat("user '", request->user(), "' already exists")};
     }
     cluster::PutUser put{.name = request->user(), .password = {}, .tags = {}, .limits = {}};
+    put.presence = cluster::Presence::kMustBeNew;
     return PutWithPassword(*call, {.event = "user.added", .user = request->user()},
                            request->password(), std::move(put));
   }
 
   grpc::Status ChangeUser(ServerContext* call, const api::ChangeUserRequest* request,
                           api::Done*) override {
-    if (grpc::Status missing = admin_.FindUser(request->user()); !missing.ok()) return missing;
     cluster::PutUser put{.name = request->user(), .password = {}, .tags = {}, .limits = {}};
+    put.presence = cluster::Presence::kMustExist;
     if (request->has_tags()) put.tags = WordsOf(request->tags().tags());
     const AuditEntry entry{.event = "user.changed", .user = put.name};
     if (!request->has_password()) return admin_.Change(*call, entry, std::move(put));
@@ -100,25 +101,29 @@ class UserAdmin final : public api::UserAdmin::Service {
 
   grpc::Status SetUserLimits(ServerContext* call, const api::UserLimits* request,
                              api::Done*) override {
-    return ChangeLimits(*call, request->user(), [&](cluster::UserLimits* limits) {
-      return ReadLimits(request->limits(), LimitsOf(limits));
-    });
+    cluster::UserLimits given;
+    const absl::Status read = ReadLimits(request->limits(), LimitsOf(&given));
+    if (!read.ok()) return ToGrpc(read);
+    std::vector<std::string> names;
+    for (const Limit& limit : LimitsOf(&given)) {
+      if (*limit.value) names.emplace_back(limit.name);
+    }
+    return names.empty() ? admin_.FindUser(request->user())
+                         : ChangeLimits(*call, request->user(), given, std::move(names));
   }
 
   grpc::Status ClearUserLimits(ServerContext* call, const api::ClearUserLimitsRequest* request,
                                api::Done*) override {
-    return ChangeLimits(*call, request->user(), [&](cluster::UserLimits* limits) {
-      bool found = false;
-      for (const Limit& limit : LimitsOf(limits)) {
-        if (request->limit() != "all" && request->limit() != limit.name) continue;
-        limit.value->reset();
-        found = true;
-      }
-      return found ? absl::OkStatus()
-                   : absl::InvalidArgumentError(absl::StrCat(
-                         "'", request->limit(),
-                         "' is not a limit; expected max-connections, max-channels or all"));
-    });
+    cluster::UserLimits none;
+    std::vector<std::string> names;
+    for (const Limit& limit : LimitsOf(&none)) {
+      if (request->limit() == "all" || request->limit() == limit.name)
+        names.emplace_back(limit.name);
+    }
+    if (!names.empty()) return ChangeLimits(*call, request->user(), none, std::move(names));
+    return {grpc::StatusCode::INVALID_ARGUMENT,
+            absl::StrCat("'", request->limit(),
+                         "' is not a limit; expected max-connections, max-channels or all")};
   }
 
  private:
@@ -157,13 +162,15 @@ class UserAdmin final : public api::UserAdmin::Service {
     return admin_.Change(call, entry, std::move(put));
   }
 
-  template <typename Edit>  // absl::Status(cluster::UserLimits*)
-  grpc::Status ChangeLimits(const ServerContext& call, const std::string& name, Edit edit) const {
+  // The command contains the other limits, too, because nodes of older versions replace all.
+  grpc::Status ChangeLimits(const ServerContext& call, const std::string& name,
+                            const cluster::UserLimits& wanted,
+                            std::vector<std::string> names) const {
     const std::shared_ptr<const broker::Topology> topology = admin_.broker().topology();
     const cluster::User* const user = topology->FindUser(name);
     if (user == nullptr) return admin_.FindUser(name);
-    cluster::SetUserLimits set{.user = name, .limits = user->limits};
-    if (const absl::Status edited = edit(&set.limits); !edited.ok()) return ToGrpc(edited);
+    const cluster::UserLimits limits = cluster::WithLimits(user->limits, wanted, names);
+    cluster::SetUserLimits set{.user = name, .limits = limits, .only = std::move(names)};
     return admin_.Change(call, {.event = "user.limited", .user = name}, std::move(set));
   }
 

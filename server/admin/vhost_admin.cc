@@ -59,10 +59,11 @@ class VhostAdmin final : public api::VhostAdmin::Service {
   }
   grpc::Status ChangeVhost(ServerContext* call, const api::PutVhostRequest* request,
                            api::Done*) override {
-    if (grpc::Status missing = admin_.FindVhost(request->name()); !missing.ok()) return missing;
     if (grpc::Status refused = CheckDefaultType(*request); !refused.ok()) return refused;
+    cluster::PutVhost put = ToCommand(*request);
+    put.must_exist = true;
     return admin_.Change(*call, {.event = "vhost.changed", .vhost = request->name()},
-                         ToCommand(*request));
+                         std::move(put));
   }
   grpc::Status DeleteVhost(ServerContext* call, const api::DeleteVhostRequest* request,
                            api::Done*) override {

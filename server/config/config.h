@@ -17,6 +17,7 @@
 #include "base/logging.h"
 #include "base/secret.h"
 #include "net/http/http_limits.h"
+#include "net/network.h"
 #include "net/settings.h"
 #include "replication/transport/hello.h"
 #include "replication/transport/tls_mode.h"
@@ -134,6 +135,9 @@ struct ShovelSettings {
   // Of all links, also those of federation; see links::MemoryLimits.
   uint64_t link_bytes_max = uint64_t{16} << 20;
   uint64_t node_bytes_max = uint64_t{128} << 20;
+  // See links::LinkAccess. Empty: the defaults.
+  std::vector<std::string> file_folders;
+  std::vector<net::Network> http_networks;
 };
 
 enum class QueueKind : uint8_t { kClassic, kQuorum };
@@ -215,7 +219,7 @@ struct HttpSettings {
 
 // Export of metrics to a statsd server.
 struct StatsdSettings {
-  std::string host;  // Empty: no export.
+  std::string host;  // Empty: this machine, if an operator enables the plugin.
   uint16_t port = 8125;
   std::string prefix;  // Of all names. Empty: the node's name.
   absl::Duration interval = absl::Seconds(10);

@@ -23,6 +23,37 @@ Key UriKey(const std::string& key, std::string help) {
   return uri;
 }
 
+Key FileFoldersKey() {
+  Key key = CustomKey(
+      {"warren.links.file_folders.$n", kShovels,
+       "A folder with certificates and keys that the URIs of links may name. Policymakers can use "
+       "all keys in it."},
+      "an absolute path", [](const KeyNames&, std::string_view value, Config* config) {
+        if (value.starts_with('/')) config->shovels.file_folders.emplace_back(value);
+        return value.starts_with('/');
+      });
+  key.begin = [](Config* config) { config->shovels.file_folders.clear(); };
+  key.default_text =
+      "/etc/ssl, /etc/pki, /etc/rabbitmq, /etc/warren, and the folders of the configuration files "
+      "and of ssl_options";
+  return key;
+}
+
+Key HttpNetworksKey() {
+  Key key =
+      CustomKey({"warren.links.http_networks.$n", kShovels,
+                 "Addresses to which shovels may post over HTTP. Checked after name resolution."},
+                "an IP address, or a network such as 10.0.0.0/8",
+                [](const KeyNames&, std::string_view value, Config* config) {
+                  const std::optional<net::Network> network = net::Network::Parse(value);
+                  if (network) config->shovels.http_networks.push_back(*network);
+                  return network.has_value();
+                });
+  key.begin = [](Config* config) { config->shovels.http_networks.clear(); };
+  key.default_text = "all except loopback and link-local addresses";
+  return key;
+}
+
 }  // namespace
 
 void AddShovelKeys(Keys* keys) {
@@ -33,6 +64,8 @@ void AddShovelKeys(Keys* keys) {
                            "While all links of the node hold more, each reads only when it holds "
                            "no message."},
                           Place{&Config::shovels, &ShovelSettings::node_bytes_max}, {.min = 1024}));
+  keys->push_back(FileFoldersKey());
+  keys->push_back(HttpNetworksKey());
   keys->push_back(UriKey("src_uri", "The broker with the source; amqp:// is this cluster."));
   keys->push_back(UriKey("dest_uri", "The broker with the destination."));
   // As in runtime parameters.

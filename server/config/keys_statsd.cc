@@ -30,7 +30,8 @@ void AddStatsdKeys(Keys* keys) {
         return IsHost(value);
       },
       [](const Config& config) { return config.statsd.host; });
-  host.default_text = "none: no export";
+  host.default_text =
+      "none: no export, or 127.0.0.1 after `rabbitmq-plugins enable rabbitmq_statsd`";
   keys->push_back(std::move(host));
   keys->push_back(NumberKey({"statsd.port", kStatsd, "Port of the statsd server."},
                             place(&StatsdSettings::port), {.min = 1, .max = 65'535}));

@@ -65,7 +65,13 @@ class Loader {
     std::vector<std::string> files =
         rabbitmq.config_files.empty() ? PartsOf(file) : FilesOf(rabbitmq.config_files);
     // RabbitMQ's images have a folder conf.d, and no file beside it.
-    if (!named.empty() || IsThere(file)) files.insert(files.begin(), file);
+    if (!sources.file.empty() || IsThere(file)) {
+      files.insert(files.begin(), file);
+    } else if (!named.empty()) {  // RabbitMQ starts, too.
+      remarks_.warnings.push_back({{.kind = OriginKind::kFile, .file = file},
+                                   "",
+                                   "RABBITMQ_CONFIG_FILE names this file, but it does not exist"});
+    }
     TakeFiles(files, sources.environment);
     if (rabbitmq.listener && !HasListeners()) settings_.push_back(*std::move(rabbitmq.listener));
     Take(std::move(rabbitmq.overrides));

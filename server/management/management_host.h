@@ -38,6 +38,7 @@ class ManagementHost final : public management::Host {
     const PluginSwitches* plugins = nullptr;
     std::function<std::vector<PortFacts>()> ports;
     std::function<std::string()> why_not_ready;
+    std::function<std::string()> why_stuck;
     links::LinkSupervisor* links = nullptr;
     // Returns a channel to this node's admin API, or null while it is not available.
     std::function<std::shared_ptr<grpc::Channel>()> admin;
@@ -55,6 +56,7 @@ class ManagementHost final : public management::Host {
     return platform_.plugins->IsEnabled(name);
   }
   std::vector<Answer> AskOthers(const std::string& question) const override;
+  std::string WhyStuck() const override { return platform_.why_stuck(); }
   links::LinkSupervisor* links() const override { return platform_.links; }
   absl::Status RebalanceQueues() const override;
   absl::StatusOr<std::vector<Critical>> ListCritical(const std::string& node) const override;

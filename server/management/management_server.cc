@@ -41,6 +41,18 @@ ManagementHost::Platform ManagementServer::Completed(ManagementHost::Platform pl
   return platform;
 }
 
+net::HttpAdmission ManagementServer::Admit(const net::HttpRequest& request) const {
+  const std::string& prefix = config_.management.path_prefix;
+  if (!request.path.starts_with(prefix + "/")) return {.refusal = management::NotFound()};
+  return api_.Admit({.method = request.method,
+                     .path = request.path.substr(prefix.size()),
+                     .query = request.query,
+                     .headers = request.headers,
+                     .body = "",
+                     .peer_address = request.peer_address,
+                     .is_tls = request.is_tls});
+}
+
 void ManagementServer::SetAdmin(std::shared_ptr<grpc::Channel> admin) {
   const absl::MutexLock lock(&mutex_);
   admin_ = std::move(admin);
@@ -53,7 +65,9 @@ absl::Status ManagementServer::Open() {
       .listeners = {},
       .limits = config_.management_limits,
       .descriptors_max = base::DescriptorsMaxForHealthChecks(base::DescriptorsMax()),
-      .refuse = management::RefuseRequest};
+      .refuse = management::RefuseRequest,
+      .screen = {.delay = [this](const net::HttpRequest& request) { return api_.DelayOf(request); },
+                 .admit = [this](const net::HttpRequest& request) { return Admit(request); }}};
   if (const auto plain = config_.management.PlainEndpoint()) {
     settings.listeners.push_back(
         {.name = "management", .key = "management.tcp", .endpoint = *plain});
@@ -78,7 +92,7 @@ absl::Status ManagementServer::Open() {
         auto file = management::AnswerFile(management::UiFiles(), request);
         return file ? *std::move(file) : api_.Answer(request);
       });
-  live_ = std::make_unique<management::LiveUpdates>(pools_.get(), clock_);
+  live_ = std::make_unique<management::LiveUpdates>(pools_.get(), pools_->watches(), clock_);
   live_->Start();
   prefix_ =
       std::make_unique<management::PathPrefixHandler>(config_.management.path_prefix, live_.get());

@@ -53,6 +53,7 @@ class ManagementServer {
 
  private:
   ManagementHost::Platform Completed(ManagementHost::Platform platform);
+  net::HttpAdmission Admit(const net::HttpRequest& request) const;
 
   const Config& config_;
   const base::Clock* const clock_;

@@ -9,7 +9,7 @@
 
 #include "base/descriptor_limit.h"
 #include "base/status_macros.h"
-#include "management/reply.h"
+#include "base/utf8.h"
 
 namespace warren::server {
 namespace {
@@ -109,7 +109,7 @@ net::HttpResponse MonitoringServer::MetricsPage(const net::HttpRequest& request)
   }
   if (!page.ok()) return TextResponse(503, absl::StrCat(page.status().message(), "\n"));
   // Prometheus rejects the whole page if a name in it is not valid UTF-8.
-  return TextResponse(200, management::ToValidUtf8(*std::move(page)),
+  return TextResponse(200, base::ToValidUtf8(*std::move(page)),
                       "text/plain; version=0.0.4; charset=utf-8");
 }
 

@@ -301,6 +301,10 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
               "Quorum queues led by this node that have fewer members than their target size. "
               "A member that does not catch up is not counted.",
               node.totals.of_queues.short_of_members);
+  page->Gauge("warren_thread_silence_seconds",
+              "Longest time since an event loop or the thread of the links has made progress. "
+              "Normally at most 1.",
+              static_cast<uint64_t>(absl::ToInt64Seconds(node.loop_silence)));
   page->Gauge("warren_timeout_factor",
               "Factor by which the cluster has lengthened its timeouts between nodes.",
               node.totals.timeout_factor);

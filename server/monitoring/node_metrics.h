@@ -75,6 +75,7 @@ struct NodeSnapshot {
   broker::Latencies latencies{};
   // The ages of each queue's oldest message at regular times, in nanoseconds.
   base::Histogram message_ages{};
+  absl::Duration loop_silence{};  // See LoopHeartbeats.
 };
 
 // These functions use RabbitMQ's names, types and labels where they exist. All other names start

@@ -9,15 +9,19 @@ base::MonotonicTime At(int seconds) { return base::MonotonicTime(absl::Seconds(s
 
 TEST(LoopHeartbeatsTest, ASilentLoopIsFoundWhileTheNodeServes) {
   LoopHeartbeats heartbeats;
-  EXPECT_EQ(heartbeats.FindHanging(At(1000)), -1);  // No loop has begun.
-  heartbeats.Begin(2, At(1000));
-  EXPECT_EQ(heartbeats.FindHanging(At(1060)), -1);
-  heartbeats.Beat(0, At(1050));
-  EXPECT_EQ(heartbeats.FindHanging(At(1061)), 1);
-  heartbeats.Beat(1, At(1061));
-  EXPECT_EQ(heartbeats.FindHanging(At(1062)), -1);
+  heartbeats.Beat("early", At(0));
+  heartbeats.Begin();
+  heartbeats.Beat("a", At(1000));
+  heartbeats.Beat("b", At(1000));
+  heartbeats.Beat("a", At(1009));
+  EXPECT_EQ(heartbeats.FindSilent(LoopHeartbeats::kStuckAfter, At(1010)), "");
+  EXPECT_EQ(heartbeats.FindSilent(LoopHeartbeats::kStuckAfter, At(1011)),
+            "b has made no progress for 11 s");
+  EXPECT_EQ(heartbeats.LongestSilence(At(1011)), absl::Seconds(11));
+  EXPECT_EQ(heartbeats.FindSilent(LoopHeartbeats::kDeadAfter, At(1120)), "");
   heartbeats.End();
-  EXPECT_EQ(heartbeats.FindHanging(At(9000)), -1);
+  heartbeats.Beat("late", At(1200));
+  EXPECT_EQ(heartbeats.LongestSilence(At(9000)), absl::ZeroDuration());
 }
 
 }  // namespace

@@ -55,6 +55,8 @@ class RunningServer final : public Server {
   void Stop(absl::Duration within) override;
 
  private:
+  static constexpr char kLinksLoop[] = "the thread of the links";
+
   absl::Status OpenPorts();
   absl::Status EnterCluster(const Formation& formed, broker::BrokerConfig* broker,
                             replication::NodeConfig* node, replication::NodePlatform* platform);
@@ -72,6 +74,8 @@ class RunningServer final : public Server {
   absl::Status OpenLinks();
   absl::Status OpenManagement();
   void ApplyPlugins();
+  void SwitchStatsd();
+  links::LinkAccess AccessOfLinks() const;
   absl::Status OpenAdmin(broker::Broker* broker);
   void OpenAdminWhileWaiting(broker::Broker* waiting);
   bool IsServing() const { return phase_ == Phase::kServing; }
@@ -79,6 +83,8 @@ class RunningServer final : public Server {
   std::string WhyNotReady() const;
   std::vector<PortFacts> PortsInUse() const;
   std::string WhyNotLive() const;
+  std::string WhyStuck() const;
+  bool IsClosedByOperator() const;
   // server_formation.cc
   absl::StatusOr<Formation> FormCluster();
   void WaitForCatalog();
@@ -127,8 +133,9 @@ class RunningServer final : public Server {
   std::unique_ptr<AdminServer> admin_;            // Destroyed before the broker, like the next two.
   std::unique_ptr<ManagementServer> management_;
   std::unique_ptr<PartitionController>
-      partition_controller_;                // Null if this node is not clustered.
-  std::unique_ptr<StatsdExporter> statsd_;  // Null if it is not configured.
+      partition_controller_;  // Null if this node is not clustered.
+  std::mutex statsd_mutex_;
+  std::unique_ptr<StatsdExporter> statsd_;  // Guarded by statsd_mutex_. Null if it is disabled.
   PluginSwitches plugins_;
   ClientGate client_gate_;
   enum class Phase : uint8_t { kRecovering, kServing, kStopping };

@@ -34,6 +34,8 @@ void PublishLines(LineBuffer* lines, broker::ShardBroker* shard) {
                         "text/plain");
 }
 
+std::string LoopName(replication::ShardNo number) { return absl::StrCat("event loop ", number); }
+
 void Repeat(net::Timer* timer, net::Loop* loop) { timer->Set(loop->Now() + kTick); }
 
 // Returns the reason that clients and operators see.
@@ -179,6 +181,7 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
                      .zone = config_.cluster.zone,
                      .balances_homes = config_.cluster.balances_homes,
                      .replace_after = config_.cluster.replace_after,
+                     .serves_in_minority = config_.cluster.partition_handling != "pause_minority",
                      .founds = formed.founds,
                      .peers = formed.peers,
                      .remember =
@@ -202,8 +205,10 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
 }
 
 absl::Status RunningServer::Serve() {
-  platform_.heartbeats->Begin(shards_.size(), platform_.clock->Now());
+  platform_.heartbeats->Begin();
+  platform_.heartbeats->Beat(kLinksLoop, platform_.clock->Now());
   for (replication::ShardNo number = 0; number < shards_.size(); ++number) {
+    platform_.heartbeats->Beat(LoopName(number), platform_.clock->Now());
     ShardPart* const part = &shards_[number];
     LineBuffer* const lines = number == 0 ? platform_.log_lines : nullptr;
     broker_->node().Post(
@@ -212,7 +217,7 @@ absl::Status RunningServer::Serve() {
           part->tick =
               std::make_unique<net::Timer>(part->loop.get(), [this, number, part, lines, shard] {
                 shard->Tick();
-                platform_.heartbeats->Beat(number, platform_.clock->Now());
+                platform_.heartbeats->Beat(LoopName(number), platform_.clock->Now());
                 if (lines != nullptr) PublishLines(lines, shard);
                 Repeat(part->tick.get(), part->loop.get());
               });
@@ -225,10 +230,7 @@ absl::Status RunningServer::Serve() {
   links_->SetServing(true);
   if (seed_watch_ != nullptr) seed_watch_->Serve([this](const std::string& why) { SetSplit(why); });
   phase_ = Phase::kServing;
-  if (!config_.statsd.host.empty()) {
-    statsd_ = std::make_unique<StatsdExporter>(
-        config_.statsd, config_.node.name, [this] { return TakeStatsdSample(); }, platform_.log);
-  }
+  SwitchStatsd();
   if (!config_.cluster.IsEnabled()) return absl::OkStatus();
   partition_controller_ = std::make_unique<PartitionController>(
       config_.cluster, PartitionController::Platform{
@@ -395,8 +397,8 @@ void RunningServer::Stop(absl::Duration within) {
     return;
   }
   partition_controller_.reset();  // Stopped first, because it could accept clients again.
-  statsd_.reset();
   phase_ = Phase::kStopping;
+  SwitchStatsd();
   platform_.heartbeats->End();
   if (joining_ != nullptr) joining_->SetBroker(nullptr);
   if (relay_ != nullptr) relay_->SetAdmin(nullptr);
@@ -430,8 +432,17 @@ std::string RunningServer::WhyNotReady() const {
 }
 
 std::string RunningServer::WhyNotLive() const {
-  const int hanging = platform_.heartbeats->FindHanging(platform_.clock->Now());
-  return hanging < 0 ? "" : absl::StrCat("event loop ", hanging, " hangs");
+  return platform_.heartbeats->FindSilent(LoopHeartbeats::kDeadAfter, platform_.clock->Now());
+}
+
+std::string RunningServer::WhyStuck() const {
+  return platform_.heartbeats->FindSilent(LoopHeartbeats::kStuckAfter, platform_.clock->Now());
+}
+
+bool RunningServer::IsClosedByOperator() const {
+  using Reason = ClientGate::Reason;
+  return IsServing() && !client_gate_.IsShutFor(Reason::kSplit) &&
+         !client_gate_.IsShutFor(Reason::kFenced) && !client_gate_.why_shut().empty();
 }
 
 }  // namespace warren::server

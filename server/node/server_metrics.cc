@@ -69,7 +69,11 @@ NodeSnapshot RunningServer::TakeSnapshot() {
     if (node.name == FullNodeName(config_)) continue;
     snapshot.peers.push_back({.name = node.name, .is_reachable = node.is_up});
   }
-  for (const links::LinkStatus& link : links_->List()) {
+  // If the thread of the links is stuck, its metrics are missing, and the silence shows why.
+  const std::vector<links::LinkStatus> list =
+      links_->List().value_or(std::vector<links::LinkStatus>());
+  snapshot.loop_silence = platform_.heartbeats->LongestSilence(platform_.clock->Now());
+  for (const links::LinkStatus& link : list) {
     snapshot.links.push_back({.component = link.id.component,
                               .type = shovel::TypeOf(link),
                               .vhost = link.id.vhost,

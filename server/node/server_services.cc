@@ -1,5 +1,7 @@
 // Server: its services for operators, and its links to other clusters.
+#include <filesystem>
 #include <random>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +31,25 @@ void RunningServer::OpenAdminWhileWaiting(broker::Broker* waiting) {
   if (!opened.ok()) platform_.log.Error("admin.not_started", {{"why", opened.ToString()}});
 }
 
+links::LinkAccess RunningServer::AccessOfLinks() const {
+  links::LinkAccess access{.file_folders = config_.shovels.file_folders,
+                           .http_networks = config_.shovels.http_networks,
+                           .loopback_users = broker_->config().loopback_users};
+  if (!access.file_folders.empty()) return access;
+  std::set<std::string> folders = {"/etc/pki", "/etc/rabbitmq", "/etc/ssl", "/etc/warren"};
+  std::vector<std::string> files = platform_.settings->Files();
+  files.insert(files.end(),
+               {config_.tls.ca_file, config_.tls.certificate_file, config_.tls.key_file});
+  for (const std::string& file : files) {
+    std::error_code error;
+    const std::filesystem::path folder =
+        std::filesystem::absolute(file, error).lexically_normal().parent_path();
+    if (!error && folder.has_relative_path()) folders.insert(folder);  // Never the root.
+  }
+  access.file_folders.assign(folders.begin(), folders.end());
+  return access;
+}
+
 // Shovels and other links begin when the node serves clients.
 absl::Status RunningServer::OpenLinks() {
   WARREN_ASSIGN_OR_RETURN(std::vector<shovel::StaticShovel> static_shovels, ShovelsOf(config_));
@@ -43,6 +64,8 @@ absl::Status RunningServer::OpenLinks() {
        .seed = std::random_device()(),
        .limits = {.link_bytes_max = config_.shovels.link_bytes_max,
                   .node_bytes_max = config_.shovels.node_bytes_max},
+       .access = AccessOfLinks(),
+       .beat = [this] { platform_.heartbeats->Beat(kLinksLoop, platform_.clock->Now()); },
        .changed =
            [this](const links::LinkStatus& status, links::LinkChange change) {
              broker_->PublishEvent(LinkEvent(status, change, FullNodeName(config_)));
@@ -59,6 +82,7 @@ absl::Status RunningServer::OpenManagement() {
                                           .plugins = &plugins_,
                                           .ports = [ports = PortsInUse()] { return ports; },
                                           .why_not_ready = [this] { return WhyNotReady(); },
+                                          .why_stuck = [this] { return WhyStuck(); },
                                           .links = links_.get(),
                                           .admin = {}};
   management_ = std::make_unique<ManagementServer>(
@@ -77,9 +101,20 @@ absl::Status RunningServer::OpenManagement() {
   return plugins_.IsEnabled(kManagementPlugin) ? management_->Open() : absl::OkStatus();
 }
 
+void RunningServer::SwitchStatsd() {
+  const std::lock_guard lock(statsd_mutex_);
+  if (!IsServing() || !plugins_.IsEnabled(base::kStatsdPlugin)) return statsd_.reset();
+  if (statsd_ != nullptr) return;
+  StatsdSettings settings = config_.statsd;
+  if (settings.host.empty()) settings.host = "127.0.0.1";
+  statsd_ = std::make_unique<StatsdExporter>(
+      settings, config_.node.name, [this] { return TakeStatsdSample(); }, platform_.log);
+}
+
 void RunningServer::ApplyPlugins() {
   if (!IsServing()) return;  // Applied later, when the node starts serving.
   broker_->PublishEvents(plugins_.IsEnabled(kEventsPlugin));
+  SwitchStatsd();
   if (!plugins_.IsEnabled(kManagementPlugin)) return management_->Close();
   const absl::Status opened = management_->Open();
   if (!opened.ok()) platform_.log.Error("management.not_started", {{"why", opened.ToString()}});
@@ -115,6 +150,8 @@ absl::Status RunningServer::OpenAdmin(broker::Broker* broker) {
                 return IsServing() ? management_->Report(question) : "[]";
               },
           .links = [this] { return IsServing() ? links_.get() : nullptr; },
+          .is_closed_by_operator = [this] { return IsClosedByOperator(); },
+          .why_stuck = [this] { return WhyStuck(); },
           .restart_for_reset = [this] { BeginAnew(); },
           .config = &config_},
       std::move(facts));

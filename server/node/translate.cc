@@ -81,12 +81,7 @@ void AddDefaultUser(const AccessSettings& access, broker::BrokerConfig* config) 
 }
 
 cluster::VhostLimits LimitsOf(const VhostLimitSettings& settings) {
-  const auto limit = [](const std::optional<int64_t>& value) -> std::optional<uint32_t> {
-    if (!value.has_value() || *value < 0) return std::nullopt;
-    return static_cast<uint32_t>(std::min<int64_t>(*value, UINT32_MAX));
-  };
-  return {.max_connections = limit(settings.max_connections),
-          .max_queues = limit(settings.max_queues)};
+  return {.max_connections = settings.max_connections, .max_queues = settings.max_queues};
 }
 
 absl::StatusOr<broker::VhostDefaults> VhostDefaultsOf(const Config& config) {

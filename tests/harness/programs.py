@@ -13,11 +13,11 @@ class Missing(Exception):
 
 def add_option(parser):
     """Adds the option --bin, which selects the folder for path()."""
-    parser.add_argument("--bin", metavar="FOLDER", type=_select,
+    parser.add_argument("--bin", metavar="FOLDER", type=use,
                         help="folder with the programs (default: build/release/bin)")
 
 
-def _select(folder):
+def use(folder):
     global _folder
     _folder = pathlib.Path(folder).resolve()
     return _folder

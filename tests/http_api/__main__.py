@@ -8,7 +8,7 @@ import sys
 from tests.harness import http_client, runner
 from tests.harness.definitions import ADMIN
 from tests.harness.waiting import await_that
-from tests.http_api import admin, captures, decoders
+from tests.http_api import admin, captures, decoders, hostile, tools
 from tests.http_api.cluster import WithCluster
 
 
@@ -134,4 +134,4 @@ class NodeDownTest(CapturesTest):
 
 
 if __name__ == "__main__":
-    runner.main(sys.modules[__name__], admin)
+    runner.main(sys.modules[__name__], admin, hostile, tools)

@@ -219,7 +219,7 @@ class TlsTest(ShovelTest):
 
 class WebServerTest(ShovelTest):
     def setUp(self):
-        self.home = one_node(self.enterContext, "one")
+        self.home = one_node(self.enterContext, "one", {"warren.links.http_networks.1": "127.0.0.0/8"})
         self.queue(self.home.default_client, "dead")
         self.queue(self.home.default_client, "in", dead_letter_exchange="", dead_letter_routing_key="dead")
         self.port = free_port()

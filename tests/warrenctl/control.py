@@ -61,7 +61,7 @@ class ControlTest(unittest.TestCase):
 
     def test_a_node_is_stopped_and_awaited(self):
         with Node() as node:
-            self.assertIn("can connect", node.ctl("await_startup"))
+            self.assertIn("has started", node.ctl("await_startup"))
             node.group.freeze()
             try:
                 node.ctl("stop", "--idempotent", "-t", "1", code=69)
@@ -162,9 +162,7 @@ class ControlTest(unittest.TestCase):
     def test_a_disabled_plugin_is_off_until_it_is_enabled(self):
         self.assertIn("[E*] rabbitmq_prometheus", self.plugins("list"))
         self.assertIn("rabbitmq_shovel\n", self.plugins("list", "-e", "-m"))
-        explicit = self.plugins("list", "-E", "-m").split()  # Scripts disable some of these.
-        self.assertIn("rabbitmq_prometheus", explicit)
-        self.assertNotIn("rabbitmq_shovel", explicit)
+        self.assertEqual(self.plugins("list", "-E", "-m"), self.plugins("list", "-e", "-m"))
         self.plugins("disable", "rabbitmq_prometheus")
         self.assertEqual(self.metrics().status, 404)
         self.plugins("is_enabled", "rabbitmq_prometheus", code=69)
@@ -175,7 +173,9 @@ class ControlTest(unittest.TestCase):
         self.plugins("enable", "rabbitmq_prometheus")
         self.assertEqual(self.metrics().status, 200)
         self.plugins("is_enabled", "rabbitmq_prometheus")
-        self.plugins("disable", "rabbitmq_random_exchange", code=69)
+        self.assertIn("still works", self.node.attempt("disable", "rabbitmq_shovel", program="rabbitmq-plugins").stderr)
+        self.assertIn("[e*] rabbitmq_shovel\n", self.plugins("list"))
+        self.assertNotIn("rabbitmq_shovel\n", self.plugins("list", "-E", "-m"))
 
     def test_events_are_published_while_their_plugin_is_enabled(self):
         client = self.client()

@@ -303,7 +303,7 @@ TEST_P(TransportContractTest, IncompatibleVersionsAreRefused) {
   b.Start("ab");
   ASSERT_TRUE(a.listener().AwaitFailure(kB, kControl, absl::StatusCode::kFailedPrecondition));
   EXPECT_THAT(a.From('b').disconnects.back().message(),
-              HasSubstr("supports protocol versions 1 to 3"));
+              HasSubstr("supports protocol versions 1 to " + std::to_string(kProtocolMax)));
 }
 
 TEST_P(TransportContractTest, StopWaitsForTheListener) {

@@ -35,9 +35,11 @@ export function command(...words: string[]): string {
   return words.map(quote).join(" ");
 }
 
-// Replaces passwords in URIs, such as "amqp://user:password@host".
+// Replaces passwords in URIs, such as "amqp://user:password@host" and "amqps://host?password=secret".
 export function hidePasswords(text: string): string {
-  return text.replace(/(\w+:\/\/[^\s:@/"']*:)[^\s@/"']+@/g, "$1PASSWORD@");
+  return text
+    .replace(/(\w+:\/\/[^\s:@/"']*:)[^\s/"]+@/g, "$1PASSWORD@")
+    .replace(/([?&]\w*(?:password|token|secret)\w*=)[^\s&"']+/gi, "$1PASSWORD");
 }
 
 export function curl(call: Call, user: string, address: string): string {

@@ -50,12 +50,19 @@ function Export() {
 
 const KINDS = ["users", "vhosts", "permissions", "policies", "exchanges", "queues", "bindings", "parameters"];
 
+interface Skipped {
+  object: string;
+  reason: string;
+}
+
 function Import() {
+  const [skipped, setSkipped] = useState<Skipped[]>([]);
   const [file, setFile] = useState<{ name: string; content: Row }>();
   const [error, setError] = useState("");
   const host = vhost.value;
   const read = async (chosen: File | undefined) => {
     setFile(undefined);
+    setSkipped([]);
     setError("");
     if (!chosen) return;
     try {
@@ -91,7 +98,7 @@ function Import() {
               plural(file.content[kind].length, "object"),
             ])}
           />
-          <Action
+          <Action<{ skipped: Skipped[] } | null>
             button={host ? `Import into ${host}` : "Import definitions"}
             call={() => ({
               method: "POST",
@@ -99,8 +106,16 @@ function Import() {
               body: file.content as Json,
               command: commandOf("import_definitions", file.name, host),
             })}
-            done="The definitions were imported."
+            done={(answer) =>
+              answer ? "The definitions were imported, but not all." : "The definitions were imported."
+            }
+            then={(answer) => setSkipped(answer?.skipped ?? [])}
           />
+          {skipped.map(({ object, reason }) => (
+            <p key={object} role="status">
+              Skipped <code>{object}</code>: {reason}
+            </p>
+          ))}
         </>
       )}
     </Panel>

@@ -74,6 +74,13 @@ story("definitions are exported and imported", async ({ page, open }) => {
     .setInputFiles({ name: "d.json", mimeType: "application/json", buffer: Buffer.from(text) });
   await page.getByRole("button", { name: "Import definitions" }).click();
   await see(page, "The definitions were imported.");
+  const odd = JSON.stringify({ exchanges: [{ vhost: "/", name: "odd", type: "x-odd" }] });
+  await page
+    .getByLabel("File")
+    .setInputFiles({ name: "odd.json", mimeType: "application/json", buffer: Buffer.from(odd) });
+  await see(page, "1 object");
+  await page.getByRole("button", { name: "Import definitions" }).click();
+  await see(page, "Skipped exchanges[0]");
 });
 
 story("topic permissions are set and removed", async ({ page, open }) => {

@@ -32,6 +32,10 @@ test("passwords do not appear in commands", () => {
     hidePasswords("amqp://user:secret@far/%2F amqp://h:5672"),
     "amqp://user:PASSWORD@far/%2F amqp://h:5672",
   );
+  assert.equal(
+    hidePasswords("amqps://user:se@cr'et@far?keyfile=k&password=secret&heartbeat=5"),
+    "amqps://user:PASSWORD@far?keyfile=k&password=PASSWORD&heartbeat=5",
+  );
 });
 
 test("parsing a URL returns the parts and parameters that were formatted", () => {
