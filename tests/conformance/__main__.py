@@ -29,6 +29,8 @@ _JARS = ":".join(f"/usr/share/java/{jar}.jar" for jar in ("amqp-client", "slf4j-
 COMMANDS = {
     "pika": ["/usr/bin/python3", "-P", "-m", "tests.conformance.pika.test"],
     "kombu": ["/usr/bin/python3", "-P", "-m", "tests.conformance.kombu.test"],
+    "celery_failover": ["/usr/bin/python3", "-P", "-m", "tests.conformance.celery_failover.test"],
+    "ansible": ["/usr/bin/python3", "-P", "-m", "tests.conformance.ansible.test"],
     "amqplib": ["node", "amqplib/test.js"],
     "amqp_tools": ["bash", "amqp_tools/test.sh"],
     "go": ["bash", "go/run.sh"],
@@ -79,7 +81,8 @@ def _own_nodes(first=None):
             port = stack.enter_context(Node(settings={"listeners.ssl.default": f"127.0.0.1:{tls_port}", **tls})).port
         else:
             port, tls_port = stack.enter_context(cluster.started(first, tls))
-        yield {**_known(("127.0.0.1", port), *ADMIN), "AMQP_CA_FILE": issued.cacertfile, "AMQP_TLS_PORT": str(tls_port),
+        yield {"WARREN_BIN": os.path.dirname(programs.path("warrend")), **_known(("127.0.0.1", port), *ADMIN),
+               "AMQP_CA_FILE": issued.cacertfile, "AMQP_TLS_PORT": str(tls_port),
                **({} if first is None else {"AMQP_QUORUM": "1"})}
 
 

@@ -15,8 +15,6 @@ CA_FILE = os.environ.get("AMQP_CA_FILE", "")
 # Use quorum queues where possible. The server is only used for this run, so queues may remain.
 QUORUM = bool(os.environ.get("AMQP_QUORUM"))
 
-_DEADLINE_SECONDS = 60
-
 _checks = []
 
 
@@ -36,15 +34,16 @@ def expect(seen, wanted):
 
 
 def _on_alarm(*_):
-    raise TimeoutError(f"it is not through after {_DEADLINE_SECONDS} s")
+    raise TimeoutError("the check has exceeded its time limit")
 
 
-def main():
+def main(seconds=60):
+    """`seconds` is the time limit of each check."""
     signal.signal(signal.SIGALRM, _on_alarm)
     failed = 0
     for function in _checks:
         name = function.__name__.replace("_", " ")
-        signal.alarm(_DEADLINE_SECONDS)
+        signal.alarm(seconds)
         try:
             function()
             print(f"ok {name}")

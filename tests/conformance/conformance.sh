@@ -18,7 +18,8 @@ HELP
 conformance_packages() {
   case $1 in
     pika) echo python3 python3-pika ;;
-    kombu) echo python3 python3-amqp python3-kombu python3-celery ;;
+    ansible) echo ansible python3-requests ;;
+    kombu | celery_failover) echo python3 python3-amqp python3-kombu python3-celery ;;
     amqplib) command -v npm >/dev/null || echo nodejs npm ;;
     amqp_tools) echo amqp-tools ;;
     go) echo golang-go golang-github-rabbitmq-amqp091-go-dev golang-uber-goleak-dev ;;
@@ -44,11 +45,12 @@ conformance_npm() {
 
 conformance() {
   local -a all=(pika kombu amqplib amqp_tools go bunny php_amqplib java) clients=() options=()
+  local -a with_own_nodes=(celery_failover ansible) # --cluster and --server make no difference to them.
   local server=''
   while (($# > 0)); do
     case $1 in
       -h | --help) conformance_help && return ;;
-      --list) printf '%s\n' "${all[@]}" && return ;;
+      --list) printf '%s\n' "${all[@]}" "${with_own_nodes[@]}" && return ;;
       --cluster) options+=(--cluster) ;;
       --server | --user | --password)
         if (($# < 2)); then fail "$1 requires a value" "./dev conformance --help"; fi
@@ -58,15 +60,18 @@ conformance() {
         ;;
       -*) fail "unknown option $1" "./dev conformance --help" ;;
       *)
-        if [[ " ${all[*]} " != *" $1 "* ]]; then
-          fail "unknown client '$1'" "The clients are: ${all[*]}"
+        if [[ " ${all[*]} ${with_own_nodes[*]} " != *" $1 "* ]]; then
+          fail "unknown client '$1'" "The clients are: ${all[*]} ${with_own_nodes[*]}"
         fi
         clients+=("$1")
         ;;
     esac
     shift
   done
-  if ((${#clients[@]} == 0)); then clients=("${all[@]}"); fi
+  if ((${#clients[@]} == 0)); then
+    clients=("${all[@]}")
+    if ((${#options[@]} == 0)); then clients+=("${with_own_nodes[@]}"); fi
+  fi
 
   local client package
   local -a missing=()
