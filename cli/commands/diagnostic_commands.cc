@@ -340,9 +340,9 @@ CommandGroup DiagnosticCommands() {
                    "cluster_formation.target_cluster_size_hint says.",
            .run = CheckClusterSize},
           {.name = "eval",
-           .help =
-               "Answer two Erlang expressions: the probe of RabbitMQ's cluster operator, like "
-               "has_reached_target_cluster_size, and Puppet's check_user_pass_login. Others fail.",
+           .help = "Answer two Erlang expressions: the probe of RabbitMQ's cluster operator, like "
+                   "has_reached_target_cluster_size, and Puppet's check_user_pass_login. "
+                   "Any other expression fails.",
            .arguments = {{"expression", "rabbit_nodes:reached_target_cluster_size()."}},
            .run = Evaluate},
           {.name = "await_online_nodes",

@@ -38,7 +38,8 @@ class PatternBudget {
 //
 // Users control both the pattern and the text, so the work of a comparison is bounded:
 // each step counts towards a budget. If RE2 can express the pattern, the steps grow only linearly
-// with the text. Others, such as those with look-around or back references, depend on PCRE2 alone.
+// with the text. Patterns with look-around or back references, and those that RE2 would answer
+// wrongly, run in PCRE2 alone.
 //
 // Thread safety: immutable; may be used on several threads at the same time.
 class Pattern {

@@ -43,7 +43,7 @@ struct HttpResponse {
   int status = 200;
   HttpHeaders headers;  // The server adds Content-Length, Date and Connection.
   std::string body;
-  std::string user{};  // Who has logged in; see HttpLimits::all_responses_bytes_max.
+  std::string user{};  // The logged-in user. Unread responses are limited for each user.
 };
 
 // Makes the response to a request that the server refuses itself, for example because it is too
