@@ -30,7 +30,7 @@ pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 enable_testing()
 
 option(WARREN_TOOLS "Build simulators, fault tests, benchmarks and examples, too" ${WARREN_PLANTED_BUGS})
-warren_add_folders(base net proto raft queue amqp replication cluster broker links federation shovel management ui server cli
+warren_add_folders(base net proto raft queue amqp replication cluster broker protocols links federation shovel operations management ui server cli
                    tests)
 if(WARREN_TOOLS)
   warren_add_folders(chaos bench examples tools)

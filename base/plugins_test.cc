@@ -26,14 +26,31 @@ TEST(PluginsTest, OnlyPluginsThatExistAreEnabled) {
 
 TEST(PluginsTest, BuiltInPluginsOnlyBecomeImplicit) {
   EXPECT_EQ(After(PluginSwitch::kDisable, "rabbitmq_event_exchange"), PluginState::kDisabled);
-  EXPECT_EQ(After(PluginSwitch::kDisable, "rabbitmq_random_exchange"), PluginState::kImplicit);
+  EXPECT_EQ(After(PluginSwitch::kDisable, "rabbitmq_web_dispatch"), PluginState::kImplicit);
 }
 
-TEST(PluginsTest, OnlyStatsdIsDisabledByDefault) {
-  for (const Plugin& plugin : AllPlugins()) {
-    EXPECT_EQ(StateOf(plugin.name, {}) == PluginState::kDisabled, plugin.name == kStatsdPlugin);
-  }
-  EXPECT_EQ(After(PluginSwitch::kEnable, "rabbitmq_statsd"), PluginState::kEnabled);
+TEST(PluginsTest, APluginImpliesThoseThatItNeeds) {
+  EXPECT_EQ(StateOf("rabbitmq_stomp", {}), PluginState::kDisabled);
+  PluginChoices choices = *Switch({}, {"rabbitmq_web_stomp"}, PluginSwitch::kEnable);
+  EXPECT_EQ(StateOf("rabbitmq_stomp", choices), PluginState::kImplicit);
+  choices = *Switch(choices, {"rabbitmq_web_stomp"}, PluginSwitch::kDisable);
+  EXPECT_EQ(StateOf("rabbitmq_stomp", choices), PluginState::kDisabled);
+}
+
+TEST(PluginsTest, APortDoesNotReturnWithThePluginThatItNeeds) {
+  PluginChoices choices = *Switch({}, {"rabbitmq_web_stomp"}, PluginSwitch::kEnable);
+  choices = *Switch(choices, {"rabbitmq_stomp"}, PluginSwitch::kDisable);
+  choices = *Switch(choices, {"rabbitmq_stomp"}, PluginSwitch::kEnable);
+  EXPECT_EQ(StateOf("rabbitmq_web_stomp", choices), PluginState::kDisabled);
+}
+
+TEST(PluginsTest, DisablingAPluginDisablesThoseThatNeedIt) {
+  PluginChoices choices = *Switch({}, {"rabbitmq_shovel"}, PluginSwitch::kDisable);
+  EXPECT_EQ(StateOf("rabbitmq_shovel", choices), PluginState::kDisabled);
+  EXPECT_EQ(StateOf("rabbitmq_shovel_management", choices), PluginState::kDisabled);
+  choices = *Switch(choices, {"rabbitmq_shovel_management"}, PluginSwitch::kEnable);
+  EXPECT_EQ(StateOf("rabbitmq_shovel", choices), PluginState::kImplicit);
+  EXPECT_EQ(StateOf("rabbitmq_shovel_management", choices), PluginState::kEnabled);
 }
 
 TEST(PluginsTest, ChoicesAreStoredInTheDataDirectory) {

@@ -1,5 +1,5 @@
 warren_add_folders(
-  ports messages limits routing topology access publishing consuming protocol queues catalog dead_letters testing events)
+  ports messages limits routing topology access publishing consuming clients queues catalog dead_letters testing events)
 
 warren_library(
   NAME broker
@@ -9,16 +9,15 @@ warren_library(
     broker_core.cc
     client_id.cc
     cluster_name.cc
-    client_list.cc
     count_exchange.cc
     exchange_history.cc
     catalog_changes.cc
     bootstrap_check.cc
-    authorizer.cc
     ineffective_settings.cc
     majority_recovery.cc
     maintenance.cc
-    operations.cc
+    local_client.cc
+    requests.cc
     partition_handler.cc
     member_list.cc
     server_properties.cc
@@ -29,20 +28,14 @@ warren_library(
     vhost_defaults.cc
   DEPS
     warren::broker_limits warren::broker_catalog warren::broker_queues warren::broker_dead_letters
-    warren::broker_events warren::protocol warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
+    warren::broker_events warren::broker_clients warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
     absl::flat_hash_map absl::strings absl::synchronization fmt::fmt)
-
-# For tests.
-warren_library(
-  NAME broker_node_client
-  SOURCES testing/node_client.cc
-  DEPS warren::broker warren::amqp warren::replication_testing GTest::gtest)
 
 warren_test(
   NAME broker_tests
   SOURCES
-    broker_test.cc client_id_test.cc client_list_test.cc count_exchange_test.cc bootstrap_test.cc authorizer_test.cc
-    ineffective_settings_test.cc operations_test.cc member_list_test.cc partition_handler_test.cc
+    broker_test.cc client_id_test.cc count_exchange_test.cc bootstrap_test.cc
+    ineffective_settings_test.cc requests_test.cc member_list_test.cc partition_handler_test.cc
     server_properties_test.cc
   DEPS
     warren::broker warren::broker_node_client warren::broker_test_client warren::broker_testing warren::log_disk_testing warren::replication_testing

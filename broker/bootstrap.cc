@@ -32,11 +32,14 @@ absl::StatusOr<CatalogStep> CatalogWriter::Import(const Topology& now, std::stri
       cluster::ParseDefinitions(json, {.vhost = request.vhost,
                                        .members = platform_.members(),
                                        .home_incarnation = platform_.incarnation,
-                                       .default_type = config().default_queue_type,
+                                       .default_type = config().clients.default_queue_type,
                                        .user = "",
                                        .new_salt = platform_.new_salt,
                                        .algorithm = config().password_hashing,
-                                       .unsupported = cluster::Unsupported::kLeaveOut});
+                                       .unsupported = cluster::Unsupported::kLeaveOut,
+                                       .check_password = [this](const base::Secret& password) {
+                                         return config().password_rule.Check(password);
+                                       }});
   if (!import.faults.empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat(std::string(source), ":\n", cluster::ToText(import.faults)));

@@ -8,7 +8,7 @@
 
 #include "broker/broker.h"
 #include "broker/cluster_name.h"
-#include "broker/testing/node_client.h"
+#include "protocols/amqp091/testing/node_client.h"
 #include "replication/log/disk/testing/temp_dir.h"
 #include "tests/support/status_matchers.h"
 
@@ -61,7 +61,7 @@ class BootstrapTest : public ::testing::Test {
 
 TEST_F(BootstrapTest, SingleNodeStartsHoweverLongThatTakes) {
   Restart();
-  config_.start_patience = absl::ZeroDuration();
+  config_.start_timeout = absl::ZeroDuration();
   Restart();
 }
 

@@ -46,7 +46,7 @@ void AgeIfPlanted(PlantedBug bug, const std::string& directory) {
 // Returns the maximum size of a log entry beyond the message's body: names, properties, and the
 // batch that it may share.
 size_t AroundABody(const BrokerConfig& config) {
-  return (size_t{512} << 10) + size_t{2} * config.connections.frame_bytes_max;
+  return (size_t{512} << 10) + size_t{2} * config.clients.frame_bytes_max;
 }
 
 // The log accepts entries up to a quarter of a segment. Larger messages are refused when they are
@@ -55,10 +55,10 @@ void FitMessages(BrokerConfig* config, replication::NodeConfig* node) {
   const size_t around = AroundABody(*config);
   const size_t entry_max = node->log.segment_bytes / 4 - (size_t{64} << 10);
   const size_t fits = entry_max > 2 * around ? entry_max - around : entry_max / 2;
-  uint64_t& message_max = config->connections.message_bytes_max;
+  uint64_t& message_max = config->clients.message_bytes_max;
   message_max = std::min<uint64_t>(message_max, fits);
   node->host.group.core.entry_bytes_max = entry_max;
-  config->links.session.message_bytes_max =
+  config->handles.session.message_bytes_max =
       std::min<size_t>(static_cast<size_t>(message_max) + around / 2, entry_max);
 }
 
@@ -140,7 +140,8 @@ absl::Status Broker::Start(replication::NodeConfig node) {
     return core_->MakeMachine(replication::GroupKind::kCatalog, group);
   };
   if (!platform.transport) platform.transport = StandaloneTransport();
-  WARREN_ASSIGN_OR_RETURN(node_, replication::Node::Open(std::move(node), std::move(platform)));
+  WARREN_ASSIGN_OR_RETURN(node_, replication::Node::Open(std::move(node), std::move(platform)),
+                          config_.data_label);
   MakeWriter();
   core_->BeginShards(node_.get());
   AwaitShards();
@@ -166,7 +167,7 @@ absl::Status Broker::StartCatalog() {
     has_begun.Notify();
   });
   has_begun.WaitForNotification();
-  WARREN_RETURN_IF_ERROR(begun, "the catalog");
+  WARREN_RETURN_IF_ERROR(begun, absl::StrCat(config_.data_label, ": the catalog"));
   const auto started = std::make_shared<base::Notification>();
   core_->BeginQueues([started] { started->Notify(); });
   if (config_.cluster.IsEnabled()) {
@@ -181,7 +182,7 @@ absl::Status Broker::StartCatalog() {
 
 // A single node that is only slow keeps waiting, because its next start would be no faster.
 absl::Status Broker::AwaitOwnCatalog(base::Notification* started) {
-  while (!started->WaitFor(config_.start_patience)) {
+  while (!started->WaitFor(config_.start_timeout)) {
     bool can_lead = false;
     node_->Do(core_->catalog().shard(), [&](Shard& shard) {
       const replication::Group* const group = shard.Find(kCatalogGroup);
@@ -191,7 +192,7 @@ absl::Status Broker::AwaitOwnCatalog(base::Notification* started) {
     if (!can_lead) {
       return absl::DeadlineExceededError(absl::StrCat(
           "the catalog did not become available within ",
-          absl::FormatDuration(config_.start_patience),
+          absl::FormatDuration(config_.start_timeout),
           ": it is damaged, or it belongs to a cluster and warren.cluster.listener is not set"));
     }
     logger_.Warning("catalog.start_slow");
@@ -280,9 +281,12 @@ Totals Broker::Collect(const QueueSums& of_queues) {
   totals.nodes = ListMembers().size();
   for (ShardNo shard = 0; shard < shards(); ++shard) {
     node_->Do(shard, [&](Shard&) { on(shard).AddTo(&totals); });
-    Counters counters;
+    ProtocolCounters counters;
     DoInSlices(*node_, shard, [&](Slice* slice) { on(shard).SumCounters(&counters, slice); });
-    totals.counters += counters;
+    for (const auto& [protocol, part] : counters) {
+      totals.counters += part;
+      if (!protocol.empty()) totals.by_protocol[protocol] += part;
+    }
   }
   node_->Do(core_->catalog().shard(), [&](Shard&) {
     totals.groups_quarantined = core_->queues().stats().quarantined;

@@ -32,7 +32,7 @@ namespace warren::broker {
 // A node with its catalog, and a ShardBroker for the clients of each shard. BrokerCore contains the
 // parts; this class opens the node and waits for the steps of the start.
 //
-//     sockets --> Connection --> QueueLinks --> sessions --> groups     on each shard
+//     sockets --> Connection --> QueueHandles --> sessions --> groups     on each shard
 //                     |             ^
 //                     |  Topology --+--- TopologyPublisher <--- CatalogHost   on one shard
 //                     +--> Directory --> QueueReconciler -----------^
@@ -92,6 +92,11 @@ class Broker {
   // Creates an administrator, or changes an existing user to one, with all permissions in all
   // existing vhosts.
   absl::Status PutAdministrator(std::string_view name, const base::Secret& password);
+  // For callers without a shard, such as the HTTP API. Both wait for a backend that answers late,
+  // for a limited time, and refuse if it does not answer.
+  Login LogIn(Credentials credentials, const Peer& peer);
+  bool Allows(const Principal& principal, const AccessRequest& request);
+
   std::shared_ptr<const Topology> topology() const { return core_->publisher().Get(); }
 
   struct MemberView {
@@ -105,13 +110,12 @@ class Broker {
 
   BrokerCore& core() { return *core_; }  // For PartitionHandler.
   std::shared_ptr<const cluster::Healing> healing() const { return core_->catalog().healing(); }
-  void Obey(cluster::Order order) { core_->catalog().Obey(std::move(order)); }
+  void Execute(cluster::Order order) { core_->catalog().Execute(std::move(order)); }
 
   // ---- Settings that operators change at run time. They apply when these functions return.
 
   void ChangeAlarmLimits(absl::FunctionRef<void(AlarmConfig*)> change);
-  // Enables or disables publishing to the event exchange, if it is configured.
-  void PublishEvents(bool publishes);
+  void SetFeatures(const OptionalFeatures& features);
   // Publishes an event if the event exchange is enabled and has bindings. Does not wait.
   void PublishEvent(Event event);
 
@@ -132,7 +136,7 @@ class Broker {
   std::vector<ConsumerRow> ListConsumers();
   std::vector<ChannelCountersRow> ListChannelCounters();
 
-  // ---- Operations on queues: operations.cc
+  // ---- Operations on queues: requests.cc
 
   // Returns the number of purged messages.
   absl::StatusOr<uint64_t> PurgeQueue(const QueuePointer& queue);
@@ -141,10 +145,10 @@ class Broker {
   // messages.
   absl::StatusOr<replication::PeekedMessage> PeekQueue(const cluster::Queue& queue, uint64_t place);
   // Returns the state of the replica on this node, or nullopt if there is none.
-  std::optional<replication::GroupView> LookAtGroup(replication::GroupId group);
+  std::optional<replication::GroupView> ViewGroup(replication::GroupId group);
   // Calls look() on the catalog's shard, which is blocked meanwhile. Copy pointers, and read their
   // objects afterwards.
-  void LookAtCatalog(absl::FunctionRef<void(const cluster::Catalog&)> look);
+  void ReadCatalog(absl::FunctionRef<void(const cluster::Catalog&)> look);
 
   // ---- Operations on nodes: maintenance.cc
 
@@ -160,7 +164,7 @@ class Broker {
   // Removes a running node from the cluster. The node is removed from the catalog's group first,
   // because its vote may be needed for that, and then from the list of members. Returns
   // FAILED_PRECONDITION if this node does not lead the catalog.
-  absl::Status LetGo(replication::NodeId leaver);
+  absl::Status RemoveLeavingNode(replication::NodeId leaver);
 
   // ---- Recovery after the permanent loss of a majority: majority_recovery.cc
 
@@ -205,6 +209,7 @@ class Broker {
   base::SystemClock system_clock_;
   base::Logger logger_;
   std::atomic<bool> ready_ = false;
+  std::atomic<int> waiting_for_backends_ = 0;  // Threads in LogIn() and Allows().
 
   std::unique_ptr<BrokerCore> core_;
   std::unique_ptr<CatalogWriter> writer_;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/access/catalog_backend.h"
+
 namespace warren::broker {
 
 using replication::GroupId;
@@ -20,6 +22,12 @@ BrokerCore::BrokerCore(const BrokerConfig* config, ShardNo shards, CorePlatform 
   shared_.catalog = &catalog_;
   shared_.reconciler = &queues_;
   shared_.clock = platform.clock;
+  const TopologyFn topology = [this] { return publisher_.Get(); };
+  std::vector<std::shared_ptr<AuthBackend>> backends;
+  for (const AuthBackendFactory& make : config->auth_backends) backends.push_back(make(topology));
+  backends.push_back(MakeCatalogBackend(topology));
+  shared_.authenticator =
+      std::make_unique<Authenticator>(std::move(backends), config->loopback_users);
   shared_.random = std::move(platform.random);
   shared_.read_resources = std::move(platform.read_resources);
   shared_.logger = std::move(platform.logger);
@@ -46,7 +54,7 @@ void BrokerCore::BeginCatalog(CatalogHost::BegunFn begun) {
   for (const replication::PeerAddress& peer : config_.cluster.peers) {
     if (peer.node != shared_.node->identity().node) beginning.others.push_back(peer.node);
   }
-  catalog_.Begin(shared_.node, std::move(beginning), config_.start_patience, std::move(begun));
+  catalog_.Begin(shared_.node, std::move(beginning), config_.start_timeout, std::move(begun));
 }
 
 void BrokerCore::BeginQueues(std::function<void()> started) {
@@ -74,7 +82,7 @@ void BrokerCore::BeginQueues(std::function<void()> started) {
                                       .node = shared_.node,
                                       .shard = &shard,
                                       .balances_homes = config_.cluster.balances_homes,
-                                      .tell = tell,
+                                      .notify = tell,
                                       .follow = follow,
                                       .check_owner = check_owner,
                                       .started = started,

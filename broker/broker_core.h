@@ -73,7 +73,10 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
   void BeginDeadLetters();
 
   // Waits for pending writes. Call before the node is destroyed.
-  void Stop() { catalog_.Stop(); }
+  void Stop() {
+    shared_.authenticator->Stop();
+    catalog_.Stop();
+  }
 
   // ---- The parts
 

@@ -7,8 +7,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "broker/protocol/link_extensions.h"
-#include "broker/testing/node_client.h"
+#include "broker/ports/link_extensions.h"
+#include "protocols/amqp091/testing/node_client.h"
 #include "replication/log/disk/testing/temp_dir.h"
 #include "replication/testing/test_cluster.h"
 #include "tests/support/status_matchers.h"

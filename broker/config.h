@@ -10,10 +10,12 @@
 #include "absl/time/time.h"
 
 #include "base/secret.h"
+#include "broker/access/authenticator.h"
 #include "broker/events/system_exchanges.h"
 #include "broker/limits/alarms.h"
 #include "broker/ports/planted_bug.h"
-#include "broker/queues/session_links.h"
+#include "broker/ports/platform.h"
+#include "broker/queues/session_handles.h"
 #include "broker/vhost_defaults.h"
 #include "cluster/access/password.h"
 #include "cluster/catalog/records.h"
@@ -22,18 +24,6 @@
 namespace warren::broker {
 
 class Broker;
-
-// Limits and timeouts of connections.
-struct ConnectionLimits {
-  absl::Duration heartbeat = absl::Seconds(60);  // Zero: disabled.
-  uint32_t frame_bytes_max = 131'072;
-  uint32_t first_frame_bytes_max = 8192;  // Limit before the client has accepted frame_bytes_max.
-  uint16_t channels_max = 2047;
-  std::optional<uint32_t> consumers_per_channel_max;
-  uint64_t message_bytes_max = 16'777'216;
-  // How long to wait for clients' answers when the node stops.
-  absl::Duration stop_patience = absl::Seconds(2);
-};
 
 // Limits of the node. nullopt: no limit.
 struct NodeLimits {
@@ -48,25 +38,20 @@ struct BrokerConfig {
   std::string cluster_name;  // Renames the cluster at startup, unless it equals `node_name`.
   std::string node_name;  // For messages that the broker itself publishes. Empty: the node's name.
 
-  ConnectionLimits connections;
+  std::string data_label = "the data directory";  // Precedes errors in opening the data.
+  ClientConfig clients;
   NodeLimits limits;
   AlarmConfig alarms;
-  LinksConfig links;
+  QueueHandleConfig handles;
 
   SystemExchanges own_exchanges;
 
-  std::vector<std::string> mechanisms = {"PLAIN", "AMQPLAIN"};  // In order of preference.
-  std::string anonymous_user = "guest";
-  base::Secret anonymous_password{"guest"};
+  std::vector<AuthBackendFactory> auth_backends;        // Asked before the catalog, in this order.
   std::vector<std::string> loopback_users = {"guest"};  // May connect from this machine only.
   cluster::HashAlgorithm password_hashing = cluster::HashAlgorithm::kSha256;
   cluster::PasswordRule password_rule;  // For passwords that operators set.
 
-  cluster::QueueType default_queue_type = cluster::QueueType::kClassic;
   cluster::ClusterSettings settings;  // Written to the catalog at startup if they differ.
-  bool permits_global_qos = true;     // Refused by RabbitMQ 4.3.
-  bool permits_transient_queues = true;
-  bool delivery_limit_counts_nacks = true;  // As in RabbitMQ up to 4.2.
 
   // Created if the catalog has no users. Not created if definitions are imported, unless these
   // contain no users.
@@ -110,7 +95,7 @@ struct BrokerConfig {
 
   // Timeout for creating the catalog. A single node checks at this interval whether its start can
   // still succeed.
-  absl::Duration start_patience = absl::Minutes(1);
+  absl::Duration start_timeout = absl::Minutes(1);
 
   PlantedBug planted_bug = PlantedBug::kNone;  // Set by tests only.
 };

@@ -13,10 +13,10 @@ void ExchangeHistory::Note(const cluster::Exchange& exchange, RecentMessage mess
 }
 
 void ExchangeHistory::OnChanges(const Topology& topology, std::span<const cluster::Change> changes,
-                                QueueLinks* links) {
+                                QueueHandles* handles) {
   for (const cluster::Change& change : changes) {
     if (const auto* added = std::get_if<cluster::BindingAdded>(&change)) {
-      OnBound(topology, *added->binding, links);
+      OnBound(topology, *added->binding, handles);
     } else if (const auto* gone = std::get_if<cluster::ExchangeGone>(&change)) {
       history_.Forget(gone->exchange->vhost, gone->exchange->name);
     }
@@ -24,20 +24,20 @@ void ExchangeHistory::OnChanges(const Topology& topology, std::span<const cluste
 }
 
 void ExchangeHistory::OnBound(const Topology& topology, const cluster::Binding& binding,
-                              QueueLinks* links) {
+                              QueueHandles* handles) {
   if (binding.kind != cluster::DestinationKind::kQueue) return;
   const auto* messages = history_.Find(binding.vhost, binding.source);
   const VhostView* vhost = topology.FindVhost(binding.vhost);
   if (messages == nullptr || vhost == nullptr) return;
   const QueuePointer* queue = vhost->FindQueue(binding.destination);
   if (queue == nullptr) return;
-  const std::shared_ptr<QueueLink> link = links->Open(*queue);
+  const std::shared_ptr<QueueHandle> handle = handles->Open(*queue);
   for (const RecentMessage& recent : *messages) {
     queue::NewMessage message = recent.message;
     base::BytesChain content = recent.content;
     // Like all deliveries of the history, this is not guaranteed: if the queue has no room, the
     // rest is skipped.
-    if (!link->Publish(nullptr, {}, std::move(message), std::move(content))) return;
+    if (!handle->Publish(nullptr, {}, std::move(message), std::move(content))) return;
   }
 }
 

@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "broker/ports/queue_port.h"
+#include "broker/ports/queue_handle.h"
 #include "broker/routing/recent_history.h"
 #include "broker/topology/topology.h"
 #include "cluster/catalog/change.h"
@@ -19,10 +19,10 @@ class ExchangeHistory {
   void Note(const cluster::Exchange& exchange, RecentMessage message);
   // Call when `topology` contains the changes.
   void OnChanges(const Topology& topology, std::span<const cluster::Change> changes,
-                 QueueLinks* links);
+                 QueueHandles* handles);
 
  private:
-  void OnBound(const Topology& topology, const cluster::Binding& binding, QueueLinks* links);
+  void OnBound(const Topology& topology, const cluster::Binding& binding, QueueHandles* handles);
 
   RecentHistory history_;
 };

@@ -15,9 +15,9 @@ using replication::ShardNo;
 
 // An election among up-to-date members takes milliseconds. The leader cancels a transfer after an
 // election timeout.
-constexpr absl::Duration kTransferPatience = absl::Seconds(5);
+constexpr absl::Duration kTransferTimeout = absl::Seconds(5);
 // For one entry of the catalog.
-constexpr absl::Duration kLetGoPatience = absl::Seconds(3);
+constexpr absl::Duration kRemovalTimeout = absl::Seconds(3);
 
 bool SeesDirectly(const replication::Matrix& matrix, NodeId observer, NodeId node) {
   return std::any_of(matrix.begin(), matrix.end(), [&](const replication::MatrixRow& row) {
@@ -114,7 +114,7 @@ std::vector<CriticalGroup> Broker::ListCritical(NodeId without) {
     });
   }
   if (led.empty()) return critical;
-  LookAtCatalog([&](const cluster::Catalog& catalog) {
+  ReadCatalog([&](const cluster::Catalog& catalog) {
     for (const replication::GroupId group : led) {
       const QueuePointer* const queue = catalog.state().FindQueue(group);
       if (queue == nullptr && group != kCatalogGroup) continue;  // The queue was deleted.
@@ -150,7 +150,7 @@ absl::Status Broker::TransferLeadership(const cluster::Queue& queue, NodeId to) 
   if (to == node_->identity().node) return absl::OkStatus();
   // A member that was just added ignores the request until it has applied its own promotion and may
   // vote. The leader then cancels the transfer, so it is requested again.
-  const bool is_over = AwaitUntil(kTransferPatience, [&] {
+  const bool is_over = AwaitUntil(kTransferTimeout, [&] {
     node_->Do(node_->ShardOfGroup(queue.group), ask);
     return outcome == raft::Outcome::kNotLeader;
   });
@@ -159,7 +159,7 @@ absl::Status Broker::TransferLeadership(const cluster::Queue& queue, NodeId to) 
                                                        "' did not catch up in time"));
 }
 
-absl::Status Broker::LetGo(NodeId leaver) {
+absl::Status Broker::RemoveLeavingNode(NodeId leaver) {
   enum class Part : uint8_t { kUnknown, kHas, kHasNone } part = Part::kUnknown;
   const auto look = [&](Shard& shard) {
     part = Part::kUnknown;
@@ -171,7 +171,7 @@ absl::Status Broker::LetGo(NodeId leaver) {
     part = has ? Part::kHas : Part::kHasNone;
     if (has) group->RemoveMember(leaver);  // Refused while a change is pending.
   };
-  AwaitUntil(kLetGoPatience, [&] {
+  AwaitUntil(kRemovalTimeout, [&] {
     node_->Do(core_->catalog().shard(), look);
     return part != Part::kHas;
   });

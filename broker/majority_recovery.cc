@@ -18,9 +18,9 @@ using replication::Shard;
 using replication::ShardNo;
 
 // A group with one member elects it after an election timeout.
-constexpr absl::Duration kLeadPatience = absl::Seconds(10);
+constexpr absl::Duration kLeadTimeout = absl::Seconds(10);
 // Until the node accepts commands for the catalog again.
-constexpr absl::Duration kForgetPatience = absl::Seconds(20);
+constexpr absl::Duration kForgetTimeout = absl::Seconds(20);
 
 }  // namespace
 
@@ -68,14 +68,14 @@ std::vector<absl::Status> Broker::GoOnAlone(const std::vector<GroupId>& groups) 
   }
   const auto all_lead = [&] {
     for (size_t i = 0; i < groups.size(); ++i) {
-      const auto view = results[i].ok() ? LookAtGroup(groups[i]) : std::nullopt;
+      const auto view = results[i].ok() ? ViewGroup(groups[i]) : std::nullopt;
       if (view && !view->leads) return false;
     }
     return true;
   };
-  if (AwaitUntil(kLeadPatience, all_lead)) return results;
+  if (AwaitUntil(kLeadTimeout, all_lead)) return results;
   for (size_t i = 0; i < groups.size(); ++i) {
-    const auto view = results[i].ok() ? LookAtGroup(groups[i]) : std::nullopt;
+    const auto view = results[i].ok() ? ViewGroup(groups[i]) : std::nullopt;
     if (view && !view->leads)
       results[i] = absl::DeadlineExceededError("it has not become the leader in time");
   }
@@ -93,7 +93,7 @@ size_t Broker::ResumeVoting() {
 absl::Status Broker::ForgetLost(const std::vector<NodeId>& lost) {
   for (const NodeId node : lost) {
     absl::Status forgotten;
-    AwaitUntil(kForgetPatience, [&] {
+    AwaitUntil(kForgetTimeout, [&] {
       forgotten = Submit(cluster::RemoveMember{node});
       return forgotten.ok();
     });

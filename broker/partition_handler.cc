@@ -44,7 +44,7 @@ void PartitionHandler::Look() {
     const absl::MutexLock lock(&from_catalog_->mutex);
     seen.caught_up = from_catalog_->caught_up;
   }
-  for (const cluster::Order& order : guard_.Observe(seen)) Obey(order);
+  for (const cluster::Order& order : guard_.Observe(seen)) Execute(order);
 }
 
 std::vector<cluster::Member> PartitionHandler::members() const {
@@ -64,7 +64,7 @@ void PartitionHandler::FetchMembers() {
   });
 }
 
-void PartitionHandler::Obey(const cluster::Order& order) {
+void PartitionHandler::Execute(const cluster::Order& order) {
   if (const auto* const change = std::get_if<cluster::ChangeServiceState>(&order)) {
     core_.catalog().SetServiceState(change->service_state);
     platform_.serve(change->service_state);
@@ -76,7 +76,7 @@ void PartitionHandler::Obey(const cluster::Order& order) {
                              if (!outcome.error) to->caught_up = std::max(to->caught_up, number);
                            });
   } else {
-    core_.catalog().Obey(order);
+    core_.catalog().Execute(order);
   }
 }
 

@@ -40,7 +40,7 @@ class PartitionHandler {
 
  private:
   void FetchMembers();
-  void Obey(const cluster::Order& order);
+  void Execute(const cluster::Order& order);
 
   // Written by the catalog's shard, which may do that after the handler was destroyed.
   struct FromCatalog {

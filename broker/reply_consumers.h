@@ -5,7 +5,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/synchronization/mutex.h"
 
-#include "broker/clients/reply_router.h"
+#include "broker/ports/reply_router.h"
 
 namespace warren::broker {
 

@@ -5,7 +5,7 @@
 
 #include "base/rabbitmq_version.h"
 #include "broker/messages/message_position.h"
-#include "broker/protocol/link_extensions.h"
+#include "broker/ports/link_extensions.h"
 
 namespace warren::broker {
 namespace {

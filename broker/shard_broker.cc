@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/authorizer.h"
 #include "broker/catalog/queue_types.h"
 #include "broker/cluster_name.h"
 #include "broker/ineffective_settings.h"
-#include "broker/ports/home_node.h"
-#include "broker/protocol/reply_to.h"
+#include "broker/ports/availability.h"
+#include "broker/publishing/reply_to.h"
 #include "broker/server_properties.h"
 
 namespace warren::broker {
@@ -18,25 +17,6 @@ using replication::Shard;
 using replication::ShardNo;
 
 namespace {
-
-ProtocolConfig ProtocolOf(const BrokerConfig& config) {
-  ProtocolConfig protocol;
-  protocol.heartbeat = config.connections.heartbeat;
-  protocol.frame_bytes_max = config.connections.frame_bytes_max;
-  protocol.first_frame_bytes_max = config.connections.first_frame_bytes_max;
-  protocol.channels_max = config.connections.channels_max;
-  protocol.consumers_per_channel_max = config.connections.consumers_per_channel_max;
-  protocol.message_bytes_max = config.connections.message_bytes_max;
-  protocol.mechanisms = config.mechanisms;
-  protocol.server_properties =
-      ServerProperties(config.product, config.version, config.platform, config.cluster_name);
-  protocol.permits_global_qos = config.permits_global_qos;
-  protocol.permits_transient_queues = config.permits_transient_queues;
-  protocol.delivery_limit_counts_nacks = config.delivery_limit_counts_nacks;
-  protocol.default_queue_type = config.default_queue_type;
-  protocol.planted_bug = config.planted_bug;
-  return protocol;
-}
 
 // The names of clusters are random when nodes form them; that of a node without a cluster is not.
 std::string UniqueClusterName(const replication::NodeIdentity& node) {
@@ -63,7 +43,7 @@ UnfinishedLimits UnfinishedLimitsOf(const BrokerConfig& config,
   }
   const uint64_t memory_max =
       resources.ok() ? LimitsOf(config.alarms, *resources).memory_used_max : 0;
-  const uint64_t two_messages = 2 * config.connections.message_bytes_max;
+  const uint64_t two_messages = 2 * config.clients.message_bytes_max;
   const uint64_t share = std::min(memory_max / 8 / shards, kShardBytesMax);
   return {.connection_bytes_max = std::max(share / 2, two_messages),
           .shard_bytes_max = std::max(share, two_messages)};
@@ -132,8 +112,7 @@ ShardBroker::ShardBroker(SharedState* shared, ShardNo number)
                 .logins = &shared->logins}),
       replies_(std::make_unique<Replies>(this)),
       recorder_(std::make_unique<History>(shared)),
-      protocol_config_(ProtocolOf(*shared->config)),
-      cluster_name_(shared->config->cluster_name),
+      client_config_(shared->config->clients),
       // Each shard uses different numbers.
       last_connection_(number) {}
 
@@ -143,17 +122,17 @@ void ShardBroker::Begin(Shard* shard) {
   shard_ = shard;
   topology_ = std::make_unique<TopologyReader>(shared_->publisher);
   router_ = std::make_unique<MessageRouter>(shared_->node->identity().node, recorder_.get());
-  LinksConfig links = shared_->config->links;
-  links_ = std::make_unique<SessionLinks>(
-      links, shard, [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); });
+  QueueHandleConfig handles = shared_->config->handles;
+  handles_ = std::make_unique<SessionHandles>(
+      handles, shard, [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); });
   directory_ = std::make_unique<CatalogDirectory>(
       CatalogDirectory::Platform{.node = shared_->node,
                                  .shard = shard,
-                                 .links = links_.get(),
+                                 .handles = handles_.get(),
                                  .catalog = shared_->catalog,
                                  .reconciler = shared_->reconciler,
                                  .counters = &counters_,
-                                 .default_type = shared_->config->default_queue_type});
+                                 .default_type = shared_->config->clients.default_queue_type});
   shard->SetLabels([this](const base::Logger& logger, GroupId group) {
     if (group == kCatalogGroup) return logger.With({{"group", "catalog"}});
     const auto queue = FindQueue(group);
@@ -164,44 +143,50 @@ void ShardBroker::Begin(Shard* shard) {
       shard, [this](GroupId group) { return FindQueue(group); },
       [this] { return shared_->node->Reachability(); });
   BeginNodeTasks();
-  BeginAnnouncer();
-  BeginProtocol();
+  BeginEvents();
+  BeginClients();
 }
 
-void ShardBroker::BeginAnnouncer() {
+void ShardBroker::BeginEvents() {
   event_publisher_.Begin(
       {.topology = [this]() -> const std::shared_ptr<const Topology>& {
          return topology_->Current();
        },
-       .links = links_.get(),
+       .handles = handles_.get(),
        .counters = &counters_,
        .router = router_.get(),
        .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); }});
 }
 
-void ShardBroker::BeginProtocol() {
-  authorizer_ = MakeAuthorizer(*shared_->config);
-  protocol_config_.unfinished =
+void ShardBroker::BeginClients() {
+  client_config_.planted_bug = shared_->config->planted_bug;
+  client_config_.unfinished =
       UnfinishedLimitsOf(*shared_->config, shared_->read_resources(), shared_->shards.size());
-  protocol_.config = &protocol_config_;
-  protocol_.topology = [this]() -> const std::shared_ptr<const Topology>& {
+  platform_.config = &client_config_;
+  platform_.topology = [this]() -> const std::shared_ptr<const Topology>& {
     return topology_->Current();
   };
-  protocol_.directory = directory_.get();
-  protocol_.links = links_.get();
-  protocol_.authorizer = authorizer_.get();
-  protocol_.registry = &clients_;
-  protocol_.replies = replies_.get();
-  protocol_.router = router_.get();
-  protocol_.tracer = event_publisher_.tracer();
-  protocol_.counters = &counters_;
-  protocol_.is_down = [this](const cluster::Queue& queue) { return IsDown(queue, *shard_); };
-  protocol_.now = [this] { return shard_->Now(); };
-  protocol_.random = shared_->random;
-  protocol_.node = shared_->node->identity().node;
-  protocol_.incarnation = shared_->node->identity().incarnation;
-  protocol_.cluster = UniqueClusterName(shared_->node->identity());
-  protocol_.shard = number_;
+  platform_.directory = directory_.get();
+  platform_.handles = handles_.get();
+  platform_.authenticator = shared_->authenticator.get();
+  platform_.access = &access_;
+  platform_.unfinished = &unfinished_;
+  platform_.exchange_watchers = &exchange_watchers_;
+  platform_.latencies = &latencies_;
+  platform_.post = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); };
+  platform_.wall_now = [this] { return shard_->clock().WallNow(); };
+  platform_.registry = &clients_;
+  platform_.replies = replies_.get();
+  platform_.router = router_.get();
+  platform_.tracer = event_publisher_.tracer();
+  platform_.counters = [this](std::string_view protocol) { return &all_counters_[protocol]; };
+  platform_.is_down = [this](const cluster::Queue& queue) { return IsDown(queue, *shard_); };
+  platform_.now = [this] { return shard_->Now(); };
+  platform_.random = shared_->random;
+  platform_.node = shared_->node->identity().node;
+  platform_.incarnation = shared_->node->identity().incarnation;
+  platform_.cluster = UniqueClusterName(shared_->node->identity());
+  platform_.shard = number_;
   shard_->SetNoteTaker([this](replication::NodeId from, const base::Bytes& note) {
     if (TakeCountNote(from, note, &shared_->counts)) return;
     if (const auto reply = ParseReplyNote(note)) OnReply(reply->first, reply->second);
@@ -219,15 +204,16 @@ void ShardBroker::Defer(absl::AnyInvocable<void()> task) {
 
 // ---- Connections --------------------------------------------------------------------------------
 
-std::unique_ptr<Connection> ShardBroker::NewConnection(const Peer& peer,
-                                                       absl::AnyInvocable<void()> dirty) {
-  if (stopping_ || !shared_->counts.AddSocket(SocketsMax(shared_->config->limits))) return nullptr;
+bool ShardBroker::AdmitSocket() {
+  if (stopping_ || !shared_->counts.AddSocket(SocketsMax(shared_->config->limits))) return false;
   UpdateServerProperties();
   last_connection_ += shared_->shards.size();
-  auto connection =
-      std::make_unique<Connection>(&protocol_, last_connection_, peer, std::move(dirty));
-  clients_.Add(connection.get());
-  return connection;
+  return true;
+}
+
+void ShardBroker::SetFeatures(const OptionalFeatures& features) {
+  event_publisher_.PublishEvents(features.publishes_events);
+  client_config_.disabled_exchange_types = features.disabled_exchange_types;
 }
 
 // Operators may rename the cluster or complete an upgrade. Existing connections are not told.
@@ -235,23 +221,24 @@ void ShardBroker::UpdateServerProperties() {
   const BrokerConfig& config = *shared_->config;
   std::string name = ClusterName(*topology_->Current(), config.cluster_name);
   const bool supports_links = SupportsLinks(*topology_->Current());
-  if (name == cluster_name_ && supports_links == announces_links_) return;
+  const bool is_set = !client_config_.server_properties.empty();
+  if (is_set && name == cluster_name_ && supports_links == announces_links_) return;
   cluster_name_ = std::move(name);
   announces_links_ = supports_links;
-  protocol_config_.server_properties =
+  client_config_.server_properties =
       ServerProperties(config.product, config.version, config.platform, cluster_name_);
-  if (announces_links_) AnnounceLinks(&protocol_config_.server_properties);
+  if (announces_links_) AnnounceLinks(&client_config_.server_properties);
 }
 
 void ShardBroker::CloseConnections() {
   stopping_ = true;
-  protocol_config_.close_patience = shared_->config->connections.stop_patience;
+  client_config_.close_timeout = client_config_.stop_timeout;
   clients_.DisconnectIf([](const Client&) { return true; },
                         "broker forced connection closure with reason 'shutdown'");
 }
 
 void ShardBroker::Tick() {
-  links_->Tick();
+  handles_->Tick();
   directory_->Tick();
   replica_reconciler_->Tick();
   if (shared_->catalog->shard() != number_) return;
@@ -326,14 +313,14 @@ void ShardBroker::BeginNodeTasks() {
 void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   const std::shared_ptr<const Topology> before = std::exchange(followed_, topology_->Current());
   if (shared_->catalog->leads()) WarnOfIneffectiveSettings(*before, changes, logger_);
-  history_.OnChanges(*topology_->Current(), changes, links_.get());
+  history_.OnChanges(*topology_->Current(), changes, handles_.get());
   event_publisher_.OnChanges(topology_->Current(), changes, shared_->catalog->leads());
   auto news = std::make_shared<std::vector<cluster::Change>>();
   for (const cluster::Change& change : changes) {
     const auto* const put = std::get_if<cluster::QueuePut>(&change);
     const auto* const gone = std::get_if<cluster::QueueGone>(&change);
     const bool concerns = (put != nullptr && put->queue->has_moved) ||
-                          (gone != nullptr && gone->queue->type == cluster::QueueType::kQuorum) ||
+                          (gone != nullptr && gone->queue->traits().is_replicated) ||
                           (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
                           std::holds_alternative<cluster::ExchangeGone>(change) ||
                           std::holds_alternative<cluster::UserGone>(change) ||
@@ -349,19 +336,19 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   }
 }
 
-// Processes the changes that concern clients and links, on each shard.
+// Processes the changes that concern clients and queue handles, on each shard.
 void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   clients_.OnChanges(changes);
-  protocol_.exchange_watchers->OnChanges(changes);
+  exchange_watchers_.OnChanges(changes);
   for (const cluster::Change& change : changes) {
-    if (const auto* put = std::get_if<cluster::QueuePut>(&change)) links_->OnMoved(put->queue);
+    if (const auto* put = std::get_if<cluster::QueuePut>(&change)) handles_->OnMoved(put->queue);
     if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
       const cluster::Queue& queue = *gone->queue;
       const bool was_served_here = gone->cause != cluster::DeletionCause::kRequest &&
                                    queue.members.front() == shard_->self() &&
                                    queue.born == shared_->node->identity().incarnation;
       if (was_served_here) clients_.DisconnectClientsOf(queue);
-      links_->OnDeleted(queue.group);
+      handles_->OnDeleted(queue.group);
     }
   }
 }
@@ -401,7 +388,7 @@ void ShardBroker::BeginDeadLetters() {
   dead_letters_.Begin({.topology = [this]() -> const std::shared_ptr<const Topology>& {
                          return topology_->Current();
                        },
-                       .links = links_.get(),
+                       .handles = handles_.get(),
                        .router = router_.get(),
                        .counters = &counters_,
                        .find_queue = [this](GroupId group) { return FindQueue(group); },

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "absl/status/statusor.h"
 
 #include "base/logging.h"
+#include "broker/access/access_cache.h"
 #include "broker/catalog/catalog_directory.h"
 #include "broker/catalog/cluster_state_monitor.h"
 #include "broker/catalog/member_replacer.h"
@@ -22,7 +24,9 @@
 #include "broker/catalog/replica_reconciler.h"
 #include "broker/catalog/temporary_queue_remover.h"
 #include "broker/catalog/topology_publisher.h"
-#include "broker/client_list.h"
+#include "broker/clients/client_list.h"
+#include "broker/clients/exchange_watchers.h"
+#include "broker/clients/unfinished_bodies.h"
 #include "broker/config.h"
 #include "broker/count_exchange.h"
 #include "broker/dead_letters/dead_letter_publisher.h"
@@ -36,10 +40,9 @@
 #include "broker/ports/latencies.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/peer.h"
-#include "broker/protocol/connection.h"
-#include "broker/protocol/platform.h"
+#include "broker/ports/platform.h"
 #include "broker/publishing/message_router.h"
-#include "broker/queues/session_links.h"
+#include "broker/queues/session_handles.h"
 #include "broker/reply_consumers.h"
 #include "broker/totals.h"
 #include "replication/sharded_node.h"
@@ -47,6 +50,12 @@
 namespace warren::broker {
 
 class ShardBroker;
+
+// The parts of the broker that operators enable and disable as plugins.
+struct OptionalFeatures {
+  bool publishes_events = true;  // To the event exchange, if it is configured.
+  std::set<std::string, std::less<>> disabled_exchange_types = {};
+};
 
 // State shared by all shards of a node. Must outlive them.
 struct SharedState {
@@ -56,6 +65,7 @@ struct SharedState {
   CatalogHost* catalog = nullptr;
   QueueReconciler* reconciler = nullptr;
   const base::Clock* clock = nullptr;
+  std::unique_ptr<const Authenticator> authenticator;
   std::function<uint64_t()> random;  // For random() and read_resources(), see CorePlatform.
   std::function<absl::StatusOr<Resources>()> read_resources;
   std::vector<ShardBroker*> shards;  // By number.
@@ -66,7 +76,7 @@ struct SharedState {
   base::Logger logger;
 };
 
-// Creates the connections of a shard. Owns the objects that they use: links to queues, the latest
+// Creates the connections of a shard. Owns the objects that they use: queue handles, the latest
 // topology, and access to the catalog. Notifies clients of alarms, and disconnects them when their
 // user is deleted or the node stops.
 //
@@ -80,15 +90,19 @@ class ShardBroker {
 
   // ---- For the event loop of the shard's sockets
 
-  // Creates a connection for a socket. With TLS, call it after the handshake. Returns null if the
-  // node has reached its connection limit or is stopping.
+  // Creates a client: ClientT(platform, id, peer, arguments...). ClientT is a ClientContext.
+  // Returns null if the node has reached its connection limit or is stopping.
   //
-  // `dirty` is called when the results of TakeOutput(), WantsToRead(), IsOver() or NextDeadline()
-  // may have changed. It must only record that, and call no function of the connection.
-  //
-  // Destroy the connection on this shard's thread, before the broker and after
-  // Connection::OnTransportClosed().
-  std::unique_ptr<Connection> NewConnection(const Peer& peer, absl::AnyInvocable<void()> dirty);
+  // Destroy the client on this shard's thread, before the broker and after ClientContext::End().
+  template <typename ClientT, typename... Arguments>
+  std::unique_ptr<ClientT> NewClient(const Peer& peer, Arguments&&... arguments) {
+    if (!AdmitSocket()) return nullptr;
+    auto client = std::make_unique<ClientT>(&platform_, last_connection_, peer,
+                                            std::forward<Arguments>(arguments)...);
+    clients_.Add(client.get());
+    return client;
+  }
+
   // Periodic maintenance. Call about once a second; must not be called during another call.
   void Tick();
 
@@ -97,10 +111,9 @@ class ShardBroker {
     event_publisher_.PublishLogLine(line, content_type);
   }
 
-  void PublishEvents(bool publishes) { event_publisher_.PublishEvents(publishes); }
+  void SetFeatures(const OptionalFeatures& features);
   void PublishEvent(Event event) { event_publisher_.PublishEvent(std::move(event)); }
 
-  Counters& counters() { return counters_; }
   replication::ShardNo number() const { return number_; }
 
   // ---- For the broker
@@ -126,7 +139,7 @@ class ShardBroker {
   // Adds the groups of this shard that need the node; see Broker::ListCritical().
   void AddTo(std::vector<CriticalGroup>* rows, replication::NodeId without) const;
   // The following functions add the next slice. Call them until it is the last one.
-  void SumCounters(Counters* sum, Slice* slice);                    // `sum` is only for this shard.
+  void SumCounters(ProtocolCounters* sum, Slice* slice);            // `sum` is only for this shard.
   void AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const;  // `nodes`: of the cluster.
   void AddTo(std::vector<QueueRow>* rows, Slice* slice) const;
   void AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice) const;
@@ -165,18 +178,20 @@ class ShardBroker {
   template <typename Task>  // Calls task(ShardBroker&) on each shard's thread.
   void OnAllShards(Task task);
   void SendCountChanges();
-  void BeginProtocol();
-  void BeginAnnouncer();
+  void BeginClients();
+  bool AdmitSocket();
+  void BeginEvents();
   void UpdateServerProperties();
 
   SharedState* const shared_;
   const replication::ShardNo number_;
   base::Logger logger_;
   replication::Shard* shard_ = nullptr;
-  Counters counters_;
-  Counters reported_;  // The latest result of SumCounters().
+  ProtocolCounters all_counters_;
+  Counters& counters_ = all_counters_[""];
+  ProtocolCounters reported_;  // The latest result of SumCounters().
   std::unique_ptr<TopologyReader> topology_;
-  std::unique_ptr<SessionLinks> links_;
+  std::unique_ptr<SessionHandles> handles_;
   std::unique_ptr<CatalogDirectory> directory_;
   std::unique_ptr<ReplicaReconciler> replica_reconciler_;
   DeadLetterPublisher dead_letters_;
@@ -186,12 +201,15 @@ class ShardBroker {
 
   SystemEventPublisher event_publisher_;
   ClientList clients_;
-  std::unique_ptr<Authorizer> authorizer_;
+  ShardAccess access_;
+  UnfinishedBodies unfinished_;
+  ExchangeWatchers exchange_watchers_;
+  Latencies latencies_;
   std::unique_ptr<Replies> replies_;
   std::unique_ptr<History> recorder_;
   std::unique_ptr<MessageRouter> router_;
-  ProtocolConfig protocol_config_;
-  ProtocolPlatform protocol_;
+  ClientConfig client_config_;
+  ClientPlatform platform_;
   std::string cluster_name_;  // Sent to clients.
   bool announces_links_ = false;
   uint64_t last_connection_ = 0;

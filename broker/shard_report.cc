@@ -51,19 +51,22 @@ bool LacksLeaderFor(const replication::Group& group, const replication::Shard& s
 
 void ShardBroker::AddTo(Totals* totals) const {
   totals->connections += clients_.size();
-  totals->links += links_->links();
+  totals->handles += handles_->handles();
   totals->groups += shard_->groups();
   totals->timeout_factor = shard_->timeout_factor();
 }
 
 // A channel that closes before its slice is missing in this sum, because it moves its counts to
 // counters_. The next sum contains it again. Until then, the counters must not decrease.
-void ShardBroker::SumCounters(Counters* sum, Slice* slice) {
-  if (slice->is_first()) *sum = counters_;
+void ShardBroker::SumCounters(ProtocolCounters* sum, Slice* slice) {
+  if (slice->is_first()) *sum = all_counters_;
   clients_.AddTo(sum, slice);
   if (!slice->is_last()) return;
-  for (const CounterName& each : kCounterNames) {
-    reported_.*each.counter = std::max(reported_.*each.counter, sum->*each.counter);
+  for (const auto& [protocol, counters] : *sum) {
+    Counters& reported = reported_[protocol];
+    for (const CounterName& each : kCounterNames) {
+      reported.*each.counter = std::max(reported.*each.counter, counters.*each.counter);
+    }
   }
   *sum = reported_;
 }
@@ -79,6 +82,8 @@ void ShardBroker::AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const {
     sums->short_of_members += MissingMembers(*queue, VotersOf(group), nodes) > 0 ? 1 : 0;
     const queue::Counts counts = type->counts(*group.machine());
     sums->consumers += counts.consumers;
+    sums->messages += counts.total();
+    sums->message_bytes += counts.total_bytes();
     sums->ready += counts.ready;
     sums->ready_bytes += counts.ready_bytes;
     sums->unacknowledged += counts.leased;
@@ -91,7 +96,7 @@ void ShardBroker::AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const {
 }
 
 void ShardBroker::AddTo(Latencies* latencies) const {
-  *latencies += *protocol_.latencies;
+  *latencies += latencies_;
   latencies->replicate.Merge(shard_->append_times());
 }
 
@@ -112,7 +117,7 @@ void ShardBroker::AddTo(std::vector<CriticalGroup>* rows, replication::NodeId wi
 
 void ShardBroker::AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice) const {
   const std::shared_ptr<const Topology>& topology = topology_->Current();
-  links_->AddTo(rows, slice, [&topology](const cluster::Queue& queue) {
+  handles_->AddTo(rows, slice, [&topology](const cluster::Queue& queue) {
     const VhostView* const vhost = topology->FindVhost(queue.vhost);
     const QueuePointer* const now = vhost == nullptr ? nullptr : vhost->FindQueue(queue.name);
     return now != nullptr && (*now)->group == queue.group;

@@ -7,9 +7,9 @@
 
 #include "absl/time/time.h"
 
-#include "broker/clients/rows.h"
 #include "broker/limits/alarms.h"
 #include "broker/ports/metrics.h"
+#include "broker/ports/rows.h"
 #include "cluster/catalog/records.h"
 #include "queue/inspection.h"
 
@@ -39,6 +39,8 @@ struct LogPositions {
 // message once.
 struct QueueSums {
   uint64_t consumers = 0;
+  uint64_t messages = 0;  // See queue::Counts::total().
+  uint64_t message_bytes = 0;
   uint64_t ready = 0;
   uint64_t ready_bytes = 0;
   uint64_t unacknowledged = 0;
@@ -53,6 +55,7 @@ struct QueueSums {
 // The sums of all shards at about the same time.
 struct Totals {
   Counters counters;
+  ProtocolCounters by_protocol;  // The parts of `counters`.
   QueueSums of_queues;
 
   uint64_t timeout_factor = 1;  // See replication::LivenessConfig::timeout_factor.
@@ -67,7 +70,7 @@ struct Totals {
 
   uint64_t groups = 0;              // Replicas on this node.
   uint64_t groups_quarantined = 0;  // Those without a queue in the catalog.
-  uint64_t links = 0;
+  uint64_t handles = 0;
 
   // Outcomes of merging local definitions after partitions, counted in the healing history.
   uint64_t healed_adopted = 0;

@@ -35,7 +35,7 @@ Command Changes(Command command, UnaryMethod<Stub, Request, Reply> method,
     if (edit) edit(call, &request);
     Reply reply;
     WARREN_RETURN_IF_ERROR(call.node().Ask(method, request, &reply));
-    call.SayDone(reply);
+    call.PrintResult(reply);
     return absl::OkStatus();
   };
   return command;

@@ -129,7 +129,7 @@ absl::Status Call::FillValue(const std::string& name, const FieldDescriptor& fie
   }
 }
 
-void Call::SayDone(const Message& reply) const {
+void Call::PrintResult(const Message& reply) const {
   if (command().done.empty()) return;
   std::string text(command().done);
   const auto put = [&text](const std::string& name, const std::string& value) {

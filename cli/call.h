@@ -46,7 +46,7 @@ class Call {
   absl::Status Fill(google::protobuf::Message* request) const;
 
   // Prints Command::done, with "{name}" replaced by arguments and fields of `reply`.
-  void SayDone(const google::protobuf::Message& reply) const;
+  void PrintResult(const google::protobuf::Message& reply) const;
 
   const Line& line() const { return line_; }
   const Command& command() const { return *line_.command; }

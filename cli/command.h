@@ -43,7 +43,7 @@ struct Command {
   // The text for users after success. "{user}" is replaced by the argument.
   std::string_view done{};
   // The default timeout.
-  absl::Duration patience = absl::Seconds(60);
+  absl::Duration timeout = absl::Seconds(60);
   // The exit code if the node refuses the command. 0: the usual one; see ExitCodeOf().
   int refused = 0;
 

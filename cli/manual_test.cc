@@ -49,7 +49,7 @@ TEST(CliManualTest, BashCompletesCommandsOptionsAndColumns) {
   EXPECT_EQ(Completed("warrenctl list_queues --form"), "--formatter\n");
   EXPECT_EQ(Completed("warrenctl list_queues --formatter j"), "json\n");
   EXPECT_EQ(Completed("warrenctl list_queues polic"), "policy\n");
-  EXPECT_EQ(Completed("warrenctl drain --pat"), "--patience-seconds\n");
+  EXPECT_EQ(Completed("warrenctl drain --wai"), "--wait-seconds\n");
   EXPECT_EQ(Completed("warrenctl help add_u"), "add_user\n");
   EXPECT_EQ(Completed("warrenctl add_user li"), "\n");
 }

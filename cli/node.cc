@@ -211,13 +211,13 @@ absl::Status FromGrpc(const grpc::Status& status) {
   return error;
 }
 
-Node::Node(NodeAddress where, TlsPaths tls, absl::Duration patience)
+Node::Node(NodeAddress where, TlsPaths tls, absl::Duration timeout)
     : where_(std::move(where)),
       tls_(std::move(tls)),
-      patience_(patience),
-      deadline_(patience == absl::InfiniteDuration()
+      timeout_(timeout),
+      deadline_(timeout == absl::InfiniteDuration()
                     ? std::chrono::steady_clock::time_point::max()
-                    : std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(patience)) {}
+                    : std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(timeout)) {}
 
 Node::~Node() { Disconnect(); }
 
@@ -234,7 +234,7 @@ std::string Node::ToText() const {
 
 std::unique_ptr<grpc::ClientContext> Node::NewContext() const {
   auto context = std::make_unique<grpc::ClientContext>();
-  if (patience_ != absl::InfiniteDuration()) {
+  if (timeout_ != absl::InfiniteDuration()) {
     context->set_deadline(std::chrono::system_clock::now() +
                           (deadline_ - std::chrono::steady_clock::now()));
   }
@@ -246,7 +246,7 @@ absl::Status Node::Explained(const grpc::Status& status) const {
                        std::chrono::steady_clock::now() >= deadline_;
   if (!gave_up) return FromGrpc(status);  // The node's own error, including its own timeouts.
   return absl::DeadlineExceededError(
-      absl::StrCat("node ", ToText(), " did not answer within ", absl::FormatDuration(patience_)));
+      absl::StrCat("node ", ToText(), " did not answer within ", absl::FormatDuration(timeout_)));
 }
 
 // Connects through the folder's descriptor, because the path may be too long for a socket address.
@@ -303,7 +303,7 @@ absl::Status Node::Connect() {
   const bool is_late = answer.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
   return absl::UnavailableError(
       absl::StrCat(context, ": ",
-                   is_late ? absl::StrCat("no answer within ", absl::FormatDuration(patience_))
+                   is_late ? absl::StrCat("no answer within ", absl::FormatDuration(timeout_))
                            : answer.error_message()));
 }
 
@@ -338,7 +338,7 @@ absl::Status Node::AwaitEnd() {
     if (poll(&process, 1, kLookInterval.count()) > 0) return absl::OkStatus();
   }
   return absl::DeadlineExceededError(
-      absl::StrCat("node ", ToText(), " did not stop within ", absl::FormatDuration(patience_)));
+      absl::StrCat("node ", ToText(), " did not stop within ", absl::FormatDuration(timeout_)));
 }
 
 absl::Status Node::AwaitRestart(uint64_t id) {

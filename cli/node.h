@@ -69,8 +69,8 @@ absl::Status FromGrpc(const grpc::Status& status);
 // Thread safety: one thread.
 class Node {
  public:
-  // `patience`: the timeout for all requests together.
-  Node(NodeAddress where, TlsPaths tls, absl::Duration patience);
+  // `timeout`: the timeout for all requests together.
+  Node(NodeAddress where, TlsPaths tls, absl::Duration timeout);
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
@@ -124,7 +124,7 @@ class Node {
 
   const NodeAddress where_;
   const TlsPaths tls_;
-  const absl::Duration patience_;
+  const absl::Duration timeout_;
   const std::chrono::steady_clock::time_point deadline_;
   // Keeps the folder open while connected, because the socket is addressed through it.
   int folder_ = -1;

@@ -25,7 +25,7 @@ size_t WidthOf(const std::string& text) {
   }));
 }
 
-bool IsThing(const FieldDescriptor& field) {
+bool IsNestedMessage(const FieldDescriptor& field) {
   return field.cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE &&
          field.message_type() != admin::v1::Json::descriptor() &&
          field.message_type() != admin::v1::Table::descriptor();
@@ -122,38 +122,38 @@ void Output::EndRows(std::string_view if_none) {
   if (rows_ == 0 && !if_none.empty()) Remark(if_none);
 }
 
-void Output::Show(const Message& thing) {
+void Output::Show(const Message& message) {
   has_data_ = true;
-  if (WritesText()) return ShowFields(thing, "");
+  if (WritesText()) return ShowFields(message, "");
   if (settings_.format == Format::kCsv) {
     std::vector<Column> columns;
-    for (int i = 0; i < thing.GetDescriptor()->field_count(); ++i) {
-      const FieldDescriptor* const field = thing.GetDescriptor()->field(i);
+    for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
+      const FieldDescriptor* const field = message.GetDescriptor()->field(i);
       columns.push_back({ColumnName(*field), field});
     }
     BeginRows(std::move(columns));
-    return AddRow(thing);
+    return AddRow(message);
   }
   std::string json;
-  AppendJson(thing, &json);
+  AppendJson(message, &json);
   out_ << json << "\n";
 }
 
-void Output::ShowFields(const Message& thing, const std::string& indent) {
-  const auto& reflection = *thing.GetReflection();
-  for (int i = 0; i < thing.GetDescriptor()->field_count(); ++i) {
-    const FieldDescriptor* const field = thing.GetDescriptor()->field(i);
+void Output::ShowFields(const Message& message, const std::string& indent) {
+  const auto& reflection = *message.GetReflection();
+  for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
+    const FieldDescriptor* const field = message.GetDescriptor()->field(i);
     const Column column{ColumnName(*field), field};
-    if (!IsThing(*field)) {
-      out_ << indent << column.name << ": " << ToText(thing, column) << "\n";
+    if (!IsNestedMessage(*field)) {
+      out_ << indent << column.name << ": " << ToText(message, column) << "\n";
       continue;
     }
-    const int parts = field->is_repeated() ? reflection.FieldSize(thing, field) : 1;
+    const int parts = field->is_repeated() ? reflection.FieldSize(message, field) : 1;
     out_ << indent << column.name << (parts == 0 ? ": none\n" : ":\n");
     for (int part = 0; part < parts; ++part) {
       if (part > 0) out_ << "\n";
-      ShowFields(field->is_repeated() ? reflection.GetRepeatedMessage(thing, field, part)
-                                      : reflection.GetMessage(thing, field),
+      ShowFields(field->is_repeated() ? reflection.GetRepeatedMessage(message, field, part)
+                                      : reflection.GetMessage(message, field),
                  indent + "  ");
     }
   }

@@ -40,7 +40,7 @@ class Output {
   void AddRow(const google::protobuf::Message& row);
   void EndRows(std::string_view if_none);
   // Prints one object with all its fields.
-  void Show(const google::protobuf::Message& thing);
+  void Show(const google::protobuf::Message& message);
 
   // Returns whether a command may print its own text. Otherwise use rows or Show().
   bool WritesText() const {
@@ -63,7 +63,7 @@ class Output {
   void WriteHeader();
   void WriteLine(const std::vector<std::string>& cells);
   void WriteGrid() const;
-  void ShowFields(const google::protobuf::Message& thing, const std::string& indent);
+  void ShowFields(const google::protobuf::Message& message, const std::string& indent);
 
   const OutputSettings settings_;
   std::ostream& out_;

@@ -13,7 +13,7 @@
 namespace warren::cli {
 namespace {
 
-constexpr int kPatienceMs = 5000;
+constexpr int kTimeoutMs = 5000;
 
 // Returns 0, or the error number.
 int TryAddress(const addrinfo& address) {
@@ -23,7 +23,7 @@ int TryAddress(const addrinfo& address) {
   if (fault == EINPROGRESS) {
     pollfd done = {.fd = probe, .events = POLLOUT, .revents = 0};
     fault = ETIMEDOUT;
-    if (poll(&done, 1, kPatienceMs) > 0) {
+    if (poll(&done, 1, kTimeoutMs) > 0) {
       socklen_t size = sizeof(fault);
       getsockopt(probe, SOL_SOCKET, SO_ERROR, &fault, &size);
     }

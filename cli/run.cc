@@ -20,14 +20,14 @@ namespace {
 // The values of the general options.
 struct General {
   OutputSettings output;
-  absl::Duration patience;
+  absl::Duration timeout;
   NodeAddress where;
   TlsPaths tls;
 };
 
-absl::StatusOr<absl::Duration> PatienceOf(const Line& line) {
+absl::StatusOr<absl::Duration> TimeoutOf(const Line& line) {
   const std::string text = line.Get("timeout");
-  if (text.empty()) return line.command->patience;
+  if (text.empty()) return line.command->timeout;
   if (text == "infinity") return absl::InfiniteDuration();
   double seconds = 0;
   if (!absl::SimpleAtod(text, &seconds) || !(seconds >= 0) || seconds > 1e9) {
@@ -51,7 +51,7 @@ absl::StatusOr<General> GeneralOf(const Line& line, NodeChoice choice) {
   general.output.format = *found;
   general.output.is_quiet = line.Has("quiet") || line.Has("silent");
   general.output.has_headers = !line.Has("silent") && !line.Has("no-table-headers");
-  WARREN_ASSIGN_OR_RETURN(general.patience, PatienceOf(line));
+  WARREN_ASSIGN_OR_RETURN(general.timeout, TimeoutOf(line));
   general.tls = {.authorities = line.Get("tls-ca-cert-file"),
                  .certificate = line.Get("tls-cert-file"),
                  .key = line.Get("tls-key-file")};
@@ -103,7 +103,7 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
     return Refuse({std::string(general.status().message()), line.command}, program, err);
   }
   if (line.Has("dry-run")) return 0;
-  Node node(general->where, general->tls, general->patience);
+  Node node(general->where, general->tls, general->timeout);
   Output output(general->output, out);
   Call call(line, table, &node, &output);
   const absl::Status status = line.command->run(call);

@@ -98,10 +98,11 @@ TEST(CliRunTest, SettingAnUnknownPluginWarnsAndSetsTheKnownOnes) {
                                           folder, "--offline"};
   EXPECT_EQ(cli::Run(words, {.program = "rabbitmq-plugins"}, &out, &err), 0);
   EXPECT_THAT(err.str(), HasSubstr("warning: Warren has no plugin 'rabbitmq_stream'"));
-  EXPECT_EQ(base::ReadPluginChoices(folder),
-            (base::PluginChoices{{"rabbitmq_event_exchange", base::PluginSwitch::kDisable},
-                                 {"rabbitmq_management", base::PluginSwitch::kDisable},
-                                 {"rabbitmq_statsd", base::PluginSwitch::kDisable}}));
+  const base::PluginChoices choices = base::ReadPluginChoices(folder);
+  EXPECT_EQ(base::StateOf("rabbitmq_prometheus", choices), base::PluginState::kEnabled);
+  for (const char* const other : {"rabbitmq_management", "rabbitmq_shovel", "rabbitmq_statsd"}) {
+    EXPECT_EQ(base::StateOf(other, choices), base::PluginState::kDisabled) << other;
+  }
   std::filesystem::remove_all(folder);
 }
 

@@ -71,7 +71,7 @@ FederationProvider::Platform PlatformOf(broker::Broker* broker, std::string conf
   };
   platform.find_bindings = [broker](const std::string& vhost, const std::string& exchange) {
     FederationProvider::Bindings bindings;
-    broker->LookAtCatalog([&](const cluster::Catalog& catalog) {
+    broker->ReadCatalog([&](const cluster::Catalog& catalog) {
       const cluster::VhostContent* const content = catalog.state().FindVhost(vhost);
       if (content != nullptr) bindings = content->bindings.FromSource(exchange);
     });

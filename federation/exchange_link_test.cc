@@ -153,7 +153,7 @@ class InterruptedSetUpTest : public ExchangeLinkTest {
 };
 
 TEST_F(InterruptedSetUpTest, ASecondFailureKeepsTheBindings) {
-  east_.server.authorizer.Forbid(broker::Right::kRead, "x");
+  east_.server.backend.Forbid(broker::Right::kRead, "x");
   EXPECT_FALSE(west_.LinkExchange(&east_, "x", {}).run->is_running);
   Publish("old");
   EXPECT_EQ(east_.server.Ready("federation: x -> west") + west_.server.Ready("q"), 1u);
@@ -244,7 +244,7 @@ TEST_F(ExchangeLinkTest, AnExistingQueueKeepsItsSettings) {
 }
 
 TEST_F(ExchangeLinkTest, ARefusedDeclarationFailsTheLink) {
-  east_.server.authorizer.Forbid(broker::Right::kConfigure, "federation: x -> west");
+  east_.server.backend.Forbid(broker::Right::kConfigure, "federation: x -> west");
   const auto& link = west_.LinkExchange(&east_, "x", {});
   EXPECT_FALSE(link.run->is_running);
   ASSERT_TRUE(link.run->failure);

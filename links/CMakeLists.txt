@@ -5,12 +5,12 @@ warren_library(
     assignment.cc attempts.cc command_channel.cc endpoint.cc forwarder.cc isolated_messages.cc kept_message.cc
     link_lease.cc link_run.cc link_runner.cc link_set.cc placement.cc source_consumer.cc transfer.cc
   DEPS
-    warren::amqp_client warren::broker warren::parameters warren::base warren::base_logging absl::function_ref
+    warren::amqp_client warren::amqp091 warren::broker warren::parameters warren::base warren::base_logging absl::function_ref
     absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)
 
 warren_library(
   NAME links
-  SOURCES http_poster.cc in_process_handshake.cc in_process_stream.cc link_access.cc link_supervisor.cc
+  SOURCES http_poster.cc in_process_stream.cc link_access.cc link_supervisor.cc
   DEPS
     warren::links_core warren::broker warren::net_http absl::status absl::statusor absl::synchronization absl::time
     Boost::headers)

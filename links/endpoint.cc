@@ -16,17 +16,6 @@ namespace {
 // Shorter than usual, so that a link soon detects a broker that no longer answers.
 constexpr uint16_t kHeartbeatSeconds = 10;
 
-absl::StatusOr<broker::Login> LoginOf(const std::string& user, const broker::Topology& topology) {
-  // With this tag, the link can publish messages that have the user-id of another user.
-  if (user.empty()) return broker::Login{.user = "", .tags = {"impersonator"}, .why_not = ""};
-  const cluster::User* const record = topology.FindUser(user);
-  if (record == nullptr) {
-    return absl::NotFoundError(absl::StrCat("the user '", base::Text(user),
-                                            "' who defined the link does not exist any more"));
-  }
-  return broker::Login{.user = user, .tags = record->tags, .why_not = ""};
-}
-
 absl::StatusOr<Target> HttpTarget(const std::string& text) {
   WARREN_ASSIGN_OR_RETURN(const amqp::HttpUri uri, amqp::ParseHttpUri(text));
   HttpServer server;
@@ -49,8 +38,7 @@ absl::StatusOr<Target> HttpTarget(const std::string& text) {
 
 }  // namespace
 
-absl::StatusOr<Target> ResolveTarget(const Endpoint& endpoint, size_t number,
-                                     const broker::Topology& topology) {
+absl::StatusOr<Target> ResolveTarget(const Endpoint& endpoint, size_t number) {
   const std::string& text = endpoint.uris[number].Reveal();
   if (endpoint.is_http) return HttpTarget(text);
   WARREN_ASSIGN_OR_RETURN(const amqp::Uri uri, amqp::ParseUri(text));
@@ -62,7 +50,7 @@ absl::StatusOr<Target> ResolveTarget(const Endpoint& endpoint, size_t number,
     target.options.heartbeat_seconds = 0;   // A connection within a process cannot be lost.
     target.options.frame_max = UINT32_MAX;  // The broker's limit applies.
     if (!uri.username) {
-      WARREN_ASSIGN_OR_RETURN(target.login, LoginOf(endpoint.user, topology));
+      target.acts_for = endpoint.user;
       target.options.username = endpoint.user;
     }
   } else if (!uri.parameters.contains("heartbeat")) {

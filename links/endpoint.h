@@ -6,7 +6,6 @@
 #include "absl/status/statusor.h"
 
 #include "amqp/client/options.h"
-#include "broker/access/authorizer.h"
 #include "broker/topology/topology.h"
 #include "links/link.h"
 
@@ -21,15 +20,14 @@ struct HttpServer {
 struct Target {
   amqp::client::ConnectionOptions options;
   bool is_local = false;  // The URI refers to the broker of this process.
-  // For local connections without credentials: the user whose permissions apply.
-  std::optional<broker::Login> login;
+  // For local connections without credentials: the user whose permissions apply; empty: the node.
+  std::optional<std::string> acts_for;
   std::optional<HttpServer> http;  // For HTTP servers, instead of `options`.
   std::string uri;                 // Without credentials.
 };
 
-// Reads `endpoint.uris[uri]`. Returns NOT_FOUND if the user of a local connection does not exist,
-// and INVALID_ARGUMENT for a malformed URI. Errors contain no credentials.
-absl::StatusOr<Target> ResolveTarget(const Endpoint& endpoint, size_t uri,
-                                     const broker::Topology& topology);
+// Reads `endpoint.uris[uri]`. Returns INVALID_ARGUMENT for a malformed URI.
+// Errors contain no credentials.
+absl::StatusOr<Target> ResolveTarget(const Endpoint& endpoint, size_t uri);
 
 }  // namespace warren::links

@@ -10,7 +10,7 @@
 #include "base/planted_bug.h"
 #include "base/text.h"
 #include "broker/messages/message_position.h"
-#include "broker/protocol/link_extensions.h"
+#include "broker/ports/link_extensions.h"
 
 namespace warren::links {
 namespace {

@@ -16,7 +16,7 @@
 #include "base/bytes.h"
 #include "base/bytes_chain.h"
 #include "base/ring.h"
-#include "links/in_process_handshake.h"
+#include "protocols/amqp091/connection.h"
 
 namespace warren::links {
 namespace {
@@ -36,9 +36,9 @@ class InProcessStream final : public amqp::client::Stream,
         deadline_(std::in_place, *context),
         number_(number) {}
 
-  void Open(std::optional<broker::Login> login) {
-    OnShard([login = std::move(login)](InProcessStream& self, base::MonotonicTime) {
-      self.Begin(login);
+  void Open(std::optional<std::string> acts_for) {
+    OnShard([acts_for = std::move(acts_for)](InProcessStream& self, base::MonotonicTime) {
+      self.Begin(acts_for);
     });
   }
 
@@ -165,25 +165,25 @@ class InProcessStream final : public amqp::client::Stream,
 
   // ---- On the shard's thread
 
-  void Begin(const std::optional<broker::Login>& login) {
+  void Begin(const std::optional<std::string>& acts_for) {
     broker::Peer peer;
     peer.address = peer.local_address = kLoopback;
     peer.port = static_cast<uint16_t>(number_ % UINT16_MAX + 1);  // Distinguishes streams in lists.
     peer.is_loopback = true;
-    connection_ = broker_.on(shard_).NewConnection(peer, [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->Wake();
-    });
+    connection_ =
+        broker_.on(shard_).NewClient<broker::amqp091::Connection>(peer, [weak = weak_from_this()] {
+          if (const auto self = weak.lock()) self->Wake();
+        });
     if (connection_ == nullptr) {
       EndSoon(absl::UnavailableError("the node accepts no more connections"));
-    } else if (login) {
-      handshake_.emplace(connection_.get(), *login);
+    } else if (acts_for) {
+      connection_->ActFor(*acts_for);
     }
   }
 
   void Drop() {
     if (connection_ == nullptr) return;
-    handshake_.reset();
-    connection_->OnTransportClosed("");
+    connection_->OnClosed("");
     connection_.reset();
   }
 
@@ -224,14 +224,6 @@ class InProcessStream final : public amqp::client::Stream,
       unread_ = unread_.empty() ? std::move(bytes) : Joined(unread_, bytes);
     }
     if (!is_writing_) return false;
-    if (handshake_) {
-      unread_ = unread_.Slice(handshake_->OnBytes(unread_.view(), &greeting_));
-      if (handshake_->IsDone()) handshake_.reset();
-      if (handshake_) {
-        is_writing_ = false;
-        return true;
-      }
-    }
     while (!unread_.empty()) {
       if (!connection_->WantsToRead()) return false;
       const auto taken = connection_->OnBytes(unread_);
@@ -256,14 +248,11 @@ class InProcessStream final : public amqp::client::Stream,
   // unread, so that the broker stops delivering while it is too much.
   bool PassOutput() {
     base::BytesChain output;
-    connection_->TakeOutput(&output);
-    const size_t size = greeting_.size() + output.size();
+    connection_->TakeOutput(&output, SIZE_MAX);
+    const size_t size = output.size();
     size_t left = 0;
     {
       const absl::MutexLock lock(&mutex_);
-      if (!greeting_.empty()) {
-        from_broker_.PushBack(base::Bytes::Adopt(std::exchange(greeting_, {})));
-      }
       for (const base::Bytes& piece : output.pieces()) from_broker_.PushBack(piece);
       left = unread_by_client_ += size;
     }
@@ -295,9 +284,7 @@ class InProcessStream final : public amqp::client::Stream,
   std::atomic<bool> is_woken_ = false;
 
   // ---- The shard's thread
-  std::unique_ptr<broker::Connection> connection_;
-  std::optional<InProcessHandshake> handshake_;
-  std::string greeting_;  // Answers of the handshake.
+  std::unique_ptr<broker::amqp091::Connection> connection_;
   base::Bytes unread_;
   bool is_writing_ = false;  // The client waits until its bytes are processed.
   size_t left_ = 0;
@@ -318,10 +305,10 @@ class InProcessStream final : public amqp::client::Stream,
 
 std::shared_ptr<amqp::client::Stream> OpenInProcess(asio::io_context* context,
                                                     broker::Broker* broker,
-                                                    std::optional<broker::Login> login) {
+                                                    std::optional<std::string> acts_for) {
   static std::atomic<uint32_t> number = 0;
   auto stream = std::make_shared<InProcessStream>(context, broker, number++);
-  stream->Open(std::move(login));
+  stream->Open(std::move(acts_for));
   return stream;
 }
 

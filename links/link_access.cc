@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "cluster/access/permissions.h"
+#include "broker/access/catalog_backend.h"
 
 namespace warren::links {
 namespace {
@@ -23,8 +23,7 @@ bool IsLoopback(const std::string& address) {
 }
 
 bool IsDefinedByAdministrator(const Endpoint& endpoint, const broker::Topology& topology) {
-  const cluster::User* const user = topology.FindUser(endpoint.user);
-  return endpoint.user.empty() || (user != nullptr && cluster::HasTag(*user, "administrator"));
+  return endpoint.user.empty() || broker::IsCatalogAdministrator(topology, endpoint.user);
 }
 
 }  // namespace
@@ -63,7 +62,7 @@ absl::Status LinkAccess::Restrict(const Endpoint& endpoint, const broker::Topolo
   }
   // Such users, for example guest, often keep a known password, because remote clients cannot use
   // it.
-  if (target->login || std::ranges::count(loopback_users, options.username) == 0 ||
+  if (target->acts_for || std::ranges::count(loopback_users, options.username) == 0 ||
       options.username == endpoint.user || IsDefinedByAdministrator(endpoint, topology)) {
     return absl::OkStatus();
   }

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/messages/message_position.h"
-#include "broker/protocol/link_extensions.h"
+#include "broker/ports/link_extensions.h"
 #include "links/transfer.h"
 
 namespace warren::links {
@@ -131,16 +131,16 @@ absl::Status ConnectedRun::About(End end, const absl::Status& why) const {
                                                " ", Uri(end), ": ", why.message()));
 }
 
-template <typename Tell>
-void ConnectedRun::TellOwner(Tell tell) {
-  platform_.post([self = shared_from_this(), tell = std::move(tell)] {
-    if (const auto owner = self->owner_.lock()) tell(*owner);
+template <typename Notify>
+void ConnectedRun::NotifyOwner(Notify notify) {
+  platform_.post([self = shared_from_this(), notify = std::move(notify)] {
+    if (const auto owner = self->owner_.lock()) notify(*owner);
   });
 }
 
 void ConnectedRun::FailAt(std::optional<End> end, const absl::Status& why) {
   if (is_over_) return;
-  TellOwner([this, end, status = end ? About(*end, why) : why](LinkRunOwner& owner) {
+  NotifyOwner([this, end, status = end ? About(*end, why) : why](LinkRunOwner& owner) {
     owner.OnFailed(this, status, end);
   });
   Close();
@@ -157,7 +157,7 @@ void ConnectedRun::Fail(const absl::Status& why) {
 void ConnectedRun::OnDestinationFailed(const absl::Status& why) {
   if (is_over_) return;
   does_destination_work_ = false;
-  TellOwner([this, status = About(End::kDestination, why)](LinkRunOwner& owner) {
+  NotifyOwner([this, status = About(End::kDestination, why)](LinkRunOwner& owner) {
     owner.OnDestinationFailed(this, status);
   });
   Disconnect(End::kDestination);
@@ -175,12 +175,12 @@ void ConnectedRun::OnDestinationWorks() {
 void ConnectedRun::SetRunning() {
   is_set_up_ = true;
   if (is_over_ || (transfer() != nullptr && !does_destination_work_)) return;
-  TellOwner([this](LinkRunOwner& owner) { owner.OnRunning(this); });
+  NotifyOwner([this](LinkRunOwner& owner) { owner.OnRunning(this); });
 }
 
 void ConnectedRun::Finish() {
   if (is_over_) return;
-  TellOwner([this](LinkRunOwner& owner) { owner.OnFinished(this); });
+  NotifyOwner([this](LinkRunOwner& owner) { owner.OnFinished(this); });
   Close();
 }
 

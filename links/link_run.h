@@ -115,8 +115,8 @@ class ConnectedRun final : public LinkRun, public std::enable_shared_from_this<C
   void Connect(End end);
   void OnOpened(End end, absl::StatusOr<std::shared_ptr<amqp::client::Connection>> opened);
   absl::Status About(End end, const absl::Status& why) const;
-  template <typename Tell>  // Tell(LinkRunOwner&)
-  void TellOwner(Tell tell);
+  template <typename Notify>  // Notify(LinkRunOwner&)
+  void NotifyOwner(Notify notify);
   void Close();
   void Disconnect(End end);
   void OnConnectionClosed();

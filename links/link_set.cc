@@ -37,7 +37,9 @@ void LinkSet::Update(const Lease& lease) {
   const bool has_moved =
       assignment_.Update(shared_, lease.may_run ? lease.nodes : std::vector<replication::NodeId>(),
                          platform_.clock->Now());
-  if (has_moved || has_news_ || lease.may_run != may_run_) {
+  if (has_moved || has_news_ || lease.may_run != may_run_ ||
+      lease.disabled_components != disabled_components_) {
+    disabled_components_ = lease.disabled_components;
     has_news_ = false;
     may_run_ = lease.may_run;
     StopOutdated();
@@ -53,6 +55,7 @@ const LinkSpec* LinkSet::Find(const LinkId& link) const {
 }
 
 bool LinkSet::MayRun(const LinkSpec& spec) const {
+  if (disabled_components_.contains(spec.id.component)) return false;
   return spec.is_node_local ? may_run_ : assignment_.MayRun(spec.id);
 }
 
@@ -148,6 +151,10 @@ std::vector<LinkStatus> LinkSet::List() const {
       LinkStatus& status = list.emplace_back();
       status.id = spec.id;
       status.state = spec.is_paused ? LinkState::kPaused : LinkState::kStarting;
+      if (disabled_components_.contains(spec.id.component)) {
+        status.state = LinkState::kPaused;
+        status.last_error = "the plugin is disabled on this node";
+      }
       status.since = platform_.clock->WallNow();
       status.data = spec.data;
     }

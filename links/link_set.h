@@ -32,9 +32,10 @@ class LinkSet {
   // `specs`: all links of the cluster and of this node. They take effect with the next Update().
   void Define(std::vector<LinkSpec> specs, std::string cluster_id);
   struct Lease {
-    bool may_run = false;                      // This node serves clients and has a majority.
-    std::vector<replication::NodeId> nodes{};  // LinkLease::Nodes()
-    absl::Duration handover{};                 // LinkLease::Handover()
+    bool may_run = false;                         // This node serves clients and has a majority.
+    std::vector<replication::NodeId> nodes{};     // LinkLease::Nodes()
+    absl::Duration handover{};                    // LinkLease::Handover()
+    std::set<std::string> disabled_components{};  // This node runs none of their links.
   };
   // Call after each change, and every LinkLease::kRenewInterval unless IsIdle().
   void Update(const Lease& lease);
@@ -72,6 +73,7 @@ class LinkSet {
   std::string cluster_id_;
   bool has_news_ = false;
   bool may_run_ = false;
+  std::set<std::string> disabled_components_;
   bool is_stopped_ = false;
 
   std::map<LinkId, std::shared_ptr<LinkRunner>> runners_;

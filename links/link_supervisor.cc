@@ -114,6 +114,13 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     });
   }
 
+  void SetDisabledComponents(std::set<std::string> components) override {
+    asio::post(context_, [this, disabled = std::move(components)] {
+      disabled_components_ = disabled;
+      Select();
+    });
+  }
+
   absl::StatusOr<std::vector<LinkStatus>> List() override {
     AwaitDefinitions();
     return OnContext<absl::StatusOr<std::vector<LinkStatus>>>([this] { return links_.List(); });
@@ -135,7 +142,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
         .make_timer = [this] { return std::make_unique<AsioTimer>(&context_); },
         .resolve = [this](const Endpoint& endpoint, size_t uri) -> absl::StatusOr<Target> {
           const std::shared_ptr<const broker::Topology> now = platform_.broker->topology();
-          WARREN_ASSIGN_OR_RETURN(Target target, ResolveTarget(endpoint, uri, *now));
+          WARREN_ASSIGN_OR_RETURN(Target target, ResolveTarget(endpoint, uri));
           WARREN_RETURN_IF_ERROR(platform_.access.Restrict(endpoint, *now, &target));
           return target;
         },
@@ -143,7 +150,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
             [this](const Target& to, Connection::OnOpened opened) {
               if (!to.is_local) return Connection::Open(&context_, to.options, std::move(opened));
               Connection::Open(&context_, to.options,
-                               OpenInProcess(&context_, platform_.broker, to.login),
+                               OpenInProcess(&context_, platform_.broker, to.acts_for),
                                std::move(opened));
             },
         .make_poster =
@@ -243,7 +250,10 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   void Select() {
     if (is_stopped_) return;
     const bool may_run = serves_ && platform_.broker->node().HoldsLease();
-    links_.Update({.may_run = may_run, .nodes = lease_.Nodes(), .handover = lease_.Handover()});
+    links_.Update({.may_run = may_run,
+                   .nodes = lease_.Nodes(),
+                   .handover = lease_.Handover(),
+                   .disabled_components = disabled_components_});
     if (links_.NeedsLease()) lease_.Renew();
     if (!links_.IsIdle()) select_timer_.Set(LinkLease::kRenewInterval, [this] { Select(); });
   }
@@ -275,6 +285,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   LinkLease lease_;
   LinkSet links_;
   bool serves_ = false;
+  std::set<std::string> disabled_components_;
   bool is_stopped_ = false;
 
   absl::Mutex mutex_;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,8 @@ class LinkSupervisor {
   // This node runs links only while this is true; initially it is false. Returns without waiting
   // until links have stopped.
   virtual void SetServing(bool serves) = 0;
+  // The links of these components that are assigned to this node stop, and are listed as paused.
+  virtual void SetDisabledComponents(std::set<std::string> components) = 0;
 
   // Returns the links that this node runs or will soon start, sorted. First waits, for a second at
   // most, until changed definitions have taken effect: links with an old definition then move no

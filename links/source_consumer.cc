@@ -7,7 +7,7 @@
 
 #include "amqp/properties.h"
 #include "base/planted_bug.h"
-#include "broker/protocol/link_extensions.h"
+#include "broker/ports/link_extensions.h"
 
 namespace warren::links {
 namespace {

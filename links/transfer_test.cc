@@ -8,7 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "broker/protocol/link_extensions.h"
+#include "broker/ports/link_extensions.h"
 #include "links/forwarder.h"
 #include "links/testing/test_run.h"
 
@@ -233,15 +233,15 @@ TEST_F(TransferTest, KeepsItsMessagesAndTheirOrderWhileTheDestinationFails) {
   Declare(&source_, "in", kQuorum);
   Declare(&destination_, "out");
   const auto run = Start();
-  destination_.authorizer.Forbid(broker::Right::kWrite, "amq.default");
+  destination_.backend.Forbid(broker::Right::kWrite, "amq.default");
   run->Cut(End::kDestination);
   for (const char* const body : {"a", "b", "c"}) Publish(body);
   PassSeconds(*run, 50);
   EXPECT_FALSE(run->IsOver());
   EXPECT_THAT(run->failure->ToString(), HasSubstr("ACCESS_REFUSED"));
   EXPECT_EQ(source_.Ready("in"), 0);
-  destination_.authorizer = {};
-  destination_.authorizer.AddUser("guest", "guest");
+  destination_.backend = {};
+  destination_.backend.AddUser("guest", "guest");
   PassSeconds(*run, 2);
   EXPECT_TRUE(run->is_running);
   EXPECT_EQ(Arrived(), "abc");
@@ -404,7 +404,7 @@ TEST_F(RefusedMessageTest, IsMovedToTheNamedQueue) {
 }
 
 TEST_F(RefusedMessageTest, StaysAtTheSourceIfItCannotBeMoved) {
-  source_.authorizer.Forbid(broker::Right::kConfigure, "refused");
+  source_.backend.Forbid(broker::Right::kConfigure, "refused");
   const auto run = Start({.refused_queue = "refused"});
   PassSeconds(*run, 20);
   EXPECT_THAT(run->status().last_error, HasSubstr("cannot move them to 'refused': 403"));

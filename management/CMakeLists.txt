@@ -9,70 +9,55 @@ warren_library(
   COLD
   SOURCES
     api.cc
-    binding_hash.cc
-    bindings.cc
-    body.cc
-    browsers.cc
-    client_reports.cc
-    cluster_events.cc
-    cluster_reports.cc
-    columns.cc
-    connections.cc
-    definitions.cc
     document.cc
     example.cc
-    exchange_types.cc
-    exchanges.cc
-    features.cc
-    federation_links.cc
-    gzip_stream.cc
-    health.cc
-    limits.cc
-    link_reports.cc
+    http/body.cc
+    http/browsers.cc
+    http/columns.cc
+    http/gzip_stream.cc
+    http/path_prefix_handler.cc
+    http/reply.cc
+    http/request_pools.cc
+    static_files.cc
+    http/url.cc
     list.cc
     live_updates.cc
-    local_client.cc
     login.cc
-    messages.cc
-    node_reporter.cc
-    node_reports.cc
-    nodes.cc
-    numbers.cc
-    overview.cc
-    parameters.cc
-    path_prefix_handler.cc
-    peek.cc
-    permissions.cc
-    policies.cc
-    queue_reports.cc
-    queue_rows.cc
-    queues.cc
-    raft_groups.cc
-    "${CMAKE_CURRENT_BINARY_DIR}/rabbitmqadmin.cc"
-    replicas.cc
-    reply.cc
-    report.cc
     request.cc
-    request_pools.cc
     route.cc
-    samples.cc
-    selected_messages.cc
-    shovels.cc
-    static_files.cc
-    statistics.cc
-    streams.cc
-    trace_folder.cc
-    trace_format.cc
-    trace_reports.cc
-    tracers.cc
-    traces.cc
-    trends.cc
-    url.cc
-    users.cc
-    vhosts.cc
+    routes/binding_hash.cc
+    routes/bindings.cc
+    routes/connections.cc
+    routes/definitions.cc
+    routes/events.cc
+    routes/exchange_types.cc
+    routes/exchanges.cc
+    routes/features.cc
+    routes/federation_links.cc
+    routes/health.cc
+    routes/limits.cc
+    routes/messages.cc
+    routes/nodes.cc
+    routes/overview.cc
+    routes/parameters.cc
+    routes/peek.cc
+    routes/permissions.cc
+    routes/policies.cc
+    routes/queue_rows.cc
+    routes/queues.cc
+    routes/raft_groups.cc
+    routes/replicas.cc
+    routes/row_json.cc
+    routes/selected_messages.cc
+    routes/shovels.cc
+    routes/streams.cc
+    routes/traces.cc
+    routes/users.cc
+    routes/vhosts.cc
+    "${CMAKE_CURRENT_BINARY_DIR}/rabbitmqadmin.cc"
   DEPS
     warren::access warren::amqp warren::base_logging warren::broker warren::catalog
-    warren::definitions warren::federation warren::links warren::net_http warren::parameters warren::shovel absl::flat_hash_map absl::hash
+    warren::definitions warren::federation warren::links warren::net_http warren::operations warren::parameters warren::shovel absl::flat_hash_map absl::hash
     absl::inlined_vector absl::status absl::strings absl::synchronization absl::time Boost::json OpenSSL::Crypto ZLIB::ZLIB)
 
 add_subdirectory(testing)
@@ -81,28 +66,24 @@ warren_test(
   NAME management_tests
   SOURCES
     access_test.cc
-    accounts_test.cc
     api_test.cc
-    binding_hash_test.cc
-    browsers_test.cc
     captures_test.cc
-    columns_test.cc
     document_test.cc
     example_test.cc
+    http/browsers_test.cc
+    http/columns_test.cc
+    http/path_prefix_handler_test.cc
+    http/reply_test.cc
+    http/request_pools_test.cc
+    static_files_test.cc
+    http/url_test.cc
     list_test.cc
     live_updates_test.cc
     login_test.cc
-    numbers_test.cc
-    path_prefix_handler_test.cc
-    reply_test.cc
-    request_pools_test.cc
-    resources_test.cc
-    samples_test.cc
-    shovel_routes_test.cc
-    static_files_test.cc
-    statistics_test.cc
-    trace_folder_test.cc
-    trace_format_test.cc
-    traces_test.cc
-    url_test.cc
+    routes/accounts_test.cc
+    routes/binding_hash_test.cc
+    routes/resources_test.cc
+    routes/shovel_routes_test.cc
+    routes/statistics_test.cc
+    routes/traces_test.cc
   DEPS warren::management warren::management_testing PkgConfig::RE2)

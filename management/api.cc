@@ -12,8 +12,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
+#include "base/plugins.h"
 #include "base/text.h"
-#include "management/reply.h"
+#include "base/timed_wait.h"
+#include "management/http/reply.h"
 
 namespace warren::management {
 namespace {
@@ -62,10 +64,17 @@ bool MayManage(const Request& request) {
 }
 
 // Returns whether the configuration forbids the change.
-bool IsLocked(const NodeFacts& facts, const Route& route) {
+bool IsLocked(const operations::NodeFacts& facts, const Route& route) {
   if (route.method == "GET") return false;
   return (facts.locks_operator_policies && route.path.starts_with("/api/operator-policies/")) ||
          (facts.locks_replicas && route.path.starts_with("/api/queues/quorum/"));
+}
+
+bool IsOfDisabledPlugin(const operations::Host& host, std::string_view path) {
+  return std::ranges::any_of(base::AllPlugins(), [&](const base::Plugin& plugin) {
+    return !plugin.routes.empty() && path.starts_with(plugin.routes) &&
+           !host.IsPluginEnabled(plugin.name);
+  });
 }
 
 size_t BodyBytesMax(const Route& route) {
@@ -94,32 +103,13 @@ const std::string* FindArgument(const Request& request, std::string_view name) {
 Api::Api(Platform platform)
     : log_(platform.log),
       cors_(std::move(platform.cors)),
-      events_(platform.broker, platform.host->facts().name),
-      statistics_(platform.broker, platform.clock),
-      tracers_({.broker = platform.broker,
-                .host = platform.host,
-                .clock = platform.clock,
-                .log = platform.log}),
-      logins_(platform.broker, platform.log),
-      reporter_({.broker = *platform.broker,
-                 .host = *platform.host,
-                 .statistics = statistics_,
-                 .tracers = tracers_,
-                 .events = events_,
-                 .logins = logins_}),
-      context_{.broker = *platform.broker,
-               .host = *platform.host,
-               .clock = *platform.clock,
-               .logins = logins_,
-               .reporter = reporter_} {
-  statistics_.set_observer(
-      [this](std::shared_ptr<const Sample> sample) { events_.Observe(std::move(sample)); });
-}
+      logins_(&platform.reporter->context().broker, platform.log),
+      context_{platform.reporter->context(), logins_} {}
 
 net::HttpResponse Api::Answer(const net::HttpRequest& http) const {
   std::string methods;
   net::HttpResponse response = Dispatch(
-      http, [this](const Route& route, Request& request) { return Serve(route, request); },
+      http, [this](const Route& route, Request& request) { return ServeInTurn(route, request); },
       &methods);
   return Finish(http, std::move(response), methods);
 }
@@ -150,7 +140,8 @@ net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
                                 std::string* methods) const {
   if (std::find(kMethods.begin(), kMethods.end(), http.method) == kMethods.end()) return Empty(501);
   RouteTable::Match match = routes_.Find(http.path);
-  if (match.routes.empty()) return NotFound();
+  if (match.routes.empty() || IsOfDisabledPlugin(context_.host, match.routes.front()->path))
+    return NotFound();
   *methods = match.Allowed();
   if (http.method == "OPTIONS") return WithAllow(200, *methods);
   const Route* const route = match.Find(http.method);
@@ -168,6 +159,29 @@ net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
     return *std::move(refusal);
   }
   return serve(*route, request);
+}
+
+// A change holds a thread while a backend decides about permissions. So that a silent backend
+// cannot occupy all threads, each of its users makes only a few changes at a time.
+net::HttpResponse Api::ServeInTurn(const Route& route, Request& request) const {
+  constexpr size_t kChangesMax = 2;
+  constexpr absl::Duration kTurnTimeout = absl::Milliseconds(250);
+  const std::string& user = request.caller.user;
+  if (route.method == "GET" || request.caller.principal == nullptr || context_.FindUser(user).ok())
+    return Serve(route, request);
+  {
+    std::unique_lock lock(mutex_);
+    if (!base::WaitFor(change_ended_, lock, kTurnTimeout,
+                       [&] { return changing_users_.count(user) < kChangesMax; })) {
+      return RefuseRequest(503, "earlier requests of this user are still running; try again");
+    }
+    changing_users_.insert(user);
+  }
+  net::HttpResponse response = Serve(route, request);
+  const std::lock_guard lock(mutex_);
+  changing_users_.erase(changing_users_.find(user));
+  change_ended_.notify_all();
+  return response;
 }
 
 net::HttpResponse Api::Serve(const Route& route, Request& request) const {
@@ -203,7 +217,7 @@ std::optional<net::HttpResponse> Api::LogIn(Request* request) const {
   const std::optional<amqp::Credentials> credentials = ParseBasic(authorization);
   if (!credentials) return Empty(400);
   request->caller = logins_.Check(*credentials, request->peer);
-  if (request->caller.user.empty()) {
+  if (request->caller.principal == nullptr) {
     return AskForLogin(Failure(401, "not_authorized", Text("Login failed")));
   }
   if (!MayManage(*request)) return NotAuthorised("Not management user");

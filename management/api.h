@@ -1,24 +1,23 @@
 // Api: answers requests of RabbitMQ's management HTTP API.
 #pragma once
 
+#include <condition_variable>
+#include <mutex>
 #include <optional>
+#include <set>
 
 #include "absl/functional/function_ref.h"
 
 #include "base/clock.h"
 #include "base/logging.h"
 #include "broker/broker.h"
-#include "management/browsers.h"
-#include "management/cluster_events.h"
 #include "management/context.h"
-#include "management/host.h"
+#include "management/http/browsers.h"
 #include "management/login.h"
-#include "management/node_reporter.h"
 #include "management/request.h"
 #include "management/route.h"
-#include "management/statistics.h"
-#include "management/tracers.h"
 #include "net/http/http_handler.h"
+#include "operations/reporter.h"
 
 namespace warren::management {
 
@@ -31,9 +30,7 @@ namespace warren::management {
 class Api {
  public:
   struct Platform {  // All pointers are borrowed.
-    broker::Broker* broker = nullptr;
-    const Host* host = nullptr;
-    const base::Clock* clock = nullptr;
+    operations::Reporter* reporter = nullptr;
     base::Logger log{};
     CorsSettings cors{};
   };
@@ -45,17 +42,16 @@ class Api {
   // Admits a large body only if the user may use the route.
   net::HttpAdmission Admit(const net::HttpRequest& head) const;
 
-  // Answers the requests that other nodes send with Host::AskOthers().
-  const NodeReporter& reporter() const { return reporter_; }
-  // Provides rates after Statistics::Start() was called.
-  Statistics& statistics() { return statistics_; }
-  const Statistics& statistics() const { return statistics_; }
+  operations::LoginCounts logins() const {
+    return {logins_.counts().accepted, logins_.counts().refused};
+  }
 
  private:
   // Sets the request's caller. Returns the response if the request or the login is refused.
   std::optional<net::HttpResponse> LogIn(Request* request) const;
   std::optional<net::HttpResponse> CheckAccess(Access access, const Request& request) const;
   std::optional<net::HttpResponse> CheckVhost(const Request& request, bool sees_all) const;
+  net::HttpResponse ServeInTurn(const Route& route, Request& request) const;
   net::HttpResponse Serve(const Route& route, Request& request) const;
   net::HttpResponse Finish(const net::HttpRequest& http, net::HttpResponse response,
                            const std::string& methods) const;
@@ -67,11 +63,11 @@ class Api {
 
   const base::Logger log_;
   const CorsSettings cors_;
-  ClusterEvents events_;
-  Statistics statistics_;  // Destroyed before events_, which its thread uses.
-  Tracers tracers_;
+  // Changes that may be waiting for an authentication backend, by user.
+  mutable std::mutex mutex_;
+  mutable std::condition_variable change_ended_;
+  mutable std::multiset<std::string> changing_users_;
   const LoginCheck logins_;
-  const NodeReporter reporter_;
   const Context context_;
   const RouteTable routes_;
 };

@@ -8,7 +8,6 @@
 #include "gtest/gtest.h"
 
 #include "base/utf8.h"
-#include "management/numbers.h"
 #include "management/testing/test_api.h"
 
 namespace warren::management::testing {
@@ -150,9 +149,9 @@ TEST_F(ApiTest, OverviewHasTheFieldsForMonitoringAgents) {
 }
 
 TEST_F(ApiTest, UnresponsiveNodesAreOmittedAndNamed) {
-  host_.others = {{.node = "warren@node2", .text = std::nullopt},
-                  {.node = "warren@node3", .text = "{broken"},
-                  {.node = "warren@node4", .text = R"([5,{"connections":7,"message_stats":5}])"}};
+  host_.others = {{.node = "warren@node2", .status = absl::DeadlineExceededError("")},
+                  {.node = "warren@node3", .messages = {"{broken"}}};
+  host_.AddOther("warren@node4", "nodes { connections: 7 }");
   const Reply reply = Get("/api/overview");
   EXPECT_EQ(reply.status, 200);
   EXPECT_EQ(reply.body.at("object_totals").at("connections"), 7);
@@ -223,11 +222,10 @@ TEST_F(ApiTest, FailedHealthChecksReturnTheReason) {
   EXPECT_EQ(protocol.status, 503);
   EXPECT_EQ(protocol.body.at("missing"), json::value(json::array{"amqp/ssl"}));
   EXPECT_EQ(Get("/api/health/checks/certificate-expiration/1/lightyears").status, 400);
-  host_.certificates = {{.file = "server.pem",
-                         .authority_file = "ca.pem",
-                         .expires = clock_.WallNow() + absl::Hours(24 * 10),
-                         .authority_expires = std::nullopt,
-                         .listener = host_.listeners[0]}};
+  EXPECT_EQ(Get("/api/health/checks/protocol-listener/amqp10").status, 503);
+  host_.listeners[0].set_certificate("server.pem");
+  host_.listeners[0].set_certificate_expires(absl::FormatTime(
+      "%Y-%m-%d %H:%M:%S", clock_.WallNow() + absl::Hours(24 * 10), absl::UTCTimeZone()));
   EXPECT_EQ(Get("/api/health/checks/certificate-expiration/1/weeks").status, 200);
   EXPECT_EQ(Get("/api/health/checks/certificate-expiration/2/weeks").status, 503);
   const std::string leaders = "/api/health/checks/quorum-queues-without-elected-leaders/";

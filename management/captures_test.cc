@@ -14,7 +14,6 @@
 #include "gtest/gtest.h"
 
 #include "base/percent_encoding.h"
-#include "management/numbers.h"
 #include "management/testing/test_api.h"
 
 namespace warren::management::testing {
@@ -177,7 +176,7 @@ class CapturesTest : public ApiTest {
     client_->Call<amqp::BasicConsumeOk>(
         amqp::BasicConsume{.queue = "classic", .consumer_tag = "classic-consumer"});
     client_->Call<amqp::QueueDeclareOk>(amqp::QueueDeclare{.queue = "excl", .exclusive = true});
-    api_->statistics().TakeSample();
+    reporter_->statistics().TakeSample();
   }
 
   // Replaces the names of connections by those of this test.

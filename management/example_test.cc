@@ -12,7 +12,7 @@
 
 #include "base/rng.h"
 #include "base/utf8.h"
-#include "management/reply.h"
+#include "management/http/reply.h"
 #include "management/testing/test_api.h"
 
 namespace warren::management::testing {
@@ -39,10 +39,9 @@ class ExampleTest : public ApiTest {
   const RouteTable table_;
 };
 
-// The test has no AMQP clients, runs no links, and has replicas only of the queue "quorum".
+// The test has no AMQP clients, and runs no links.
 bool NeedsMoreThanTheTestHas(const Route& route) {
-  for (const char* const part :
-       {"/connections/{name}", "/channels/{name}", "/{node}/restart", "/status"}) {
+  for (const char* const part : {"/connections/{name}", "/channels/{name}", "/{node}/restart"}) {
     if (route.path.find(part) != std::string_view::npos) return true;
   }
   return false;
@@ -58,6 +57,8 @@ TEST_F(ExampleTest, AllExamplesSucceed) {
     const Reply reply = Run(route, example);
     if (NeedsMoreThanTheTestHas(route)) {
       EXPECT_EQ(reply.status, 404) << route.method << " " << example.path << ": " << reply.text;
+    } else if (route.path.ends_with("/shrink") || route.path.ends_with("/replicas/delete")) {
+      EXPECT_NE(reply.text.find("has no other member"), std::string::npos) << reply.text;
     } else {
       EXPECT_LT(reply.status, 400) << route.method << " " << example.path << ": " << reply.text;
     }

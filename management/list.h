@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "management/columns.h"
+#include "management/http/columns.h"
 #include "management/request.h"
 #include "net/http/http_handler.h"
 

@@ -22,10 +22,10 @@
 #include "base/text.h"
 #include "base/thread_name.h"
 #include "base/utf8.h"
-#include "management/gzip_stream.h"
+#include "management/http/gzip_stream.h"
+#include "management/http/reply.h"
+#include "management/http/url.h"
 #include "management/login.h"
-#include "management/reply.h"
-#include "management/url.h"
 
 namespace warren::management {
 namespace {

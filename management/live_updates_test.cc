@@ -8,7 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "management/reply.h"
+#include "management/http/reply.h"
 
 namespace warren::management {
 namespace {

@@ -7,22 +7,12 @@
 #include "absl/strings/match.h"
 
 #include "base/text.h"
-#include "management/url.h"
+#include "management/http/url.h"
 
 namespace warren::management {
 namespace {
 
 constexpr std::string_view kBasic = "basic ";
-constexpr char kMechanism[] = "PLAIN";
-
-// Returns the configuration with password logins enabled, even if AMQP clients must use
-// certificates.
-broker::BrokerConfig WithPasswords(const broker::BrokerConfig& config) {
-  broker::BrokerConfig changed;
-  changed.mechanisms = {kMechanism};
-  changed.loopback_users = config.loopback_users;
-  return changed;
-}
 
 }  // namespace
 
@@ -60,12 +50,6 @@ broker::Peer PeerOf(const net::HttpRequest& request) {
   return peer;
 }
 
-LoginCheck::LoginCheck(broker::Broker* broker, base::Logger log)
-    : broker_(*broker),
-      config_(WithPasswords(broker->config())),
-      log_(std::move(log)),
-      authorizer_(broker::MakeAuthorizer(config_)) {}
-
 absl::Duration LoginCheck::DelayOf(const net::HttpRequest& request) const {
   const broker::SharedState& shared = broker_.core().shared();
   const auto delay_of = [&](const std::optional<amqp::Credentials>& credentials) {
@@ -78,19 +62,20 @@ absl::Duration LoginCheck::DelayOf(const net::HttpRequest& request) const {
                   delay_of(may_have_form ? ParseLoginForm(request.body) : std::nullopt));
 }
 
-broker::Login LoginCheck::Check(const amqp::Credentials& credentials,
-                                const broker::Peer& peer) const {
-  const std::shared_ptr<const broker::Topology> topology = broker_.topology();
-  const std::string response = amqp::EncodePlain(credentials);
-  const absl::MutexLock lock(&mutex_);
-  broker::Login login = authorizer_->Authenticate(*topology, kMechanism, response, peer);
-  ++(login.user.empty() ? counts_.refused : counts_.accepted);
-  if (login.user.empty()) {
-    broker::SharedState& shared = broker_.core().shared();
-    shared.logins.OnFailure(peer.address, credentials.username, shared.clock->Now());
-    log_.Warning("management.login_refused", {{"from", peer.address}, {"why", login.why_not}});
+Caller LoginCheck::Check(const amqp::Credentials& credentials, const broker::Peer& peer) const {
+  const broker::Login login =
+      broker_.LogIn({.user = credentials.username, .secret = credentials.password}, peer);
+  if (login.principal != nullptr) {
+    ++accepted_;
+    return {.principal = login.principal,
+            .user = login.principal->name(),
+            .tags = login.principal->Tags(*broker_.topology())};
   }
-  return login;
+  ++refused_;
+  broker::SharedState& shared = broker_.core().shared();
+  shared.logins.OnFailure(peer.address, credentials.username, shared.clock->Now());
+  log_.Warning("management.login_refused", {{"from", peer.address}, {"why", login.why_not}});
+  return {};
 }
 
 }  // namespace warren::management

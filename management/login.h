@@ -1,19 +1,18 @@
 // LoginCheck: authenticates users of the management API.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
 
 #include "amqp/sasl.h"
 #include "base/logging.h"
-#include "broker/access/authorizer.h"
-#include "broker/authorizer.h"
 #include "broker/broker.h"
+#include "management/request.h"
 #include "net/http/http_handler.h"
 
 namespace warren::management {
@@ -33,10 +32,10 @@ broker::Peer PeerOf(const net::HttpRequest& request);
 // Thread safety: any thread.
 class LoginCheck {
  public:
-  LoginCheck(broker::Broker* broker, base::Logger log);
+  LoginCheck(broker::Broker* broker, base::Logger log) : broker_(*broker), log_(std::move(log)) {}
 
-  // Returns a login without a user, and logs the reason, if the credentials are refused.
-  broker::Login Check(const amqp::Credentials& credentials, const broker::Peer& peer) const;
+  // Returns a caller without a principal, and logs the reason, if the credentials are refused.
+  Caller Check(const amqp::Credentials& credentials, const broker::Peer& peer) const;
 
   // Returns how long the request must wait because of failed logins; see broker::LoginThrottle.
   absl::Duration DelayOf(const net::HttpRequest& request) const;
@@ -45,18 +44,13 @@ class LoginCheck {
     uint64_t accepted = 0;
     uint64_t refused = 0;
   };
-  Counts counts() const {
-    const absl::MutexLock lock(&mutex_);
-    return counts_;
-  }
+  Counts counts() const { return {.accepted = accepted_, .refused = refused_}; }
 
  private:
   broker::Broker& broker_;
-  const broker::BrokerConfig config_;
   const base::Logger log_;
-  mutable absl::Mutex mutex_;
-  const std::unique_ptr<broker::Authorizer> authorizer_ ABSL_PT_GUARDED_BY(mutex_);
-  mutable Counts counts_ ABSL_GUARDED_BY(mutex_);
+  mutable std::atomic<uint64_t> accepted_ = 0;
+  mutable std::atomic<uint64_t> refused_ = 0;
 };
 
 }  // namespace warren::management

@@ -23,7 +23,7 @@ class KeptLines final : public base::LogSink {
 
 class LoginCheckTest : public testing::ApiTest {
  protected:
-  broker::Login Check(const std::string& password) const {
+  Caller Check(const std::string& password) const {
     broker::Peer peer;
     peer.address = "192.0.2.7";
     return logins_.Check({.username = "admin", .password = base::Secret(password)}, peer);

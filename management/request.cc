@@ -6,12 +6,12 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/check.h"
-#include "management/report.h"
+#include "operations/trends.h"
 
 namespace warren::management {
 namespace {
 
-bool HasOneOf(const broker::Login& caller, std::initializer_list<std::string_view> tags) {
+bool HasOneOf(const Caller& caller, std::initializer_list<std::string_view> tags) {
   return std::any_of(caller.tags.begin(), caller.tags.end(), [&](const std::string& each) {
     return std::find(tags.begin(), tags.end(), each) != tags.end();
   });
@@ -20,18 +20,21 @@ bool HasOneOf(const broker::Login& caller, std::initializer_list<std::string_vie
 }  // namespace
 
 std::string Request::ReadSampleRanges() {
-  constexpr int64_t kSamplesMax = 1000;
-  for (const char* const kind : {kLengthsRange, kMessagesRange, kDataRange, kNodeRange}) {
+  for (const auto& [kind, range] : {std::pair("lengths", sample_ranges.mutable_lengths()),
+                                    {"msg_rates", sample_ranges.mutable_messages()},
+                                    {"data_rates", sample_ranges.mutable_bytes()},
+                                    {"node_stats", sample_ranges.mutable_resources()}}) {
     int64_t age = 0;
     int64_t interval = 0;
     if (!absl::SimpleAtoi(query.Get(absl::StrCat(kind, "_age")), &age) ||
         !absl::SimpleAtoi(query.Get(absl::StrCat(kind, "_incr")), &interval)) {
       continue;
     }
-    if (age < 0 || interval <= 0 || age / interval > kSamplesMax) {
+    range->set_age(age);
+    range->set_interval(interval);
+    if (!operations::IsValid(*range)) {
       return absl::StrCat("Invalid range parameters: age ", age, ", incr ", interval);
     }
-    sample_ranges[kind] = json::object{{"age", age}, {"incr", interval}};
   }
   return "";
 }

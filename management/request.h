@@ -6,21 +6,29 @@
 #include <utility>
 #include <vector>
 
-#include "broker/access/authorizer.h"
+#include "broker/access/principal.h"
 #include "broker/ports/peer.h"
-#include "management/columns.h"
-#include "management/url.h"
+#include "management/http/columns.h"
+#include "management/http/url.h"
 #include "net/http/http_handler.h"
+#include "proto/reports.pb.h"
 
 namespace warren::management {
 
+namespace reports = ::warren::reports::v1;
+
+struct Caller {
+  broker::PrincipalPointer principal = nullptr;  // Null: not logged in.
+  std::string user = {};
+  std::vector<std::string> tags = {};
+};
+
 struct Request {
   const net::HttpRequest& http;
-  broker::Login caller{};  // Has no user if the route needs no login.
-  broker::Peer peer{};     // The client's address.
+  Caller caller{};      // Has no principal if the route needs no login.
+  broker::Peer peer{};  // The client's address.
   Query query{};
-  // The parameters for samples, in the format that NodeReporter expects.
-  json::object sample_ranges{};
+  reports::SampleRanges sample_ranges{};
   // The path's arguments by name.
   std::vector<std::pair<std::string_view, std::string>> arguments{};
 

@@ -85,7 +85,7 @@ std::string RouteTable::Match::Allowed() const {
 }
 
 bool MayEnter(const Context& context, const Request& request, std::string_view vhost) {
-  return context.broker.topology()->FindPermission(request.caller.user, vhost) != nullptr;
+  return context.broker.Allows(*request.caller.principal, {.vhost = vhost});
 }
 
 bool MaySee(const Context& context, const Request& request, std::string_view vhost) {

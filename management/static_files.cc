@@ -6,9 +6,9 @@
 #include "absl/strings/match.h"
 
 #include "base/text.h"
-#include "management/browsers.h"
 #include "management/document.h"
-#include "management/reply.h"
+#include "management/http/browsers.h"
+#include "management/http/reply.h"
 
 namespace warren::management {
 namespace {

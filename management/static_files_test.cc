@@ -3,7 +3,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "management/browsers.h"
+#include "management/http/browsers.h"
 
 namespace warren::management {
 namespace {

@@ -65,7 +65,9 @@ absl::Status Listeners::Listen() {
   return first_error;
 }
 
-void Listeners::Start(std::vector<SocketShard*> shards, Post post, base::Logger log) {
+void Listeners::Start(std::vector<SocketShard*> shards, Post post, base::Logger log,
+                      std::vector<Service> services) {
+  services_ = std::move(services);
   shards_ = std::move(shards);
   post_ = std::move(post);
   for (size_t loop = 0; loop < shards_.size(); ++loop) {
@@ -86,15 +88,17 @@ void Listeners::Start(std::vector<SocketShard*> shards, Post post, base::Logger 
 }
 
 Acceptor::Sink Listeners::SinkOf(size_t loop, bool alone) {
-  if (!alone) {
-    return [shard = shards_[loop]](AcceptedSocket accepted) { shard->Take(std::move(accepted)); };
-  }
+  const auto take = [shards = shards_, services = services_](size_t to, AcceptedSocket accepted) {
+    shards[to]->Take(std::move(accepted),
+                     services.empty() ? std::nullopt : std::optional(services[to]));
+  };
+  if (!alone) return [take, loop](AcceptedSocket accepted) { take(loop, std::move(accepted)); };
   // Distributes the connections of one socket to all loops in turn.
-  return [shards = shards_, post = post_, next = size_t{0}](AcceptedSocket accepted) mutable {
-    const size_t to = next++ % shards.size();
-    post(to, [shard = shards[to], accepted = std::move(accepted)]() mutable {
-      shard->Take(std::move(accepted));
-    });
+  return [take, loops = shards_.size(), post = post_,
+          next = size_t{0}](AcceptedSocket accepted) mutable {
+    const size_t to = next++ % loops;
+    post(to,
+         [take, to, accepted = std::move(accepted)]() mutable { take(to, std::move(accepted)); });
   };
 }
 

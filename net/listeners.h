@@ -44,7 +44,9 @@ class Listeners {
   // Lets clients connect. Errors are those of Open(); the affected sockets are closed.
   absl::Status Listen();
   // Accepts connections on all loops. `shards`: one for each loop; they must outlive the listeners.
-  void Start(std::vector<SocketShard*> shards, Post post, base::Logger log);
+  // `services`: one for each loop, or none; see SocketShard::Take().
+  void Start(std::vector<SocketShard*> shards, Post post, base::Logger log,
+             std::vector<Service> services = {});
   // Closes the sockets. Afterwards, other processes can use the ports.
   void Stop();
 
@@ -65,6 +67,7 @@ class Listeners {
   std::vector<Opened> opened_;
   std::vector<ListenerReport> reports_;
   std::vector<SocketShard*> shards_;
+  std::vector<Service> services_;
   Post post_;
   // For each loop; used only on its thread.
   std::vector<std::shared_ptr<std::vector<std::unique_ptr<Acceptor>>>> acceptors_;

@@ -28,18 +28,19 @@ constexpr size_t kOutputBytes = 256 * 1024;
 constexpr size_t kWriteBytesMax = 1024 * 1024;
 
 // The time for the peer to close its side after the connection's end.
-constexpr absl::Duration kEndPatience = absl::Seconds(3);
+constexpr absl::Duration kEndTimeout = absl::Seconds(3);
 
 }  // namespace
 
-SocketConnection::SocketConnection(SocketShard* shard, AcceptedSocket accepted,
+SocketConnection::SocketConnection(SocketShard* shard, Service service, AcceptedSocket accepted,
                                    HalfOpenLimiter::Ticket ticket)
     : shard_(shard),
+      service_(service),
       socket_(std::move(accepted.socket)),
       peer_(std::make_unique<Peer>()),
       ticket_(std::move(ticket)),
       tls_(accepted.tls),
-      deadline_(shard->loop_->Now() + shard->plan_->settings.handshake_timeout),
+      deadline_(shard->loop_->Now() + service_.plan->settings.handshake_timeout),
       tls_deadline_(deadline_),
       timer_(shard->loop_, [this] { OnTimer(); }) {
   const SocketAddress local = LocalAddressOf(socket_.number());
@@ -55,10 +56,10 @@ SocketConnection::~SocketConnection() {
 }
 
 bool SocketConnection::Start() {
-  SetSocketOptions(socket_.number(), shard_->plan_->settings);
+  SetSocketOptions(socket_.number(), service_.plan->settings);
   slot_ = shard_->loop_->Add(socket_.number(), EPOLLIN, this);
   if (slot_ == kNoSlot) return false;
-  const bool has_proxy = shard_->plan_->settings.proxy_protocol;
+  const bool has_proxy = service_.plan->settings.proxy_protocol;
   stage_ = has_proxy ? Stage::kProxyHeader : Stage::kTls;
   if (!has_proxy) Advance();
   SetTimer();
@@ -69,8 +70,8 @@ bool SocketConnection::Start() {
 
 void SocketConnection::Advance() {
   if (stage_ == Stage::kProxyHeader && !ReadProxyHeader()) return;
-  if (stage_ == Stage::kTls && !ShakeHands()) return;
-  if (stage_ == Stage::kTalking && conversation_ == nullptr) BeginTalking();
+  if (stage_ == Stage::kTls && !RunHandshake()) return;
+  if (stage_ == Stage::kConversation && conversation_ == nullptr) BeginConversation();
 }
 
 bool SocketConnection::ReadProxyHeader() {
@@ -115,16 +116,16 @@ bool SocketConnection::ReadProxyHeader() {
   }
 }
 
-bool SocketConnection::ShakeHands() {
+bool SocketConnection::RunHandshake() {
   if (stream_ == nullptr && !tls_) {
     stream_ = std::make_unique<PlainStream>(socket_.number());
   } else if (stream_ == nullptr) {
-    stream_ = TlsStream::Accept(shard_->plan_->tls->Current(), socket_.number());
+    stream_ = TlsStream::Accept(service_.plan->tls->Current(), socket_.number());
     if (stream_ == nullptr) {
       Fail("not enough memory for TLS");
       return false;
     }
-    tls_deadline_ = shard_->loop_->Now() + shard_->plan_->settings.tls_handshake_timeout;
+    tls_deadline_ = shard_->loop_->Now() + service_.plan->settings.tls_handshake_timeout;
   }
   const IoResult result = stream_->Handshake();
   waits_for_writing_ = result.waits_for_writing;
@@ -137,12 +138,12 @@ bool SocketConnection::ShakeHands() {
     return false;
   }
   if (tls_) static_cast<TlsStream*>(stream_.get())->Describe(peer_.get());
-  stage_ = Stage::kTalking;
+  stage_ = Stage::kConversation;
   return true;
 }
 
-bool SocketConnection::BeginTalking() {
-  conversation_ = shard_->factory_->Begin(*peer_, this);
+bool SocketConnection::BeginConversation() {
+  conversation_ = service_.factory->Begin(*peer_, this);
   if (conversation_ == nullptr) {
     shard_->counters_.refused.fetch_add(1, std::memory_order_relaxed);
     Break("");
@@ -156,7 +157,7 @@ bool SocketConnection::BeginTalking() {
 
 void SocketConnection::Fail(const std::string& reason) {
   shard_->counters_.handshakes_failed.fetch_add(1, std::memory_order_relaxed);
-  shard_->plan_->log.Info("connection.handshake_failed",
+  service_.plan->log.Info("connection.handshake_failed",
                           {{"peer", peer_->address}, {"reason", reason}});
   Break(reason);
 }
@@ -252,7 +253,7 @@ void SocketConnection::WantsAttention() {
 }
 
 void SocketConnection::Attend() {
-  if (stage_ != Stage::kTalking || conversation_ == nullptr) return;
+  if (stage_ != Stage::kConversation || conversation_ == nullptr) return;
   if (conversation_->IsAborted()) return Break("closed by the server");
   // There are no events for data that was already read or decrypted.
   if (tail_is_ready_ && conversation_->WantsToRead()) {
@@ -261,13 +262,13 @@ void SocketConnection::Attend() {
     WantsAttention();
   }
   if (read_more_ && !tail_is_ready_ && conversation_->WantsToRead()) Read();
-  if (stage_ != Stage::kTalking) return;
+  if (stage_ != Stage::kConversation) return;
   conversation_->Flush();
   if (!waits_for_writing_) Write();
-  if (stage_ != Stage::kTalking) return;
+  if (stage_ != Stage::kConversation) return;
   if (ticket_.is_held() && conversation_->IsOpen()) ticket_.Return();
   if (conversation_->IsOver() && !std::exchange(is_over_, true)) {
-    deadline_ = shard_->loop_->Now() + kEndPatience;
+    deadline_ = shard_->loop_->Now() + kEndTimeout;
   }
   if (out_.empty() && is_over_) return End();
   WatchSocket();
@@ -306,7 +307,7 @@ void SocketConnection::End() {
   ticket_.Return();
   stream_->EndWriting();
   tail_ = base::BytesBuilder();
-  deadline_ = shard_->loop_->Now() + kEndPatience;
+  deadline_ = shard_->loop_->Now() + kEndTimeout;
   shard_->loop_->Change(slot_, EPOLLIN);
   timer_.Set(deadline_);
   Drain();
@@ -321,7 +322,7 @@ void SocketConnection::Break(const std::string& reason) {
   conversation_.reset();
   ticket_.Return();
   if (slot_ != kNoSlot) shard_->loop_->Remove(std::exchange(slot_, kNoSlot));
-  const SocketSettings& settings = shard_->plan_->settings;
+  const SocketSettings& settings = service_.plan->settings;
   if (!in_order && settings.linger && settings.linger_timeout == absl::ZeroDuration()) {
     const linger at_once = {.l_onoff = 1, .l_linger = 0};
     setsockopt(socket_.number(), SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));

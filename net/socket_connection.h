@@ -25,7 +25,8 @@ namespace warren::net {
 // Reads once for each event. Writes output before the loop waits, as far as the socket accepts it.
 class SocketConnection final : public DescriptorListener, public ConversationPort {
  public:
-  SocketConnection(SocketShard* shard, AcceptedSocket accepted, HalfOpenLimiter::Ticket ticket);
+  SocketConnection(SocketShard* shard, Service service, AcceptedSocket accepted,
+                   HalfOpenLimiter::Ticket ticket);
   ~SocketConnection() override;
 
   // Returns false on failure; then call Break().
@@ -40,12 +41,12 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
 
  private:
   friend class SocketShard;
-  enum class Stage : uint8_t { kProxyHeader, kTls, kTalking, kEnding, kGone };
+  enum class Stage : uint8_t { kProxyHeader, kTls, kConversation, kEnding, kGone };
 
   void Advance();  // Continues with the next stages, as far as possible without waiting.
   bool ReadProxyHeader();
-  bool ShakeHands();
-  bool BeginTalking();
+  bool RunHandshake();
+  bool BeginConversation();
 
   void Read();
   void Feed(const base::Bytes& bytes);
@@ -60,6 +61,7 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
   void Fail(const std::string& reason);  // Only before there is a conversation.
 
   SocketShard* const shard_;
+  const Service service_;
   Descriptor socket_;
   std::unique_ptr<Stream> stream_;
   std::unique_ptr<Conversation> conversation_;
@@ -67,7 +69,7 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
   HalfOpenLimiter::Ticket ticket_;
   DescriptorSlot slot_ = kNoSlot;
 
-  Stage stage_ = Stage::kTalking;
+  Stage stage_ = Stage::kConversation;
   bool tls_ = false;
   bool wants_attention_ = false;
   bool waits_for_writing_ = false;  // The kernel did not accept all output, or TLS must write.

@@ -13,18 +13,19 @@ SocketShard::SocketShard(Loop* loop, const SocketPlan* plan, ConversationFactory
 
 SocketShard::~SocketShard() { CloseAll(); }
 
-void SocketShard::Take(AcceptedSocket accepted) {
+void SocketShard::Take(AcceptedSocket accepted, std::optional<Service> service) {
+  if (!service) service = {.plan = plan_, .factory = factory_};
   if (closing_) return;
   counters_.accepted.fetch_add(1, std::memory_order_relaxed);
   if (!HasDescriptorFor(accepted)) return;
   HalfOpenLimiter::Ticket ticket;
   // Otherwise the PROXY header contains the client's address.
-  if (!plan_->settings.proxy_protocol) {
+  if (!service->plan->settings.proxy_protocol) {
     ticket = Enter(accepted.peer.AddressText());
     if (!ticket.is_held()) return;
   }
   auto connection =
-      std::make_unique<SocketConnection>(this, std::move(accepted), std::move(ticket));
+      std::make_unique<SocketConnection>(this, *service, std::move(accepted), std::move(ticket));
   SocketConnection* const started = connection.get();
   connections_.insert(std::move(connection));
   counters_.open.fetch_add(1, std::memory_order_relaxed);

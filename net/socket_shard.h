@@ -35,6 +35,12 @@ struct SocketPlan {
   uint64_t descriptors_max = UINT64_MAX;
 };
 
+// What the connections of a listener are for. Both pointers must outlive them.
+struct Service {
+  const SocketPlan* plan = nullptr;
+  ConversationFactory* factory = nullptr;
+};
+
 struct AcceptedSocket {
   Descriptor socket;
   SocketAddress peer;
@@ -62,7 +68,8 @@ class SocketShard {
   SocketShard(const SocketShard&) = delete;
   SocketShard& operator=(const SocketShard&) = delete;
 
-  void Take(AcceptedSocket accepted);
+  // Without `service`, the plan and the factory of the constructor apply.
+  void Take(AcceptedSocket accepted, std::optional<Service> service = std::nullopt);
 
   // Closes all connections immediately, and refuses new ones.
   void CloseAll();

@@ -40,5 +40,16 @@ foreach(contract IN ITEMS admin peer_call)
 endforeach()
 target_link_libraries(warren_peer_call_proto PUBLIC warren_proto)  # For the files that it imports.
 
+# Optimized, because a report can have a row for each queue.
+add_library(warren_reports_proto STATIC reports.proto)
+protobuf_generate(
+  TARGET warren_reports_proto
+  LANGUAGE cpp
+  OUT_VAR generated_reports
+  PROTOC_OUT_DIR "${PROJECT_BINARY_DIR}/proto")
+target_compile_options(warren_reports_proto PRIVATE -w -O1 -g0)
+target_link_libraries(warren_reports_proto PUBLIC warren_admin_proto)
+add_library(warren::reports_proto ALIAS warren_reports_proto)
+
 # Needed by clang-tidy.
-add_custom_target(proto_generated DEPENDS ${generated} ${generated_services})
+add_custom_target(proto_generated DEPENDS ${generated} ${generated_services} ${generated_reports})

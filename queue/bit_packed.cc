@@ -12,7 +12,7 @@ BitPacked::Frame BitPacked::ExactFrame(uint64_t min, uint64_t max) {
   return {.min = bits == 64 ? 0 : min, .bits = bits};
 }
 
-BitPacked::Frame BitPacked::RoomyFrame(uint64_t min, uint64_t max) {
+BitPacked::Frame BitPacked::FrameWithRoom(uint64_t min, uint64_t max) {
   Frame frame = ExactFrame(min, max);
   const uint64_t mask = UINT64_MAX >> (64 - frame.bits);
   const uint64_t to_spare = mask - (max - frame.min);

@@ -27,7 +27,7 @@ class BitPacked {
   // Returns a frame with extra room on both sides, so that slightly different values fit, too.
   // If a value does not fit, and the next frame has the same width, that frame has at most half as
   // much extra room. So a growing sequence is repacked a bounded number of times for each width.
-  static Frame RoomyFrame(uint64_t min, uint64_t max);
+  static Frame FrameWithRoom(uint64_t min, uint64_t max);
   static uint64_t WordsFor(uint64_t values, int bits) {
     return (values * static_cast<uint64_t>(bits) + 63) / 64;
   }

@@ -43,7 +43,7 @@ void Column::Append(uint64_t value) {
   if (pieces.size() == before || pieces.size() % kLookEvery != 0) return;
   const Bounds bounds = GetBounds();
   if (PiecesAreSmaller(pieces.size(), size_, bounds)) return;
-  Repack(BitPacked::RoomyFrame(bounds.min, bounds.max));
+  Repack(BitPacked::FrameWithRoom(bounds.min, bounds.max));
 }
 
 void Column::Clear() {
@@ -61,7 +61,7 @@ void Column::AppendPacked(BitPacked& packed, uint64_t value) {
   if (!packed.Fits(value)) {
     const Bounds bounds = GetBounds();
     BitPacked wider(
-        BitPacked::RoomyFrame(std::min(bounds.min, value), std::max(bounds.max, value)));
+        BitPacked::FrameWithRoom(std::min(bounds.min, value), std::max(bounds.max, value)));
     wider.Reserve(size_ + size_ / 4);
     for (uint64_t i = 0; i < size_; ++i) wider.Append(packed.Get(i));
     packed = std::move(wider);

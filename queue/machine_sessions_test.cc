@@ -294,7 +294,7 @@ TEST(MachineSessionsTest, DetachedSessionStartsAgainWithNumberOne) {
 
 // ---- Suspicion --------------------------------------------------------------------------------
 
-QueueConfig PatientFor(Span span) {
+QueueConfig WithTimeout(Span span) {
   QueueConfig config;
   config.consumer_disconnected_timeout = span;
   return config;
@@ -324,7 +324,7 @@ TEST(MachineSuspicionTest, TrustedSessionGetsDeliveriesAgain) {
 }
 
 TEST(MachineSuspicionTest, SuspectedSessionEndsAfterTheTimeout) {
-  MachineFixture queue(PatientFor(5 * kSecond));
+  MachineFixture queue(WithTimeout(5 * kSecond));
   queue.Attach(kAnna, {.prefetch = 2});
   queue.PublishMany(2);
   queue.Suspect(kAnna.session);
@@ -339,7 +339,7 @@ TEST(MachineSuspicionTest, SuspectedSessionEndsAfterTheTimeout) {
 }
 
 TEST(MachineSuspicionTest, SuspectedSessionEndsAtOnceWithATimeoutOfZero) {
-  MachineFixture queue(PatientFor(0));
+  MachineFixture queue(WithTimeout(0));
   queue.Attach(kAnna, {.prefetch = 1});
   queue.PublishMany(1);
   queue.Suspect(kAnna.session);
@@ -351,13 +351,13 @@ TEST(MachineSuspicionTest, ChangedTimeoutAppliesToSuspectedSessions) {
   MachineFixture queue;
   queue.Attach(kAnna, {.prefetch = 1});
   queue.Suspect(kAnna.session);
-  queue.Configure(PatientFor(kSecond));
+  queue.Configure(WithTimeout(kSecond));
   queue.Advance(kSecond);
   EXPECT_TRUE(queue.Reported(SessionEventKind::kTimedOut, kAnna.session));
 }
 
 TEST(MachineSuspicionTest, SuspectingAgainDoesNotExtendTheTimeout) {
-  MachineFixture queue(PatientFor(5 * kSecond));
+  MachineFixture queue(WithTimeout(5 * kSecond));
   queue.Attach(kAnna, {.prefetch = 1});
   queue.Suspect(kAnna.session);
   queue.Advance(3 * kSecond);
@@ -367,7 +367,7 @@ TEST(MachineSuspicionTest, SuspectingAgainDoesNotExtendTheTimeout) {
 }
 
 TEST(MachineSuspicionTest, AttachingAgainEndsTheSuspicion) {
-  MachineFixture queue(PatientFor(5 * kSecond));
+  MachineFixture queue(WithTimeout(5 * kSecond));
   queue.Attach(kAnna, {.prefetch = 1});
   queue.Suspect(kAnna.session);
   queue.OpenAgain(kAnna.session);

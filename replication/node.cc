@@ -295,12 +295,12 @@ absl::Status Node::DeclareQueue(GroupId group, const std::vector<NodeId>& member
   absl::Notification done;
   absl::Status result;
   Post(ShardOfGroup(group), [&](Shard& shard) {
-    shard.CreateOnAll(std::move(spec), options.patience, [&](absl::Status created) {
+    shard.CreateOnAll(std::move(spec), options.timeout, [&](absl::Status created) {
       if (!created.ok()) {
         result = std::move(created);
         return done.Notify();
       }
-      shard.Ask(group, members, queue::Configure{.config = config}, options.patience,
+      shard.Ask(group, members, queue::Configure{.config = config}, options.timeout,
                 [&](const Reply& reply) {
                   result = absl::Status(reply.code, reply.text);
                   done.Notify();
@@ -312,11 +312,11 @@ absl::Status Node::DeclareQueue(GroupId group, const std::vector<NodeId>& member
 }
 
 absl::Status Node::DeleteQueue(GroupId group, const std::vector<NodeId>& members,
-                               absl::Duration patience) {
+                               absl::Duration timeout) {
   absl::Notification done;
   absl::Status result;
   Post(ShardOfGroup(group), [&](Shard& shard) {
-    shard.Ask(group, members, queue::Remove{}, patience, [&](const Reply& reply) {
+    shard.Ask(group, members, queue::Remove{}, timeout, [&](const Reply& reply) {
       result = absl::Status(reply.code, reply.text);
       done.Notify();
     });

@@ -67,7 +67,7 @@ struct DeclareOptions {
   // kInMemory: the queue uses no disk. It has exactly one replica, and is lost with all messages
   // when that node stops. Its group id cannot be used again.
   Durability durability = Durability::kOnDisk;
-  absl::Duration patience = absl::Seconds(10);
+  absl::Duration timeout = absl::Seconds(10);
 };
 
 struct NodePlatform {
@@ -134,7 +134,7 @@ class Node final : public ShardedNode {
                             const queue::QueueConfig& config, DeclareOptions options = {});
   // Deletes a queue with all its messages. Its group id cannot be used again.
   absl::Status DeleteQueue(GroupId group, const std::vector<NodeId>& members,
-                           absl::Duration patience = absl::Seconds(10));
+                           absl::Duration timeout = absl::Seconds(10));
 
   std::vector<GroupView> ListGroups();
   bool HoldsLease() const { return watch_->HoldsLease(); }

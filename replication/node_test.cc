@@ -208,7 +208,7 @@ TEST(NodeTest, ReplicaThatReplacesALostOneDoesNotVote) {
   cluster.Start(2);
   cluster.Start(3);
   EXPECT_THAT(
-      cluster[3].DeclareQueue(GroupId(kGroup), cluster.All(), {}, {.patience = absl::Seconds(3)}),
+      cluster[3].DeclareQueue(GroupId(kGroup), cluster.All(), {}, {.timeout = absl::Seconds(3)}),
       StatusIs(absl::StatusCode::kDeadlineExceeded));
   cluster.Start(1);
   EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
@@ -231,7 +231,7 @@ TEST(NodeTest, OperatorEndsADeadlockOfAmnesiacs) {
   for (const uint64_t node : {2u, 3u}) cluster.LoseLog(node);
   for (const uint64_t node : {1u, 2u, 3u}) cluster.Start(node);
   EXPECT_THAT(
-      cluster[1].DeclareQueue(GroupId(kGroup), cluster.All(), {}, {.patience = absl::Seconds(3)}),
+      cluster[1].DeclareQueue(GroupId(kGroup), cluster.All(), {}, {.timeout = absl::Seconds(3)}),
       StatusIs(absl::StatusCode::kDeadlineExceeded));
   EXPECT_FALSE(resume_voting(1));
   ASSERT_TRUE(TestCluster::Await([&] { return resume_voting(2); })) << cluster.Describe(kGroup);

@@ -12,10 +12,8 @@ warren_library(
     admin/certificates.cc
     admin/connection_admin.cc
     admin/control_admin.cc
-    admin/critical_queues.cc
     admin/definitions_admin.cc
     admin/admin_context.cc
-    admin/node_evacuation.cc
     admin/federation_admin.cc
     admin/json.cc
     admin/link_control.cc
@@ -23,28 +21,25 @@ warren_library(
     admin/node_admin.cc
     admin/parameter_admin.cc
     admin/permission_admin.cc
-    admin/queue_placement.cc
     admin/plugin_switches.cc
     admin/policy_admin.cc
     admin/private_socket.cc
     admin/queue_admin.cc
     admin/recovery_admin.cc
-    admin/recovery_plan.cc
     admin/replica_admin.cc
     admin/report_admin.cc
     admin/routing_admin.cc
     admin/shovel_admin.cc
-    admin/stop_advisor.cc
     admin/user_admin.cc
     admin/vhost_admin.cc
     admin/waiting_admin.cc
-    management/management_host.cc
     management/management_server.cc
-    node/amqp_conversation.cc
     node/client_gate.cc
+    node/client_ports.cc
     node/data_directory.cc
     node/link_events.cc
     node/loop_heartbeats.cc
+    node/node_host.cc
     node/planted_bug.cc
     node/preflight.cc
     node/server.cc
@@ -76,7 +71,7 @@ warren_library(
   DEPS
     warren::admin_proto warren::broker warren::catalog warren::definitions warren::federation
     warren::formation
-    warren::links warren::log warren::management warren::net warren::net_http warren::parameters
+    warren::links warren::log warren::management warren::net warren::net_http warren::operations warren::parameters
     warren::partitions warren::peer_call_proto warren::placement warren::replication
     warren::server_config warren::shovel warren::transport_grpc warren::ui
     OpenSSL::Crypto PkgConfig::RE2 absl::flat_hash_map absl::function_ref absl::status

@@ -218,7 +218,7 @@ absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config, ServerPlatfo
   return Server::Start(config, std::move(platform));
 }
 
-void SayReady(const Server& server, const base::Logger& logger) {
+void LogReady(const Server& server, const base::Logger& logger) {
   if (!server.HasUsers()) {
     logger.Warning("user.none", {{"hint",
                                   "no user exists: create one with warrenctl add_user, then "
@@ -270,7 +270,7 @@ int Serve(const CommandLine& line, const Config& config,
       Complain(absl::StrCat("error: ", started.status().message()));
       return kFailed;
     }
-    SayReady(**started, logger);
+    LogReady(**started, logger);
     service.Send(absl::StrCat("READY=1\nSTATUS=serves ", (*started)->Ports()));
     std::vector<std::string> certificates;
     for (const NamedFile& file : ServerTlsFiles(config)) certificates.push_back(file.path);

@@ -105,8 +105,8 @@ Signals::Signals() {
 void Signals::Block() const { pthread_sigmask(SIG_BLOCK, &set_, nullptr); }
 
 int Signals::Wait(absl::Duration at_most) const {
-  const timespec patience = absl::ToTimespec(at_most);
-  const int number = sigtimedwait(&set_, nullptr, &patience);
+  const timespec timeout = absl::ToTimespec(at_most);
+  const int number = sigtimedwait(&set_, nullptr, &timeout);
   return number > 0 && number != kWake ? number : 0;
 }
 
@@ -136,9 +136,9 @@ EndAtSignal::~EndAtSignal() {
   close(over_);
 }
 
-EndAfter::EndAfter(absl::Duration patience, std::function<void()> before) {
-  thread_ = std::thread([this, patience, before = std::move(before)] {
-    if (over_.WaitFor(patience)) return;
+EndAfter::EndAfter(absl::Duration timeout, std::function<void()> before) {
+  thread_ = std::thread([this, timeout, before = std::move(before)] {
+    if (over_.WaitFor(timeout)) return;
     before();
     std::_Exit(1);
   });

@@ -59,11 +59,11 @@ class EndAtSignal {
   std::thread thread_;
 };
 
-// Ends the process with status 1 if the object still exists after `patience`. For operations that
+// Ends the process with status 1 if the object still exists after `timeout`. For operations that
 // may hang. Has its own thread, which calls `before` before the process ends.
 class EndAfter {
  public:
-  EndAfter(absl::Duration patience, std::function<void()> before);
+  EndAfter(absl::Duration timeout, std::function<void()> before);
   ~EndAfter();
   EndAfter(const EndAfter&) = delete;
   EndAfter& operator=(const EndAfter&) = delete;

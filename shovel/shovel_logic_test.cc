@@ -390,7 +390,7 @@ TEST_F(ExchangeShovelTest, TheQueueOfAChangedShovelIsEmptiedAndDeleted) {
 TEST_F(ExchangeShovelTest, UsesATemporaryQueueWithoutThePermissionAndSaysSo) {
   const std::string queue = QueueOf(*Start(kFromExchange));
   Start(kFromExchange, ShovelLogic::Purpose::kRemove);
-  source_.authorizer.Forbid(broker::Right::kConfigure, queue);
+  source_.backend.Forbid(broker::Right::kConfigure, queue);
   const auto run = Start(kFromExchange);
   Publish("x", "", 2);
   run->Run();

@@ -13,10 +13,10 @@
 #include "gtest/gtest.h"
 
 #include "broker/await_until.h"
-#include "broker/testing/node_client.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/configured_shovel.h"
 #include "cluster/parameters/shovel.h"
+#include "protocols/amqp091/testing/node_client.h"
 #include "replication/log/disk/testing/temp_dir.h"
 
 namespace warren::shovel {

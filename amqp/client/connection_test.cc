@@ -121,7 +121,7 @@ TEST_F(ClientConnectionTest, ClosesWhileReadingIsPaused) {
   Run(CloseWhilePaused(&context_, server_.Options()));
 }
 
-asio::awaitable<void> OpenNobody(asio::io_context* context, ConnectionOptions options) {
+asio::awaitable<void> OpenUnreachable(asio::io_context* context, ConnectionOptions options) {
   const auto connection = co_await co::Open(context, options);
   EXPECT_THAT(connection, StatusIs(absl::StatusCode::kUnavailable, HasSubstr("connect")));
 }
@@ -129,7 +129,7 @@ asio::awaitable<void> OpenNobody(asio::io_context* context, ConnectionOptions op
 TEST_F(ClientConnectionTest, UnreachableServerIsUnavailable) {
   const ConnectionOptions options = server_.Options();
   server_.StopAccepting();
-  Run(OpenNobody(&context_, options));
+  Run(OpenUnreachable(&context_, options));
 }
 
 asio::awaitable<void> OpenSilent(asio::io_context* context, ConnectionOptions options) {

@@ -256,7 +256,7 @@ class Opening : public std::enable_shared_from_this<Opening> {
       co_return;
     }
     if (self->options_.tls.enabled) {
-      const absl::Status shaken = co_await ShakeHands(self);
+      const absl::Status shaken = co_await RunHandshake(self);
       if (!shaken.ok()) {
         self->Finish(shaken);
       } else {
@@ -298,7 +298,7 @@ class Opening : public std::enable_shared_from_this<Opening> {
     co_return absl::OkStatus();
   }
 
-  static asio::awaitable<absl::Status> ShakeHands(std::shared_ptr<Opening> self) {
+  static asio::awaitable<absl::Status> RunHandshake(std::shared_ptr<Opening> self) {
     const TlsOptions& tls = self->options_.tls;
     // The stream holds a reference to the OpenSSL context, so the preparation may be destroyed.
     self->tls_ = std::make_shared<TlsStream>(std::move(self->socket_), *self->prepared_->tls);

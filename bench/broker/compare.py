@@ -90,12 +90,12 @@ def report(values, against):
 def measure_tool(tool, scale):
     """Measures the load tool alone. This is the upper limit for every broker."""
     for size, name in ((16, "16b"), (1024, "1k")):
-        sending = tool.run(["--sink", "-y", 0, "-s", size, "-z", scale.seconds], patience=120)
+        sending = tool.run(["--sink", "-y", 0, "-s", size, "-z", scale.seconds], timeout=120)
         print_figure(f"tool.sink_{name}.sent", sending["sent"]["median"], "msg/s")
         per_100k = sending["cpu_seconds"] / max(sending["sent"]["total"], 1) * 1e5
         print_figure(f"tool.sink_{name}.sent_cpu_per_100k", per_100k, "s")
         receiving = tool.run(["--sink", "-x", 0, "-a", "-s", size, "-z", scale.seconds],
-                             patience=120)
+                             timeout=120)
         print_figure(f"tool.sink_{name}.received", receiving["received"]["median"], "msg/s")
 
 

@@ -11,12 +11,12 @@ class Failed(Exception):
     """A run of the load tool failed. The text contains the reason."""
 
 
-def _output(command, patience):
+def _output(command, timeout):
     command = [str(word) for word in command]
     try:
-        done = subprocess.run(command, capture_output=True, text=True, timeout=patience, check=False)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=timeout, check=False)
     except subprocess.TimeoutExpired as late:
-        raise Failed(f"not done after {patience} s: {' '.join(command)}") from late
+        raise Failed(f"not done after {timeout} s: {' '.join(command)}") from late
     if done.returncode != 0:
         raise Failed(f"{' '.join(command)}\n{done.stderr.strip()}")
     return done.stdout
@@ -26,13 +26,13 @@ class LoadTool:
     def __init__(self):
         self.program = programs.path("warren-perf")
 
-    def run(self, arguments, patience):
+    def run(self, arguments, timeout):
         """Returns the summary of one run, parsed from warren-perf's JSON."""
-        return json.loads(_output([self.program, "--quiet", "--json-output", "-", *arguments], patience))
+        return json.loads(_output([self.program, "--quiet", "--json-output", "-", *arguments], timeout))
 
-    def run_librabbitmq(self, arguments, patience):
+    def run_librabbitmq(self, arguments, timeout):
         """Returns the figures of one run of the load tool that uses RabbitMQ's C client."""
-        lines = _output([programs.path("warren-librabbitmq-perf"), *arguments], patience).splitlines()
+        lines = _output([programs.path("warren-librabbitmq-perf"), *arguments], timeout).splitlines()
         return {name: (float(value), unit) for name, value, unit in map(str.split, lines)}
 
     def hold_idle(self, uri, count, seconds):

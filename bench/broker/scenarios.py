@@ -12,7 +12,7 @@ def _run(broker, tool, arguments, seconds):
     seconds."""
     before = broker.group.cpu_seconds()
     summary = tool.run(["-h", broker.uri, "-z", seconds, "--drain", _DRAIN, *arguments],
-                       patience=seconds + _DRAIN + 60)
+                       timeout=seconds + _DRAIN + 60)
     return summary, broker.group.cpu_seconds() - before
 
 

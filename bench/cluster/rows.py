@@ -16,7 +16,7 @@ def _run(cluster, tool, arguments, seconds, uris=None):
     before = cluster.cpu_seconds()
     summary = tool.run(["--uris", ",".join(uris or cluster.uris), "-z", seconds, "--drain", _DRAIN,
                         "-f", "persistent", "--quorum-queue", *arguments],
-                       patience=seconds + _DRAIN + 120)
+                       timeout=seconds + _DRAIN + 120)
     return summary, cluster.cpu_seconds() - before
 
 
@@ -52,7 +52,7 @@ def quorum_1k_w256_librabbitmq(cluster, tool, scale):
     before = cluster.cpu_seconds()
     figures = tool.run_librabbitmq(
         ["--publish", cluster.uris[0], "--consume", cluster.uris[1], "--size", 1024, "--window", 256,
-         "--seconds", scale.seconds], patience=scale.seconds + 60)
+         "--seconds", scale.seconds], timeout=scale.seconds + 60)
     cpu = cluster.cpu_seconds() - before
     sent, _ = figures.pop("sent")
     return {**figures, "cpu_per_100k": (cpu / sent * 1e5, "s")}
@@ -77,7 +77,7 @@ def queues_1k(cluster, tool, scale):
     begun = time.monotonic()
     tool.run(["-h", cluster.uris[0], "--quorum-queue", "--queue-pattern", "many-%d",
               "--queue-pattern-from", 1, "--queue-pattern-to", scale.queues, "-x", 1, "-y", 0, "-C",
-              1, "-f", "persistent", "--auto-delete", "false"], patience=600)
+              1, "-f", "persistent", "--auto-delete", "false"], timeout=600)
     declared = time.monotonic() - begun
     time.sleep(2 * scale.pace)
     cpu = _idle_cpu(cluster, 3 * scale.pace)
@@ -92,17 +92,17 @@ def backlog_1m(cluster, tool, scale):
              "--auto-delete", "false"]
     before = cluster.resident_bytes()
     tool.run(["-h", cluster.uris[0], *queue, "-s", 100, "-c", 5000, "-x", 1, "-y", 0, "-C",
-              scale.backlog], patience=600)
+              scale.backlog], timeout=600)
     time.sleep(2 * scale.pace)
     taken = (cluster.resident_bytes() - before) / (1 << 20)
     cluster.stop()
     begun = time.monotonic()
     cluster.start()
     first = [*queue, "-x", 0, "-y", 1, "-q", 1, "-D", 1]
-    tool.run(["-h", cluster.uris[0], *first], patience=300)
+    tool.run(["-h", cluster.uris[0], *first], timeout=300)
     restarted = time.monotonic() - begun
     summary = tool.run(["-h", cluster.uris[0], *queue, "-x", 0, "-y", 1, "-q", 2000, "-A", 200, "-D",
-                        scale.backlog - 1], patience=600)
+                        scale.backlog - 1], timeout=600)
     return {"rss": (taken, "MiB"), "restart_s": (restarted, "s"),
             "drain_rate": (summary["received"]["total"] / summary["seconds"], "msg/s")}
 
@@ -117,7 +117,7 @@ def _gap(cluster, tool, home, trouble, seconds, publisher=None):
     name = f"gap-{time.monotonic_ns()}"
     queue = ["-u", name, "--auto-delete", "false"]
     tool.run(["-h", cluster.uris[home], *queue, "--quorum-queue", "-f", "persistent", "-C", 1],
-             patience=60)
+             timeout=60)
     leader = cluster.await_caught_up(name)
     if publisher is None:
         publisher = (leader + 1) % len(cluster.nodes)

@@ -11,7 +11,7 @@
 namespace warren::librabbitmq {
 namespace {
 
-constexpr timeval kConfirmPatience = {.tv_sec = 30, .tv_usec = 0};
+constexpr timeval kConfirmTimeout = {.tv_sec = 30, .tv_usec = 0};
 
 uint64_t MicrosSince(Clock::time_point then) {
   using std::chrono::microseconds;
@@ -50,7 +50,7 @@ absl::Status Publisher::Publish() {
 absl::Status Publisher::TakeConfirms() {
   do {
     amqp_frame_t frame;
-    const int came = amqp_simple_wait_frame_noblock(connection_->get(), &frame, &kConfirmPatience);
+    const int came = amqp_simple_wait_frame_noblock(connection_->get(), &frame, &kConfirmTimeout);
     WARREN_RETURN_IF_ERROR(ToStatus(came), "waiting for a confirm");
     WARREN_RETURN_IF_ERROR(Take(frame));
   } while (amqp_frames_enqueued(connection_->get()) != 0 ||

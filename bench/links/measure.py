@@ -24,7 +24,7 @@ _TINY = 20_000  # Messages.
 
 def publish(tool, side, count, *where):
     tool.run(["-h", side.uri, "-x", 1, "-y", 0, "-C", count, "-c", 2000, "-s", 1024, "-f", "persistent", "-p", *where],
-             patience=600)
+             timeout=600)
 
 
 def moved(pair, queue, count, begin):

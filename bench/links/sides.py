@@ -9,7 +9,7 @@ from tests.harness.rabbitmq import RabbitMq
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 
-_PATIENCE = 300
+_TIMEOUT = 300
 _QUORUM = {"x-queue-type": Value("S", "quorum")}
 
 
@@ -56,5 +56,5 @@ def length(client, queue):
 def await_length(client, queue, count):
     """Returns (seconds since the system started, length) when the queue has at least `count` messages."""
     found = await_that(lambda: (now := length(client, queue)) >= count and now,
-                       lambda: f"'{queue}' has {count} messages, not {length(client, queue)}", _PATIENCE, every=0.01)
+                       lambda: f"'{queue}' has {count} messages, not {length(client, queue)}", _TIMEOUT, every=0.01)
     return time.monotonic(), found

@@ -61,7 +61,7 @@ def polling_cpu(broker, seconds):
 
 def message_rate(tool, broker, seconds):
     """Returns the number of transient messages per second through one queue."""
-    summary = tool.run(["-h", broker.uri, "-s", 100, "-a", "-z", seconds], patience=seconds + 60)
+    summary = tool.run(["-h", broker.uri, "-s", 100, "-a", "-z", seconds], timeout=seconds + 60)
     return summary["received"]["total"] / summary["seconds"]
 
 

@@ -1,4 +1,9 @@
 warren_library(
   NAME broker_access
-  SOURCES access_cache.cc
-  DEPS warren::access warren::amqp warren::topology absl::flat_hash_map)
+  SOURCES access_cache.cc authenticator.cc catalog_backend.cc late_backend.cc principal.cc
+  DEPS warren::access warren::amqp warren::broker_ports warren::topology absl::flat_hash_map absl::strings)
+
+warren_test(
+  NAME broker_access_tests
+  SOURCES authenticator_test.cc
+  DEPS warren::broker_access warren::catalog warren::test_support)

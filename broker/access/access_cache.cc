@@ -1,92 +1,110 @@
 #include "broker/access/access_cache.h"
 
+#include "absl/strings/str_cat.h"
+
+#include "base/planted_bug.h"
+
 namespace warren::broker {
-namespace {
 
-std::string_view ResourceName(ResourceKind kind, std::string_view name) {
-  return kind == ResourceKind::kExchange && name.empty() ? "amq.default" : name;
-}
-
-}  // namespace
-
-void AccessCache::Renew(const Topology& topology) {
-  const bool is_same = &topology == topology_ && topology.version() == version_;
+// Nothing is dropped between a request and its retry. Otherwise, a topology that changes faster
+// than the backend answers would keep the request waiting forever.
+void AccessCache::DropOutdated(const Topology& topology) {
+  if (IsPending() || is_retrying_) return;
+  const uint64_t principal_version = principal_->version();
+  const bool is_same = &topology == topology_ && topology.version() == topology_version_ &&
+                       principal_version == principal_version_;
   if (is_same && known_.size() < kEntriesMax) return;
   known_.clear();
   topology_ = &topology;
-  version_ = topology.version();
+  topology_version_ = topology.version();
+  principal_version_ = principal_version;
 }
 
-bool AccessCache::Allows(const Topology& topology, const Actor& actor, Right right,
-                         ResourceKind kind, std::string_view name) {
-  const std::string_view resource = ResourceName(kind, name);
-  Renew(topology);
-  key_.assign(1, static_cast<char>('0' + static_cast<int>(right)));
-  key_ += resource;
-  if (const auto found = known_.find(key_); found != known_.end()) return found->second;
-  const bool allowed = authorizer_->Allows(topology, actor, right, resource);
-  known_.emplace(key_, allowed);
-  return allowed;
+bool AccessCache::Allows(const Topology& topology, Right right, Kind kind, std::string_view name,
+                         std::string_view key) {
+  if (kind == Kind::kExchange && name.empty()) name = "amq.default";
+  DropOutdated(topology);
+  key_.clear();
+  absl::StrAppend(&key_, static_cast<int>(kind), static_cast<int>(right), name.size(), ":");
+  key_ += name;
+  key_ += key;
+  auto found = known_.find(key_);
+  // Outdated answers are kept for the requests that wait. A later request must not use them.
+  const auto is_outdated = [&] {
+    return found->second != Decision::kPending && !is_retrying_ &&
+           (topology.version() != topology_version_ || principal_->version() != principal_version_);
+  };
+  if (found == known_.end() || (IsPending() && is_outdated())) {
+    const Decision decision =
+        Decide({.kind = kind, .right = right, .vhost = vhost_, .name = name, .key = key}, topology);
+    found = known_.insert_or_assign(key_, decision).first;
+  }
+  const bool is_allowed = found->second != Decision::kRefused;
+  if (!base::IsPlanted<PlantedBug::kPermissionsCheckedOnce>(platform_.config->planted_bug) ||
+      found->second == Decision::kPending) {
+    return is_allowed;
+  }
+  return platform_.access->first_answers.emplace(principal_->name() + key_, is_allowed)
+      .first->second;
 }
 
-std::optional<amqp::ReplyError> AccessCache::Check(const Topology& topology, const Actor& actor,
-                                                   Right right, ResourceKind kind,
-                                                   std::string_view name) {
-  if (Allows(topology, actor, right, kind, name)) return std::nullopt;
-  const std::string_view kind_name = kind == ResourceKind::kExchange ? "exchange" : "queue";
-  return cluster::AccessRefused(right, kind_name, name, actor.vhost, actor.user);
+Decision AccessCache::Decide(const AccessRequest& request, const Topology& topology) {
+  const Decision decision = principal_->Decide(request, topology, &platform_.access->rules);
+  if (decision != Decision::kPending) return decision;
+  ++unanswered_;
+  principal_->Ask(request,
+                  OnShard<bool>(platform_, lifetime_.Guard([this, key = key_](bool is_allowed) {
+                    OnAnswer(key, is_allowed);
+                  })));
+  return decision;
 }
 
-std::optional<amqp::ReplyError> AccessCache::CheckTopic(const Topology& topology,
-                                                        const Actor& actor, Right right,
-                                                        std::string_view exchange,
-                                                        std::string_view key) {
-  if (AllowsTopic(topology, actor, right, exchange, key)) return std::nullopt;
-  return cluster::TopicAccessRefused(right, key, exchange, actor.vhost, actor.user);
+void AccessCache::OnAnswer(const std::string& key, bool is_allowed) {
+  known_[key] = is_allowed ? Decision::kAllowed : Decision::kRefused;
+  if (--unanswered_ > 0) return;
+  is_retrying_ = true;
+  // A retry may call Stop(), or wait again.
+  while (!waiting_.empty() && !IsPending()) {
+    base::Callback<void()> retry = std::move(waiting_.front());
+    waiting_.erase(waiting_.begin());
+    retry();
+  }
+  is_retrying_ = false;
 }
 
-std::optional<amqp::ReplyError> AccessCache::CheckForwarding(const Topology& topology,
-                                                             const Actor& actor,
-                                                             std::string_view exchange,
-                                                             const std::string* key) {
-  const VhostView* const vhost = topology.FindVhost(actor.vhost);
+Refusal AccessCache::Check(const Topology& topology, Right right, Kind kind,
+                           std::string_view name) {
+  if (Allows(topology, right, kind, name)) return std::nullopt;
+  const std::string_view kind_name = kind == Kind::kExchange ? "exchange" : "queue";
+  return cluster::AccessRefused(right, kind_name, name, vhost_, principal_->name());
+}
+
+// CVE-2026-57221: a user without any permission must not learn whether the object exists.
+Refusal AccessCache::CheckAny(const Topology& topology, Kind kind, std::string_view name) {
+  if (Allows(topology, Right::kRead, kind, name) || Allows(topology, Right::kWrite, kind, name)) {
+    return std::nullopt;
+  }
+  return Check(topology, Right::kConfigure, kind, name);
+}
+
+Refusal AccessCache::CheckKey(const Topology& topology, Right right, std::string_view exchange,
+                              std::string_view key) {
+  if (Allows(topology, right, Kind::kKey, exchange, key)) return std::nullopt;
+  return cluster::TopicAccessRefused(right, key, exchange, vhost_, principal_->name());
+}
+
+Refusal AccessCache::CheckForwarding(const Topology& topology, std::string_view exchange,
+                                     const std::string* key) {
+  const VhostView* const vhost = topology.FindVhost(vhost_);
   const ExchangeView* const known = vhost == nullptr ? nullptr : vhost->FindExchange(exchange);
   // An exchange that does not exist may be declared as a topic exchange later.
   if (known != nullptr && known->kind() != ExchangeKind::kTopic) return std::nullopt;
-  if (key != nullptr) return CheckTopic(topology, actor, Right::kWrite, exchange, *key);
-  const cluster::TopicPermission* const topic =
-      topology.FindTopicPermission(actor.user, actor.vhost, exchange);
-  if (topic == nullptr || topic->write == ".*" || topic->write == "^.*" || topic->write == "^.*$") {
-    return std::nullopt;
-  }
+  if (key != nullptr) return CheckKey(topology, Right::kWrite, exchange, *key);
+  if (Allows(topology, Right::kWrite, Kind::kEveryKey, exchange)) return std::nullopt;
   amqp::ReplyError error =
-      cluster::TopicAccessRefused(Right::kWrite, "#", exchange, actor.vhost, actor.user);
+      cluster::TopicAccessRefused(Right::kWrite, "#", exchange, vhost_, principal_->name());
   error.text += ": forwarded messages could have any routing key";
   return error;
-}
-
-bool AccessCache::AllowsTopic(const Topology& topology, const Actor& actor, Right right,
-                              std::string_view exchange, std::string_view key) {
-  // Without such a permission every key is permitted, which is the usual case.
-  if (topology.FindTopicPermission(actor.user, actor.vhost, exchange) == nullptr) return true;
-  Renew(topology);
-  key_.assign(1, static_cast<char>('a' + static_cast<int>(right)));
-  key_ += exchange;
-  key_ += '\0';
-  key_ += key;
-  if (const auto found = known_.find(key_); found != known_.end()) return found->second;
-  const bool allowed = authorizer_->AllowsTopic(topology, actor, right, exchange, key);
-  known_.emplace(key_, allowed);
-  return allowed;
-}
-
-const std::string* NewTarget(const amqp::Table& wanted, const amqp::PackedTable* known,
-                             std::string_view argument) {
-  const amqp::Value* value = wanted.Find(argument);
-  const std::string* target = value == nullptr ? nullptr : value->AsString();
-  const bool is_there =
-      target != nullptr && known != nullptr && known->FindText(argument) == *target;
-  return is_there ? nullptr : target;
 }
 
 }  // namespace warren::broker

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "broker/ports/home_node.h"
+#include "broker/ports/availability.h"
 #include "fmt/format.h"
 
 namespace warren::broker {
@@ -12,9 +12,9 @@ namespace {
 
 using replication::Reply;
 
-constexpr absl::Duration kPatience = absl::Seconds(30);
+constexpr absl::Duration kTimeout = absl::Seconds(30);
 // How long a request waits for a quorum queue whose majority is unreachable.
-constexpr absl::Duration kQuorumPatience = absl::Seconds(3);
+constexpr absl::Duration kNoMajorityTimeout = absl::Seconds(3);
 
 amqp::ReplyError NoAnswer(const cluster::Queue& queue, const Reply& reply) {
   if (reply.code == absl::StatusCode::kNotFound) {
@@ -29,8 +29,7 @@ amqp::ReplyError NoAnswer(const cluster::Queue& queue, const Reply& reply) {
 
 }  // namespace
 
-void CatalogDirectory::DeclareQueue(cluster::DeclareQueue command,
-                                    base::Callback<void(DirectoryResult<QueueDeclared>)> done) {
+void CatalogDirectory::DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) {
   using Declared = DirectoryResult<QueueReconciler::Declared>;
   command.default_type = platform_.default_type;
   auto answer = Here<Declared>([this, done = std::move(done)](Declared result) mutable {
@@ -41,7 +40,7 @@ void CatalogDirectory::DeclareQueue(cluster::DeclareQueue command,
       ++platform_.counters->queues_created;
       return done(QueueDeclared{.queue = std::move(declared.queue)});
     }
-    LookAtQueue(std::move(declared.queue), std::move(done));
+    CountMessages(std::move(declared.queue), std::move(done));
   });
   AtCatalog([reconciler = platform_.reconciler, command = std::move(command),
              answer = std::move(answer)]() mutable {
@@ -51,16 +50,16 @@ void CatalogDirectory::DeclareQueue(cluster::DeclareQueue command,
 
 // A declaration, also a passive one, counts as use of a classic queue, but not of a quorum queue.
 void CatalogDirectory::Touch(const cluster::Queue& queue) {
-  if (!queue.config.expires || queue.type == cluster::QueueType::kQuorum) return;
-  platform_.shard->Ask(queue.group, queue.members, queue::Touch{}, kPatience, [](const Reply&) {});
+  if (!queue.config.expires || !queue.traits().declaring_renews_expiry) return;
+  platform_.shard->Ask(queue.group, queue.members, queue::Touch{}, kTimeout, [](const Reply&) {});
 }
 
 void CatalogDirectory::InOrder(Asked request,
                                absl::AnyInvocable<void(const std::shared_ptr<Asked>&)> task) {
   const auto asked = std::make_shared<Asked>(std::move(request));
   asked_.push_back(asked);
-  if (platform_.links == nullptr) return task(asked);
-  platform_.links->CatchUp(
+  if (platform_.handles == nullptr) return task(asked);
+  platform_.handles->CatchUp(
       asked->queue->group, [asked, task = std::move(task)](CaughtUp result) mutable {
         if (asked->answer == nullptr) return;  // It was refused in the meantime.
         if (result != CaughtUp::kLeaderless) return task(asked);
@@ -74,24 +73,24 @@ void CatalogDirectory::AskInOrder(const std::shared_ptr<const cluster::Queue>& q
   const base::MonotonicTime now = platform_.shard->Now();
   InOrder({.queue = queue,
            .answer = std::move(answer),
-           .until = now + kPatience,
+           .until = now + kTimeout,
            .until_without_majority = now + without_majority},
           [shard = platform_.shard,
            question = std::move(question)](const std::shared_ptr<Asked>& asked) mutable {
             asked->request = shard->Ask(
-                asked->queue->group, asked->queue->members, std::move(question), kPatience,
+                asked->queue->group, asked->queue->members, std::move(question), kTimeout,
                 [asked](Reply reply) { std::exchange(asked->answer, nullptr)(std::move(reply)); });
           });
 }
 
 // As in RabbitMQ, a quorum queue without a majority can be declared. Its counts are 0 then. A
 // queue that is only slow is not reported as empty.
-void CatalogDirectory::LookAtQueue(std::shared_ptr<const cluster::Queue> queue,
-                                   base::Callback<void(DirectoryResult<QueueDeclared>)> done) {
+void CatalogDirectory::CountMessages(std::shared_ptr<const cluster::Queue> queue,
+                                     ResultFn<QueueDeclared> done) {
   Touch(*queue);
-  const bool is_quorum = queue->type == cluster::QueueType::kQuorum;
-  AskInOrder(queue, is_quorum ? kQuorumPatience : kPatience, replication::GetStats{},
-             [queue, is_quorum, shard = platform_.shard,
+  const bool is_replicated = queue->traits().is_replicated;
+  AskInOrder(queue, is_replicated ? kNoMajorityTimeout : kTimeout, replication::GetStats{},
+             [queue, is_replicated, shard = platform_.shard,
               done = std::move(done)](const Reply& reply) mutable {
                const auto* stats = std::get_if<replication::QueueStats>(&reply.answer);
                if (stats != nullptr) {
@@ -99,7 +98,7 @@ void CatalogDirectory::LookAtQueue(std::shared_ptr<const cluster::Queue> queue,
                  return done(QueueDeclared{
                      .queue = queue, .messages = stats->counts.ready, .consumers = consumers});
                }
-               if (is_quorum && reply.code == absl::StatusCode::kDeadlineExceeded &&
+               if (is_replicated && reply.code == absl::StatusCode::kDeadlineExceeded &&
                    !HasReachableMajority(*queue, *shard)) {
                  return done(QueueDeclared{.queue = queue});
                }
@@ -110,8 +109,7 @@ void CatalogDirectory::LookAtQueue(std::shared_ptr<const cluster::Queue> queue,
 // Commands that the queue has not executed in time may publish messages. An unconditional deletion
 // does not depend on them.
 void CatalogDirectory::DeleteQueue(std::shared_ptr<const cluster::Queue> queue,
-                                   DeleteConditions conditions,
-                                   base::Callback<void(DirectoryResult<MessagesGone>)> done) {
+                                   DeleteConditions conditions, ResultFn<MessagesGone> done) {
   const bool is_conditional = conditions.if_unused || conditions.if_empty;
   auto go_on =
       [this, queue, conditions, is_conditional,
@@ -125,7 +123,7 @@ void CatalogDirectory::DeleteQueue(std::shared_ptr<const cluster::Queue> queue,
         });
       };
   const base::MonotonicTime until =
-      platform_.shard->Now() + (is_conditional ? kPatience : kQuorumPatience);
+      platform_.shard->Now() + (is_conditional ? kTimeout : kNoMajorityTimeout);
   InOrder(
       {.queue = queue,
        .answer = std::move(go_on),
@@ -136,8 +134,8 @@ void CatalogDirectory::DeleteQueue(std::shared_ptr<const cluster::Queue> queue,
 }
 
 void CatalogDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
-                                  base::Callback<void(DirectoryResult<MessagesGone>)> done) {
-  AskInOrder(queue, kPatience, queue::Purge{},
+                                  ResultFn<MessagesGone> done) {
+  AskInOrder(queue, kTimeout, queue::Purge{},
              [queue, done = std::move(done)](const Reply& reply) mutable {
                const auto* counted = std::get_if<replication::Counted>(&reply.answer);
                if (counted == nullptr) return done(NoAnswer(*queue, reply));
@@ -145,8 +143,7 @@ void CatalogDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
              });
 }
 
-void CatalogDirectory::Submit(cluster::Command command,
-                              base::Callback<void(DirectoryResult<Changed>)> done) {
+void CatalogDirectory::Submit(cluster::Command command, ResultFn<Changed> done) {
   // DropOwner is sent once, when a connection has ended. If it were lost, the connection's queues
   // would remain forever.
   std::optional<cluster::DropOwner> again;

@@ -13,7 +13,7 @@
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/ports/directory.h"
 #include "broker/ports/metrics.h"
-#include "broker/ports/queue_port.h"
+#include "broker/ports/queue_handle.h"
 #include "replication/sharded_node.h"
 
 namespace warren::broker {
@@ -27,7 +27,7 @@ class CatalogDirectory final : public Directory {
   struct Platform {
     replication::ShardedNode* node = nullptr;
     replication::Shard* shard = nullptr;
-    QueueLinks* links = nullptr;  // May be null.
+    QueueHandles* handles = nullptr;  // May be null.
     CatalogHost* catalog = nullptr;
     QueueReconciler* reconciler = nullptr;
     Counters* counters = nullptr;
@@ -36,16 +36,14 @@ class CatalogDirectory final : public Directory {
   };
   explicit CatalogDirectory(Platform platform) : platform_(platform) {}
 
-  void DeclareQueue(cluster::DeclareQueue command,
-                    base::Callback<void(DirectoryResult<QueueDeclared>)> done) override;
-  void LookAtQueue(std::shared_ptr<const cluster::Queue> queue,
-                   base::Callback<void(DirectoryResult<QueueDeclared>)> done) override;
+  void DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) override;
+  void CountMessages(std::shared_ptr<const cluster::Queue> queue,
+                     ResultFn<QueueDeclared> done) override;
   void DeleteQueue(std::shared_ptr<const cluster::Queue> queue, DeleteConditions conditions,
-                   base::Callback<void(DirectoryResult<MessagesGone>)> done) override;
+                   ResultFn<MessagesGone> done) override;
   void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
-                  base::Callback<void(DirectoryResult<MessagesGone>)> done) override;
-  void Submit(cluster::Command command,
-              base::Callback<void(DirectoryResult<Changed>)> done) override;
+                  ResultFn<MessagesGone> done) override;
+  void Submit(cluster::Command command, ResultFn<Changed> done) override;
 
   // Call about once a second. Retries failed DropOwner commands, and ends requests to queues whose
   // only node has failed, or which do not answer in time.

@@ -138,11 +138,11 @@ TEST_F(CatalogDirectoryTest, PassiveDeclarationExtendsTheQueuesLife) {
   EXPECT_TRUE(CatalogNode::Await([&] { return node_.AppliedBy(queue->group) > before; }));
 }
 
-// Links with commands that the queue has not executed.
-class BusyLinks final : public QueueLinks {
+// Handles with commands that the queue has not executed.
+class BusyLinks final : public QueueHandles {
  public:
   explicit BusyLinks(bool has_leader) : has_leader_(has_leader) {}
-  std::shared_ptr<QueueLink> Open(const std::shared_ptr<const cluster::Queue>&) override {
+  std::shared_ptr<QueueHandle> Open(const std::shared_ptr<const cluster::Queue>&) override {
     return nullptr;
   }
   void CatchUp(cluster::GroupId, CaughtUpFn then) override {
@@ -159,18 +159,18 @@ TEST_F(CatalogDirectoryTest, QuorumQueueThatDoesNotCatchUpIsNotReportedAsEmpty) 
   command.arguments.Set("x-queue-type", "quorum");
   const auto declared = node_.Declare(command);
   ASSERT_TRUE(std::holds_alternative<QueueDeclared>(declared)) << TextOf(declared);
-  BusyLinks links(/*has_leader=*/true);
+  BusyLinks handles(/*has_leader=*/true);
   std::unique_ptr<CatalogDirectory> directory;
   DirectoryResult<QueueDeclared> result;
   bool answered = false;
   node_.node().Do(0, [&](replication::Shard& shard) {
     directory = std::make_unique<CatalogDirectory>(
-        CatalogDirectory::Platform{.node = &node_.node(), .shard = &shard, .links = &links});
-    directory->LookAtQueue(std::get<QueueDeclared>(declared).queue,
-                           [&](DirectoryResult<QueueDeclared> answer) {
-                             result = std::move(answer);
-                             answered = true;
-                           });
+        CatalogDirectory::Platform{.node = &node_.node(), .shard = &shard, .handles = &handles});
+    directory->CountMessages(std::get<QueueDeclared>(declared).queue,
+                             [&](DirectoryResult<QueueDeclared> answer) {
+                               result = std::move(answer);
+                               answered = true;
+                             });
   });
   EXPECT_TRUE(CatalogNode::Await([&] {
     bool now = false;
@@ -190,7 +190,7 @@ TEST_F(CatalogDirectoryTest, RequestsDoNotOvertakePendingCommands) {
   const auto queue = Declare("q");
   ASSERT_NE(queue, nullptr);
   node_.Publish(*queue, 3);
-  BusyLinks links(/*has_leader=*/false);
+  BusyLinks handles(/*has_leader=*/false);
   std::unique_ptr<CatalogDirectory> directory;
   std::vector<std::string> errors;
   const auto done = [&](const DirectoryResult<MessagesGone>& result) {
@@ -198,7 +198,7 @@ TEST_F(CatalogDirectoryTest, RequestsDoNotOvertakePendingCommands) {
   };
   node_.node().Do(0, [&](replication::Shard& shard) {
     directory = std::make_unique<CatalogDirectory>(
-        CatalogDirectory::Platform{.node = &node_.node(), .shard = &shard, .links = &links});
+        CatalogDirectory::Platform{.node = &node_.node(), .shard = &shard, .handles = &handles});
     directory->PurgeQueue(queue, done);
     directory->DeleteQueue(queue, {.if_empty = true}, done);
     EXPECT_THAT(errors, IsEmpty());

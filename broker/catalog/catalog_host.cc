@@ -16,8 +16,8 @@ using replication::ShardNo;
 namespace {
 
 // The same timeout as in RabbitMQ.
-constexpr absl::Duration kSubmitPatience = absl::Seconds(30);
-constexpr absl::Duration kHealingPatience = absl::Seconds(1);
+constexpr absl::Duration kSubmitTimeout = absl::Seconds(30);
+constexpr absl::Duration kHealingTimeout = absl::Seconds(1);
 
 cluster::Outcome Failed(std::string_view why) {
   cluster::Outcome outcome;
@@ -45,10 +45,10 @@ std::unique_ptr<replication::StateMachine> CatalogHost::MakeMachine(GroupKind ki
 }
 
 void CatalogHost::Begin(replication::ShardedNode* node, CatalogBeginning beginning,
-                        absl::Duration patience, BegunFn begun) {
+                        absl::Duration timeout, BegunFn begun) {
   node_ = node;
   shard_ = node->ShardOfGroup(kCatalogGroup);
-  node->Post(shard_, [this, beginning = std::move(beginning), patience,
+  node->Post(shard_, [this, beginning = std::move(beginning), timeout,
                       begun = std::move(begun)](Shard& shard) mutable {
     owner_ = &shard;
     if (own_ != nullptr) BeginOwn();
@@ -61,7 +61,7 @@ void CatalogHost::Begin(replication::ShardedNode* node, CatalogBeginning beginni
     spec.kind = GroupKind::kCatalog;
     spec.voters.Insert(shard.self());
     spec.state = CatalogMachine::InitialState();
-    shard.CreateOnAll(std::move(spec), patience, std::move(begun));
+    shard.CreateOnAll(std::move(spec), timeout, std::move(begun));
   });
 }
 
@@ -102,7 +102,7 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done) {
   }
   // The answer arrives in a later pass.
   const auto id = std::make_shared<replication::RequestId>();
-  *id = owner_->Ask(kCatalogGroup, Members(), std::move(call), kSubmitPatience,
+  *id = owner_->Ask(kCatalogGroup, Members(), std::move(call), kSubmitTimeout,
                     [this, id](const Reply& reply) {
                       if (auto asked = asked_.extract(*id))
                         OnReply(reply, std::move(asked.mapped()));
@@ -110,9 +110,9 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done) {
   asked_.emplace(*id, std::move(done));
 }
 
-void CatalogHost::RenewLinkLease(absl::Duration patience, RosterFn done) {
-  node_->Post(shard_, [this, patience, done = std::move(done)](Shard& shard) mutable {
-    shard.Ask(kCatalogGroup, Members(), replication::MachineCall{EncodeRosterRequest()}, patience,
+void CatalogHost::RenewLinkLease(absl::Duration timeout, RosterFn done) {
+  node_->Post(shard_, [this, timeout, done = std::move(done)](Shard& shard) mutable {
+    shard.Ask(kCatalogGroup, Members(), replication::MachineCall{EncodeRosterRequest()}, timeout,
               [this, done = std::move(done)](const Reply& reply) mutable {
                 OnRoster(reply, std::move(done));
               });
@@ -122,7 +122,7 @@ void CatalogHost::RenewLinkLease(absl::Duration patience, RosterFn done) {
 void CatalogHost::SetServiceState(cluster::ServiceState service_state) {
   service_state_ = service_state;
   const bool is_cut_off = is_alone() || service_state == cluster::ServiceState::kMinority ||
-                          service_state == cluster::ServiceState::kNobodyListed;
+                          service_state == cluster::ServiceState::kNoListedNode;
   if (is_cut_off) node_->Post(shard_, [this](Shard&) { RefuseAsked(); });
 }
 
@@ -165,11 +165,11 @@ void CatalogHost::BeginOwn() {
   own_->Begin({.node = node_,
                .shard = owner_,
                .cluster = [this]() -> const cluster::Catalog& { return machine_->catalog(); },
-               .tell = [this](std::span<const cluster::Change> changes) { Tell(changes); },
+               .notify = [this](std::span<const cluster::Change> changes) { Notify(changes); },
                .propose =
                    [this](const cluster::HealingEntry& entry) {
                      owner_->Ask(kCatalogGroup, Members(),
-                                 replication::MachineCall{EncodeProposal(entry)}, kHealingPatience,
+                                 replication::MachineCall{EncodeProposal(entry)}, kHealingTimeout,
                                  [](const Reply&) {});  // Lost entries are ordered again.
                    },
                .healing = [this]() -> const cluster::Healing& { return machine_->healing(); }});
@@ -192,9 +192,9 @@ OverlayHost::Status CatalogHost::own_definitions() const {
   return own_ == nullptr ? OverlayHost::Status() : own_->status();
 }
 
-void CatalogHost::Obey(cluster::Order order) {
+void CatalogHost::Execute(cluster::Order order) {
   node_->Post(shard_, [this, order = std::move(order)](Shard&) {
-    if (own_ != nullptr) own_->Obey(order);
+    if (own_ != nullptr) own_->Execute(order);
   });
 }
 
@@ -271,11 +271,11 @@ void CatalogHost::OnRestored(std::span<const cluster::Change> changes) {
 }
 
 void CatalogHost::OnChanged(std::span<const cluster::Change> changes) {
-  if (own_->own().empty()) return Tell(changes);
-  Tell(own_->Show(changes));
+  if (own_->own().empty()) return Notify(changes);
+  Notify(own_->Show(changes));
 }
 
-void CatalogHost::Tell(std::span<const cluster::Change> changes) {
+void CatalogHost::Notify(std::span<const cluster::Change> changes) {
   publisher_->Publish(publisher_->Get()->With(changes));
   for (CatalogListener* const follower : followers_) follower->OnChanged(changes);
 }

@@ -66,7 +66,7 @@ class CatalogHost final : public CatalogListener {
   // catalog's shard. If the node joins a cluster, it receives the group later, and `begun` does not
   // wait for it. Returns immediately. `node` must outlive all following calls.
   using BegunFn = base::Callback<void(const absl::Status&)>;
-  void Begin(replication::ShardedNode* node, CatalogBeginning beginning, absl::Duration patience,
+  void Begin(replication::ShardedNode* node, CatalogBeginning beginning, absl::Duration timeout,
              BegunFn begun);
 
   // Calls `done` once, on the shard `asker`. Reply code 541: the catalog has no leader, or it is
@@ -75,9 +75,9 @@ class CatalogHost final : public CatalogListener {
   void SubmitHere(const cluster::Command& command, DoneFn done);
   // Keeps this node on the leader's LinkRoster. Calls `done` on the catalog's shard with the nodes
   // of the roster, when this node's catalog is as recent as the leader's was. Passes nullopt if the
-  // leader does not answer within `patience`. Thread safety: any thread.
+  // leader does not answer within `timeout`. Thread safety: any thread.
   using RosterFn = base::Callback<void(std::optional<std::vector<replication::NodeId>>)>;
-  void RenewLinkLease(absl::Duration patience, RosterFn done);
+  void RenewLinkLease(absl::Duration timeout, RosterFn done);
   // Sets how the node handles commands while it cannot reach a majority:
   //
   //   Commands that would change nothing are confirmed.
@@ -100,7 +100,7 @@ class CatalogHost final : public CatalogListener {
   // any thread.
   std::shared_ptr<const cluster::Healing> healing() const;
   OverlayHost::Status own_definitions() const;
-  void Obey(cluster::Order order);
+  void Execute(cluster::Order order);
   void Stop();  // Call before the node is destroyed.
 
   replication::ShardNo shard() const { return shard_; }
@@ -131,7 +131,7 @@ class CatalogHost final : public CatalogListener {
   void AnswerAlone(const cluster::Command& command, DoneFn done);
   void RefuseAsked();
   void BeginOwn();
-  void Tell(std::span<const cluster::Change> changes);
+  void Notify(std::span<const cluster::Change> changes);
   void PublishHealing();
 
   TopologyPublisher* const publisher_;

@@ -22,7 +22,7 @@ using replication::Request;
 // Delay after the group was busy, in microseconds of the wall clock.
 constexpr uint64_t kBusyRetry = 10'000;
 // How long an answer waits for a reachable node that does not apply entries.
-constexpr uint64_t kSpreadPatience = 1'000'000;
+constexpr uint64_t kSpreadTimeout = 1'000'000;
 constexpr uint64_t kHealingBytesMax = uint64_t{1} << 30;
 
 queue::Time TimeOf(const raft::Entry& entry) { return queue::Time(entry.time.value()); }
@@ -154,12 +154,12 @@ void CatalogMachine::AnswerTooEarly(const Asked& asked) {
 
 void CatalogMachine::Flush() {
   if (!asked_.empty() && leads_ && !retry_at_) Propose();
-  TellFollowers();
+  NotifyFollowers();
   SendAnswers();
   listener_->OnPass();
 }
 
-void CatalogMachine::TellFollowers() {
+void CatalogMachine::NotifyFollowers() {
   if (std::exchange(restored_untold_, false)) {
     changes_.clear();
     catalog_->Describe(&changes_);
@@ -219,7 +219,7 @@ void CatalogMachine::Apply(const raft::Entry& entry) {
     if (waits.id == entry.id) {
       answers_.push_back({.asker = waits.asker,
                           .reply = ReplyOf(entry.id.index, std::move(outcome)),
-                          .until = group_->Clock() + kSpreadPatience});
+                          .until = group_->Clock() + kSpreadTimeout});
       outcome = {};
     } else {
       Answer(waits.asker, absl::StatusCode::kUnavailable,

@@ -110,7 +110,7 @@ class CatalogMachine final : public replication::StateMachine {
   void AnswerWithRoster(const Asker& asker);
   void Answer(const Asker& asker, absl::StatusCode code, std::string_view text,
               replication::Answer answer = {});
-  void TellFollowers();
+  void NotifyFollowers();
   void SendAnswers();
   void AnswerTooEarly(const Asked& asked);
 

@@ -11,7 +11,7 @@ void ClusterStateMonitor::Tick(const Alarms& own) {
     for (const auto& [node, member] : catalog->state().members()) {
       if (member->drained) drained.push_back(node);
       if (node == platform_.shard->self()) {
-        Say(*member, own);
+        Submit(*member, own);
       } else if (platform_.shard->Trusts(node)) {
         all.memory = all.memory || member->low_on_memory;
         all.disk = all.disk || member->low_on_disk;
@@ -33,13 +33,13 @@ void ClusterStateMonitor::Tick(const Alarms& own) {
   }
 }
 
-void ClusterStateMonitor::Say(const cluster::MemberRecord& known, const Alarms& own) {
+void ClusterStateMonitor::Submit(const cluster::MemberRecord& known, const Alarms& own) {
   const bool is_known = known.low_on_memory == own.memory && known.low_on_disk == own.disk;
-  if (is_known || is_saying_ || platform_.catalog->is_alone()) return;
-  is_saying_ = true;
+  if (is_known || is_submitting_ || platform_.catalog->is_alone()) return;
+  is_submitting_ = true;
   platform_.catalog->SubmitHere(
       cluster::MarkMember{.node = known.node, .low_on_memory = own.memory, .low_on_disk = own.disk},
-      [this](const cluster::Outcome&) { is_saying_ = false; });
+      [this](const cluster::Outcome&) { is_submitting_ = false; });
 }
 
 void ClusterStateMonitor::RaiseProtocol(const cluster::State& state) {

@@ -39,13 +39,13 @@ class ClusterStateMonitor {
   void Tick(const Alarms& own);
 
  private:
-  void Say(const cluster::MemberRecord& known, const Alarms& own);
+  void Submit(const cluster::MemberRecord& known, const Alarms& own);
   void RaiseProtocol(const cluster::State& state);
 
   const Platform platform_;
   std::vector<replication::NodeId> drained_;
   Alarms alarms_;
-  bool is_saying_ = false;
+  bool is_submitting_ = false;
   uint32_t protocol_ = 0;
   bool is_raising_ = false;
 };

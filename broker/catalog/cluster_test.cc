@@ -137,7 +137,7 @@ TEST_F(CatalogClusterTest, WaitingCommandsAreRefusedWhenTheNodeIsFenced) {
   nodes_[1]->Stop();
   nodes_[2]->Stop();
   for (const auto state :
-       {cluster::ServiceState::kMinority, cluster::ServiceState::kNobodyListed}) {
+       {cluster::ServiceState::kMinority, cluster::ServiceState::kNoListedNode}) {
     const auto code = std::make_shared<std::atomic<amqp::ReplyCode>>();
     nodes_[0]->host().Submit(0, ExchangeNamed("x"), [code](const cluster::Outcome& outcome) {
       if (outcome.error) *code = outcome.error->code;
@@ -322,7 +322,7 @@ TEST_F(CatalogClusterTest, RequestsToTheClassicQueuesOfALostNodeFail) {
     if (error != nullptr && error->code == amqp::ReplyCode::kNotFound) ++refused;
   };
   nodes_[0]->Ask(0, [&](Directory& directory) {
-    directory.LookAtQueue(queue, done);
+    directory.CountMessages(queue, done);
     directory.PurgeQueue(queue, done);
   });
   EXPECT_TRUE(CatalogNode::Await([&] {
@@ -396,7 +396,7 @@ class SlowMembersTest : public CatalogClusterTest {
 
 class SlowCreationTest : public SlowMembersTest {
  protected:
-  SlowCreationTest() { nodes_[0]->SetCreatePatience(absl::Milliseconds(100)); }
+  SlowCreationTest() { nodes_[0]->SetCreateTimeout(absl::Milliseconds(100)); }
 };
 
 TEST_F(SlowCreationTest, QueueIsKeptAndCreatedLate) {
@@ -420,7 +420,7 @@ TEST_F(SlowMembersTest, SlowQueueIsNotReportedAsEmpty) {
   HoldUp(*nodes_[2]);
   const auto messages = std::make_shared<std::atomic<int64_t>>(-1);
   asker.Ask(0, [queue, messages](Directory& directory) {
-    directory.LookAtQueue(queue, [messages](const DirectoryResult<QueueDeclared>& result) {
+    directory.CountMessages(queue, [messages](const DirectoryResult<QueueDeclared>& result) {
       const auto* const declared = std::get_if<QueueDeclared>(&result);
       *messages = declared == nullptr ? -2 : static_cast<int64_t>(declared->messages);
     });

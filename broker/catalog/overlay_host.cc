@@ -15,7 +15,7 @@ using replication::Reply;
 
 namespace {
 
-constexpr absl::Duration kCountPatience = absl::Seconds(5);
+constexpr absl::Duration kCountTimeout = absl::Seconds(5);
 constexpr size_t kFatesLogged = 100;
 
 uint64_t MessagesIn(const queue::Counts& counts) {
@@ -51,7 +51,7 @@ void OverlayHost::Define(const cluster::Command& command, DoneFn done) {
   }
   Save([this, changes = std::move(changes), outcome = std::move(outcome),
         done = std::move(done)](const absl::Status& saved) mutable {
-    if (!changes.empty()) platform_.tell(changes);
+    if (!changes.empty()) platform_.notify(changes);
     if (!saved.ok() && !outcome.error) {
       outcome.error = amqp::Refuse(
           amqp::ReplyCode::kResourceError,
@@ -96,7 +96,7 @@ void OverlayHost::Publish() {
 
 // ---- Merging after a partition ----------------------------------------------------------------
 
-void OverlayHost::Obey(const cluster::Order& order) {
+void OverlayHost::Execute(const cluster::Order& order) {
   if (const auto* const propose = std::get_if<cluster::Propose>(&order)) {
     platform_.propose(propose->entry);
   } else if (const auto* const hand_over = std::get_if<cluster::HandOver>(&order)) {
@@ -128,7 +128,7 @@ void OverlayHost::HandOver(cluster::HealingRound round) {
   for (size_t i = 0; i < counting->entry.overlay.queues.size(); ++i) {
     ++counting->left;
     const cluster::DeclareQueue& declare = counting->entry.overlay.queues[i].declare;
-    platform_.shard->Ask(declare.group, declare.members, replication::GetStats{}, kCountPatience,
+    platform_.shard->Ask(declare.group, declare.members, replication::GetStats{}, kCountTimeout,
                          [counting, counted, i](const Reply& reply) {
                            const auto* stats = std::get_if<replication::QueueStats>(&reply.answer);
                            counting->entry.overlay.queues[i].messages =
@@ -143,7 +143,7 @@ void OverlayHost::Settle(cluster::HealingRound round) {
   LogFates(round);
   std::vector<Change> changes;
   own_.Settle(platform_.cluster(), &changes);
-  if (!changes.empty()) platform_.tell(changes);
+  if (!changes.empty()) platform_.notify(changes);
   Save([](const absl::Status&) {});
 }
 

@@ -39,7 +39,7 @@ class OverlayHost {
     replication::Shard* shard = nullptr;  // The catalog's shard.
     std::function<const cluster::Catalog&()> cluster;
     // Reports changes to all followers of the catalog on this node.
-    std::function<void(std::span<const cluster::Change>)> tell;
+    std::function<void(std::span<const cluster::Change>)> notify;
     std::function<void(const cluster::HealingEntry&)> propose;
     std::function<const cluster::Healing&()> healing;
   };
@@ -58,7 +58,7 @@ class OverlayHost {
 
   // Calls `done` when the definition is on disk and visible to all shards of this node.
   void Define(const cluster::Command& command, DoneFn done);
-  void Obey(const cluster::Order& order);
+  void Execute(const cluster::Order& order);
 
   // The state on disk.
   struct Status {

@@ -35,15 +35,15 @@ class OverlayHostTest : public ::testing::Test {
     const cluster::NodeId self = node_.node().identity().node;
     const HealingRound round = node_.host().healing()->round() + 1;
     const auto propose = [&](cluster::HealingEntry entry) {
-      node_.host().Obey(cluster::Propose{std::move(entry)});
+      node_.host().Execute(cluster::Propose{std::move(entry)});
     };
     propose(cluster::BeginHealing{.round = round, .members = {{.node = self, .name = "one"}}});
     propose(cluster::ClaimSide{
         .round = round, .node = self, .connections = 1, .together = {self}, .has_overlay = true});
     ASSERT_TRUE(Await<cluster::Healing::Stopping>());
-    node_.host().Obey(cluster::HandOver{.round = round, .is_loser = false});
+    node_.host().Execute(cluster::HandOver{.round = round, .is_loser = false});
     ASSERT_TRUE(Await<cluster::Healing::Settling>());
-    node_.host().Obey(cluster::Settle{round});
+    node_.host().Execute(cluster::Settle{round});
     ASSERT_TRUE(CatalogNode::Await([&] { return node_.host().own_definitions().size == 0; }));
     propose(cluster::SettleOverlay{
         .round = round, .node = self, .life = node_.node().identity().incarnation});

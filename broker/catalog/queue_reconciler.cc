@@ -8,7 +8,7 @@
 
 #include "broker/catalog/queue_types.h"
 #include "broker/catalog/temporary_queue_remover.h"
-#include "broker/ports/home_node.h"
+#include "broker/ports/availability.h"
 #include "cluster/catalog/effective_config.h"
 #include "cluster/placement/placement.h"
 #include "fmt/format.h"
@@ -24,9 +24,9 @@ using replication::ShardNo;
 namespace {
 
 // Timeout for commands that are written to a queue's log.
-constexpr absl::Duration kAskPatience = absl::Seconds(30);
+constexpr absl::Duration kAskTimeout = absl::Seconds(30);
 // A queue that does not delete itself within this time may have no majority. As in RabbitMQ.
-constexpr absl::Duration kDeletePatience = absl::Seconds(5);
+constexpr absl::Duration kDeleteTimeout = absl::Seconds(5);
 
 // Interval of the search for groups without a leader. Ordinary elections take less time.
 constexpr uint64_t kLeaderlessTicks = 5;
@@ -45,7 +45,7 @@ amqp::ReplyError Unreachable(const cluster::Queue& queue, std::string_view why) 
       fmt::format("queue '{}' in vhost '{}' does not answer: {}", queue.name, queue.vhost, why));
 }
 
-amqp::ReplyError NotNow(const cluster::Queue& queue, std::string_view what) {
+amqp::ReplyError ConditionNotMet(const cluster::Queue& queue, std::string_view what) {
   return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
                       fmt::format("queue '{}' in vhost '{}' {}", queue.name, queue.vhost, what));
 }
@@ -59,7 +59,7 @@ void QueueReconciler::Begin(Platform platform) {
     news_[platform_.node->ShardOfGroup(queue->group)].push_back({.queue = queue, .gone = false});
   });
   begun_ = true;
-  TellShards();
+  NotifyShards();
   trusted_ = Trusted();
   Start();
 }
@@ -77,7 +77,7 @@ void QueueReconciler::OnRestored(std::span<const cluster::Change> changes) {
   loads_.clear();
   for (const cluster::Change& change : changes) Note(change);
   if (!begun_) return;
-  TellShards();
+  NotifyShards();
   platform_.follow(changes);
   trusted_.clear();  // So that Tick() compares: this node has not seen each change.
 }
@@ -91,7 +91,7 @@ void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
     Note(change);
   }
   if (!begun_) return;
-  TellShards();
+  NotifyShards();
   platform_.follow(changes);
   if (!is_current_) return;  // Queues and groups will be compared later.
   LogLostQueues(changes);
@@ -113,7 +113,7 @@ void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
 }
 
 void QueueReconciler::Note(const cluster::Change& change) {
-  const auto tell = [this](const QueuePointer& queue, bool gone) {
+  const auto notify = [this](const QueuePointer& queue, bool gone) {
     if (!begun_) return;
     news_[platform_.node->ShardOfGroup(queue->group)].push_back({.queue = queue, .gone = gone});
   };
@@ -126,19 +126,19 @@ void QueueReconciler::Note(const cluster::Change& change) {
     // Removes the previous record from the counts.
     if (previous != nullptr) count(*previous, UINT64_MAX);
     count(*put->queue, 1);
-    tell(put->queue, false);
+    notify(put->queue, false);
   } else if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
     if (queues_.SetRecord(gone->queue->group, nullptr) != nullptr) count(*gone->queue, UINT64_MAX);
     deleted_.push_back(gone->queue->group);
     // Entries that are replayed at startup were already counted before.
     if (is_current_) ++stats_.queues_gone;
-    tell(gone->queue, true);
+    notify(gone->queue, true);
   }
 }
 
-void QueueReconciler::TellShards() {
+void QueueReconciler::NotifyShards() {
   for (ShardNo shard = 0; shard < news_.size(); ++shard) {
-    if (!news_[shard].empty()) platform_.tell(shard, std::exchange(news_[shard], {}));
+    if (!news_[shard].empty()) platform_.notify(shard, std::exchange(news_[shard], {}));
   }
 }
 
@@ -253,7 +253,7 @@ void QueueReconciler::AwaitLeader(const QueuePointer& queue, DeclaredFn done, bo
   }
   ++stats_.awaited;
   platform_.shard->Ask(queue->group, queue->members, replication::GetStats{},
-                       platform_.create_patience,
+                       platform_.create_timeout,
                        [queue, done = std::move(done), made](const Reply& reply) mutable {
                          if (reply.code != absl::StatusCode::kOk) {
                            return done(Unreachable(*queue, reply.text));
@@ -282,7 +282,7 @@ void QueueReconciler::Create(const QueuePointer& queue, Origin origin) {
     return RunSoon([this, group, valid] { OnCreated(group, valid); });
   }
   platform_.shard->CreateOnAll(
-      std::move(spec), platform_.create_patience,
+      std::move(spec), platform_.create_timeout,
       [this, group](const absl::Status& status) { OnCreated(group, status); });
 }
 
@@ -300,7 +300,7 @@ void QueueReconciler::OnCreated(GroupId group, const absl::Status& status) {
     const cluster::Queue& queue = *creating.queue;
     // The log time of a queue advances only with entries, so an unused queue would never expire.
     if (queue.config.expires) {
-      platform_.shard->Ask(group, queue.members, queue::Touch{}, kAskPatience, [](const Reply&) {});
+      platform_.shard->Ask(group, queue.members, queue::Touch{}, kAskTimeout, [](const Reply&) {});
     }
     // The group has no leader yet. This node has created it and need not wait for an election
     // timeout.
@@ -363,7 +363,7 @@ void QueueReconciler::Configure(GroupId group) {
   const QueuePointer* queue = queues_.FindRecord(group);
   if (queue == nullptr || !queues_.BeginConfiguring(group)) return;
   platform_.shard->Ask(
-      group, (*queue)->members, queue::Configure{.config = (*queue)->config}, kAskPatience,
+      group, (*queue)->members, queue::Configure{.config = (*queue)->config}, kAskTimeout,
       [this, group](const Reply& reply) {
         const bool is_outdated = queues_.EndConfiguring(group);
         const bool lost = reply.code == absl::StatusCode::kDeadlineExceeded;
@@ -390,7 +390,7 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
   platform_.shard->Ask(
       queue->group, queue->members,
       queue::Remove{.if_unused = conditions.if_unused, .if_empty = conditions.if_empty},
-      is_conditional ? kAskPatience : kDeletePatience,
+      is_conditional ? kAskTimeout : kDeleteTimeout,
       [this, queue, is_conditional, done = std::move(done)](const Reply& reply) mutable {
         uint64_t messages = 0;
         switch (reply.code) {
@@ -406,8 +406,7 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
             queues_.Begin(queue->group, QueueStates::DeletingRecord{});
             break;
           case absl::StatusCode::kFailedPrecondition:
-            return done(
-                NotNow(*queue, reply.text == "the queue is not empty" ? "not empty" : "in use"));
+            return done(ConditionNotMet(*queue, reply.text));
           default:
             if (!is_conditional) break;
             return done(IsDown(*queue, *platform_.shard) ? HomeIsDown(*queue)
@@ -457,7 +456,7 @@ void QueueReconciler::DeleteGroup(cluster::Tombstone tombstone) {
     // The group existed only in memory before a restart, or was never created.
     const bool alone = tombstone.members.size() <= 1;
     if (alone && shard.Find(tombstone.group) == nullptr) return answer(absl::OkStatus());
-    shard.Ask(tombstone.group, tombstone.members, queue::Remove{}, kAskPatience,
+    shard.Ask(tombstone.group, tombstone.members, queue::Remove{}, kAskTimeout,
               [answer](const Reply& reply) { answer(absl::Status(reply.code, reply.text)); });
   });
 }

@@ -69,7 +69,7 @@ class QueueReconciler final : public CatalogListener {
   explicit QueueReconciler(base::Logger logger) : logger_(std::move(logger)) {}
 
   // Passes changes to the shards of the queues' groups.
-  using TellFn = std::function<void(replication::ShardNo shard, std::vector<QueueNews> news)>;
+  using NotifyFn = std::function<void(replication::ShardNo shard, std::vector<QueueNews> news)>;
   // Passes all changes to further followers, before the authors of the changes get their answers.
   using FollowFn = std::function<void(std::span<const cluster::Change>)>;
   struct Platform {
@@ -78,8 +78,8 @@ class QueueReconciler final : public CatalogListener {
     replication::Shard* shard = nullptr;  // The catalog's shard.
     bool balances_homes = false;          // Whether x-queue-leader-locator defaults to balanced.
     // Timeout for creating a group. On a single node it depends on the disk only.
-    absl::Duration create_patience = absl::Seconds(10);
-    TellFn tell;
+    absl::Duration create_timeout = absl::Seconds(10);
+    NotifyFn notify;
     FollowFn follow;
     // Deletes the exclusive queues of a connection to this node if the connection is closed.
     std::function<void(const cluster::ExclusiveOwner&)> check_owner;
@@ -123,7 +123,7 @@ class QueueReconciler final : public CatalogListener {
   // queue_reconciler.cc
   void Note(const cluster::Change& change);
   void LogLostQueues(std::span<const cluster::Change> changes) const;
-  void TellShards();
+  void NotifyShards();
   std::vector<cluster::NodeId> Trusted() const;  // Returns the reachable members of the cluster.
   bool IsResponsibleFor(const std::vector<cluster::NodeId>& members) const;
   std::vector<cluster::NodeId> Place(const cluster::DeclareQueue& command) const;

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 
 #include "broker/catalog/testing/catalog_node.h"
-#include "broker/queues/session_links.h"
+#include "broker/queues/session_handles.h"
 
 namespace warren::broker {
 namespace {
@@ -147,15 +147,15 @@ TEST_F(QueueReconcilerTest, AutoDeleteQueueEndsWithItsLastConsumer) {
   cluster::DeclareQueue command = QueueNamed("q");
   command.auto_delete = true;
   const auto queue = Declare(command);
-  std::unique_ptr<SessionLinks> links;
-  std::shared_ptr<QueueLink> link;
+  std::unique_ptr<SessionHandles> handles;
+  std::shared_ptr<QueueHandle> handle;
   class Consumer final : public QueueConsumer {
    public:
-    void OnAttached(QueueLink&) override { attached = true; }
-    void OnDelivered(QueueLink&, std::span<const replication::DeliveredMessage>) override {}
-    void OnLost(QueueLink&, queue::KeyRange) override {}
-    void OnActive(QueueLink&, bool) override {}
-    void OnEnd(QueueLink&, ConsumerEnd) override { ended = true; }
+    void OnAttached(QueueHandle&) override { attached = true; }
+    void OnDelivered(QueueHandle&, std::span<const replication::DeliveredMessage>) override {}
+    void OnLost(QueueHandle&, queue::KeyRange) override {}
+    void OnActive(QueueHandle&, bool) override {}
+    void OnEnd(QueueHandle&, ConsumerEnd) override { ended = true; }
     std::atomic<bool> attached = false;
     std::atomic<bool> ended = false;
   };
@@ -167,20 +167,20 @@ TEST_F(QueueReconcilerTest, AutoDeleteQueueEndsWithItsLastConsumer) {
     node_.node().Do(0, [&](replication::Shard&) { task(); });
   };
   node_.node().Do(0, [&](replication::Shard& shard) {
-    links =
-        std::make_unique<SessionLinks>(LinksConfig(), &shard, [](absl::AnyInvocable<void()>) {});
-    link = links->Open(queue);
-    one = link->Consume(&first, {});
-    two = link->Consume(&second, {});
+    handles = std::make_unique<SessionHandles>(QueueHandleConfig(), &shard,
+                                               [](absl::AnyInvocable<void()>) {});
+    handle = handles->Open(queue);
+    one = handle->Consume(&first, {});
+    two = handle->Consume(&second, {});
   });
   EXPECT_TRUE(CatalogNode::Await([&] { return first.attached && second.attached; }));
-  on_shard([&] { link->Cancel(one); });
+  on_shard([&] { handle->Cancel(one); });
   EXPECT_TRUE(CatalogNode::Await([&] { return first.ended.load(); }));
   EXPECT_NE(node_.Find("q"), nullptr);
-  on_shard([&] { link->Cancel(two); });
+  on_shard([&] { handle->Cancel(two); });
   EXPECT_TRUE(CatalogNode::Await([&] { return node_.Find("q") == nullptr; }));
   EXPECT_TRUE(CatalogNode::Await([&] { return !node_.HasGroup(queue->group); }));
-  on_shard([&] { link.reset(); });
+  on_shard([&] { handle.reset(); });
   node_.Stop();
 }
 
@@ -218,7 +218,7 @@ TEST_F(QueueReconcilerTest, QueueIsKeptWhileOtherMembersAreDown) {
   command.members = {cluster::NodeId(1), cluster::NodeId(2)};
   Submit(command);
   node_.Stop();
-  node_.SetCreatePatience(absl::Milliseconds(100));
+  node_.SetCreateTimeout(absl::Milliseconds(100));
   node_.Start();  // Returns when the attempt to create the group has failed.
   EXPECT_EQ(node_.stats().failed, 1u);
   EXPECT_NE(node_.Find("q"), nullptr);

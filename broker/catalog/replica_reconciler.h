@@ -26,9 +26,10 @@ namespace warren::broker {
 // Leaders: the first member of a queue is its preferred leader. When a preferred leader returns
 // after a failure, it gets its queues back after kSteadyAfter seconds without another failure.
 //
-// Partial partitions: if the link between two nodes is cut, clients of one node cannot use queues
-// that the other node leads. So a leader transfers its group to a member that reaches more nodes,
-// if there is one. The preferred leader gets the group back when it reaches as many nodes again.
+// Partial partitions: if the network between two nodes is cut, clients of one node cannot use
+// queues that the other node leads. So a leader transfers its group to a member that reaches more
+// nodes, if there is one. The preferred leader gets the group back when it reaches as many nodes
+// again.
 //
 // Groups that need a change, or whose queue has changed, are checked every second. All other groups
 // are checked in turn, up to kInTurnMax per second, to find missed changes.

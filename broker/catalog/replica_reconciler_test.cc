@@ -222,8 +222,8 @@ replication::Matrix MatrixOf(const std::vector<std::vector<NodeId>>& reached) {
   return matrix;
 }
 
-// The link between the second and the third node is cut. Clients of the third node cannot reach
-// queues that the second one leads, so the first one must lead them until the link works again.
+// The network between the second and the third node is cut. Clients of the third node cannot reach
+// queues that the second one leads, so the first one must lead them until the network works again.
 TEST(ReplicaReconcilerTest, GroupMovesToTheMemberThatReachesMoreNodes) {
   TestCluster cluster(3);
   const GroupId id(cluster::kFirstQueueGroup.value() + 1);
@@ -257,7 +257,7 @@ TEST(ReplicaReconcilerTest, GroupMovesToTheMemberThatReachesMoreNodes) {
   EXPECT_TRUE(tick(2, cut, ReplicaReconciler::kNarrowAfter - 1).IsNone());
   EXPECT_EQ(tick(2, cut, ReplicaReconciler::kNarrowAfter), kFirst);
 
-  // The preferred leader gets the queue back only when the link works.
+  // The preferred leader gets the queue back only when the network works.
   ASSERT_TRUE(cluster.MakeLeader(1, id.value()));
   ASSERT_TRUE(trusts_all(1));
   EXPECT_TRUE(tick(1, cut, 3 * ReplicaReconciler::kSteadyAfter).IsNone());

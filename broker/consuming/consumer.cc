@@ -17,14 +17,14 @@ constexpr uint32_t kCreditMax = 8192;
 
 }  // namespace
 
-Consumer::Consumer(Subscriber* subscriber, std::shared_ptr<QueueLink> link, Options options)
+Consumer::Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, Options options)
     : subscriber_(subscriber),
       options_(std::move(options)),
       holder_(std::make_shared<Holder>()),
       // For a single active consumer, the queue reports that later.
-      active_(!link->queue()->config.single_active_consumer),
+      active_(!handle->queue()->config.single_active_consumer),
       window_(kCreditFirst) {
-  holder_->link = std::move(link);
+  holder_->handle = std::move(handle);
 }
 
 Consumer::~Consumer() = default;
@@ -34,16 +34,16 @@ void Consumer::Start() {
   wanted.priority = options_.priority;
   // Quorum queues ignore the flag, as in RabbitMQ.
   wanted.exclusive =
-      options_.exclusive && holder_->link->queue()->type != cluster::QueueType::kQuorum;
+      options_.exclusive && holder_->handle->queue()->traits().has_exclusive_consumers;
   wanted.auto_settle = options_.no_ack;
   wanted.timeout = options_.timeout;
   wanted.link = options_.link;
-  holder_->number = holder_->link->Consume(this, wanted);
+  holder_->number = holder_->handle->Consume(this, wanted);
 }
 
-void Consumer::Cancel(bool no_wait) {
-  cancelling_ = no_wait ? Cancelling::kQuietly : Cancelling::kAnswered;
-  holder_->link->Cancel(holder_->number);
+void Consumer::Cancel() {
+  is_cancelled_ = true;
+  holder_->handle->Cancel(holder_->number);
 }
 
 // Each grant is an entry in the queue's log. So a grant waits while the remaining credit is larger
@@ -55,7 +55,7 @@ void Consumer::GrantMore() {
   const uint32_t room = window_ - std::min(window_, outstanding_);
   const uint32_t credit = room == 0 ? 0 : subscriber_->CreditFor(*this, room);
   if (!HasUsedBytes() && (credit == 0 || credit < outstanding_)) return;
-  holder_->link->Grant(holder_->number, credit);
+  holder_->handle->Grant(holder_->number, credit);
   outstanding_ += credit;
   received_bytes_ = 0;
 }
@@ -66,7 +66,7 @@ uint32_t Consumer::Request(uint32_t messages) {
   credit_ = Credit::kRequested;
   outstanding_ = credit;
   received_bytes_ = 0;
-  holder_->link->Drain(holder_->number, credit);
+  holder_->handle->Drain(holder_->number, credit);
   return credit;
 }
 
@@ -74,7 +74,7 @@ void Consumer::WithdrawCredit() {
   if (credit_ != Credit::kStanding || outstanding_ == 0 || !MayBeGranted()) return;
   credit_ = Credit::kRequested;
   received_bytes_ = 0;
-  holder_->link->Drain(holder_->number, 0);
+  holder_->handle->Drain(holder_->number, 0);
 }
 
 // Later messages are returned as well, until the queue has used all credit. Otherwise they would
@@ -83,8 +83,8 @@ void Consumer::ReturnExcess(std::span<const replication::DeliveredMessage> messa
   WithdrawCredit();
   if (credit_ == Credit::kRequested) credit_ = Credit::kExceeded;
   for (const replication::DeliveredMessage& message : messages) {
-    holder_->link->Settle(holder_->number, queue::Verdict::kUndelivered,
-                          {.first = message.key, .last = message.key});
+    holder_->handle->Settle(holder_->number, queue::Verdict::kUndelivered,
+                            {.first = message.key, .last = message.key});
   }
 }
 
@@ -96,13 +96,13 @@ void Consumer::AdaptWindow(size_t bytes, size_t messages) {
   window_ = std::min(fits, window_ * 2);
 }
 
-void Consumer::OnAttached(QueueLink&) {
+void Consumer::OnAttached(QueueHandle&) {
   if (ended_) return;
   started_ = true;
   subscriber_->OnStarted(*this);
 }
 
-void Consumer::OnDelivered(QueueLink&, std::span<const replication::DeliveredMessage> messages) {
+void Consumer::OnDelivered(QueueHandle&, std::span<const replication::DeliveredMessage> messages) {
   if (messages.empty()) return;
   size_t bytes = 0;
   for (const replication::DeliveredMessage& message : messages) bytes += message.content.size();
@@ -113,14 +113,14 @@ void Consumer::OnDelivered(QueueLink&, std::span<const replication::DeliveredMes
   subscriber_->OnDelivered(*this, messages);
 }
 
-void Consumer::OnDrained(QueueLink&) {
+void Consumer::OnDrained(QueueHandle&) {
   queue_was_empty_ = credit_ == Credit::kRequested && outstanding_ > 0 && !HasUsedBytes();
   credit_ = Credit::kStanding;
   outstanding_ = 0;
   subscriber_->FlushLater();
 }
 
-void Consumer::OnEnd(QueueLink&, ConsumerEnd why) {
+void Consumer::OnEnd(QueueHandle&, ConsumerEnd why) {
   if (std::exchange(ended_, true)) return;
   subscriber_->OnEnded(*this, why);
 }

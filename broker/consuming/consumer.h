@@ -11,7 +11,7 @@
 
 #include "amqp/packed_table.h"
 #include "broker/consuming/unacked_deliveries.h"
-#include "broker/ports/queue_port.h"
+#include "broker/ports/queue_handle.h"
 #include "queue/command.h"
 
 namespace warren::broker {
@@ -36,7 +36,6 @@ class Consumer final : public QueueConsumer {
     std::string tag;
     bool no_ack = false;
     bool exclusive = false;
-    bool no_wait = false;
     int32_t priority = 0;
     uint32_t prefetch = 0;
     std::optional<queue::Span> timeout;
@@ -45,14 +44,11 @@ class Consumer final : public QueueConsumer {
     std::optional<std::string> exchange;  // The consumer ends when this exchange is deleted.
     amqp::PackedTable arguments;          // As received, for operators.
   };
-  Consumer(Subscriber* subscriber, std::shared_ptr<QueueLink> link, Options options);
+  Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, Options options);
   ~Consumer() override;
 
-  // Whether the client has cancelled the consumer, and whether it expects an answer.
-  enum class Cancelling : uint8_t { kNo, kAnswered, kQuietly };
-
   void Start();
-  void Cancel(bool no_wait);
+  void Cancel();
   // Grants more credit, if the consumer needs it and the prefetch limits permit it.
   void GrantMore();
   bool WantsCredit() const {
@@ -77,7 +73,7 @@ class Consumer final : public QueueConsumer {
   // At the last request, the queue had fewer messages than requested, and has sent none since.
   bool queue_was_empty() const { return queue_was_empty_; }
   bool MayBeGranted() const {
-    return started_ && !ended_ && cancelling_ == Cancelling::kNo && credit_ == Credit::kStanding;
+    return started_ && !ended_ && !is_cancelled_ && credit_ == Credit::kStanding;
   }
   // Requests at most `messages` of the messages that the queue has now. Returns the requested
   // number. Requires: MayBeGranted(), and no outstanding credit.
@@ -92,18 +88,18 @@ class Consumer final : public QueueConsumer {
   bool started() const { return started_; }
   bool active() const { return active_; }  // May receive messages.
   // Returns whether the end of the consumer deletes its queue, if that has no other consumers.
-  bool MayDeleteQueue() const { return link()->queue()->auto_delete && !options_.link; }
-  Cancelling cancelling() const { return cancelling_; }
-  const std::shared_ptr<QueueLink>& link() const { return holder_->link; }
+  bool MayDeleteQueue() const { return handle()->queue()->auto_delete && !options_.link; }
+  bool is_cancelled() const { return is_cancelled_; }  // By Cancel().
+  const std::shared_ptr<QueueHandle>& handle() const { return holder_->handle; }
   const std::shared_ptr<Holder>& holder() const { return holder_; }
 
-  void OnAttached(QueueLink& link) override;
-  void OnDelivered(QueueLink& link,
+  void OnAttached(QueueHandle& handle) override;
+  void OnDelivered(QueueHandle& handle,
                    std::span<const replication::DeliveredMessage> messages) override;
-  void OnLost(QueueLink&, queue::KeyRange) override {}  // Settling lost messages has no effect.
-  void OnActive(QueueLink&, bool active) override { active_ = active; }
-  void OnDrained(QueueLink& link) override;
-  void OnEnd(QueueLink& link, ConsumerEnd why) override;
+  void OnLost(QueueHandle&, queue::KeyRange) override {}  // Settling lost messages has no effect.
+  void OnActive(QueueHandle&, bool active) override { active_ = active; }
+  void OnDrained(QueueHandle& handle) override;
+  void OnEnd(QueueHandle& handle, ConsumerEnd why) override;
 
  private:
   void AdaptWindow(size_t bytes, size_t messages);
@@ -114,7 +110,7 @@ class Consumer final : public QueueConsumer {
   bool started_ = false;
   bool active_;
   bool ended_ = false;
-  Cancelling cancelling_ = Cancelling::kNo;
+  bool is_cancelled_ = false;
   uint32_t window_ = 0;
   uint32_t outstanding_ = 0;     // Granted and not used yet.
   uint64_t received_bytes_ = 0;  // Since the last grant.

@@ -12,22 +12,22 @@ Consumer* Subscriber::Find(std::string_view tag) const {
   return found == consumers_.end() ? nullptr : found->second.get();
 }
 
-void Subscriber::Add(std::shared_ptr<QueueLink> link, Consumer::Options options) {
+void Subscriber::Add(std::shared_ptr<QueueHandle> handle, Consumer::Options options) {
   std::string tag = options.tag;
-  auto consumer = std::make_unique<Consumer>(this, std::move(link), std::move(options));
+  auto consumer = std::make_unique<Consumer>(this, std::move(handle), std::move(options));
   consumers_.emplace(std::move(tag), std::move(consumer)).first->second->Start();
 }
 
 void Subscriber::Revoke(Consumer& consumer) {
-  consumer.link()->Abandon(consumer.holder()->number);
+  consumer.handle()->Abandon(consumer.holder()->number);
   OnEnded(consumer, ConsumerEnd::kQueueGone);
 }
 
 // The first credit is granted immediately, so that a client that cancels the consumer right away
 // still gets the first messages.
 void Subscriber::OnStarted(Consumer& consumer) {
-  client_->OnStarted(consumer);
-  if (!client_->TakesMessages()) return;
+  listener_->OnStarted(consumer);
+  if (!listener_->TakesMessages()) return;
   if (prefetch_.limit() == 0) {
     consumer.GrantMore();
   } else {
@@ -40,19 +40,19 @@ void Subscriber::OnEnded(Consumer& consumer, ConsumerEnd why) {
   if (at == consumers_.end() || at->second.get() != &consumer) return;
   ended_.push_back(std::move(at->second));
   consumers_.erase(at);
-  client_->FlushLater();
-  client_->OnEnded(consumer, why);
+  listener_->FlushLater();
+  listener_->OnEnded(consumer, why);
 }
 
 // ---- Credit -------------------------------------------------------------------------------------
 
 void Subscriber::SetLimit(uint32_t messages) {
   prefetch_.SetLimit(messages);
-  client_->FlushLater();
+  listener_->FlushLater();
 }
 
 void Subscriber::GrantCredit() {
-  if (client_->TakesMessages()) prefetch_.GrantCredit();
+  if (listener_->TakesMessages()) prefetch_.GrantCredit();
 }
 
 uint32_t Subscriber::CreditFor(const Consumer& consumer, uint32_t wanted) const {
@@ -90,8 +90,8 @@ void Subscriber::OnDelivered(Consumer& consumer,
     if (!no_ack) unacked_.Add(tag, consumer.holder(), message.key);
     tag = tag + 1;
   }
-  if (!messages.empty()) client_->OnDelivered(consumer, first, messages);
-  if (consumer.WantsCredit() || prefetch_.limit() > 0) client_->FlushLater();
+  if (!messages.empty()) listener_->OnDelivered(consumer, first, messages);
+  if (consumer.WantsCredit() || prefetch_.limit() > 0) listener_->FlushLater();
 }
 
 void Subscriber::Hold(amqp::DeliveryTag tag, const std::shared_ptr<Holder>& holder,
@@ -130,7 +130,7 @@ void Subscriber::DropDeadlines(const UnsettledRun& run) {
 }
 
 void Subscriber::NoLongerHeld(const UnsettledRun& run) {
-  client_->FlushLater();  // Consumers may get more credit.
+  listener_->FlushLater();  // Consumers may get more credit.
   DropDeadlines(run);
   // No prefetch limit applies to messages without a consumer.
   if (run.holder->number.IsNone()) return;
@@ -141,26 +141,26 @@ void Subscriber::NoLongerHeld(const UnsettledRun& run) {
 void Subscriber::SendSettlement() {
   if (settled_.holder == nullptr) return;
   const std::shared_ptr<Holder> holder = std::exchange(settled_.holder, nullptr);
-  const bool held_all = holder->link->Settle(holder->number, settled_as_, settled_.keys);
-  if (!held_all) client_->OnSettledTooLate(*holder->link->queue());
+  const bool held_all = holder->handle->Settle(holder->number, settled_as_, settled_.keys);
+  if (!held_all) listener_->OnSettledTooLate(*holder->handle->queue());
 }
 
 void Subscriber::Recover() {
   SendSettlement();
   unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [this](const UnsettledRun& run) {
-    run.holder->link->Settle(run.holder->number, queue::Verdict::kReturn, run.keys);
+    run.holder->handle->Settle(run.holder->number, queue::Verdict::kReturn, run.keys);
     NoLongerHeld(run);
   });
-  client_->FlushLater();
+  listener_->FlushLater();
 }
 
 void Subscriber::Stop() {
   SendSettlement();
   for (auto& [tag, consumer] : consumers_) {
-    consumer->link()->Abandon(consumer->holder()->number);
+    consumer->handle()->Abandon(consumer->holder()->number);
   }
   unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [](const UnsettledRun& run) {
-    run.holder->link->Settle(run.holder->number, queue::Verdict::kFail, run.keys);
+    run.holder->handle->Settle(run.holder->number, queue::Verdict::kFail, run.keys);
   });
   for (auto& [tag, consumer] : consumers_) ended_.push_back(std::move(consumer));
   consumers_.clear();

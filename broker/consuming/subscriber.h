@@ -17,20 +17,20 @@
 #include "broker/consuming/consumer.h"
 #include "broker/consuming/unacked_deliveries.h"
 #include "broker/ports/metrics.h"
-#include "broker/ports/queue_port.h"
+#include "broker/ports/queue_handle.h"
 
 namespace warren::broker {
 
 // Grants credit to consumers while the client reads, assigns delivery tags, and returns
 // unacknowledged messages to their queues when the client disconnects. Independent of the protocol:
-// its Client sends the messages.
+// its Listener sends the messages.
 //
 // Thread safety: its shard only.
 class Subscriber {
  public:
-  class Client {
+  class Listener {
    public:
-    virtual ~Client() = default;
+    virtual ~Listener() = default;
     // Returns whether the client reads its messages. Otherwise consumers get no further credit.
     virtual bool TakesMessages() const = 0;
     // The queue has accepted the consumer.
@@ -49,7 +49,7 @@ class Subscriber {
   };
 
   // Both pointers must outlive it.
-  Subscriber(Client* client, Counters* counters) : client_(client), counters_(counters) {}
+  Subscriber(Listener* listener, Counters* counters) : listener_(listener), counters_(counters) {}
   Subscriber(const Subscriber&) = delete;
   Subscriber& operator=(const Subscriber&) = delete;
 
@@ -57,8 +57,8 @@ class Subscriber {
 
   const Consumers& consumers() const { return consumers_; }
   Consumer* Find(std::string_view tag) const;  // Returns null if there is none.
-  // Client::OnStarted() or OnEnded() follows. Requires: no consumer has this tag.
-  void Add(std::shared_ptr<QueueLink> link, Consumer::Options options);
+  // Listener::OnStarted() or OnEnded() follows. Requires: no consumer has this tag.
+  void Add(std::shared_ptr<QueueHandle> handle, Consumer::Options options);
   // Ends a consumer on behalf of the broker. The client can still settle its messages.
   void Revoke(Consumer& consumer);
 
@@ -104,7 +104,7 @@ class Subscriber {
   void OnStarted(Consumer& consumer);
   void OnDelivered(Consumer& consumer, std::span<const replication::DeliveredMessage> messages);
   void OnEnded(Consumer& consumer, ConsumerEnd why);
-  void FlushLater() { client_->FlushLater(); }
+  void FlushLater() { listener_->FlushLater(); }
   // Returns how many of `wanted` further messages the prefetch limits permit for the consumer.
   uint32_t CreditFor(const Consumer& consumer, uint32_t wanted) const;
 
@@ -112,7 +112,7 @@ class Subscriber {
   void NoLongerHeld(const UnsettledRun& run);
   void DropDeadlines(const UnsettledRun& run);
 
-  Client* const client_;
+  Listener* const listener_;
   Counters* const counters_;
   Consumers consumers_;
   ChannelPrefetch prefetch_{&consumers_};

@@ -17,7 +17,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 // A client that records its calls. The queue and its consumer are named "q".
-class SubscriberTest : public ::testing::Test, public Subscriber::Client {
+class SubscriberTest : public ::testing::Test, public Subscriber::Listener {
  protected:
   SubscriberTest() {
     cluster::DeclareQueue declare;
@@ -46,13 +46,14 @@ class SubscriberTest : public ::testing::Test, public Subscriber::Client {
   void Publish(std::string_view content) {
     queue::NewMessage message;
     message.size = static_cast<uint32_t>(content.size());
-    Link()->Publish(nullptr, {}, std::move(message), base::BytesChain(base::Bytes::Copy(content)));
+    Handle()->Publish(nullptr, {}, std::move(message),
+                      base::BytesChain(base::Bytes::Copy(content)));
   }
   void Consume(uint32_t prefetch = 0) {
     Consumer::Options options;
     options.tag = "q";
     options.prefetch = prefetch;
-    subscriber_.Add(Link(), std::move(options));
+    subscriber_.Add(Handle(), std::move(options));
   }
   void Settle(uint64_t tag, bool multiple, queue::Verdict verdict) {
     subscriber_.Take(amqp::DeliveryTag(tag), multiple,
@@ -69,7 +70,9 @@ class SubscriberTest : public ::testing::Test, public Subscriber::Client {
     } while (wants_flush_ || broker_.Turn());
     return std::exchange(heard_, {});
   }
-  std::shared_ptr<QueueLink> Link() { return broker_.links.Open(broker_.directory.Find("/", "q")); }
+  std::shared_ptr<QueueHandle> Handle() {
+    return broker_.handles.Open(broker_.directory.Find("/", "q"));
+  }
 
   testing::InMemoryBroker broker_;
   Subscriber subscriber_{this, &broker_.counters};

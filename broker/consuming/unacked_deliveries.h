@@ -9,15 +9,15 @@
 #include "absl/container/btree_map.h"
 
 #include "amqp/types.h"
-#include "broker/ports/queue_port.h"
+#include "broker/ports/queue_handle.h"
 
 namespace warren::broker {
 
-// The owner of unacknowledged messages: a consumer of a link, or the link itself for messages
-// received with basic.get. Outlives its consumer, because messages of a cancelled consumer can
-// still be settled.
+// The owner of unacknowledged messages: a consumer of a queue handle, or the handle itself for
+// messages received with basic.get. Outlives its consumer, because messages of a cancelled consumer
+// can still be settled.
 struct Holder {
-  std::shared_ptr<QueueLink> link;
+  std::shared_ptr<QueueHandle> handle;
   replication::ConsumerNumber number;  // 0: messages received with basic.get.
   // Number of messages that were sent to the client and not settled; the prefetch limit applies to
   // it.

@@ -83,7 +83,7 @@ void DeadLetterPublisher::Run() {
     Publish(letter);
   }
   if (!letters_.empty()) WakeUp();
-  TellAnswers();
+  SendAnswers();
 }
 
 // ---- Publishing a letter ----------------------------------------------------------------------
@@ -104,7 +104,7 @@ bool DeadLetterPublisher::Route(const Letter& letter, const cluster::Queue& queu
   if (vhost == nullptr || !queue.dead_letter.enabled) return false;
   const ExchangeView* const exchange = vhost->FindExchange(queue.dead_letter.exchange);
   if (exchange == nullptr) return false;
-  const auto stored = ParseMessage(letter.dead.content);
+  const auto stored = Message::Parse(letter.dead.content);
   if (!stored.ok()) return false;
 
   const Dead dead = AddDeath(letter, queue, *stored);
@@ -114,7 +114,7 @@ bool DeadLetterPublisher::Route(const Letter& letter, const cluster::Queue& queu
   const std::vector<std::string_view> keys(dead.keys.begin(), dead.keys.end());
   const std::string blind_keys = JoinKeys(dead.blind_keys);
   queue::NewMessage message;
-  message.size = static_cast<uint32_t>(stored->body.size());
+  message.size = static_cast<uint32_t>(stored->body().size());
   message.persistent = properties->delivery_mode() == amqp::kPersistent;
   message.priority = properties->priority();
   RoutingResult routed = platform_.router->Route(*topology, *vhost, *exchange,
@@ -125,7 +125,7 @@ bool DeadLetterPublisher::Route(const Letter& letter, const cluster::Queue& queu
                                                            .blind_keys = blind_keys},
                                                   .keys = keys,
                                                   .properties = *properties,
-                                                  .body = base::BytesChain(stored->body),
+                                                  .body = base::BytesChain(stored->body()),
                                                   .message = message});
   route_steps_ += routed.steps;
   if (routed.IsTooExpensive()) {
@@ -149,16 +149,16 @@ bool DeadLetterPublisher::Route(const Letter& letter, const cluster::Queue& queu
 }
 
 Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& queue,
-                                   const StoredMessage& stored) const {
+                                   const Message& stored) const {
   return Die({.queue = queue.name,
               .reason = letter.dead.letter.reason,
               .now = platform_.wall_now(),
-              .exchange = stored.exchange,
-              .routing_key = stored.routing_key,
+              .exchange = stored.exchange(),
+              .routing_key = stored.routing_key(),
               .new_routing_key = queue.dead_letter.routing_key,
-              .blind_keys = SplitKeys(stored.blind_keys),
-              .deaths_are_ours = stored.has_deaths},
-             amqp::Properties::DecodeValid(stored.properties));
+              .blind_keys = stored.BlindKeys(),
+              .deaths_are_ours = stored.has_deaths()},
+             stored.DecodeProperties());
 }
 
 // ---- Copies -------------------------------------------------------------------------------------
@@ -182,11 +182,12 @@ void DeadLetterPublisher::SendAll(const Letter& letter, const RoutingResult& rou
 }
 
 void DeadLetterPublisher::Send(const QueuePointer& target, Copy copy) {
-  std::shared_ptr<QueueLink> link = platform_.links->Open(target);
+  std::shared_ptr<QueueHandle> handle = platform_.handles->Open(target);
   const auto waiting = waiting_.find(target->group);
   const size_t bytes = copy.content.size();
   if (waiting == waiting_.end()) {
-    if (link->Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content))) return;
+    if (handle->Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content)))
+      return;
   } else if (waiting_bytes_ + bytes > kWaitingBytesMax && IsStuck(waiting->second)) {
     if (!Resolve(copy.ticket, /*confirmed=*/false)) Drop(*target, 1);
     return;
@@ -194,20 +195,21 @@ void DeadLetterPublisher::Send(const QueuePointer& target, Copy copy) {
   waiting_bytes_ += bytes;
   Waiting& line = waiting_[target->group];
   if (line.copies.empty()) line.moved_at = platform_.now();
-  line.link = std::move(link);
+  line.handle = std::move(handle);
   line.bytes += bytes;
   line.copies.push_back(std::move(copy));
 }
 
-void DeadLetterPublisher::OnRoom(QueueLink& link) {
-  const GroupId group = link.queue()->group;
+void DeadLetterPublisher::OnRoom(QueueHandle& handle) {
+  const GroupId group = handle.queue()->group;
   const auto found = waiting_.find(group);
   if (found == waiting_.end()) return;
   Waiting& line = found->second;
   while (!line.copies.empty()) {
     Copy& copy = line.copies.front();
     const size_t bytes = copy.content.size();
-    if (!link.Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content))) return;
+    if (!handle.Publish(this, copy.ticket, std::move(copy.message), std::move(copy.content)))
+      return;
     waiting_bytes_ -= bytes;
     line.bytes -= bytes;
     line.moved_at = platform_.now();
@@ -237,7 +239,7 @@ bool DeadLetterPublisher::Resolve(PublishTicket ticket, bool confirmed) {
   return true;
 }
 
-void DeadLetterPublisher::OnOutcome(QueueLink& link, PublishTicket first, PublishTicket last,
+void DeadLetterPublisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                                     PublishOutcome::Kind kind, queue::Refusal) {
   // Those with an unknown outcome may still arrive.
   const bool is_refused = kind == PublishOutcome::Kind::kRefused;
@@ -246,7 +248,7 @@ void DeadLetterPublisher::OnOutcome(QueueLink& link, PublishTicket first, Publis
   for (PublishTicket ticket = first; ticket <= last; ticket = ticket + 1) {
     if (!Resolve(ticket, kind == PublishOutcome::Kind::kConfirmed)) ++dropped;
   }
-  if (is_refused && dropped > 0) Drop(*link.queue(), dropped);
+  if (is_refused && dropped > 0) Drop(*handle.queue(), dropped);
 }
 
 // ---- Confirms for the source queues -----------------------------------------------------------
@@ -257,7 +259,7 @@ void DeadLetterPublisher::Answer(GroupId group, queue::OrderKey key, bool confir
   WakeUp();
 }
 
-void DeadLetterPublisher::TellAnswers() {
+void DeadLetterPublisher::SendAnswers() {
   for (auto& [group, answers] : std::exchange(answers_, {})) {
     platform_.answer(group, std::move(answers));
   }

@@ -19,7 +19,7 @@
 #include "broker/dead_letters/death_headers.h"
 #include "broker/messages/message.h"
 #include "broker/ports/metrics.h"
-#include "broker/ports/queue_port.h"
+#include "broker/ports/queue_handle.h"
 #include "broker/publishing/message_router.h"
 #include "broker/topology/topology.h"
 #include "replication/session/dead_letter_sink.h"
@@ -56,7 +56,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   struct Platform {
     // Returns the latest topology.
     std::function<const std::shared_ptr<const Topology>&()> topology;
-    QueueLinks* links = nullptr;
+    QueueHandles* handles = nullptr;
     MessageRouter* router = nullptr;
     Counters* counters = nullptr;
     // Returns the record of a queue whose group is on this shard, or null.
@@ -80,9 +80,9 @@ class DeadLetterPublisher final : public QueuePublisher {
   void Take(replication::GroupId group,
             std::span<const replication::DeadLetterWithContent> letters);
 
-  void OnOutcome(QueueLink& link, PublishTicket first, PublishTicket last,
+  void OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                  replication::PublishOutcome::Kind kind, queue::Refusal reason) override;
-  void OnRoom(QueueLink& link) override;
+  void OnRoom(QueueHandle& handle) override;
 
  private:
   using GroupId = replication::GroupId;
@@ -103,7 +103,7 @@ class DeadLetterPublisher final : public QueuePublisher {
     base::BytesChain content;
   };
   struct Waiting {  // Copies that wait for room in their queue.
-    std::shared_ptr<QueueLink> link;
+    std::shared_ptr<QueueHandle> handle;
     std::deque<Copy> copies;
     size_t bytes = 0;
     // When the queue last accepted a copy, or the first one began to wait.
@@ -115,8 +115,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   void Publish(const Letter& letter);
   // Returns false, without publishing anything, if there is no target queue.
   bool Route(const Letter& letter, const cluster::Queue& queue);
-  Dead AddDeath(const Letter& letter, const cluster::Queue& queue,
-                const StoredMessage& stored) const;
+  Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
   void SendAll(const Letter& letter, const RoutingResult& routed);
   void Send(const QueuePointer& target, Copy copy);
   bool IsStuck(const Waiting& line) const;
@@ -125,7 +124,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   // Records the outcome of a copy. Returns false if its dead letter is at-most-once.
   bool Resolve(PublishTicket ticket, bool confirmed);
   void Answer(GroupId group, queue::OrderKey key, bool confirmed);
-  void TellAnswers();
+  void SendAnswers();
 
   Platform platform_;
   bool begun_ = false;

@@ -10,9 +10,9 @@
 
 #include "broker/messages/message.h"
 #include "broker/testing/in_memory_broker.h"
-#include "broker/testing/test_client.h"
 #include "cluster/catalog/catalog.h"
 #include "cluster/catalog/codec.h"
+#include "protocols/amqp091/testing/test_client.h"
 
 namespace warren::broker {
 namespace {
@@ -68,7 +68,7 @@ class DeadLetterPublisherTest : public ::testing::Test {
     for (int i = 0; i < messages; ++i) {
       queue::NewMessage message;
       message.size = static_cast<uint32_t>(bytes);
-      broker_.links.Open(broker_.directory.Find("/", kSource))
+      broker_.handles.Open(broker_.directory.Find("/", kSource))
           ->Publish(nullptr, {}, std::move(message),
                     PackMessage({.exchange = "", .routing_key = kSource, .properties = properties},
                                 base::BytesChain(body)));
@@ -126,7 +126,7 @@ TEST_F(DeadLetterPublisherTest, MalformedHeadersAreRemoved) {
                   base::BytesChain(base::Bytes::Copy("dies")));
   queue::NewMessage message;
   message.size = 4;
-  broker_.links.Open(broker_.directory.Find("/", kSource))
+  broker_.handles.Open(broker_.directory.Find("/", kSource))
       ->Publish(nullptr, {}, std::move(message), std::move(content));
   broker_.Run();
   broker_.Pass(absl::Seconds(2));
@@ -175,7 +175,7 @@ TEST_F(DeadLetterPublisherTest, DelayedExchangeAfterTheDeadLetterExchangeDelays)
 TEST_F(DeadLetterPublisherTest, BurstIsNotDroppedWhileTheTargetAcceptsMessages) {
   Start(catalog_.state());
   PublishToSource(10, DeadLetterPublisher::kWaitingBytesMax / 8);
-  broker_.links.SetRoom(1);
+  broker_.handles.SetRoom(1);
   broker_.Pass(absl::Seconds(2));
   EXPECT_EQ(broker_.Ready(kTarget), 10u);
   EXPECT_TRUE(broker_.dead_letters().HasRoom());
@@ -185,15 +185,15 @@ TEST_F(DeadLetterPublisherTest, UnavailableTargetBlocksOthersOnlyBriefly) {
   EXPECT_FALSE(DeadLetterPublisher().HasRoom());  // Begin() was not called.
   Start(catalog_.state());
   PublishToSource(1, DeadLetterPublisher::kRoomBytes);
-  broker_.links.SetRoom(0);
+  broker_.handles.SetRoom(0);
   broker_.Pass(absl::Seconds(2));
   EXPECT_FALSE(broker_.dead_letters().HasRoom());
   broker_.Pass(absl::Seconds(6));
   EXPECT_TRUE(broker_.dead_letters().HasRoom());
 
-  broker_.links.SetRoom(SIZE_MAX);
+  broker_.handles.SetRoom(SIZE_MAX);
   PublishToSource(8, DeadLetterPublisher::kWaitingBytesMax / 8);
-  broker_.links.SetRoom(0);
+  broker_.handles.SetRoom(0);
   broker_.Pass(absl::Seconds(2));
   EXPECT_EQ(broker_.counters.dead_letters_unroutable, 1u);
 }
@@ -223,7 +223,7 @@ TEST_F(DeadLetterPublisherTest, QueueLearnsWhichDeadLettersWereConfirmed) {
   Start(catalog_.state());
   const auto kept = [this] {
     const auto queue = broker_.directory.Find("/", "careful");
-    return broker_.links.Find(queue->group)->GetCounts().dead_letters;
+    return broker_.handles.Find(queue->group)->GetCounts().dead_letters;
   };
   client_.Publish(1, "", "careful", "waits");
   broker_.Pass(absl::Seconds(2));

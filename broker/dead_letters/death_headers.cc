@@ -113,7 +113,7 @@ void WriteDeaths(const queue::Deaths& deaths, amqp::Table* headers) {
   WriteMark(deaths.last(), kLast, headers);
 }
 
-Dead Die(const Dying& dying, amqp::Properties properties) {
+Dead Die(const DeadLetterCopy& dying, amqp::Properties properties) {
   Dead dead;
   if (!properties.headers) properties.headers.emplace();
   amqp::Table& headers = *properties.headers;

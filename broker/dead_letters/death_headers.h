@@ -21,7 +21,7 @@ void WriteDeaths(const queue::Deaths& deaths, amqp::Table* headers);
 // Returns the texts in a header that contains an array, such as CC. Ignores other elements.
 std::vector<std::string> TextsOf(const amqp::Table& headers, std::string_view name);
 
-struct Dying {
+struct DeadLetterCopy {
   std::string_view queue;  // The queue in which the message died.
   queue::DeathReason reason = queue::DeathReason::kRejected;
   queue::Time now;
@@ -46,6 +46,6 @@ struct Dead {
 // Adds a death to the properties: updates x-death and related headers, and moves the expiration to
 // x-death, so that the message does not expire again in its new queue. Removes CC if there is a new
 // routing key.
-Dead Die(const Dying& dying, amqp::Properties properties);
+Dead Die(const DeadLetterCopy& dying, amqp::Properties properties);
 
 }  // namespace warren::broker

@@ -12,7 +12,7 @@ using ::testing::ElementsAre;
 
 constexpr uint64_t kNow = 1'700'000'000 * queue::kSecond + 5;
 
-Dying In(std::string_view queue, DeathReason reason) {
+DeadLetterCopy In(std::string_view queue, DeathReason reason) {
   return {.queue = queue,
           .reason = reason,
           .now = Time(kNow),
@@ -31,7 +31,7 @@ TEST(DeathHeadersTest, FirstDeathIsRecordedWithItsCircumstances) {
   amqp::Properties properties;
   properties.expiration = "60000";
   properties.headers = {{"mine", 7}, {"CC", amqp::Array{"c1", "c2"}}};
-  Dying dying = In("q", DeathReason::kExpired);
+  DeadLetterCopy dying = In("q", DeathReason::kExpired);
   dying.blind_keys = {"b"};
   const Dead dead = Die(dying, properties);
 
@@ -67,7 +67,7 @@ TEST(DeathHeadersTest, OnlySomeCopiesAreRecorded) {
 TEST(DeathHeadersTest, NewRoutingKeyRemovesCopies) {
   amqp::Properties properties;
   properties.headers = {{"CC", amqp::Array{"c1"}}};
-  Dying dying = In("q", DeathReason::kRejected);
+  DeadLetterCopy dying = In("q", DeathReason::kRejected);
   dying.new_routing_key = "dead";
   dying.blind_keys = {"b"};
   const Dead dead = Die(dying, properties);
@@ -99,7 +99,7 @@ TEST(DeathHeadersTest, HeadersSetByPublishersAreIgnored) {
       {"x-death", amqp::Array{amqp::Table{{"queue", "t"}, {"reason", "expired"}, {"count", 9}}}},
       {"x-first-death-queue", "t"},
       {"x-first-death-reason", "expired"}};
-  Dying dying = In("q", DeathReason::kMaxLength);
+  DeadLetterCopy dying = In("q", DeathReason::kMaxLength);
   dying.deaths_are_ours = false;
   const Dead dead = Die(dying, properties);
   EXPECT_EQ(dead.properties.headers->Find("x-death")->AsArray()->size(), 1u);

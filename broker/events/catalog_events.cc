@@ -28,12 +28,12 @@ bool IsTopicThere(const std::vector<std::shared_ptr<const cluster::TopicPermissi
   return false;
 }
 
-class Teller {
+class EventBuilder {
  public:
-  Teller(std::shared_ptr<const Topology> before, std::span<const cluster::Change> changes)
+  EventBuilder(std::shared_ptr<const Topology> before, std::span<const cluster::Change> changes)
       : before_(std::move(before)), changes_(changes) {}
 
-  std::vector<Event> Tell() {
+  std::vector<Event> Build() {
     for (; at_ < changes_.size(); ++at_) {
       std::visit([this](const auto& change) { On(change); }, changes_[at_]);
     }
@@ -94,7 +94,7 @@ class Teller {
     Add("exchange.deleted", {{"name", change.exchange->name}, {"vhost", change.exchange->vhost}});
   }
 
-  void TellBinding(std::string name, const cluster::Binding& binding) {
+  void AddBindingEvent(std::string name, const cluster::Binding& binding) {
     const bool to_queue = binding.kind == cluster::DestinationKind::kQueue;
     Add(std::move(name), {{"source_name", binding.source},
                           {"source_kind", "exchange"},
@@ -104,9 +104,11 @@ class Teller {
                           {"arguments", binding.arguments.Unpack()},
                           {"vhost", binding.vhost}});
   }
-  void On(const cluster::BindingAdded& change) { TellBinding("binding.created", *change.binding); }
+  void On(const cluster::BindingAdded& change) {
+    AddBindingEvent("binding.created", *change.binding);
+  }
   void On(const cluster::BindingRemoved& change) {
-    TellBinding("binding.deleted", *change.binding);
+    AddBindingEvent("binding.deleted", *change.binding);
   }
 
   // ---- Vhosts
@@ -207,15 +209,15 @@ class Teller {
         {{"name", change.policy->name}, {"vhost", change.policy->vhost}});
   }
 
-  void TellParameter(std::string name, const cluster::Parameter& parameter) {
+  void AddParameterEvent(std::string name, const cluster::Parameter& parameter) {
     Add(std::move(name),
         {{"name", parameter.name}, {"component", parameter.component}, {"vhost", parameter.vhost}});
   }
   void On(const cluster::ParameterPut& change) {
-    TellParameter("parameter.set", *change.parameter);
+    AddParameterEvent("parameter.set", *change.parameter);
   }
   void On(const cluster::ParameterGone& change) {
-    TellParameter("parameter.cleared", *change.parameter);
+    AddParameterEvent("parameter.cleared", *change.parameter);
   }
   void On(const cluster::GlobalParameterPut& change) {
     Add("parameter.set", {{"name", change.parameter->name}, {"component", "global"}});
@@ -246,7 +248,7 @@ class Teller {
 
 std::vector<Event> EventsOf(std::shared_ptr<const Topology> before,
                             std::span<const cluster::Change> changes) {
-  return Teller(std::move(before), changes).Tell();
+  return EventBuilder(std::move(before), changes).Build();
 }
 
 }  // namespace warren::broker

@@ -25,7 +25,7 @@ class CatalogEventsTest : public ::testing::Test {
 
   // Returns the events for all commands together, for example "queue.deleted {name: "q", vhost:
   // "/"}".
-  std::vector<std::string> Tell(const std::vector<cluster::Command>& commands) {
+  std::vector<std::string> Build(const std::vector<cluster::Command>& commands) {
     std::vector<cluster::Change> changes;
     for (const cluster::Command& command : commands) {
       EXPECT_FALSE(catalog_.Apply(command, &changes).error);
@@ -38,7 +38,7 @@ class CatalogEventsTest : public ::testing::Test {
     return texts;
   }
   std::vector<std::string> Names(const std::vector<cluster::Command>& commands) {
-    std::vector<std::string> names = Tell(commands);
+    std::vector<std::string> names = Build(commands);
     for (std::string& name : names) name.resize(name.find(' '));
     return names;
   }
@@ -84,7 +84,7 @@ TEST_F(CatalogEventsTest, QueueChangesAreNotCreations) {
   EXPECT_THAT(Names({Queue("q"), Policy("max-length", 5)}),
               ElementsAre("queue.created", "policy.set"));
   EXPECT_THAT(Names({Policy("max-length", 6)}), ElementsAre("policy.set"));
-  EXPECT_THAT(Tell({Queue("q"), Queue("r")}),
+  EXPECT_THAT(Build({Queue("q"), Queue("r")}),
               ElementsAre(HasSubstr("{name: \"r\", vhost: \"/\", type: \"classic\"")));
   EXPECT_THAT(Names({cluster::DeleteQueue{"/", "q", {}}, Queue("q")}),
               ElementsAre("queue.deleted", "queue.created"));
@@ -108,7 +108,7 @@ TEST_F(CatalogEventsTest, BindingEventsContainBothEnds) {
   binding.destination = "q";
   binding.key = "a.*";
   EXPECT_THAT(
-      Tell({Queue("q"), cluster::AddBinding{binding}, cluster::RemoveBinding{binding}}),
+      Build({Queue("q"), cluster::AddBinding{binding}, cluster::RemoveBinding{binding}}),
       ElementsAre(HasSubstr("queue.created"),
                   "binding.created {source_name: \"amq.topic\", source_kind: \"exchange\", "
                   "destination_name: \"q\", destination_kind: \"queue\", routing_key: \"a.*\", "
@@ -123,8 +123,8 @@ TEST_F(CatalogEventsTest, UserEventsContainNoPasswords) {
   without_password.password = cluster::PasswordHash();
   cluster::PutUser with_tags = User("ann");
   with_tags.tags = {"monitoring"};
-  EXPECT_THAT(Tell({with_password}), ElementsAre("user.created {name: \"ann\"}"));
-  EXPECT_THAT(Tell({with_tags, without_password, with_password, cluster::DeleteUser{"ann"}}),
+  EXPECT_THAT(Build({with_password}), ElementsAre("user.created {name: \"ann\"}"));
+  EXPECT_THAT(Build({with_tags, without_password, with_password, cluster::DeleteUser{"ann"}}),
               ElementsAre("user.tags.set {name: \"ann\", tags: [\"monitoring\"]}",
                           "user.password.cleared {name: \"ann\"}",
                           "user.password.changed {name: \"ann\"}", "user.deleted {name: \"ann\"}"));
@@ -132,7 +132,7 @@ TEST_F(CatalogEventsTest, UserEventsContainNoPasswords) {
 
 TEST_F(CatalogEventsTest, ParameterEventsContainNoValues) {
   const std::string value = R"({"src-uri": "amqp://ann:hush@there"})";
-  EXPECT_THAT(Tell({cluster::PutParameter{{"/", "shovel", "s", value}}}),
+  EXPECT_THAT(Build({cluster::PutParameter{{"/", "shovel", "s", value}}}),
               ElementsAre("parameter.set {name: \"s\", component: \"shovel\", vhost: \"/\"}"));
   EXPECT_THAT(Names({cluster::DeleteParameter{"/", "shovel", "s"}}),
               ElementsAre("parameter.cleared"));
@@ -147,7 +147,7 @@ TEST_F(CatalogEventsTest, PermissionEventsReportDifferences) {
               ElementsAre("user.created", "permission.created"));
   EXPECT_THAT(Names({cluster::PutTopicPermission{topic}}), ElementsAre("topic.permission.created"));
   EXPECT_THAT(Names({cluster::ClearPermission{"ann", "/"}}), ElementsAre("permission.deleted"));
-  EXPECT_THAT(Tell({cluster::ClearTopicPermission{"ann", "/", {}}}),
+  EXPECT_THAT(Build({cluster::ClearTopicPermission{"ann", "/", {}}}),
               ElementsAre("topic.permission.deleted {user: \"ann\", vhost: \"/\", "
                           "exchange: \"amq.topic\"}"));
 }

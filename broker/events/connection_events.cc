@@ -1,8 +1,23 @@
 #include "broker/events/connection_events.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+
+#include "base/text.h"
 
 namespace warren::broker {
+
+namespace {
+
+// Returns the protocol as RabbitMQ's events have it: {0,9,1} or {'STOMP',{1,2}}.
+std::string ProtocolTerm(const Protocol& protocol) {
+  const std::string version = absl::StrCat(
+      "{", absl::StrReplaceAll(base::Text(protocol.version), {{"-", ","}, {".", ","}}), "}");
+  if (protocol.name == "AMQP") return version;
+  return absl::StrCat("{'", base::Text(protocol.name), "',", version, "}");
+}
+
+}  // namespace
 
 std::string ConnectionEvents::Pid(const Client& client) const {
   return absl::StrCat("<", node_, ".", client.id(), ">");
@@ -15,9 +30,12 @@ std::string ConnectionEvents::Pid(const Client& client, uint16_t channel) const 
 // Returns the addresses of both ends and the protocol.
 amqp::Table ConnectionEvents::Ends(const Client& client) {
   const Peer& peer = client.peer();
-  amqp::Table table = {{"peer_host", peer.address},  {"peer_port", int64_t{peer.port}},
-                       {"host", peer.local_address}, {"port", int64_t{peer.local_port}},
-                       {"protocol", "{0,9,1}"},      {"ssl", peer.tls}};
+  amqp::Table table = {{"peer_host", peer.address},
+                       {"peer_port", int64_t{peer.port}},
+                       {"host", peer.local_address},
+                       {"port", int64_t{peer.local_port}},
+                       {"protocol", ProtocolTerm(client.protocol())},
+                       {"ssl", peer.tls}};
   if (!peer.tls) return table;
   table.Set("ssl_protocol", peer.tls_version);
   table.Set("ssl_cipher", peer.tls_cipher);
@@ -85,7 +103,8 @@ void ConnectionEvents::OnClosed(const Client& client) {
 
 // ---- Channels and consumers ---------------------------------------------------------------------
 
-void ConnectionEvents::TellChannel(std::string_view name, const Client& client, uint16_t channel) {
+void ConnectionEvents::PublishChannelEvent(std::string_view name, const Client& client,
+                                           uint16_t channel) {
   if (!exchange_->HasListeners()) return;
   Publish(std::string(name),
           {{"name", absl::StrCat(NameOf(client.peer()), " (", channel, ")")},
@@ -103,7 +122,7 @@ void ConnectionEvents::OnConsumerStarted(const Client& client, uint16_t channel,
   const Consumer::Options& options = consumer.options();
   Publish("consumer.created",
           {{"consumer_tag", consumer.tag()},
-           {"queue", consumer.link()->queue()->name},
+           {"queue", consumer.handle()->queue()->name},
            {"vhost", client.vhost()},
            {"channel", Pid(client, channel)},
            {"exclusive", options.exclusive},
@@ -117,7 +136,7 @@ void ConnectionEvents::OnConsumerGone(const Client& client, uint16_t channel,
   if (!exchange_->HasListeners()) return;
   Publish("consumer.deleted",
           {{"consumer_tag", consumer.tag()},
-           {"queue", consumer.link()->queue()->name},
+           {"queue", consumer.handle()->queue()->name},
            {"vhost", client.vhost()},
            {"channel", Pid(client, channel)}},
           client);

@@ -9,9 +9,9 @@
 #include "absl/time/time.h"
 
 #include "amqp/table.h"
-#include "broker/clients/client.h"
 #include "broker/consuming/consumer.h"
 #include "broker/events/event_exchange.h"
+#include "broker/ports/client.h"
 
 namespace warren::broker {
 
@@ -31,10 +31,10 @@ class ConnectionEvents {
   void OnOpened(const Client& client, absl::Time now);
   void OnClosed(const Client& client);
   void OnChannelOpened(const Client& client, uint16_t channel) {
-    TellChannel("channel.created", client, channel);
+    PublishChannelEvent("channel.created", client, channel);
   }
   void OnChannelClosed(const Client& client, uint16_t channel) {
-    TellChannel("channel.closed", client, channel);
+    PublishChannelEvent("channel.closed", client, channel);
   }
   void OnConsumerStarted(const Client& client, uint16_t channel, const Consumer& consumer);
   void OnConsumerGone(const Client& client, uint16_t channel, const Consumer& consumer);
@@ -44,7 +44,7 @@ class ConnectionEvents {
   std::string Pid(const Client& client, uint16_t channel) const;
   static amqp::Table Ends(const Client& client);
   void Publish(std::string name, amqp::Table properties, const Client& client);
-  void TellChannel(std::string_view name, const Client& client, uint16_t channel);
+  void PublishChannelEvent(std::string_view name, const Client& client, uint16_t channel);
 
   EventExchange* const exchange_;
   const std::string node_;

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "amqp/table.h"
-#include "broker/clients/tracer.h"
 #include "broker/events/system_exchanges.h"
 #include "broker/events/system_publisher.h"
+#include "broker/ports/tracer.h"
 
 namespace warren::broker {
 

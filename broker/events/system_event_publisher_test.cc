@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 
 #include "broker/testing/in_memory_broker.h"
-#include "broker/testing/test_client.h"
+#include "protocols/amqp091/testing/test_client.h"
 
 namespace warren::broker {
 namespace {
@@ -24,7 +24,7 @@ class SystemEventPublisherTest : public ::testing::Test {
     event_publisher_.Begin({.topology = [this]() -> const std::shared_ptr<const Topology>& {
                               return broker_.directory.topology();
                             },
-                            .links = &broker_.links,
+                            .handles = &broker_.handles,
                             .counters = &broker_.counters,
                             .router = &broker_.router,
                             .defer = [this](auto task) { broker_.Defer(std::move(task)); }});

@@ -19,7 +19,7 @@ size_t MemoryOf(const OwnMessage& message) {
 }  // namespace
 
 bool SystemPublisher::HasListeners(std::string_view vhost, std::string_view exchange) const {
-  if (platform_.links == nullptr) return false;
+  if (platform_.handles == nullptr) return false;
   const VhostView* const view = platform_.topology()->FindVhost(vhost);
   const ExchangeView* const found = view == nullptr ? nullptr : view->FindExchange(exchange);
   return found != nullptr && found->binding_count() > 0;
@@ -81,9 +81,9 @@ void SystemPublisher::Send(OwnMessage message) {
   if (routed.IsTooExpensive()) ++platform_.counters->own_messages_dropped;
   for (const RoutedMessage& copy : routed.copies) {
     for (const QueuePointer* const target : copy.queues) {
-      const bool taken = platform_.links->Open(*target)->Publish(nullptr, PublishTicket(),
-                                                                 queue::NewMessage(copy.message),
-                                                                 base::BytesChain(copy.content));
+      const bool taken = platform_.handles->Open(*target)->Publish(nullptr, PublishTicket(),
+                                                                   queue::NewMessage(copy.message),
+                                                                   base::BytesChain(copy.content));
       if (!taken) ++platform_.counters->own_messages_dropped;
     }
   }

@@ -13,7 +13,7 @@
 
 #include "base/bytes_chain.h"
 #include "broker/ports/metrics.h"
-#include "broker/ports/queue_port.h"
+#include "broker/ports/queue_handle.h"
 #include "broker/publishing/message_router.h"
 #include "broker/topology/topology.h"
 
@@ -27,7 +27,7 @@ struct OwnMessage {
   base::BytesChain body;
 };
 
-// Accepts messages at any time, even during a call of a link or connection. Routes and publishes
+// Accepts messages at any time, even during a call of a handle or connection. Routes and publishes
 // them in a later turn, in order.
 //
 // Messages are published at most once, without waiting for confirms. If a queue has no room, or if
@@ -42,7 +42,7 @@ class SystemPublisher {
   struct Platform {
     // Returns the latest topology; must be fast.
     std::function<const std::shared_ptr<const Topology>&()> topology;
-    QueueLinks* links = nullptr;
+    QueueHandles* handles = nullptr;
     Counters* counters = nullptr;
     MessageRouter* router = nullptr;
     // Runs the task in a later turn of the shard.

@@ -16,7 +16,7 @@ class SystemPublisherTest : public ::testing::Test {
     publisher_.Begin({.topology = [this]() -> const std::shared_ptr<const Topology>& {
                         return broker_.directory.topology();
                       },
-                      .links = &broker_.links,
+                      .handles = &broker_.handles,
                       .counters = &broker_.counters,
                       .router = &broker_.router,
                       .defer =
@@ -80,13 +80,13 @@ TEST_F(SystemPublisherTest, TooLongKeyIsShortened) {
 
 TEST_F(SystemPublisherTest, ExcessMessagesAreDroppedAndCounted) {
   Bind("q", "#");
-  broker_.links.SetRoom(1);
+  broker_.handles.SetRoom(1);
   Publish("a");
   Publish("b");
   broker_.Run();
   EXPECT_EQ(broker_.Ready("q"), 1u);
   EXPECT_EQ(broker_.counters.own_messages_dropped, 1u);
-  broker_.links.SetRoom(SIZE_MAX);
+  broker_.handles.SetRoom(SIZE_MAX);
   constexpr size_t kHalf = SystemPublisher::kWaitingBytesMax / 2;
   for (int i = 0; i < 3; ++i) Publish("c", kHalf - 1000);
   broker_.Run();

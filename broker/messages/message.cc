@@ -136,9 +136,9 @@ std::string JoinKeys(std::span<const std::string> keys) {
   return joined;
 }
 
-std::vector<std::string> SplitKeys(std::string_view joined) {
+std::vector<std::string> Message::BlindKeys() const {
   std::vector<std::string> keys;
-  base::Reader reader(joined);
+  base::Reader reader(head_.blind_keys);
   while (!reader.AtEnd()) {
     const auto key = reader.LengthPrefixed();
     if (!key) break;
@@ -172,29 +172,29 @@ base::BytesChain PackMessage(const MessageHead& head, const base::BytesChain& bo
   return content;
 }
 
-absl::StatusOr<StoredMessage> ParseMessage(const base::Bytes& content) {
+absl::StatusOr<Message> Message::Parse(const base::Bytes& content) {
   const std::string_view all = content.view();
   if (all.size() < 2 || all[0] != kVersion) {
     return absl::DataLossError("a stored message does not begin with a version that is known");
   }
-  StoredMessage message;
-  message.has_deaths = (static_cast<uint8_t>(all[1]) & kHasDeaths) != 0;
+  Message message;
+  message.head_.has_deaths = (static_cast<uint8_t>(all[1]) & kHasDeaths) != 0;
   amqp::WireReader names(all.substr(2));
-  message.exchange = names.ShortString();
-  message.routing_key = names.ShortString();
+  message.head_.exchange = names.ShortString();
+  message.head_.routing_key = names.ShortString();
   if (!names.ok()) return absl::DataLossError("a stored message ends within its names");
   const std::string_view behind = names.rest();
-  message.names = all.substr(2, all.size() - 2 - behind.size());
+  message.names_ = all.substr(2, all.size() - 2 - behind.size());
   base::Reader reader(behind);
   const std::optional<std::string_view> properties = reader.LengthPrefixed();
   if (!properties) return absl::DataLossError("a stored message ends within its properties");
-  message.properties = *properties;
+  message.head_.properties = *properties;
   if ((static_cast<uint8_t>(all[1]) & kHasBlindKeys) != 0) {
     const std::optional<std::string_view> keys = reader.LengthPrefixed();
     if (!keys) return absl::DataLossError("a stored message ends within its keys");
-    message.blind_keys = *keys;
+    message.head_.blind_keys = *keys;
   }
-  message.body = content.Slice(all.size() - reader.remaining());
+  message.body_ = content.Slice(all.size() - reader.remaining());
   return message;
 }
 

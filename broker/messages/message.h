@@ -30,7 +30,6 @@ struct MessageHead {
   std::string_view blind_keys = {};
 };
 std::string JoinKeys(std::span<const std::string> keys);
-std::vector<std::string> SplitKeys(std::string_view joined);
 base::Bytes EncodeMessageHead(const MessageHead& head);
 // Copies the body.
 base::Bytes EncodeMessage(const MessageHead& head, const base::BytesChain& body);
@@ -38,18 +37,32 @@ base::Bytes EncodeMessage(const MessageHead& head, const base::BytesChain& body)
 void AppendMessage(const MessageHead& head, const base::BytesChain& body, base::BytesChain* out);
 base::BytesChain PackMessage(const MessageHead& head, const base::BytesChain& body);
 
-struct StoredMessage {
-  std::string_view exchange;
-  std::string_view routing_key;
-  // Exchange and routing key as consecutive short strings, in the format of basic.deliver.
-  std::string_view names;
-  std::string_view properties;
-  bool has_deaths = false;
-  std::string_view blind_keys;
-  base::Bytes body;
+// A stored message. No other code knows the stored format, so a second format can be added here.
+//
+// Thread safety: a plain value. It borrows from the content, and shares the memory of the body.
+class Message {
+ public:
+  // Returns DATA_LOSS for an invalid message.
+  static absl::StatusOr<Message> Parse(const base::Bytes& content);
+
+  std::string_view exchange() const { return head_.exchange; }
+  std::string_view routing_key() const { return head_.routing_key; }
+  // Returns the keys of BCC, which consumers must not see.
+  std::vector<std::string> BlindKeys() const;
+  bool has_deaths() const { return head_.has_deaths; }  // See MessageHead.
+  const base::Bytes& body() const { return body_; }
+  // Leaves out malformed headers.
+  amqp::Properties DecodeProperties() const { return amqp::Properties::DecodeValid(properties()); }
+
+  // ---- In the encoding of AMQP 0-9-1
+  std::string_view properties() const { return head_.properties; }  // Flags and list.
+  std::string_view names() const { return names_; }  // Exchange and routing key as short strings.
+
+ private:
+  MessageHead head_;
+  std::string_view names_;
+  base::Bytes body_;
 };
-// Borrows from `content` and shares its body. Returns DATA_LOSS for an invalid message.
-absl::StatusOr<StoredMessage> ParseMessage(const base::Bytes& content);
 
 // Returns how long a delayed-message exchange delays the message, or 0. The header x-delay contains
 // the delay in milliseconds.

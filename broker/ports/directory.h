@@ -20,6 +20,14 @@ namespace warren::broker {
 template <typename T>
 using DirectoryResult = std::variant<T, amqp::ReplyError>;
 
+template <typename T>
+std::optional<amqp::ReplyError> RefusalOf(const DirectoryResult<T>& result) {
+  const auto* const error = std::get_if<amqp::ReplyError>(&result);
+  return error == nullptr ? std::nullopt : std::optional(*error);
+}
+template <typename T>
+using ResultFn = base::Callback<void(DirectoryResult<T>)>;
+
 struct QueueDeclared {
   std::shared_ptr<const cluster::Queue> queue;
   uint64_t messages = 0;  // Ready messages.
@@ -47,20 +55,18 @@ class Directory {
   virtual ~Directory() = default;
 
   // Answers when the queue is available. If an equivalent queue exists, returns that.
-  virtual void DeclareQueue(cluster::DeclareQueue command,
-                            base::Callback<void(DirectoryResult<QueueDeclared>)> done) = 0;
+  virtual void DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) = 0;
   // Returns the counts of an existing queue. For passive declarations, which count as use of the
   // queue.
-  virtual void LookAtQueue(std::shared_ptr<const cluster::Queue> queue,
-                           base::Callback<void(DirectoryResult<QueueDeclared>)> done) = 0;
+  virtual void CountMessages(std::shared_ptr<const cluster::Queue> queue,
+                             ResultFn<QueueDeclared> done) = 0;
   virtual void DeleteQueue(std::shared_ptr<const cluster::Queue> queue, DeleteConditions conditions,
-                           base::Callback<void(DirectoryResult<MessagesGone>)> done) = 0;
+                           ResultFn<MessagesGone> done) = 0;
   virtual void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
-                          base::Callback<void(DirectoryResult<MessagesGone>)> done) = 0;
+                          ResultFn<MessagesGone> done) = 0;
 
   // For all other commands: exchanges, bindings, users, policies and so on.
-  virtual void Submit(cluster::Command command,
-                      base::Callback<void(DirectoryResult<Changed>)> done) = 0;
+  virtual void Submit(cluster::Command command, ResultFn<Changed> done) = 0;
 };
 
 }  // namespace warren::broker

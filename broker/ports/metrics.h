@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string_view>
 
 namespace warren::broker {
@@ -25,6 +26,8 @@ struct Counters {
   uint64_t published_to_100m = 0;
   uint64_t publishers_begun = 0;  // Channels that have published a message.
   uint64_t publishers_ended = 0;
+  uint64_t consumers_begun = 0;
+  uint64_t consumers_ended = 0;
   uint64_t routed = 0;     // Copies published to queues.
   uint64_t confirmed = 0;  // Messages confirmed with basic.ack.
   uint64_t refused = 0;    // Messages refused with basic.nack.
@@ -67,6 +70,9 @@ struct Counters {
   Counters& operator+=(const Counters& more);
 };
 
+// By Protocol::label. The label "" has the counters that belong to no client.
+using ProtocolCounters = std::map<std::string_view, Counters>;
+
 struct CounterName {
   std::string_view name;  // Name of the member.
   uint64_t Counters::*counter;
@@ -87,6 +93,8 @@ inline constexpr std::array kCounterNames = {
     CounterName{"published_to_100m", &Counters::published_to_100m},
     CounterName{"publishers_begun", &Counters::publishers_begun},
     CounterName{"publishers_ended", &Counters::publishers_ended},
+    CounterName{"consumers_begun", &Counters::consumers_begun},
+    CounterName{"consumers_ended", &Counters::consumers_ended},
     CounterName{"routed", &Counters::routed},
     CounterName{"confirmed", &Counters::confirmed},
     CounterName{"refused", &Counters::refused},

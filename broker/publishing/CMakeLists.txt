@@ -1,6 +1,8 @@
 warren_library(
   NAME publishing
-  SOURCES exchange_traffic.cc message_headers.cc message_router.cc publish_links.cc publisher.cc
+  SOURCES
+    confirms.cc exchange_traffic.cc message_headers.cc message_router.cc publish_handles.cc publisher.cc
+    publisher_queues.cc reply_to.cc
   DEPS
     warren::amqp warren::base warren::broker_access warren::broker_message warren::broker_ports
     warren::queue warren::topology absl::btree absl::cleanup absl::flat_hash_map
@@ -8,5 +10,5 @@ warren_library(
 
 warren_test(
   NAME publishing_tests
-  SOURCES exchange_traffic_test.cc publisher_test.cc
-  DEPS warren::publishing warren::broker_testing warren::test_support)
+  SOURCES confirms_test.cc exchange_traffic_test.cc publisher_test.cc
+  DEPS warren::publishing warren::broker_test_client warren::test_support)

@@ -11,7 +11,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 
-#include "broker/clients/slice.h"
+#include "broker/ports/slice.h"
 #include "cluster/catalog/records.h"
 
 namespace warren::broker {

@@ -1,5 +1,6 @@
 #include "broker/publishing/message_headers.h"
 
+#include <algorithm>
 #include <optional>
 #include <span>
 
@@ -15,7 +16,41 @@ namespace {
 // The broker adds headers such as x-death, and must be able to decode the result.
 constexpr size_t kHeadersMax = amqp::kTableFieldsMax - 16;
 
+// Returns the size of the headers with names that brokers and links use, for example x-death.
+uint64_t AddedBytes(std::string_view properties) {
+  const auto view = amqp::PropertiesView::Parse(properties);
+  const auto headers = view.ok() ? view->headers() : std::nullopt;
+  uint64_t bytes = 0;
+  if (!headers) return bytes;
+  headers->ForEach([&bytes](std::string_view name, char /*tag*/, std::string_view value) {
+    if (name.starts_with("x-")) bytes += name.size() + value.size() + 2;
+    return true;
+  });
+  return bytes;
+}
+
 }  // namespace
+
+MessageLimits MessageLimits::Of(const ClientConfig& config) {
+  const uint64_t frame = config.frame_bytes_max;
+  return {.message_bytes = config.message_bytes_max,
+          .properties_bytes = frame == 0 ? UINT64_MAX : frame - frame / 16,
+          .added_bytes = frame / 32};
+}
+
+Refusal MessageLimits::CheckLarge(uint64_t body_bytes, std::string_view properties) const {
+  if (body_bytes > message_bytes) {
+    return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
+                        absl::StrCat("message size ", body_bytes,
+                                     " is larger than configured max size ", message_bytes));
+  }
+  if (properties.size() <= properties_bytes + std::min(AddedBytes(properties), added_bytes)) {
+    return std::nullopt;
+  }
+  return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
+                      absl::StrCat("the message's properties and headers have ", properties.size(),
+                                   " bytes; the maximum is ", properties_bytes));
+}
 
 absl::StatusOr<amqp::PropertiesView> ReadProperties(std::string_view bytes) {
   absl::StatusOr<amqp::PropertiesView> properties = amqp::PropertiesView::Parse(bytes);

@@ -11,8 +11,27 @@
 
 #include "amqp/properties.h"
 #include "amqp/table.h"
+#include "broker/access/principal.h"
+#include "broker/ports/platform.h"
 
 namespace warren::broker {
+
+// Brokers and links add headers to a message, for example x-death. If its properties did not fit
+// into a frame any more, the message would disconnect each consumer.
+struct MessageLimits {
+  static MessageLimits Of(const ClientConfig& config);
+
+  Refusal Check(uint64_t body_bytes, std::string_view properties) const {
+    if (body_bytes <= message_bytes && properties.size() <= properties_bytes) return std::nullopt;
+    return CheckLarge(body_bytes, properties);
+  }
+  Refusal CheckLarge(uint64_t body_bytes, std::string_view properties) const;
+
+  uint64_t message_bytes = 0;
+  uint64_t properties_bytes = 0;
+  // Headers that other brokers and links have added may exceed properties_bytes by this.
+  uint64_t added_bytes = 0;
+};
 
 // Decodes the properties of a published message. Returns INVALID_ARGUMENT if the properties or
 // headers are malformed, or if the headers exceed the limits for tables. Without these limits,

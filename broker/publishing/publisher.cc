@@ -3,156 +3,223 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/cleanup/cleanup.h"
-#include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
 
-#include "amqp/methods.h"
 #include "base/text.h"
-#include "broker/messages/message_position.h"
+#include "broker/ports/availability.h"
+#include "broker/ports/link_extensions.h"
+#include "broker/publishing/reply_to.h"
 #include "cluster/access/fingerprint.h"
 
 namespace warren::broker {
+
 namespace {
 
 using amqp::ReplyCode;
-using Refusal = std::optional<amqp::ReplyError>;
 
-amqp::ReplyError RefusePublish(ReplyCode code, std::string_view text) {
-  return amqp::Refuse(code, text, amqp::BasicPublish::kId);
-}
-
-amqp::ReplyError RefusePublish(ReplyCode code, const absl::Status& status) {
-  return RefusePublish(code, std::string_view(status.message().data(), status.message().size()));
-}
-
-// Marks the refusal as the result of basic.publish.
-Refusal ForPublish(Refusal refusal) {
-  if (refusal) refusal->method = amqp::BasicPublish::kId;
-  return refusal;
-}
-
-// The property user_id must be the name of the publisher.
-Refusal CheckUserId(const Publisher::Identity& identity, const amqp::PropertiesView& properties) {
-  const auto named = properties.user_id();
-  if (!named || *named == identity.actor.user) return std::nullopt;
-  if (std::ranges::find(identity.tags, "impersonator") != identity.tags.end()) return std::nullopt;
-  return RefusePublish(
-      ReplyCode::kPreconditionFailed,
-      absl::StrCat("user_id property set to '", base::Text(*named),
-                   "' but authenticated user was '", base::Text(identity.actor.user), "'"));
-}
-
-// Reads CC and BCC, and removes BCC from the stored message.
-Refusal ReadCopies(CheckedMessage* checked) {
-  if (!MayHaveCopies(checked->properties)) return std::nullopt;
-  auto owned = amqp::Properties::Decode(checked->properties.bytes());
-  if (!owned.ok()) return RefusePublish(ReplyCode::kSyntaxError, owned.status());
-  if (!owned->headers) return std::nullopt;
-  const absl::Status read = checked->keys.ReadCopies(*owned->headers);
-  if (!read.ok()) return RefusePublish(ReplyCode::kPreconditionFailed, read);
-  if (owned->headers->Erase("BCC")) checked->changed = *std::move(owned);
-  return std::nullopt;
+// A message without queues is kept only if it must be returned.
+void Keep(RoutingResult&& routed, bool mandatory, std::vector<OutgoingMessage>* kept) {
+  const bool is_unroutable = routed.queue_count() == 0;
+  if (is_unroutable && !mandatory) return;
+  for (RoutedMessage& copy : routed.copies) {
+    if (copy.queues.empty() && !is_unroutable) continue;
+    OutgoingMessage& outgoing = kept->emplace_back();
+    outgoing.message = std::move(copy.message);
+    outgoing.content = std::move(copy.content);
+    for (const QueuePointer* queue : copy.queues) outgoing.to.push_back(*queue);
+  }
 }
 
 }  // namespace
 
-void CheckedMessage::SetReplyTo(std::string reply_to) {
-  if (!changed) changed = amqp::Properties::DecodeValid(properties.bytes());
-  changed->reply_to = std::move(reply_to);
-}
+// Borrows from the client's message.
+struct Publisher::Checked {
+  explicit Checked(const ClientMessage& unchecked)
+      : message(unchecked), keys(unchecked.routing_key) {}
 
-std::string_view CheckedMessage::StoredProperties(std::string* memory) const {
-  std::string_view stored = message.properties;
-  if (changed) stored = *memory = changed->Encode();
-  if (description.producer) stored = *memory = WithoutProducer(stored);
-  return stored;
-}
+  amqp::Properties& Change() {
+    if (!changed) changed = amqp::Properties::DecodeValid(properties.bytes());
+    return *changed;
+  }
+
+  // Reads CC and BCC, and removes BCC from the stored message.
+  Refusal ReadCopies() {
+    auto owned = amqp::Properties::Decode(properties.bytes());
+    if (!owned.ok()) return Refuse(ReplyCode::kSyntaxError, owned.status());
+    if (!owned->headers) return std::nullopt;
+    const absl::Status read = keys.ReadCopies(*owned->headers);
+    if (!read.ok()) return Refuse(ReplyCode::kPreconditionFailed, read);
+    if (owned->headers->Erase("BCC")) changed = *std::move(owned);
+    return std::nullopt;
+  }
+
+  // Reads kOnlyQueuesHeader, and removes it from the stored message.
+  Refusal ReadOnlyQueues() {
+    const std::optional<amqp::TableView> headers = properties.headers();
+    if (!headers || !headers->Has(kOnlyQueuesHeader)) return std::nullopt;
+    const absl::Status read =
+        TakeKeys(*Change().headers, kOnlyQueuesHeader, &only_queues.emplace());
+    if (!read.ok()) return Refuse(ReplyCode::kPreconditionFailed, read);
+    std::ranges::sort(*only_queues);
+    changed->headers->Erase(kOnlyQueuesHeader);
+    return std::nullopt;
+  }
+
+  // Returns the properties for the stored message. `memory` is used if they were changed.
+  std::string_view StoredProperties(std::string* memory) const {
+    std::string_view stored = message.properties;
+    if (changed) stored = *memory = changed->Encode();
+    if (description.producer) stored = *memory = WithoutProducer(stored);
+    return stored;
+  }
+
+  static amqp::ReplyError Refuse(ReplyCode code, const absl::Status& status) {
+    return amqp::Refuse(code, std::string(status.message()));
+  }
+
+  const ClientMessage& message;
+  amqp::PropertiesView properties;
+  queue::NewMessage description;
+  MessageKeys keys;
+  std::optional<amqp::Properties> changed;              // Stored instead of `properties`.
+  std::optional<std::vector<std::string>> only_queues;  // Sorted.
+};
+
+Publisher::Publisher(const Sender& sender, Listener* listener)
+    : sender_(sender), listener_(listener), limits_(MessageLimits::Of(*sender.platform->config)) {}
 
 Publisher::~Publisher() {
   Stop();
-  if (has_published_) ++platform_.counters->publishers_ended;
+  if (has_published_) ++sender_.counters->publishers_ended;
 }
 
-// ---- Check --------------------------------------------------------------------------------------
-
-void Publisher::Count(size_t body_size) {
-  Counters& counters = *platform_.counters;
-  ++counters.published;
-  counters.published_bytes += body_size;
-  CountSize(&counters, body_size);
-  if (!std::exchange(has_published_, true)) ++counters.publishers_begun;
-}
-
-std::optional<amqp::ReplyError> Publisher::Check(const Topology& topology, const Identity& identity,
-                                                 CheckedMessage* checked) {
-  const ClientMessage& message = checked->message;
-  Count(message.body.size());
-  const auto properties = ReadProperties(message.properties);
-  if (!properties.ok()) return RefusePublish(ReplyCode::kSyntaxError, properties.status());
-  checked->properties = *properties;
-  if (Refusal refusal = FindExchange(topology, identity.actor, message.exchange)) return refusal;
-  checked->vhost = exchange_.vhost;
-  checked->exchange = exchange_.view;
-  if (owner_.IsNone()) owner_ = ProducerOwner(cluster::Fingerprint(identity.actor.user));
-  absl::StatusOr<queue::NewMessage> described =
-      DescribeMessage(*properties, message.body.size(), owner_);
-  if (!described.ok()) return RefusePublish(ReplyCode::kPreconditionFailed, described.status());
-  checked->description = *std::move(described);
-  if (Refusal refusal = ReadCopies(checked)) return refusal;
-  if (!exchange_.any_key) {
-    for (const std::string_view key : checked->keys.all) {
-      Refusal refusal = ForPublish(platform_.access->CheckTopic(
-          topology, identity.actor, Right::kWrite, message.exchange, key));
-      if (refusal) return refusal;
-    }
+Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMessage>* kept) {
+  const std::shared_ptr<const Topology>& topology = sender_.platform->topology();
+  Checked checked(message);
+  Refusal refusal = Check(*topology, &checked);
+  if (sender_.access->IsPending()) {
+    exchange_.view = nullptr;
+    state_ = State::kAwaitsAccess;
+    sender_.access->WhenAnswered([this] {
+      state_ = State::kReady;
+      listener_->OnAccessDecided();
+      exchange_.view = nullptr;  // The answers may be older than the principal's version.
+    });
+    return std::nullopt;
   }
-  return CheckUserId(identity, *properties);
-}
-
-std::optional<amqp::ReplyError> Publisher::FindExchange(const Topology& topology,
-                                                        const Actor& actor, std::string_view name) {
-  const bool is_last = exchange_.view != nullptr && exchange_.topology == &topology &&
-                       exchange_.version == topology.version() && exchange_.name == name;
-  if (is_last) return std::nullopt;
-  exchange_.view = nullptr;
-  Refusal refusal = ForPublish(
-      platform_.access->Check(topology, actor, Right::kWrite, ResourceKind::kExchange, name));
+  Count(message);
   if (refusal) return refusal;
-  const VhostView* vhost = topology.FindVhost(actor.vhost);
-  if (vhost == nullptr) {
-    return RefusePublish(ReplyCode::kInternalError,
-                         absl::StrCat("vhost '", base::Text(actor.vhost), "' is down"));
+  // The tracer may fetch a newer topology, but the routes point into this one.
+  const auto keep = exchange_.vhost->record().tracing ? topology : nullptr;
+  if (!message.exchange.empty() || !IsReplyQueue(message.routing_key)) {
+    return Route(*topology, checked, kept);
   }
-  const ExchangeView* view = vhost->FindExchange(name);
-  if (view == nullptr) {
-    return RefusePublish(ReplyCode::kNotFound,
-                         absl::StrCat("no exchange '", base::Text(name), "' in vhost '",
-                                      base::Text(actor.vhost), "'"));
-  }
-  if (view->record().internal) {
-    return RefusePublish(ReplyCode::kAccessRefused,
-                         absl::StrCat("cannot publish to internal exchange '", base::Text(name),
-                                      "' in vhost '", base::Text(actor.vhost), "'"));
-  }
-  exchange_ = {.topology = &topology,
-               .version = topology.version(),
-               .name = std::string(name),
-               .vhost = vhost,
-               .view = view,
-               .any_key = view->kind() != ExchangeKind::kTopic ||
-                          topology.FindTopicPermission(actor.user, actor.vhost, name) == nullptr,
-               .traffic = platform_.router->counters().Find(view->record_pointer())};
+  PublishReply(checked);
   return std::nullopt;
 }
 
-// ---- Route --------------------------------------------------------------------------------------
+void Publisher::Count(const ClientMessage& message) {
+  Counters& counters = *sender_.counters;
+  ++counters.published;
+  counters.published_confirm += message.wants_confirm ? 1 : 0;
+  counters.published_bytes += message.body.size();
+  CountSize(&counters, message.body.size());
+  if (!std::exchange(has_published_, true)) ++counters.publishers_begun;
+}
 
-RoutingResult Publisher::Route(const Topology& topology, const CheckedMessage& checked) {
+// ---- Checks -------------------------------------------------------------------------------------
+
+Refusal Publisher::Check(const Topology& topology, Checked* checked) {
+  const ClientMessage& message = checked->message;
+  if (Refusal refusal = limits_.Check(message.body.size(), message.properties)) return refusal;
+  if (message.routing_key.size() > UINT8_MAX) {
+    return amqp::Refuse(ReplyCode::kPreconditionFailed, "the routing key is longer than 255 bytes");
+  }
+  const auto properties = ReadProperties(message.properties);
+  if (!properties.ok()) return Checked::Refuse(ReplyCode::kSyntaxError, properties.status());
+  checked->properties = *properties;
+  const bool is_last = exchange_.view != nullptr && exchange_.topology == &topology &&
+                       exchange_.version == topology.version() &&
+                       exchange_.name == message.exchange &&
+                       exchange_.principal_version == sender_.access->principal().version();
+  if (!is_last) {
+    if (Refusal refusal = FindExchange(topology, message.exchange)) return refusal;
+  }
+  absl::StatusOr<queue::NewMessage> described =
+      DescribeMessage(*properties, message.body.size(), owner_);
+  if (!described.ok()) return Checked::Refuse(ReplyCode::kPreconditionFailed, described.status());
+  checked->description = *std::move(described);
+  if (MayHaveCopies(*properties)) {
+    if (Refusal refusal = checked->ReadCopies()) return refusal;
+  }
+  for (size_t i = 0; !exchange_.any_key && i < checked->keys.all.size(); ++i) {
+    Refusal refusal =
+        sender_.access->CheckKey(topology, Right::kWrite, message.exchange, checked->keys.all[i]);
+    if (refusal) return refusal;
+  }
+  if (properties->Has(amqp::Property::kUserId)) {
+    if (Refusal refusal = CheckUserId(topology, *properties->user_id())) return refusal;
+  }
+  if (message.selects_queues) {
+    if (Refusal refusal = checked->ReadOnlyQueues()) return refusal;
+  }
+  if (!properties->Has(amqp::Property::kReplyTo) || properties->reply_to() != kReplyQueue) {
+    return std::nullopt;
+  }
+  if (reply_address_ == nullptr) {
+    return amqp::Refuse(ReplyCode::kPreconditionFailed, "fast reply consumer does not exist");
+  }
+  checked->Change().reply_to = EncodeReplyName(*reply_address_);
+  return std::nullopt;
+}
+
+Refusal Publisher::FindExchange(const Topology& topology, std::string_view name) {
+  AccessCache& access = *sender_.access;
+  const std::string& vhost_name = sender_.client->vhost();
+  const uint64_t principal_version = access.principal().version();
+  exchange_.view = nullptr;
+  if (owner_.IsNone()) owner_ = ProducerOwner(cluster::Fingerprint(access.principal().name()));
+  Refusal refusal = access.Check(topology, Right::kWrite, AccessCache::Kind::kExchange, name);
+  if (refusal) return refusal;
+  const VhostView* const vhost = topology.FindVhost(vhost_name);
+  if (vhost == nullptr) return VhostIsDown(vhost_name);
+  const ExchangeView* const view = vhost->FindExchange(name);
+  if (view == nullptr) return NoSuch("exchange", name, vhost_name);
+  if (view->record().internal) {
+    return amqp::Refuse(ReplyCode::kAccessRefused,
+                        absl::StrCat("cannot publish to internal exchange '", base::Text(name),
+                                     "' in vhost '", vhost_name, "'"));
+  }
+  exchange_ = {
+      .topology = &topology,
+      .version = topology.version(),
+      .principal_version = principal_version,
+      .name = std::string(name),
+      .vhost = vhost,
+      .view = view,
+      .any_key = view->kind() != ExchangeKind::kTopic ||
+                 access.Allows(topology, Right::kWrite, AccessCache::Kind::kEveryKey, name),
+      .traffic = sender_.platform->router->counters().Find(view->record_pointer())};
+  return std::nullopt;
+}
+
+Refusal Publisher::CheckUserId(const Topology& topology, std::string_view named) const {
+  const Principal& user = sender_.access->principal();
+  if (named == user.name() || user.HasTag(topology, "impersonator")) return std::nullopt;
+  return amqp::Refuse(ReplyCode::kPreconditionFailed,
+                      absl::StrCat("user_id property set to '", base::Text(named),
+                                   "' but authenticated user was '", user.name(), "'"));
+}
+
+// ---- Routing ------------------------------------------------------------------------------------
+
+Refusal Publisher::Route(const Topology& topology, const Checked& checked,
+                         std::vector<OutgoingMessage>* kept) {
   const ClientMessage& message = checked.message;
+  const ClientPlatform& platform = *sender_.platform;
   std::string changed;
-  RoutingResult routed = platform_.router->Route(
-      topology, *checked.vhost, *checked.exchange,
+  RoutingResult routed = platform.router->Route(
+      topology, *exchange_.vhost, *exchange_.view,
       {.head = {.exchange = message.exchange,
                 .routing_key = message.routing_key,
                 .properties = checked.StoredProperties(&changed),
@@ -162,130 +229,99 @@ RoutingResult Publisher::Route(const Topology& topology, const CheckedMessage& c
        .body = message.body,
        .message = checked.description,
        .only_queues = checked.only_queues ? &*checked.only_queues : nullptr});
-  const size_t copies = routed.queue_count();
-  platform_.counters->routed += copies;
-  ++exchange_.traffic->published;
-  exchange_.traffic->routed += copies;
-  return routed;
-}
-
-amqp::ReplyError TooExpensiveToRoute() {
-  return RefusePublish(
-      ReplyCode::kPreconditionFailed,
-      absl::StrCat("routing the message takes more than ", kRouteStepsMax,
-                   " steps; use fewer CC and BCC keys, or fewer '#' in binding keys"));
-}
-
-// ---- Send ---------------------------------------------------------------------------------------
-
-bool Publisher::Send(RoutingResult&& routed, PublishTicket ticket) {
+  const size_t queues = routed.queue_count();
+  Counters& counters = *sender_.counters;
+  ExchangeTraffic& traffic = *exchange_.traffic;
+  *sender_.route_steps += routed.steps;
+  counters.routed += queues;
+  ++traffic.published;
+  traffic.routed += queues;
+  if (routed.IsTooExpensive()) {
+    return amqp::Refuse(
+        ReplyCode::kPreconditionFailed,
+        absl::StrCat("routing the message takes more than ", kRouteStepsMax,
+                     " steps; use fewer CC and BCC keys, or fewer '#' in binding keys"));
+  }
+  if (exchange_.vhost->record().tracing) Trace(checked, routed.copies);
+  if (queues == 0) {
+    ++(message.mandatory ? counters.unroutable_returned : counters.unroutable_dropped);
+    ++(message.mandatory ? traffic.unroutable_returned : traffic.unroutable_dropped);
+  }
+  if (kept != nullptr) {
+    Keep(std::move(routed), message.mandatory, kept);
+    return std::nullopt;
+  }
+  if (queues == 0 && message.mandatory) Return(message);
+  PublishTicket ticket;
+  if (message.wants_confirm) {
+    ticket = PublishTicket(confirms_.Begin(static_cast<uint32_t>(queues), exchange_.traffic));
+    if (queues == 0) listener_->FlushLater();
+    if (queues > 0) confirm_time_.Begin(ticket.value(), platform.now, &platform.latencies->confirm);
+  }
   for (RoutedMessage& copy : routed.copies) SendCopy(std::move(copy), ticket);
-  return !awaits_room_;
+  return std::nullopt;
 }
 
-void Publisher::SendCopy(RoutedMessage&& copy, PublishTicket ticket) {
-  const size_t count = copy.queues.size();
-  size_t sent = 0;
-  // If an earlier copy waits for room, this one waits behind it: opening further links could close
-  // the link that reports the room.
-  while (sent < count && !awaits_room_) {
-    if (sent + 1 == count) {
-      awaits_room_ = !SendTo(*copy.queues[sent], ticket, copy.message, copy.content);
-    } else {
-      queue::NewMessage message = copy.message;
-      base::BytesChain content = copy.content;
-      awaits_room_ = !SendTo(*copy.queues[sent], ticket, message, content);
-    }
-    if (!awaits_room_) ++sent;
+void Publisher::Return(const ClientMessage& message) {
+  listener_->OnReturned({.exchange = message.exchange,
+                         .routing_key = message.routing_key,
+                         .properties = message.properties},
+                        message.body.Flatten());
+}
+
+void Publisher::Trace(const Checked& checked, std::span<const RoutedMessage> copies) const {
+  if (sender_.platform->tracer == nullptr) return;
+  std::vector<const QueuePointer*> routed;
+  for (const RoutedMessage& copy : copies) {
+    routed.insert(routed.end(), copy.queues.begin(), copy.queues.end());
   }
-  if (sent == count) return;
-  Waiting& waiting = waiting_.emplace_back();
-  waiting.outgoing.message = std::move(copy.message);
-  waiting.outgoing.content = std::move(copy.content);
-  for (; sent < count; ++sent) waiting.outgoing.to.push_back(*copy.queues[sent]);
-  waiting.ticket = ticket;
+  sender_.platform->tracer->OnPublished({.client = sender_.client,
+                                         .channel = sender_.channel,
+                                         .exchange = checked.message.exchange,
+                                         .routing_keys = checked.keys.all,
+                                         .properties = checked.message.properties},
+                                        checked.message.body, routed);
 }
 
-// Moves the message and its content only if the queue has room.
-bool Publisher::SendTo(const QueuePointer& queue, PublishTicket ticket, queue::NewMessage& message,
-                       base::BytesChain& content) {
-  PublishLinks::Entry& to = links_.Open(platform_.links, this, queue);
-  const bool wants_outcome = ticket != PublishTicket();
-  if (!wants_outcome && to.link->Publish(nullptr, ticket, std::move(message), std::move(content))) {
-    return true;
-  }
-  // Repeats the call with this publisher, so that the link reports when there is room.
-  //
-  // NOLINTNEXTLINE(bugprone-use-after-move)
-  if (!to.link->Publish(this, ticket, std::move(message), std::move(content))) return false;
-  ++to.unresolved;
-  return true;
+// ---- Direct reply-to ----------------------------------------------------------------------------
+
+// Sends an answer directly to the client that waits for it. Not repeated after failures, and not
+// part of transactions.
+void Publisher::PublishReply(const Checked& checked) {
+  const ClientMessage& message = checked.message;
+  if (exchange_.vhost->record().tracing) Trace(checked, {});
+  const std::optional<ReplyAddress> address = ParseReplyName(message.routing_key);
+  std::string changed;
+  const bool sent =
+      address && sender_.platform->replies->SendReply(
+                     *address, EncodeMessage({.exchange = message.exchange,
+                                              .routing_key = message.routing_key,
+                                              .properties = checked.StoredProperties(&changed)},
+                                             message.body));
+  if (!sent && message.mandatory) Return(message);
+  if (!message.wants_confirm) return;
+  confirms_.Begin(0);
+  listener_->FlushLater();
 }
 
-std::optional<uint64_t> Publisher::SendTogether(std::span<const OutgoingMessage> messages,
-                                                PublishTicket first) {
-  absl::btree_map<cluster::GroupId, std::shared_ptr<QueueLink>> batches;
-  const auto end_batches = absl::MakeCleanup([&batches] {
-    for (const auto& [group, link] : batches) link->EndBatch();
-  });
-  for (const OutgoingMessage& each : messages) {
-    for (const QueuePointer& queue : each.to) {
-      if (batches.contains(queue->group)) continue;
-      const std::shared_ptr<QueueLink>& link = links_.Open(platform_.links, this, queue).link;
-      if (!link->BeginBatch(this)) {
-        awaits_room_ = true;
-        return std::nullopt;
-      }
-      batches.emplace(queue->group, link);
-    }
-  }
-  uint64_t copies = 0;
-  for (const OutgoingMessage& each : messages) {
-    for (const QueuePointer& queue : each.to) {
-      queue::NewMessage message = each.message;
-      base::BytesChain content = each.content;
-      SendTo(queue, first + copies, message, content);
-      ++copies;
-    }
-  }
-  return copies;
+void Publisher::AwaitReplies() {
+  const ClientPlatform& platform = *sender_.platform;
+  reply_address_ =
+      std::make_unique<ReplyAddress>(ReplyAddress{.node = platform.node,
+                                                  .shard = platform.shard,
+                                                  .connection = sender_.client->id(),
+                                                  .channel = sender_.channel,
+                                                  .token = {platform.random(), platform.random()}});
+  platform.replies->Begin(*reply_address_);
 }
 
-void Publisher::Stop() {
-  links_.ForgetAll(this);
-  waiting_.clear();
-  awaits_room_ = false;
+void Publisher::EndReplies() {
+  if (reply_address_ != nullptr) sender_.platform->replies->End(*reply_address_);
+  reply_address_.reset();
 }
 
-// ---- Queues -------------------------------------------------------------------------------------
-
-// A message that a deleted queue has refused counts as stored, as in RabbitMQ: the queue would have
-// been deleted with it.
-void Publisher::OnOutcome(QueueLink& link, PublishTicket first, PublishTicket last,
-                          replication::PublishOutcome::Kind kind, queue::Refusal reason) {
-  links_.Resolved(link, last - first + 1);
-  const bool is_stored =
-      kind == replication::PublishOutcome::Kind::kConfirmed || reason == queue::Refusal::kRemoved;
-  if (!is_stored) client_->OnRefused(first, last, link.queue(), reason);
-  client_->OnOutcome(first, last, is_stored);
-}
-
-void Publisher::OnRoom(QueueLink&) {
-  while (!waiting_.empty()) {
-    if (!SendWaiting(&waiting_.front())) return;
-    waiting_.erase(waiting_.begin());
-  }
-  if (std::exchange(awaits_room_, false)) client_->OnRoom();
-}
-
-bool Publisher::SendWaiting(Waiting* waiting) {
-  const OutgoingMessage& outgoing = waiting->outgoing;
-  for (; waiting->sent < outgoing.to.size(); ++waiting->sent) {
-    queue::NewMessage message = outgoing.message;
-    base::BytesChain content = outgoing.content;
-    if (!SendTo(outgoing.to[waiting->sent], waiting->ticket, message, content)) return false;
-  }
-  return true;
+bool Publisher::IsReplyAddress(const ReplyAddress& address) const {
+  return reply_address_ != nullptr && *reply_address_ == address;
 }
 
 }  // namespace warren::broker

@@ -1,7 +1,7 @@
-// Publisher: publishes the messages of one client.
+// Publisher: publishes the messages of one channel.
 #pragma once
 
-#include <cstddef>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -10,129 +10,107 @@
 #include <string_view>
 #include <vector>
 
-#include "amqp/properties.h"
-#include "amqp/reply.h"
 #include "base/bytes_chain.h"
+#include "base/callback.h"
+#include "base/duration_sampler.h"
 #include "broker/access/access_cache.h"
-#include "broker/ports/metrics.h"
-#include "broker/ports/queue_port.h"
+#include "broker/messages/message.h"
+#include "broker/ports/client.h"
+#include "broker/ports/platform.h"
+#include "broker/publishing/confirms.h"
 #include "broker/publishing/message_headers.h"
 #include "broker/publishing/message_router.h"
-#include "broker/publishing/publish_links.h"
-#include "broker/topology/topology.h"
+#include "broker/publishing/publish_handles.h"
 
 namespace warren::broker {
 
-// A message as the client has sent it. Borrowed: must remain valid until it is sent.
+// A message as the client has sent it. Borrowed during the call.
 struct ClientMessage {
   std::string_view exchange;
   std::string_view routing_key;
   std::string_view properties;  // Flags and list.
   const base::BytesChain& body;
+  bool mandatory = false;       // If no queue receives the message, it is returned.
+  bool wants_confirm = false;   // It gets the number confirms().last().
+  bool selects_queues = false;  // The header kOnlyQueuesHeader applies.
 };
 
-// The result of Publisher::Check(). Borrows from the client's message and from the topology.
-struct CheckedMessage {
-  explicit CheckedMessage(const ClientMessage& unchecked)
-      : message(unchecked), keys(unchecked.routing_key) {}
-
-  // Replaces the property reply_to in the stored message.
-  void SetReplyTo(std::string reply_to);
-  // Returns the properties for the stored message. `memory` is used if they were changed.
-  std::string_view StoredProperties(std::string* memory) const;
-
-  const ClientMessage message;
-  const VhostView* vhost = nullptr;
-  const ExchangeView* exchange = nullptr;
-  amqp::PropertiesView properties;
-  queue::NewMessage description;
-  MessageKeys keys;
-  std::optional<amqp::Properties> changed;  // Stored instead of `properties`.
-  // If set, only these queues receive the message. Sorted.
-  std::optional<std::vector<std::string>> only_queues;
-};
-
-// A message with its queues.
+// A routed message with its queues.
 struct OutgoingMessage {
   queue::NewMessage message;
   base::BytesChain content;
   std::vector<QueuePointer> to;
 };
 
-amqp::ReplyError TooExpensiveToRoute();
-
-// Publishes in three steps, so that a transaction can store messages between the last two:
-//
-//   Check()   Returns whether the client may publish the message.
-//   Route()   Returns the message's queues.
-//   Send()    Publishes it to these queues.
-//
-// The caller sends errors to the client. ReplyError::scope tells whether AMQP 0-9-1 closes the
-// channel or the connection.
+// Checks each message, routes it, sends it to its queues and collects their confirms. It also
+// counts and traces the messages, and implements the sending side of direct reply-to.
 //
 // Thread safety: its shard only.
 class Publisher final : public QueuePublisher {
  public:
-  class Client {
+  class Listener {
    public:
-    virtual ~Client() = default;
-    // A queue has stored or refused the messages with these tickets. `is_stored` is also true if
-    // the queue was deleted.
-    virtual void OnOutcome(PublishTicket first, PublishTicket last, bool is_stored) = 0;
-    // Precedes OnOutcome() if the queue has not confirmed the messages. `reason` is kNone if the
-    // queue is unavailable; then it may have stored them.
-    virtual void OnRefused(PublishTicket /*first*/, PublishTicket /*last*/,
-                           const QueuePointer& /*queue*/, queue::Refusal /*reason*/) {}
-    // The client may publish again after Send() or SendTogether() has returned false.
+    virtual ~Listener() = default;
+    // A mandatory message has reached no queue. Called before its confirm.
+    virtual void OnReturned(const MessageHead& /*head*/, const base::Bytes& /*body*/) {}
+    // Precedes the nack of the messages with these numbers. `reason` is kNone if the queue is
+    // unavailable; then it may have stored them.
+    virtual void OnRefused(uint64_t /*first*/, uint64_t /*last*/, const QueuePointer& /*queue*/,
+                           queue::Refusal /*reason*/) {}
+    // Ends State::kAwaitsRoom: the next message may be published.
     virtual void OnRoom() = 0;
+    // Ends State::kAwaitsAccess: the listener must publish the same message again, during this
+    // call.
+    virtual void OnAccessDecided() = 0;
+    // The listener must call SendConfirms() at the end of this turn.
+    virtual void FlushLater() = 0;
   };
-  struct Identity {  // Borrowed.
-    Actor actor;     // The same in all calls.
-    std::span<const std::string> tags;
-  };
-  struct Platform {
-    QueueLinks* links = nullptr;
-    MessageRouter* router = nullptr;
+  struct Sender {  // All pointers must outlive the publisher.
+    const ClientPlatform* platform = nullptr;
+    const Client* client = nullptr;
+    uint16_t channel = 0;
     AccessCache* access = nullptr;
     Counters* counters = nullptr;
+    uint64_t* route_steps = nullptr;  // The publisher adds the steps of each message.
   };
+  enum class State : uint8_t { kReady, kAwaitsRoom, kAwaitsAccess };
 
-  // All pointers must outlive the publisher.
-  Publisher(const Platform& platform, Client* client) : platform_(platform), client_(client) {}
+  Publisher(const Sender& sender, Listener* listener);
   ~Publisher() override;
   Publisher(const Publisher&) = delete;
   Publisher& operator=(const Publisher&) = delete;
 
-  std::optional<amqp::ReplyError> Check(const Topology& topology, const Identity& identity,
-                                        CheckedMessage* checked);
-  // Requires: Check() did not refuse the message, and the topology is the same. If the result is
-  // too expensive, refuse the message with TooExpensiveToRoute().
-  RoutingResult Route(const Topology& topology, const CheckedMessage& checked);
-
-  // Returns the counters of the last message's exchange. Requires: Check() did not refuse it.
-  const std::shared_ptr<ExchangeTraffic>& exchange_traffic() const { return exchange_.traffic; }
-
-  // Returns false if a queue has no room. The publisher sends the message later and then calls
-  // Client::OnRoom(); the client must not publish before. Without a ticket there is no outcome.
-  bool Send(RoutingResult&& routed, PublishTicket ticket);
-  // Publishes all messages, those of each queue as one log entry. The copies get consecutive
-  // tickets from `first` on, one for each queue. Returns the number of copies, or nullopt if a
-  // queue has no room: then nothing was published, and the client may retry after Client::OnRoom().
-  std::optional<uint64_t> SendTogether(std::span<const OutgoingMessage> messages,
-                                       PublishTicket first);
-
-  // Drops messages that wait for room. No calls to the client follow.
+  // If `kept` is not null, appends the message to it for Commit() instead of sending it. Requires:
+  // the state is kReady. Check the state afterwards.
+  Refusal Publish(const ClientMessage& message, std::vector<OutgoingMessage>* kept = nullptr);
+  State state() const { return state_; }
+  // Publishes all messages, those of each queue as one log entry, as soon as all queues have room.
+  // Calls `done` when all have answered. Until then, nothing else may be published.
+  void Commit(std::vector<OutgoingMessage> messages, base::Callback<void(bool is_stored)> done);
+  // Drops messages that wait for room. No calls to the listener follow.
   void Stop();
 
-  void OnOutcome(QueueLink& link, PublishTicket first, PublishTicket last,
+  const MessageLimits& limits() const { return limits_; }
+  const Confirms& confirms() const { return confirms_; }
+  void SendConfirms(Confirms::SendFn ack, Confirms::SendFn nack);
+
+  // Between these calls, messages may have the reply-to kReplyQueue. The answers arrive in
+  // Client::OnReply().
+  void AwaitReplies();
+  void EndReplies();
+  bool IsReplyAddress(const ReplyAddress& address) const;
+
+  void OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                  replication::PublishOutcome::Kind kind, queue::Refusal reason) override;
-  void OnRoom(QueueLink& link) override;
+  void OnRoom(QueueHandle& handle) override;
 
  private:
+  struct Checked;
   // A cache for the exchange of the last message, which is usually used again.
   struct LastExchange {
     const Topology* topology = nullptr;  // Only compared, together with its version.
     uint64_t version = 0;
+    uint64_t principal_version = 0;
     std::string name;
     const VhostView* vhost = nullptr;
     const ExchangeView* view = nullptr;
@@ -144,23 +122,44 @@ class Publisher final : public QueuePublisher {
     size_t sent = 0;  // Number of queues that have received it.
     PublishTicket ticket;
   };
+  struct PendingCommit {
+    std::vector<OutgoingMessage> messages;  // Until they are sent.
+    base::Callback<void(bool is_stored)> done;
+    uint64_t undecided = 0;  // Copies without an outcome.
+    bool is_stored = true;
+  };
 
-  void Count(size_t body_size);
-  std::optional<amqp::ReplyError> FindExchange(const Topology& topology, const Actor& actor,
-                                               std::string_view name);
+  // publisher.cc
+  void Count(const ClientMessage& message);
+  Refusal Check(const Topology& topology, Checked* checked);
+  Refusal FindExchange(const Topology& topology, std::string_view name);
+  Refusal CheckUserId(const Topology& topology, std::string_view named) const;
+  Refusal Route(const Topology& topology, const Checked& checked,
+                std::vector<OutgoingMessage>* kept);
+  void PublishReply(const Checked& checked);
+  void Trace(const Checked& checked, std::span<const RoutedMessage> copies) const;
+  void Return(const ClientMessage& message);
+  // publisher_queues.cc
   void SendCopy(RoutedMessage&& copy, PublishTicket ticket);
   bool SendWaiting(Waiting* waiting);
   bool SendTo(const QueuePointer& queue, PublishTicket ticket, queue::NewMessage& message,
               base::BytesChain& content);
+  void SendCommitted();
+  void FinishCommit();
 
-  const Platform platform_;
-  Client* const client_;
+  const Sender sender_;
+  Listener* const listener_;
+  const MessageLimits limits_;
+  State state_ = State::kReady;
   bool has_published_ = false;
   ProducerOwner owner_;  // None before the first message.
   LastExchange exchange_;
-  PublishLinks links_;
+  PublishHandles handles_;
   std::vector<Waiting> waiting_;  // The copies of one message, in order.
-  bool awaits_room_ = false;      // Client::OnRoom() is due when all messages are sent.
+  Confirms confirms_;
+  base::DurationSampler confirm_time_;  // For Latencies, by number in confirms_.
+  std::unique_ptr<PendingCommit> commit_;
+  std::unique_ptr<ReplyAddress> reply_address_;
 };
 
 }  // namespace warren::broker

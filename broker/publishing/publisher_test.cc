@@ -8,16 +8,15 @@
 #include "gtest/gtest.h"
 
 #include "broker/testing/in_memory_broker.h"
+#include "protocols/amqp091/testing/test_client.h"
 
 namespace warren::broker {
 namespace {
 
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using ::testing::IsEmpty;
 
 // A client with the queues "one" and "two".
-class PublisherTest : public ::testing::Test, public Publisher::Client {
+class PublisherTest : public ::testing::Test, public Publisher::Listener {
  protected:
   PublisherTest() {
     Declare("one");
@@ -42,28 +41,23 @@ class PublisherTest : public ::testing::Test, public Publisher::Client {
     broker_.Apply(add);
   }
 
-  void OnOutcome(PublishTicket first, PublishTicket last, bool is_stored) override {
-    EXPECT_TRUE(is_stored);
-    for (uint64_t ticket = first.value(); ticket <= last.value(); ++ticket) {
-      stored_.push_back(ticket);
-    }
+  void FlushLater() override {
+    publisher_.SendConfirms([this](uint64_t last, bool) { confirmed_ = last; },
+                            [](uint64_t last, bool) { ADD_FAILURE() << "refused: " << last; });
   }
   void OnRoom() override { ++told_of_room_; }
+  void OnAccessDecided() override { ADD_FAILURE() << "the backend answers at once"; }
 
   // Returns the text of the refusal, or an empty string if the message was published.
-  std::string Publish(std::string_view exchange, std::string_view key, uint64_t ticket = 0,
+  std::string Publish(std::string_view exchange, std::string_view key, bool wants_confirm = false,
                       const amqp::Properties& properties = {}) {
-    const std::string encoded = properties.Encode();
-    const base::BytesChain body(base::Bytes::Copy("body"));
-    const Topology& topology = *broker_.directory.topology();
-    CheckedMessage checked(
-        {.exchange = exchange, .routing_key = key, .properties = encoded, .body = body});
-    const auto refusal = publisher_.Check(
-        topology, {.actor = {.user = "guest", .vhost = "/", .client_id = {}}, .tags = tags_},
-        &checked);
-    if (refusal) return refusal->text;
-    is_sent_ = publisher_.Send(publisher_.Route(topology, checked), PublishTicket(ticket));
-    return "";
+    const Refusal refusal = publisher_.Publish({.exchange = exchange,
+                                                .routing_key = key,
+                                                .properties = properties.Encode(),
+                                                .body = base::BytesChain(base::Bytes::Copy("body")),
+                                                .wants_confirm = wants_confirm});
+    is_sent_ = publisher_.state() == Publisher::State::kReady;
+    return refusal ? refusal->text : "";
   }
   OutgoingMessage Outgoing(std::string_view queue) {
     const std::string body = "body";
@@ -76,54 +70,57 @@ class PublisherTest : public ::testing::Test, public Publisher::Client {
   }
 
   testing::InMemoryBroker broker_;
-  AccessCache access_{&broker_.authorizer};
-  Publisher publisher_{{.links = &broker_.links,
-                        .router = &broker_.router,
+  testing::TestClient client_{&broker_};
+  const bool is_open_ = client_.Open();
+  AccessCache access_{&broker_.platform(), broker_.backend.PrincipalOf("guest"), "/"};
+  uint64_t route_steps_ = 0;
+  Publisher publisher_{{.platform = &broker_.platform(),
+                        .client = &client_.connection(),
                         .access = &access_,
-                        .counters = &broker_.counters},
+                        .counters = &broker_.counters,
+                        .route_steps = &route_steps_},
                        this};
-  std::vector<std::string> tags_;
   bool is_sent_ = false;
-  std::vector<uint64_t> stored_;  // Tickets.
+  uint64_t confirmed_ = 0;  // The number of the last confirmed message.
   int told_of_room_ = 0;
 };
 
 TEST_F(PublisherTest, ConfirmsWhenTheQueueHasStoredTheMessage) {
-  EXPECT_EQ(Publish("", "one", 7), "");
+  EXPECT_EQ(Publish("", "one", true), "");
   EXPECT_EQ(Publish("", "two"), "");
-  EXPECT_THAT(stored_, IsEmpty());
+  EXPECT_EQ(confirmed_, 0u);
   broker_.Run();
-  EXPECT_THAT(stored_, ElementsAre(7));
+  EXPECT_EQ(confirmed_, 1u);
   EXPECT_EQ(broker_.Ready("one"), 1u);
   EXPECT_EQ(broker_.Ready("two"), 1u);
 }
 
 TEST_F(PublisherTest, RefusalsHaveAReason) {
   EXPECT_EQ(Publish("nowhere", "one"), "NOT_FOUND - no exchange 'nowhere' in vhost '/'");
-  broker_.authorizer.Forbid(Right::kWrite, "amq.direct");
+  broker_.backend.Forbid(Right::kWrite, "amq.direct");
   EXPECT_EQ(Publish("amq.direct", "one"),
             "ACCESS_REFUSED - write access to exchange 'amq.direct' in vhost '/' refused for user "
             "'guest'");
   amqp::Properties properties;
   properties.user_id = "other";
-  EXPECT_THAT(Publish("", "one", 0, properties), HasSubstr("user_id property set to 'other'"));
-  tags_ = {"impersonator"};
-  EXPECT_EQ(Publish("", "one", 0, properties), "");
+  EXPECT_THAT(Publish("", "one", false, properties), HasSubstr("user_id property set to 'other'"));
+  broker_.AddUser("guest", "guest", {"impersonator"});
+  EXPECT_EQ(Publish("", "one", false, properties), "");
 }
 
 TEST_F(PublisherTest, MessagesWaitForSpaceAndTheClientIsNotifiedOnce) {
-  broker_.links.SetRoom(1);
-  Publish("", "one", 1);
+  broker_.handles.SetRoom(1);
+  Publish("", "one", true);
   EXPECT_TRUE(is_sent_);
-  Publish("", "one", 2);
+  Publish("", "one", true);
   EXPECT_FALSE(is_sent_);
   EXPECT_EQ(told_of_room_, 0);
   broker_.Run();
   EXPECT_EQ(told_of_room_, 1);
-  EXPECT_THAT(stored_, ElementsAre(1, 2));
+  EXPECT_EQ(confirmed_, 2u);
 }
 
-// The delayed copy has more queues than a publisher keeps links.
+// The delayed copy has more queues than a publisher keeps handles.
 TEST_F(PublisherTest, DelayedCopyWaitsBehindTheOther) {
   cluster::DeclareExchange late;
   late.vhost = "/";
@@ -138,11 +135,11 @@ TEST_F(PublisherTest, DelayedCopyWaitsBehindTheOther) {
     Declare(queue);
     Bind("late", queue);
   }
-  broker_.links.SetRoom(1);
+  broker_.handles.SetRoom(1);
   Publish("", "one");
   amqp::Properties properties;
   properties.headers = amqp::Table{{"x-delay", 1000}};
-  Publish("amq.fanout", "", 0, properties);
+  Publish("amq.fanout", "", false, properties);
   EXPECT_FALSE(is_sent_);
   broker_.Run();
   EXPECT_EQ(told_of_room_, 1);
@@ -153,25 +150,25 @@ TEST_F(PublisherTest, DelayedCopyWaitsBehindTheOther) {
 
 TEST_F(PublisherTest, MessagesAreSentTogetherOrNotAtAll) {
   const std::vector<OutgoingMessage> messages = {Outgoing("one"), Outgoing("two"), Outgoing("one")};
-  broker_.links.SetRoom(1);
-  Publish("", "two", 1);
-  EXPECT_EQ(publisher_.SendTogether(messages, PublishTicket(2)), std::nullopt);
+  broker_.handles.SetRoom(1);
+  Publish("", "two", true);
+  std::optional<bool> is_stored;
+  publisher_.Commit(messages, [&](bool result) { is_stored = result; });
+  EXPECT_EQ(is_stored, std::nullopt);
   broker_.Run();
-  EXPECT_EQ(told_of_room_, 1);
-  EXPECT_EQ(broker_.Ready("one"), 0u);
-  EXPECT_EQ(publisher_.SendTogether(messages, PublishTicket(2)), 3u);
-  broker_.Run();
-  EXPECT_THAT(stored_, ::testing::UnorderedElementsAre(1, 2, 3, 4));
+  EXPECT_EQ(is_stored, true);
+  EXPECT_EQ(confirmed_, 1u);
   EXPECT_EQ(broker_.Ready("one"), 2u);
+  EXPECT_EQ(broker_.Ready("two"), 2u);
 }
 
 TEST_F(PublisherTest, StoppedPublisherReportsNothing) {
-  broker_.links.SetRoom(1);
-  Publish("", "one", 1);
-  Publish("", "one", 2);
+  broker_.handles.SetRoom(1);
+  Publish("", "one", true);
+  Publish("", "one", true);
   publisher_.Stop();
   broker_.Run();
-  EXPECT_THAT(stored_, IsEmpty());
+  EXPECT_EQ(confirmed_, 0u);
   EXPECT_EQ(told_of_room_, 0);
   EXPECT_EQ(broker_.Ready("one"), 1u);
 }

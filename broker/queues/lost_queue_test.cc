@@ -4,7 +4,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-#include "broker/queues/links_test_support.h"
+#include "broker/queues/handles_test_support.h"
 #include "replication/session/queue_replica.h"
 #include "tests/support/status_matchers.h"
 
@@ -23,13 +23,13 @@ using ::testing::SizeIs;
 using ::warren::testing::IsOk;
 
 // The queue is on another node.
-class LostQueueTest : public SessionLinksTest {
+class LostQueueTest : public SessionHandlesTest {
  protected:
-  LostQueueTest() : SessionLinksTest(2, NodeId(2)) {}
-  // Creates links with this timeout for unavailable nodes.
-  void BeginWithPatience(absl::Duration patience) {
-    LinksConfig config;
-    config.absence_max = patience;
+  LostQueueTest() : SessionHandlesTest(2, NodeId(2)) {}
+  // Creates handles with this timeout for unavailable nodes.
+  void BeginWithTimeout(absl::Duration timeout) {
+    QueueHandleConfig config;
+    config.absence_max = timeout;
     Begin(config);
   }
   void LoseTheOther() {
@@ -43,50 +43,50 @@ class LostQueueTest : public SessionLinksTest {
 };
 
 TEST_F(LostQueueTest, RequestsFailAfterALongAbsence) {
-  BeginWithPatience(absl::ZeroDuration());
-  std::shared_ptr<QueueLink> link;
+  BeginWithTimeout(absl::ZeroDuration());
+  std::shared_ptr<QueueHandle> handle;
   On([&](Shard&) {
-    link = links_->Open(queue_);
-    link->Consume(&a_, {.prefetch = 5});
+    handle = handles_->Open(queue_);
+    handle->Consume(&a_, {.prefetch = 5});
   });
   EXPECT_TRUE(Await([&] { return a_.attached == 1; }));
   LoseTheOther();
   On([&](Shard&) {
-    EXPECT_TRUE(Publish(*link, a_, 1, "under way"));
-    link->Get(&a_, true);
+    EXPECT_TRUE(Publish(*handle, a_, 1, "under way"));
+    handle->Get(&a_, true);
   });
   EXPECT_TRUE(AwaitWithTicks([&] { return a_.unknown == 1 && a_.ends.size() == 1; }));
   On([&](Shard&) {
     EXPECT_THAT(a_.ends, ElementsAre(ConsumerEnd::kQueueGone));
     EXPECT_EQ(a_.gots, 1);
     EXPECT_TRUE(a_.got_gone);
-    EXPECT_FALSE(link->IsGone());
+    EXPECT_FALSE(handle->IsGone());
     // The result is not needed any more.
-    EXPECT_TRUE(Publish(*link, b_, 1, "later"));
+    EXPECT_TRUE(Publish(*handle, b_, 1, "later"));
     b_.calling = true;
-    link->Consume(&b_, {});
-    link->Get(&b_, true);
+    handle->Consume(&b_, {});
+    handle->Get(&b_, true);
     b_.calling = false;
   });
   EXPECT_TRUE(Await([&] { return b_.refused == 1 && b_.gots == 1 && b_.ends.size() == 1; }));
-  On([&](Shard&) { link.reset(); });
+  On([&](Shard&) { handle.reset(); });
 }
 
 TEST_F(LostQueueTest, UnexecutedSettlementsAreReported) {
-  BeginWithPatience(absl::ZeroDuration());
-  std::shared_ptr<QueueLink> link;
+  BeginWithTimeout(absl::ZeroDuration());
+  std::shared_ptr<QueueHandle> handle;
   ConsumerNumber number;
   On([&](Shard&) {
-    link = links_->Open(queue_);
-    Publish(*link, a_, 1, "first");
-    Publish(*link, a_, 2, "second");
-    number = link->Consume(&a_, {.prefetch = 5});
+    handle = handles_->Open(queue_);
+    Publish(*handle, a_, 1, "first");
+    Publish(*handle, a_, 2, "second");
+    number = handle->Consume(&a_, {.prefetch = 5});
   });
   EXPECT_TRUE(Await([&] { return a_.keys.size() == 2; }));
   std::vector<CaughtUp> results;
   const auto settle = [&](queue::OrderKey key) {
-    const bool held = link->Settle(number, queue::Verdict::kSettle, {.first = key, .last = key});
-    links_->CatchUp(GroupId(kGroup), [&](CaughtUp result) { results.push_back(result); });
+    const bool held = handle->Settle(number, queue::Verdict::kSettle, {.first = key, .last = key});
+    handles_->CatchUp(GroupId(kGroup), [&](CaughtUp result) { results.push_back(result); });
     return held;
   };
   On([&](Shard&) { EXPECT_TRUE(settle(a_.keys[0])); });
@@ -97,18 +97,18 @@ TEST_F(LostQueueTest, UnexecutedSettlementsAreReported) {
   On([&](Shard&) {
     EXPECT_THAT(results, ElementsAre(CaughtUp::kExecuted, CaughtUp::kLost));
     EXPECT_FALSE(settle(a_.keys[1]));  // The consumer and its messages are gone.
-    link.reset();
+    handle.reset();
   });
 }
 
 TEST_F(LostQueueTest, QueueReturnsWithItsNode) {
-  BeginWithPatience(absl::ZeroDuration());
+  BeginWithTimeout(absl::ZeroDuration());
   LoseTheOther();
-  std::shared_ptr<QueueLink> link;
+  std::shared_ptr<QueueHandle> handle;
   On([&](Shard&) {
-    links_->Tick();
-    link = links_->Open(queue_);
-    EXPECT_TRUE(Publish(*link, a_, 1, "lost"));
+    handles_->Tick();
+    handle = handles_->Open(queue_);
+    EXPECT_TRUE(Publish(*handle, a_, 1, "lost"));
   });
   EXPECT_TRUE(Await([&] { return a_.refused == 1; }));
   cluster_.Start(2);
@@ -121,44 +121,44 @@ TEST_F(LostQueueTest, QueueReturnsWithItsNode) {
   auto other = std::make_shared<cluster::Queue>(*queue_);
   other->group = GroupId(kGroup + 1);
   On([&](Shard&) {
-    link = links_->Open(other);
-    EXPECT_TRUE(Publish(*link, a_, 2, "kept"));
+    handle = handles_->Open(other);
+    EXPECT_TRUE(Publish(*handle, a_, 2, "kept"));
   });
   EXPECT_TRUE(Await([&] { return a_.confirmed == 1; }));
-  On([&](Shard&) { link.reset(); });
+  On([&](Shard&) { handle.reset(); });
 }
 
 TEST_F(LostQueueTest, ShortAbsenceHasNoEffect) {
   ASSERT_THAT(cluster_.Declare(kGroup + 1, {}, {NodeId(2)}, Durability::kOnDisk), IsOk());
   auto durable = std::make_shared<cluster::Queue>(*queue_);
   durable->group = GroupId(kGroup + 1);
-  BeginWithPatience(absl::InfiniteDuration());
+  BeginWithTimeout(absl::InfiniteDuration());
   LoseTheOther();
-  std::shared_ptr<QueueLink> link;
+  std::shared_ptr<QueueHandle> handle;
   On([&](Shard&) {
-    links_->Tick();
-    link = links_->Open(durable);
-    EXPECT_TRUE(Publish(*link, a_, 1, "m"));
-    links_->Tick();
+    handles_->Tick();
+    handle = handles_->Open(durable);
+    EXPECT_TRUE(Publish(*handle, a_, 1, "m"));
+    handles_->Tick();
   });
   cluster_.Start(2);
   EXPECT_TRUE(AwaitWithTicks([&] { return a_.confirmed == 1; }));
-  On([&](Shard&) { link.reset(); });
+  On([&](Shard&) { handle.reset(); });
 }
 
 // ---- A queue without a majority -----------------------------------------------------------------
 
-class LostMajorityTest : public SessionLinksTest {
+class LostMajorityTest : public SessionHandlesTest {
  protected:
   // Nodes 1 to 3 have the queue.
-  LostMajorityTest() : SessionLinksTest(3) {
+  LostMajorityTest() : SessionHandlesTest(3) {
     EXPECT_THAT(cluster_.Declare(kGroup + 1), IsOk());
     auto quorum = std::make_shared<cluster::Queue>(*queue_);
     quorum->type = cluster::QueueType::kQuorum;
     quorum->group = GroupId(kGroup + 1);
     quorum->members = cluster_.All();
     queue_ = std::move(quorum);
-    LinksConfig config;
+    QueueHandleConfig config;
     config.leaderless_max = absl::ZeroDuration();
     Begin(config);
   }
@@ -169,29 +169,29 @@ class LostMajorityTest : public SessionLinksTest {
 };
 
 TEST_F(LostMajorityTest, RequestsAreRefusedAndConsumersContinue) {
-  std::shared_ptr<QueueLink> link;
+  std::shared_ptr<QueueHandle> handle;
   ConsumerNumber cancelled;
   On([&](Shard&) {
-    link = links_->Open(queue_);
-    link->Consume(&a_, {.prefetch = 5});
-    cancelled = link->Consume(&b_, {});
-    Publish(*link, b_, 1, "before");
+    handle = handles_->Open(queue_);
+    handle->Consume(&a_, {.prefetch = 5});
+    cancelled = handle->Consume(&b_, {});
+    Publish(*handle, b_, 1, "before");
   });
   EXPECT_TRUE(
       Await([&] { return a_.bodies.size() == 1 && b_.attached == 1 && b_.confirmed == 1; }));
   LoseMajority();
   On([&](Shard&) {
-    Publish(*link, b_, 2, "pending");
-    link->Cancel(cancelled);
-    link->Consume(&b_, {});
-    link->Get(&b_, false);
+    Publish(*handle, b_, 2, "pending");
+    handle->Cancel(cancelled);
+    handle->Consume(&b_, {});
+    handle->Get(&b_, false);
   });
   EXPECT_TRUE(AwaitWithTicks(
       [&] { return b_.unknown == 1 && b_.gots_without_leader == 1 && b_.ends.size() == 2; }));
   On([&](Shard&) {
     EXPECT_THAT(b_.ends, ElementsAre(ConsumerEnd::kCancelled, ConsumerEnd::kNoLeader));
-    Publish(*link, b_, 3, "refused");
-    link->Get(&b_, false);
+    Publish(*handle, b_, 3, "refused");
+    handle->Get(&b_, false);
   });
   EXPECT_TRUE(Await([&] { return b_.refused == 1 && b_.gots_without_leader == 2; }));
   cluster_.Start(2);
@@ -199,47 +199,47 @@ TEST_F(LostMajorityTest, RequestsAreRefusedAndConsumersContinue) {
   On([&](Shard&) {
     EXPECT_THAT(a_.bodies, ElementsAre("before", "pending"));
     EXPECT_THAT(a_.ends, IsEmpty());
-    Publish(*link, b_, 4, "after");
+    Publish(*handle, b_, 4, "after");
   });
   EXPECT_TRUE(Await([&] { return b_.confirmed == 2; }));
-  On([&](Shard&) { link.reset(); });
+  On([&](Shard&) { handle.reset(); });
 }
 
 // The consumers' client would otherwise wait for messages of the deleted queue, while a new one has
 // its name.
 TEST_F(LostMajorityTest, DeletedQueueEndsConsumers) {
-  std::shared_ptr<QueueLink> link;
+  std::shared_ptr<QueueHandle> handle;
   On([&](Shard&) {
-    link = links_->Open(queue_);
-    link->Consume(&a_, {.prefetch = 5});
+    handle = handles_->Open(queue_);
+    handle->Consume(&a_, {.prefetch = 5});
   });
   EXPECT_TRUE(Await([&] { return a_.attached == 1; }));
   LoseMajority();
-  On([&](Shard&) { links_->OnDeleted(queue_->group); });
+  On([&](Shard&) { handles_->OnDeleted(queue_->group); });
   EXPECT_TRUE(AwaitWithTicks([&] { return a_.ends.size() == 1; }));
   On([&](Shard&) {
     EXPECT_THAT(a_.ends, ElementsAre(ConsumerEnd::kQueueGone));
-    EXPECT_TRUE(link->IsGone());
-    link.reset();
+    EXPECT_TRUE(handle->IsGone());
+    handle.reset();
   });
 }
 
 TEST_F(LostMajorityTest, PendingSettlementsAreReported) {
-  std::shared_ptr<QueueLink> link;
+  std::shared_ptr<QueueHandle> handle;
   ConsumerNumber number;
   On([&](Shard&) {
-    link = links_->Open(queue_);
-    Publish(*link, a_, 1, "m");
-    number = link->Consume(&a_, {.prefetch = 5});
+    handle = handles_->Open(queue_);
+    Publish(*handle, a_, 1, "m");
+    number = handle->Consume(&a_, {.prefetch = 5});
   });
   EXPECT_TRUE(Await([&] { return a_.keys.size() == 1; }));
   LoseMajority();
   std::vector<CaughtUp> results;
   const auto catch_up = [&] {
-    links_->CatchUp(queue_->group, [&](CaughtUp result) { results.push_back(result); });
+    handles_->CatchUp(queue_->group, [&](CaughtUp result) { results.push_back(result); });
   };
   On([&](Shard&) {
-    link->Settle(number, queue::Verdict::kSettle, {.first = a_.keys[0], .last = a_.keys[0]});
+    handle->Settle(number, queue::Verdict::kSettle, {.first = a_.keys[0], .last = a_.keys[0]});
     catch_up();
   });
   EXPECT_TRUE(AwaitWithTicks([&] { return results.size() == 1; }));
@@ -249,32 +249,32 @@ TEST_F(LostMajorityTest, PendingSettlementsAreReported) {
   });
   cluster_.Start(2);
   EXPECT_TRUE(Await([&] {
-    Publish(*link, b_, 1, "later");
+    Publish(*handle, b_, 1, "later");
     return b_.confirmed > 0;
   }));
   On([&](Shard&) {
     EXPECT_THAT(results, SizeIs(2));  // Each has one result.
-    link.reset();
+    handle.reset();
   });
 }
 
 // The queue executes the request when it has a leader again.
 TEST_F(LostMajorityTest, RefusedGetLosesNoMessage) {
-  std::shared_ptr<QueueLink> link;
+  std::shared_ptr<QueueHandle> handle;
   On([&](Shard&) {
-    link = links_->Open(queue_);
-    Publish(*link, a_, 1, "m");
+    handle = handles_->Open(queue_);
+    Publish(*handle, a_, 1, "m");
   });
   EXPECT_TRUE(Await([&] { return a_.confirmed == 1; }));
   LoseMajority();
-  On([&](Shard&) { link->Get(&a_, /*auto_settle=*/true); });
+  On([&](Shard&) { handle->Get(&a_, /*auto_settle=*/true); });
   EXPECT_TRUE(AwaitWithTicks([&] { return a_.gots_without_leader == 1; }));
   cluster_.Start(2);
   int asked = 0;
   EXPECT_TRUE(Await([&] {
     const bool is_answered = b_.gots + b_.gots_without_leader == asked;
     if (b_.bodies.empty() && is_answered) {
-      link->Get(&b_, /*auto_settle=*/true);
+      handle->Get(&b_, /*auto_settle=*/true);
       ++asked;
     }
     return !b_.bodies.empty();
@@ -282,7 +282,7 @@ TEST_F(LostMajorityTest, RefusedGetLosesNoMessage) {
   On([&](Shard&) {
     EXPECT_THAT(b_.bodies, ElementsAre("m"));
     EXPECT_THAT(a_.bodies, IsEmpty());
-    link.reset();
+    handle.reset();
   });
 }
 
@@ -298,13 +298,13 @@ TEST_F(LostMajorityTest, RequestsAreRefusedAfterTheRemovalOfLostNodes) {
   auto queue = std::make_shared<cluster::Queue>(*queue_);
   queue->group = spec.group;
   queue->members = {NodeId(1)};
-  std::shared_ptr<QueueLink> link;
+  std::shared_ptr<QueueHandle> handle;
   On([&](Shard&) {
-    link = links_->Open(queue);
-    link->Get(&a_, false);
+    handle = handles_->Open(queue);
+    handle->Get(&a_, false);
   });
   EXPECT_TRUE(AwaitWithTicks([&] { return a_.gots_without_leader == 1; }));
-  On([&](Shard&) { link.reset(); });
+  On([&](Shard&) { handle.reset(); });
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/ring.h"
-#include "broker/ports/queue_port.h"
+#include "broker/ports/queue_handle.h"
 #include "replication/session/session.h"
 
 namespace warren::broker {

@@ -13,9 +13,9 @@ using ::testing::ElementsAre;
 
 class Nobody final : public QueuePublisher {
  public:
-  void OnOutcome(QueueLink&, PublishTicket, PublishTicket, replication::PublishOutcome::Kind,
+  void OnOutcome(QueueHandle&, PublishTicket, PublishTicket, replication::PublishOutcome::Kind,
                  queue::Refusal) override {}
-  void OnRoom(QueueLink&) override {}
+  void OnRoom(QueueHandle&) override {}
 };
 
 struct Range {

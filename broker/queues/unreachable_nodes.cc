@@ -12,7 +12,7 @@ void UnreachableNodes::Note(replication::NodeId node, bool is_there, base::Monot
 
 bool UnreachableNodes::IsLong(replication::NodeId node, base::MonotonicTime now) const {
   const auto found = since_.find(node);
-  return found != since_.end() && now - found->second >= patience_;
+  return found != since_.end() && now - found->second >= timeout_;
 }
 
 }  // namespace warren::broker

@@ -10,20 +10,20 @@
 namespace warren::broker {
 
 // Classic queues have one replica. While its node restarts, requests wait. If the node is
-// unavailable for longer than `patience`, requests are refused. This applies to all queues of the
+// unavailable for longer than `timeout`, requests are refused. This applies to all queues of the
 // node, including those that were not in use.
 //
 // Thread safety: a plain value.
 class UnreachableNodes {
  public:
-  explicit UnreachableNodes(absl::Duration patience) : patience_(patience) {}
+  explicit UnreachableNodes(absl::Duration timeout) : timeout_(timeout) {}
 
   // Call periodically for each node. An absence starts when it is first reported.
   void Note(replication::NodeId node, bool is_there, base::MonotonicTime now);
   bool IsLong(replication::NodeId node, base::MonotonicTime now) const;
 
  private:
-  const absl::Duration patience_;
+  const absl::Duration timeout_;
   absl::flat_hash_map<replication::NodeId, base::MonotonicTime> since_;
 };
 

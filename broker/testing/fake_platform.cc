@@ -1,47 +1,77 @@
 #include "broker/testing/fake_platform.h"
 
+#include <algorithm>
+
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 
-#include "amqp/sasl.h"
 #include "broker/consuming/consumer.h"
-#include "broker/protocol/connection.h"
 
 namespace warren::broker::testing {
 
-Login FakeAuthorizer::Authenticate(const Topology&, std::string_view mechanism,
-                                   std::string_view response, const Peer& peer) {
-  absl::StatusOr<amqp::Credentials> said;
-  if (mechanism == "PLAIN") {
-    said = amqp::ParsePlain(response);
-  } else if (mechanism == "AMQPLAIN") {
-    said = amqp::ParseAmqplain(response);
-  } else if (mechanism == "EXTERNAL") {
-    const auto found = users_.find(peer.certificate_name);
-    if (found == users_.end()) return {.user = "", .tags = {}, .why_not = "no such certificate"};
-    return {.user = found->first, .tags = found->second.tags, .why_not = ""};
-  } else {
-    return {.user = "", .tags = {}, .why_not = "no such mechanism"};
+class FakeBackend::User final : public Principal {
+ public:
+  User(FakeBackend* backend, std::string name) : backend_(*backend), name_(std::move(name)) {}
+
+  const std::string& name() const override { return name_; }
+  std::vector<std::string> Tags(const Topology& topology) const override {
+    return IsDeleted(topology) ? std::vector<std::string>() : topology.FindUser(name_)->tags;
   }
-  if (!said.ok()) {
-    return {.user = "", .tags = {}, .why_not = "malformed", .is_malformed = true};
+  bool IsDeleted(const Topology& topology) const override {
+    return topology.FindUser(name_) == nullptr;
   }
-  const auto found = users_.find(said->username);
-  if (found == users_.end() || found->second.password != said->password.Reveal()) {
-    return {.user = "", .tags = {}, .why_not = "user or password"};
+  std::optional<absl::Time> expiry() const override { return backend_.expiry; }
+  uint64_t version() const override { return backend_.version; }
+  Decision Decide(const AccessRequest& request, const Topology& topology,
+                  cluster::AccessRules*) const override {
+    if (backend_.answers_late) return Decision::kPending;
+    const bool is_allowed = request.kind == AccessRequest::Kind::kVhost
+                                ? topology.FindPermission(name_, request.vhost) != nullptr
+                                : backend_.Allows(request);
+    return is_allowed ? Decision::kAllowed : Decision::kRefused;
   }
-  return {.user = found->first, .tags = found->second.tags, .why_not = ""};
+  void Ask(const AccessRequest& request, AnswerFn done) const override {
+    backend_.late_answers.emplace_back(
+        [done = std::move(done), is_allowed = backend_.Allows(request)]() mutable {
+          done(is_allowed);
+        });
+  }
+
+ private:
+  FakeBackend& backend_;
+  const std::string name_;
+};
+
+PrincipalPointer FakeBackend::PrincipalOf(std::string user) {
+  return std::make_shared<User>(this, std::move(user));
 }
 
-bool FakeAuthorizer::Allows(const Topology&, const Actor&, Right right, std::string_view resource) {
-  ++asked_;
-  return !forbids_all_ && !forbidden_.contains({right, std::string(resource)});
+void FakeBackend::LogIn(const Credentials& credentials, const Peer&, LoginFn done) {
+  const auto found = passwords_.find(credentials.user);
+  Login login{.why_not = "user or password"};
+  if (found != passwords_.end() && (credentials.kind != Credentials::Kind::kPassword ||
+                                    found->second == credentials.secret.Reveal())) {
+    login = {.principal = PrincipalOf(found->first)};
+  }
+  if (!answers_late) return done(std::move(login));
+  late_answers.emplace_back([done = std::move(done), login]() mutable { done(login); });
 }
 
-bool FakeAuthorizer::AllowsTopic(const Topology&, const Actor&, Right right,
-                                 std::string_view exchange, std::string_view routing_key) {
+bool FakeBackend::Allows(const AccessRequest& request) {
   ++asked_;
-  return !forbidden_topics_.contains({right, std::string(exchange), std::string(routing_key)});
+  const std::string name(request.name);
+  switch (request.kind) {
+    case AccessRequest::Kind::kVhost:
+      return true;
+    case AccessRequest::Kind::kEveryKey:
+      return std::ranges::none_of(forbidden_topics_, [&](const auto& each) {
+        return std::get<0>(each) == request.right && std::get<1>(each) == name;
+      });
+    case AccessRequest::Kind::kKey:
+      return !forbidden_topics_.contains({request.right, name, std::string(request.key)});
+    default:
+      return !forbids_all_ && !forbidden_.contains({request.right, name});
+  }
 }
 
 Admission FakeRegistry::AdmitConnection(const Topology&, std::string_view, std::string_view) {

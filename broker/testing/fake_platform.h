@@ -10,15 +10,18 @@
 #include <utility>
 #include <vector>
 
-#include "broker/protocol/platform.h"
+#include "broker/access/authenticator.h"
+#include "broker/ports/platform.h"
+#include "broker/publishing/message_router.h"
 
 namespace warren::broker::testing {
 
-// Knows users by their passwords. Everything is permitted unless a test forbids it.
-class FakeAuthorizer final : public Authorizer {
+// Knows users by their passwords. Everything is permitted unless a test forbids it, but the catalog
+// decides about vhosts and tags. Assigning to it also changes the rights of logged-in users.
+class FakeBackend final : public AuthBackend {
  public:
-  void AddUser(std::string name, std::string password, std::vector<std::string> tags = {}) {
-    users_[std::move(name)] = {std::move(password), std::move(tags)};
+  void AddUser(std::string name, std::string password) {
+    passwords_[std::move(name)] = std::move(password);
   }
   void Forbid(Right right, std::string resource) { forbidden_.emplace(right, std::move(resource)); }
   void ForbidTopic(Right right, std::string exchange, std::string key) {
@@ -27,19 +30,20 @@ class FakeAuthorizer final : public Authorizer {
   void ForbidEverything() { forbids_all_ = true; }
   size_t asked() const { return asked_; }
 
-  Login Authenticate(const Topology& topology, std::string_view mechanism,
-                     std::string_view response, const Peer& peer) override;
-  bool Allows(const Topology& topology, const Actor& actor, Right right,
-              std::string_view resource) override;
-  bool AllowsTopic(const Topology& topology, const Actor& actor, Right right,
-                   std::string_view exchange, std::string_view routing_key) override;
+  // The following settings apply to all principals.
+  bool answers_late = false;  // Answers are appended to `late_answers`.
+  std::deque<base::Callback<void()>> late_answers;
+  uint64_t version = 0;
+  std::optional<absl::Time> expiry;
+
+  PrincipalPointer PrincipalOf(std::string user);
+  void LogIn(const Credentials& credentials, const Peer& peer, LoginFn done) override;
 
  private:
-  struct User {
-    std::string password;
-    std::vector<std::string> tags;
-  };
-  std::map<std::string, User, std::less<>> users_;
+  class User;
+  bool Allows(const AccessRequest& request);
+
+  std::map<std::string, std::string, std::less<>> passwords_;
   std::set<std::pair<Right, std::string>> forbidden_;
   std::set<std::tuple<Right, std::string, std::string>> forbidden_topics_;
   bool forbids_all_ = false;
@@ -84,7 +88,7 @@ class FakeRegistry final : public ClientRegistry {
 // Stores answers until Pump(). Accepts answers only for waiting clients.
 class FakeReplies final : public ReplyRouter {
  public:
-  std::map<uint64_t, Connection*> connections;
+  std::map<uint64_t, Client*> connections;
   void Begin(const ReplyAddress& address) override { awaited_.insert(address); }
   void End(const ReplyAddress& address) override { awaited_.erase(address); }
   bool IsAwaited(const ReplyAddress& address) const override { return awaited_.contains(address); }

@@ -1,10 +1,11 @@
 #include "broker/testing/in_memory_broker.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "broker/messages/message_position.h"
-#include "broker/protocol/link_extensions.h"
+#include "broker/ports/link_extensions.h"
 #include "replication/transport/hello.h"
 
 namespace warren::broker::testing {
@@ -21,19 +22,24 @@ InMemoryBroker::InMemoryBroker(std::string cluster) {
     return directory.topology();
   };
   platform_.directory = &directory;
-  platform_.links = &links;
-  platform_.authorizer = &authorizer;
+  platform_.handles = &handles;
+  platform_.authenticator = &authenticator_;
+  platform_.access = &access_;
+  platform_.unfinished = &unfinished_;
+  platform_.exchange_watchers = &exchange_watchers_;
+  platform_.latencies = &latencies_;
+  platform_.post = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); };
+  platform_.wall_now = [this] { return absl::UnixEpoch() + (now - base::MonotonicTime()); };
   platform_.registry = &registry;
   platform_.replies = &replies;
   platform_.router = &router;
-  platform_.counters = &counters;
+  platform_.counters = [this](std::string_view) { return &counters; };
   platform_.now = [this] { return now; };
   platform_.random = [this] { return random_.Next(); };
   platform_.node = cluster::NodeId(1);
   platform_.incarnation = cluster::Incarnation(1);
   platform_.cluster = std::move(cluster);
-  directory.Listen(
-      [this](const auto& changes) { platform_.exchange_watchers->OnChanges(changes); });
+  directory.Listen([this](const auto& changes) { exchange_watchers_.OnChanges(changes); });
   BeginDeadLetters();
 }
 
@@ -44,17 +50,17 @@ void InMemoryBroker::UseLatestProtocol() {
 }
 
 void InMemoryBroker::BeginDeadLetters() {
-  links.SetDeadLetterTaker(
+  handles.SetDeadLetterTaker(
       [this](cluster::GroupId group, auto letters) { dead_letters_.Take(group, letters); });
   dead_letters_.Begin(
       {.topology = platform_.topology,
-       .links = &links,
+       .handles = &handles,
        .router = &router,
        .counters = &counters,
        .find_queue = [this](cluster::GroupId group) { return directory.Find(group); },
        .answer = [this](cluster::GroupId group,
-                        const auto& answers) { links.ConfirmDeadLetters(group, answers); },
-       .wall_now = [this] { return links.now(); },
+                        const auto& answers) { handles.ConfirmDeadLetters(group, answers); },
+       .wall_now = [this] { return handles.now(); },
        .now = [this] { return now; },
        .defer = [this](auto task) { Defer(std::move(task)); },
        .logger = {}});
@@ -62,7 +68,7 @@ void InMemoryBroker::BeginDeadLetters() {
 
 Counters InMemoryBroker::Count() const {
   Counters sum = counters;
-  for (const Connection* const connection : connections_) connection->AddTo(&sum);
+  for (const auto& [id, client] : replies.connections) client->AddTo(&sum);
   return sum;
 }
 
@@ -76,10 +82,10 @@ void InMemoryBroker::Restore(cluster::Catalog catalog) {
 
 void InMemoryBroker::AddUser(std::string name, std::string password,
                              std::vector<std::string> tags) {
-  Apply(cluster::PutUser{.name = name, .password = {}, .tags = tags, .limits = {}});
+  Apply(cluster::PutUser{.name = name, .password = {}, .tags = std::move(tags), .limits = {}});
   Apply(cluster::PutPermission{
       .permission = {.user = name, .vhost = "/", .configure = ".*", .write = ".*", .read = ".*"}});
-  authorizer.AddUser(std::move(name), std::move(password), std::move(tags));
+  backend.AddUser(std::move(name), std::move(password));
 }
 
 void InMemoryBroker::Apply(cluster::Command command) {
@@ -95,28 +101,24 @@ void InMemoryBroker::ChangeTopology() {
 uint64_t InMemoryBroker::Ready(std::string_view queue) const {
   const auto record = directory.Find("/", queue);
   if (record == nullptr) return 0;
-  auto& all = const_cast<MachineLinks&>(links);
+  auto& all = const_cast<MachineHandles&>(handles);
   const queue::Machine* machine = all.Find(record->group);
   return machine == nullptr ? 0 : machine->GetCounts().ready;
 }
 
-std::unique_ptr<Connection> InMemoryBroker::Connect(Peer peer, absl::AnyInvocable<void()> dirty) {
-  auto connection = std::make_unique<Connection>(&platform_, ++last_connection_, std::move(peer),
-                                                 std::move(dirty));
-  connections_.push_back(connection.get());
-  replies.connections[connection->id()] = connection.get();
-  return connection;
-}
-
-void InMemoryBroker::Disconnect(std::unique_ptr<Connection> connection, std::string_view reason) {
-  connection->OnTransportClosed(reason);
-  std::erase(connections_, connection.get());
-  replies.connections.erase(connection->id());
+void InMemoryBroker::Disconnect(std::unique_ptr<net::Conversation> connection,
+                                std::string_view reason) {
+  connection->OnClosed(std::string(reason));
+  const uint64_t id = std::ranges::find(connections_, connection.get(), [](const auto& each) {
+                        return each.second;
+                      })->first;
+  connections_.erase(id);
+  replies.connections.erase(id);
 }
 
 bool InMemoryBroker::Turn() {
   const bool did = Answer();
-  for (Connection* connection : connections_) connection->Flush();
+  for (const auto& [id, connection] : connections_) connection->Flush();
   return did;
 }
 
@@ -124,9 +126,9 @@ bool InMemoryBroker::Answer() {
   bool did = directory.Pump();
   const uint64_t version = directory.topology()->version();
   if (std::exchange(seen_version_, version) != version) {
-    for (Connection* connection : connections_) connection->OnPermissionsChanged();
+    for (const auto& [id, client] : replies.connections) client->OnPermissionsChanged();
   }
-  did = links.Pump() || did;
+  did = handles.Pump() || did;
   did = replies.Pump() || did;
   auto tasks = std::exchange(deferred_, {});
   for (auto& task : tasks) task();
@@ -140,8 +142,8 @@ void InMemoryBroker::Run() {
 
 void InMemoryBroker::Pass(absl::Duration span) {
   now = now + span;
-  links.Pass(static_cast<queue::Span>(absl::ToInt64Microseconds(span)));
-  for (Connection* connection : connections_) {
+  handles.Pass(static_cast<queue::Span>(absl::ToInt64Microseconds(span)));
+  for (const auto& [id, connection] : connections_) {
     const auto deadline = connection->NextDeadline();
     if (deadline && *deadline <= now) connection->OnDeadline(now);
   }

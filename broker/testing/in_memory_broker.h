@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,12 +13,16 @@
 
 #include "base/monotonic_time.h"
 #include "base/rng.h"
+#include "broker/access/access_cache.h"
+#include "broker/clients/exchange_watchers.h"
+#include "broker/clients/unfinished_bodies.h"
 #include "broker/dead_letters/dead_letter_publisher.h"
-#include "broker/protocol/connection.h"
-#include "broker/protocol/platform.h"
+#include "broker/messages/message_position.h"
+#include "broker/ports/platform.h"
 #include "broker/testing/fake_platform.h"
 #include "broker/testing/machine_directory.h"
-#include "broker/testing/machine_links.h"
+#include "broker/testing/machine_handles.h"
+#include "net/conversation.h"
 
 namespace warren::broker::testing {
 
@@ -34,9 +39,17 @@ class InMemoryBroker {
   InMemoryBroker(const InMemoryBroker&) = delete;
   InMemoryBroker& operator=(const InMemoryBroker&) = delete;
 
-  std::unique_ptr<Connection> Connect(Peer peer, absl::AnyInvocable<void()> dirty);
+  // Creates the connection of a protocol; see ShardBroker::NewClient().
+  template <typename ConnectionT, typename... Arguments>
+  std::unique_ptr<ConnectionT> Connect(Peer peer, Arguments&&... arguments) {
+    auto connection = std::make_unique<ConnectionT>(&platform_, ++last_connection_, std::move(peer),
+                                                    std::forward<Arguments>(arguments)...);
+    connections_[last_connection_] = connection.get();
+    replies.connections[last_connection_] = connection.get();
+    return connection;
+  }
   // Closes the connection as if its socket had been closed.
-  void Disconnect(std::unique_ptr<Connection> connection, std::string_view reason);
+  void Disconnect(std::unique_ptr<net::Conversation> connection, std::string_view reason);
 
   // Executes one turn of the shard: Answer(), then the end of the turn for all connections. Returns
   // false if there was nothing to do.
@@ -66,14 +79,15 @@ class InMemoryBroker {
   uint64_t Ready(std::string_view queue) const;
   // Returns the broker's counters, including those of open channels.
   Counters Count() const;
-  uint64_t unfinished_bytes() const { return platform_.unfinished->bytes(); }
-  const Latencies& latencies() const { return *platform_.latencies; }
+  const ClientPlatform& platform() const { return platform_; }
+  uint64_t unfinished_bytes() const { return unfinished_.bytes(); }
+  const Latencies& latencies() const { return latencies_; }
   const DeadLetterPublisher& dead_letters() const { return dead_letters_; }
 
-  ProtocolConfig config;  // Change it before Connect().
-  MachineLinks links;
-  MachineDirectory directory{&links};
-  FakeAuthorizer authorizer;
+  ClientConfig config;  // Change it before Connect().
+  MachineHandles handles;
+  MachineDirectory directory{&handles};
+  FakeBackend backend;
   FakeRegistry registry;
   FakeReplies replies;
   FakeHistory history;
@@ -85,11 +99,17 @@ class InMemoryBroker {
   void BeginDeadLetters();
   void UseLatestProtocol();
 
-  ProtocolPlatform platform_;
+  const Authenticator authenticator_{{std::shared_ptr<AuthBackend>(&backend, [](AuthBackend*) {})},
+                                     {}};
+  ShardAccess access_;
+  UnfinishedBodies unfinished_;
+  ExchangeWatchers exchange_watchers_;
+  Latencies latencies_;
+  ClientPlatform platform_;
   DeadLetterPublisher dead_letters_;
   base::Rng random_{1};
   uint64_t last_connection_ = 0;
-  std::vector<Connection*> connections_;
+  std::map<uint64_t, net::Conversation*> connections_;  // By id.
   uint64_t seen_version_ = 0;
   std::vector<absl::AnyInvocable<void()>> deferred_;
 };

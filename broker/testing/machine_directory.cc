@@ -22,7 +22,7 @@ amqp::ReplyError IsGone(const cluster::Queue& queue) {
 
 }  // namespace
 
-MachineDirectory::MachineDirectory(MachineLinks* links) : links_(links) {
+MachineDirectory::MachineDirectory(MachineHandles* handles) : handles_(handles) {
   Restore(cluster::Catalog());
 }
 
@@ -49,10 +49,10 @@ void MachineDirectory::Follow(const std::vector<cluster::Change>& changes) {
   topology_ = topology_->With(changes);
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) {
-      links_->Make(put->queue);
-      if (put->config_changed) links_->Configure(*put->queue);
+      handles_->Make(put->queue);
+      if (put->config_changed) handles_->Configure(*put->queue);
     } else if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
-      links_->Remove(gone->queue->group, false, false);
+      handles_->Remove(gone->queue->group, false, false);
     }
   }
   if (listener_) listener_(changes);
@@ -80,15 +80,14 @@ bool MachineDirectory::Pump() {
 
 QueueDeclared MachineDirectory::Look(std::shared_ptr<const cluster::Queue> queue) {
   QueueDeclared declared{.queue = std::move(queue)};
-  if (const queue::Machine* machine = links_->Find(declared.queue->group)) {
+  if (const queue::Machine* machine = handles_->Find(declared.queue->group)) {
     declared.messages = machine->GetCounts().ready;
     declared.consumers = static_cast<uint32_t>(machine->GetCounts().consumers);
   }
   return declared;
 }
 
-void MachineDirectory::DeclareQueue(cluster::DeclareQueue command,
-                                    base::Callback<void(DirectoryResult<QueueDeclared>)> done) {
+void MachineDirectory::DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) {
   asked_.emplace_back([this, command = std::move(command), done = std::move(done)]() mutable {
     cluster::Outcome outcome = Apply(std::move(command));
     if (outcome.error) return done(*std::move(outcome.error));
@@ -96,20 +95,19 @@ void MachineDirectory::DeclareQueue(cluster::DeclareQueue command,
   });
 }
 
-void MachineDirectory::LookAtQueue(std::shared_ptr<const cluster::Queue> queue,
-                                   base::Callback<void(DirectoryResult<QueueDeclared>)> done) {
+void MachineDirectory::CountMessages(std::shared_ptr<const cluster::Queue> queue,
+                                     ResultFn<QueueDeclared> done) {
   asked_.emplace_back([this, queue = std::move(queue), done = std::move(done)]() mutable {
-    if (links_->Find(queue->group) == nullptr) return done(IsGone(*queue));
+    if (handles_->Find(queue->group) == nullptr) return done(IsGone(*queue));
     done(Look(std::move(queue)));
   });
 }
 
 void MachineDirectory::DeleteQueue(std::shared_ptr<const cluster::Queue> queue,
-                                   DeleteConditions conditions,
-                                   base::Callback<void(DirectoryResult<MessagesGone>)> done) {
+                                   DeleteConditions conditions, ResultFn<MessagesGone> done) {
   asked_.emplace_back([this, queue, conditions, done = std::move(done)]() mutable {
     const uint64_t messages = Look(queue).messages;
-    switch (links_->Remove(queue->group, conditions.if_unused, conditions.if_empty)) {
+    switch (handles_->Remove(queue->group, conditions.if_unused, conditions.if_empty)) {
       case queue::RemoveResult::kInUse:
         return done(Cannot(*queue, "in use"));
       case queue::RemoveResult::kNotEmpty:
@@ -124,17 +122,16 @@ void MachineDirectory::DeleteQueue(std::shared_ptr<const cluster::Queue> queue,
 }
 
 void MachineDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
-                                  base::Callback<void(DirectoryResult<MessagesGone>)> done) {
+                                  ResultFn<MessagesGone> done) {
   asked_.emplace_back([this, queue = std::move(queue), done = std::move(done)]() mutable {
-    if (links_->Find(queue->group) == nullptr) return done(IsGone(*queue));
+    if (handles_->Find(queue->group) == nullptr) return done(IsGone(*queue));
     const uint64_t messages = Look(queue).messages;
-    links_->Purge(queue->group);
+    handles_->Purge(queue->group);
     done(MessagesGone{.messages = messages});
   });
 }
 
-void MachineDirectory::Submit(cluster::Command command,
-                              base::Callback<void(DirectoryResult<Changed>)> done) {
+void MachineDirectory::Submit(cluster::Command command, ResultFn<Changed> done) {
   asked_.emplace_back([this, command = std::move(command), done = std::move(done)]() mutable {
     cluster::Outcome outcome = Apply(std::move(command));
     if (outcome.error) return done(*std::move(outcome.error));

@@ -10,7 +10,7 @@
 #include "absl/functional/any_invocable.h"
 
 #include "broker/ports/directory.h"
-#include "broker/testing/machine_links.h"
+#include "broker/testing/machine_handles.h"
 #include "broker/topology/topology.h"
 #include "cluster/catalog/catalog.h"
 
@@ -22,19 +22,17 @@ namespace warren::broker::testing {
 // Thread safety: one thread.
 class MachineDirectory final : public Directory {
  public:
-  // `links` must outlive it.
-  explicit MachineDirectory(MachineLinks* links);
+  // `handles` must outlive it.
+  explicit MachineDirectory(MachineHandles* handles);
 
-  void DeclareQueue(cluster::DeclareQueue command,
-                    base::Callback<void(DirectoryResult<QueueDeclared>)> done) override;
-  void LookAtQueue(std::shared_ptr<const cluster::Queue> queue,
-                   base::Callback<void(DirectoryResult<QueueDeclared>)> done) override;
+  void DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) override;
+  void CountMessages(std::shared_ptr<const cluster::Queue> queue,
+                     ResultFn<QueueDeclared> done) override;
   void DeleteQueue(std::shared_ptr<const cluster::Queue> queue, DeleteConditions conditions,
-                   base::Callback<void(DirectoryResult<MessagesGone>)> done) override;
+                   ResultFn<MessagesGone> done) override;
   void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
-                  base::Callback<void(DirectoryResult<MessagesGone>)> done) override;
-  void Submit(cluster::Command command,
-              base::Callback<void(DirectoryResult<Changed>)> done) override;
+                  ResultFn<MessagesGone> done) override;
+  void Submit(cluster::Command command, ResultFn<Changed> done) override;
 
   // Answers one request. Returns false if there is none.
   bool Pump();
@@ -58,7 +56,7 @@ class MachineDirectory final : public Directory {
   void Follow(const std::vector<cluster::Change>& changes);
   QueueDeclared Look(std::shared_ptr<const cluster::Queue> queue);
 
-  MachineLinks* const links_;
+  MachineHandles* const handles_;
   cluster::Catalog catalog_;
   std::shared_ptr<const Topology> topology_;
   Listener listener_;

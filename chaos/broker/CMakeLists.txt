@@ -18,7 +18,7 @@ warren_library(
     world.cc
   DEPS
     warren::amqp
-    warren::broker
+    warren::amqp091 warren::broker
     warren::catalog
     warren::node_sim
     warren::partitions

@@ -13,7 +13,9 @@ namespace warren::broker_sim {
 void AmqpClient::Connect(const std::shared_ptr<BrokerProcess>& process, std::string user,
                          std::string password) {
   WARREN_CHECK(!IsConnected());
-  name_ = std::move(user);
+  // The connections of a client use the catalog and a backend that answers late in turn.
+  logs_in_late_ = !logs_in_late_;
+  name_ = logs_in_late_ ? user + "@late" : std::move(user);
   password_ = std::move(password);
   process_ = process;
   handle_ = std::make_shared<ClientEnd*>(this);

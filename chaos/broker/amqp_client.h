@@ -102,6 +102,7 @@ class AmqpClient final : public ClientEnd {
   std::string vhost_ = "/";
   std::string name_;
   std::string password_;
+  bool logs_in_late_ = false;
   std::string received_;
   bool is_open_ = false;
   std::deque<AnswerFn> calls_;  // Callbacks of pending calls, in order.

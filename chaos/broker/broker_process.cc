@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/access/late_backend.h"
 #include "fmt/format.h"
 
 namespace warren::broker_sim {
@@ -25,7 +26,14 @@ replication::PeerAddress AddressOf(NodeId node) {
 }  // namespace
 
 broker::BrokerConfig BrokerProcess::ConfigOf(const BrokerSetup& setup, NodeId self) {
+  constexpr uint64_t kBackendLabel = 613;
   broker::BrokerConfig config = setup.broker;
+  const broker::LaterFn later = [this](absl::AnyInvocable<void()> task) {
+    node_->In(DrawDelay(), kBackendLabel, std::move(task));
+  };
+  config.auth_backends = {[later](broker::TopologyFn topology) {
+    return broker::MakeLateBackend(std::move(topology), later, [] {});
+  }};
   const replication::PeerAddress address = AddressOf(self);
   config.node_name = address.name;
   config.cluster_name = "simulated";

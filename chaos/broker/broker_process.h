@@ -18,6 +18,7 @@
 #include "chaos/broker/client_end.h"
 #include "chaos/broker/setup.h"
 #include "chaos/nodes/node.h"
+#include "protocols/amqp091/connection.h"
 #include "replication/sharded_node.h"
 
 namespace warren::broker_sim {
@@ -69,15 +70,16 @@ class BrokerProcess final : public replication::ShardedNode {
     SocketId id = 0;
     ShardNo shard = 0;
     ClientHandle client;
-    Time next_at_node;                               // Earliest arrival time of the next bytes.
-    Time next_at_client;                             // The same for the other direction.
-    std::unique_ptr<broker::Connection> connection;  // Null until the client's request arrives.
-    std::string unread;                              // Bytes that the connection has not read yet.
+    Time next_at_node;    // Earliest arrival time of the next bytes.
+    Time next_at_client;  // The same for the other direction.
+    std::unique_ptr<broker::amqp091::Connection>
+        connection;      // Null until the client's request arrives.
+    std::string unread;  // Bytes that the connection has not read yet.
     uint64_t timer = 0;  // Number of the last timer; others are ignored.
   };
 
   // broker_process.cc
-  static broker::BrokerConfig ConfigOf(const BrokerSetup& setup, NodeId self);
+  broker::BrokerConfig ConfigOf(const BrokerSetup& setup, NodeId self);
   void RunBootstrap();
   void Serve();
   void TickForEver(ShardNo shard);

@@ -12,7 +12,7 @@ namespace warren::broker_sim {
 namespace {
 
 // Commands to the catalog have a timeout of 30 seconds.
-constexpr Duration kPatience = Seconds(45);
+constexpr Duration kTimeout = Seconds(45);
 constexpr Duration kLookEvery = Milliseconds(50);  // The checks take longer than most events.
 
 template <typename Visit>
@@ -28,10 +28,10 @@ bool Ending::Await(std::string_view rule, std::string (Ending::*what_is_missing)
   node_sim::Timeline& timeline = world_->timeline();
   std::string missing;
   size_t owed = world_->ledger().owed().size();
-  for (Time end = timeline.now() + kPatience; timeline.now() < end;) {
+  for (Time end = timeline.now() + kTimeout; timeline.now() < end;) {
     // A consumer with a small prefetch on a slow network needs minutes to drain its queue.
     const size_t owed_before = std::exchange(owed, world_->ledger().owed().size());
-    if (are_users_finished_ && owed < owed_before) end = timeline.now() + kPatience;
+    if (are_users_finished_ && owed < owed_before) end = timeline.now() + kTimeout;
     missing = AbsentNode();
     if (missing.empty()) missing = (this->*what_is_missing)();
     if (missing.empty()) return true;
@@ -40,7 +40,7 @@ bool Ending::Await(std::string_view rule, std::string (Ending::*what_is_missing)
     if (!timeline.verdict().IsClean()) return false;
   }
   timeline.Violated(std::string(rule),
-                    fmt::format("after {} s {}", kPatience.count() / 1'000'000, missing));
+                    fmt::format("after {} s {}", kTimeout.count() / 1'000'000, missing));
   return false;
 }
 

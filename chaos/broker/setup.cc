@@ -49,10 +49,10 @@ void DrawNetwork(base::Rng& rng, BrokerSetup& setup) {
 
 void DrawBroker(base::Rng& rng, BrokerSetup& setup) {
   broker::BrokerConfig& broker = setup.broker;
-  broker.connections.message_bytes_max = 32 * kKilobyte;
-  broker.connections.frame_bytes_max = 8192;
-  broker.links.session.message_bytes_max = 64 * kKilobyte;
-  broker.links.idle_max = rng.OneIn(2) ? absl::Seconds(1) : absl::Seconds(10);
+  broker.clients.message_bytes_max = 32 * kKilobyte;
+  broker.clients.frame_bytes_max = 8192;
+  broker.handles.session.message_bytes_max = 64 * kKilobyte;
+  broker.handles.idle_max = rng.OneIn(2) ? absl::Seconds(1) : absl::Seconds(10);
   // Messages of disconnected clients return to their queues before the end of a run.
   broker.settings.consumer_disconnected_timeout = 2 * queue::kSecond;
   broker.first_users = {{.name = "guest", .password = base::Secret("guest")}};

@@ -128,7 +128,7 @@ class SteadyPublisher final : public AmqpUser {
 TEST(BrokerSimTest, ClientContinuesAfterAllMembersOfItsQueueWereReplaced) {
   BrokerSetup setup = DrawSetup(1);
   setup.nodes = 6;
-  setup.broker.links.idle_max = absl::Hours(1);
+  setup.broker.handles.idle_max = absl::Hours(1);
   World world(setup, nullptr);
   ASSERT_TRUE(world.Prepare());
   const std::string name = "quorum-0";

@@ -62,9 +62,9 @@ SocketId BrokerProcess::Connect(ClientHandle client) {
     broker::Peer peer;
     peer.address = "192.0.2.1";
     peer.port = static_cast<uint16_t>(arrived.id);
-    arrived.connection = core_->on(arrived.shard).NewConnection(peer, [this, id = arrived.id] {
-      WantAttention(id);
-    });
+    arrived.connection = core_->on(arrived.shard)
+                             .NewClient<broker::amqp091::Connection>(
+                                 peer, [this, id = arrived.id] { WantAttention(id); });
     if (arrived.connection == nullptr) return Close(arrived, "");
     WantAttention(arrived.id);
   });
@@ -101,7 +101,7 @@ void BrokerProcess::AttendSockets(ShardNo shard) {
 }
 
 void BrokerProcess::Attend(Socket& socket) {
-  broker::Connection& connection = *socket.connection;
+  broker::amqp091::Connection& connection = *socket.connection;
   while (!socket.unread.empty() && connection.WantsToRead()) {
     const size_t consumed = connection.OnBytes(base::Bytes::Copy(socket.unread)).consumed;
     socket.unread.erase(0, consumed);
@@ -109,7 +109,7 @@ void BrokerProcess::Attend(Socket& socket) {
   }
   connection.Flush();
   base::BytesChain output;
-  connection.TakeOutput(&output);
+  connection.TakeOutput(&output, SIZE_MAX);
   if (!output.empty()) {
     connection.OnWritten(output.size(), 0);
     AtClient(socket,
@@ -137,7 +137,7 @@ void BrokerProcess::SetTimer(Socket& socket) {
 }
 
 void BrokerProcess::Close(Socket& socket, std::string_view why) {
-  if (socket.connection != nullptr) socket.connection->OnTransportClosed(why);
+  if (socket.connection != nullptr) socket.connection->OnClosed(std::string(why));
   AtClient(socket, [](ClientEnd& client) { client.OnClosed(); });
   const SocketId id = socket.id;
   sockets_.erase(id);

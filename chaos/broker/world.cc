@@ -267,7 +267,7 @@ void World::MergeForEver() {
     for (const auto& node : nodes_) {
       begin.members.push_back({.node = node->id(), .name = fmt::format("n{}", node->id().value())});
     }
-    catalog.Obey(cluster::Propose{std::move(begin)});
+    catalog.Execute(cluster::Propose{std::move(begin)});
   });
 }
 

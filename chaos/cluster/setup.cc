@@ -44,7 +44,7 @@ void DrawHost(base::Rng& rng, const log::LogConfig& log, replication::HostConfig
   group.catch_up_bytes = rng.OneIn(2) ? rng.Between(1, 8) * kKilobyte : 64 * kKilobyte;
   group.fetch_bytes = rng.OneIn(2) ? rng.Between(256, 2000) : 16 * kKilobyte;
   group.fetches_max = static_cast<uint32_t>(rng.Between(1, 4));
-  group.fetch_patience = DrawAbsl(rng, absl::Milliseconds(300), absl::Seconds(2));
+  group.fetch_timeout = DrawAbsl(rng, absl::Milliseconds(300), absl::Seconds(2));
   group.core.entry_bytes_max = log.segment_bytes / 4 - 8 * kKilobyte;
   group.core.message_bytes_max = rng.OneIn(2) ? 4 * kKilobyte : 256 * kKilobyte;
   if (rng.OneIn(2)) group.core.inflight_messages_max = rng.Between(1, 8);
@@ -63,15 +63,15 @@ void DrawSessions(base::Rng& rng, ClusterSetup& setup) {
   session.unresolved_messages_max = static_cast<uint32_t>(rng.Between(8, 400));
   session.settlements_max = static_cast<uint32_t>(rng.Between(1, 200));
   if (rng.OneIn(2)) {
-    session.settle_patience = DrawAbsl(rng, absl::Milliseconds(1), absl::Milliseconds(50));
+    session.settle_delay = DrawAbsl(rng, absl::Milliseconds(1), absl::Milliseconds(50));
   }
-  session.patience = DrawAbsl(rng, absl::Milliseconds(300), absl::Seconds(2));
+  session.answer_timeout = DrawAbsl(rng, absl::Milliseconds(300), absl::Seconds(2));
   session.retry_max = absl::Milliseconds(500);
   replication::QueueReplicaConfig& queues = setup.queues;
   queues.read_cache_bytes_max = rng.OneIn(2) ? 1 * kKilobyte : 256 * kKilobyte;
   queues.read_ahead_entries_max = rng.Between(1, 16);
   queues.outcome_bytes_max = rng.OneIn(2) ? 1 * kKilobyte : 64 * kKilobyte;
-  queues.unclaimed_patience = DrawAbsl(rng, absl::Seconds(1), absl::Seconds(4));
+  queues.unclaimed_timeout = DrawAbsl(rng, absl::Seconds(1), absl::Seconds(4));
 }
 
 GroupPlan DrawGroup(base::Rng& rng, size_t nodes, bool small) {

@@ -8,7 +8,7 @@ namespace warren::cluster_sim {
 namespace {
 
 constexpr Duration kAuditEvery = Milliseconds(20);
-constexpr absl::Duration kPatience = absl::Seconds(2);
+constexpr absl::Duration kTimeout = absl::Seconds(2);
 constexpr Duration kTryEvery = Milliseconds(2500);
 
 }  // namespace
@@ -149,11 +149,11 @@ void World::TryMake(GroupId id) {
   const ShardNo shard = node->ShardOfGroup(id);
   node->Do(shard, [this, id, spec = std::move(spec)](replication::Shard& owner) {
     owner.CreateOnAll(
-        spec, kPatience * setup_.slowness, [this, id, &owner](const absl::Status& created) {
+        spec, kTimeout * setup_.slowness, [this, id, &owner](const absl::Status& created) {
           if (!created.ok()) return;
           const GroupInfo& made = groups_.at(id);
           owner.Ask(id, MembersOf(made), queue::Configure{.config = made.plan.queue},
-                    kPatience * setup_.slowness, [this, id](const replication::Reply& reply) {
+                    kTimeout * setup_.slowness, [this, id](const replication::Reply& reply) {
                       if (reply.code == absl::StatusCode::kOk) groups_.at(id).is_ready = true;
                     });
         });
@@ -193,7 +193,7 @@ void World::TryRemove(GroupId id) {
   Node* const node = AnyUp(rng_);
   if (node == nullptr) return;
   node->Do(node->ShardOfGroup(id), [this, id](replication::Shard& owner) {
-    owner.Ask(id, MembersOf(groups_.at(id)), queue::Remove{}, kPatience * setup_.slowness,
+    owner.Ask(id, MembersOf(groups_.at(id)), queue::Remove{}, kTimeout * setup_.slowness,
               [this, id](const replication::Reply& reply) {
                 const bool done = reply.code == absl::StatusCode::kOk ||
                                   reply.code == absl::StatusCode::kNotFound;

@@ -9,7 +9,7 @@ namespace warren::cluster_sim {
 namespace {
 
 constexpr Duration kLookEvery = Milliseconds(1);
-constexpr Duration kPatience = Milliseconds(1500);
+constexpr Duration kTimeout = Milliseconds(1500);
 
 }  // namespace
 
@@ -51,7 +51,7 @@ void WorstMoment::Lose() {
   leader_->Kill();
   leader_->Start();
   node_->Start();
-  Watch(number_, world_->timeline().now() + kPatience);
+  Watch(number_, world_->timeline().now() + kTimeout);
 }
 
 void WorstMoment::Watch(uint64_t number, Time until) {

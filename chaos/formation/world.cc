@@ -51,7 +51,7 @@ void World::Call(const Host& from, const cluster::SeedCall& call, Exchange excha
   const auto finish = [&from, process = from.process(), done](const absl::Status& result) {
     if (*done && from.process() == process) std::exchange(*done, nullptr)(result);
   };
-  In(absl::ToChronoMicroseconds(call.patience),
+  In(absl::ToChronoMicroseconds(call.timeout),
      [finish] { finish(absl::DeadlineExceededError("timeout")); });
   if (Loses()) return;
   // DNS, TCP, TLS and the proof of the secret.

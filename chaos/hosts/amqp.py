@@ -40,12 +40,12 @@ class Channel(asyncio.Protocol):
     # For users
 
     @classmethod
-    async def connect(cls, address, user, password, heartbeat=3, patience=5):
+    async def connect(cls, address, user, password, heartbeat=3, timeout=5):
         """Opens a connection to (host, port), and a channel."""
         loop = asyncio.get_running_loop()
         channel = None
         try:
-            async with asyncio.timeout(patience):
+            async with asyncio.timeout(timeout):
                 _, channel = await loop.create_connection(cls, *address)
                 await channel._open(user, password, heartbeat)
         except (OSError, TimeoutError) as trouble:
@@ -65,24 +65,24 @@ class Channel(asyncio.Protocol):
         if self._why is not None:
             raise Lost(self._why)
 
-    async def ask(self, method, fields, answer, patience=10, number=1):
+    async def ask(self, method, fields, answer, timeout=10, number=1):
         """Sends a command and returns the fields of its answer, which must be `answer`."""
-        name, values = await self._exchange(wire.method_frame(number, method, fields), patience, method)
+        name, values = await self._exchange(wire.method_frame(number, method, fields), timeout, method)
         if name != answer:
             raise Lost(f"{method} was answered by {name}")
         return values
 
-    async def get(self, queue, patience=10):
+    async def get(self, queue, timeout=10):
         """Returns (tag, redelivered, body) of the queue's next message; None if it is empty."""
         asked = wire.method_frame(1, "basic.get", {"queue": queue})
-        name, values = await self._exchange(asked, patience, "basic.get")
+        name, values = await self._exchange(asked, timeout, "basic.get")
         return values if name == "basic.get-ok" else None
 
-    async def publish(self, queue, body, frame_max, patience=10, exchange=""):
+    async def publish(self, queue, body, frame_max, timeout=10, exchange=""):
         """Publishes a persistent message and waits for its confirm. Requires confirm.select, and no `on_confirm`."""
         frames = (wire.method_frame(1, "basic.publish", {"exchange": exchange, "routing-key": queue})
                   + wire.content_frames(1, {"delivery-mode": 2}, body, frame_max))
-        name, _ = await self._exchange(frames, patience, "basic.publish")
+        name, _ = await self._exchange(frames, timeout, "basic.publish")
         if name != "basic.ack":
             raise Lost(f"basic.publish was answered by {name}")
 
@@ -158,14 +158,14 @@ class Channel(asyncio.Protocol):
         await self.ask("connection.open", {"virtual-host": "/"}, "connection.open-ok", number=0)
         await self.ask("channel.open", {}, "channel.open-ok")
 
-    async def _exchange(self, data, patience, what):
+    async def _exchange(self, data, timeout, what):
         self.check()
         self._answer = asyncio.get_running_loop().create_future()
         self._transport.write(data)
         try:
-            return await asyncio.wait_for(self._answer, patience)
+            return await asyncio.wait_for(self._answer, timeout)
         except TimeoutError:
-            self._end(f"{what} was not answered within {patience} s")
+            self._end(f"{what} was not answered within {timeout} s")
             raise Lost(self._why) from None
         finally:
             self._answer = None

@@ -122,7 +122,7 @@ def prompt_disconnect_detection(stage):
     stage.witness()
     stage.cluster.cut([0], [1, 2])
     begun = time.monotonic()
-    if stage.cluster[0].ctl("list_queues", patience=15) is None:
+    if stage.cluster[0].ctl("list_queues", timeout=15) is None:
         raise Failed("list_queues did not answer")
     stage.seconds["list"].append(time.monotonic() - begun)
     stage.await_fenced(0)

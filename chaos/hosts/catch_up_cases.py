@@ -10,14 +10,14 @@ from tests.harness.amqp import wire
 
 _LARGEST = 255 << 20  # Larger values of max_message_size count as this.
 _FRAME_MAX = 131072
-_PATIENCE = 120
+_TIMEOUT = 120
 
 
 def _on_channel(node, work):
     """Returns the result of the coroutine work(channel)."""
     async def run():
         server = node.server
-        channel = await amqp.Channel.connect(server.address, server.user, server.password, heartbeat=_PATIENCE)
+        channel = await amqp.Channel.connect(server.address, server.user, server.password, heartbeat=_TIMEOUT)
         try:
             return await work(channel)
         finally:
@@ -39,7 +39,7 @@ def _publish(node, queue, sizes):
         for size in sizes:
             body = os.urandom(size)
             checksums.append(zlib.crc32(body))
-            await channel.publish(queue, body, _FRAME_MAX, _PATIENCE)
+            await channel.publish(queue, body, _FRAME_MAX, _TIMEOUT)
         return checksums
 
     return _on_channel(node, work)
@@ -49,7 +49,7 @@ def _receive(node, queue):
     """Returns the checksums of all messages of the queue."""
     async def work(channel):
         checksums = []
-        while (got := await channel.get(queue, _PATIENCE)) is not None:
+        while (got := await channel.get(queue, _TIMEOUT)) is not None:
             checksums.append(zlib.crc32(got[2]))
         return checksums
 
@@ -61,7 +61,7 @@ def _await_caught_up(stage, queue):
         ends = dict(stage.cluster.log_ends([queue]))[queue]
         return ends and len(ends) == 3 and len(set(ends.values())) == 1
 
-    stage.await_that(has_equal_replicas, _PATIENCE / 2, f"all three replicas of '{queue}' have the same log", every=0.3)
+    stage.await_that(has_equal_replicas, _TIMEOUT / 2, f"all three replicas of '{queue}' have the same log", every=0.3)
 
 
 def _catch_up(stage, sizes):
@@ -80,7 +80,7 @@ def _catch_up(stage, sizes):
             cluster[number].kill()
             cluster[number].lose_data()
             cluster[number].start()
-        stage.await_serving(0, 1, 2, within=_PATIENCE, as_unfenced=False)
+        stage.await_serving(0, 1, 2, within=_TIMEOUT, as_unfenced=False)
         for queue in expected:
             _await_caught_up(stage, queue)
         stage.await_votes()

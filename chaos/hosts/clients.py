@@ -10,7 +10,7 @@ from tests.harness.amqp import wire
 
 _TICK = 0.01
 _RETRY = 0.1
-_CONFIRM_PATIENCE = 5  # Seconds; then the publisher connects to another node.
+_CONFIRM_TIMEOUT = 5  # Seconds; then the publisher connects to another node.
 
 
 class Worker:
@@ -90,7 +90,7 @@ class Publisher(Worker):
             now = time.monotonic()
             due, before = min(due + (now - before) * self._rate, self._window), now
             due -= self._send(channel, stream, waiting, int(due) if self._rate else self._window)
-            if waiting and not self._only_node and now - next(iter(waiting.values())) > _CONFIRM_PATIENCE:
+            if waiting and not self._only_node and now - next(iter(waiting.values())) > _CONFIRM_TIMEOUT:
                 raise amqp.Lost("no confirm")
             await asyncio.sleep(_TICK)
             channel.check()
@@ -162,11 +162,11 @@ class Poller(Worker):
             channel.acknowledge(got[0])
 
 
-async def declare(nodes, queue, arguments, patience=30):
+async def declare(nodes, queue, arguments, timeout=30):
     """Declares a durable queue, and tries one node after another until it succeeds. Returns the number of its
     messages. If `arguments` is None, the queue must exist."""
     fields = {"queue": queue, "durable": True, "passive": arguments is None, "arguments": arguments or {}}
-    deadline = time.monotonic() + patience
+    deadline = time.monotonic() + timeout
     for node in itertools.cycle(nodes):
         channel = None
         try:
@@ -181,12 +181,12 @@ async def declare(nodes, queue, arguments, patience=30):
                 channel.close()
 
 
-async def exists(nodes, queue, patience=10):
+async def exists(nodes, queue, timeout=10):
     """Returns whether a queue exists, according to the first node that answers."""
-    end = time.monotonic() + patience
+    end = time.monotonic() + timeout
     while True:
         try:
-            await declare(nodes, queue, None, patience=0)
+            await declare(nodes, queue, None, timeout=0)
             return True
         except amqp.Lost as trouble:
             if " 404 " in str(trouble):

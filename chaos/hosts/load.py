@@ -89,15 +89,15 @@ class Load:
         for publisher in self._publishers:
             publisher.pauses = False
 
-    def finish(self, patience):
+    def finish(self, timeout):
         """Stops publishing and waits until all confirmed messages were received. Returns the seconds
-        that this took; None after `patience`."""
+        that this took; None after `timeout`."""
         began = time.monotonic()
         self.record.publishers_stop()
         for publisher in self._publishers:
             publisher.stops = True
         drained, late = None, [consumer for consumer in self._consumers if consumer.is_late]
-        while time.monotonic() - began < patience:
+        while time.monotonic() - began < timeout:
             # The loop's thread changes the ledger, so it also counts.
             if late and self._call(self._have_published):
                 self._call(functools.partial(self._run, late))
@@ -109,23 +109,23 @@ class Load:
         self._stop_consumers()
         return drained
 
-    def left(self, patience=10):
+    def left(self, timeout=10):
         """Returns {queue: number of messages} that remain although the consumers have finished.
 
         An unconfirmed message may reach its queue after that, for example when a partition ends. This is no fault, so
         the consumers run again. If they only get messages that they had acknowledged, the earlier numbers count."""
-        found = self._await_empty(patience)
+        found = self._await_empty(timeout)
         for _ in range(_LATE_ROUNDS_MAX):
-            if not any(found.values()) or not self._receive_late_messages(patience):
+            if not any(found.values()) or not self._receive_late_messages(timeout):
                 break
-            found = self._await_empty(patience)
+            found = self._await_empty(timeout)
         return found
 
-    def _receive_late_messages(self, patience):
+    def _receive_late_messages(self, timeout):
         """Runs the consumers until the queues are empty. Returns whether a message came for the first time."""
         before = self.ledger.counts["received"]
         self._call(self._restart_consumers)
-        self._await_empty(patience)
+        self._await_empty(timeout)
         self._stop_consumers()
         return self.ledger.counts["received"] > before
 
@@ -136,9 +136,9 @@ class Load:
             consumer.stops = False
         self._run(ended)
 
-    def _stop_consumers(self, patience=10):
+    def _stop_consumers(self, timeout=10):
         """Waits for a pause in the deliveries, because a consumer that closes cannot acknowledge any more."""
-        end, deliveries = time.monotonic() + patience, None
+        end, deliveries = time.monotonic() + timeout, None
         while time.monotonic() < end:
             before, deliveries = deliveries, (self.ledger.counts["received"], self.ledger.counts["redelivered"])
             if deliveries == before:
@@ -147,10 +147,10 @@ class Load:
         for consumer in self._consumers:
             consumer.stops = True
 
-    def _await_empty(self, patience):
-        """Returns {queue: number of messages}, when all are empty or after `patience`. Acknowledgements
+    def _await_empty(self, timeout):
+        """Returns {queue: number of messages}, when all are empty or after `timeout`. Acknowledgements
         of the last messages may still be under way."""
-        end = time.monotonic() + patience
+        end = time.monotonic() + timeout
         while True:
             found = {queue: self._call(functools.partial(self._count, queue)) for queue in self.queues}
             if not any(found.values()) or time.monotonic() > end:

@@ -40,9 +40,9 @@ class Injection:
         self._entry.struck = self.now()
 
     @staticmethod
-    def until(holds, patience):
-        """Waits until holds() is true, or for `patience` seconds."""
-        end = time.monotonic() + patience
+    def until(holds, timeout):
+        """Waits until holds() is true, or for `timeout` seconds."""
+        end = time.monotonic() + timeout
         while not holds() and time.monotonic() < end:
             yield _LONG_STEP  # Some conditions start a process.
 

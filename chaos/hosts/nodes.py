@@ -296,12 +296,12 @@ class Node(Member):
         """Starts the node with the programs of another folder from now on."""
         self._programs = pathlib.Path(programs).resolve()
 
-    def ctl(self, *words, patience=20):
+    def ctl(self, *words, timeout=20):
         """Runs warrenctl. Returns its parsed JSON output, {} if there is none; None if the command fails."""
         done = subprocess.run(
             [*self._prefix, self._programs / "warrenctl", "-n", self._data, "--timeout",
-             str(patience), "--formatter", "json", *words],
-            capture_output=True, text=True, timeout=patience + 10, check=False)
+             str(timeout), "--formatter", "json", *words],
+            capture_output=True, text=True, timeout=timeout + 10, check=False)
         return json.loads(done.stdout or "{}") if done.returncode == 0 else None
 
     def operate(self, *words):
@@ -403,7 +403,7 @@ class Cluster(Group):
 
     def leader(self, queue):
         for node in self.nodes:
-            rows = node.ctl("list_queues", "name", "leader", patience=20 if self._is_slow else 2) if node.runs() else None
+            rows = node.ctl("list_queues", "name", "leader", timeout=20 if self._is_slow else 2) if node.runs() else None
             for row in rows or []:
                 if row["name"] == queue:
                     names = [f"warren@{each.name}" for each in self.nodes]

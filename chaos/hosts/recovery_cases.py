@@ -162,7 +162,7 @@ def a_queue_loses_two_disks(stage):
     stage.await_that(lambda: [row["Membership"] for row in first.ctl("quorum_status", "kept") or []] == ["voter"] * 3,
                      30, "the queue has three voters again")
     # The new replicas must have the messages. They may not know yet that they vote, so n0 hands the queue over.
-    if first.ctl("drain", patience=60) is None:
+    if first.ctl("drain", timeout=60) is None:
         raise Failed("n0 cannot be drained")
     first.kill()
     for queue in ("kept", "wide"):
@@ -215,7 +215,7 @@ def _needed_for(node):
 def only_one_of_two_nodes_may_stop(stage):
     """Two nodes ask to stop at the same time, and the third one stays. Only one of them is released."""
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        hooks = {pool.submit(node.ctl, "prepare_to_stop", patience=90): node for node in stage.cluster.nodes[1:]}
+        hooks = {pool.submit(node.ctl, "prepare_to_stop", timeout=90): node for node in stage.cluster.nodes[1:]}
         done, waiting = concurrent.futures.wait(hooks, return_when=concurrent.futures.FIRST_COMPLETED)
         if len(done) != 1 or done.pop().result() is None:
             raise Failed("not exactly one node was released")
@@ -237,7 +237,7 @@ def a_relay_is_needed(stage):
     stage.await_that(lambda: stage.cluster[0].events("peer.suspected") or stage.cluster[0].events("peer.relayed"), 20,
                      "n0 notices the cut")
     stage.await_that(lambda: all("catalog" in _needed_for(stage.cluster[2]) for _ in range(20)), 30, "n2 is needed")
-    if stage.cluster[2].ctl("prepare_to_stop", patience=5) is not None:
+    if stage.cluster[2].ctl("prepare_to_stop", timeout=5) is not None:
         raise Failed("the relay was released")
 
 

@@ -67,14 +67,14 @@ class Trial:
         rounds, duration = turns.plan(duration) if self._fresh else (0, duration)
         try:
             with nemesis.conditions(self.scenario, self.cluster, self.seed) as self._conditions:
-                began, patience = time.monotonic(), self.scenario.schedule.start_within
-                _start(self.cluster, patience)
+                began, timeout = time.monotonic(), self.scenario.schedule.start_within
+                _start(self.cluster, timeout)
                 self.record = Record()
                 self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record)
                 monitor = Monitor(self.cluster.nodes, self.record, on_progress, is_slow=bool(self.scenario.conditions))
                 monitor.start()
                 self._load.start()
-                stage.await_that(self._load.works, patience, "messages are confirmed")
+                stage.await_that(self._load.works, timeout, "messages are confirmed")
                 self.started_in = time.monotonic() - began
                 nemesis.Nemesis(self.scenario, self.cluster, self.record, self._load, self.seed).run(duration)
             self.cluster.recover()
@@ -193,16 +193,16 @@ class Trial:
         }
 
 
-def _start(cluster, patience):
+def _start(cluster, timeout):
     stage = Stage(cluster)
     cluster.start()
     try:
-        stage.await_that(lambda: all(node.serves() for node in cluster.nodes), patience, "all nodes serve clients",
+        stage.await_that(lambda: all(node.serves() for node in cluster.nodes), timeout, "all nodes serve clients",
                          every=0.2)
     except Failed as failure:
         raise Failed(f"{failure}; {', '.join(f'{node.name} is {node.state()}' for node in cluster.nodes)}") from None
     if len(cluster) > 2:
-        stage.await_that(cluster.is_redundant, patience, "any node can be missed", every=0.1)
+        stage.await_that(cluster.is_redundant, timeout, "any node can be missed", every=0.1)
 
 
 def _latency(latencies, share):

@@ -95,7 +95,7 @@ links::LinkPlatform LinkHost::Platform() {
   platform.resolve = [this](const links::Endpoint& endpoint,
                             size_t uri) -> absl::StatusOr<links::Target> {
     if (!IsAlive()) return absl::UnavailableError("the process has ended");
-    return links::ResolveTarget(endpoint, uri, *process_.core().publisher().Get());
+    return links::ResolveTarget(endpoint, uri);
   };
   platform.connect = [this](const links::Target& to, auto opened) {
     Connect(to, std::move(opened));

@@ -209,7 +209,7 @@ LinkSetup DrawSetup(uint64_t seed) {
   base::Rng rng(seed, kStream);
   LinkSetup setup;
   setup.destination = broker_sim::DrawSetup(seed);
-  setup.destination.broker.connections.message_bytes_max = kDestinationBytesMax;
+  setup.destination.broker.clients.message_bytes_max = kDestinationBytesMax;
   do {
     setup.source = broker_sim::DrawSetup(rng.Next());
   } while (setup.source.MayLose());

@@ -171,7 +171,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
 
   // node_watch.cc
   void Tell(const replication::NodeChanged& item);
-  void TellChanges();
+  void NotifyChanges();
 
   const NodeId id_;
   const NodeSetup& setup_;

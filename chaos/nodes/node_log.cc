@@ -43,7 +43,7 @@ void Node::Round() {
   process_->round_due = false;
   const bool wrote = process_->log->WriteRound();
   if (disk_->is_off() || process_->failed) return;
-  if (process_->log->TakeMaintenanceCue()) KickMaintenance(Duration(10));
+  if (process_->log->TakeMaintenanceRequest()) KickMaintenance(Duration(10));
   if (wrote) return KickLog();
   // Seals the last frame, unless more data arrives before.
   In(Duration(absl::ToInt64Microseconds(setup_.log.seal_after)), Label(3), [this] {

@@ -23,7 +23,7 @@ void Node::SetPeers(std::vector<NodeId> nodes, std::vector<NodeId> voters) {
     }
     process_->peers = nodes;
     process_->liveness->SetPeers(nodes, voters, clock_.Now());
-    TellChanges();
+    NotifyChanges();
   });
 }
 
@@ -53,7 +53,7 @@ void Node::OnFrame(NodeId from, StreamClass /*stream*/, std::vector<base::Bytes>
       if (envelopes[shard].empty()) continue;
       Post(shard, replication::FromPeer{.from = from, .messages = std::move(envelopes[shard])});
     }
-    if (beats) TellChanges();
+    if (beats) NotifyChanges();
   });
 }
 
@@ -61,7 +61,7 @@ void Node::OnStreamLost(NodeId from, StreamClass stream) {
   In(Duration(0), Label(12), [this, from, stream] {
     if (stream == StreamClass::kControl) process_->liveness->OnStreamLost(from, clock_.Now());
     Tell({.node = from, .news = NodeNews::kBroken, .incarnation = {}});
-    TellChanges();
+    NotifyChanges();
   });
 }
 
@@ -73,7 +73,7 @@ void Node::OnConnected(NodeId peer, StreamClass stream) {
     }
     if (stream != StreamClass::kControl) return;
     process_->liveness->OnStreamOpened(peer, clock_.Now());
-    TellChanges();
+    NotifyChanges();
   });
 }
 
@@ -86,13 +86,13 @@ void Node::OnDisconnected(NodeId peer, StreamClass stream, const absl::Status& w
     } else if (control) {
       process_->liveness->OnUnreachable(peer, clock_.Now());
     }
-    TellChanges();
+    NotifyChanges();
   });
 }
 
 void Node::Tell(const NodeChanged& item) { PostToAll(item); }
 
-void Node::TellChanges() {
+void Node::NotifyChanges() {
   replication::Liveness& liveness = *process_->liveness;
   const base::MonotonicTime now = clock_.Now();
   const replication::Liveness::Changes changes = liveness.Advance(now);
@@ -121,7 +121,7 @@ void Node::TellChanges() {
                                  base::BytesChain(replication::EncodeBeat(beat))));
   }
   In(UntilDue(liveness.NextDeadline()), Label(15), [this, token = ++process_->watch_token] {
-    if (process_->watch_token == token) TellChanges();
+    if (process_->watch_token == token) NotifyChanges();
   });
 }
 

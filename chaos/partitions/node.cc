@@ -191,11 +191,11 @@ void Node::Look() {
     world_.timeline.Mix(index_ << 8 | static_cast<uint64_t>(service_state()));
     world_.service.ServiceStateChanged(index_, before);
   }
-  for (const cluster::Order& order : orders) Obey(order);
+  for (const cluster::Order& order : orders) Execute(order);
   if (!orders.empty()) News();  // The orders have changed the guard's input.
 }
 
-void Node::Obey(const cluster::Order& order) {
+void Node::Execute(const cluster::Order& order) {
   if (const auto* propose = std::get_if<cluster::Propose>(&order)) {
     world_.catalog.Propose(index_, propose->entry);
   } else if (const auto* catch_up = std::get_if<cluster::CatchUp>(&order)) {

@@ -77,7 +77,7 @@ class Node {
   void StepSoon();
   void Step();
   void Look();
-  void Obey(const cluster::Order& order);
+  void Execute(const cluster::Order& order);
   void CatchUp(cluster::CatchUpNumber number, size_t entries);
   void News();
   // Defines the object in the overlay if the node has no majority. Returns true if it is new.

@@ -25,7 +25,7 @@
 namespace warren::processes {
 namespace {
 
-constexpr absl::Duration kStartPatience = absl::Seconds(60);
+constexpr absl::Duration kStartTimeout = absl::Seconds(60);
 
 absl::Status SystemError(std::string_view what) {
   return absl::InternalError(absl::StrCat(
@@ -82,7 +82,7 @@ absl::StatusOr<std::unique_ptr<NodeProcess>> NodeProcess::Start(uint64_t id,
   process->pid_ = pid;
   process->to_ = to[1];
   process->from_ = from[0];
-  WARREN_ASSIGN_OR_RETURN(const std::string ready, process->Receive(kStartPatience),
+  WARREN_ASSIGN_OR_RETURN(const std::string ready, process->Receive(kStartTimeout),
                           absl::StrCat("node ", id, " (its log is ", log_file, ")"));
   const std::vector<std::string> words = absl::StrSplit(ready, ' ');
   if (words.size() != 2 || words[0] != "ready") {
@@ -119,9 +119,9 @@ absl::Status NodeProcess::Send(std::string_view command) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> NodeProcess::Receive(absl::Duration patience) {
+absl::StatusOr<std::string> NodeProcess::Receive(absl::Duration timeout) {
   const base::SystemClock clock;
-  const base::MonotonicTime until = clock.Now() + patience;
+  const base::MonotonicTime until = clock.Now() + timeout;
   while (true) {
     const size_t end = buffer_.find('\n');
     if (end != std::string::npos) {
@@ -132,7 +132,7 @@ absl::StatusOr<std::string> NodeProcess::Receive(absl::Duration patience) {
     const absl::Duration left = until - clock.Now();
     if (left <= absl::ZeroDuration()) {
       return absl::DeadlineExceededError(
-          absl::StrCat("processes: no answer within ", absl::FormatDuration(patience)));
+          absl::StrCat("processes: no answer within ", absl::FormatDuration(timeout)));
     }
     pollfd waits = {.fd = from_, .events = POLLIN, .revents = 0};
     const int64_t milliseconds = std::min<int64_t>(absl::ToInt64Milliseconds(left) + 1, 1000);
@@ -145,9 +145,9 @@ absl::StatusOr<std::string> NodeProcess::Receive(absl::Duration patience) {
   }
 }
 
-absl::StatusOr<std::string> NodeProcess::Do(std::string_view command, absl::Duration patience) {
+absl::StatusOr<std::string> NodeProcess::Do(std::string_view command, absl::Duration timeout) {
   WARREN_RETURN_IF_ERROR(Send(command));
-  absl::StatusOr<std::string> answer = Receive(patience);
+  absl::StatusOr<std::string> answer = Receive(timeout);
   if (!answer.ok() || answer->rfind("ok", 0) == 0) return answer;
   return absl::InternalError(absl::StrCat("processes: ", std::string(command), ": ", *answer));
 }
@@ -215,8 +215,8 @@ void ProcessCluster::Wipe(uint64_t node) {
 }
 
 absl::StatusOr<std::string> ProcessCluster::Do(uint64_t node, std::string_view command,
-                                               absl::Duration patience) {
-  return nodes_[node - 1]->Do(command, patience);
+                                               absl::Duration timeout) {
+  return nodes_[node - 1]->Do(command, timeout);
 }
 
 absl::StatusOr<uint64_t> ProcessCluster::LeaderOf(uint64_t group) {

@@ -31,10 +31,10 @@ class NodeProcess {
   NodeProcess& operator=(const NodeProcess&) = delete;
 
   // Sends a command and returns its answer. Errors: UNAVAILABLE if the process has ended,
-  // DEADLINE_EXCEEDED after `patience`, INTERNAL with the text of an "error ..." answer.
-  absl::StatusOr<std::string> Do(std::string_view command, absl::Duration patience);
+  // DEADLINE_EXCEEDED after `timeout`, INTERNAL with the text of an "error ..." answer.
+  absl::StatusOr<std::string> Do(std::string_view command, absl::Duration timeout);
   absl::Status Send(std::string_view command);
-  absl::StatusOr<std::string> Receive(absl::Duration patience);
+  absl::StatusOr<std::string> Receive(absl::Duration timeout);
 
   void Kill();      // Sends SIGKILL, and waits for the end of the process.
   void Stop();      // Sends SIGSTOP.
@@ -72,7 +72,7 @@ class ProcessCluster {
   void Wipe(uint64_t node);                // Deletes its folder. Requires: the node is not running.
 
   absl::StatusOr<std::string> Do(uint64_t node, std::string_view command,
-                                 absl::Duration patience = absl::Minutes(2));
+                                 absl::Duration timeout = absl::Minutes(2));
   // Asks all running nodes until one is the leader of `group`. Returns NOT_FOUND after a minute.
   absl::StatusOr<uint64_t> LeaderOf(uint64_t group);
   // Waits until all running members have all entries and follow a leader.

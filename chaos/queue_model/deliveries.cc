@@ -39,11 +39,11 @@ void Append(std::vector<DeliveredRange>& ranges, OrderKey key, const Message& me
 
 }  // namespace
 
-Deliveries::Parcel& Deliveries::For(ConsumerId consumer, bool again) {
-  for (Parcel& parcel : parcels_) {
-    if (parcel.consumer == consumer && parcel.again == again) return parcel;
+Deliveries::Delivery& Deliveries::For(ConsumerId consumer, bool again) {
+  for (Delivery& delivery : in_transit_) {
+    if (delivery.consumer == consumer && delivery.again == again) return delivery;
   }
-  return parcels_.emplace_back(Parcel{.consumer = consumer, .again = again, .ranges = {}});
+  return in_transit_.emplace_back(Delivery{.consumer = consumer, .again = again, .ranges = {}});
 }
 
 void Deliveries::Add(ConsumerId consumer, OrderKey key, const Message& message) {
@@ -55,14 +55,15 @@ void Deliveries::AddAgain(ConsumerId consumer, OrderKey key, const Message& mess
 }
 
 void Deliveries::MoveTo(Effects& effects) {
-  for (const Parcel& parcel : parcels_) {
-    effects.deliveries.push_back({.consumer = parcel.consumer,
+  for (const Delivery& delivery : in_transit_) {
+    effects.deliveries.push_back({.consumer = delivery.consumer,
                                   .first_range = static_cast<uint32_t>(effects.delivered.size()),
-                                  .ranges = static_cast<uint32_t>(parcel.ranges.size()),
-                                  .again = parcel.again});
-    effects.delivered.insert(effects.delivered.end(), parcel.ranges.begin(), parcel.ranges.end());
+                                  .ranges = static_cast<uint32_t>(delivery.ranges.size()),
+                                  .again = delivery.again});
+    effects.delivered.insert(effects.delivered.end(), delivery.ranges.begin(),
+                             delivery.ranges.end());
   }
-  parcels_.clear();
+  in_transit_.clear();
 }
 
 }  // namespace warren::queue_model

@@ -15,14 +15,14 @@ class Deliveries {
   void MoveTo(Effects& effects);
 
  private:
-  struct Parcel {
+  struct Delivery {
     ConsumerId consumer;
     bool again = false;
     std::vector<queue::DeliveredRange> ranges;
   };
-  Parcel& For(ConsumerId consumer, bool again);
+  Delivery& For(ConsumerId consumer, bool again);
 
-  std::vector<Parcel> parcels_;  // In the order of their first messages.
+  std::vector<Delivery> in_transit_;  // In the order of their first messages.
 };
 
 }  // namespace warren::queue_model

@@ -105,13 +105,13 @@ CommandGroup BackupCommands() {
                        "if messages leave a queue while it is copied.",
                .arguments = {{"file", "output file"}},
                .options = {{"queue", "name", "copy only this queue of --vhost"}},
-               .patience = absl::Hours(12),
+               .timeout = absl::Hours(12),
                .run = ExportMessages},
               {.name = "import_messages",
                .help = "Append the messages of a file from export_messages to their queues, which "
                        "must exist. A second import adds the messages again.",
                .arguments = {{"file", "input file"}},
-               .patience = absl::Hours(12),
+               .timeout = absl::Hours(12),
                .run = ImportMessages},
           }};
 }

@@ -29,21 +29,21 @@ absl::Status ShowClusterStatus(Call& call) {
 }
 
 // Moving queues from a node takes time proportional to their size.
-constexpr absl::Duration kMovingPatience = absl::Minutes(10);
+constexpr absl::Duration kMovingTimeout = absl::Minutes(10);
 
 // Returns a command that resets the node, and waits until the new one accepts clients.
 template <typename Request>
-Command Resets(Command command, UnaryMethod<Membership, Request, admin::v1::BeginsAnew> method,
+Command Resets(Command command, UnaryMethod<Membership, Request, admin::v1::Restarting> method,
                Edit<Request> edit = nullptr) {
-  command.patience = kMovingPatience;
+  command.timeout = kMovingTimeout;
   command.run = [method, edit = std::move(edit)](Call& call) -> absl::Status {
     Request request;
     WARREN_RETURN_IF_ERROR(call.Fill(&request));
     if (edit) edit(call, &request);
-    admin::v1::BeginsAnew reply;
+    admin::v1::Restarting reply;
     WARREN_RETURN_IF_ERROR(call.node().Ask(method, request, &reply));
     WARREN_RETURN_IF_ERROR(call.node().AwaitRestart(reply.id()));
-    call.SayDone(reply);
+    call.PrintResult(reply);
     admin::v1::Pong pong;
     WARREN_RETURN_IF_ERROR(call.node().Ask(&Nodes::Ping, admin::v1::PingRequest(), &pong));
     if (pong.is_split_off()) {
@@ -68,7 +68,7 @@ absl::Status RunCreateCluster(Call& call) {
     std::this_thread::sleep_for(kAskToCreateAgain);
   }
   WARREN_RETURN_IF_ERROR(call.node().AwaitReady());
-  call.SayDone(admin::v1::Done());
+  call.PrintResult(admin::v1::Done());
   return absl::OkStatus();
 }
 
@@ -133,7 +133,7 @@ Command ForgetNode() {
        .arguments = {{"member", "the node's name"}},
        .options = {kForGood, {"offline", "", "accepted and ignored"}},
        .done = "node {member} is removed from the cluster",
-       .patience = kMovingPatience,
+       .timeout = kMovingTimeout,
        .is_harmful = true},
       &Nodes::ForgetMember);
 }
@@ -202,7 +202,7 @@ CommandGroup ClusterCommands() {
                    "forget_cluster_node on another node. Fails if messages would be lost.",
                .options = {kForGood},
                .done = "the node has no queues and no clients, and can be removed",
-               .patience = kMovingPatience,
+               .timeout = kMovingTimeout,
                .is_harmful = true},
               &Membership::Evacuate),
           ForgetNode(),

@@ -48,7 +48,7 @@ absl::Status CloseEach(Call& call, const IsWanted& is_wanted, absl::Duration pau
     if (!status.ok() && status.code() != absl::StatusCode::kNotFound) return status;
     closed.set_connections(closed.connections() + one.connections());
   }
-  call.SayDone(closed);
+  call.PrintResult(closed);
   return absl::OkStatus();
 }
 
@@ -100,6 +100,13 @@ CommandGroup ConnectionCommands() {
                                    "peer_cert_validity", "recv_cnt", "send_cnt", "ssl_hash",
                                    "ssl_key_exchange"}},
                 &Connections::ListConnections),
+          Lists({.name = "list_stomp_connections",
+                 .help = "List connections with STOMP, also over WebSocket.",
+                 .columns = {"name", "user", "vhost", "protocol"}},
+                &Connections::ListConnections,
+                [](const Call&, admin::v1::ListConnectionsRequest* request) {
+                  request->set_protocol("STOMP");
+                }),
           Lists({.name = "list_channels",
                  .help = "List channels.",
                  .columns = {"pid", "user", "consumer_count", "messages_unacknowledged"}},

@@ -15,13 +15,13 @@ absl::Status StopProcess(Call& call) {
   admin::v1::Done done;
   if (call.Has("idempotent") && absl::IsUnavailable(call.node().Connect()) &&
       call.node().IsStopped()) {
-    call.SayDone(done);
+    call.PrintResult(done);
     return absl::OkStatus();
   }
   WARREN_RETURN_IF_ERROR(call.node().Ask(&Control::Stop, admin::v1::StopRequest(), &done));
   if (call.Has("no-wait")) return absl::OkStatus();
   WARREN_RETURN_IF_ERROR(call.node().AwaitEnd());
-  call.SayDone(done);
+  call.PrintResult(done);
   return absl::OkStatus();
 }
 
@@ -30,13 +30,13 @@ absl::Status StartApp(Call& call) {
   WARREN_RETURN_IF_ERROR(
       call.node().Ask(&ControlledNode::Revive, admin::v1::ReviveRequest(), &done));
   WARREN_RETURN_IF_ERROR(call.node().AwaitReady());
-  call.SayDone(done);
+  call.PrintResult(done);
   return absl::OkStatus();
 }
 
 absl::Status AwaitStartup(Call& call) {
   WARREN_RETURN_IF_ERROR(call.node().AwaitReady());
-  call.SayDone(admin::v1::Done());
+  call.PrintResult(admin::v1::Done());
   return absl::OkStatus();
 }
 
@@ -90,7 +90,7 @@ std::vector<Command> ProcessCommands() {
        .options = {{"pid", "number", "accepted and ignored", 'P'}},
        .aliases = {"wait"},
        .done = "the node has started",
-       .patience = absl::Minutes(5),
+       .timeout = absl::Minutes(5),
        .run = AwaitStartup},
       Changes({.name = "suspend_listeners",
                .help = "Stop accepting client connections. Existing connections stay open.",

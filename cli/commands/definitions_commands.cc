@@ -58,7 +58,7 @@ absl::Status Export(Call& call) {
     return absl::OkStatus();
   }
   WARREN_RETURN_IF_ERROR(WriteFile(call.Get("file"), text));
-  call.SayDone(admin::v1::Done());
+  call.PrintResult(admin::v1::Done());
   return absl::OkStatus();
 }
 
@@ -92,7 +92,7 @@ CommandGroup DefinitionsCommands() {
                .arguments = {{"file", "output file; \"-\" for the standard output"}},
                .options = {kFormat},
                .done = "definitions were written to {file}",
-               .patience = absl::Minutes(10),
+               .timeout = absl::Minutes(10),
                .run = Export},
               {.name = "import_definitions",
                .help = "Import definitions from a JSON file, also one exported by RabbitMQ. Either "
@@ -105,7 +105,7 @@ CommandGroup DefinitionsCommands() {
                            {"pause-links", "", "import shovels and upstreams as paused"},
                            {"skip-if-unchanged", "",
                             "accepted and ignored: importing the same file again changes nothing"}},
-               .patience = absl::Minutes(10),
+               .timeout = absl::Minutes(10),
                .run = Import},
           }};
 }

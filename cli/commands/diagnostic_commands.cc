@@ -183,7 +183,7 @@ absl::Status AwaitOnlineNodes(Call& call) {
     if (running >= wanted) break;
     std::this_thread::sleep_for(kAskAgain);
   }
-  call.SayDone(admin::v1::Done());
+  call.PrintResult(admin::v1::Done());
   return absl::OkStatus();
 }
 
@@ -259,8 +259,8 @@ absl::Status ListDeprecatedFeatures(Call& call) {
     admin::v1::FeatureFlag row;
     row.set_name(name);
     row.set_state(is_denied ? "denied" : "permitted");
-    row.set_desc(name == kGlobalQos ? "basic.qos with global=true"
-                                    : "queues that are neither durable nor exclusive");
+    row.set_desc(name == kGlobalQos ? "A prefetch count for all consumers of a channel together"
+                                    : "Queues that are neither durable nor exclusive");
     call.output().AddRow(row);
   }
   call.output().EndRows(call.command().if_none);
@@ -349,7 +349,7 @@ CommandGroup DiagnosticCommands() {
            .help = "Wait until this number of nodes of the cluster is running.",
            .arguments = {{"count", "number of nodes"}},
            .done = "{count} nodes are running",
-           .patience = absl::Minutes(5),
+           .timeout = absl::Minutes(5),
            .run = AwaitOnlineNodes},
           {.name = "list_deprecated_features",
            .help = "List features that newer versions of RabbitMQ refuse by default.",

@@ -2,12 +2,10 @@
 #include <algorithm>
 #include <set>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 
-#include "base/clock.h"
 #include "cli/building.h"
 #include "cli/port_probe.h"
 #include "cli/table.h"
@@ -170,21 +168,15 @@ absl::Status CheckPortConnectivity(Call& call) {
   return absl::OkStatus();
 }
 
-// Converts RabbitMQ's other names for protocols to those of `listeners`.
-std::string ProtocolName(const std::string& name) {
-  if (name == "amqp091" || name == "amqp0.9.1" || name == "amqp0-9-1") return "amqp";
-  if (name == "amqps" || name == "amqp/tls") return "amqp/ssl";
-  return name == "prometheus" ? "http/prometheus" : name;
-}
-
 // Returns an error unless the node has a matching listener that accepts connections.
-template <typename IsWanted>
-absl::Status CheckListener(Call& call, const std::string& what, IsWanted is_wanted) {
+absl::Status CheckListener(Call& call, const std::string& protocol, const std::string& port) {
+  const std::string what = port.empty() ? "protocol " + protocol : "port " + port;
+  admin::v1::ListListenersRequest request;
+  request.set_protocol(protocol);
   absl::Status found = absl::UnavailableError("the node has none");
-  WARREN_RETURN_IF_ERROR(call.node().Read(
-      &Nodes::ListListeners, admin::v1::ListListenersRequest(),
-      [&](const admin::v1::Listener& listener) {
-        if (found.ok() || !is_wanted(listener)) return;
+  WARREN_RETURN_IF_ERROR(
+      call.node().Read(&Nodes::ListListeners, request, [&](const admin::v1::Listener& listener) {
+        if (found.ok() || (protocol.empty() && absl::StrCat(listener.port()) != port)) return;
         found =
             ProbePort(HostToProbe(call.node().where().host, listener.interface()), listener.port());
       }));
@@ -193,62 +185,26 @@ absl::Status CheckListener(Call& call, const std::string& what, IsWanted is_want
   return absl::OkStatus();
 }
 
-absl::Status CheckPortListener(Call& call) {
-  const std::string port = call.Get("port");
-  return CheckListener(call, absl::StrCat("port ", port), [&](const admin::v1::Listener& listener) {
-    return absl::StrCat(listener.port()) == port;
-  });
-}
+absl::Status CheckPortListener(Call& call) { return CheckListener(call, "", call.Get("port")); }
 
 absl::Status CheckProtocolListener(Call& call) {
-  const std::string protocol = ProtocolName(call.Get("protocol"));
-  return CheckListener(
-      call, absl::StrCat("protocol ", protocol),
-      [&](const admin::v1::Listener& each) { return each.protocol() == protocol; });
-}
-
-// Returns the length of a number of time units, such as "weeks".
-absl::StatusOr<absl::Duration> SpanOf(const std::string& number, const std::string& unit) {
-  const int days = unit == "days"     ? 1
-                   : unit == "weeks"  ? 7
-                   : unit == "months" ? 30
-                   : unit == "years"  ? 365
-                                      : 0;
-  if (days == 0) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--unit: expected days, weeks, months or years, not '", unit, "'"));
-  }
-  uint32_t count = 0;
-  if (!absl::SimpleAtoi(number, &count)) {
-    return absl::InvalidArgumentError(absl::StrCat("--within: '", number, "' is not a number"));
-  }
-  return absl::Hours(24) * days * count;
+  return CheckListener(call, call.Get("protocol"), "");
 }
 
 absl::Status CheckCertificates(Call& call) {
-  const std::string number = call.Get("within", "4");
-  const std::string unit = call.Get("unit", "weeks");
-  WARREN_ASSIGN_OR_RETURN(const absl::Duration span, SpanOf(number, unit));
-  const absl::Time limit = base::SystemClock().WallNow() + span;
+  admin::v1::ListExpiringCertificatesRequest request;
+  request.set_within(call.Get("within", "4"));
+  request.set_unit(call.Get("unit", "weeks"));
   std::set<std::string> expiring;  // Listeners can share a file.
-  const auto check = [&](const std::string& file, const std::string& expires) {
-    absl::Time time;
-    std::string error;
-    if (file.empty()) return;
-    if (!absl::ParseTime("%Y-%m-%d %H:%M:%S", expires, &time, &error)) {
-      expiring.insert(absl::StrCat(file, " contains no certificate that the node can read"));
-    } else if (time < limit) {
-      expiring.insert(absl::StrCat(file, " expires on ", expires));
-    }
-  };
-  WARREN_RETURN_IF_ERROR(
-      call.node().Read(&Nodes::ListListeners, admin::v1::ListListenersRequest(),
-                       [&](const admin::v1::Listener& listener) {
-                         check(listener.certificate(), listener.certificate_expires());
-                         check(listener.ca_certificate(), listener.ca_certificate_expires());
-                       }));
+  WARREN_RETURN_IF_ERROR(call.node().Read(
+      &Nodes::ListExpiringCertificates, request, [&](const admin::v1::ExpiringCertificate& row) {
+        expiring.insert(row.file() + (row.expires().empty()
+                                          ? " contains no certificate that the node can read"
+                                          : " expires on " + row.expires()));
+      }));
   if (!expiring.empty()) return absl::UnavailableError(absl::StrJoin(expiring, "; "));
-  call.output().Remark(absl::StrCat("no certificate expires within ", number, " ", unit));
+  call.output().Remark(
+      absl::StrCat("no certificate expires within ", request.within(), " ", request.unit()));
   return absl::OkStatus();
 }
 

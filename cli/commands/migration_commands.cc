@@ -51,7 +51,7 @@ CommandGroup MigrationCommands() {
             .options = {{"amqp", "uris",
                          "RabbitMQ's nodes, such as amqp://a.example,amqp://b.example; default: "
                          "the host of the URL"}},
-            .patience = absl::Hours(12),
+            .timeout = absl::Hours(12),
             .is_harmful = true,
             .run = Migrate}}};
 }

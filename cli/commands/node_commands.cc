@@ -105,7 +105,7 @@ absl::Status PrepareToStop(Call& call) {
       call.output().Warn(absl::StrCat("the node waits in maintenance mode: ", revived.message()));
     }
   }
-  call.SayDone(admin::v1::Done());
+  call.PrintResult(admin::v1::Done());
   return absl::OkStatus();
 }
 
@@ -117,7 +117,7 @@ Command PrepareToStopCommand() {
           "preStop hook of Kubernetes. The node logs node.waits_to_stop while it waits; "
           "stop_waiting ends the wait. If no other node keeps running, the wait ends by itself.",
       .done = "the node can be stopped",
-      .patience = absl::InfiniteDuration(),
+      .timeout = absl::InfiniteDuration(),
       .is_harmful = true,
       .run = PrepareToStop};
 }
@@ -128,10 +128,10 @@ Command AwaitQuorumCommand() {
               "Wait until every queue keeps its majority without the node. RabbitMQ's upgrade "
               "scripts call this before drain.",
           .done = "the other nodes do not need this node for a majority",
-          .patience = absl::InfiniteDuration(),
+          .timeout = absl::InfiniteDuration(),
           .run = [](Call& call) -> absl::Status {
             WARREN_RETURN_IF_ERROR(AwaitAdvice(call).status());
-            call.SayDone(admin::v1::Done());
+            call.PrintResult(admin::v1::Done());
             return absl::OkStatus();
           }};
 }
@@ -178,7 +178,7 @@ CommandGroup NodeCommands() {
               {.name = "drain",
                .help = "Put the node into maintenance mode: disconnect its clients and transfer "
                        "queue leadership to other nodes, so that it can be stopped safely.",
-               .options = {{"patience-seconds", "number", "time limit; default: 30"}},
+               .options = {{"wait-seconds", "number", "time limit; default: 30"}},
                .done = "the node is in maintenance mode and can be stopped; it accepts clients "
                        "again after revive or a restart",
                .is_harmful = true},

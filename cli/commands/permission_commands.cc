@@ -30,7 +30,7 @@ absl::Status SetPermissionsEverywhere(Call& call) {
     permission.set_vhost(vhost);
     WARREN_RETURN_IF_ERROR(call.node().Ask(&Permissions::SetPermission, permission, &done));
   }
-  call.SayDone(done);
+  call.PrintResult(done);
   return absl::OkStatus();
 }
 

@@ -48,13 +48,6 @@ absl::StatusOr<PluginList> ReadPlugins(Call& call) {
   return list;
 }
 
-bool CanBeDisabled(const std::string& name) {
-  const auto all = base::AllPlugins();
-  return std::any_of(all.begin(), all.end(), [&name](const base::Plugin& plugin) {
-    return plugin.name == name && plugin.can_be_disabled;
-  });
-}
-
 absl::Status List(Call& call) {
   WARREN_ASSIGN_OR_RETURN(PluginList list, ReadPlugins(call));
   const std::string pattern = call.Get("pattern");
@@ -73,7 +66,7 @@ absl::Status List(Call& call) {
   }
   const bool is_minimal = call.Has("minimal");
   if (!is_minimal) {
-    output.Remark(" Configured: E = enabled; e = implicitly enabled, because it is built in");
+    output.Remark(" Configured: E = enabled; e = implicitly enabled");
     output.Remark(absl::StrCat(" | Status: * = running on ", call.node().ToText()));
     output.Remark(" |/");
   }
@@ -92,7 +85,7 @@ std::vector<std::string> NamesOf(const Call& call) {
   std::vector<std::string> names = call.line().values.at("plugins");
   if (call.Has("all")) {
     for (const base::Plugin& plugin : base::AllPlugins()) {
-      if (plugin.can_be_disabled) names.emplace_back(plugin.name);
+      if (!plugin.is_built_in) names.emplace_back(plugin.name);
     }
   }
   return names;
@@ -102,7 +95,7 @@ void ReportSwitch(base::PluginSwitch to, std::vector<std::string> names, const s
                   Call& call) {
   const bool enables = to == base::PluginSwitch::kEnable;
   std::erase_if(names, [&](const std::string& name) {
-    if (enables || CanBeDisabled(name)) return false;
+    if (enables || !base::FindPlugin(name)->is_built_in) return false;
     call.output().Warn(absl::StrCat("the plugin '", name,
                                     "' is built in and still works; it is now implicitly enabled"));
     return true;
@@ -120,8 +113,10 @@ absl::Status SwitchTo(base::PluginSwitch to, const std::vector<std::string>& nam
     const std::string& directory = call.node().where().folder;
     const base::PluginChoices before = base::ReadPluginChoices(directory);
     WARREN_ASSIGN_OR_RETURN(const base::PluginChoices now, base::Switch(before, names, to));
+    // The configuration may enable a plugin that is disabled by default.
     const bool has_effect = std::any_of(names.begin(), names.end(), [&](const std::string& name) {
-      return name == base::kStatsdPlugin || base::StateOf(name, now) != base::StateOf(name, before);
+      return base::FindPlugin(name)->by_default == base::PluginState::kDisabled ||
+             base::StateOf(name, now) != base::StateOf(name, before);
     });
     if (has_effect) WARREN_RETURN_IF_ERROR(base::WritePluginChoices(directory, now));
     ReportSwitch(to, names, absl::StrCat(" for the next start with the data directory ", directory),
@@ -146,7 +141,7 @@ absl::Status SetPlugins(Call& call) {
   for (const base::Plugin& plugin : base::AllPlugins()) {
     if (std::erase(unknown, plugin.name) > 0) {
       wanted.emplace_back(plugin.name);
-    } else if (plugin.can_be_disabled) {
+    } else if (!plugin.is_built_in) {
       rest.emplace_back(plugin.name);
     }
   }
@@ -154,6 +149,12 @@ absl::Status SetPlugins(Call& call) {
     call.output().Warn(absl::StrCat("Warren has no plugin '", name,
                                     "', so it is not enabled; list shows the plugins"));
   }
+  // Plugins that a wanted one needs keep running.
+  std::erase_if(rest, [&wanted](const std::string& name) {
+    return std::ranges::any_of(wanted, [&name](const std::string& each) {
+      return std::ranges::count(base::FindPlugin(each)->needs, name) > 0;
+    });
+  });
   if (!wanted.empty()) WARREN_RETURN_IF_ERROR(SwitchTo(base::PluginSwitch::kEnable, wanted, call));
   return rest.empty() ? absl::OkStatus() : SwitchTo(base::PluginSwitch::kDisable, rest, call);
 }
@@ -182,7 +183,7 @@ CommandGroup PluginCommands() {
   return {"Plugins",
           {
               {.name = "list",
-               .help = "List the built-in plugins and whether they are enabled.",
+               .help = "List the plugins and whether they are enabled.",
                .arguments = {{"pattern", "part of the plugin name", Count::kOptional}},
                .options = {{"enabled", "", "show explicitly enabled plugins", 'E'},
                            {"implicitly-enabled", "", "show all enabled plugins", 'e'},

@@ -55,7 +55,7 @@ CommandGroup ReplicaCommands() {
                                  {"which",
                                   "all; or even: only queues with an even number of replicas"}},
                    .options = additions,
-                   .patience = absl::Minutes(10),
+                   .timeout = absl::Minutes(10),
                    .if_none = "nothing to change"},
                   &Replicas::Grow,
                   [](const Call& call, admin::v1::ChangeMembersRequest* request) {
@@ -67,7 +67,7 @@ CommandGroup ReplicaCommands() {
                              "of a queue stays, and is listed with an error.",
                      .arguments = {member},
                      .options = changes,
-                     .patience = absl::Minutes(10),
+                     .timeout = absl::Minutes(10),
                      .is_harmful = true,
                      .if_none = "nothing to change"},
                     &Replicas::Shrink, nullptr, IsChangeShown),

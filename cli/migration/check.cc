@@ -26,6 +26,7 @@ namespace json = boost::json;
 constexpr char kWorks[] = "works";
 constexpr char kDiffers[] = "differs";
 constexpr char kFails[] = "fails";
+constexpr char kProtocols[] = "Warren only supports AMQP 0-9-1 and STOMP";
 
 // The default of quorum queues in Warren and RabbitMQ 4, which links assume for their sources.
 constexpr uint64_t kDeliveryLimit = 20;
@@ -170,11 +171,13 @@ absl::Status CheckPluginsAndProtocols(const OldCluster& old, Findings* findings)
   for (const auto& [protocol, count] : protocols) {
     const std::string subject = absl::StrCat(count, " connections with ", protocol);
     if (protocol.empty()) {
-      findings->Add(kDiffers, subject + "an unknown protocol", "Warren only supports AMQP 0-9-1");
+      findings->Add(kDiffers, subject + "an unknown protocol", kProtocols);
     } else if (protocol.ends_with(" 0-9-1")) {
       findings->Add(kWorks, subject, "");
+    } else if (protocol.starts_with("STOMP ") || protocol.starts_with("Web STOMP ")) {
+      findings->Add(kWorks, subject, "enable its plugin in Warren");
     } else {
-      findings->Add(kFails, subject, "Warren only supports AMQP 0-9-1");
+      findings->Add(kFails, subject, kProtocols);
     }
   }
   return absl::OkStatus();

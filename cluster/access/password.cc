@@ -74,7 +74,7 @@ absl::Status PasswordRule::Check(const base::Secret& password) const {
 
 bool VerifyPassword(const PasswordHash& hash, const base::Secret& password) {
   const Algorithm& algorithm = Find(hash.algorithm);
-  if (!HasRightLength(hash)) return VerifyNobody(password);
+  if (!HasRightLength(hash)) return VerifyUnknownUser(password);
   const std::string_view salt = std::string_view(hash.bytes).substr(0, Salt().size());
   const std::string computed = SaltAndDigest(algorithm, salt, password.Reveal());
   if (computed.size() != hash.bytes.size()) return false;
@@ -82,7 +82,7 @@ bool VerifyPassword(const PasswordHash& hash, const base::Secret& password) {
   return equal && !password.empty();
 }
 
-bool VerifyNobody(const base::Secret& password) {
+bool VerifyUnknownUser(const base::Secret& password) {
   const std::string computed = SaltAndDigest(kAlgorithms[0], "salt", password.Reveal());
   const std::string wrong(computed.size(), '\0');
   return CRYPTO_memcmp(computed.data(), wrong.data(), wrong.size()) == 0 && false;

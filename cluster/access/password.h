@@ -40,7 +40,7 @@ bool VerifyPassword(const PasswordHash& hash, const base::Secret& password);
 
 // Does the work of VerifyPassword() for an unknown user and returns false. So the response time
 // does not reveal which users exist.
-bool VerifyNobody(const base::Secret& password);
+bool VerifyUnknownUser(const base::Secret& password);
 
 // Whether the length is that of the algorithm's hashes. If not, every password is wrong.
 bool HasRightLength(const PasswordHash& hash);

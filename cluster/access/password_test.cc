@@ -66,7 +66,7 @@ TEST(PasswordTest, AnEmptyPasswordIsAlwaysWrong) {
   EXPECT_FALSE(VerifyPassword(*hash, Word("")));
   EXPECT_FALSE(VerifyPassword(PasswordHash(), Word("")));
   EXPECT_FALSE(VerifyPassword(PasswordHash(), Word("anything")));
-  EXPECT_FALSE(VerifyNobody(Word("anything")));
+  EXPECT_FALSE(VerifyUnknownUser(Word("anything")));
 }
 
 TEST(PasswordTest, HashesOfAnotherLengthFitNoPassword) {

@@ -134,7 +134,7 @@ void SetDeadLetters(QueueType type, const Settings& from, EffectiveConfig* effec
   }
   // If messages may be dropped, they cannot be kept until they are dead-lettered.
   const std::string* strategy = from.ArgumentElsePolicy("dead-letter-strategy");
-  const bool at_least_once = type == QueueType::kQuorum && strategy != nullptr &&
+  const bool at_least_once = TraitsOf(type).is_replicated && strategy != nullptr &&
                              *strategy == "at-least-once" &&
                              effective->config.overflow == queue::Overflow::kRejectPublish;
   effective->config.dead_letter = at_least_once ? queue::DeadLetterStrategy::kAtLeastOnce

@@ -115,9 +115,9 @@ Refusal Apply(const PlaceQueue& command, Work& work) {
                            queue->members == command.expected_members ||
                            queue->members == command.members;
   if (!is_expected) {
-    return ChangedMeanwhile({.kind = "queue", .name = queue->name, .vhost = queue->vhost});
+    return ChangedConcurrently({.kind = "queue", .name = queue->name, .vhost = queue->vhost});
   }
-  if (queue->type != QueueType::kQuorum) {
+  if (!queue->traits().is_replicated) {
     return PreconditionFailed(absl::StrCat("queue '", queue->name, "' in vhost '", queue->vhost,
                                            "' is not a quorum queue, so it cannot be moved"));
   }

@@ -29,7 +29,7 @@ Refusal Apply(const PutParameter& command, Work& work) {
   if (before != content->parameters.end() && *before->second == parameter) return std::nullopt;
   if (command.expected_json && (before == content->parameters.end() ||
                                 before->second->value_json != *command.expected_json)) {
-    return ChangedMeanwhile(
+    return ChangedConcurrently(
         {.kind = "parameter", .name = parameter.name, .vhost = parameter.vhost});
   }
   const auto made = std::make_shared<const Parameter>(parameter);
@@ -47,7 +47,7 @@ Refusal Apply(const DeleteParameter& command, Work& work) {
   }
   const Shared<Parameter> parameter = found->second;
   if (command.expected_json && parameter->value_json != *command.expected_json) {
-    return ChangedMeanwhile({.kind = "parameter", .name = command.name, .vhost = command.vhost});
+    return ChangedConcurrently({.kind = "parameter", .name = command.name, .vhost = command.vhost});
   }
   work.state.RemoveParameter(*parameter);
   work.changes.emplace_back(ParameterGone{parameter});

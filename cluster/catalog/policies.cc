@@ -109,7 +109,7 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
   const EffectiveConfig effective = MakeConfig(queue->type, arguments, merged, settings);
   queue->config = effective.config;
   queue->dead_letter = effective.dead_letter;
-  if (queue->type != QueueType::kQuorum) return;
+  if (!queue->traits().is_replicated) return;
   queue->target_group_size =
       queue->chosen_group_size != 0 ? queue->chosen_group_size : GroupSizeOf(arguments, merged);
 }

@@ -62,7 +62,7 @@ Refusal CheckLimits(const DeclareQueue& command, const VhostContent& vhost, cons
 }
 
 // Refuses properties that quorum queues do not support.
-Refusal CheckQuorum(const DeclareQueue& command) {
+Refusal CheckAlwaysDurable(const DeclareQueue& command) {
   const char* property = nullptr;
   if (!command.durable) property = "non-durable";
   if (command.exclusive) property = "exclusive-owner";
@@ -98,8 +98,8 @@ Refusal CheckNew(const DeclareQueue& command, const VhostContent& vhost, const S
   if (Refusal refusal = CheckTable(ToText(subject), stored)) return refusal;
   if (Refusal refusal = ResolveQueueType(command, *vhost.vhost, subject, type)) return refusal;
   if (Refusal refusal = CheckQueueArguments(*type, command.arguments, subject)) return refusal;
-  if (*type == QueueType::kQuorum) {
-    if (Refusal refusal = CheckQuorum(command)) return refusal;
+  if (TraitsOf(*type).is_always_durable) {
+    if (Refusal refusal = CheckAlwaysDurable(command)) return refusal;
   }
   if (command.members.empty()) {
     return amqp::Refuse(ReplyCode::kInternalError, absl::StrCat("no node for ", ToText(subject)));
@@ -120,7 +120,7 @@ Queue Make(const DeclareQueue& command, QueueType type, GroupId group) {
   arguments.Set("x-queue-type", QueueTypeName(type));
   queue.arguments = arguments;
   queue.members = command.members;
-  if (type != QueueType::kQuorum) queue.members.resize(1);
+  if (!TraitsOf(type).is_replicated) queue.members.resize(1);
   if (queue.durability() == Durability::kInMemory) queue.born = command.home_incarnation;
   queue.user = command.user;
   return queue;

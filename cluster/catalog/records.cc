@@ -18,10 +18,6 @@ constexpr std::array<std::pair<ApplyTo, std::string_view>, 6> kApplyToNames = {{
 
 }  // namespace
 
-std::string_view QueueTypeName(QueueType type) {
-  return type == QueueType::kQuorum ? "quorum" : "classic";
-}
-
 std::optional<QueueType> FindQueueType(std::string_view name) {
   for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum}) {
     if (name == QueueTypeName(type)) return type;

@@ -37,7 +37,31 @@ constexpr GroupId ProvisionalGroup(NodeId node, uint64_t made) {
 }
 
 enum class QueueType : uint8_t { kClassic = 1, kQuorum = 2 };
-std::string_view QueueTypeName(QueueType type);  // Returns "classic" or "quorum".
+
+// What a type of queue can do. Code outside the catalog's tables of arguments and policies asks for
+// these traits, and does not compare types.
+struct QueueTraits {
+  std::string_view name;
+  // Has replicas on several nodes, and stays available while a majority of them runs.
+  bool is_replicated = false;
+  // Cannot be transient, exclusive, auto-delete or named by the server.
+  bool is_always_durable = false;
+  // Reports earlier deliveries in headers, and has a delivery limit.
+  bool counts_deliveries = false;
+  bool has_exclusive_consumers = false;  // Otherwise the flag of a consumer is ignored.
+  bool has_channel_prefetch = false;     // Works with a prefetch limit for a whole channel.
+  bool declaring_renews_expiry = false;  // See x-expires.
+};
+inline constexpr QueueTraits kClassicTraits = {.name = "classic",
+                                               .has_exclusive_consumers = true,
+                                               .has_channel_prefetch = true,
+                                               .declaring_renews_expiry = true};
+inline constexpr QueueTraits kQuorumTraits = {
+    .name = "quorum", .is_replicated = true, .is_always_durable = true, .counts_deliveries = true};
+constexpr const QueueTraits& TraitsOf(QueueType type) {
+  return type == QueueType::kQuorum ? kQuorumTraits : kClassicTraits;
+}
+constexpr std::string_view QueueTypeName(QueueType type) { return TraitsOf(type).name; }
 // Returns nullopt for unsupported types, such as "stream".
 std::optional<QueueType> FindQueueType(std::string_view name);
 
@@ -84,6 +108,7 @@ struct Queue {
   // been added.
   uint32_t target_group_size = 1;
 
+  const QueueTraits& traits() const { return TraitsOf(type); }
   Durability durability() const {
     return durable && !owner ? Durability::kOnDisk : Durability::kInMemory;
   }

@@ -117,7 +117,7 @@ amqp::ReplyError DefaultExchangeRefused() {
   return amqp::Refuse(ReplyCode::kAccessRefused, "operation not permitted on the default exchange");
 }
 
-amqp::ReplyError ChangedMeanwhile(const Subject& subject) {
+amqp::ReplyError ChangedConcurrently(const Subject& subject) {
   return amqp::Refuse(ReplyCode::kResourceLocked,
                       ToText(subject) + " was changed by another request; try again");
 }

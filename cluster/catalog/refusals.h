@@ -32,7 +32,7 @@ amqp::ReplyError NoSuchUser(std::string_view name);
 amqp::ReplyError DefaultExchangeRefused();
 
 // The object is not in the state that the command expects.
-amqp::ReplyError ChangedMeanwhile(const Subject& subject);
+amqp::ReplyError ChangedConcurrently(const Subject& subject);
 
 // JSON can contain only UTF-8, so other texts could not be exported.
 Refusal CheckUtf8(std::string_view what, std::string_view text);

@@ -37,6 +37,7 @@ struct ImportOptions {
   std::function<Salt()> new_salt;
   HashAlgorithm algorithm = HashAlgorithm::kSha256;  // The algorithm for plain-text passwords.
   Unsupported unsupported = Unsupported::kFault;
+  std::function<absl::Status(const base::Secret&)> check_password{};  // Null: all are accepted.
 };
 
 struct Import {

@@ -37,8 +37,11 @@ std::optional<PasswordHash> PasswordOf(ObjectReader& from, const ImportOptions& 
     from.Fault("password", "must not be in plain text here; use password_hash");
     return std::nullopt;
   }
-  absl::StatusOr<PasswordHash> hash =
-      HashPassword(base::Secret(*password), options.algorithm, options.new_salt());
+  const base::Secret secret(*password);
+  absl::StatusOr<PasswordHash> hash = HashPassword(secret, options.algorithm, options.new_salt());
+  if (options.check_password && !secret.empty()) {
+    if (const absl::Status allowed = options.check_password(secret); !allowed.ok()) hash = allowed;
+  }
   if (hash.ok()) return *std::move(hash);
   from.Fault("password", std::string(hash.status().message()));
   return std::nullopt;

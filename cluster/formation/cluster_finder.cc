@@ -13,15 +13,15 @@ namespace {
 using Stage = NodeReport::Stage;
 
 // The first time limits. Before a member admits a node, it waits for a majority.
-constexpr absl::Duration kFirstReportPatience = absl::Seconds(2);
-constexpr absl::Duration kFirstJoinPatience = absl::Seconds(5);
+constexpr absl::Duration kFirstReportTimeout = absl::Seconds(2);
+constexpr absl::Duration kFirstJoinTimeout = absl::Seconds(5);
 // The pauses between calls to a seed that this node waits for, and to any other seed.
 constexpr absl::Duration kAskSoon = absl::Milliseconds(200);
 constexpr absl::Duration kAskLater = absl::Seconds(3);
 // If the expected nodes are unknown, a seed counts as absent after this many failed calls. If DNS
-// does not answer, it counts as absent after kDnsPatience.
+// does not answer, it counts as absent after kDnsTimeout.
 constexpr uint64_t kResultsBeforeCreating = 4;
-constexpr absl::Duration kDnsPatience = absl::Seconds(5);
+constexpr absl::Duration kDnsTimeout = absl::Seconds(5);
 
 bool RanksBefore(const NodeReport& a, const NodeReport& b) {
   return std::tuple(!a.is_first, a.name, a.node.value()) <
@@ -36,7 +36,7 @@ bool IsRefusal(const absl::Status& result) {
 }  // namespace
 
 ClusterFinder::ClusterFinder(ReportedMember self, base::MonotonicTime now, FormationPlantedBug bug)
-    : self_(std::move(self)), began_(now), bug_(bug), join_(kFirstJoinPatience, bug) {}
+    : self_(std::move(self)), began_(now), bug_(bug), join_(kFirstJoinTimeout, bug) {}
 
 // ---- Events -------------------------------------------------------------------------------------
 
@@ -45,7 +45,7 @@ void ClusterFinder::SetSeeds(Seeds seeds) {
   for (auto& [address, seed] : seeds_) seed.is_listed = false;
   for (const std::string& address : listed_.addresses) {
     if (address == self_.address) continue;
-    seeds_.try_emplace(address, Seed{.call = RetriedCall(kFirstReportPatience, bug_)})
+    seeds_.try_emplace(address, Seed{.call = RetriedCall(kFirstReportTimeout, bug_)})
         .first->second.is_listed = true;
   }
   std::erase_if(seeds_, [](const auto& each) {
@@ -152,7 +152,7 @@ bool ClusterFinder::HasFoundNothing(base::MonotonicTime now) const {
     const absl::Status& last = seed.call.last_result();
     if (IsRefusal(last) || (seed.report && seed.report->stage != Stage::kEmpty)) return false;
     if (seed.Answers()) return true;
-    if (absl::IsUnknown(last)) return now >= began_ + kDnsPatience;
+    if (absl::IsUnknown(last)) return now >= began_ + kDnsTimeout;
     return seed.call.results() >= kResultsBeforeCreating;
   });
 }
@@ -209,7 +209,7 @@ std::optional<SeedCall> ClusterFinder::BeginJoin(base::MonotonicTime now) {
     join_address_ = address;
   }
   if (best == nullptr) return std::nullopt;
-  return SeedCall{.address = join_address_, .patience = join_.Begin(now)};
+  return SeedCall{.address = join_address_, .timeout = join_.Begin(now)};
 }
 
 // While an empty seed ranks before this node, only that seed is asked often. Otherwise n empty
@@ -228,7 +228,7 @@ std::vector<SeedCall> ClusterFinder::BeginQuestions(base::MonotonicTime now) {
     if (confirms && is_empty && seed.empty_until <= *from) pause = absl::ZeroDuration();
     if (!seed.is_listed || !seed.call.IsDue(now, pause)) continue;
     seed.asked_at = ++moment_;
-    questions.push_back({.address = address, .patience = seed.call.Begin(now)});
+    questions.push_back({.address = address, .timeout = seed.call.Begin(now)});
   }
   return questions;
 }

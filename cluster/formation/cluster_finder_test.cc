@@ -35,7 +35,7 @@ class ClusterFinderTest : public ::testing::Test {
     for (const base::MonotonicTime end = now_ + duration; now_ < end; now_ = now_ + kStep) {
       const ClusterFinder::Calls calls = finder_.Step(now_);
       for (const SeedCall& call : calls.questions) {
-        patience_ = call.patience;
+        timeout_ = call.timeout;
         const auto answer = answers_.find(call.address);
         finder_.OnReport(call.address,
                          answer == answers_.end() ? absl::UnavailableError("down") : answer->second,
@@ -50,7 +50,7 @@ class ClusterFinderTest : public ::testing::Test {
   ClusterFinder finder_{{.node = raft::NodeId(1), .name = "b", .address = "b:1"}, now_};
   std::map<std::string, absl::StatusOr<NodeReport>> answers_;
   absl::Status admission_;
-  absl::Duration patience_;
+  absl::Duration timeout_;
 };
 
 TEST_F(ClusterFinderTest, WaitsForAllExpectedNodesAndNamesTheMissingOnes) {
@@ -128,9 +128,9 @@ TEST_F(ClusterFinderTest, DoesNotJoinAClusterThatIsSplitOff) {
 TEST_F(ClusterFinderTest, TimeLimitGrowsAfterEachTimeout) {
   answers_ = {{"a:1", absl::DeadlineExceededError("")}, {"c:1", absl::DeadlineExceededError("")}};
   Run(kStep);
-  const absl::Duration first = patience_;
+  const absl::Duration first = timeout_;
   Run(4 * kStep);
-  EXPECT_EQ(patience_, 4 * first);
+  EXPECT_EQ(timeout_, 4 * first);
 }
 
 TEST_F(ClusterFinderTest, OperatorCreatesAClusterOnlyIfNoSeedShowsOne) {

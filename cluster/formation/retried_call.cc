@@ -11,8 +11,8 @@ constexpr absl::Duration kSlowAnswerPauseMax = absl::Seconds(10);
 
 }  // namespace
 
-RetriedCall::RetriedCall(absl::Duration patience, FormationPlantedBug bug)
-    : timeout_(absl::ToChronoNanoseconds(patience)), bug_(bug) {}
+RetriedCall::RetriedCall(absl::Duration timeout, FormationPlantedBug bug)
+    : timeout_(absl::ToChronoNanoseconds(timeout)), bug_(bug) {}
 
 bool RetriedCall::IsDue(base::MonotonicTime now, absl::Duration pause) const {
   return !is_pending_ && (results_ == 0 || now >= changed_ + std::max(pause, pause_min_));

@@ -14,17 +14,17 @@
 namespace warren::cluster {
 
 // A call that the host must make. It reports exactly one result, which is DEADLINE_EXCEEDED if
-// there is no answer within `patience`.
+// there is no answer within `timeout`.
 struct SeedCall {
   std::string address;
-  absl::Duration patience;
+  absl::Duration timeout;
 };
 
 // At most one attempt is pending. The time limit doubles after each timeout. The pause after a slow
 // answer is longer, so that the calls do not add to the load of a starved machine.
 class RetriedCall {
  public:
-  RetriedCall(absl::Duration patience, FormationPlantedBug bug);
+  RetriedCall(absl::Duration timeout, FormationPlantedBug bug);
 
   // Returns whether the next attempt may begin, if attempts are at least `pause` apart.
   bool IsDue(base::MonotonicTime now, absl::Duration pause) const;

@@ -8,7 +8,7 @@
 namespace warren::cluster {
 namespace {
 
-constexpr absl::Duration kFirstWatchPatience = absl::Seconds(2);
+constexpr absl::Duration kFirstWatchTimeout = absl::Seconds(2);
 constexpr absl::Duration kWatchPause = absl::Seconds(2);
 // After an answer from the same cluster. A starved cluster must not get much additional load.
 constexpr absl::Duration kMemberPause = absl::Seconds(10);
@@ -51,7 +51,7 @@ std::vector<SplitDetector::Question> SplitDetector::Step(base::MonotonicTime now
     if (is_member && IsUp(peer.report->node)) continue;
     const bool has_answered = is_member && peer.call.last_result().ok();
     if (!peer.call.IsDue(now, has_answered ? kMemberPause : kWatchPause)) continue;
-    questions.push_back({.call = {.address = address, .patience = peer.call.Begin(now)},
+    questions.push_back({.call = {.address = address, .timeout = peer.call.Begin(now)},
                          .has_report = IsSeed(address)});
   }
   return questions;
@@ -69,7 +69,7 @@ void SplitDetector::OnQuestion(const NodeReport& from) {
 }
 
 SplitDetector::Peer& SplitDetector::PeerAt(const std::string& address) {
-  return peers_.try_emplace(address, Peer{.call = RetriedCall(kFirstWatchPatience, bug_)})
+  return peers_.try_emplace(address, Peer{.call = RetriedCall(kFirstWatchTimeout, bug_)})
       .first->second;
 }
 

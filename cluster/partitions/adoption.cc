@@ -57,7 +57,7 @@ class Adopter {
  private:
   using Name = std::tuple<ObjectKind, std::string, std::string>;  // Kind, vhost, name.
 
-  AdoptionResult& Tell(ObjectKind kind, std::string vhost, std::string name) {
+  AdoptionResult& AddResult(ObjectKind kind, std::string vhost, std::string name) {
     return result_.fates.emplace_back(AdoptionResult{.home = home_->home.node,
                                                      .kind = kind,
                                                      .vhost = std::move(vhost),
@@ -86,7 +86,7 @@ class Adopter {
     const DeclareQueue& declare = queue.declare;
     const bool is_gone = !home_->has_won && queue.IsTransient();
     if (is_gone && base::IsPlanted<PartitionPlantedBug::kDiscardedSilently>(bug_)) return;
-    AdoptionResult& fate = Tell(ObjectKind::kQueue, declare.vhost, declare.name);
+    AdoptionResult& fate = AddResult(ObjectKind::kQueue, declare.vhost, declare.name);
     fate.messages = queue.messages;
     if (catalog_.FindVhost(declare.vhost) == nullptr)
       return Discard(fate, AdoptionReason::kVhostGone);
@@ -109,7 +109,7 @@ class Adopter {
 
   // If an equal exchange already exists, no step is needed.
   void TakeExchange(const DeclareExchange& declare) {
-    AdoptionResult& fate = Tell(ObjectKind::kExchange, declare.vhost, declare.name);
+    AdoptionResult& fate = AddResult(ObjectKind::kExchange, declare.vhost, declare.name);
     if (catalog_.FindVhost(declare.vhost) == nullptr)
       return Discard(fate, AdoptionReason::kVhostGone);
     const auto promised = exchanges_.find({declare.vhost, declare.name});
@@ -134,7 +134,7 @@ class Adopter {
   void TakeBinding(const Binding& binding) {
     const std::string text =
         absl::StrCat(binding.source, " -> ", binding.destination, " (", binding.key, ")");
-    AdoptionResult& fate = Tell(ObjectKind::kBinding, binding.vhost, text);
+    AdoptionResult& fate = AddResult(ObjectKind::kBinding, binding.vhost, text);
     if (catalog_.FindVhost(binding.vhost) == nullptr)
       return Discard(fate, AdoptionReason::kVhostGone);
     const ObjectKind kind =

@@ -81,7 +81,7 @@ ServiceState PartitionGuard::Decide(const Observation& seen) const {
       had_majority_ || base::IsPlanted<PartitionPlantedBug::kStartsUnfenced>(bug_);
   if (policy_.Pauses() && !may_start) return ServiceState::kStarting;
   if (policy_.mode == PartitionMode::kPauseIfAllDown && !ReachesListed(seen)) {
-    return ServiceState::kNobodyListed;
+    return ServiceState::kNoListedNode;
   }
   if (base::IsPlanted<PartitionPlantedBug::kPartialFences>(bug_) &&
       Reach(seen.matrix, self_).Side(seen.members).size() < seen.members.size()) {

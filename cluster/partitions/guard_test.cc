@@ -62,8 +62,8 @@ TEST(PartitionGuardTest, OnlyTheSideWithListedNodesServes) {
   guard_cluster.Pass(kWhile);
   guard_cluster.CutOff("c");
   guard_cluster.Pass(kWhile);
-  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNobodyListed);
-  EXPECT_EQ(guard_cluster.ServiceStateOf("b"), ServiceState::kNobodyListed);
+  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNoListedNode);
+  EXPECT_EQ(guard_cluster.ServiceStateOf("b"), ServiceState::kNoListedNode);
   EXPECT_EQ(guard_cluster.ServiceStateOf("c"), ServiceState::kProvisional);
 }
 

@@ -36,24 +36,24 @@ Member FromWire(const wire::HealingMember& from) {
 }
 
 template <typename Message>  // A message with a list of objects.
-void WriteThings(const Overlay& from, Message* to) {
+void WriteDefinitions(const Overlay& from, Message* to) {
   for (const DeclareExchange& exchange : from.exchanges) {
-    to->add_things()->set_command(EncodeCommand(exchange));
+    to->add_definitions()->set_command(EncodeCommand(exchange));
   }
   for (const ProvisionalQueue& queue : from.queues) {
-    wire::OverlayThing* const thing = to->add_things();
+    wire::OverlayDefinition* const thing = to->add_definitions();
     thing->set_command(EncodeCommand(queue.declare));
     thing->set_messages(queue.messages);
   }
   for (const Binding& binding : from.bindings) {
-    to->add_things()->set_command(EncodeCommand(AddBinding{binding}));
+    to->add_definitions()->set_command(EncodeCommand(AddBinding{binding}));
   }
 }
 
 template <typename Repeated>
-absl::StatusOr<Overlay> ReadThings(const Repeated& things) {
+absl::StatusOr<Overlay> ReadDefinitions(const Repeated& things) {
   Overlay overlay;
-  for (const wire::OverlayThing& thing : things) {
+  for (const wire::OverlayDefinition& thing : things) {
     WARREN_ASSIGN_OR_RETURN(Command command, DecodeCommand(thing.command()));
     if (auto* const queue = std::get_if<DeclareQueue>(&command)) {
       overlay.queues.push_back({.declare = std::move(*queue), .messages = thing.messages()});
@@ -85,7 +85,7 @@ void Write(const ClaimSide& from, wire::HealingEntry* entry) {
 }
 void Write(const HandOverOverlay& from, wire::HealingEntry* to) {
   to->mutable_hand_over()->set_node(from.node.value());
-  WriteThings(from.overlay, to->mutable_hand_over());
+  WriteDefinitions(from.overlay, to->mutable_hand_over());
 }
 void Write(const SettleOverlay& from, wire::HealingEntry* to) {
   to->mutable_settle()->set_node(from.node.value());
@@ -136,7 +136,7 @@ void Write(const Healing::Stopping& from, wire::HealingState* state) {
     wire::HandedOver* const overlay = to->add_overlays();
     ToWire(handed.home, overlay->mutable_home());
     overlay->set_has_won(handed.has_won);
-    WriteThings(handed.overlay, overlay);
+    WriteDefinitions(handed.overlay, overlay);
   }
 }
 void Write(const Healing::Settling& from, wire::HealingState* state) {
@@ -162,7 +162,7 @@ absl::StatusOr<Healing::Phase> ReadPhase(const wire::HealingState& from) {
       stopping.missing.emplace(NodeId(member.node()), FromWire(member));
     }
     for (const auto& overlay : from.stopping().overlays()) {
-      WARREN_ASSIGN_OR_RETURN(Overlay things, ReadThings(overlay.things()));
+      WARREN_ASSIGN_OR_RETURN(Overlay things, ReadDefinitions(overlay.definitions()));
       stopping.overlays.push_back({.home = FromWire(overlay.home()),
                                    .has_won = overlay.has_won(),
                                    .overlay = std::move(things)});
@@ -238,7 +238,7 @@ absl::StatusOr<HealingEntry> DecodeHealingEntry(std::string_view bytes) {
     case wire::HealingEntry::kClaim:
       return Read(from.claim(), round);
     case wire::HealingEntry::kHandOver: {
-      WARREN_ASSIGN_OR_RETURN(Overlay overlay, ReadThings(from.hand_over().things()));
+      WARREN_ASSIGN_OR_RETURN(Overlay overlay, ReadDefinitions(from.hand_over().definitions()));
       return HandOverOverlay{
           .round = round, .node = NodeId(from.hand_over().node()), .overlay = std::move(overlay)};
     }
@@ -289,7 +289,7 @@ absl::StatusOr<Healing> DecodeHealing(std::string_view bytes) {
 
 std::string EncodeOwnDefinitions(const OwnDefinitions& own) {
   wire::OwnDefinitions message;
-  WriteThings(own.overlay, &message);
+  WriteDefinitions(own.overlay, &message);
   if (own.seal) {
     message.set_sealed_in_round(own.seal->round.value());
     message.set_is_loser(own.seal->is_loser);
@@ -302,7 +302,7 @@ absl::StatusOr<OwnDefinitions> DecodeOwnDefinitions(std::string_view bytes) {
   WARREN_ASSIGN_OR_RETURN(const wire::OwnDefinitions from,
                           Parse<wire::OwnDefinitions>(bytes, "own definitions"));
   OwnDefinitions own;
-  WARREN_ASSIGN_OR_RETURN(own.overlay, ReadThings(from.things()));
+  WARREN_ASSIGN_OR_RETURN(own.overlay, ReadDefinitions(from.definitions()));
   if (from.sealed_in_round() != 0) {
     own.seal = Seal{.round = HealingRound(from.sealed_in_round()), .is_loser = from.is_loser()};
   }

@@ -102,14 +102,14 @@ TEST_F(PartitionLegacyCasesTest, PauseIfAllDownOnDown) {
   EXPECT_TRUE(guard_cluster.Serves("a") && guard_cluster.Serves("c"));
   guard_cluster.Kill("c");
   guard_cluster.Pass(kWhile);
-  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNobodyListed);
+  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNoListedNode);
 }
 
 TEST_F(PartitionLegacyCasesTest, PauseIfAllDownOnBlocked) {
   GuardCluster guard_cluster = Three(PauseIfAllDown({"c"}));
   guard_cluster.CutOff("a");
   guard_cluster.Pass(kWhile);
-  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNobodyListed);
+  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNoListedNode);
   EXPECT_TRUE(guard_cluster.Serves("b") && guard_cluster.Serves("c"));
   ExpectHealed(guard_cluster);
 }
@@ -136,7 +136,7 @@ TEST_F(PartitionLegacyCasesTest, PauseIfAllDownFalsePromises) {
   guard_cluster.Pass(kWhile);
   guard_cluster.Cut("a", "b");
   guard_cluster.Look("a");
-  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNobodyListed);
+  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNoListedNode);
   guard_cluster.Pass(kWhile);
   ASSERT_EQ(guard_cluster.ServiceStateOf("b"), ServiceState::kProvisional);
   guard_cluster.DefineQueue("b", "orders", 100'000);
@@ -173,7 +173,7 @@ TEST_F(PartitionLegacyCasesTest, AutohealAfterPauseIfAllDown) {
   ExpectHealed(guard_cluster);
   for (const char* name : {"a", "b", "c"}) guard_cluster.CutOff(name);
   guard_cluster.Pass(kWhile);
-  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNobodyListed);
+  EXPECT_EQ(guard_cluster.ServiceStateOf("a"), ServiceState::kNoListedNode);
   EXPECT_EQ(guard_cluster.ServiceStateOf("b"), ServiceState::kProvisional);
   ExpectHealed(guard_cluster);
 }

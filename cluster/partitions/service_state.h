@@ -16,7 +16,7 @@ enum class ServiceState : uint8_t {
   // Fenced: no listeners, clients or links, and readiness checks fail. Raft continues. Reasons:
   kStarting,      // The node recovers its queues, or has had no majority yet.
   kMinority,      // It has no majority.
-  kNobodyListed,  // It reaches none of the nodes listed in the policy.
+  kNoListedNode,  // It reaches none of the nodes listed in the policy.
   kHealing,       // It was on a losing side and waits until its definitions are merged.
 };
 

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "broker/testing/in_memory_broker.h"
-#include "broker/testing/test_client.h"
 #include "federation/exchange_link.h"
 #include "federation/queue_link.h"
 #include "federation/upstream_objects.h"
 #include "links/testing/test_run.h"
+#include "protocols/amqp091/testing/test_client.h"
 
 namespace warren::federation::testing {
 
@@ -24,7 +24,7 @@ class MemoryDemand final : public QueueDemand {
       : broker_(*broker), group_(group) {}
 
   void Refresh() override {
-    const queue::Machine* const machine = broker_.links.Find(group_);
+    const queue::Machine* const machine = broker_.handles.Find(group_);
     exists_ = machine != nullptr && HasDemand(machine->GetCounts().ready, machine->ListConsumers());
   }
   bool latest() const override { return exists_; }

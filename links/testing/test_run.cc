@@ -19,7 +19,7 @@ MemoryClient::MemoryClient(InMemoryBroker* broker, const amqp::client::Connectio
     : SessionConnection(options),
       broker_(*broker),
       is_blocked_(is_blocked),
-      connection_(broker->Connect({}, [] {})) {
+      connection_(broker->Connect<broker::amqp091::Connection>({}, [] {})) {
   session().Start(broker_.now);
   while (!is_open()) WARREN_CHECK(Pump());
 }
@@ -43,7 +43,7 @@ bool MemoryClient::Pump() {
   }
   connection_->Flush();
   base::BytesChain answer;
-  connection_->TakeOutput(&answer);
+  connection_->TakeOutput(&answer, SIZE_MAX);
   connection_->OnWritten(answer.size(), 0);
   from_broker_.append(answer.Flatten().view());
   // A link stops reading after a piece of its input.

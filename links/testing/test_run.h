@@ -13,6 +13,7 @@
 #include "broker/testing/in_memory_broker.h"
 #include "links/link_run.h"
 #include "links/testing/session_connection.h"
+#include "protocols/amqp091/connection.h"
 
 namespace warren::links::testing {
 
@@ -35,7 +36,7 @@ class MemoryClient final : public SessionConnection {
  private:
   broker::testing::InMemoryBroker& broker_;
   const bool* const is_blocked_;
-  std::unique_ptr<broker::Connection> connection_;
+  std::unique_ptr<broker::amqp091::Connection> connection_;
   std::string to_broker_;
   std::string from_broker_;
 };

@@ -1,5 +1,7 @@
 #include "management/testing/test_api.h"
 
+#include <google/protobuf/text_format.h>
+
 #include <boost/json/parse.hpp>
 
 #include "absl/strings/escaping.h"
@@ -16,6 +18,39 @@ broker::FirstUser User(std::string name, std::vector<std::string> tags, std::str
 }
 
 }  // namespace
+
+double NumberAt(const json::object& object, std::string_view name) {
+  const json::value* const value = object.if_contains({name.data(), name.size()});
+  return value != nullptr && value->is_number() ? value->to_number<double>() : 0;
+}
+
+std::string TextAt(const json::object& object, std::string_view name) {
+  const json::value* const value = object.if_contains({name.data(), name.size()});
+  if (value == nullptr || !value->is_string()) return {};
+  return {value->get_string().data(), value->get_string().size()};
+}
+
+const json::object& ObjectAt(const json::object& object, std::string_view name) {
+  static const auto* const empty = new json::object();
+  const json::value* const value = object.if_contains({name.data(), name.size()});
+  return value != nullptr && value->is_object() ? value->get_object() : *empty;
+}
+
+FakeHost::FakeHost() {
+  for (const auto& [protocol, port] : {std::pair("amqp", 5672U), {"http", 15672U}}) {
+    api::Listener& listener = listeners.emplace_back();
+    listener.set_node(node.name);
+    listener.set_protocol(protocol);
+    listener.set_interface("127.0.0.1");
+    listener.set_port(port);
+  }
+}
+
+void FakeHost::AddOther(const std::string& name, const std::string& report) {
+  reports::Report parsed;
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(report, &parsed));
+  others.push_back({.node = name, .messages = {parsed.SerializeAsString()}});
+}
 
 ApiTest::ApiTest() {
   broker::BrokerConfig config;
@@ -46,8 +81,10 @@ ApiTest::ApiTest() {
   const absl::Status put = broker_->Submit(cluster::PutUser{
       .name = "monitor", .password = *hash, .tags = {{"monitoring"}}, .limits = {}});
   EXPECT_TRUE(put.ok()) << put;
-  api_ = std::make_unique<Api>(
-      Api::Platform{.broker = broker_.get(), .host = &host_, .clock = &clock_});
+  reporter_ =
+      std::make_unique<operations::Reporter>(broker_.get(), &host_, &clock_, base::Logger());
+  api_ = std::make_unique<Api>(Api::Platform{.reporter = reporter_.get()});
+  host_.http = api_.get();
 }
 
 ApiTest::~ApiTest() { api_.reset(); }

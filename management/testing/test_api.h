@@ -11,67 +11,57 @@
 #include "gtest/gtest.h"
 
 #include "broker/broker.h"
-#include "broker/testing/node_client.h"
 #include "management/api.h"
+#include "protocols/amqp091/testing/node_client.h"
 #include "replication/log/disk/testing/temp_dir.h"
 
 namespace warren::management::testing {
 
 // FakeHost: a host with data that a test can change. `others`: the answers of other nodes.
-class FakeHost final : public Host {
+class FakeHost final : public operations::Host {
  public:
-  const NodeFacts& facts() const override { return node; }
+  FakeHost();
+  const operations::NodeFacts& facts() const override { return node; }
   absl::Duration uptime() const override { return absl::Seconds(90); }
-  std::vector<ListenerFacts> Listeners() const override { return listeners; }
-  std::vector<CertificateFacts> Certificates() const override { return certificates; }
-  ProcessFacts Process() const override {
-    return {.descriptors_used = 50, .descriptors_max = 20'000, .sockets_used = 3};
+  std::vector<api::Listener> Listeners(Expiry) const override { return listeners; }
+  operations::Descriptors CountDescriptors() const override {
+    return {.used = 50, .limit = 20'000};
   }
+  operations::LoginCounts CountHttpLogins() const override { return http->logins(); }
   std::string Configuration() const override { return "heartbeat = 60  # default\n"; }
+  bool HasStarted() const override { return true; }
+  bool IsDrained() const override { return false; }
   std::string WhyNotReady() const override { return why_not_ready; }
   std::string WhyStuck() const override { return why_stuck; }
   bool IsPluginEnabled(std::string_view) const override { return true; }
-  std::vector<Answer> AskOthers(const std::string&) const override { return others; }
   links::LinkSupervisor* links() const override { return nullptr; }
-  absl::Status RebalanceQueues() const override { return absl::OkStatus(); }
-  absl::StatusOr<std::vector<Critical>> ListCritical(const std::string&) const override {
-    return critical;
+  std::vector<Answer> AskOthers(const Question&, std::optional<absl::Duration>) const override {
+    return others;
   }
-  absl::StatusOr<std::vector<Replica>> ListReplicas(const std::string&,
-                                                    const std::string& queue) const override {
-    if (queue != "quorum") return absl::NotFoundError("no such queue");
-    return std::vector<Replica>{{.node = node.name,
-                                 .state = "leader",
-                                 .membership = "voter",
-                                 .last = 5,
-                                 .commit = 4,
-                                 .snapshot = {}}};
+  Answer Call(cluster::NodeId, std::string_view, const google::protobuf::Message&,
+              absl::Duration) const override {
+    return {.node = "", .status = absl::UnavailableError("there is no other node")};
   }
-  absl::Status ChangeReplica(ReplicaChange, const std::string& to, const std::string&,
-                             const std::string&) const override {
-    return to == node.name ? absl::OkStatus() : absl::InvalidArgumentError("no such node");
-  }
-  absl::Status ChangeReplicas(ReplicaChange, const std::string& to,
-                              const QueuePatterns& patterns) const override {
-    if (patterns.even_sizes_only) return absl::InvalidArgumentError("all sizes are odd");
-    return to == node.name ? absl::OkStatus() : absl::InvalidArgumentError("no such node");
-  }
+  // Adds a node that gives this report, in the text format of protobuf, for every question.
+  void AddOther(const std::string& name, const std::string& report);
 
-  NodeFacts node{.name = "warren@node1",
-                 .version = "0.1.0",
-                 .cluster_name = "example-cluster",
-                 .data_directory = "/var/lib/warren",
-                 .config_files = {"/etc/warren/warren.conf"},
-                 .log_files = {"/var/log/warren/warren.log"}};
-  std::vector<ListenerFacts> listeners = {
-      {.protocol = "amqp", .ip_address = "127.0.0.1", .port = 5672},
-      {.protocol = "http", .ip_address = "127.0.0.1", .port = 15672}};
-  std::vector<CertificateFacts> certificates;
+  const Api* http = nullptr;
+  operations::NodeFacts node{.name = "warren@node1",
+                             .version = "0.1.0",
+                             .cluster_name = "example-cluster",
+                             .data_directory = "/var/lib/warren",
+                             .config_files = {"/etc/warren/warren.conf"},
+                             .log_files = {"/var/log/warren/warren.log"}};
+  std::vector<api::Listener> listeners;
   std::string why_not_ready;
   std::string why_stuck;
   std::vector<Answer> others;
-  std::vector<Critical> critical;
 };
+
+// A missing field, or one of another type, counts as 0 or empty.
+double NumberAt(const json::object& object, std::string_view name);
+std::string TextAt(const json::object& object, std::string_view name);
+const json::object& ObjectAt(const json::object& object, std::string_view name);
 
 struct Reply {
   int status = 0;
@@ -123,6 +113,7 @@ class ApiTest : public ::testing::Test {
   base::SystemClock clock_;
   FakeHost host_;
   std::unique_ptr<broker::Broker> broker_;
+  std::unique_ptr<operations::Reporter> reporter_;
   std::unique_ptr<Api> api_;
 };
 

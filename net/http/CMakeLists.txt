@@ -8,6 +8,8 @@ warren_library(
     http_parser.cc
     http_response_reader.cc
     http_server.cc
+    query.cc
+    websocket.cc
   APART http_parser.cc http_response_reader.cc
   DEPS
     warren::base warren::net absl::status absl::statusor absl::strings absl::synchronization absl::time
@@ -21,4 +23,5 @@ warren_test(
     http_parser_test.cc
     http_response_reader_test.cc
     http_server_test.cc
+    websocket_test.cc
   DEPS warren::net_http warren::net_testing warren::test_support)

@@ -12,9 +12,9 @@
 namespace warren::net {
 
 TestClient::TestClient(uint16_t port) : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-  const timeval patience = {.tv_sec = 20, .tv_usec = 0};
-  setsockopt(socket_.number(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-  setsockopt(socket_.number(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
+  const timeval timeout = {.tv_sec = 20, .tv_usec = 0};
+  setsockopt(socket_.number(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
+  setsockopt(socket_.number(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
   const auto address = ParseAddress("127.0.0.1", port);
   if (connect(socket_.number(), address->get(), address->size) != 0) socket_.Close();
 }

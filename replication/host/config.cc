@@ -31,7 +31,7 @@ std::vector<std::string> HostConfig::Faults() const {
   AtLeast(faults, "group.write_bytes_max", group.write_bytes_max, 4096);
   AtLeast(faults, "group.fetch_bytes", group.fetch_bytes, 1);
   AtLeast(faults, "group.fetches_max", group.fetches_max, 1);
-  Positive(faults, "group.fetch_patience", group.fetch_patience);
+  Positive(faults, "group.fetch_timeout", group.fetch_timeout);
   Positive(faults, "tick", tick);
   AtLeast(faults, "elections_burst", elections_burst, 1);
   AtLeast(faults, "elections_per_second", elections_per_second, 1);

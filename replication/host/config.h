@@ -46,7 +46,7 @@ struct GroupConfig {
   uint32_t fetches_max = 4;
   // If no answer arrives within this time, the request is sent to another member, and the time
   // doubles. A member that has read entries for a quarter of this time answers with those.
-  absl::Duration fetch_patience = absl::Seconds(2);
+  absl::Duration fetch_timeout = absl::Seconds(2);
 };
 
 struct HostConfig {

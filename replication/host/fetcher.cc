@@ -28,7 +28,7 @@ Fetcher::Fetcher(const GroupConfig& config, base::IntervalSet missing, raft::Ind
       base_(base),
       terms_(std::move(terms)),
       bug_(bug),
-      timeout_(absl::ToChronoNanoseconds(config.fetch_patience)),
+      timeout_(absl::ToChronoNanoseconds(config.fetch_timeout)),
       lacking_(std::move(missing)) {
   for (const NodeId node : sources)
     sources_.push_back({.node = node, .refused = {}, .busy_until = {}});
@@ -36,7 +36,7 @@ Fetcher::Fetcher(const GroupConfig& config, base::IntervalSet missing, raft::Ind
 
 bool Fetcher::Poll(base::MonotonicTime now, TrustsFn trusts) {
   EndLateRequests(now);
-  if (idle_since_.has_value() && now - *idle_since_ >= config_.fetch_patience) {
+  if (idle_since_.has_value() && now - *idle_since_ >= config_.fetch_timeout) {
     // All sources have refused or are unreachable: ask all of them again.
     for (Source& each : sources_) each.refused.Clear();
     idle_since_.reset();
@@ -92,7 +92,7 @@ void Fetcher::EndLateRequests(base::MonotonicTime now) {
     const bool is_current = asked.until - asked.since >= absl::FromChrono(timeout_.limit());
     if (is_current && !base::IsPlanted<HostBug::kLateFetchDiscarded>(bug_)) timeout_.OnTimeout();
     for (Source& source : sources_) {
-      if (source.node == asked.node) source.busy_until = now + config_.fetch_patience;
+      if (source.node == asked.node) source.busy_until = now + config_.fetch_timeout;
     }
     return true;
   });
@@ -104,7 +104,7 @@ std::optional<base::MonotonicTime> Fetcher::NextDeadline() const {
     if (!first.has_value() || at < *first) first = at;
   };
   for (const auto& [number, asked] : asked_) consider(asked.until);
-  if (idle_since_.has_value()) consider(*idle_since_ + config_.fetch_patience);
+  if (idle_since_.has_value()) consider(*idle_since_ + config_.fetch_timeout);
   return first;
 }
 

@@ -152,7 +152,7 @@ TEST_F(FetcherTest, UnansweredRequestsTimeOut) {
   Poll(fetcher);
   const Sent unanswered = sent_[0];
   sent_.clear();
-  now_ = now_ + config_.fetch_patience;
+  now_ = now_ + config_.fetch_timeout;
   ASSERT_EQ(Poll(fetcher), 1u);
   EXPECT_NE(sent_[0].to, unanswered.to);
 }
@@ -160,7 +160,7 @@ TEST_F(FetcherTest, UnansweredRequestsTimeOut) {
 TEST_F(FetcherTest, LateAnswerIsUsed) {
   Fetcher fetcher = Make(config_, Set({{10, 10}}));
   Poll(fetcher);
-  now_ = now_ + config_.fetch_patience;
+  now_ = now_ + config_.fetch_timeout;
   ASSERT_EQ(Poll(fetcher), 1u);
   EXPECT_EQ(Answer(fetcher, {Entry(10)}).size(), 1u);
   EXPECT_THAT(Answer(fetcher, {Entry(10)}), IsEmpty()) << "an entry is stored once";
@@ -172,8 +172,8 @@ TEST_F(FetcherTest, EachTimeoutDoublesTheNextOne) {
   Fetcher fetcher = Make(config_, Set({{1, 1000}}));
   for (const int factor : {1, 2, 4}) {
     ASSERT_EQ(Poll(fetcher), 2u);
-    EXPECT_EQ(fetcher.NextDeadline(), now_ + factor * config_.fetch_patience);
-    now_ = now_ + factor * config_.fetch_patience;
+    EXPECT_EQ(fetcher.NextDeadline(), now_ + factor * config_.fetch_timeout);
+    now_ = now_ + factor * config_.fetch_timeout;
     EXPECT_EQ(Poll(fetcher), 0u) << "both members get a pause";
     now_ = fetcher.NextDeadline().value();
   }

@@ -15,7 +15,7 @@
 namespace warren::replication {
 namespace {
 
-constexpr size_t kRehearsalBytes = size_t{1} << 20;  // Bytes per read.
+constexpr size_t kReplayBytesPerRead = size_t{1} << 20;  // Bytes per read.
 
 // The seed for election timeouts: different for each member and each start.
 uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
@@ -30,8 +30,8 @@ constexpr uint32_t kEagerInterval = 2;
 // The election timeout grows by its usual length for each such part of a round trip. That makes it
 // more than two round trips long.
 constexpr absl::Duration kRoundTripPerTimeout = absl::Milliseconds(50);
-// A snapshot is sent again after this multiple of fetch_patience, which doubles each time.
-constexpr int kSnapshotPatience = 5;
+// A snapshot is sent again after this multiple of fetch_timeout, which doubles each time.
+constexpr int kSnapshotTimeout = 5;
 constexpr uint32_t kSnapshotDoublingsMax = 8;
 
 // Determines the order in which the members of a group try to become leader after a failure. The
@@ -101,7 +101,7 @@ absl::StatusOr<std::unique_ptr<Group>> Group::Recover(const log::RecoveredGroup&
   std::unique_ptr<Group> group(new Group(recovered.group, config, ports, machines, bug));
   WARREN_ASSIGN_OR_RETURN(base::IntervalSet missing, group->StillNeeded(recovered));
   if (missing.empty()) {
-    WARREN_RETURN_IF_ERROR(group->StartWhole());
+    WARREN_RETURN_IF_ERROR(group->StartWithCompleteLog());
     return group;
   }
   group->Log().Warning("group.repairing", {{"missing", missing.size()}});
@@ -121,7 +121,7 @@ absl::StatusOr<base::IntervalSet> Group::StillNeeded(const log::RecoveredGroup& 
   WARREN_RETURN_IF_ERROR(RestoreMachine(found.snapshot));
   const raft::Index last = std::min(found.hard_state.commit, found.last.index);
   for (raft::Index next = applied_.id.index + 1; next <= last; next = applied_.id.index + 1) {
-    const auto entries = ports_->log().Read(id_, next, last, kRehearsalBytes);
+    const auto entries = ports_->log().Read(id_, next, last, kReplayBytesPerRead);
     if (!entries.ok()) return found.missing;
     for (const raft::Entry& entry : *entries) {
       if (entry.type == raft::EntryType::kNormal && !entry.payload.empty()) machine_->Apply(entry);
@@ -145,7 +145,7 @@ absl::Status Group::StartCore(raft::Recovered recovered) {
   WARREN_ASSIGN_OR_RETURN(raft::Core core, raft::Core::Create(config, std::move(recovered)),
                           absl::StrCat("group ", id_.value()));
   core_.emplace(std::move(core));
-  TellCommitsIfWaitedFor();
+  SendCommitIfAwaited();
   role_ = core_->role();
   ports_->Touch(id_);
   return absl::OkStatus();
@@ -154,12 +154,12 @@ absl::Status Group::StartCore(raft::Recovered recovered) {
 // The author of a change to the catalog gets an answer when all members have applied it, so
 // followers must learn quickly what is committed. For queues nothing waits for that. A replica that
 // was created by a message learns its kind later.
-void Group::TellCommitsIfWaitedFor() {
+void Group::SendCommitIfAwaited() {
   if (core_.has_value() && kind_ == GroupKind::kCatalog) core_->SendCommitsAtOnce();
 }
 
 // Starts a replica whose log is complete.
-absl::Status Group::StartWhole() {
+absl::Status Group::StartWithCompleteLog() {
   WARREN_ASSIGN_OR_RETURN(const log::RecoveredGroup found, ports_->log().Describe(id_));
   raft::Recovered recovered = log::ToRecovered(found);
   recovered.incarnation = ports_->incarnation();
@@ -183,7 +183,7 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
     if (machine_ == nullptr) {
       return UnknownKindError(id_, kind_, self());
     }
-    TellCommitsIfWaitedFor();
+    SendCommitIfAwaited();
   }
   WARREN_RETURN_IF_ERROR(machine_->Restore(sealed.state()), absl::StrCat("group ", id_.value()));
   protocol_ = sealed.protocol;
@@ -325,11 +325,10 @@ void Group::TickCore() {
 
 // A member acknowledges a snapshot only when it has fetched all entries, which can take any time.
 void Group::EndLateSnapshots(base::MonotonicTime now) {
-  const absl::Duration patience =
-      config_.fetch_patience * (kSnapshotPatience << snapshot_timeouts_);
+  const absl::Duration timeout = config_.fetch_timeout * (kSnapshotTimeout << snapshot_timeouts_);
   bool is_late = false;
   std::erase_if(sent_snapshots_, [&](const SentSnapshot& sent) {
-    if (now - sent.at < patience) return false;
+    if (now - sent.at < timeout) return false;
     for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
       is_late |= peer.node == sent.peer && peer.progress.state == raft::ProgressState::kSnapshot;
     }

@@ -117,7 +117,7 @@ class Group final : public GroupHandle {
   bool MayLeave(const GroupMembers& members) const;
   // Call before a removed group is destroyed. Notifies all sessions, including those that only wait
   // for messages.
-  void Dissolve();
+  void DeleteSelf();
 
   // ---- Operations for operators and replica placement
 
@@ -191,8 +191,8 @@ class Group final : public GroupHandle {
 
   // group.cc: creation, recovery and events.
   absl::Status StartCore(raft::Recovered recovered);
-  absl::Status StartWhole();
-  void TellCommitsIfWaitedFor();
+  absl::Status StartWithCompleteLog();
+  void SendCommitIfAwaited();
   absl::StatusOr<base::IntervalSet> StillNeeded(const log::RecoveredGroup& found);
   absl::Status RestoreMachine(const raft::SnapshotRef& snapshot);
   void Fail(const absl::Status& why);

@@ -308,7 +308,7 @@ void Group::StartOrStopLeading() {
   });
 }
 
-void Group::Dissolve() {
+void Group::DeleteSelf() {
   StopFetching();
   if (std::exchange(leading_, false) && fault_.ok()) machine_->StopLeading(NodeId());
 }

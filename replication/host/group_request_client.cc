@@ -35,7 +35,7 @@ GroupRequestClient::GroupRequestClient(SessionHost* host, SendCreateFn send_crea
     : host_(host), send_create_(std::move(send_create)) {}
 
 RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Question question,
-                                  absl::Duration patience, AnswerFn answer) {
+                                  absl::Duration timeout, AnswerFn answer) {
   const RequestId id(++last_id_);
   Asked asked;
   asked.group = group;
@@ -45,7 +45,7 @@ RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Qu
   asked.members = std::move(members);
   asked.question = std::move(question);
   asked.answer = std::move(answer);
-  asked.until = host_->Now() + patience;
+  asked.until = host_->Now() + timeout;
   AskNext(id, asked_.emplace(id, std::move(asked)).first->second);
   return id;
 }
@@ -89,7 +89,7 @@ void GroupRequestClient::OnReply(NodeId from, Reply reply) {
   answer(std::move(reply));
 }
 
-void GroupRequestClient::CreateOnAll(GroupSpec spec, absl::Duration patience, DoneFn done) {
+void GroupRequestClient::CreateOnAll(GroupSpec spec, absl::Duration timeout, DoneFn done) {
   const GroupId group = spec.group;
   if (creating_.contains(group)) {
     return done(absl::AlreadyExistsError(
@@ -98,7 +98,7 @@ void GroupRequestClient::CreateOnAll(GroupSpec spec, absl::Duration patience, Do
   Creating creating;
   creating.spec = std::move(spec);
   creating.done = std::move(done);
-  creating.until = host_->Now() + patience;
+  creating.until = host_->Now() + timeout;
   creating.again_at = host_->Now() + kCreateAgain;
   SendCreates(creating_.emplace(group, std::move(creating)).first->second);
 }

@@ -35,14 +35,14 @@ class GroupRequestClient {
   // Calls `answer` once. The code DEADLINE_EXCEEDED means that no answer arrived; the request may
   // have been executed.
   RequestId Ask(GroupId group, std::vector<NodeId> members, Question question,
-                absl::Duration patience, AnswerFn answer);
+                absl::Duration timeout, AnswerFn answer);
   // Cancels a request: its callback is never called. The request may still be executed.
   void GiveUp(RequestId id) { asked_.erase(id); }
   // Creates the group on all of its voters. OK: all reachable ones, at least a majority, have
   // created it; after half a second a majority is enough. A voter that learns of the group later,
   // from the leader, may vote only after it has contacted all members (docs/decisions/0015).
   // FAILED_PRECONDITION: a group with this number existed and was removed.
-  void CreateOnAll(GroupSpec spec, absl::Duration patience, DoneFn done);
+  void CreateOnAll(GroupSpec spec, absl::Duration timeout, DoneFn done);
 
   void OnReply(NodeId from, Reply reply);
   void OnCreated(NodeId from, GroupId group, const absl::Status& status);

@@ -21,7 +21,7 @@ using ::warren::testing::IsOk;
 using ::warren::testing::StatusIs;
 
 constexpr GroupId kGroup(70);
-constexpr absl::Duration kPatience = absl::Seconds(30);
+constexpr absl::Duration kTimeout = absl::Seconds(30);
 
 Reply ReplyOf(RequestId id, absl::StatusCode code, NodeId leader = {}) {
   return {.id = id, .code = code, .text = {}, .leader = leader, .answer = {}};
@@ -33,7 +33,7 @@ class GroupRequestClientTest : public ::testing::Test {
   // ---- Requests
 
   void Ask(std::vector<NodeId> members = {NodeId(1), NodeId(2), NodeId(3)}) {
-    request_client_.Ask(kGroup, std::move(members), GetStats(), kPatience,
+    request_client_.Ask(kGroup, std::move(members), GetStats(), kTimeout,
                         [this](Reply reply) { answers_.push_back(std::move(reply)); });
   }
   // Returns the nodes that were asked since the last call. `asked_` is the last request.
@@ -59,7 +59,7 @@ class GroupRequestClientTest : public ::testing::Test {
   }
   void Create() {
     request_client_.CreateOnAll(
-        Spec(), kPatience, [this](absl::Status status) { done_.push_back(std::move(status)); });
+        Spec(), kTimeout, [this](absl::Status status) { done_.push_back(std::move(status)); });
   }
   void Created(uint64_t node, const absl::Status& status = absl::OkStatus()) {
     request_client_.OnCreated(NodeId(node), kGroup, status);
@@ -95,7 +95,7 @@ class GroupRequestClientTest : public ::testing::Test {
 
 TEST_F(GroupRequestClientTest, AbandonedRequestIsNotRepeated) {
   const RequestId id =
-      request_client_.Ask(kGroup, {NodeId(1), NodeId(2)}, GetStats(), kPatience,
+      request_client_.Ask(kGroup, {NodeId(1), NodeId(2)}, GetStats(), kTimeout,
                           [this](Reply reply) { answers_.push_back(std::move(reply)); });
   EXPECT_THAT(TakeAsked(), ElementsAre(1));
   request_client_.GiveUp(id);
@@ -253,7 +253,7 @@ TEST_F(GroupRequestClientTest, LateSuccessCountsOnce) {
 TEST_F(GroupRequestClientTest, RequestsTimeOut) {
   Ask();
   for (int i = 0; i < 1000 && answers_.empty(); ++i) PassToDeadline();
-  EXPECT_EQ(host_.now, base::MonotonicTime(kPatience));
+  EXPECT_EQ(host_.now, base::MonotonicTime(kTimeout));
   ASSERT_EQ(answers_.size(), 1u);
   EXPECT_EQ(answers_[0].code, absl::StatusCode::kDeadlineExceeded);
   EXPECT_THAT(answers_[0].text, HasSubstr("group 70"));
@@ -278,7 +278,7 @@ TEST_F(GroupRequestClientTest, RequestsAreIndependent) {
 }
 
 TEST_F(GroupRequestClientTest, AnswerCallbackMayStartARequest) {
-  request_client_.Ask(kGroup, {NodeId(1)}, GetStats(), kPatience, [this](const Reply&) { Ask(); });
+  request_client_.Ask(kGroup, {NodeId(1)}, GetStats(), kTimeout, [this](const Reply&) { Ask(); });
   TakeAsked();
   Answer(1, absl::StatusCode::kOk);
   EXPECT_THAT(TakeAsked(), ElementsAre(1));
@@ -290,15 +290,15 @@ TEST_F(GroupRequestClientTest, AnswerCallbackMayStartARequest) {
 TEST_F(GroupRequestClientTest, TimeoutCallbackMayStartRequests) {
   int ended = 0;
   for (int i = 0; i < 4; ++i) {
-    request_client_.Ask(kGroup, {NodeId(1)}, GetStats(), kPatience, [this, &ended](const Reply&) {
+    request_client_.Ask(kGroup, {NodeId(1)}, GetStats(), kTimeout, [this, &ended](const Reply&) {
       ++ended;
       for (int again = 0; again < 8; ++again) Ask();
     });
   }
-  Pass(kPatience);
+  Pass(kTimeout);
   EXPECT_EQ(ended, 4);
   EXPECT_THAT(answers_, IsEmpty());
-  Pass(kPatience);
+  Pass(kTimeout);
   EXPECT_EQ(answers_.size(), 32u);
 }
 
@@ -385,7 +385,7 @@ TEST_F(GroupRequestClientTest, CreationTimeoutReportsTheProgress) {
   Create();
   Created(1);
   for (int i = 0; i < 1000 && done_.empty(); ++i) PassToDeadline();
-  EXPECT_EQ(host_.now, base::MonotonicTime(kPatience));
+  EXPECT_EQ(host_.now, base::MonotonicTime(kTimeout));
   EXPECT_THAT(done_, ElementsAre(StatusIs(absl::StatusCode::kDeadlineExceeded,
                                           HasSubstr("on 1 of 3 nodes"))));
 }
@@ -396,20 +396,20 @@ TEST_F(GroupRequestClientTest, CreationCallbackMayStartTheNextCreation) {
   for (uint64_t group = 1; group <= 4; ++group) {
     GroupSpec spec = Spec();
     spec.group = GroupId(100 * group);
-    request_client_.CreateOnAll(spec, kPatience, [this, &ended, spec](const absl::Status&) {
+    request_client_.CreateOnAll(spec, kTimeout, [this, &ended, spec](const absl::Status&) {
       ++ended;
       for (uint64_t i = 1; i <= 8; ++i) {
         GroupSpec next = spec;
         next.group = GroupId(spec.group.value() + i);
         request_client_.CreateOnAll(
-            next, kPatience, [this](absl::Status status) { done_.push_back(std::move(status)); });
+            next, kTimeout, [this](absl::Status status) { done_.push_back(std::move(status)); });
       }
     });
   }
-  Pass(kPatience);
+  Pass(kTimeout);
   EXPECT_EQ(ended, 4);
   EXPECT_THAT(done_, IsEmpty());
-  Pass(kPatience);
+  Pass(kTimeout);
   EXPECT_EQ(done_.size(), 32u);
 }
 

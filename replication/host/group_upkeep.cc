@@ -14,7 +14,7 @@ namespace {
 // Maximum number of entries in one read for another member. Deliveries wait for the same reader.
 constexpr uint64_t kReadBatch = 32;
 constexpr uint64_t kPlantedReadBatch = 8;
-// A member answers a fetch after this part of fetch_patience, with the entries that it has read.
+// A member answers a fetch after this part of fetch_timeout, with the entries that it has read.
 constexpr int kAnswerAfterPart = 4;
 constexpr absl::Duration kReportFetchEvery = absl::Seconds(10);
 
@@ -183,7 +183,7 @@ void Group::OnNothingMissing() {
   StopFetching();
   installing_ = nullptr;
   if (!core_.has_value()) {
-    if (const absl::Status status = StartWhole(); !status.ok()) return Fail(status);
+    if (const absl::Status status = StartWithCompleteLog(); !status.ok()) return Fail(status);
   }
   for (const uint64_t number : std::exchange(after_repair_, {})) {
     if (const auto load = loads_.find(number); load != loads_.end()) {
@@ -244,7 +244,7 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
     writes_.Push(std::move(replaced));
   }
   WARREN_RETURN_IF_ERROR(writes_.Submit(ports_->log()));
-  return StartWhole();
+  return StartWithCompleteLog();
 }
 
 std::optional<base::MonotonicTime> Group::NextFetchDeadline() const {
@@ -259,7 +259,7 @@ void Group::OnFetch(NodeId from, const FetchRequest& request) {
   PendingFetch pending;
   pending.from = from;
   pending.bytes_max = std::min<uint64_t>(request.bytes_max, config_.fetch_bytes);
-  pending.answer_by = ports_->clock().Now() + config_.fetch_patience / kAnswerAfterPart;
+  pending.answer_by = ports_->clock().Now() + config_.fetch_timeout / kAnswerAfterPart;
   pending.answer.number = request.number;
   pending.answer.last_considered = raft::Index(request.indexes.Last().value_or(0));
   for (auto run = request.indexes.NextRun(0); run.has_value();

@@ -109,7 +109,7 @@ void LivenessMonitor::Loop() {
       std::visit([this](const auto& each) { On(each); }, item);
     }
     items.clear();
-    TellChanges();
+    NotifyChanges();
     base::MonotonicTime next;
     {
       const absl::MutexLock lock(&mutex_);
@@ -158,7 +158,7 @@ void LivenessMonitor::On(const Unreachable& item) {
   liveness_.OnUnreachable(item.peer, platform_.clock->Now());
 }
 
-void LivenessMonitor::TellChanges() {
+void LivenessMonitor::NotifyChanges() {
   const std::vector<uint64_t> progress = platform_.progress();
   std::vector<std::pair<NodeId, Heartbeat>> beats;
   Liveness::Changes changes;

@@ -84,7 +84,7 @@ class LivenessMonitor {
   void On(const Lost& item);
   void On(const Opened& item);
   void On(const Unreachable& item);
-  void TellChanges();
+  void NotifyChanges();
   void Log(const Connectivity& now);
   void Log(const NodeChanged& change);
 

@@ -342,7 +342,7 @@ void Shard::DestroyRemovedGroups() {
       Touch(id);
       continue;
     }
-    found->second.group->Dissolve();
+    found->second.group->DeleteSelf();
     // Members that have not applied the removal, and expect no messages from others, would
     // otherwise keep the group.
     for (const NodeId member : found->second.group->Members()) {
@@ -381,14 +381,14 @@ Session* Shard::OpenSession(const SessionConfig& config, GroupId group, std::vec
 }
 
 RequestId Shard::Ask(GroupId group, std::vector<NodeId> members, Question question,
-                     absl::Duration patience, GroupRequestClient::AnswerFn answer) {
+                     absl::Duration timeout, GroupRequestClient::AnswerFn answer) {
   unfinished_ = true;
-  return request_client_.Ask(group, std::move(members), std::move(question), patience,
+  return request_client_.Ask(group, std::move(members), std::move(question), timeout,
                              std::move(answer));
 }
 
-void Shard::CreateOnAll(GroupSpec spec, absl::Duration patience, GroupRequestClient::DoneFn done) {
-  request_client_.CreateOnAll(std::move(spec), patience, std::move(done));
+void Shard::CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done) {
+  request_client_.CreateOnAll(std::move(spec), timeout, std::move(done));
   unfinished_ = true;
 }
 

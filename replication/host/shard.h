@@ -134,10 +134,10 @@ class Shard final : public GroupPorts, public SessionHost {
                        SessionListener* listener);
   // Sends a request. `answer` is called once, in a later pass, unless GiveUp() cancels it.
   RequestId Ask(GroupId group, std::vector<NodeId> members, Question question,
-                absl::Duration patience, GroupRequestClient::AnswerFn answer);
+                absl::Duration timeout, GroupRequestClient::AnswerFn answer);
   void GiveUp(RequestId id) { request_client_.GiveUp(id); }
   // Creates a group on its members; see GroupRequestClient::CreateOnAll().
-  void CreateOnAll(GroupSpec spec, absl::Duration patience, GroupRequestClient::DoneFn done);
+  void CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done);
 
   // Sends a message of the application to its counterpart on another node: at most once, in order
   // between two shards. Returns false if `to` is this node or is suspected, or if the message was

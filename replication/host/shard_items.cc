@@ -12,7 +12,7 @@ namespace warren::replication {
 namespace {
 
 // A question is repeated while it waits. It ends at all because the members may change.
-constexpr absl::Duration kLeavePatience = absl::Minutes(1);
+constexpr absl::Duration kLeaveTimeout = absl::Minutes(1);
 
 }  // namespace
 
@@ -160,7 +160,7 @@ void Shard::DeleteEmptyReplica(GroupId group) {
 void Shard::LeaveGroup(GroupId group, std::vector<NodeId> members) {
   const auto found = groups_.find(group);
   if (found == groups_.end() || std::exchange(found->second.is_leaving, true)) return;
-  Ask(group, std::move(members), GetMembers(), kLeavePatience, [this, group](const Reply& reply) {
+  Ask(group, std::move(members), GetMembers(), kLeaveTimeout, [this, group](const Reply& reply) {
     if (const auto slot = groups_.find(group); slot != groups_.end())
       slot->second.is_leaving = false;
     const auto* const answer = std::get_if<GroupMembers>(&reply.answer);
@@ -174,7 +174,7 @@ void Shard::DeleteReplica(GroupId group, const GroupMembers& members) {
   if (found == nullptr || !found->MayLeave(members)) return;
   if (!platform_.log->Destroy(group, {}).ok()) return;  // There is no room in the log now.
   left_.insert(group);
-  found->Dissolve();
+  found->DeleteSelf();
   Erase(group);
   LoggerOf(group).Info("group.left");
 }

@@ -64,7 +64,7 @@ void Liveness::SetPeers(std::vector<NodeId> all, std::vector<NodeId> voters, Mon
     if (node == self_ || node.IsNone()) continue;
     const auto known = peers_.find(node);
     if (known == peers_.end()) {
-      rows_changed_ |= peers.try_emplace(node, now_, Patience()).second;
+      rows_changed_ |= peers.try_emplace(node, now_, SilenceTimeout()).second;
     } else {
       peers.try_emplace(node, known->second);
     }
@@ -122,7 +122,8 @@ void Liveness::OnBeat(const Heartbeat& beat, MonotonicTime now) {
   // A returning peer gets a heartbeat immediately, so that it soon learns that it is reached.
   if (!peer->Trusted()) peer->next_beat_at = now_;
   if (beat.echo_incarnation == incarnation_) OnAcknowledged(*peer, beat);
-  peer->suspicion.Hear(now_, std::max(Patience(), config_.suspect_after * beat.timeout_factor));
+  peer->suspicion.Hear(now_,
+                       std::max(SilenceTimeout(), config_.suspect_after * beat.timeout_factor));
   peer->wanted_factor = beat.wanted_factor;
   peer->heard_at = now_;
   rows_changed_ |= peer->row.Update(beat, now_);
@@ -170,12 +171,13 @@ void Liveness::OnUnreachable(NodeId node, MonotonicTime now) {
 
 Liveness::Changes Liveness::Advance(MonotonicTime now) {
   Notice(now);
-  const bool slept = advanced_at_.has_value() && now_ - *advanced_at_ > Patience() / kSleepPart;
+  const bool slept =
+      advanced_at_.has_value() && now_ - *advanced_at_ > SilenceTimeout() / kSleepPart;
   advanced_at_ = now_;
   Changes changes;
   Connectivity connectivity{.reached = {self_}};
   for (auto& [node, peer] : peers_) {
-    if (slept) peer.suspicion.GrantFullTime(now_, Patience());
+    if (slept) peer.suspicion.GrantFullTime(now_, SilenceTimeout());
     if (std::exchange(peer.restarted, false)) changes.restarted.push_back(node);
     if (peer.suspicion.Judge(now_, config_)) {
       (peer.Trusted() ? changes.trusted : changes.suspected).push_back(node);
@@ -199,7 +201,7 @@ Liveness::Changes Liveness::Advance(MonotonicTime now) {
 }
 
 MonotonicTime Liveness::NextDeadline() const {
-  if (SomethingToTell()) return now_;
+  if (HasNews()) return now_;
   MonotonicTime next = kNever;
   for (const auto& [node, peer] : peers_) {
     next = std::min(next, peer.next_beat_at);
@@ -249,12 +251,12 @@ Matrix Liveness::view() const {
 
 // All functions call this first, so that an expired lease is noticed before new evidence arrives.
 void Liveness::Notice(MonotonicTime now) {
-  if (now - now_ > Patience() / kSleepPart) woke_at_ = now;
+  if (now - now_ > SilenceTimeout() / kSleepPart) woke_at_ = now;
   now_ = std::max(now_, now);
   if (now_ >= LeaseEnd()) lease_ = false;
 }
 
-bool Liveness::SomethingToTell() const {
+bool Liveness::HasNews() const {
   // The lease was lost, can be gained, or both.
   const bool majority = now_ < LeaseEnd();
   if (majority != lease_told_ || lease_ != lease_told_ || rows_changed_) return true;

@@ -122,10 +122,12 @@ class Liveness {
 
  private:
   void Notice(MonotonicTime now);
-  bool SomethingToTell() const;
+  bool HasNews() const;
   MonotonicTime LeaseEnd() const;
   absl::Duration Lease() const { return config_.lease * connectivity_.timeout_factor; }
-  absl::Duration Patience() const { return config_.suspect_after * connectivity_.timeout_factor; }
+  absl::Duration SilenceTimeout() const {
+    return config_.suspect_after * connectivity_.timeout_factor;
+  }
   void OnAcknowledged(Peer& peer, const Heartbeat& beat);
   uint32_t ChooseFactor();
   absl::Duration EstimateRoundTrip() const;

@@ -12,8 +12,8 @@
 namespace warren::replication {
 
 struct Peer {
-  Peer(MonotonicTime now, absl::Duration patience)
-      : suspicion(now, patience), row(now), reached_changed_at(now), next_beat_at(now) {}
+  Peer(MonotonicTime now, absl::Duration timeout)
+      : suspicion(now, timeout), row(now), reached_changed_at(now), next_beat_at(now) {}
 
   bool Trusted() const { return suspicion.verdict() == Suspicion::Verdict::kTrusted; }
   // Returns until when the peer counts as reached if no further heartbeat arrives.

@@ -4,9 +4,9 @@
 
 namespace warren::replication {
 
-void Suspicion::Hear(MonotonicTime now, absl::Duration patience) {
-  patient_since_ = now;
-  patient_until_ = std::max(patient_until_, now + patience);
+void Suspicion::Hear(MonotonicTime now, absl::Duration timeout) {
+  silent_since_ = now;
+  trusted_until_ = std::max(trusted_until_, now + timeout);
   lost_at_.reset();
   unreachable_ = false;
   has_new_heartbeat_ = true;
@@ -17,9 +17,9 @@ void Suspicion::LoseStream(MonotonicTime now) {
   if (!lost_at_.has_value()) lost_at_ = now;
 }
 
-void Suspicion::GrantFullTime(MonotonicTime now, absl::Duration patience) {
-  patient_since_ = now;
-  patient_until_ = std::max(patient_until_, now + patience);
+void Suspicion::GrantFullTime(MonotonicTime now, absl::Duration timeout) {
+  silent_since_ = now;
+  trusted_until_ = std::max(trusted_until_, now + timeout);
   if (lost_at_.has_value()) lost_at_ = now;
 }
 
@@ -38,13 +38,13 @@ MonotonicTime Suspicion::Deadline(const LivenessConfig& config) const {
   if (lost_at_.has_value()) {
     // With a timeout factor, a break alone is no evidence: a new stream takes long, and the peer
     // may not see the break before its lengthened lease has ended.
-    const bool is_lengthened = patient_until_ - patient_since_ > config.suspect_after;
-    if (is_lengthened && !unreachable_) return patient_until_;
-    return std::min(patient_until_, unreachable_ ? *lost_at_ : *lost_at_ + config.broken_grace);
+    const bool is_lengthened = trusted_until_ - silent_since_ > config.suspect_after;
+    if (is_lengthened && !unreachable_) return trusted_until_;
+    return std::min(trusted_until_, unreachable_ ? *lost_at_ : *lost_at_ + config.broken_grace);
   }
   // The first connection failed, so there was never a stream that could break.
   const bool first_contact = verdict_ == Verdict::kNew && !has_new_heartbeat_;
-  return unreachable_ && first_contact ? patient_since_ : patient_until_;
+  return unreachable_ && first_contact ? silent_since_ : trusted_until_;
 }
 
 }  // namespace warren::replication

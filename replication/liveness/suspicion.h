@@ -24,19 +24,19 @@ class Suspicion {
  public:
   enum class Verdict { kNew, kTrusted, kSuspected };
 
-  // `patience`, here and below: how long the peer may be silent from now on. A longer time that
+  // `timeout`, here and below: how long the peer may be silent from now on. A longer time that
   // was granted earlier stays in force, because the peer's lease may depend on it.
-  Suspicion(MonotonicTime now, absl::Duration patience)
-      : patient_since_(now), patient_until_(now + patience) {}
+  Suspicion(MonotonicTime now, absl::Duration timeout)
+      : silent_since_(now), trusted_until_(now + timeout) {}
 
   // Evidence.
-  void Hear(MonotonicTime now, absl::Duration patience);
+  void Hear(MonotonicTime now, absl::Duration timeout);
   void LoseStream(MonotonicTime now);
   void OpenStream() { unreachable_ = false; }
   void FindUnreachable() { unreachable_ = true; }
   // Call when this node did not process heartbeats for a while: the peer's silence is counted from
   // now. Has no effect on a suspected peer.
-  void GrantFullTime(MonotonicTime now, absl::Duration patience);
+  void GrantFullTime(MonotonicTime now, absl::Duration timeout);
 
   // Returns true if the verdict has changed.
   bool Judge(MonotonicTime now, const LivenessConfig& config);
@@ -49,8 +49,8 @@ class Suspicion {
 
  private:
   Verdict verdict_ = Verdict::kNew;
-  MonotonicTime patient_since_;  // The silence is counted from this time.
-  MonotonicTime patient_until_;
+  MonotonicTime silent_since_;  // The silence is counted from this time.
+  MonotonicTime trusted_until_;
   std::optional<MonotonicTime> lost_at_;  // When the first stream broke since the last heartbeat.
   bool unreachable_ = false;              // Connections were refused since the last heartbeat.
   bool has_new_heartbeat_ = false;

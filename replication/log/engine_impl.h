@@ -70,7 +70,7 @@ class LogEngine::Impl {
 
   // engine_maintenance.cc
   bool Maintain();
-  bool TakeMaintenanceCue() { return maintenance_cue_.exchange(false); }
+  bool TakeMaintenanceRequest() { return wants_maintenance_.exchange(false); }
 
  private:
   // engine_open.cc
@@ -82,7 +82,7 @@ class LogEngine::Impl {
   absl::Status AddLiveSegment(SegmentNo number);
   absl::Status BeginNewSegment(const LogScan& scan);
   void ReleaseUseless();
-  void TellRecovery(const LogScan& scan, Recovery* recovery);
+  void DescribeRecovery(const LogScan& scan, Recovery* recovery);
 
   // engine_submit.cc. Require mutex_.
   absl::Status CheckAdmission(size_t bytes, bool brings_load);
@@ -123,7 +123,7 @@ class LogEngine::Impl {
   // engine_maintenance.cc
   bool PrepareNext();
   bool CompactStore();
-  bool BeginRelief();
+  bool BeginFreeingSpace();
   bool IsRetirementDue() const;  // Requires mutex_.
   bool BeginRetirement();
   bool CaptureSlice(Retirement& retirement);
@@ -134,7 +134,7 @@ class LogEngine::Impl {
   bool HintRetirement();
   bool WriteWatermark();
   bool WatchSpace();
-  void TellSpace();
+  void ReportDiskSpace();
 
   void At(LogStep step, Moment moment) const {
     if (platform_.at) platform_.at(step, moment);
@@ -164,7 +164,7 @@ class LogEngine::Impl {
   FrameNo next_frame_;
   FrameNo synced_;                 // All frames up to this one are written and durable.
   bool retirement_waits_ = false;  // A retirement waits until a frame is synced.
-  std::atomic<bool> maintenance_cue_ = false;
+  std::atomic<bool> wants_maintenance_ = false;
   LiveSegments segments_;
   RecentEntries recent_;
   LogStats stats_;

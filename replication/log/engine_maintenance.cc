@@ -9,7 +9,7 @@ namespace warren::log {
 namespace {
 
 constexpr absl::Duration kSpaceInterval = absl::Seconds(1);
-constexpr absl::Duration kReliefInterval = absl::Seconds(10);
+constexpr absl::Duration kFreeSpaceInterval = absl::Seconds(10);
 // Time for groups to write their snapshots after they were told that a segment will retire.
 constexpr absl::Duration kSnapshotsTake = absl::Seconds(1);
 // Number of groups and entries that a retirement processes while it holds the lock: about a
@@ -24,7 +24,7 @@ bool LogEngine::Impl::Maintain() {
   if (HasFailed()) return false;
   if (WatchSpace() || PrepareNext() || WriteWatermark()) return true;
   if (retirement_.has_value()) return FinishRetirement();
-  if (BeginRelief() || HintRetirement() || BeginRetirement()) return true;
+  if (BeginFreeingSpace() || HintRetirement() || BeginRetirement()) return true;
   return !platform_.compacts_by_itself && CompactStore();
 }
 
@@ -38,17 +38,17 @@ bool LogEngine::Impl::CompactStore() {
 }
 
 bool LogEngine::Impl::PrepareNext() {
-  Haste haste = Haste::kAheadOfTime;
+  Urgency urgency = Urgency::kAheadOfTime;
   {
     // While a retirement is due, its file will be the next segment.
     const absl::MutexLock lock(&mutex_);
     if (segments_.full() > config_.segments_kept) return false;
-    if (segments_.size() == 0) haste = Haste::kWriteWaits;  // A new node.
+    if (segments_.size() == 0) urgency = Urgency::kWriteWaits;  // A new node.
   }
   const std::lock_guard lock(files_mutex_);
   if (ready_ != nullptr || out_of_space_) return false;
   At(LogStep::kRecycle, Moment::kBefore);
-  absl::StatusOr<std::shared_ptr<Segment>> made = files_->Prepare(haste);
+  absl::StatusOr<std::shared_ptr<Segment>> made = files_->Prepare(urgency);
   lacks_next_segment_ = absl::IsResourceExhausted(made.status());
   if (made.ok()) {
     took_space_ = true;
@@ -71,10 +71,10 @@ bool LogEngine::Impl::PrepareNext() {
 // receives a newer snapshot of their group with a retiring segment. Publishers, which fill the
 // segments, are blocked while the disk is full. So this function asks all groups for snapshots,
 // makes the writer start the next segment, and retires the segments before it.
-bool LogEngine::Impl::BeginRelief() {
+bool LogEngine::Impl::BeginFreeingSpace() {
   if (!wants_space_ && !short_of_space_) return false;
   const base::MonotonicTime now = platform_.clock->Now();
-  if (relief_ && now - relief_->at < kReliefInterval) return false;
+  if (relief_ && now - relief_->at < kFreeSpaceInterval) return false;
   std::vector<raft::GroupId> concerned;
   {
     const absl::MutexLock lock(&mutex_);
@@ -282,11 +282,11 @@ bool LogEngine::Impl::WatchSpace() {
   space_at_ = now;
   const bool gave_up = wanting && space_->GiveUpReserve();
   if (!wanting) space_->Look();
-  TellSpace();
+  ReportDiskSpace();
   return gave_up;
 }
 
-void LogEngine::Impl::TellSpace() {
+void LogEngine::Impl::ReportDiskSpace() {
   const bool now_short = space_->short_of_space();
   {
     const absl::MutexLock lock(&mutex_);

@@ -69,8 +69,8 @@ absl::Status LogEngine::Impl::Open(Recovery* recovery) {
   opened_ = true;
   space_->Look();
   space_at_ = platform_.clock->Now();
-  TellSpace();
-  TellRecovery(scan, recovery);
+  ReportDiskSpace();
+  DescribeRecovery(scan, recovery);
   return absl::OkStatus();
 }
 
@@ -261,7 +261,7 @@ absl::Status LogEngine::Impl::BeginNewSegment(const LogScan& scan) {
     WARREN_RETURN_IF_ERROR(watermark_->Write({.log_id = log_id_, .frame = number}));
     watermark_value_ = number;
   }
-  WARREN_RETURN_IF_ERROR(files_->SetUnreadableAside());
+  WARREN_RETURN_IF_ERROR(files_->QuarantineUnreadable());
   ReleaseUseless();
   return absl::OkStatus();
 }
@@ -270,7 +270,7 @@ void LogEngine::Impl::ReleaseUseless() {
   for (const SegmentNo useless : std::exchange(useless_, {})) files_->Release(useless);
 }
 
-void LogEngine::Impl::TellRecovery(const LogScan& scan, Recovery* recovery) {
+void LogEngine::Impl::DescribeRecovery(const LogScan& scan, Recovery* recovery) {
   *recovery = Recovery();
   for (const auto& [no, group] : groups_.groups()) recovery->groups.push_back(group->Describe());
   std::sort(recovery->groups.begin(), recovery->groups.end(),

@@ -29,7 +29,7 @@ void LogEngine::Impl::Fail(const absl::Status& why) {
 std::shared_ptr<Segment> LogEngine::Impl::TakeReady() {
   const std::lock_guard lock(files_mutex_);
   if (ready_ == nullptr) {
-    absl::StatusOr<std::shared_ptr<Segment>> made = files_->Prepare(Haste::kWriteWaits);
+    absl::StatusOr<std::shared_ptr<Segment>> made = files_->Prepare(Urgency::kWriteWaits);
     if (made.ok()) {
       ready_ = *std::move(made);
     } else if (absl::IsResourceExhausted(made.status())) {
@@ -72,7 +72,7 @@ bool LogEngine::Impl::MakeRoom(const FrameBuilder& frame) {
   leaves_segment_early_ = false;
   const absl::MutexLock lock(&mutex_);
   segments_.Add(segment);
-  maintenance_cue_ = true;
+  wants_maintenance_ = true;
   WARREN_CHECK_MSG(writer_.Fits(frame), "a round fits into an empty segment");
   return true;
 }
@@ -177,7 +177,7 @@ std::vector<Completion> LogEngine::Impl::Written(std::unique_ptr<Round> round, u
   stats_.user_bytes += round->user_bytes;
   segments_.AddFrame(round->number, block, round->user_bytes);
   synced_ = round->number;
-  if (std::exchange(retirement_waits_, false)) maintenance_cue_ = true;
+  if (std::exchange(retirement_waits_, false)) wants_maintenance_ = true;
   queued_bytes_ -= std::min(queued_bytes_, bytes);
   for (const GroupNo no : round->with_bodies) {
     if (GroupState* const group = groups_.Find(no); group != nullptr) {

@@ -42,7 +42,7 @@ void LogEngine::WantDiskSpace(bool wanted) { impl_->WantDiskSpace(wanted); }
 bool LogEngine::WriteRound() { return impl_->WriteRound(); }
 bool LogEngine::Seal() { return impl_->Seal(); }
 bool LogEngine::Maintain() { return impl_->Maintain(); }
-bool LogEngine::TakeMaintenanceCue() { return impl_->TakeMaintenanceCue(); }
+bool LogEngine::TakeMaintenanceRequest() { return impl_->TakeMaintenanceRequest(); }
 absl::Status LogEngine::failure() { return impl_->failure(); }
 
 }  // namespace warren::log

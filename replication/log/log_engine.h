@@ -82,7 +82,7 @@ class LogEngine final : public LogStore {
   // false if there is nothing to do.
   bool Maintain();
   // Returns whether a round has left urgent work for Maintain(), and resets that flag.
-  bool TakeMaintenanceCue();
+  bool TakeMaintenanceRequest();
   // Removes dead entries from a part of the store. This may take seconds, so call it on a separate
   // thread. Maintain() calls it if LogPlatform::compacts_by_itself is false. Returns false if there
   // is nothing to gain.

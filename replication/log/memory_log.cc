@@ -51,7 +51,7 @@ absl::Status MemoryLog::Create(raft::GroupId id, const raft::Recovered& first,
     groups_.fetch_add(1, std::memory_order_release);
     stripe.completed.push_back({.group = id, .ticket = ticket});
   }
-  Tell(stripe);
+  Notify(stripe);
   return absl::OkStatus();
 }
 
@@ -68,7 +68,7 @@ absl::Status MemoryLog::Destroy(raft::GroupId id, raft::WriteTicket ticket) {
     groups_.fetch_sub(1, std::memory_order_release);
     stripe.completed.push_back({.group = id, .ticket = ticket});
   }
-  Tell(stripe);
+  Notify(stripe);
   return absl::OkStatus();
 }
 
@@ -86,14 +86,14 @@ absl::Status MemoryLog::Submit(Write&& write) {
     stripe.bytes += group.bytes() - before;
     stripe.completed.push_back(completion);
   }
-  Tell(stripe);
+  Notify(stripe);
   return absl::OkStatus();
 }
 
 // Only one thread reports at a time, which preserves the order. If another thread is already
 // reporting, it also reports these completions. The same applies to submissions by the listener
 // itself.
-void MemoryLog::Tell(Stripe& stripe) {
+void MemoryLog::Notify(Stripe& stripe) {
   std::vector<Completion> completed;
   for (bool first = true;; first = false) {
     completed.clear();

@@ -69,7 +69,7 @@ class MemoryLog final : public LogStore {
   const Stripe& StripeOf(raft::GroupId group) const {
     return stripes_[group.value() % stripes_.size()];
   }
-  void Tell(Stripe& stripe);
+  void Notify(Stripe& stripe);
 
   LogListener* const listener_;
   std::array<Stripe, 16> stripes_;

@@ -73,7 +73,7 @@ class ThreadedLog::Threads {
     bool seal_due = false;
     for (;;) {
       const bool wrote = engine_->WriteRound();
-      if (engine_->TakeMaintenanceCue()) WakeMaintenance();
+      if (engine_->TakeMaintenanceRequest()) WakeMaintenance();
       seal_due = seal_due || wrote;
       if (wrote) continue;
       if (Stopping()) break;

@@ -146,7 +146,7 @@ struct GotResult {
   friend bool operator==(const GotResult&, const GotResult&) = default;
 };
 
-enum class SessionFate : uint8_t {
+enum class SessionEnd : uint8_t {
   kGoesOn,
   kDetached,
   kTimedOut,
@@ -172,7 +172,7 @@ struct Outcome {
   std::vector<LostKeys> lost;
   std::vector<GotResult> gets;
   std::vector<DeliveredMessages> deliveries;
-  SessionFate fate = SessionFate::kGoesOn;
+  SessionEnd fate = SessionEnd::kGoesOn;
   friend bool operator==(const Outcome&, const Outcome&) = default;
 };
 

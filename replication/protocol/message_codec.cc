@@ -88,7 +88,7 @@ void Fields(Io& io, For<Io, Outcome>& outcome) {
   io.LongName(outcome.session);
   io.Place(outcome.epoch);
   io.Number(outcome.sequence);
-  io.Choice(outcome.fate, SessionFate::kFenced);
+  io.Choice(outcome.fate, SessionEnd::kFenced);
   io.List(outcome.attached, 3, [](Io& in, auto& attached) { Fields(in, attached); });
   io.Place(outcome.applied);
   io.List(outcome.published, 3, [](Io& in, auto& answer) { Fields(in, answer); });

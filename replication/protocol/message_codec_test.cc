@@ -33,7 +33,7 @@ Outcome AnOutcome() {
   outcome.session = SessionId(7);
   outcome.epoch = SessionEpoch(2);
   outcome.sequence = 9;
-  outcome.fate = SessionFate::kTimedOut;
+  outcome.fate = SessionEnd::kTimedOut;
   outcome.attached.push_back(
       {.number = SessionNumber(4),
        .got_again = 1,

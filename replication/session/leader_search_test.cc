@@ -12,7 +12,7 @@ namespace {
 
 using ::testing::ElementsAre;
 
-constexpr NodeId kNobody;
+constexpr NodeId kNoNode;
 
 // The host is node 1.
 class LeaderSearchTest : public ::testing::Test {
@@ -23,7 +23,7 @@ class LeaderSearchTest : public ::testing::Test {
     return nodes;
   }
   // Returns the order of members if all refuse.
-  static std::vector<uint64_t> Asked(LeaderSearch& search, int times, NodeId except = kNobody) {
+  static std::vector<uint64_t> Asked(LeaderSearch& search, int times, NodeId except = kNoNode) {
     std::vector<uint64_t> asked;
     for (int i = 0; i < times; ++i) {
       except = search.Next(except);
@@ -75,7 +75,7 @@ TEST_F(LeaderSearchTest, AvoidedMemberIsAskedIfThereIsNoOther) {
   EXPECT_EQ(search.Next(NodeId(2)), NodeId(2));
   Suspect({2});
   EXPECT_EQ(search.Next(NodeId(2)), NodeId(2));
-  EXPECT_EQ(search.Next(kNobody), NodeId(2));
+  EXPECT_EQ(search.Next(kNoNode), NodeId(2));
 }
 
 // The member has just answered that it does not lead, so it is alive and will learn who does.

@@ -30,7 +30,7 @@ void LeaderSessions::Touch(LeaderSession& session) {
   if (!std::exchange(session.is_unsent, true)) unsent_.push_back(&session);
 }
 
-LeaderSession* LeaderSessions::Tell(SessionId id) {
+LeaderSession* LeaderSessions::Notify(SessionId id) {
   LeaderSession* session = FindAttached(id);
   if (session != nullptr) Touch(*session);
   return session;

@@ -54,7 +54,7 @@ class LeaderSessions {
   // next Pump() and Send() process it.
   void Touch(LeaderSession& session);
   // FindAttached() and Touch() in one.
-  LeaderSession* Tell(SessionId id);
+  LeaderSession* Notify(SessionId id);
 
   // Converts the effects of touched sessions to outcomes. Call after each entry of the log.
   void Pump(ContentReader& reader);

@@ -23,7 +23,7 @@ class LeaderSessionsTest : public ::testing::Test {
     queue::DeliveredRange range;
     range.keys = {.first = OrderKey(entry), .last = OrderKey(entry)};
     range.first = {.entry = queue::EntryIndex(entry), .slot = 0};
-    sessions_.Tell(SessionId(id))->line.Deliver(ConsumerNumber(1), /*again=*/false, range);
+    sessions_.Notify(SessionId(id))->line.Deliver(ConsumerNumber(1), /*again=*/false, range);
     sessions_.Pump(reader_);
   }
   void Read() {
@@ -51,19 +51,19 @@ class LeaderSessionsTest : public ::testing::Test {
 
 TEST_F(LeaderSessionsTest, OnlyAttachedSessionsGetMessages) {
   sessions_.FindOrAdd(SessionId(1));
-  EXPECT_EQ(sessions_.Tell(SessionId(1)), nullptr);
-  EXPECT_EQ(sessions_.Tell(SessionId(2)), nullptr);
+  EXPECT_EQ(sessions_.Notify(SessionId(1)), nullptr);
+  EXPECT_EQ(sessions_.Notify(SessionId(2)), nullptr);
   LeaderSession& session = Attach(1);
-  EXPECT_EQ(sessions_.Tell(SessionId(1)), &session);
+  EXPECT_EQ(sessions_.Notify(SessionId(1)), &session);
 }
 
 TEST_F(LeaderSessionsTest, SendVisitsOnlyChangedSessions) {
   for (const uint64_t id : {1u, 2u, 3u}) Attach(id).line.Applied(SessionNumber(1));
-  sessions_.Tell(SessionId(3));
-  sessions_.Tell(SessionId(3));
+  sessions_.Notify(SessionId(3));
+  sessions_.Notify(SessionId(3));
   EXPECT_EQ(Send(), std::vector{SessionId(3)});
   EXPECT_TRUE(Send().empty());
-  sessions_.Tell(SessionId(1));
+  sessions_.Notify(SessionId(1));
   EXPECT_EQ(Send(), std::vector{SessionId(1)});
 }
 
@@ -83,7 +83,7 @@ TEST_F(LeaderSessionsTest, ArrivedContentsAreSentWithoutAChange) {
 TEST_F(LeaderSessionsTest, EndedSessionIsRemovedWhenItsLineIsEmpty) {
   LeaderSession& session = Attach(1);
   Deliver(1, 5);
-  session.line.End(SessionFate::kDetached);
+  session.line.End(SessionEnd::kDetached);
   session.epoch = {};
   session.is_over = true;
   sessions_.Touch(session);

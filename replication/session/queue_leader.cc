@@ -28,7 +28,7 @@ QueueLeader::QueueLeader(const QueueReplicaConfig& config, GroupHandle* group,
       machine_(machine),
       reader_(group, config.read_cache_bytes_max) {
   if (!machine->ListSessions().empty()) {
-    unclaimed_at_ = After(group->Clock(), config.unclaimed_patience);
+    unclaimed_at_ = After(group->Clock(), config.unclaimed_timeout);
   }
   const bool kept = machine->config().dead_letter == queue::DeadLetterStrategy::kAtLeastOnce;
   if (kept && sinks.dead_letters != nullptr) Housekeep(queue::ResendDeadLetters());
@@ -140,8 +140,8 @@ void QueueLeader::Refuse(NodeId to, const SessionCommand& command, SessionRefusa
                               .retry_after = config_.busy_retry});
 }
 
-void QueueLeader::TellOver(NodeId to, ShardNo shard, SessionId session, SessionEpoch epoch,
-                           SessionFate fate) {
+void QueueLeader::NotifyEnd(NodeId to, ShardNo shard, SessionId session, SessionEpoch epoch,
+                            SessionEnd fate) {
   Outcome outcome;
   outcome.session = session;
   outcome.epoch = epoch;
@@ -185,7 +185,7 @@ void QueueLeader::OnProposed(raft::EntryId first, size_t from, size_t to) {
       if (!base::IsPlanted<SessionPlantedBug::kConfirmBeforeQuorum>(config_.planted_bug) ||
           !part->is_publish)
         continue;
-      if (LeaderSession* session = sessions_.Tell(part->session)) {
+      if (LeaderSession* session = sessions_.Notify(part->session)) {
         session->line.Published({.number = part->number, .refused = {}});
         session->line.Applied(part->number);
       }

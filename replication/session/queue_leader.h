@@ -108,7 +108,7 @@ class QueueLeader {
   void LetDetach(NodeId from, SessionCommand&& command);
   void LetNumbered(NodeId from, SessionCommand&& command, const queue::Command& parsed);
   void Refuse(NodeId to, const SessionCommand& command, SessionRefusal why, SessionNumber number);
-  void TellOver(NodeId to, ShardNo shard, SessionId session, SessionEpoch epoch, SessionFate fate);
+  void NotifyEnd(NodeId to, ShardNo shard, SessionId session, SessionEpoch epoch, SessionEnd fate);
   void ProposeBatch();
   void OnProposed(raft::EntryId first, size_t from, size_t to);
   void OnRefused(raft::Outcome why, size_t from);
@@ -116,13 +116,13 @@ class QueueLeader {
   void RetryAfter(absl::Duration delay);
 
   // queue_leader_effects.cc: effects of applied commands.
-  void TellSession(const queue::SessionEvent& event, const queue::Command& command);
-  void TellAttached(const queue::SessionEvent& event, const queue::Effects& effects);
-  void TellConsumer(const queue::ConsumerEvent& event);
-  void TellCommand(const queue::Stamp& stamp, const queue::Effects& effects);
-  void TellDeliveries(const queue::Effects& effects);
-  void TellDeadLetters(const queue::Effects& effects);
-  void TellUse(const queue::Effects& effects) const;
+  void NotifySession(const queue::SessionEvent& event, const queue::Command& command);
+  void NotifyAttached(const queue::SessionEvent& event, const queue::Effects& effects);
+  void NotifyConsumer(const queue::ConsumerEvent& event);
+  void NotifyCommand(const queue::Stamp& stamp, const queue::Effects& effects);
+  void SendDeliveries(const queue::Effects& effects);
+  void PassOnDeadLetters(const queue::Effects& effects);
+  void ReportUse(const queue::Effects& effects) const;
   void Settle(raft::EntryId id, const queue::Command& command, const queue::Effects& effects);
   void PumpDeadLetters();
 

@@ -40,24 +40,24 @@ void QueueLeader::OnApplied(const raft::Entry& entry, const queue::Command& comm
     if (event.kind != queue::SessionEventKind::kAttached) continue;
     DetachIfFormer(event.session, event.epoch);
     SuspectIfLate(event.session);
-    TellAttached(event, effects);
+    NotifyAttached(event, effects);
   }
-  if (const queue::Stamp* stamp = StampOf(command)) TellCommand(*stamp, effects);
+  if (const queue::Stamp* stamp = StampOf(command)) NotifyCommand(*stamp, effects);
   for (const queue::ConsumerEvent& event : effects.consumers) {
-    if (event.kind != queue::ConsumerEventKind::kDrained) TellConsumer(event);
+    if (event.kind != queue::ConsumerEventKind::kDrained) NotifyConsumer(event);
   }
   for (const queue::LostLeases& lost : effects.lost) {
-    LeaderSession* session = sessions_.Tell(lost.consumer.session);
+    LeaderSession* session = sessions_.Notify(lost.consumer.session);
     if (session == nullptr) continue;
     session->line.Lost({.consumer = lost.consumer.number, .keys = lost.keys});
   }
-  TellDeliveries(effects);
+  SendDeliveries(effects);
   for (const queue::ConsumerEvent& event : effects.consumers) {  // Drained by the deliveries above.
-    if (event.kind == queue::ConsumerEventKind::kDrained) TellConsumer(event);
+    if (event.kind == queue::ConsumerEventKind::kDrained) NotifyConsumer(event);
   }
-  for (const queue::SessionEvent& event : effects.sessions) TellSession(event, command);
-  TellDeadLetters(effects);
-  TellUse(effects);
+  for (const queue::SessionEvent& event : effects.sessions) NotifySession(event, command);
+  PassOnDeadLetters(effects);
+  ReportUse(effects);
   Settle(entry.id, command, effects);
   sessions_.Pump(reader_);
   PumpDeadLetters();
@@ -66,7 +66,7 @@ void QueueLeader::OnApplied(const raft::Entry& entry, const queue::Command& comm
 
 // ---- Sessions -----------------------------------------------------------------------------------
 
-void QueueLeader::TellAttached(const queue::SessionEvent& event, const queue::Effects& effects) {
+void QueueLeader::NotifyAttached(const queue::SessionEvent& event, const queue::Effects& effects) {
   LeaderSession* session = sessions_.Find(event.session);
   if (session == nullptr) return;
   sessions_.Touch(*session);
@@ -96,13 +96,13 @@ void QueueLeader::TellAttached(const queue::SessionEvent& event, const queue::Ef
   session->line.Attached(std::move(attached));
 }
 
-void QueueLeader::TellSession(const queue::SessionEvent& event, const queue::Command& command) {
+void QueueLeader::NotifySession(const queue::SessionEvent& event, const queue::Command& command) {
   LeaderSession* session = sessions_.Find(event.session);
   if (session == nullptr) return;
   sessions_.Touch(*session);
   const queue::Stamp* stamp = StampOf(command);
   const SessionEpoch said = stamp != nullptr ? stamp->epoch : event.epoch;
-  const auto end = [session](SessionFate fate) {
+  const auto end = [session](SessionEnd fate) {
     session->line.End(fate);
     session->epoch = {};
     session->is_over = true;
@@ -111,10 +111,10 @@ void QueueLeader::TellSession(const queue::SessionEvent& event, const queue::Com
     case queue::SessionEventKind::kAttached:
       return;
     case queue::SessionEventKind::kDetached:
-      if (session->IsAttached()) end(SessionFate::kDetached);
+      if (session->IsAttached()) end(SessionEnd::kDetached);
       return;
     case queue::SessionEventKind::kTimedOut:
-      if (session->IsAttached()) end(SessionFate::kTimedOut);
+      if (session->IsAttached()) end(SessionEnd::kTimedOut);
       return;
     case queue::SessionEventKind::kGap:
       if (!session->IsAttached() || said != session->epoch) return;
@@ -131,25 +131,25 @@ void QueueLeader::TellSession(const queue::SessionEvent& event, const queue::Com
     case queue::SessionEventKind::kFenced:
       break;
   }
-  const SessionFate fate = event.kind == queue::SessionEventKind::kUnknown ? SessionFate::kUnknown
-                                                                           : SessionFate::kFenced;
+  const SessionEnd fate =
+      event.kind == queue::SessionEventKind::kUnknown ? SessionEnd::kUnknown : SessionEnd::kFenced;
   if (const auto* attach = std::get_if<queue::AttachSession>(&command)) {
     if (attach->epoch != session->attaching) return;
     session->attaching = {};
-    TellOver(session->node, session->shard, event.session, attach->epoch, fate);
+    NotifyEnd(session->node, session->shard, event.session, attach->epoch, fate);
     if (!session->IsAttached()) session->is_over = true;
   } else if (session->IsAttached() && said == session->epoch) {
     end(fate);
   }
 }
 
-void QueueLeader::TellConsumer(const queue::ConsumerEvent& event) {
-  LeaderSession* session = sessions_.Tell(event.consumer.session);
+void QueueLeader::NotifyConsumer(const queue::ConsumerEvent& event) {
+  LeaderSession* session = sessions_.Notify(event.consumer.session);
   if (session == nullptr) return;
   session->line.Consumer({.consumer = event.consumer.number, .kind = event.kind});
 }
 
-void QueueLeader::TellCommand(const queue::Stamp& stamp, const queue::Effects& effects) {
+void QueueLeader::NotifyCommand(const queue::Stamp& stamp, const queue::Effects& effects) {
   LeaderSession* session = sessions_.FindAttached(stamp.session);
   if (session == nullptr || session->epoch != stamp.epoch) return;
   for (const queue::SessionEvent& event : effects.sessions) {
@@ -173,9 +173,9 @@ void QueueLeader::TellCommand(const queue::Stamp& stamp, const queue::Effects& e
 
 // ---- Messages -----------------------------------------------------------------------------------
 
-void QueueLeader::TellDeliveries(const queue::Effects& effects) {
+void QueueLeader::SendDeliveries(const queue::Effects& effects) {
   for (const queue::GetResult& get : effects.gets) {
-    LeaderSession* session = sessions_.Tell(get.session);
+    LeaderSession* session = sessions_.Notify(get.session);
     if (session == nullptr) continue;
     GotResult got{
         .number = get.number, .found = get.found, .key = {}, .ready_left = get.ready_left};
@@ -187,7 +187,7 @@ void QueueLeader::TellDeliveries(const queue::Effects& effects) {
     session->line.Got(got);
   }
   for (const queue::Delivery& delivery : effects.deliveries) {
-    LeaderSession* session = sessions_.Tell(delivery.consumer.session);
+    LeaderSession* session = sessions_.Notify(delivery.consumer.session);
     if (session == nullptr) continue;
     for (uint32_t i = 0; i < delivery.ranges; ++i) {
       session->line.Deliver(delivery.consumer.number, delivery.again,
@@ -196,12 +196,12 @@ void QueueLeader::TellDeliveries(const queue::Effects& effects) {
   }
 }
 
-void QueueLeader::TellDeadLetters(const queue::Effects& effects) {
+void QueueLeader::PassOnDeadLetters(const queue::Effects& effects) {
   if (sinks_.dead_letters == nullptr) return;
   for (const queue::DeadLetter& letter : effects.dead_letters) dead_letters_.PushBack(letter);
 }
 
-void QueueLeader::TellUse(const queue::Effects& effects) const {
+void QueueLeader::ReportUse(const queue::Effects& effects) const {
   if (sinks_.events == nullptr) return;
   if (effects.queue_expired) sinks_.events->OnQueueExpired(group_->group());
   if (effects.departures.delivery_limit > 0) {

@@ -70,11 +70,11 @@ void QueueLeader::AnswerApplied(const Asker& asker, const queue::Command& comman
         break;
       case queue::RemoveResult::kInUse:
         reply.code = absl::StatusCode::kFailedPrecondition;
-        reply.text = "the queue has consumers";
+        reply.text = "in use";
         break;
       case queue::RemoveResult::kNotEmpty:
         reply.code = absl::StatusCode::kFailedPrecondition;
-        reply.text = "the queue is not empty";
+        reply.text = "not empty";
         break;
       case queue::RemoveResult::kNotAsked:
         reply.code = absl::StatusCode::kNotFound;

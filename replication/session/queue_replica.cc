@@ -42,7 +42,7 @@ void QueueReplica::Apply(const raft::Entry& entry) {
     command = queue::Tick();
   }
   if (base::IsPlanted<SessionPlantedBug::kStaleSettleAccepted>(config_.planted_bug)) {
-    FreshenSettle();
+    RenewSettlement();
   }
   static const queue::Command tick = queue::Tick();
   const auto* attach = std::get_if<queue::AttachSession>(&command);
@@ -74,7 +74,7 @@ bool QueueReplica::Knows(SessionId session, SessionEpoch known, queue::Time time
 }
 
 // For the planted bug: makes the machine accept a settlement of any epoch.
-void QueueReplica::FreshenSettle() {
+void QueueReplica::RenewSettlement() {
   auto* settle = std::get_if<queue::Settle>(&scratch_->command);
   if (settle == nullptr) return;
   const std::optional<queue::SessionView> view = machine_.FindSession(settle->stamp.session);

@@ -34,7 +34,7 @@ struct QueueReplicaConfig {
   // one is busy_retry, and it doubles with each offer.
   absl::Duration dead_letter_retry_max = absl::Milliseconds(160);
   // A new leader suspects sessions that do not attach to it within this time.
-  absl::Duration unclaimed_patience = absl::Seconds(10);
+  absl::Duration unclaimed_timeout = absl::Seconds(10);
   SessionPlantedBug planted_bug = SessionPlantedBug::kNone;
 };
 
@@ -105,7 +105,7 @@ class QueueReplica final : public StateMachine {
   void RefuseCommand(NodeId from, NodeId leader, const SessionCommand& command);
   void ForgetEarly(SessionId session);
   bool Knows(SessionId session, SessionEpoch known, queue::Time time) const;
-  void FreshenSettle();
+  void RenewSettlement();
 
   const QueueReplicaConfig config_;
   GroupHandle* const group_;

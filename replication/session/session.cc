@@ -41,7 +41,7 @@ bool Session::Impl::CanPublish() const {
 
 PublishId Session::Impl::Publish(queue::NewMessage&& message, base::BytesChain&& content) {
   if (together_ ? !TakesCommands() : !CanPublish()) {
-    said_no_ = said_no_ || TakesCommands();
+    must_report_room_ = must_report_room_ || TakesCommands();
     return PublishId();
   }
   const size_t bytes = content.size();
@@ -65,7 +65,7 @@ PublishId Session::Impl::Publish(queue::NewMessage&& message, base::BytesChain&&
 bool Session::Impl::BeginBatch() {
   if (!TakesCommands()) return true;
   if (!CanPublish()) {
-    said_no_ = true;
+    must_report_room_ = true;
     return false;
   }
   SealBatch();
@@ -104,7 +104,7 @@ queue::Stamp Session::Impl::NextStamp() const {
           .answered = commands_.first() - 1};
 }
 
-SessionNumber Session::Impl::Say(queue::Command command, UnresolvedCommand unresolved) {
+SessionNumber Session::Impl::AddCommand(queue::Command command, UnresolvedCommand unresolved) {
   std::visit(
       [this](auto& alternative) {
         if constexpr (requires { alternative.stamp; }) alternative.stamp = NextStamp();
@@ -128,14 +128,14 @@ void Session::Impl::AttachConsumer(ConsumerNumber consumer, const ConsumerOption
   booked.credit_left = 0;
   booked.cancel = {};
   booked.drain = {};
-  booked.attach = Say(queue::AttachConsumer{.stamp = {},
-                                            .consumer = consumer,
-                                            .priority = options.priority,
-                                            .exclusive = options.exclusive,
-                                            .auto_settle = options.auto_settle,
-                                            .prefetch = options.prefetch,
-                                            .timeout = options.timeout,
-                                            .link = options.link});
+  booked.attach = AddCommand(queue::AttachConsumer{.stamp = {},
+                                                   .consumer = consumer,
+                                                   .priority = options.priority,
+                                                   .exclusive = options.exclusive,
+                                                   .auto_settle = options.auto_settle,
+                                                   .prefetch = options.prefetch,
+                                                   .timeout = options.timeout,
+                                                   .link = options.link});
 }
 
 void Session::Impl::CancelConsumer(ConsumerNumber consumer) {
@@ -144,7 +144,7 @@ void Session::Impl::CancelConsumer(ConsumerNumber consumer) {
   if (booked == nullptr || consumer.IsNone() || booked->cancelled) return;
   if (booked->cancel != SessionNumber()) return;  // Already cancelled.
   SealBatch();  // The consumer receives messages that were published before.
-  booked->cancel = Say(queue::CancelConsumer{.stamp = {}, .consumer = consumer});
+  booked->cancel = AddCommand(queue::CancelConsumer{.stamp = {}, .consumer = consumer});
 }
 
 void Session::Impl::GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain) {
@@ -158,9 +158,9 @@ void Session::Impl::GrantCredit(ConsumerNumber consumer, uint32_t credit, bool d
   UnresolvedCommand command;
   command.consumer = consumer;
   command.credit = credit;
-  const SessionNumber number =
-      Say(queue::GrantCredit{.stamp = {}, .consumer = consumer, .credit = credit, .drain = drain},
-          std::move(command));
+  const SessionNumber number = AddCommand(
+      queue::GrantCredit{.stamp = {}, .consumer = consumer, .credit = credit, .drain = drain},
+      std::move(command));
   if (drain) booked->drain = number;
 }
 
@@ -173,7 +173,7 @@ GetId Session::Impl::Get(bool auto_settle) {
   PendingGet get;
   get.id = last_get_;
   get.auto_settle = auto_settle;
-  get.number = Say(queue::Get{.stamp = {}, .auto_settle = auto_settle});
+  get.number = AddCommand(queue::Get{.stamp = {}, .auto_settle = auto_settle});
   gets_.push_back(get);
   return last_get_;
 }
@@ -191,8 +191,8 @@ bool Session::Impl::Settle(const queue::Settlement& wanted) {
       wanted.verdict != queue::Verdict::kSettle || (consumer != nullptr && consumer->prefetch > 0);
   if (is_urgent) {
     settle_by_.reset();
-  } else if (was_empty && config_.settle_patience > absl::ZeroDuration()) {
-    settle_by_ = host_->Now() + config_.settle_patience;
+  } else if (was_empty && config_.settle_delay > absl::ZeroDuration()) {
+    settle_by_ = host_->Now() + config_.settle_delay;
   }
   return held_all;
 }
@@ -210,7 +210,7 @@ void Session::Impl::SealSettles() {
                            settles_.begin() + static_cast<ptrdiff_t>(end));
     queue::Settle settle;
     settle.settlements = command.settled;
-    Say(std::move(settle), std::move(command));
+    AddCommand(std::move(settle), std::move(command));
     at = end;
   }
   settles_.clear();
@@ -222,10 +222,10 @@ void Session::Impl::CatchUp() {
   SealSettles();
   catch_ups_.push_back(
       {.last = commands_.next() - 1, .lost_settlements = consumers_.lost_settlements()});
-  TellOfCatchUps();
+  CompleteCatchUps();
 }
 
-void Session::Impl::TellOfCatchUps() {
+void Session::Impl::CompleteCatchUps() {
   const bool is_over = state_ == State::kEnded || given_up_;
   while (!catch_ups_.empty() && (is_over || catch_ups_.front().last <= commands_.applied())) {
     const bool lost = catch_ups_.front().lost_settlements != consumers_.lost_settlements();
@@ -258,7 +258,8 @@ void Session::Impl::Flush() {
     owed_until_.reset();
   } else if (!owed_until_) {
     // If the leader is only busy, repeating everything would make that worse.
-    owed_until_ = host_->Now() + config_.patience * (1 << std::min(silences_, kSilenceDoublings));
+    owed_until_ =
+        host_->Now() + config_.answer_timeout * (1 << std::min(silences_, kSilenceDoublings));
   }
 }
 
@@ -385,22 +386,22 @@ void Session::GiveUp() {
 void Session::OnMessage(NodeId from, SessionMessage&& message) {
   Touch();
   impl_->OnMessage(from, std::move(message));
-  impl_->Tell();
+  impl_->Notify();
 }
 void Session::OnNode(NodeId node, NodeNews news) {
   Touch();
   impl_->OnNode(node, news);
-  impl_->Tell();
+  impl_->Notify();
 }
 void Session::Flush() {
   wants_flush_ = false;
   impl_->Flush();
-  impl_->Tell();
+  impl_->Notify();
 }
 void Session::Advance() {
   Touch();
   impl_->Advance();
-  impl_->Tell();
+  impl_->Notify();
 }
 std::optional<base::MonotonicTime> Session::NextDeadline() const { return impl_->NextDeadline(); }
 

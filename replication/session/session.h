@@ -33,12 +33,12 @@ struct SessionConfig {
   uint32_t settlements_max = 4096;  // Maximum number in one command. 1 .. queue::kSettlementsMax
   // How long settlements may wait for further settlements or other commands. Each command costs a
   // write on all members, and no client waits for the outcome of a settlement.
-  absl::Duration settle_patience;
+  absl::Duration settle_delay;
   // Timeout for an answer of the leader. Doubles with each consecutive leader that does not answer,
   // at most ten times.
-  absl::Duration patience = absl::Seconds(2);
+  absl::Duration answer_timeout = absl::Seconds(2);
   // Timeout for the answer to an attachment. Doubles with each timeout, at most ten times.
-  absl::Duration attach_patience = absl::Milliseconds(500);
+  absl::Duration attach_timeout = absl::Milliseconds(500);
   // Delay between the first attempts to attach. Doubles with each further attempt.
   absl::Duration retry_min = absl::Milliseconds(5);
   absl::Duration retry_max = absl::Seconds(1);  // Maximum of this delay.
@@ -127,7 +127,7 @@ struct ConsumerOptions {  // See queue::AttachConsumer.
 //
 // A full batch is sent immediately. Other commands wait for Flush(), and then for the outcomes of
 // pending batches. So batches grow under load, and without load there is no delay (except
-// settle_patience).
+// settle_delay).
 //
 // Each publish gets exactly one outcome. Commands are numbered, and the queue knows the number of
 // the last one that it has executed, so a new leader can tell which commands its predecessor has

@@ -11,9 +11,9 @@ namespace warren::replication {
 namespace {
 
 // Number of hints that are followed immediately. Later ones are delayed like other attempts.
-constexpr uint32_t kHurriedAttempts = 4;
+constexpr uint32_t kImmediateAttempts = 4;
 // Maximum number of doublings of the timeout of an attempt.
-constexpr uint32_t kPatienceDoublings = 10;
+constexpr uint32_t kTimeoutDoublings = 10;
 
 std::optional<base::MonotonicTime> Earliest(
     std::initializer_list<std::optional<base::MonotonicTime>> times) {
@@ -53,8 +53,8 @@ void Session::Impl::AttachTo(NodeId target) {
   detaching_ = false;
   owed_until_.reset();
   hold_until_.reset();
-  const uint32_t doublings = std::min(attach_timeouts_, kPatienceDoublings);
-  deadline_ = host_->Now() + config_.attach_patience * (1 << doublings);
+  const uint32_t doublings = std::min(attach_timeouts_, kTimeoutDoublings);
+  deadline_ = host_->Now() + config_.attach_timeout * (1 << doublings);
   ++attempts_;
   queue::AttachSession attach{.session = id_, .epoch = epoch_, .held = {}};
   if (!base::IsPlanted<SessionPlantedBug::kLeaseLostOnAttach>(config_.planted_bug)) {
@@ -91,7 +91,7 @@ void Session::Impl::AttachNext() {
 }
 
 void Session::Impl::AttachAgain(NodeId target) {
-  if (attempts_ < kHurriedAttempts) {
+  if (attempts_ < kImmediateAttempts) {
     AttachTo(target);
   } else {
     AttachLater(target, Delay());
@@ -164,7 +164,7 @@ void Session::Impl::GiveUp() {
   if (state_ == State::kEnded || given_up_) return;
   given_up_ = true;
   closing_ = true;
-  TellUnanswered(queue::Refusal::kNone);
+  FailUnanswered(queue::Refusal::kNone);
   next_send_ = commands_.first();
   consumers_ = {};
   events_.Ended(absl::UnavailableError("the queue's leader cannot be reached"));
@@ -173,13 +173,13 @@ void Session::Impl::GiveUp() {
 void Session::Impl::End(const absl::Status& why) {
   if (state_ == State::kEnded) return;
   state_ = State::kEnded;
-  TellUnanswered(absl::IsNotFound(why) ? queue::Refusal::kRemoved : queue::Refusal::kNone);
+  FailUnanswered(absl::IsNotFound(why) ? queue::Refusal::kRemoved : queue::Refusal::kNone);
   events_.Ended(why);
 }
 
 // Reports the outcome of unanswered commands: messages are refused for this reason; without a
 // reason, and for other commands, the outcome is unknown.
-void Session::Impl::TellUnanswered(queue::Refusal reason) {
+void Session::Impl::FailUnanswered(queue::Refusal reason) {
   const auto kind = reason == queue::Refusal::kNone ? PublishOutcome::Kind::kUnknown
                                                     : PublishOutcome::Kind::kRefused;
   const auto tell = [&](uint64_t first, uint64_t count) {
@@ -203,7 +203,7 @@ void Session::Impl::TellUnanswered(queue::Refusal reason) {
   batch_ = queue::Publish();
   settles_.clear();
   commands_ = {};
-  TellOfCatchUps();
+  CompleteCatchUps();
 }
 
 }  // namespace warren::replication

@@ -104,7 +104,7 @@ void Session::Impl::RepairCredit(ConsumerNumber number, const KnownConsumer& kno
   UnresolvedCommand command;
   command.consumer = number;
   command.credit = static_cast<uint32_t>(lost);
-  Say(
+  AddCommand(
       queue::GrantCredit{
           .stamp = {}, .consumer = number, .credit = static_cast<uint32_t>(lost), .drain = false},
       std::move(command));

@@ -14,7 +14,7 @@ void SessionEvents::Published(const PublishOutcome& outcome) {
   published_.push_back(outcome);
 }
 
-void SessionEvents::TellOne(const Event& event, SessionListener* listener) {
+void SessionEvents::NotifyOne(const Event& event, SessionListener* listener) {
   if (const auto* delivery = std::get_if<Delivery>(&event)) {
     listener->OnDelivered(delivery->consumer, delivery->messages);
   } else if (const auto* news = std::get_if<ConsumerNews>(&event)) {
@@ -30,7 +30,7 @@ void SessionEvents::TellOne(const Event& event, SessionListener* listener) {
   }
 }
 
-void SessionEvents::Tell(SessionListener* listener) {
+void SessionEvents::Notify(SessionListener* listener) {
   if (telling_) return;
   if (listener == nullptr) {
     published_.clear();
@@ -46,7 +46,7 @@ void SessionEvents::Tell(SessionListener* listener) {
     events.swap(events_);
     const bool room = std::exchange(room_, false);
     if (!published.empty()) listener->OnPublished(published);
-    for (const Event& event : events) TellOne(event, listener);
+    for (const Event& event : events) NotifyOne(event, listener);
     if (room) listener->OnRoom();
     published.clear();
     events.clear();

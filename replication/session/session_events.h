@@ -29,7 +29,7 @@ class SessionEvents {
 
   // Reports all events, including those that are added meanwhile. Has no effect if it is already
   // running. If `listener` is null, the events are discarded.
-  void Tell(SessionListener* listener);
+  void Notify(SessionListener* listener);
 
  private:
   struct Delivery {
@@ -41,7 +41,7 @@ class SessionEvents {
   };
   using Event = std::variant<Delivery, ConsumerNews, LostKeys, GetOutcome, CatchUp, absl::Status>;
 
-  void TellOne(const Event& event, SessionListener* listener);
+  void NotifyOne(const Event& event, SessionListener* listener);
 
   std::vector<PublishOutcome> published_;
   std::vector<Event> events_;

@@ -56,8 +56,8 @@ class Session::Impl {
   // session_outcome.cc
   void OnMessage(NodeId from, SessionMessage&& message);
 
-  void Tell() {
-    events_.Tell(listener_);
+  void Notify() {
+    events_.Notify(listener_);
     if (given_up_) listener_ = nullptr;
   }
 
@@ -79,11 +79,11 @@ class Session::Impl {
   // session.cc
   bool TakesCommands() const { return state_ != State::kEnded && !closing_; }
   queue::Stamp NextStamp() const;
-  SessionNumber Say(queue::Command command, UnresolvedCommand unresolved = {});
+  SessionNumber AddCommand(queue::Command command, UnresolvedCommand unresolved = {});
   void SealBatch();
   void SealSettles();
   bool AreSettlesDue() const;
-  void TellOfCatchUps();
+  void CompleteCatchUps();
   void Send();
   void SendOne(SessionNumber number, UnresolvedCommand& command);
   void SendDetach();
@@ -96,14 +96,14 @@ class Session::Impl {
   void AttachNext();  // Tries another member after a delay.
   void AttachAgain(NodeId target);
   absl::Duration Delay() const;
-  void TellUnanswered(queue::Refusal reason);
+  void FailUnanswered(queue::Refusal reason);
   void End(const absl::Status& why);
 
   // session_outcome.cc
   bool IsInvited(NodeId from, const SessionMessage& message) const;
   void OnOutcome(Outcome&& outcome);
   void OnRefused(NodeId from, const SessionRefused& refused);
-  void OnFate(SessionFate fate, bool attaching);
+  void OnFate(SessionEnd fate, bool attaching);
   void OnAttached(const AttachedSession& attached);
   bool IsAnother(const AttachedSession& attached) const;
   void ReconcileGets(const AttachedSession& attached);
@@ -165,7 +165,7 @@ class Session::Impl {
   GetId last_get_;
   size_t unresolved_bytes_ = 0;
   uint32_t unresolved_messages_ = 0;
-  bool said_no_ = false;  // Publish() has refused a message, so OnRoom() must be called.
+  bool must_report_room_ = false;  // Publish() has refused a message, so OnRoom() must be called.
   bool closing_ = false;
   bool given_up_ = false;  // After GiveUp(): only detaches from the queue. closing_ is set too.
   bool detaching_ = false;

@@ -118,16 +118,16 @@ void Session::Impl::OnOutcome(Outcome&& outcome) {
   }
   for (const GotResult& got : outcome.gets) OnGot(got);
   for (DeliveredMessages& delivered : outcome.deliveries) OnDelivered(std::move(delivered));
-  if (outcome.fate != SessionFate::kGoesOn) OnFate(outcome.fate, false);
-  if (said_no_ && CanPublish()) {  // Not if the session has just ended.
-    said_no_ = false;
+  if (outcome.fate != SessionEnd::kGoesOn) OnFate(outcome.fate, false);
+  if (must_report_room_ && CanPublish()) {  // Not if the session has just ended.
+    must_report_room_ = false;
     events_.Room();
   }
 }
 
-void Session::Impl::OnFate(SessionFate fate, bool attaching) {
-  if (fate == SessionFate::kGoesOn) return;
-  if (fate == SessionFate::kFenced) {
+void Session::Impl::OnFate(SessionEnd fate, bool attaching) {
+  if (fate == SessionEnd::kGoesOn) return;
+  if (fate == SessionEnd::kFenced) {
     AttachAgain(target_);  // Fenced by an own attempt that was abandoned.
   } else if (detaching_ || (closing_ && commands_.empty() && gets_.empty())) {
     End(absl::OkStatus());  // The session had already ended, and the answer was lost.
@@ -143,7 +143,7 @@ void Session::Impl::OnApplied(SessionNumber number) {
   commands_.Apply(number, [this](SessionNumber, UnresolvedCommand& command) {
     if (!command.settled.empty()) consumers_.Settled(command.settled);
   });
-  TellOfCatchUps();
+  CompleteCatchUps();
 }
 
 void Session::Impl::OnPublished(const PublishAnswer& answer) {

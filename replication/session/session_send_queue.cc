@@ -94,7 +94,7 @@ void SessionSendQueue::Pump(ContentReader& reader) {
       Open(Rank::kLost).lost.push_back(*lost);
     } else if (const auto* got = std::get_if<GotResult>(&step)) {
       Open(Rank::kDelivery).gets.push_back(*got);
-    } else if (const auto* fate = std::get_if<SessionFate>(&step)) {
+    } else if (const auto* fate = std::get_if<SessionEnd>(&step)) {
       Open(Rank::kFate).fate = *fate;
     } else if (!PumpRange(std::get<Range>(step), reader)) {
       WantAhead(reader);

@@ -50,7 +50,7 @@ class SessionSendQueue {
   void Deliver(ConsumerNumber consumer, bool again, const queue::DeliveredRange& range) {
     steps_.emplace_back(Range{.consumer = consumer, .again = again, .range = range});
   }
-  void End(SessionFate fate) { steps_.emplace_back(fate); }
+  void End(SessionEnd fate) { steps_.emplace_back(fate); }
 
   // ---- Outcomes
 
@@ -70,7 +70,7 @@ class SessionSendQueue {
     bool again = false;
     queue::DeliveredRange range;
   };
-  using Step = std::variant<AttachedSession, ConsumerNews, LostKeys, GotResult, Range, SessionFate>;
+  using Step = std::variant<AttachedSession, ConsumerNews, LostKeys, GotResult, Range, SessionEnd>;
 
   // The order of steps within an Outcome.
   enum class Rank : uint8_t { kNothing, kAttached, kConsumer, kLost, kDelivery, kFate };

@@ -89,7 +89,7 @@ TEST_F(SessionSendQueueTest, OutcomesHaveTheSessionAndConsecutiveNumbers) {
     EXPECT_EQ(outcomes[0].epoch, kEpoch);
     EXPECT_EQ(outcomes[0].sequence, sequence);
     EXPECT_EQ(outcomes[0].applied, SessionNumber(sequence));
-    EXPECT_EQ(outcomes[0].fate, SessionFate::kGoesOn);
+    EXPECT_EQ(outcomes[0].fate, SessionEnd::kGoesOn);
   }
 }
 
@@ -99,7 +99,7 @@ TEST_F(SessionSendQueueTest, HighestAppliedNumberIsReportedOnce) {
   const std::vector<Outcome> outcomes = TakeAll();
   ASSERT_EQ(outcomes.size(), 1u);
   EXPECT_EQ(outcomes[0].applied, SessionNumber(6));
-  line_.End(SessionFate::kDetached);
+  line_.End(SessionEnd::kDetached);
   const std::vector<Outcome> later = TakeAll();
   ASSERT_EQ(later.size(), 1u);
   EXPECT_EQ(later[0].applied, SessionNumber());
@@ -113,7 +113,7 @@ TEST_F(SessionSendQueueTest, StepsInFieldOrderShareAnOutcome) {
   line_.Lost({.consumer = kOne, .keys = {OrderKey(1), OrderKey(2)}});
   line_.Got(GotResult());
   line_.Deliver(kOne, false, Slots(4, 1, 10));
-  line_.End(SessionFate::kFenced);
+  line_.End(SessionEnd::kFenced);
   const std::vector<Outcome> outcomes = TakeAll();
   ASSERT_EQ(outcomes.size(), 1u);
   EXPECT_EQ(outcomes[0].attached.size(), 1u);
@@ -121,7 +121,7 @@ TEST_F(SessionSendQueueTest, StepsInFieldOrderShareAnOutcome) {
   EXPECT_EQ(outcomes[0].lost.size(), 1u);
   EXPECT_EQ(outcomes[0].gets.size(), 1u);
   EXPECT_EQ(Delivered(outcomes[0]), "a");
-  EXPECT_EQ(outcomes[0].fate, SessionFate::kFenced);
+  EXPECT_EQ(outcomes[0].fate, SessionEnd::kFenced);
 }
 
 TEST_F(SessionSendQueueTest, StepsOutOfFieldOrderNeedAnotherOutcome) {
@@ -144,12 +144,12 @@ TEST_F(SessionSendQueueTest, StepsOutOfFieldOrderNeedAnotherOutcome) {
 }
 
 TEST_F(SessionSendQueueTest, NothingFollowsTheEndOfASession) {
-  line_.End(SessionFate::kTimedOut);
+  line_.End(SessionEnd::kTimedOut);
   line_.Attached(AttachedSession());
   const std::vector<Outcome> outcomes = TakeAll();
   ASSERT_EQ(outcomes.size(), 2u);
-  EXPECT_EQ(outcomes[0].fate, SessionFate::kTimedOut);
-  EXPECT_EQ(outcomes[1].fate, SessionFate::kGoesOn);
+  EXPECT_EQ(outcomes[0].fate, SessionEnd::kTimedOut);
+  EXPECT_EQ(outcomes[1].fate, SessionEnd::kGoesOn);
   EXPECT_EQ(outcomes[1].attached.size(), 1u);
 }
 
@@ -271,14 +271,14 @@ TEST_F(SessionSendQueueTest, MessagesPerOutcomeAreLimited) {
   line_ = SessionSendQueue(kSession, kEpoch, {.outcome_messages_max = 2});
   Put(10, {"a", "b", "c", "d", "e"});
   line_.Deliver(kOne, false, Slots(1, 5, 10));
-  line_.End(SessionFate::kDetached);
+  line_.End(SessionEnd::kDetached);
   const std::vector<Outcome> outcomes = TakeAll();
   ASSERT_EQ(outcomes.size(), 3u);
   EXPECT_EQ(Delivered(outcomes[0]), "ab");
   EXPECT_EQ(Delivered(outcomes[1]), "cd");
   EXPECT_EQ(Delivered(outcomes[2]), "e");
-  EXPECT_EQ(outcomes[1].fate, SessionFate::kGoesOn);
-  EXPECT_EQ(outcomes[2].fate, SessionFate::kDetached);
+  EXPECT_EQ(outcomes[1].fate, SessionEnd::kGoesOn);
+  EXPECT_EQ(outcomes[2].fate, SessionEnd::kDetached);
 }
 
 TEST_F(SessionSendQueueTest, BytesPerOutcomeAreLimited) {

@@ -23,33 +23,33 @@ TEST_F(SessionSettleTest, AdjacentSettlementsBecomeOneRange) {
   EXPECT_EQ(settle.settlements[0].keys, (queue::KeyRange{OrderKey(5), OrderKey(6)}));
 }
 
-constexpr absl::Duration kSettlePatience = absl::Milliseconds(5);
+constexpr absl::Duration kSettleTimeout = absl::Milliseconds(5);
 
-SessionConfig PatientConfig() {
+SessionConfig ConfigWithLongTimeouts() {
   SessionConfig config;
-  config.settle_patience = kSettlePatience;
+  config.settle_delay = kSettleTimeout;
   return config;
 }
 
 TEST_F(SessionSettleTest, SettlementsWaitBrieflyForMore) {
-  Open(PatientConfig());
+  Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
   session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
   session_->Flush();
   EXPECT_TRUE(host_.sent.empty());
-  EXPECT_EQ(session_->NextDeadline(), host_.now + kSettlePatience);
-  PassTime(kSettlePatience / 2);
+  EXPECT_EQ(session_->NextDeadline(), host_.now + kSettleTimeout);
+  PassTime(kSettleTimeout / 2);
   session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(6), OrderKey(6)});
   session_->Flush();
   EXPECT_TRUE(host_.sent.empty());
-  PassTime(kSettlePatience / 2);
+  PassTime(kSettleTimeout / 2);
   ASSERT_EQ(host_.sent.size(), 1u);
   const auto& settle = std::get<queue::Settle>(host_.sent[0].parsed);
   EXPECT_EQ(settle.settlements[0].keys, (queue::KeyRange{OrderKey(5), OrderKey(6)}));
 }
 
 TEST_F(SessionSettleTest, SettlementsAreSentWithOtherCommands) {
-  Open(PatientConfig());
+  Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
   session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
   session_->GrantCredit(kConsumer, 1, false);
@@ -58,7 +58,7 @@ TEST_F(SessionSettleTest, SettlementsAreSentWithOtherCommands) {
 }
 
 TEST_F(SessionSettleTest, MessagesReturnBeforeNewCreditIsGranted) {
-  Open(PatientConfig());
+  Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
   session_->Settle(kConsumer, queue::Verdict::kReturn, {OrderKey(5), OrderKey(5)});
   session_->GrantCredit(kConsumer, 1, false);
@@ -69,7 +69,7 @@ TEST_F(SessionSettleTest, MessagesReturnBeforeNewCreditIsGranted) {
 }
 
 TEST_F(SessionSettleTest, AttachmentReportsLateSettlements) {
-  Open(PatientConfig());
+  Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
   EXPECT_TRUE(session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)}));
   EXPECT_FALSE(session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)}));
@@ -83,7 +83,7 @@ TEST_F(SessionSettleTest, AttachmentReportsLateSettlements) {
 }
 
 TEST_F(SessionSettleTest, AwaitedSettlementIsSentImmediately) {
-  Open(PatientConfig());
+  Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
   session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
   session_->Settle(kConsumer, queue::Verdict::kReturn, {OrderKey(6), OrderKey(6)});
@@ -91,7 +91,7 @@ TEST_F(SessionSettleTest, AwaitedSettlementIsSentImmediately) {
   ASSERT_EQ(host_.sent.size(), 1u);
   EXPECT_EQ(std::get<queue::Settle>(host_.sent[0].parsed).settlements.size(), 2u);
 
-  Open(PatientConfig());
+  Open(ConfigWithLongTimeouts());
   AttachWithConsumer(10);  // The queue sends no more messages than that.
   session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
   session_->Flush();
@@ -99,12 +99,12 @@ TEST_F(SessionSettleTest, AwaitedSettlementIsSentImmediately) {
 }
 
 TEST_F(SessionSettleTest, NextSettlementHasNoDeadlineWhileOneIsPending) {
-  Open(PatientConfig());
+  Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
   session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
-  PassTime(kSettlePatience);
+  PassTime(kSettleTimeout);
   session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(6), OrderKey(6)});
-  PassTime(2 * kSettlePatience);
+  PassTime(2 * kSettleTimeout);
   EXPECT_EQ(host_.sent.size(), 1u);
   EXPECT_GT(session_->NextDeadline(), host_.now);  // The deadline for the answer.
   Outcome outcome = Next(1, 3);

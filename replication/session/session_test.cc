@@ -113,7 +113,7 @@ TEST_F(SessionTest, ClosingSessionRefusesPublishes) {
   Outcome outcome = Next(1, 2);
   outcome.applied = SessionNumber(1);
   outcome.published = {{.number = SessionNumber(1), .refused = {}}};
-  outcome.fate = SessionFate::kTimedOut;
+  outcome.fate = SessionEnd::kTimedOut;
   Hear(NodeId(1), std::move(outcome));
   EXPECT_EQ(listener_.ended.size(), 1u);
   EXPECT_EQ(listener_.room, 0);
@@ -305,7 +305,7 @@ TEST_F(SessionTest, AbandonedSessionReportsUnknownOutcomes) {
   session_->Flush();
   Publish("b");
   Outcome outcome = Next(1, 2);
-  outcome.fate = SessionFate::kTimedOut;
+  outcome.fate = SessionEnd::kTimedOut;
   Hear(NodeId(1), std::move(outcome));
   ASSERT_EQ(listener_.published.size(), 1u);
   EXPECT_EQ(listener_.published[0].last, PublishId(2));
@@ -345,7 +345,7 @@ TEST_F(SessionTest, CloseWaitsForPendingCommandsAndDetaches) {
   Hear(NodeId(1), std::move(outcome));
   EXPECT_TRUE(std::holds_alternative<queue::DetachSession>(host_.Take().at(0).parsed));
   Outcome over = Next(1, 3);
-  over.fate = SessionFate::kDetached;
+  over.fate = SessionEnd::kDetached;
   Hear(NodeId(1), std::move(over));
   ASSERT_EQ(listener_.ended.size(), 1u);
   EXPECT_TRUE(listener_.ended[0].ok());
@@ -393,7 +393,7 @@ TEST_F(SessionTest, GivenUpSessionDetachesWithoutRepeating) {
   ASSERT_EQ(detach.size(), 1u);
   EXPECT_TRUE(std::holds_alternative<queue::DetachSession>(detach[0].parsed));
   Outcome over = Next(3, 2);
-  over.fate = SessionFate::kDetached;
+  over.fate = SessionEnd::kDetached;
   Hear(NodeId(1), std::move(over));
   EXPECT_TRUE(session_->IsEnded());
   EXPECT_TRUE(listener_.delivered.empty());

@@ -36,7 +36,7 @@ class TakeUpTest : public ::testing::Test {
   }
   bool IsUnknown(uint64_t epoch, uint64_t known) {
     const Outcome outcome = TakeUp(epoch, known);
-    return outcome.fate == SessionFate::kUnknown && outcome.sequence == 0;
+    return outcome.fate == SessionEnd::kUnknown && outcome.sequence == 0;
   }
   void Commit(SessionCommand command) {
     replica_.OnMessage(kNode, NodeId(1), std::move(command));

@@ -15,7 +15,7 @@ namespace {
 
 using Result = absl::StatusOr<std::string>;
 
-constexpr absl::Duration kFirstCreatePatience = absl::Seconds(1);
+constexpr absl::Duration kFirstCreateTimeout = absl::Seconds(1);
 constexpr size_t kCallOverheadBytes = 1024;
 constexpr uint64_t kGroupMax = (uint64_t{1} << 63) - 2;  // See RemovedGroups.
 constexpr size_t kFirstMembersMax = 64;                  // See DecodeGroupSpec().
@@ -74,34 +74,35 @@ void GroupCaller::Create(GroupKind kind, Job job) {
   }
   const Group* const replica = job.shard->Find(group_);
   if (replica != nullptr && replica->machine() != nullptr && replica->kind() == kind) {
-    return AskLeader(spec, kFirstCreatePatience, std::move(job));
+    return AskLeader(spec, kFirstCreateTimeout, std::move(job));
   }
-  CreateMembers(spec, kFirstCreatePatience, std::move(job));
+  CreateMembers(spec, kFirstCreateTimeout, std::move(job));
 }
 
 // The group may exist although its first members are gone. So this function and AskLeader() take
-// turns, each time with twice the patience.
-void GroupCaller::CreateMembers(const GroupSpec& spec, absl::Duration patience, Job job) {
+// turns, each time with twice the timeout.
+void GroupCaller::CreateMembers(const GroupSpec& spec, absl::Duration attempt_timeout, Job job) {
   Shard& shard = *job.shard;
-  const absl::Duration limit = std::min(patience, job.until - shard.Now());
-  auto created = [this, spec, patience, rest = std::move(job)](const absl::Status& status) mutable {
+  const absl::Duration limit = std::min(attempt_timeout, job.until - shard.Now());
+  auto created = [this, spec, attempt_timeout,
+                  rest = std::move(job)](const absl::Status& status) mutable {
     const bool has_time = absl::IsDeadlineExceeded(status) && rest.shard->Now() < rest.until;
     // ALREADY_EXISTS: another call on this node is creating the group.
     if (!status.ok() && !absl::IsAlreadyExists(status) && !has_time) return rest.done(status);
     if (Group* const replica = rest.shard->Find(group_)) replica->StandForElection();
-    AskLeader(spec, patience, std::move(rest));
+    AskLeader(spec, attempt_timeout, std::move(rest));
   };
   shard.CreateOnAll(spec, limit, std::move(created));
 }
 
-void GroupCaller::AskLeader(const GroupSpec& spec, absl::Duration patience, Job job) {
-  Job turn = Then(std::move(job), [this, spec, patience](Result result, Job rest) {
+void GroupCaller::AskLeader(const GroupSpec& spec, absl::Duration attempt_timeout, Job job) {
+  Job turn = Then(std::move(job), [this, spec, attempt_timeout](Result result, Job rest) {
     if (absl::IsDeadlineExceeded(result.status()) && rest.shard->Now() < rest.until) {
-      return CreateMembers(spec, 2 * patience, std::move(rest));
+      return CreateMembers(spec, 2 * attempt_timeout, std::move(rest));
     }
     rest.done(std::move(result));
   });
-  turn.until = std::min(turn.until, turn.shard->Now() + patience);
+  turn.until = std::min(turn.until, turn.shard->Now() + attempt_timeout);
   Call({.type = SimpleCall::Type::kEstablish, .subject = static_cast<uint64_t>(spec.kind)},
        std::move(turn),
        ", or a member has not stored the group yet; start all members and try again");

@@ -44,8 +44,8 @@ class GroupCaller : public std::enable_shared_from_this<GroupCaller> {
   void DeleteReplica(Job job);
 
  private:
-  void CreateMembers(const GroupSpec& spec, absl::Duration patience, Job job);
-  void AskLeader(const GroupSpec& spec, absl::Duration patience, Job job);
+  void CreateMembers(const GroupSpec& spec, absl::Duration attempt_timeout, Job job);
+  void AskLeader(const GroupSpec& spec, absl::Duration attempt_timeout, Job job);
   bool Admit(size_t bytes, Job& job);
   void SendCommand(const std::string& command, Job job);
   std::vector<NodeId> Contacts(Shard& shard) const;

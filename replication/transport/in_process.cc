@@ -18,15 +18,15 @@ namespace warren::replication {
 struct InProcessHub::Event {
   enum class Kind { kMessages, kStreamLost, kConnected, kDisconnected };
   Kind kind;
-  LinkKey stream;           // Contains the other node.
+  PipeKey stream;           // Contains the other node.
   uint64_t generation = 0;  // For kMessages: the stream on which they arrived.
   Incarnation incarnation;  // For kConnected.
   absl::Status why;         // For kDisconnected.
 };
 
 // The consecutive streams of one class from a node to a peer.
-struct InProcessHub::Link {
-  Link(PeerAddress to, StreamClass stream, const TransportConfig& config)
+struct InProcessHub::Pipe {
+  Pipe(PeerAddress to, StreamClass stream, const TransportConfig& config)
       : peer(std::move(to)),
         outbox({.queued_bytes_max = config.QueuedBytesMax(stream),
                 .frame_bytes_max = config.frame_bytes_max,
@@ -85,8 +85,8 @@ class InProcessHub::Endpoint final : public Transport {
 
   // Guarded by the hub's mutex.
   std::vector<PeerAddress> peers_;
-  std::map<LinkKey, Link> links_;
-  std::map<LinkKey, StreamStats> received_;  // Only the counters of received messages are used.
+  std::map<PipeKey, Pipe> pipes_;
+  std::map<PipeKey, StreamStats> received_;  // Only the counters of received messages are used.
   std::deque<Event> inbox_;
   std::condition_variable changed_;  // Signals changes of inbox_, calling_ or stopped_.
   bool calling_ = false;             // The listener is being called.
@@ -100,14 +100,14 @@ void InProcessHub::Endpoint::SetPeers(std::vector<PeerAddress> peers) {
   if (stopped_) return;
   std::erase_if(peers, [this](const PeerAddress& peer) { return peer.node == self_.node; });
   peers_ = std::move(peers);
-  for (auto it = links_.begin(); it != links_.end();) {
+  for (auto it = pipes_.begin(); it != pipes_.end();) {
     const bool stays = std::find(peers_.begin(), peers_.end(), it->second.peer) != peers_.end();
     if (!stays && it->second.opened_to != nullptr) hub_->Break(this, &it->second);
-    it = stays ? std::next(it) : links_.erase(it);
+    it = stays ? std::next(it) : pipes_.erase(it);
   }
   for (const PeerAddress& peer : peers_) {
     for (const StreamClass stream : kAllStreamClasses) {
-      links_.try_emplace({peer.node, stream}, peer, stream, config_);
+      pipes_.try_emplace({peer.node, stream}, peer, stream, config_);
     }
   }
   hub_->ReviewAll();
@@ -115,30 +115,30 @@ void InProcessHub::Endpoint::SetPeers(std::vector<PeerAddress> peers) {
 
 bool InProcessHub::Endpoint::Send(NodeId to, StreamClass stream, base::BytesChain message) {
   const std::lock_guard lock(hub_->mutex_);
-  const auto it = links_.find({to, stream});
-  if (it == links_.end()) return false;
-  Link& link = it->second;
-  if (link.opened_to == nullptr || !link.outbox.Push(std::move(message))) {
-    ++link.stats.dropped;
+  const auto it = pipes_.find({to, stream});
+  if (it == pipes_.end()) return false;
+  Pipe& pipe = it->second;
+  if (pipe.opened_to == nullptr || !pipe.outbox.Push(std::move(message))) {
+    ++pipe.stats.dropped;
     return false;
   }
-  hub_->Announce(this, &link);
+  hub_->Announce(this, &pipe);
   return true;
 }
 
 size_t InProcessHub::Endpoint::QueuedBytes(NodeId to, StreamClass stream) const {
   const std::lock_guard lock(hub_->mutex_);
-  const auto it = links_.find({to, stream});
-  return it == links_.end() ? 0 : it->second.outbox.queued_bytes();
+  const auto it = pipes_.find({to, stream});
+  return it == pipes_.end() ? 0 : it->second.outbox.queued_bytes();
 }
 
 std::vector<StreamStats> InProcessHub::Endpoint::GetStats() const {
   const std::lock_guard lock(hub_->mutex_);
   std::vector<StreamStats> all;
-  for (const auto& [key, link] : links_) {
-    StreamStats stats = link.stats;
-    stats.connected = link.opened_to != nullptr;
-    stats.queued_bytes = link.outbox.queued_bytes();
+  for (const auto& [key, pipe] : pipes_) {
+    StreamStats stats = pipe.stats;
+    stats.connected = pipe.opened_to != nullptr;
+    stats.queued_bytes = pipe.outbox.queued_bytes();
     if (const auto it = received_.find(key); it != received_.end()) {
       stats.messages_received = it->second.messages_received;
       stats.bytes_received = it->second.bytes_received;
@@ -153,10 +153,10 @@ void InProcessHub::Endpoint::Stop() {
     std::unique_lock lock(hub_->mutex_);
     if (!stopped_) {
       stopped_ = true;
-      for (auto& [key, link] : links_) {
-        if (link.opened_to != nullptr) hub_->Break(this, &link);
+      for (auto& [key, pipe] : pipes_) {
+        if (pipe.opened_to != nullptr) hub_->Break(this, &pipe);
       }
-      links_.clear();
+      pipes_.clear();
       peers_.clear();
       inbox_.clear();
       hub_->endpoints_.erase(self_.node);
@@ -262,86 +262,86 @@ InProcessHub::Endpoint* InProcessHub::EndpointAt(const std::string& address) con
   return nullptr;
 }
 
-absl::Status InProcessHub::TryToOpen(const Endpoint& from, const Link& link, Endpoint* to) const {
+absl::Status InProcessHub::TryToOpen(const Endpoint& from, const Pipe& pipe, Endpoint* to) const {
   if (to == nullptr) {
-    return absl::UnavailableError(absl::StrCat("no listener at ", link.peer.address));
+    return absl::UnavailableError(absl::StrCat("no listener at ", pipe.peer.address));
   }
   const Direction direction{from.self_.node, to->self_.node};
   if (cut_.contains(direction)) {
-    return absl::UnavailableError(absl::StrCat("no connection to ", link.peer.address));
+    return absl::UnavailableError(absl::StrCat("no connection to ", pipe.peer.address));
   }
-  const bool is_open = link.opened_to == to;
+  const bool is_open = pipe.opened_to == to;
   if (!is_open && stalled_.contains(direction)) {
-    return absl::UnavailableError(absl::StrCat("no answer from ", link.peer.address));
+    return absl::UnavailableError(absl::StrCat("no answer from ", pipe.peer.address));
   }
-  const Hello hello{.from = from.self_, .to = link.peer.node, .stream = link.stats.stream};
+  const Hello hello{.from = from.self_, .to = pipe.peer.node, .stream = pipe.stats.stream};
   const auto theirs = JudgeHello(to->self_, to->peers_, hello, std::nullopt);
   if (theirs.has_value()) return ToStatus(*theirs);
   const HelloReply reply{.from = to->self_, .refusal = std::nullopt};
-  const auto ours = JudgeReply(from.self_, link.peer, reply, std::nullopt);
+  const auto ours = JudgeReply(from.self_, pipe.peer, reply, std::nullopt);
   return ours.has_value() ? ToStatus(*ours) : absl::OkStatus();
 }
 
 void InProcessHub::ReviewAll() {
   for (const auto& [node, endpoint] : endpoints_) {
-    for (auto& [key, link] : endpoint->links_) Review(endpoint, &link);
+    for (auto& [key, pipe] : endpoint->pipes_) Review(endpoint, &pipe);
   }
   for (const auto& [node, endpoint] : endpoints_) {
-    for (auto& [key, link] : endpoint->links_) Announce(endpoint, &link);
+    for (auto& [key, pipe] : endpoint->pipes_) Announce(endpoint, &pipe);
   }
 }
 
 // Opens or breaks the stream according to the current faults. A broken stream is opened again
 // immediately.
-void InProcessHub::Review(Endpoint* from, Link* link) {
-  Endpoint* to = EndpointAt(link->peer.address);
-  const LinkKey stream{link->peer.node, link->stats.stream};
-  const absl::Status status = TryToOpen(*from, *link, to);
-  if (link->opened_to != nullptr) {
-    if (status.ok() && link->opened_to == to) return;
-    Break(from, link);
+void InProcessHub::Review(Endpoint* from, Pipe* pipe) {
+  Endpoint* to = EndpointAt(pipe->peer.address);
+  const PipeKey stream{pipe->peer.node, pipe->stats.stream};
+  const absl::Status status = TryToOpen(*from, *pipe, to);
+  if (pipe->opened_to != nullptr) {
+    if (status.ok() && pipe->opened_to == to) return;
+    Break(from, pipe);
     from->Post(
         {.kind = Event::Kind::kDisconnected,
          .stream = stream,
          .incarnation = {},
-         .why = absl::AbortedError(absl::StrCat("the stream to ", link->peer.name, " broke"))});
+         .why = absl::AbortedError(absl::StrCat("the stream to ", pipe->peer.name, " broke"))});
   }
   if (status.ok()) {
-    link->opened_to = to;
-    link->stats.protocol_max = to->self_.protocol_max;
-    link->generation = ++generations_;
-    link->failure.reset();
+    pipe->opened_to = to;
+    pipe->stats.protocol_max = to->self_.protocol_max;
+    pipe->generation = ++generations_;
+    pipe->failure.reset();
     from->Post({.kind = Event::Kind::kConnected,
                 .stream = stream,
                 .incarnation = to->self_.incarnation,
                 .why = {}});
-  } else if (link->failure != status.code()) {
-    link->failure = status.code();
+  } else if (pipe->failure != status.code()) {
+    pipe->failure = status.code();
     from->Post(
         {.kind = Event::Kind::kDisconnected, .stream = stream, .incarnation = {}, .why = status});
   }
 }
 
 // Breaks an open stream and discards its messages. The receiver is told, if it still exists.
-void InProcessHub::Break(Endpoint* from, Link* link) {
-  Endpoint* to = std::exchange(link->opened_to, nullptr);
-  link->outbox.Clear();
-  link->announced = false;
+void InProcessHub::Break(Endpoint* from, Pipe* pipe) {
+  Endpoint* to = std::exchange(pipe->opened_to, nullptr);
+  pipe->outbox.Clear();
+  pipe->announced = false;
   if (to->stopped_) return;
   to->Post({.kind = Event::Kind::kStreamLost,
-            .stream = {from->self_.node, link->stats.stream},
+            .stream = {from->self_.node, pipe->stats.stream},
             .incarnation = {},
             .why = {}});
 }
 
 // Tells the receiver that messages are waiting.
-void InProcessHub::Announce(Endpoint* from, Link* link) {
-  if (link->opened_to == nullptr || link->announced || link->outbox.empty()) return;
-  if (stalled_.contains({from->self_.node, link->peer.node})) return;
-  link->announced = true;
-  link->opened_to->Post({.kind = Event::Kind::kMessages,
-                         .stream = {from->self_.node, link->stats.stream},
-                         .generation = link->generation,
+void InProcessHub::Announce(Endpoint* from, Pipe* pipe) {
+  if (pipe->opened_to == nullptr || pipe->announced || pipe->outbox.empty()) return;
+  if (stalled_.contains({from->self_.node, pipe->peer.node})) return;
+  pipe->announced = true;
+  pipe->opened_to->Post({.kind = Event::Kind::kMessages,
+                         .stream = {from->self_.node, pipe->stats.stream},
+                         .generation = pipe->generation,
                          .incarnation = {},
                          .why = {}});
 }
@@ -374,24 +374,24 @@ void InProcessHub::TakeMessages(const Event& event, Endpoint* to,
   const auto [sender, stream] = event.stream;
   const auto from = endpoints_.find(sender);
   if (from == endpoints_.end()) return;
-  const auto it = from->second->links_.find({to->self_.node, stream});
-  if (it == from->second->links_.end()) return;
-  Link& link = it->second;
-  if (link.generation != event.generation || link.opened_to != to) return;
-  link.announced = false;
+  const auto it = from->second->pipes_.find({to->self_.node, stream});
+  if (it == from->second->pipes_.end()) return;
+  Pipe& pipe = it->second;
+  if (pipe.generation != event.generation || pipe.opened_to != to) return;
+  pipe.announced = false;
   if (stalled_.contains({sender, to->self_.node})) return;
   std::vector<base::BytesChain> frame;
-  link.outbox.TakeFrame(&frame);
+  pipe.outbox.TakeFrame(&frame);
   StreamStats& received = to->received_[event.stream];
-  ++link.stats.frames_sent;
+  ++pipe.stats.frames_sent;
   for (const base::BytesChain& message : frame) {
-    link.stats.bytes_sent += message.size();
+    pipe.stats.bytes_sent += message.size();
     received.bytes_received += message.size();
     messages->push_back(message.Flatten());
   }
-  link.stats.messages_sent += frame.size();
+  pipe.stats.messages_sent += frame.size();
   received.messages_received += frame.size();
-  Announce(from->second, &link);
+  Announce(from->second, &pipe);
 }
 
 }  // namespace warren::replication

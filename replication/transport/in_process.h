@@ -60,17 +60,17 @@ class InProcessHub {
  private:
   class Endpoint;
   struct Event;
-  struct Link;
-  using LinkKey = std::pair<NodeId, StreamClass>;
+  struct Pipe;
+  using PipeKey = std::pair<NodeId, StreamClass>;
   using Direction = std::pair<NodeId, NodeId>;
 
   // These functions require mutex_.
   Endpoint* EndpointAt(const std::string& address) const;
-  absl::Status TryToOpen(const Endpoint& from, const Link& link, Endpoint* to) const;
+  absl::Status TryToOpen(const Endpoint& from, const Pipe& pipe, Endpoint* to) const;
   void ReviewAll();
-  void Review(Endpoint* from, Link* link);
-  void Break(Endpoint* from, Link* link);
-  void Announce(Endpoint* from, Link* link);
+  void Review(Endpoint* from, Pipe* pipe);
+  void Break(Endpoint* from, Pipe* pipe);
+  void Announce(Endpoint* from, Pipe* pipe);
   void TakeMessages(const Event& event, Endpoint* to, std::vector<base::Bytes>* messages);
   bool DeliverNext(Endpoint* to, std::unique_lock<std::mutex>* lock);
 

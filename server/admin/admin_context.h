@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -18,10 +19,9 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "broker/broker.h"
-#include "broker/cluster_name.h"
 #include "broker/member_list.h"
 #include "cluster/catalog/command.h"
-#include "links/link_supervisor.h"
+#include "operations/reporter.h"
 #include "proto/admin.pb.h"
 #include "server/admin/plugin_switches.h"
 #include "server/admin/process_control.h"
@@ -32,6 +32,7 @@
 namespace warren::server {
 
 namespace api = ::warren::admin::v1;
+namespace reports = ::warren::reports::v1;
 using broker::MemberList;
 
 // A port on which the node listens.
@@ -40,17 +41,6 @@ struct PortFacts {
   uint16_t port = 0;
   std::string protocol;
   std::string purpose;
-};
-
-// Data about a node that is constant while it runs.
-struct NodeFacts {
-  std::string name;  // "warren@name"
-  std::string version;
-  std::string cluster_name;  // As configured.
-  std::string data_directory;
-  std::vector<std::string> log_files;  // "<stdout>" for the console.
-  std::vector<PortFacts> ports;
-  base::MonotonicTime began;
 };
 
 // A log entry for an operator's command, with the object that the command changes. If the user or
@@ -62,11 +52,13 @@ struct AuditEntry {
   std::string name{};
 };
 
+grpc::Status ToGrpc(const absl::Status& status);
+
 // Thread safety: any thread except a shard's; calls wait for the broker.
 class AdminContext {
  public:
   struct Platform {
-    broker::Broker* broker = nullptr;
+    operations::Reporter* reporter = nullptr;
     const base::Clock* clock = nullptr;
     base::Logger log;
     PeerAdminClients peer_admins;
@@ -75,61 +67,27 @@ class AdminContext {
     // Start and end maintenance mode.
     std::function<absl::Status(absl::Duration within)> drain;
     std::function<absl::Status()> revive;
-    std::function<bool()> is_drained;
-    std::function<bool()> is_split_off;          // The seeds belong to another cluster.
-    std::function<std::string()> why_not_ready;  // Empty if clients can connect.
+    std::function<bool()> is_split_off;  // The seeds belong to another cluster.
     // With false, new clients cannot connect; connected clients stay.
     std::function<absl::Status(bool accepts)> accept_clients;
     ProcessControl process{};
     PluginSwitches* plugins = nullptr;
-    std::function<void()> plugins_switched;  // Applies the current state of the plugins.
-    // Answers a request of another node's management API, as JSON.
-    std::function<std::string(const std::string& question)> report;
-    // Returns null until the node has started. The admin API may be open before that.
-    std::function<links::LinkSupervisor*()> links = [] { return nullptr; };
+    std::function<absl::Status()> plugins_switched;  // Applies the current state of the plugins.
     // Only maintenance mode or suspended listeners keep clients out.
     std::function<bool()> is_closed_by_operator = [] { return false; };
-    std::function<std::string()> why_stuck = [] { return std::string(); };  // See LoopHeartbeats.
     // Restarts the node. It continues with the reset that its data directory describes.
     std::function<void()> restart_for_reset;
     const Config* config = nullptr;  // Must outlive the AdminContext.
   };
-  AdminContext(Platform platform, NodeFacts facts)
-      : platform_(std::move(platform)), broker_(*platform_.broker), facts_(std::move(facts)) {}
+  explicit AdminContext(Platform platform)
+      : platform_(std::move(platform)), context_(platform_.reporter->context()) {}
 
-  broker::Broker& broker() const { return broker_; }
+  broker::Broker& broker() const { return context_.broker; }
   const Platform& platform() const { return platform_; }
-  const NodeFacts& facts() const { return facts_; }
-  absl::Duration uptime() const { return platform_.clock->Now() - facts_.began; }
-  std::string ClusterName() const {
-    return broker::ClusterName(*broker_.topology(), facts_.cluster_name);
-  }
-  MemberList LookAtNodes() const;
-
-  // ---- The other nodes
-
-  // Returns whether another node has forwarded the call. Such calls must be answered for this node
-  // only.
-  static bool IsRelayed(const grpc::ServerContext& call);
-  // Calls the other nodes one after the other until `each` returns false. `each` may change the
-  // request for the next node. `method` has the form "QueueAdmin/ListQueues". Does nothing if the
-  // call was forwarded.
-  using EachFn = absl::FunctionRef<bool(const PeerAdminClients::Answer&)>;
-  void AskOthers(const grpc::ServerContext& call, std::string_view method,
-                 const google::protobuf::Message& request, EachFn each) const;
-  PeerAdminClients::Answer Ask(cluster::NodeId node, std::string_view method,
-                               const google::protobuf::Message& request,
-                               absl::Duration patience = PeerAdminClients::kPatience) const;
-  // Returns the rows of the other nodes. Nodes that do not answer are skipped and logged.
-  template <typename Row>
-  std::vector<Row> RowsOfOthers(const grpc::ServerContext& call, std::string_view method,
-                                const google::protobuf::Message& request) const {
-    std::vector<Row> rows;
-    for (const std::string& message : MessagesOfOthers(call, method, request)) {
-      if (Row row; row.ParseFromString(message)) rows.push_back(std::move(row));
-    }
-    return rows;
-  }
+  const operations::NodeFacts& facts() const { return context_.host.facts(); }
+  const operations::Context& context() const { return context_; }
+  // For operations that ask other nodes or wait: these end with the call.
+  operations::Context For(const grpc::ServerContext& call) const;
 
   // Submits the command. If it succeeds, logs the operation with the caller's address.
   grpc::Status Change(const grpc::ServerContext& call, const AuditEntry& entry,
@@ -138,30 +96,14 @@ class AdminContext {
   grpc::Status Done(const grpc::ServerContext& call, const AuditEntry& entry,
                     const absl::Status& status) const;
 
-  // Return NOT_FOUND if the object does not exist; for a user or vhost with an admin::v1::Absent.
-  grpc::Status FindUser(const std::string& name) const;
-  grpc::Status FindVhost(const std::string& name) const;
-  grpc::Status FindNode(const std::string& name, MemberList::Node* node) const;
-  grpc::Status FindQueue(const std::string& vhost, const std::string& name,
-                         broker::QueuePointer* queue) const;
-
-  // Calls look() with a vhost of the catalog. The catalog is locked meanwhile: only copy pointers.
-  using LookFn = absl::FunctionRef<void(const cluster::VhostContent&)>;
-  grpc::Status LookAtVhost(const std::string& name, LookFn look) const;
-  void LookAtState(absl::FunctionRef<void(const cluster::State&)> look) const;
+  // Return NOT_FOUND if the object does not exist.
+  grpc::Status FindUser(const std::string& name) const { return ToGrpc(context_.FindUser(name)); }
+  grpc::Status FindVhost(const std::string& name) const { return ToGrpc(context_.FindVhost(name)); }
 
  private:
-  std::vector<std::string> MessagesOfOthers(const grpc::ServerContext& call,
-                                            std::string_view method,
-                                            const google::protobuf::Message& request) const;
-  void Note(const PeerAdminClients::Answer& answer, std::string_view method) const;
-
   const Platform platform_;
-  broker::Broker& broker_;
-  const NodeFacts facts_;
+  const operations::Context context_;
 };
-
-grpc::Status ToGrpc(const absl::Status& status);
 
 // Writes rows until the end, or until the client has gone.
 template <typename Writer, typename Rows, typename ToRow>
@@ -170,6 +112,13 @@ grpc::Status WriteAll(Writer* writer, const Rows& rows, ToRow to_row) {
     if (!writer->Write(to_row(each))) break;
   }
   return grpc::Status::OK;
+}
+
+// The same for rows that need no conversion.
+template <typename Row>
+grpc::Status WriteAll(grpc::ServerWriter<Row>* writer,
+                      const absl::StatusOr<std::vector<std::type_identity_t<Row>>>& rows) {
+  return rows.ok() ? WriteAll(writer, *rows, std::identity()) : ToGrpc(rows.status());
 }
 
 }  // namespace warren::server

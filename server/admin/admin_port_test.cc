@@ -118,7 +118,7 @@ TEST_F(AdminPortTest, OnlyConnectionsWithCallsRemainOpen) {
   const SilentClient client(port());
   client.Say("\x16\x03\x01");  // The beginning of a TLS handshake.
   while (!client.IsClosed()) {
-    clock_.Advance(replication::UnauthenticatedConnections::kPatience);
+    clock_.Advance(replication::UnauthenticatedConnections::kTimeout);
     std::this_thread::yield();
   }
   EXPECT_EQ(Call(), first) << "the operator's connection was closed";

@@ -14,7 +14,7 @@ namespace {
 
 // There are few operators: limits the number of concurrent calls.
 constexpr int kThreadsMax = 16;
-constexpr std::chrono::seconds kGoodbye(1);
+constexpr std::chrono::seconds kShutdownTimeout(1);
 
 std::vector<std::unique_ptr<grpc::Service>> MakeServices(const AdminContext* admin) {
   std::vector<std::unique_ptr<grpc::Service>> services;
@@ -81,7 +81,7 @@ absl::Status AdminServer::Listen(const AdminSettings& settings, const base::Cloc
 AdminServer::~AdminServer() {
   if (server_ == nullptr) return;
   if (port_ != nullptr) port_->Stop();
-  server_->Shutdown(std::chrono::system_clock::now() + kGoodbye);
+  server_->Shutdown(std::chrono::system_clock::now() + kShutdownTimeout);
   server_->Wait();
 }
 

@@ -9,9 +9,9 @@
 
 #include "amqp/properties.h"
 #include "base/status_macros.h"
+#include "broker/local_client.h"
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
-#include "management/local_client.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 
@@ -26,13 +26,13 @@ constexpr uint64_t kUnconfirmedMax = 1000;
 constexpr size_t kUnconfirmedBytesMax = size_t{8} << 20;
 
 // Returns false if the client has gone.
-bool WriteParts(const cluster::Queue& queue, const broker::StoredMessage& message,
+bool WriteParts(const cluster::Queue& queue, const broker::Message& message,
                 grpc::ServerWriter<api::MessagePart>* writer) {
   api::MessagePart part;
   part.set_vhost(queue.vhost);
   part.set_queue(queue.name);
-  part.set_properties(std::string(message.properties));
-  std::string_view body = message.body.view();
+  part.set_properties(std::string(message.properties()));
+  std::string_view body = message.body().view();
   do {
     part.set_body(std::string(body.substr(0, kPartBytesMax)));
     body.remove_prefix(part.body().size());
@@ -59,7 +59,7 @@ class Importer {
     amqp::Properties properties =
         amqp::Properties::DecodeValid(broker::WithoutProducer(message.properties()));
     if (properties.headers) properties.headers->Erase("CC");
-    client_->PublishAhead("", queue_, properties, message.body());
+    client_->Publish("", queue_, properties, base::Bytes::Copy(message.body()));
     ++unconfirmed_;
     unconfirmed_bytes_ += message.body().size();
     const bool is_full =
@@ -87,10 +87,9 @@ class Importer {
     if (vhost == nullptr || vhost->FindQueue(queue_) == nullptr) {
       return Failed("the queue does not exist; import the definitions first");
     }
-    client_ = std::make_unique<management::LocalClient>(&broker_, broker::Peer());
-    // Without a name, the user is the node itself. Messages keep their property user-id.
-    auto refusal = client_->Open({.user = "", .tags = {"impersonator"}, .why_not = ""}, vhost_);
-    if (!refusal) refusal = client_->Call<amqp::ConfirmSelectOk>(amqp::ConfirmSelect{});
+    client_ = std::make_unique<broker::LocalClient>(&broker_, broker::Peer(),
+                                                    broker::NodePrincipal(), vhost_);
+    const broker::Refusal& refusal = client_->refusal();
     return refusal ? Failed(refusal->text) : absl::OkStatus();
   }
 
@@ -101,7 +100,7 @@ class Importer {
   }
 
   broker::Broker& broker_;
-  std::unique_ptr<management::LocalClient> client_;
+  std::unique_ptr<broker::LocalClient> client_;
   std::string vhost_;
   std::string queue_;
   uint64_t stored_ = 0;
@@ -116,7 +115,8 @@ class BackupAdmin final : public api::BackupAdmin::Service {
   grpc::Status ExportMessages(ServerContext* call, const api::ExportMessagesRequest* request,
                               grpc::ServerWriter<api::MessagePart>* writer) override {
     broker::QueuePointer queue;
-    grpc::Status found = admin_.FindQueue(request->vhost(), request->queue(), &queue);
+    grpc::Status found =
+        ToGrpc(admin_.context().FindQueue(request->vhost(), request->queue(), &queue));
     if (!found.ok()) return found;
     return admin_.Done(*call,
                        {.event = "messages.exported", .vhost = queue->vhost, .name = queue->name},
@@ -146,7 +146,7 @@ class BackupAdmin final : public api::BackupAdmin::Service {
       if (!peeked.ok()) return peeked.status();
       if (last && !IsAt(queue, place - 1, *last)) return Changed(queue);
       last = peeked->message.key;
-      WARREN_ASSIGN_OR_RETURN(const auto message, broker::ParseMessage(peeked->content));
+      WARREN_ASSIGN_OR_RETURN(const auto message, broker::Message::Parse(peeked->content));
       if (!WriteParts(queue, message, writer)) return absl::CancelledError("the client has gone");
     }
     return !last || IsAt(queue, place - 1, *last) ? absl::OkStatus() : Changed(queue);
@@ -165,7 +165,7 @@ class BackupAdmin final : public api::BackupAdmin::Service {
   }
 
   absl::Status Import(grpc::ServerReader<api::MessagePart>* reader, Importer* importer) const {
-    const uint64_t bytes_max = admin_.broker().config().connections.message_bytes_max;
+    const uint64_t bytes_max = admin_.broker().config().clients.message_bytes_max;
     api::MessagePart message;
     while (reader->Read(&message)) {
       for (api::MessagePart more; message.continues(); message.set_continues(more.continues())) {

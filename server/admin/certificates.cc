@@ -8,10 +8,14 @@
 #include <ctime>
 #include <memory>
 
+#include "server/config/protocols.h"
+
 namespace warren::server {
 
 const net::TlsSettings* TlsOf(std::string_view protocol, const Config& config) {
-  if (protocol == "amqp/ssl") return &config.tls;
+  for (const ProtocolEntry& each : AllProtocols()) {
+    if (protocol == each.tls_listener) return &(config.*each.tls);
+  }
   if (protocol == "https/prometheus") return &config.http_tls;
   return protocol == "https" ? &config.management_tls : nullptr;
 }

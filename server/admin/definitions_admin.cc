@@ -76,13 +76,13 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
                                    .hashes = cluster::PasswordHashes::kWrite,
                                    .rabbit_version = base::kRabbitMqVersion,
                                    .product_version = admin_.facts().version,
-                                   .cluster_name = admin_.ClusterName()};
+                                   .cluster_name = admin_.context().ClusterName()};
     if (request->has_vhost()) {
       if (grpc::Status missing = admin_.FindVhost(request->vhost()); !missing.ok()) return missing;
       options.vhost = request->vhost();
     }
     std::vector<cluster::Change> description;
-    admin_.broker().LookAtCatalog(
+    admin_.broker().ReadCatalog(
         [&](const cluster::Catalog& catalog) { catalog.Describe(&description); });
     WritePieces(cluster::ExportDefinitions(*cluster::StateOf(description), options), writer);
     return grpc::Status::OK;
@@ -110,7 +110,7 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
     if (grpc::Status read = ReadUpload(*call, reader, &whole); !read.ok()) return read;
     cluster::ImportOptions options;
     options.members = {admin_.broker().node().identity().node};
-    options.default_type = admin_.broker().config().default_queue_type;
+    options.default_type = admin_.broker().config().clients.default_queue_type;
     options.new_salt = [] { return cluster::Salt(); };  // The hashes are discarded.
     options.unsupported = cluster::Unsupported::kLeaveOut;
     const cluster::Import import = cluster::ParseDefinitions(whole.text(), options);

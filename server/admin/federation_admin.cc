@@ -5,6 +5,7 @@
 #include "federation/link_data.h"
 #include "federation/link_json.h"
 #include "federation/provider.h"
+#include "operations/links.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/link_control.h"
 #include "server/admin/services.h"
@@ -14,34 +15,6 @@ namespace {
 
 using grpc::ServerContext;
 
-api::FederationLink ToLinkRow(const links::LinkStatus& status, const std::string& node) {
-  const auto& link = static_cast<const federation::FederationLink&>(*status.data);
-  api::FederationLink row;
-  row.set_id(federation::ShortId(status.id));
-  row.set_vhost(link.vhost);
-  if (link.kind == federation::Kind::kExchange) {
-    row.set_type("exchange");
-    row.set_exchange(link.object);
-    row.set_upstream_exchange(link.upstream.object);
-  } else {
-    row.set_type("queue");
-    row.set_queue(link.object);
-    row.set_upstream_queue(link.upstream.object);
-  }
-  row.set_upstream(link.upstream.name);
-  row.set_uri(status.source_uri);
-  row.set_status(std::string(federation::StateOf(status)));
-  row.set_last_changed(federation::TimeText(status.since));
-  row.set_error(status.last_error);
-  row.set_forwarded(status.counters.forwarded);
-  if (status.backlog) row.set_upstream_messages(*status.backlog);
-  row.set_failures(status.failures);
-  row.set_rate(status.rate);
-  if (status.lag) row.set_lag_seconds(absl::ToDoubleSeconds(*status.lag));
-  row.set_node(node);
-  return row;
-}
-
 class FederationAdmin final : public api::FederationAdmin::Service {
  public:
   explicit FederationAdmin(const AdminContext* admin) : admin_(*admin) {}
@@ -49,41 +22,31 @@ class FederationAdmin final : public api::FederationAdmin::Service {
   grpc::Status ListFederationLinks(ServerContext* call,
                                    const api::ListFederationLinksRequest* request,
                                    grpc::ServerWriter<api::FederationLink>* writer) override {
-    std::vector<api::FederationLink> rows;
-    const auto own = LinksOf(admin_.platform().links());
-    if (!own.ok()) return ToGrpc(own.status());
-    for (const links::LinkStatus& status : *own) {
-      if (request->only_down() && !federation::IsDown(federation::StateOf(status))) continue;
-      rows.push_back(ToLinkRow(status, admin_.facts().name));
+    const reports::Report report = operations::ListLinks(admin_.For(*call), federation::kComponent);
+    for (const reports::Link& link : report.links()) {
+      if (request->only_down() && !federation::IsDown(link.federation().status())) continue;
+      if (!writer->Write(link.federation())) break;
     }
-    for (api::FederationLink& row : admin_.RowsOfOthers<api::FederationLink>(
-             *call, "FederationAdmin/ListFederationLinks", *request)) {
-      rows.push_back(std::move(row));
-    }
-    return WriteAll(writer, rows, [](const api::FederationLink& row) { return row; });
+    return grpc::Status::OK;
   }
 
   // The node that runs the link restarts it.
   grpc::Status RestartFederationLink(ServerContext* call, const api::FederationLinkRequest* request,
                                      api::Done*) override {
-    links::LinkSupervisor* const supervisor = admin_.platform().links();
-    const auto own = LinksOf(supervisor);
-    if (!own.ok()) return ToGrpc(own.status());
-    for (const links::LinkStatus& status : *own) {
-      if (federation::ShortId(status.id) != request->id()) continue;
-      return admin_.Done(
-          *call,
-          {.event = "federation.link_restarted", .vhost = status.id.vhost, .name = status.id.name},
-          supervisor->Restart(status.id));
+    const reports::Report report = operations::ListLinks(admin_.For(*call), federation::kComponent);
+    for (const reports::Link& link : report.links()) {
+      const links::LinkId id = {.component = federation::kComponent,
+                                .vhost = link.federation().vhost(),
+                                .name = link.name()};
+      if (link.federation().id() != request->id() ||
+          !operations::RestartLink(admin_.For(*call), id))
+        continue;
+      return admin_.Done(*call,
+                         {.event = "federation.link_restarted", .vhost = id.vhost, .name = id.name},
+                         absl::OkStatus());
     }
-    grpc::Status found(grpc::StatusCode::NOT_FOUND,
-                       absl::StrCat("there is no federation link '", request->id(), "'"));
-    admin_.AskOthers(*call, "FederationAdmin/RestartFederationLink", *request,
-                     [&found](const PeerAdminClients::Answer& answer) {
-                       if (answer.status.ok()) found = grpc::Status::OK;
-                       return !answer.status.ok();
-                     });
-    return found;
+    return {grpc::StatusCode::NOT_FOUND,
+            absl::StrCat("there is no federation link '", request->id(), "'")};
   }
 
   grpc::Status PauseUpstream(ServerContext* call, const api::UpstreamRequest* request,
@@ -107,15 +70,6 @@ class FederationAdmin final : public api::FederationAdmin::Service {
     return ChangeLinks(admin_, call,
                        {.event = event, .vhost = request.vhost(), .name = request.name()},
                        {.component = cluster::kUpstreamComponent, .key = key, .value = value});
-  }
-
-  static absl::StatusOr<std::vector<links::LinkStatus>> LinksOf(links::LinkSupervisor* supervisor) {
-    if (supervisor == nullptr) return std::vector<links::LinkStatus>();
-    absl::StatusOr<std::vector<links::LinkStatus>> own = supervisor->List();
-    if (!own.ok()) return own;
-    std::erase_if(*own,
-                  [](const auto& each) { return each.id.component != federation::kComponent; });
-    return own;
   }
 
   const AdminContext& admin_;

@@ -1,16 +1,14 @@
 #include "server/admin/json.h"
 
-#include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 
 #include "base/status_macros.h"
-#include "base/text.h"
 #include "cluster/definitions/table_json.h"
+#include "operations/accounts.h"
 
 namespace warren::server {
 
@@ -48,31 +46,10 @@ absl::StatusOr<amqp::Table> ReadTable(const admin::v1::Json& json) {
 absl::Status ReadLimits(const admin::v1::Json& json, std::span<const Limit> limits) {
   WARREN_ASSIGN_OR_RETURN(const boost::json::object object, ReadObject(json));
   for (const auto& [key, value] : object) {
-    const std::string_view name(key.data(), key.size());
-    const auto limit = std::find_if(limits.begin(), limits.end(),
-                                    [name](const Limit& each) { return each.name == name; });
-    if (limit == limits.end()) {
-      const std::string known = absl::StrJoin(
-          limits, ", ", [](std::string* out, const Limit& each) { out->append(each.name); });
-      return absl::InvalidArgumentError(
-          absl::StrCat("unknown limit '", base::Text(name), "'; the limits are ", known));
-    }
-    const int64_t* const number = value.if_int64();
-    if (number == nullptr) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("the limit '", base::Text(name), "' must be an integer"));
-    }
-    *limit->value = *number;
+    const absl::Status set = operations::SetLimit({key.data(), key.size()}, value, limits);
+    if (!set.ok()) return absl::InvalidArgumentError(set.message());
   }
   return absl::OkStatus();
-}
-
-void WriteLimits(std::span<const Limit> limits, admin::v1::Json* json) {
-  boost::json::object object;
-  for (const Limit& limit : limits) {
-    if (*limit.value) object[{limit.name.data(), limit.name.size()}] = **limit.value;
-  }
-  WriteJson(object, json);
 }
 
 }  // namespace warren::server

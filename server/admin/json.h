@@ -25,6 +25,5 @@ absl::StatusOr<amqp::Table> ReadTable(const admin::v1::Json& json);
 using cluster::Limit;
 // Limits that the text does not contain are unchanged.
 absl::Status ReadLimits(const admin::v1::Json& json, std::span<const Limit> limits);
-void WriteLimits(std::span<const Limit> limits, admin::v1::Json* json);
 
 }  // namespace warren::server

@@ -10,8 +10,8 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/status_macros.h"
+#include "operations/node_evacuation.h"
 #include "proto/admin.grpc.pb.h"
-#include "server/admin/node_evacuation.h"
 #include "server/admin/services.h"
 #include "server/cluster/join_client.h"
 #include "server/cluster/pending_reset.h"
@@ -21,12 +21,13 @@ namespace warren::server {
 namespace {
 
 using grpc::ServerContext;
+using operations::NodeEvacuation;
 
 // Other nodes take over the queues that they can lead within milliseconds.
-constexpr absl::Duration kDrainPatience = absl::Seconds(30);
-constexpr absl::Duration kLeavePatience = absl::Seconds(20);
+constexpr absl::Duration kDrainTimeout = absl::Seconds(30);
+constexpr absl::Duration kLeaveTimeout = absl::Seconds(20);
 // Longer than the member's own limit for its two changes of the catalog.
-constexpr absl::Duration kAdmissionPatience = absl::Seconds(90);
+constexpr absl::Duration kAdmissionTimeout = absl::Seconds(90);
 
 class MembershipAdmin final : public api::MembershipAdmin::Service {
  public:
@@ -34,7 +35,7 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
       : admin_(*admin), config_(*admin->platform().config) {}
 
   grpc::Status JoinCluster(ServerContext* call, const api::JoinClusterRequest* request,
-                           api::BeginsAnew* reply) override {
+                           api::Restarting* reply) override {
     if (!config_.cluster.IsEnabled()) {
       return {grpc::StatusCode::FAILED_PRECONDITION,
               "other nodes cannot connect to this node; set warren.cluster.listener, "
@@ -46,31 +47,31 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
               absl::StrCat("'", request->member(),
                            "' is not a node address; expected host, host:port or name@host")};
     }
-    NodeEvacuation evacuation(&admin_, call, LossOf(request->for_good()));
+    NodeEvacuation evacuation(admin_.For(*call), LossOf(request->for_good()));
     return Begin(*call, {.event = "node.joins", .name = *address}, reply,
                  [&](const join::v1::Node& self) { return Leave(evacuation, self, *address); });
   }
 
   grpc::Status Reset(ServerContext* call, const api::ResetRequest* request,
-                     api::BeginsAnew* reply) override {
+                     api::Restarting* reply) override {
     if (request->by_force()) {
       return Begin(*call, {.event = "node.reset_by_force"}, reply,
                    [this](const join::v1::Node& self) {
                      return Save({.becomes = FoundCluster(self, Random64)});
                    });
     }
-    NodeEvacuation evacuation(&admin_, call, LossOf(request->for_good()));
+    NodeEvacuation evacuation(admin_.For(*call), LossOf(request->for_good()));
     return Begin(*call, {.event = "node.reset"}, reply,
                  [&](const join::v1::Node& self) { return Leave(evacuation, self, std::nullopt); });
   }
 
   grpc::Status Evacuate(ServerContext* call, const api::EvacuateRequest* request,
                         api::Done*) override {
-    if (admin_.LookAtNodes().nodes().size() == 1) {
+    if (admin_.context().Nodes().nodes().size() == 1) {
       return {grpc::StatusCode::FAILED_PRECONDITION,
               "the cluster has no other node that could take over"};
     }
-    NodeEvacuation evacuation(&admin_, call, LossOf(request->for_good()));
+    NodeEvacuation evacuation(admin_.For(*call), LossOf(request->for_good()));
     absl::Status moved = evacuation.Check();
     if (moved.ok()) moved = MoveAway(evacuation, [] { return absl::OkStatus(); });
     return admin_.Done(*call, {.event = "node.evacuated"}, moved);
@@ -81,9 +82,10 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
     return {grpc::StatusCode::FAILED_PRECONDITION, "the node already belongs to a cluster"};
   }
 
-  grpc::Status LetGo(ServerContext*, const api::LetGoRequest* request, api::Done*) override {
+  grpc::Status RemoveLeavingNode(ServerContext*, const api::RemoveLeavingNodeRequest* request,
+                                 api::Done*) override {
     const absl::MutexLock one_after_the_other(&letting_go_);
-    return ToGrpc(admin_.broker().LetGo(cluster::NodeId(request->id())));
+    return ToGrpc(admin_.broker().RemoveLeavingNode(cluster::NodeId(request->id())));
   }
 
  private:
@@ -93,7 +95,7 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
 
   // After prepare(the new node) has succeeded, the operation cannot be cancelled.
   template <typename Prepare>
-  grpc::Status Begin(const ServerContext& call, const AuditEntry& entry, api::BeginsAnew* reply,
+  grpc::Status Begin(const ServerContext& call, const AuditEntry& entry, api::Restarting* reply,
                      Prepare prepare) {
     if (begins_.exchange(true)) {
       return {grpc::StatusCode::FAILED_PRECONDITION, "the node is already being reset"};
@@ -127,7 +129,7 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
                         absl::FunctionRef<absl::Status()> finish) const {
     absl::Status left = evacuation.AddReplicas();
     const bool is_shared = left.ok();
-    if (left.ok()) left = admin_.platform().drain(kDrainPatience);
+    if (left.ok()) left = admin_.platform().drain(kDrainTimeout);
     if (left.ok()) left = evacuation.RemoveReplicas();
     if (left.ok()) left = finish();
     if (left.ok()) return left;
@@ -142,8 +144,7 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
 
   absl::StatusOr<join::v1::JoinReply> Join(const std::string& to,
                                            const join::v1::JoinRequest& request) const {
-    auto reply =
-        AskToJoin({.address = to, .patience = kAdmissionPatience}, request, config_.cluster);
+    auto reply = AskToJoin({.address = to, .timeout = kAdmissionTimeout}, request, config_.cluster);
     if (reply.ok()) return reply;
     return absl::Status(reply.status().code(),
                         absl::StrCat(to, " refuses to admit node '", request.node().name(),
@@ -164,8 +165,7 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
     }
     WARREN_RETURN_IF_ERROR(Save(start));
     if (start.old_peers.empty()) return absl::OkStatus();
-    const absl::Status left =
-        LeaveCluster(config_, *admin_.platform().clock, start, kLeavePatience);
+    const absl::Status left = LeaveCluster(config_, *admin_.platform().clock, start, kLeaveTimeout);
     if (!left.ok()) {
       WARREN_RETURN_IF_ERROR(RemovePendingReset(config_.node.data_dir));
       return absl::Status(

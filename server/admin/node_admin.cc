@@ -1,5 +1,3 @@
-#include <unistd.h>
-
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -9,21 +7,21 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 
+#include "operations/health.h"
+#include "operations/node.h"
+#include "operations/stop_advisor.h"
 #include "proto/admin.grpc.pb.h"
-#include "server/admin/certificates.h"
-#include "server/admin/critical_queues.h"
-#include "server/admin/queue_placement.h"
 #include "server/admin/services.h"
-#include "server/admin/stop_advisor.h"
 #include "server/monitoring/node_metrics.h"
 
 namespace warren::server {
 namespace {
 
 using grpc::ServerContext;
+using operations::StopAdvisor;
 
-constexpr absl::Duration kHealPatience = absl::Seconds(30);
-constexpr absl::Duration kResetPatience = absl::Minutes(10);
+constexpr absl::Duration kHealTimeout = absl::Seconds(30);
+constexpr absl::Duration kResetTimeout = absl::Minutes(10);
 
 class NodeAdmin final : public api::NodeAdmin::Service {
  public:
@@ -33,10 +31,10 @@ class NodeAdmin final : public api::NodeAdmin::Service {
   grpc::Status Ping(ServerContext*, const api::PingRequest*, api::Pong* pong) override {
     pong->set_node(admin_.facts().name);
     pong->set_version(admin_.facts().version);
-    pong->set_why_not_ready(admin_.platform().why_not_ready());
+    pong->set_why_not_ready(host().WhyNotReady());
     pong->set_ready(pong->why_not_ready().empty());
     pong->set_is_started(pong->ready() || admin_.platform().is_closed_by_operator());
-    pong->set_why_stuck(admin_.platform().why_stuck());
+    pong->set_why_stuck(host().WhyStuck());
     pong->set_is_split_off(admin_.platform().is_split_off());
     pong->set_id(admin_.broker().node().identity().node.value());
     pong->set_wants_to_stop(stop_advisor_.WantsToStop());
@@ -46,8 +44,9 @@ class NodeAdmin final : public api::NodeAdmin::Service {
   grpc::Status GetStatus(ServerContext*, const api::GetStatusRequest*,
                          api::NodeStatus* status) override {
     const broker::Totals totals = admin_.broker().Collect();
-    PutRuntime(status->mutable_runtime());
-    PutAlarms(totals.alarms, status->mutable_alarms());
+    *status->mutable_runtime() = operations::RuntimeOf(admin_.context());
+    for (const api::Alarm& alarm : operations::OwnAlarms(admin_.context(), totals.alarms))
+      *status->add_alarms() = alarm;
     const bool limits_memory = totals.limits.memory_used_max != UINT64_MAX;
     status->mutable_memory()->set_used_bytes(totals.resources.memory_used);
     status->mutable_memory()->set_limit_bytes(limits_memory ? totals.limits.memory_used_max : 0);
@@ -57,15 +56,16 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     status->mutable_file_descriptors()->set_used(process.open_descriptors);
     status->mutable_file_descriptors()->set_limit(process.descriptors_max);
     PutTotals(totals, status->mutable_totals());
-    for (const PortFacts& port : admin_.facts().ports) *status->add_listeners() = ToRow(port);
+    for (const api::Listener& row : host().Listeners(operations::Host::Expiry::kRead))
+      *status->add_listeners() = row;
     return grpc::Status::OK;
   }
 
   grpc::Status GetClusterStatus(ServerContext* call, const api::GetClusterStatusRequest*,
                                 api::ClusterStatus* status) override {
-    status->set_cluster_name(admin_.ClusterName());
+    status->set_cluster_name(admin_.context().ClusterName());
     status->set_protocol(admin_.broker().topology()->settings().protocol);
-    const MemberList member_list = admin_.LookAtNodes();
+    const MemberList member_list = admin_.context().Nodes();
     const replication::Matrix matrix = admin_.broker().node().Reachability();
     for (const MemberList::Node& node : member_list.nodes()) {
       // The catalog has no record of a node that is not clustered.
@@ -73,7 +73,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
       api::ClusterStatus::Member& member = *status->add_members();
       member.set_node(node.name);
       member.set_running(node.is_up);
-      member.set_in_maintenance(node.record.drained || (is_self && admin_.platform().is_drained()));
+      member.set_in_maintenance(node.record.drained || (is_self && host().IsDrained()));
       member.set_address(node.record.address);
       member.set_zone(node.record.zone);
       const auto row = std::find_if(matrix.begin(), matrix.end(), [&](const auto& each) {
@@ -88,19 +88,30 @@ class NodeAdmin final : public api::NodeAdmin::Service {
         if (peer.reachable) member.add_reaches(member_list.NameOf(peer.node));
       }
     }
-    for (api::Alarm& alarm : AlarmsOfAll(*call)) status->add_alarms()->Swap(&alarm);
+    for (api::Alarm& alarm : operations::ListAlarms(admin_.For(*call)))
+      status->add_alarms()->Swap(&alarm);
     return grpc::Status::OK;
   }
 
   grpc::Status ListAlarms(ServerContext* call, const api::ListAlarmsRequest*,
                           grpc::ServerWriter<api::Alarm>* writer) override {
-    return WriteAll(writer, AlarmsOfAll(*call), [](const api::Alarm& alarm) { return alarm; });
+    return WriteAll(writer, operations::ListAlarms(admin_.For(*call)));
   }
 
-  grpc::Status ListListeners(ServerContext*, const api::ListListenersRequest*,
+  grpc::Status ListListeners(ServerContext*, const api::ListListenersRequest* request,
                              grpc::ServerWriter<api::Listener>* writer) override {
-    return WriteAll(writer, admin_.facts().ports,
-                    [this](const PortFacts& port) { return ToRow(port); });
+    std::vector<api::Listener> rows = host().Listeners(operations::Host::Expiry::kRead);
+    const std::string protocol = operations::ProtocolNamed(request->protocol());
+    std::erase_if(rows,
+                  [&](const auto& row) { return !protocol.empty() && row.protocol() != protocol; });
+    return WriteAll(writer, rows);
+  }
+
+  grpc::Status ListExpiringCertificates(
+      ServerContext*, const api::ListExpiringCertificatesRequest* request,
+      grpc::ServerWriter<api::ExpiringCertificate>* writer) override {
+    return WriteAll(writer, operations::ListExpiringCertificates(
+                                admin_.context(), request->within(), request->unit()));
   }
 
   grpc::Status ListSettings(ServerContext*, const api::ListSettingsRequest*,
@@ -116,20 +127,20 @@ class NodeAdmin final : public api::NodeAdmin::Service {
 
   grpc::Status Drain(ServerContext* call, const api::DrainRequest* request, api::Done*) override {
     if (request->at_once()) return DrainAtOnce(*call);
-    const absl::Duration patience =
-        absl::Seconds(request->patience_seconds() == 0 ? 30 : request->patience_seconds());
+    const absl::Duration timeout =
+        absl::Seconds(request->wait_seconds() == 0 ? 30 : request->wait_seconds());
     const base::Clock& clock = *admin_.platform().clock;
-    const base::MonotonicTime until = clock.Now() + patience;
-    absl::Status drained = admin_.platform().drain(patience);
+    const base::MonotonicTime until = clock.Now() + timeout;
+    absl::Status drained = admin_.platform().drain(timeout);
     std::vector<api::CriticalQueue> critical;
     do {
-      critical = ListCritical(admin_, *call, Self());
+      critical = operations::ListCritical(admin_.For(*call), Self());
       if (critical.empty()) break;
       absl::SleepFor(absl::Milliseconds(100));
     } while (clock.Now() < until && !call->IsCancelled());
     if (drained.ok() && !critical.empty()) {
       drained = absl::DeadlineExceededError(
-          absl::StrCat("the node is drained, but still needed: ", Summarize(critical)));
+          absl::StrCat("the node is drained, but still needed: ", operations::Summarize(critical)));
     }
     return admin_.Done(*call, {.event = "node.drained"}, drained);
   }
@@ -144,17 +155,18 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     const StopAdvisor::Advice advice = stop_advisor_.Advise([&] {
       std::vector<StopAdvisor::OtherNode> others = OtherNodes(&critical);
       // A silent node would only delay the answer again.
-      if (critical.empty()) critical = ListCritical(admin_, *call, Self());
+      if (critical.empty()) critical = operations::ListCritical(admin_.For(*call), Self());
       return StopAdvisor::Situation{.is_needed = !critical.empty(), .others = std::move(others)};
     });
     reply->set_may_stop(advice != StopAdvisor::Advice::kWait);
     reply->set_is_shutdown(advice == StopAdvisor::Advice::kJustStop);
     if (critical.empty()) return grpc::Status::OK;
     if (reply->may_stop()) {
-      admin_.platform().log.Info("node.stops_although_needed", {{"why", Summarize(critical)}});
+      admin_.platform().log.Info("node.stops_although_needed",
+                                 {{"why", operations::Summarize(critical)}});
       return grpc::Status::OK;
     }
-    reply->set_why_not(absl::StrCat("the node is needed: ", Summarize(critical)));
+    reply->set_why_not(absl::StrCat("the node is needed: ", operations::Summarize(critical)));
     admin_.platform().log.Warning("node.waits_to_stop", {{"why", reply->why_not()}});
     return grpc::Status::OK;
   }
@@ -175,15 +187,18 @@ class NodeAdmin final : public api::NodeAdmin::Service {
                                   grpc::ServerWriter<api::CriticalQueue>* writer) override {
     MemberList::Node node;
     const std::string& name = request->member().empty() ? admin_.facts().name : request->member();
-    if (grpc::Status found = admin_.FindNode(name, &node); !found.ok()) return found;
-    return WriteAll(writer, ListCritical(admin_, *call, node.record.node),
+    if (grpc::Status found = ToGrpc(admin_.context().FindNode(name, &node)); !found.ok())
+      return found;
+    return WriteAll(writer, operations::ListCritical(admin_.For(*call), node.record.node),
                     [](const api::CriticalQueue& row) { return row; });
   }
 
   grpc::Status ForgetMember(ServerContext* call, const api::ForgetMemberRequest* request,
                             api::Done*) override {
     MemberList::Node node;
-    if (grpc::Status found = admin_.FindNode(request->member(), &node); !found.ok()) return found;
+    if (grpc::Status found = ToGrpc(admin_.context().FindNode(request->member(), &node));
+        !found.ok())
+      return found;
     const bool is_self = node.record.node == admin_.broker().node().identity().node;
     if (node.is_up && (is_self || !node.record.drained)) {
       return {grpc::StatusCode::FAILED_PRECONDITION,
@@ -195,11 +210,12 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     if (node.is_up) {  // Its process runs after stop_app, and must not continue as a member.
       api::ResetRequest reset;
       reset.set_for_good(request->for_good());
-      const absl::Duration patience = std::min(kResetPatience, TimeLeft(*call));
+      const absl::Duration timeout = std::min(kResetTimeout, admin_.For(*call).time_left);
       const grpc::Status done =
-          admin_.Ask(node.record.node, "MembershipAdmin/Reset", reset, patience).status;
+          ToGrpc(host().Call(node.record.node, "MembershipAdmin/Reset", reset, timeout).status);
       // The node may restart before it has answered.
-      const bool has_left = done.ok() || !admin_.FindNode(request->member(), &node).ok();
+      const bool has_left =
+          done.ok() || !ToGrpc(admin_.context().FindNode(request->member(), &node)).ok();
       return has_left ? admin_.Done(*call, entry, absl::OkStatus()) : done;
     }
     if (!request->for_good()) {
@@ -225,15 +241,15 @@ class NodeAdmin final : public api::NodeAdmin::Service {
   }
 
   grpc::Status ListHealings(ServerContext*, const api::ListHealingsRequest*,
-                            grpc::ServerWriter<api::HealedThing>* writer) override {
-    const MemberList member_list = admin_.LookAtNodes();
+                            grpc::ServerWriter<api::MergedDefinition>* writer) override {
+    const MemberList member_list = admin_.context().Nodes();
     const std::shared_ptr<const cluster::Healing> healing = admin_.broker().healing();
     for (const cluster::HealingRecord& record : healing->history()) {
       const std::string healed =
           ToText(absl::FromUnixMicros(static_cast<int64_t>(record.decided.value())));
       const grpc::Status written =
           WriteAll(writer, record.fates, [&](const cluster::AdoptionResult& fate) {
-            api::HealedThing row;
+            api::MergedDefinition row;
             row.set_healed(healed);
             row.set_node(member_list.NameOf(fate.home));
             row.set_kind(std::string(cluster::ObjectKindName(fate.kind)));
@@ -260,9 +276,9 @@ class NodeAdmin final : public api::NodeAdmin::Service {
   // cannot be told. Succeeds if the node serves no clients afterwards, even if draining was
   // incomplete.
   grpc::Status DrainAtOnce(const ServerContext& call) const {
-    constexpr absl::Duration kPatience = absl::Seconds(5);
-    const absl::Status drained = admin_.platform().drain(kPatience);
-    const bool is_serving = admin_.platform().why_not_ready().empty();
+    constexpr absl::Duration kTimeout = absl::Seconds(5);
+    const absl::Status drained = admin_.platform().drain(kTimeout);
+    const bool is_serving = host().WhyNotReady().empty();
     return admin_.Done(call, {.event = "node.drained"}, is_serving ? drained : absl::OkStatus());
   }
 
@@ -270,10 +286,10 @@ class NodeAdmin final : public api::NodeAdmin::Service {
   grpc::Status CheckOtherMembers(const MemberList::Node& node) const {
     std::string first;
     size_t lost = 0;
-    admin_.LookAtState([&](const cluster::State& state) {
+    admin_.context().LookAtState([&](const cluster::State& state) {
       for (const auto& [vhost_name, vhost] : state.vhosts()) {
         for (const auto& [name, queue] : vhost.queues) {
-          if (queue->type != cluster::QueueType::kQuorum) continue;
+          if (!queue->traits().is_replicated) continue;
           if (queue->members.size() != 1 || queue->members.front() != node.record.node) continue;
           if (++lost == 1) first = absl::StrCat("'", name, "' in vhost '", vhost_name, "'");
         }
@@ -303,9 +319,10 @@ class NodeAdmin final : public api::NodeAdmin::Service {
           "healing is already in progress; healing_history shows the result when it is complete");
     }
     begin.round = before->round() + 1;
-    admin_.broker().Obey(cluster::Propose{begin});
+    admin_.broker().Execute(cluster::Propose{begin});
     const base::Clock& clock = *admin_.platform().clock;
-    const base::MonotonicTime until = clock.Now() + std::min(kHealPatience, TimeLeft(call));
+    const base::MonotonicTime until =
+        clock.Now() + std::min(kHealTimeout, admin_.For(call).time_left);
     while (clock.Now() < until && !call.IsCancelled()) {
       const std::shared_ptr<const cluster::Healing> now = admin_.broker().healing();
       const bool is_idle = std::holds_alternative<cluster::Healing::Idle>(now->phase());
@@ -317,6 +334,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
         "complete");
   }
 
+  const operations::Host& host() const { return admin_.context().host; }
   cluster::NodeId Self() const { return admin_.broker().node().identity().node; }
 
   // Returns the state of all other nodes. Adds a row to `critical` for each node that is silent or
@@ -332,51 +350,23 @@ class NodeAdmin final : public api::NodeAdmin::Service {
       answered[answer.from.node] = pong.wants_to_stop() ? State::kWantsToStop : State::kStays;
     }
     std::vector<StopAdvisor::OtherNode> others;
-    const MemberList member_list = admin_.LookAtNodes();
+    const MemberList member_list = admin_.context().Nodes();
     for (const MemberList::Node& node : member_list.nodes()) {
       if (node.record.node == Self()) continue;
       State state = node.record.drained ? State::kDrainedAndDown : State::kDown;
       if (const auto found = answered.find(node.record.node); found != answered.end()) {
         state = found->second;
         if (state == State::kWantsToStop && node.record.node < Self() && !node.record.drained) {
-          critical->push_back(SilentNodeRow(node.name));
+          critical->push_back(operations::SilentNodeRow(node.name));
           critical->back().set_why("stops first");
         }
       } else if (node.is_up) {
         state = State::kSilent;
-        critical->push_back(SilentNodeRow(node.name));
+        critical->push_back(operations::SilentNodeRow(node.name));
       }
       others.push_back({.node = node.record.node, .state = state});
     }
     return others;
-  }
-
-  std::vector<api::Alarm> AlarmsOfAll(const ServerContext& call) const {
-    google::protobuf::RepeatedPtrField<api::Alarm> own;
-    PutAlarms(admin_.broker().Collect().alarms, &own);
-    std::vector<api::Alarm> alarms(own.begin(), own.end());
-    for (auto& alarm :
-         admin_.RowsOfOthers<api::Alarm>(call, "NodeAdmin/ListAlarms", api::ListAlarmsRequest())) {
-      alarms.push_back(std::move(alarm));
-    }
-    return alarms;
-  }
-
-  void PutRuntime(api::NodeStatus::Runtime* runtime) const {
-    const NodeFacts& facts = admin_.facts();
-    runtime->set_node(facts.name);
-    runtime->set_version(facts.version);
-    runtime->set_os_pid(static_cast<uint64_t>(getpid()));
-    runtime->set_uptime_seconds(static_cast<uint64_t>(absl::ToInt64Seconds(admin_.uptime())));
-    runtime->set_why_not_ready(admin_.platform().why_not_ready());
-    runtime->set_ready(runtime->why_not_ready().empty());
-    runtime->set_in_maintenance(admin_.platform().is_drained());
-    runtime->set_shards(admin_.broker().shards());
-    runtime->set_data_directory(facts.data_directory);
-    for (const std::string& file : facts.log_files) runtime->add_log_files(file);
-    for (const std::string& file : admin_.platform().settings->Files()) {
-      runtime->add_config_files(file);
-    }
   }
 
   static void PutTotals(const broker::Totals& from, api::NodeStatus::Totals* totals) {
@@ -390,38 +380,6 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     totals->set_messages_ready(from.of_queues.ready);
     totals->set_messages_unacknowledged(from.of_queues.unacknowledged);
     totals->set_queues_short_of_members(from.of_queues.short_of_members);
-  }
-
-  void PutAlarms(const broker::Alarms& alarms,
-                 google::protobuf::RepeatedPtrField<api::Alarm>* rows) const {
-    const auto put = [&](bool is_on, const char* resource) {
-      if (!is_on) return;
-      api::Alarm* const row = rows->Add();
-      row->set_node(admin_.facts().name);
-      row->set_resource(resource);
-    };
-    put(alarms.memory, "memory");
-    put(alarms.disk, "disk");
-  }
-
-  api::Listener ToRow(const PortFacts& port) const {
-    api::Listener row;
-    row.set_node(admin_.facts().name);
-    row.set_interface(port.interface);
-    row.set_port(port.port);
-    row.set_protocol(port.protocol);
-    row.set_purpose(port.purpose);
-    const net::TlsSettings* const tls = TlsOf(port.protocol, *admin_.platform().config);
-    if (tls == nullptr) return row;
-    const auto expiry = [](const std::string& file) {
-      const std::optional<absl::Time> expires = ExpiryOf(file);
-      return expires ? absl::FormatTime("%Y-%m-%d %H:%M:%S", *expires, absl::UTCTimeZone()) : "";
-    };
-    row.set_certificate(tls->certificate_file);
-    row.set_certificate_expires(expiry(tls->certificate_file));
-    row.set_ca_certificate(tls->ca_file);
-    row.set_ca_certificate_expires(expiry(tls->ca_file));
-    return row;
   }
 
   const AdminContext& admin_;

@@ -5,6 +5,7 @@
 
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
+#include "operations/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 
@@ -27,10 +28,17 @@ class ParameterAdmin final : public api::ParameterAdmin::Service {
   grpc::Status ListParameters(ServerContext*, const api::ListParametersRequest* request,
                               grpc::ServerWriter<api::Parameter>* writer) override {
     std::vector<std::shared_ptr<const cluster::Parameter>> parameters;
-    grpc::Status found =
-        admin_.LookAtVhost(request->vhost(), [&](const cluster::VhostContent& content) {
+    grpc::Status found = ToGrpc(
+        admin_.context().LookAtVhost(request->vhost(), [&](const cluster::VhostContent& content) {
           for (const auto& [key, parameter] : content.parameters) parameters.push_back(parameter);
-        });
+          const boost::json::object limits = operations::LimitsToJson(content.vhost->limits);
+          if (limits.empty()) return;
+          parameters.push_back(std::make_shared<const cluster::Parameter>(
+              cluster::Parameter{.vhost = request->vhost(),
+                                 .component = "vhost-limits",
+                                 .name = "limits",
+                                 .value_json = boost::json::serialize(limits)}));
+        }));
     if (!found.ok()) return found;
     return WriteAll(writer, parameters, [request](const auto& parameter) {
       api::Parameter row;
@@ -79,7 +87,7 @@ class ParameterAdmin final : public api::ParameterAdmin::Service {
   grpc::Status ListGlobalParameters(ServerContext*, const api::ListGlobalParametersRequest*,
                                     grpc::ServerWriter<api::GlobalParameter>* writer) override {
     std::vector<std::shared_ptr<const cluster::GlobalParameter>> parameters;
-    admin_.LookAtState([&parameters](const cluster::State& state) {
+    admin_.context().LookAtState([&parameters](const cluster::State& state) {
       for (const auto& [name, parameter] : state.global_parameters()) {
         parameters.push_back(parameter);
       }

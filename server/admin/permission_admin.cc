@@ -97,7 +97,7 @@ class PermissionAdmin final : public api::PermissionAdmin::Service {
       if (grpc::Status missing = admin_.FindUser(request.user()); !missing.ok()) return missing;
     }
     std::vector<typename Map::mapped_type> found;
-    admin_.LookAtState([&](const cluster::State& state) {
+    admin_.context().LookAtState([&](const cluster::State& state) {
       for (const auto& [name, content] : state.vhosts()) {
         if (request.has_vhost() && request.vhost() != name) continue;
         for (const auto& [key, permission] : content.*all) found.push_back(permission);

@@ -1,5 +1,8 @@
 #include "server/admin/plugin_switches.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
@@ -7,18 +10,24 @@
 namespace warren::server {
 namespace {
 
-std::set<std::string, std::less<>> OffIn(const Config& config) {
-  std::set<std::string, std::less<>> off;
-  if (!config.http.enabled) off.emplace(kMetricsPlugin);
-  if (!config.management.enabled) off.emplace(kManagementPlugin);
-  if (!config.events.enabled) off.emplace(kEventsPlugin);
-  return off;
+base::PluginChoices ChoicesIn(const Config& config) {
+  base::PluginChoices choices;
+  for (const std::string& name : config.plugins) choices[name] = base::PluginSwitch::kEnable;
+  if (!config.statsd.host.empty())
+    choices.emplace(base::kStatsdPlugin, base::PluginSwitch::kEnable);
+  for (const auto& [name, is_enabled] :
+       {std::pair(base::kMetricsPlugin, config.http.enabled),
+        std::pair(base::kManagementPlugin, config.management.enabled),
+        std::pair(base::kEventsPlugin, config.events.enabled)}) {
+    if (!is_enabled) choices[std::string(name)] = base::PluginSwitch::kDisable;
+  }
+  return choices;
 }
 
 // Returns the configuration key that disables a plugin.
 const char* KeyOf(std::string_view plugin) {
-  if (plugin == kMetricsPlugin) return "warren.http.enabled";
-  if (plugin == kManagementPlugin) return "warren.management.enabled";
+  if (plugin == base::kMetricsPlugin) return "warren.http.enabled";
+  if (plugin == base::kManagementPlugin) return "warren.management.enabled";
   return "warren.event_exchange.enabled";
 }
 
@@ -26,40 +35,47 @@ const char* KeyOf(std::string_view plugin) {
 
 PluginSwitches::PluginSwitches(const Config& config)
     : directory_(config.node.data_dir),
-      off_in_configuration_(OffIn(config)),
-      has_statsd_host_(!config.statsd.host.empty()),
+      configured_(ChoicesIn(config)),
       choices_(base::ReadPluginChoices(directory_)) {}
 
 base::PluginState PluginSwitches::StateOf(std::string_view name) const {
-  if (off_in_configuration_.contains(name)) return base::PluginState::kDisabled;
   const absl::MutexLock lock(&mutex_);
-  if (name == base::kStatsdPlugin && has_statsd_host_ && !choices_.contains(name)) {
-    return base::PluginState::kEnabled;
+  base::PluginChoices all = choices_;
+  for (const auto& [plugin, to] : configured_) {
+    if (to == base::PluginSwitch::kDisable || !all.contains(plugin)) all[plugin] = to;
   }
-  return base::StateOf(name, choices_);
+  return base::StateOf(name, all);
+}
+
+absl::Status PluginSwitches::Store(base::PluginChoices choices) {
+  WARREN_RETURN_IF_ERROR(base::WritePluginChoices(directory_, choices));
+  const absl::MutexLock lock(&mutex_);
+  choices_ = std::move(choices);
+  return absl::OkStatus();
 }
 
 absl::Status PluginSwitches::Switch(const std::vector<std::string>& names, base::PluginSwitch to,
-                                    const std::function<void()>& apply) {
+                                    const std::function<absl::Status()>& apply) {
   const absl::MutexLock one_at_a_time(&switching_);
-  base::PluginChoices choices;
+  base::PluginChoices before;
   {
     const absl::MutexLock lock(&mutex_);
-    choices = choices_;
+    before = choices_;
   }
-  WARREN_ASSIGN_OR_RETURN(choices, base::Switch(std::move(choices), names, to));
-  for (const std::string& name : names) {
-    if (to == base::PluginSwitch::kDisable || !off_in_configuration_.contains(name)) continue;
+  WARREN_ASSIGN_OR_RETURN(base::PluginChoices choices, base::Switch(before, names, to));
+  for (const auto& [plugin, configured] : configured_) {
+    const auto needs_it = [&name = plugin](const std::string& each) {
+      return each == name || std::ranges::count(base::FindPlugin(each)->needs, name) > 0;
+    };
+    if (to != base::PluginSwitch::kEnable || configured != base::PluginSwitch::kDisable) continue;
+    if (std::ranges::none_of(names, needs_it)) continue;
     return absl::FailedPreconditionError(absl::StrCat(
-        "the plugin '", name, "' is disabled in the configuration, with ", KeyOf(name)));
+        "the plugin '", plugin, "' is disabled in the configuration, with ", KeyOf(plugin)));
   }
-  WARREN_RETURN_IF_ERROR(base::WritePluginChoices(directory_, choices));
-  {
-    const absl::MutexLock lock(&mutex_);
-    choices_ = std::move(choices);
-  }
-  apply();
-  return absl::OkStatus();
+  WARREN_RETURN_IF_ERROR(Store(std::move(choices)));
+  absl::Status applied = apply();
+  if (!applied.ok() && Store(std::move(before)).ok()) apply().IgnoreError();
+  return applied;
 }
 
 }  // namespace warren::server

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,21 +30,19 @@ class PluginSwitches {
 
   // Enables or disables all of the plugins, or none if there is an error; see base::Switch(). Also
   // returns FAILED_PRECONDITION for enabling a plugin that the configuration disables. After a
-  // change, calls `apply`; the next change waits until it has returned.
+  // change, calls `apply`; the next change waits until it has returned. If it fails, the change is
+  // undone.
   absl::Status Switch(const std::vector<std::string>& names, base::PluginSwitch to,
-                      const std::function<void()>& apply);
+                      const std::function<absl::Status()>& apply);
 
  private:
+  absl::Status Store(base::PluginChoices choices);
+
   const std::string directory_;
-  const std::set<std::string, std::less<>> off_in_configuration_;
-  const bool has_statsd_host_;
+  const base::PluginChoices configured_;  // Operators cannot enable what it disables.
   absl::Mutex switching_ ABSL_ACQUIRED_BEFORE(mutex_);
   mutable absl::Mutex mutex_;
   base::PluginChoices choices_ ABSL_GUARDED_BY(mutex_);
 };
-
-inline constexpr std::string_view kMetricsPlugin = "rabbitmq_prometheus";
-inline constexpr std::string_view kManagementPlugin = "rabbitmq_management";
-inline constexpr std::string_view kEventsPlugin = "rabbitmq_event_exchange";
 
 }  // namespace warren::server

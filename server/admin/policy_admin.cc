@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "operations/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/json.h"
 #include "server/admin/services.h"
@@ -22,15 +23,10 @@ class PolicyAdmin final : public api::PolicyAdmin::Service {
 
   grpc::Status ListPolicies(ServerContext*, const api::ListPoliciesRequest* request,
                             grpc::ServerWriter<api::Policy>* writer) override {
-    std::vector<std::shared_ptr<const cluster::Policy>> policies;
-    grpc::Status found =
-        admin_.LookAtVhost(request->vhost(), [&](const cluster::VhostContent& content) {
-          for (const auto& [name, compiled] : content.Policies(ToKind(request->kind()))) {
-            policies.push_back(compiled.policy);
-          }
-        });
-    if (!found.ok()) return found;
-    return WriteAll(writer, policies, [](const auto& policy) {
+    const auto policies =
+        operations::ListPolicies(admin_.context(), request->vhost(), ToKind(request->kind()));
+    if (!policies.ok()) return ToGrpc(policies.status());
+    return WriteAll(writer, *policies, [](const auto& policy) {
       api::Policy row;
       row.set_vhost(policy->vhost);
       row.set_name(policy->name);

@@ -1,46 +1,11 @@
-// RecoveryAdmin: continues after the permanent loss of nodes, and reports what is lost.
-#include <algorithm>
-#include <map>
-#include <set>
-#include <string>
-#include <utility>
-#include <vector>
-
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
-
+#include "operations/recovery.h"
 #include "proto/admin.grpc.pb.h"
-#include "server/admin/recovery_plan.h"
 #include "server/admin/services.h"
 
 namespace warren::server {
 namespace {
 
-using cluster::GroupId;
-using cluster::NodeId;
 using grpc::ServerContext;
-
-grpc::Status Refuse(const std::string& text) {
-  return {grpc::StatusCode::FAILED_PRECONDITION, text};
-}
-
-bool IsAmong(const std::vector<NodeId>& nodes, NodeId node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
-}
-
-template <typename Id, typename Numbers>
-std::vector<Id> IdsOf(const Numbers& numbers) {
-  std::vector<Id> ids;
-  for (const uint64_t number : numbers) ids.emplace_back(number);
-  return ids;
-}
-
-// A node that has lost its disk keeps its name, but its old replicas are lost.
-grpc::Status RefuseRunning(const std::string& name) {
-  return Refuse(absl::StrCat(name,
-                             " is running; name only nodes that are down and permanently lost. If "
-                             "it has lost its data and joined again, do not name it"));
-}
 
 class RecoveryAdmin final : public api::RecoveryAdmin::Service {
  public:
@@ -48,261 +13,30 @@ class RecoveryAdmin final : public api::RecoveryAdmin::Service {
 
   grpc::Status RecoverMajority(ServerContext* call, const api::RecoverMajorityRequest* request,
                                grpc::ServerWriter<api::Recovered>* writer) override {
-    std::vector<NodeId> lost;
-    if (grpc::Status found = FindLost(request->lost(), &lost); !found.ok()) return found;
-    const auto names = cluster::Pattern::Compile(request->queue_pattern());
-    if (!names.ok()) return ToGrpc(names.status());
-    const MemberList member_list = admin_.LookAtNodes();
-    RecoveryPlan plan;
-    if (grpc::Status made = MakePlan(member_list, lost, &plan); !made.ok()) return made;
-    plan.Select(**names);
-    if (request->for_good()) {
-      if (grpc::Status done = CarryOut(lost, &plan); !done.ok()) return done;
-      const AuditEntry entry{.event = "cluster.majority_recovered", .name = request->lost()};
-      if (grpc::Status noted = admin_.Done(*call, entry, absl::OkStatus()); !noted.ok())
-        return noted;
-    }
-    using Stage = RecoveryPlan::Stage;
-    return WriteAll(writer,
-                    plan.Rows(member_list, request->for_good() ? Stage::kDone : Stage::kPlanned),
-                    [](const api::Recovered& row) { return row; });
+    const auto rows = operations::RecoverMajority(admin_.For(*call), *request);
+    if (rows.ok() && request->for_good())
+      admin_.Done(*call, {.event = "cluster.majority_recovered", .name = request->lost()},
+                  absl::OkStatus());
+    return WriteAll(writer, rows);
   }
 
   grpc::Status ResumeVoting(ServerContext* call, const api::ResumeVotingRequest*,
                             api::Done*) override {
-    const MemberList member_list = admin_.LookAtNodes();
-    for (const MemberList::Node& node : member_list.nodes()) {
-      if (node.is_up) continue;
-      return Refuse(absl::StrCat(node.name,
-                                 " is down: start it, because it may have more data than the "
-                                 "others. If it is permanently lost, use recover_majority"));
-    }
-    if (admin_.broker().ResumeVoting() == 0) {
-      return Refuse(
-          "no replica on this node needs this; run the command on a node that has logged "
-          "group.cannot_vote");
-    }
-    return admin_.Done(*call, {.event = "node.voting_resumed"}, absl::OkStatus());
+    return admin_.Done(*call, {.event = "node.voting_resumed"},
+                       operations::ResumeVoting(admin_.context()));
   }
 
   grpc::Status ListStranded(ServerContext*, const api::ListStrandedRequest* request,
                             grpc::ServerWriter<api::StrandedGroup>* writer) override {
-    std::vector<api::StrandedGroup> rows;
-    if (grpc::Status listed = StrandedHere(*request, &rows); !listed.ok()) return listed;
-    return WriteAll(writer, rows, [](const api::StrandedGroup& row) { return row; });
+    return WriteAll(writer, operations::ListStranded(admin_.context(), *request));
   }
 
   grpc::Status GoOnAlone(ServerContext*, const api::GoOnAloneRequest* request,
                          grpc::ServerWriter<api::GoneOn>* writer) override {
-    return WriteAll(writer,
-                    GoOnHere(IdsOf<GroupId>(request->groups()), IdsOf<NodeId>(request->forget())),
-                    [](const api::GoneOn& row) { return row; });
+    return WriteAll(writer, operations::GoOnAlone(admin_.context(), *request));
   }
 
  private:
-  // All unavailable nodes must be named as lost. If one returned later with its own log, it could
-  // revert what was decided without it.
-  grpc::Status FindLost(const std::string& names, std::vector<NodeId>* lost) const {
-    for (const auto& name : absl::StrSplit(names, absl::ByAnyChar(", "), absl::SkipEmpty())) {
-      MemberList::Node node;
-      const grpc::Status found = admin_.FindNode(std::string(name), &node);
-      if (!found.ok()) return found;
-      if (node.is_up) return RefuseRunning(node.name);
-      lost->push_back(node.record.node);
-    }
-    const MemberList member_list = admin_.LookAtNodes();
-    for (const MemberList::Node& node : member_list.nodes()) {
-      if (node.is_up || IsAmong(*lost, node.record.node)) continue;
-      return Refuse(absl::StrCat(node.name,
-                                 " is down: start it, because it may have more data than the "
-                                 "others, or name it as lost if it will never return"));
-    }
-    return grpc::Status::OK;
-  }
-
-  // The first round finds the groups that seem stranded to some replica. The second one compares
-  // all replicas of these groups.
-  grpc::Status MakePlan(const MemberList& member_list, const std::vector<NodeId>& lost,
-                        RecoveryPlan* plan) const {
-    api::ListStrandedRequest request;
-    for (const NodeId node : lost) request.add_lost(node.value());
-    for (const MemberList::Node& node : member_list.nodes()) {
-      if (!IsAmong(lost, node.record.node)) request.add_remaining(node.record.node.value());
-    }
-    if (grpc::Status asked = AskAll(member_list, request, plan); !asked.ok()) return asked;
-    for (const GroupId group : plan->Suspects()) request.add_groups(group.value());
-    if (request.groups().empty()) return grpc::Status::OK;
-    *plan = RecoveryPlan();
-    return AskAll(member_list, request, plan);
-  }
-
-  grpc::Status AskAll(const MemberList& member_list, const api::ListStrandedRequest& request,
-                      RecoveryPlan* plan) const {
-    for (const NodeId node : IdsOf<NodeId>(request.remaining())) {
-      std::vector<api::StrandedGroup> rows;
-      const grpc::Status asked = AskOne(node, request, &rows);
-      if (!asked.ok()) {
-        return Refuse(absl::StrCat(member_list.NameOf(node),
-                                   " did not report its queues: ", asked.error_message()));
-      }
-      for (const api::StrandedGroup& row : rows) plan->Add(node, row);
-    }
-    return grpc::Status::OK;
-  }
-
-  grpc::Status AskOne(NodeId node, const api::ListStrandedRequest& request,
-                      std::vector<api::StrandedGroup>* rows) const {
-    if (node == Self()) return StrandedHere(request, rows);
-    const PeerAdminClients::Answer answer = admin_.Ask(node, "RecoveryAdmin/ListStranded", request);
-    for (const std::string& message : answer.messages) {
-      if (!rows->emplace_back().ParseFromString(message)) return Refuse("its answer is invalid");
-    }
-    return answer.status;
-  }
-
-  // The catalog comes first, because it determines the members of the cluster, and so which nodes
-  // may lead queues.
-  grpc::Status CarryOut(const std::vector<NodeId>& lost, RecoveryPlan* plan) const {
-    const NodeId catalog = plan->CatalogAt();
-    if (!catalog.IsNone()) {
-      for (const api::GoneOn& row : GoOn(catalog, {broker::kCatalogGroup}, lost)) {
-        if (!row.error().empty()) return Refuse(absl::StrCat("the catalog: ", row.error()));
-        if (row.has_stranded()) plan->Add(catalog, row.stranded());
-      }
-    }
-    const auto queues = plan->QueuesByNode();
-    if (lost.empty() ? !queues.empty() : catalog.IsNone()) {
-      const absl::Status forgotten = admin_.broker().ForgetLost(lost);
-      if (!forgotten.ok()) return ToGrpc(forgotten);
-    }
-    for (const auto& [node, groups] : queues) {
-      for (const api::GoneOn& row : GoOn(node, groups, {})) {
-        if (!row.error().empty()) plan->Fail(GroupId(row.group()), row.error());
-      }
-    }
-    return grpc::Status::OK;
-  }
-
-  std::vector<api::GoneOn> GoOn(NodeId node, const std::vector<GroupId>& groups,
-                                const std::vector<NodeId>& forget) const {
-    if (node == Self()) return GoOnHere(groups, forget);
-    api::GoOnAloneRequest request;
-    for (const GroupId group : groups) request.add_groups(group.value());
-    for (const NodeId gone : forget) request.add_forget(gone.value());
-    const PeerAdminClients::Answer answer = admin_.Ask(node, "RecoveryAdmin/GoOnAlone", request);
-    std::vector<api::GoneOn> rows;
-    for (const std::string& message : answer.messages) {
-      if (api::GoneOn row; row.ParseFromString(message)) rows.push_back(std::move(row));
-    }
-    for (size_t i = 0; !answer.status.ok() && i < groups.size(); ++i) {
-      api::GoneOn& row = rows.emplace_back();
-      row.set_group(groups[i].value());
-      row.set_error(answer.status.error_message());
-    }
-    return rows;
-  }
-
-  // ---- On the called node
-
-  NodeId Self() const { return admin_.broker().node().identity().node; }
-
-  using Reports = std::map<GroupId, api::StrandedGroup>;
-
-  grpc::Status StrandedHere(const api::ListStrandedRequest& request,
-                            std::vector<api::StrandedGroup>* list) const {
-    const auto lost = IdsOf<NodeId>(request.lost());
-    auto remaining = IdsOf<NodeId>(request.remaining());
-    const MemberList member_list = admin_.LookAtNodes();
-    for (const MemberList::Node& node : member_list.nodes()) {
-      if (IsAmong(remaining, node.record.node)) continue;
-      if (IsAmong(lost, node.record.node)) {
-        if (node.is_up) return RefuseRunning(node.name);
-      } else if (node.is_up) {
-        return Refuse(absl::StrCat("it knows the running node ", node.name,
-                                   ", which this node does not know; run the command there"));
-      } else {
-        remaining.push_back(node.record.node);  // The caller's catalog may be outdated.
-      }
-    }
-    const auto ids = IdsOf<GroupId>(request.groups());
-    const std::set<GroupId> groups(ids.begin(), ids.end());
-    Reports rows;
-    for (const broker::StrandedMember& member : admin_.broker().ListStranded(remaining, groups)) {
-      api::StrandedGroup& row = rows[member.group];
-      if (member.group == broker::kCatalogGroup) row.set_type("catalog");
-      row.mutable_member()->set_last_term(member.last.term.value());
-      row.mutable_member()->set_last_index(member.last.index.value());
-      row.mutable_member()->set_is_whole(member.is_whole);
-      row.mutable_member()->set_is_stranded(member.is_stranded);
-      row.mutable_member()->set_leads(member.leads);
-    }
-    for (const GroupId group : MovedHereWithoutReplica()) rows[group].set_lacks_replica(true);
-    if (!groups.empty()) {
-      std::erase_if(rows, [&groups](const auto& row) { return !groups.contains(row.first); });
-    }
-    AddQueues(lost, &rows);
-    for (auto& [group, row] : rows) {
-      row.set_group(group.value());
-      list->push_back(std::move(row));
-    }
-    return grpc::Status::OK;
-  }
-
-  std::set<GroupId> MovedHereWithoutReplica() const {
-    std::set<GroupId> moved;
-    admin_.LookAtState([&](const cluster::State& state) {
-      for (const auto& [vhost_name, vhost] : state.vhosts()) {
-        for (const auto& [name, queue] : vhost.queues) {
-          if (queue->has_moved && IsAmong(queue->members, Self())) moved.insert(queue->group);
-        }
-      }
-    });
-    for (const broker::StrandedMember& member : admin_.broker().ListStranded({}, moved)) {
-      moved.erase(member.group);
-    }
-    return moved;
-  }
-
-  // Adds the names to `rows`, and rows for the queues of the lost nodes: the remaining members may
-  // not know their groups yet.
-  void AddQueues(const std::vector<NodeId>& lost, Reports* rows) const {
-    const auto is_lost = [&lost](NodeId node) { return IsAmong(lost, node); };
-    admin_.LookAtState([&](const cluster::State& state) {
-      for (const auto& [vhost_name, vhost] : state.vhosts()) {
-        for (const auto& [name, queue] : vhost.queues) {
-          const auto& members = queue->members;
-          if (!rows->contains(queue->group) && std::ranges::none_of(members, is_lost)) continue;
-          api::StrandedGroup& row = (*rows)[queue->group];
-          row.set_group(queue->group.value());
-          row.set_is_gone(std::ranges::all_of(members, is_lost));
-          row.set_name(queue->name);
-          row.set_vhost(queue->vhost);
-          row.set_type(std::string(cluster::QueueTypeName(queue->type)));
-        }
-      }
-    });
-  }
-
-  // The leader of the catalog may know more than any node before: the last entries may have been
-  // committed without any remaining node knowing it.
-  std::vector<api::GoneOn> GoOnHere(const std::vector<GroupId>& groups,
-                                    const std::vector<NodeId>& forget) const {
-    std::vector<absl::Status> results = admin_.broker().GoOnAlone(groups);
-    std::vector<api::GoneOn> rows;
-    if (!forget.empty() && results.front().ok()) {
-      Reports queues;
-      AddQueues(forget, &queues);
-      for (auto& [group, queue] : queues) rows.emplace_back().mutable_stranded()->Swap(&queue);
-      results.front() = admin_.broker().ForgetLost(forget);
-    }
-    for (size_t i = 0; i < groups.size(); ++i) {
-      api::GoneOn& row = rows.emplace_back();
-      row.set_group(groups[i].value());
-      row.set_error(std::string(results[i].message()));
-    }
-    return rows;
-  }
-
   const AdminContext& admin_;
 };
 

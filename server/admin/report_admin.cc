@@ -1,4 +1,4 @@
-// ReportAdmin: answers requests of other nodes' management APIs.
+// ReportAdmin: answers the questions of other nodes.
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/pieces.h"
 #include "server/admin/services.h"
@@ -12,8 +12,13 @@ class ReportAdmin final : public api::ReportAdmin::Service {
 
   grpc::Status Report(grpc::ServerContext*, const api::ReportRequest* request,
                       grpc::ServerWriter<api::Piece>* writer) override {
-    WritePieces(admin_.platform().report(request->question()), writer);
-    return grpc::Status::OK;
+    reports::Question question;
+    if (!question.ParseFromString(request->question()))
+      return {grpc::StatusCode::INVALID_ARGUMENT, "the question is malformed"};
+    reports::Report report;
+    const absl::Status answered = admin_.context().reporter.Answer(question, &report);
+    if (answered.ok()) WritePieces(report.SerializeAsString(), writer);
+    return ToGrpc(answered);
   }
 
  private:

@@ -61,10 +61,10 @@ class RoutingAdmin final : public api::RoutingAdmin::Service {
   grpc::Status ListExchanges(ServerContext*, const api::ListExchangesRequest* request,
                              grpc::ServerWriter<api::Exchange>* writer) override {
     std::vector<std::shared_ptr<const cluster::Exchange>> exchanges;
-    grpc::Status found =
-        admin_.LookAtVhost(request->vhost(), [&](const cluster::VhostContent& content) {
+    grpc::Status found = ToGrpc(
+        admin_.context().LookAtVhost(request->vhost(), [&](const cluster::VhostContent& content) {
           for (const auto& [name, exchange] : content.exchanges) exchanges.push_back(exchange);
-        });
+        }));
     if (!found.ok()) return found;
     return WriteAll(writer, exchanges, [](const auto& exchange) { return ToRow(*exchange); });
   }
@@ -73,11 +73,11 @@ class RoutingAdmin final : public api::RoutingAdmin::Service {
                             grpc::ServerWriter<api::Binding>* writer) override {
     std::vector<std::shared_ptr<const cluster::Queue>> queues;
     std::vector<std::shared_ptr<const cluster::Binding>> bindings;
-    grpc::Status found =
-        admin_.LookAtVhost(request->vhost(), [&](const cluster::VhostContent& content) {
+    grpc::Status found = ToGrpc(
+        admin_.context().LookAtVhost(request->vhost(), [&](const cluster::VhostContent& content) {
           for (const auto& [name, queue] : content.queues) queues.push_back(queue);
           content.bindings.ForEach([&](const auto& binding) { bindings.push_back(binding); });
-        });
+        }));
     if (!found.ok()) return found;
     WriteAll(writer, queues, [](const auto& queue) { return ToRow(ImpliedBinding(*queue)); });
     return WriteAll(writer, bindings, [](const auto& binding) { return ToRow(*binding); });

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/access/password.h"
+#include "operations/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/json.h"
 #include "server/admin/services.h"
@@ -24,7 +25,7 @@ class UserAdmin final : public api::UserAdmin::Service {
 
   grpc::Status ListUsers(ServerContext*, const api::ListUsersRequest*,
                          grpc::ServerWriter<api::User>* writer) override {
-    return WriteAll(writer, Users(), [](const auto& user) {
+    return WriteAll(writer, operations::ListUsers(admin_.context()), [](const auto& user) {
       api::User row;
       row.set_user(user->name);
       for (const std::string& tag : user->tags) row.add_tags(tag);
@@ -62,12 +63,10 @@ class UserAdmin final : public api::UserAdmin::Service {
 
   grpc::Status AuthenticateUser(ServerContext*, const api::AuthenticateUserRequest* request,
                                 api::Done*) override {
-    const std::shared_ptr<const broker::Topology> topology = admin_.broker().topology();
-    const cluster::User* const user = topology->FindUser(request->user());
-    const base::Secret password(request->password());
-    const bool is_right = user == nullptr ? cluster::VerifyNobody(password)
-                                          : cluster::VerifyPassword(user->password, password);
-    if (is_right) return grpc::Status::OK;
+    const broker::Login login = admin_.broker().LogIn(
+        {.user = request->user(), .secret = base::Secret(request->password())},
+        {.address = "127.0.0.1"});
+    if (login.principal != nullptr) return grpc::Status::OK;
     return {grpc::StatusCode::UNAUTHENTICATED,
             absl::StrCat("user '", request->user(), "' cannot log in with this password")};
   }
@@ -83,7 +82,7 @@ class UserAdmin final : public api::UserAdmin::Service {
 
   grpc::Status ListUserLimits(ServerContext*, const api::ListUserLimitsRequest* request,
                               grpc::ServerWriter<api::UserLimits>* writer) override {
-    auto users = Users();
+    auto users = operations::ListUsers(admin_.context());
     if (request->has_user()) {
       if (grpc::Status missing = admin_.FindUser(request->user()); !missing.ok()) return missing;
       std::erase_if(users, [&](const auto& user) { return user->name != request->user(); });
@@ -93,8 +92,7 @@ class UserAdmin final : public api::UserAdmin::Service {
     return WriteAll(writer, users, [](const auto& user) {
       api::UserLimits row;
       row.set_user(user->name);
-      cluster::UserLimits limits = user->limits;
-      WriteLimits(LimitsOf(&limits), row.mutable_limits());
+      WriteJson(operations::LimitsToJson(user->limits), row.mutable_limits());
       return row;
     });
   }
@@ -127,37 +125,10 @@ class UserAdmin final : public api::UserAdmin::Service {
   }
 
  private:
-  std::vector<std::shared_ptr<const cluster::User>> Users() const {
-    std::vector<std::shared_ptr<const cluster::User>> users;
-    admin_.LookAtState([&users](const cluster::State& state) {
-      for (const auto& [name, user] : state.users()) users.push_back(user);
-    });
-    return users;
-  }
-
-  // With a blank password or none, the user cannot log in with a password.
-  absl::StatusOr<cluster::PasswordHash> HashOf(const api::Password& password) const {
-    if (password.has_hashed()) {
-      const std::string& name = password.hashed().algorithm();
-      const auto algorithm =
-          name.empty() ? admin_.broker().config().password_hashing : cluster::FindAlgorithm(name);
-      if (!algorithm) {
-        return absl::InvalidArgumentError(absl::StrCat("unknown hashing algorithm '", name, "'"));
-      }
-      auto hash = cluster::FromBase64(*algorithm, password.hashed().base64());
-      if (!hash.ok() || cluster::HasRightLength(*hash)) return hash;
-      return absl::InvalidArgumentError(
-          absl::StrCat("the password hash has a wrong length for ",
-                       std::string(cluster::AlgorithmName(*algorithm))));
-    }
-    if (password.clear().empty()) return cluster::PasswordHash();
-    return admin_.broker().HashPassword(base::Secret(password.clear()));
-  }
-
   grpc::Status PutWithPassword(const ServerContext& call, const AuditEntry& entry,
                                const api::Password& password, cluster::PutUser put) const {
-    absl::StatusOr<cluster::PasswordHash> hash = HashOf(password);
-    if (!hash.ok()) return ToGrpc(hash.status());
+    absl::StatusOr<cluster::PasswordHash> hash = operations::HashOf(admin_.context(), password);
+    if (!hash.ok()) return ToGrpc(absl::InvalidArgumentError(hash.status().message()));
     put.password = *std::move(hash);
     return admin_.Change(call, entry, std::move(put));
   }

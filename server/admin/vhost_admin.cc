@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "operations/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/json.h"
 #include "server/admin/services.h"
@@ -39,12 +40,12 @@ class VhostAdmin final : public api::VhostAdmin::Service {
 
   grpc::Status ListVhosts(ServerContext*, const api::ListVhostsRequest*,
                           grpc::ServerWriter<api::Vhost>* writer) override {
-    return WriteAll(writer, Vhosts(), [](const auto& vhost) {
+    return WriteAll(writer, Vhosts(), [this](const auto& vhost) {
       api::Vhost row;
       row.set_name(vhost->name);
       row.set_description(vhost->description);
       for (const std::string& tag : vhost->tags) row.add_tags(tag);
-      row.set_default_queue_type(vhost->default_queue_type);
+      row.set_default_queue_type(operations::DefaultQueueType(admin_.context(), *vhost));
       row.set_tracing(vhost->tracing);
       row.set_protected_from_deletion(vhost->protected_from_deletion);
       return row;
@@ -83,8 +84,7 @@ class VhostAdmin final : public api::VhostAdmin::Service {
     return WriteAll(writer, vhosts, [](const auto& vhost) {
       api::VhostLimits row;
       row.set_vhost(vhost->name);
-      cluster::VhostLimits limits = vhost->limits;
-      WriteLimits(LimitsOf(&limits), row.mutable_limits());
+      WriteJson(operations::LimitsToJson(vhost->limits), row.mutable_limits());
       return row;
     });
   }
@@ -101,7 +101,7 @@ class VhostAdmin final : public api::VhostAdmin::Service {
  private:
   std::vector<std::shared_ptr<const cluster::Vhost>> Vhosts() const {
     std::vector<std::shared_ptr<const cluster::Vhost>> vhosts;
-    admin_.LookAtState([&vhosts](const cluster::State& state) {
+    admin_.context().LookAtState([&vhosts](const cluster::State& state) {
       for (const auto& [name, content] : state.vhosts()) vhosts.push_back(content.vhost);
     });
     return vhosts;

@@ -29,9 +29,9 @@ void BackgroundCalls::Start(std::function<Handler()> call) {
   }).detach();
 }
 
-std::deque<BackgroundCalls::Handler> BackgroundCalls::Await(absl::Duration patience) {
+std::deque<BackgroundCalls::Handler> BackgroundCalls::Await(absl::Duration timeout) {
   std::unique_lock lock(results_->mutex);
-  base::WaitFor(results_->added, lock, patience, [this] { return !results_->handlers.empty(); });
+  base::WaitFor(results_->added, lock, timeout, [this] { return !results_->handlers.empty(); });
   return std::exchange(results_->handlers, {});
 }
 

@@ -22,9 +22,9 @@ class BackgroundCalls {
   // `call` must own all data that it uses. It returns the handler of its result, which runs on the
   // owner's thread and may use the owner.
   void Start(std::function<Handler()> call);
-  // Waits until a call has ended or Wake() was called, but at most for `patience`. Returns the
+  // Waits until a call has ended or Wake() was called, but at most for `timeout`. Returns the
   // handlers of the calls that have ended.
-  std::deque<Handler> Await(absl::Duration patience);
+  std::deque<Handler> Await(absl::Duration timeout);
   void Wake();
 
   // Returns whether a call of any instance is running. Static objects must not be destroyed then.

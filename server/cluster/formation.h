@@ -32,7 +32,7 @@ struct FormationPlatform {
   std::function<uint64_t()> random;
   // Timeout for leaving a cluster. The other nodes must agree, and may have to elect a leader
   // first.
-  absl::Duration leave_patience = absl::Seconds(5);
+  absl::Duration leave_timeout = absl::Seconds(5);
 };
 
 // Returns the address for other nodes: the configured one, or the node's name with its port.

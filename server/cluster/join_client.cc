@@ -19,7 +19,7 @@ absl::StatusOr<Reply> CallSeed(const cluster::SeedCall& call, const peer::v1::Re
   const std::string& seed = call.address;
   const replication::PeerAddress to{
       .node = {}, .name = seed.substr(0, seed.rfind(':')), .address = seed};
-  const PeerReply answer = CallPeer(settings, to, call.patience, request);
+  const PeerReply answer = CallPeer(settings, to, call.timeout, request);
   if (!answer.status.ok()) return replication::FromGrpcStatus(answer.status);
   Reply reply;
   if (answer.messages.size() != 1 || !reply.ParseFromString(answer.messages[0])) {

@@ -19,19 +19,19 @@ std::vector<cluster::MemberRecord> PeerAdminClients::Present() const {
 
 std::vector<PeerAdminClients::Answer> PeerAdminClients::AskAll(const std::string& method,
                                                                const std::string& request,
-                                                               absl::Duration patience) const {
+                                                               absl::Duration timeout) const {
   const std::vector<cluster::MemberRecord> present = Present();
   std::vector<Answer> answers(present.size());
   std::vector<std::thread> threads;
   for (size_t i = 0; i < present.size(); ++i) {
-    threads.emplace_back([&, i] { answers[i] = Ask(present[i], method, request, patience); });
+    threads.emplace_back([&, i] { answers[i] = Ask(present[i], method, request, timeout); });
   }
   for (std::thread& thread : threads) thread.join();
   return answers;
 }
 
 Answer PeerAdminClients::Ask(const cluster::MemberRecord& member, const std::string& method,
-                             const std::string& request, absl::Duration patience) const {
+                             const std::string& request, absl::Duration timeout) const {
   const auto is_suspected = [this, &member] {
     const std::vector<cluster::MemberRecord> present = Present();
     return std::none_of(present.begin(), present.end(),
@@ -39,7 +39,7 @@ Answer PeerAdminClients::Ask(const cluster::MemberRecord& member, const std::str
   };
   return AskNode(
       settings_, member,
-      {.method = method, .request = request, .patience = patience, .is_suspected = is_suspected});
+      {.method = method, .request = request, .timeout = timeout, .is_suspected = is_suspected});
 }
 
 Answer AskNode(const ClusterSettings& settings, const cluster::MemberRecord& member,
@@ -51,7 +51,7 @@ Answer AskNode(const ClusterSettings& settings, const cluster::MemberRecord& mem
   call->set_to(member.node.value());
   PeerReply reply =
       CallPeer(settings, {.node = member.node, .name = member.name, .address = member.address},
-               question.patience, request, question.is_suspected);
+               question.timeout, request, question.is_suspected);
   return {.from = member, .status = std::move(reply.status), .messages = std::move(reply.messages)};
 }
 

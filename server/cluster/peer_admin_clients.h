@@ -23,7 +23,7 @@ struct Answer {
 struct Question {
   std::string method;  // "/warren.admin.v1.QueueAdmin/ListQueues"
   std::string request;
-  absl::Duration patience;
+  absl::Duration timeout;
   std::function<bool()> is_suspected = {};  // See CallPeer().
 };
 // Calls one node. Needs no broker, so it also works while this node is leaving its cluster.
@@ -35,7 +35,7 @@ class PeerAdminClients {
  public:
   // Timeout for an answer, which may take long. A call ends earlier if the node has sent nothing
   // for two seconds and the failure detector suspects it.
-  static constexpr absl::Duration kPatience = absl::Minutes(1);
+  static constexpr absl::Duration kTimeout = absl::Minutes(1);
 
   PeerAdminClients(broker::Broker* broker, ClusterSettings settings)
       : broker_(*broker), settings_(std::move(settings)) {}
@@ -43,10 +43,10 @@ class PeerAdminClients {
   using Answer = server::Answer;
   // Calls the admin API of one node.
   Answer Ask(const cluster::MemberRecord& member, const std::string& method,
-             const std::string& request, absl::Duration patience = kPatience) const;
+             const std::string& request, absl::Duration timeout = kTimeout) const;
   // Calls all reachable nodes concurrently.
   std::vector<Answer> AskAll(const std::string& method, const std::string& request,
-                             absl::Duration patience = kPatience) const;
+                             absl::Duration timeout = kTimeout) const;
   // Returns the reachable members other than this node; none if the node is not clustered.
   std::vector<cluster::MemberRecord> Present() const;
 

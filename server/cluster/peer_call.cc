@@ -38,8 +38,8 @@ constexpr int kReplyBytesMax = 4 * 1024 * 1024;
 
 // Returns how long the other host's kernel may be silent. It answers after one round trip, and a
 // call needs up to eight.
-absl::Duration HostSilenceLimit(absl::Duration patience) {
-  return std::max(kCallQuietMin, patience / 8);
+absl::Duration HostSilenceLimit(absl::Duration timeout) {
+  return std::max(kCallQuietMin, timeout / 8);
 }
 
 absl::StatusOr<IpAddresses> AddressesOfNode(NameResolver* resolver, const PeerAddress& to) {
@@ -125,11 +125,11 @@ absl::StatusOr<grpc::Status> ReadReply(SealedStream* stream, replication::CallCi
 }
 
 absl::StatusOr<grpc::Status> Call(const std::shared_ptr<grpc::Channel>& channel,
-                                  const base::Secret& secret, absl::Duration patience,
+                                  const base::Secret& secret, absl::Duration timeout,
                                   const peer::v1::Request& request,
                                   std::vector<std::string>* messages) {
   grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + absl::ToChronoMilliseconds(patience));
+  context.set_deadline(std::chrono::system_clock::now() + absl::ToChronoMilliseconds(timeout));
   WARREN_ASSIGN_OR_RETURN(
       replication::CallCipher seal,
       replication::AskAndProve(channel, secret, PeerCallService::kMethod, &context));
@@ -148,7 +148,7 @@ absl::StatusOr<grpc::Status> Call(const std::shared_ptr<grpc::Channel>& channel,
 
 struct PeerQuestion {
   const peer::v1::Request& request;
-  absl::Duration patience;
+  absl::Duration timeout;
   const std::function<bool()>& is_suspected;
 };
 
@@ -157,17 +157,17 @@ absl::StatusOr<grpc::Status> ConnectAndCall(const ClusterSettings& settings, con
                                             std::vector<std::string>* messages) {
   const std::shared_ptr<NameResolver> resolver = NameResolver::OfProcess();
   WARREN_ASSIGN_OR_RETURN(const IpAddresses addresses, AddressesOfNode(resolver.get(), to));
-  const absl::Duration patience = question.patience;
+  const absl::Duration timeout = question.timeout;
   grpc::ChannelArguments arguments = replication::ClientArguments(
-      {.handshake = patience, .ping_interval = kCallPingInterval, .ping_timeout = 2 * patience},
+      {.handshake = timeout, .ping_interval = kCallPingInterval, .ping_timeout = 2 * timeout},
       to.name);
   DialedSocket socket;
-  socket.Attach(HostSilenceLimit(patience), &arguments);
+  socket.Attach(HostSilenceLimit(timeout), &arguments);
   const auto channel = OpenChannel(settings, addresses, arguments);
   if (!channel.ok()) return absl::UnavailableError(channel.status().message());
 
   QuietNodeWatch watch(&socket, question.is_suspected);
-  auto status = Call(*channel, settings.secret, patience, question.request, messages);
+  auto status = Call(*channel, settings.secret, timeout, question.request, messages);
   const bool was_given_up = watch.Stop();
   // FAILED_PRECONDITION: another node may have the address now.
   if (!status.ok() || status->error_code() == grpc::StatusCode::FAILED_PRECONDITION) {
@@ -177,20 +177,20 @@ absl::StatusOr<grpc::Status> ConnectAndCall(const ClusterSettings& settings, con
   if (was_given_up) {
     return absl::UnavailableError(absl::StrCat(to.address, ": the node does not respond"));
   }
-  if (socket.UnansweredFor() >= HostSilenceLimit(patience)) {
+  if (socket.UnansweredFor() >= HostSilenceLimit(timeout)) {
     return absl::DeadlineExceededError(absl::StrCat(
-        to.address, ": no answer within ", absl::FormatDuration(HostSilenceLimit(patience))));
+        to.address, ": no answer within ", absl::FormatDuration(HostSilenceLimit(timeout))));
   }
   return status;
 }
 
 }  // namespace
 
-PeerReply CallPeer(const ClusterSettings& settings, const PeerAddress& to, absl::Duration patience,
+PeerReply CallPeer(const ClusterSettings& settings, const PeerAddress& to, absl::Duration timeout,
                    const peer::v1::Request& request, const std::function<bool()>& is_suspected) {
   PeerReply reply;
   const auto status = ConnectAndCall(
-      settings, to, {.request = request, .patience = patience, .is_suspected = is_suspected},
+      settings, to, {.request = request, .timeout = timeout, .is_suspected = is_suspected},
       &reply.messages);
   if (status.ok()) {
     reply.status = *status;

@@ -20,11 +20,11 @@ struct PeerReply {
   std::vector<std::string> messages;
 };
 
-// Calls the node at this address, and waits for the complete reply, at most for `patience`. Returns
+// Calls the node at this address, and waits for the complete reply, at most for `timeout`. Returns
 // the status of the node, or UNAVAILABLE or DEADLINE_EXCEEDED if there is no complete reply, or
 // PERMISSION_DENIED if the node has another secret.
 //
-// All limits derive from `patience`, so a caller that retries should increase it. It does not
+// All limits derive from `timeout`, so a caller that retries should increase it. It does not
 // include the lookup of the name. A call to a member uses its last known address. If `to.node` is
 // unset, the name is looked up first, because an old address may belong to another node by now.
 //
@@ -33,7 +33,7 @@ struct PeerReply {
 //
 // With TLS, gRPC sends `to.name` as the server's name (SNI). If it is unknown, use the host.
 PeerReply CallPeer(const ClusterSettings& settings, const replication::PeerAddress& to,
-                   absl::Duration patience, const peer::v1::Request& request,
+                   absl::Duration timeout, const peer::v1::Request& request,
                    const std::function<bool()>& is_suspected = {});
 
 }  // namespace warren::server

@@ -69,7 +69,7 @@ TEST_F(PeerCallTest, ReportsAreSentInBothDirections) {
   using Stage = cluster::NodeReport::Stage;
   ClusterSettings settings;
   settings.secret = base::Secret("carrot");
-  const cluster::SeedCall call{.address = node_.Address().address, .patience = absl::Seconds(60)};
+  const cluster::SeedCall call{.address = node_.Address().address, .timeout = absl::Seconds(60)};
   EXPECT_EQ(AskForReport(call, std::nullopt, settings).value().stage, Stage::kEmpty);
   cluster::NodeReport own{.stage = Stage::kJoining};
   EXPECT_EQ(AskForReport(call, own, settings).value().stage, Stage::kJoining);
@@ -90,7 +90,7 @@ TEST_F(PeerCallTest, CallsWithoutTheSecretAreRefused) {
   EXPECT_THAT(reply.messages, IsEmpty());
 }
 
-TEST_F(PeerCallTest, SlowConnectionMayUseTheWholePatience) {
+TEST_F(PeerCallTest, SlowConnectionMayUseTheWholeTimeout) {
   const replication::SlowLink link(node_.Address().address, absl::Milliseconds(1),
                                    absl::Milliseconds(1300));
   ClusterSettings settings;

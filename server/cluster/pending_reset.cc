@@ -34,7 +34,7 @@ constexpr size_t kFileBytesMax = size_t{1} << 20;
 constexpr std::array kFiles = {"identity", "peers", "reserve", "own_definitions"};
 constexpr std::array kFolders = {"log", "store"};
 // An answer requires two entries of the catalog.
-constexpr absl::Duration kAnswerPatience = absl::Seconds(15);
+constexpr absl::Duration kAnswerTimeout = absl::Seconds(15);
 constexpr absl::Duration kRetryInterval = absl::Milliseconds(100);
 
 void WritePeers(const char* word, const std::vector<PeerAddress>& peers, std::string* text) {
@@ -144,13 +144,13 @@ absl::Status WipeNode(const std::string& directory) {
 }
 
 absl::Status LeaveCluster(const Config& config, const base::Clock& clock, const PendingReset& start,
-                          absl::Duration patience) {
-  admin::v1::LetGoRequest request;
+                          absl::Duration timeout) {
+  admin::v1::RemoveLeavingNodeRequest request;
   request.set_id(start.old_node.value());
-  const Question question{.method = "/warren.admin.v1.MembershipAdmin/LetGo",
+  const Question question{.method = "/warren.admin.v1.MembershipAdmin/RemoveLeavingNode",
                           .request = request.SerializeAsString(),
-                          .patience = kAnswerPatience};
-  const base::MonotonicTime until = clock.Now() + patience;
+                          .timeout = kAnswerTimeout};
+  const base::MonotonicTime until = clock.Now() + timeout;
   while (true) {
     std::string why;
     for (const PeerAddress& peer : start.old_peers) {
@@ -174,8 +174,7 @@ absl::StatusOr<std::optional<Formation>> CompleteReset(const Config& config,
   WARREN_ASSIGN_OR_RETURN(std::optional<PendingReset> start, LoadPendingReset(directory));
   if (!start) return std::optional<Formation>();
   if (!start->old_peers.empty()) {
-    const absl::Status left =
-        LeaveCluster(config, *platform.clock, *start, platform.leave_patience);
+    const absl::Status left = LeaveCluster(config, *platform.clock, *start, platform.leave_timeout);
     if (!left.ok()) {
       platform.log.Warning("node.leave_failed", {{"why", left}});
       return std::optional<Formation>();

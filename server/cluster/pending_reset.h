@@ -40,9 +40,9 @@ absl::StatusOr<std::optional<PendingReset>> LoadPendingReset(const std::string& 
 absl::Status WipeNode(const std::string& directory);
 
 // Asks the other nodes to remove this node from their cluster. Succeeds if it is not a member.
-// Returns UNAVAILABLE if no node has removed it within `patience`.
+// Returns UNAVAILABLE if no node has removed it within `timeout`.
 absl::Status LeaveCluster(const Config& config, const base::Clock& clock, const PendingReset& start,
-                          absl::Duration patience);
+                          absl::Duration timeout);
 
 // Call at startup, before any data is read. If a reset is pending, completes it and returns the
 // cluster of the new node. Otherwise returns nullopt, and the node continues with its data. Also

@@ -46,7 +46,7 @@ class PendingResetTest : public ::testing::Test {
   auto Begin() {
     return CompleteReset(
         config_,
-        {.clock = &clock_, .log = {}, .random = nullptr, .leave_patience = absl::ZeroDuration()});
+        {.clock = &clock_, .log = {}, .random = nullptr, .leave_timeout = absl::ZeroDuration()});
   }
 
   const std::filesystem::path folder_;

@@ -82,7 +82,6 @@ grpc::Status RelayService::Call(const relay::v1::RelayedCall& call,
   if (admin == nullptr) return {grpc::StatusCode::UNAVAILABLE, "this node is still starting"};
   grpc::ClientContext passed_on;
   passed_on.set_deadline(deadline);
-  passed_on.AddMetadata(kRelayedKey, "1");
   PlainCall plain(admin, call.method(), &passed_on);
   plain.Send(call.request());
   for (std::string message; plain.Receive(&message);) {

@@ -17,9 +17,6 @@
 
 namespace warren::server {
 
-// Key in the metadata of forwarded calls. Such a call is answered for this node only.
-inline constexpr char kRelayedKey[] = "warren-relayed";
-
 // Sends a message to the caller. Returns false if the caller has gone.
 using SendMessage = absl::FunctionRef<bool(std::string message)>;
 

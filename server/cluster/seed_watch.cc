@@ -15,7 +15,7 @@ constexpr absl::Duration kWatchLookupInterval = absl::Seconds(5);
 // An ordinary start is over by then, and needs no calls.
 constexpr absl::Duration kUsualStart = absl::Seconds(2);
 // The longest delay of the start. Later answers still count.
-constexpr absl::Duration kFirstResultsPatience = absl::Seconds(5);
+constexpr absl::Duration kFirstResultsTimeout = absl::Seconds(5);
 
 // Returns the members that the node reaches.
 std::vector<raft::NodeId> MembersUp(broker::Broker* broker) {
@@ -57,7 +57,7 @@ void SeedWatch::SetBroker(broker::Broker* broker) {
 void SeedWatch::AwaitFirstResults() {
   calls_.Wake();
   std::unique_lock lock(mutex_);
-  base::WaitFor(stepped_, lock, kFirstResultsPatience,
+  base::WaitFor(stepped_, lock, kFirstResultsTimeout,
                 [this] { return !detector_.AwaitsFirstResults(); });
 }
 
@@ -66,7 +66,7 @@ void SeedWatch::Serve(std::function<void(const std::string&)> split) {
     const std::lock_guard lock(split_mutex_);
     split_ = std::move(split);
   }
-  TellSplit();
+  ReportSplit();
 }
 
 void SeedWatch::Stop() {
@@ -117,7 +117,7 @@ void SeedWatch::Run() {
     Step();
     stepped_.notify_all();
     LogFindings();
-    TellSplit();
+    ReportSplit();
     for (const BackgroundCalls::Handler& handle : calls_.Await(kWatchStep)) {
       const std::lock_guard lock(mutex_);
       handle();
@@ -172,7 +172,7 @@ void SeedWatch::LogFindings() {
   }
 }
 
-void SeedWatch::TellSplit() {
+void SeedWatch::ReportSplit() {
   const std::lock_guard telling(split_mutex_);
   if (!split_) return;
   std::unique_lock lock(mutex_);

@@ -44,7 +44,7 @@ class SeedWatch {
   void Run();
   void Step();
   void LogFindings();
-  void TellSplit();
+  void ReportSplit();
   // These require mutex_.
   cluster::NodeReport Report() const;
   void LookUp();

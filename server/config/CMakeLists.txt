@@ -19,6 +19,8 @@ warren_library(
     keys_queues.cc
     keys_shovels.cc
     keys_statsd.cc
+    keys_stomp.cc
+    protocols.cc
     keys_tls.cc
     keys_without_effect.cc
     load.cc
@@ -31,7 +33,8 @@ warren_library(
     text_file.cc
     value.cc
   APART keys_without_effect.cc
-  DEPS warren::net warren::partitions warren::base warren::base_logging warren::catalog absl::status absl::statusor absl::strings
+  DEPS warren::amqp091 warren::broker warren::net_http warren::stomp
+    warren::net warren::partitions warren::base warren::base_logging warren::catalog absl::status absl::statusor absl::strings
     absl::synchronization absl::time fmt::fmt)
 
 warren_test(

@@ -12,6 +12,7 @@
 #include "fmt/format.h"
 #include "server/config/check.h"
 #include "server/config/key.h"
+#include "server/config/protocols.h"
 #include "server/config/value.h"
 
 namespace warren::server {
@@ -142,13 +143,13 @@ class Assembler {
   // Sets the defaults that depend on several keys.
   void Finish() {
     Config& config = result_.config;
-    AmqpListenerSettings& listeners = config.listeners;
-    if (!listeners.tcp_enabled) {
-      listeners.tcp.clear();
-    } else if (listeners.tcp.empty()) {
-      listeners.tcp["default"] = {.address = "", .port = 5672};
+    for (const ProtocolEntry& protocol : AllProtocols()) {
+      ProtocolListeners& listeners = config.*protocol.listeners;
+      if (listeners.tcp.empty())
+        listeners.tcp["default"] = {.address = "", .port = protocol.default_port};
+      if (!listeners.tcp_enabled) listeners.tcp.clear();
+      if (!listeners.tls_enabled) listeners.tls.clear();
     }
-    if (!listeners.tls_enabled) listeners.tls.clear();
     if (config.protocol.message_bytes_max > kMessageBytesMax) {
       config.protocol.message_bytes_max = kMessageBytesMax;
       const std::string key = "max_message_size";

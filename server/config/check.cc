@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/pattern.h"
+#include "server/config/protocols.h"
 #include "server/config/value.h"
 
 namespace warren::server {
@@ -110,7 +112,7 @@ class Checker {
   }
 
   void CheckListeners() {
-    const AmqpListenerSettings& listeners = config_.listeners;
+    const ProtocolListeners& listeners = config_.listeners;
     const net::SocketSettings& sockets = config_.sockets;
     std::vector<std::pair<net::Endpoint, std::string>> taken;
     const auto take = [&](const std::string& key, const net::Endpoint& endpoint) {
@@ -122,11 +124,11 @@ class Checker {
       }
       taken.emplace_back(endpoint, key);
     };
-    for (const auto& [name, endpoint] : listeners.tcp) {
-      take(absl::StrCat("listeners.tcp.", name), endpoint);
-    }
-    for (const auto& [name, endpoint] : listeners.tls) {
-      take(absl::StrCat("listeners.ssl.", name), endpoint);
+    for (const ProtocolEntry& protocol : AllProtocols()) {
+      if (!protocol.plugin.empty() && !config_.plugins.contains(std::string(protocol.plugin)))
+        continue;
+      for (const net::ListenerSettings& each : ListenersOf(protocol, config_))
+        take(each.key, each.endpoint);
     }
     if (const auto plain = config_.http.PlainEndpoint()) take("prometheus.tcp.port", *plain);
     if (const auto tls = config_.http.TlsEndpoint()) take("prometheus.ssl.port", *tls);
@@ -174,12 +176,14 @@ class Checker {
 
   void CheckTls() {
     const net::TlsSettings& tls = config_.tls;
-    const auto needs = [this](const std::string& file, const std::string& key) {
-      if (file.empty()) Fault(key, "is not set, but listeners.ssl.* need it");
-    };
-    if (!config_.listeners.tls.empty()) {
-      needs(tls.certificate_file, "ssl_options.certfile");
-      needs(tls.key_file, "ssl_options.keyfile");
+    for (const ProtocolEntry& protocol : AllProtocols()) {
+      if ((config_.*protocol.listeners).tls.empty()) continue;
+      const net::TlsSettings& used = config_.*protocol.tls;
+      const std::string text =
+          absl::StrCat("is not set, but ", std::string(protocol.key_prefix), "ssl.* need it");
+      if (used.certificate_file.empty()) Fault(used.section + ".certfile", text);
+      if (used.key_file.empty()) Fault(used.section + ".keyfile", text);
+      if (&used != &tls) CheckTlsServer(used);
     }
     CheckTlsServer(tls);
     const auto& mechanisms = config_.access.mechanisms;
@@ -301,7 +305,11 @@ std::vector<NamedFile> ServerTlsFiles(const Config& config) {
     files.push_back({tls.section + ".keyfile", tls.key_file});
     files.push_back({tls.section + ".cacertfile", tls.ca_file});
   };
-  if (!config.listeners.tls.empty()) add(config.tls);
+  std::set<const net::TlsSettings*> added;
+  for (const ProtocolEntry& protocol : AllProtocols()) {
+    const net::TlsSettings& tls = config.*protocol.tls;
+    if (!(config.*protocol.listeners).tls.empty() && added.insert(&tls).second) add(tls);
+  }
   if (config.management.TlsEndpoint()) add(config.management_tls);
   if (config.http.TlsEndpoint()) add(config.http_tls);
   return files;

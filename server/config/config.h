@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,8 +18,10 @@
 #include "base/logging.h"
 #include "base/secret.h"
 #include "net/http/http_limits.h"
+#include "net/http/websocket.h"
 #include "net/network.h"
 #include "net/settings.h"
+#include "protocols/stomp/config.h"
 #include "replication/transport/hello.h"
 #include "replication/transport/tls_mode.h"
 
@@ -34,13 +37,14 @@ struct NodeSettings {
   absl::Duration shutdown_timeout = absl::Seconds(30);
 };
 
-// The listeners for AMQP clients.
-struct AmqpListenerSettings {
+// The listeners of one protocol; see protocols.h.
+struct ProtocolListeners {
   bool tcp_enabled = true;
   std::map<std::string, net::Endpoint>
-      tcp;  // By name. If it is enabled but empty: "default" on port 5672.
+      tcp;  // By name. If it is enabled but empty: "default" on the protocol's port.
   bool tls_enabled = true;
   std::map<std::string, net::Endpoint> tls;
+  bool proxy_protocol = false;
 };
 
 struct ProtocolSettings {
@@ -299,7 +303,7 @@ inline net::TlsSettings TlsSettingsOf(const char* section) {
 struct Config {
   NodeSettings node;
   ClusterSettings cluster;
-  AmqpListenerSettings listeners;
+  ProtocolListeners listeners;
   net::SocketSettings sockets;
   net::TlsSettings tls;
   ProtocolSettings protocol;
@@ -325,6 +329,12 @@ struct Config {
                                     .reply_timeout = absl::Seconds(60)};
   net::TlsSettings management_tls = TlsSettingsOf("management.ssl");
   AdminSettings admin;
+  std::set<std::string> plugins;  // Enabled, unless an operator has disabled them.
+  broker::stomp::Config stomp;
+  ProtocolListeners stomp_listeners;
+  net::WebSocketSettings web_stomp;
+  ProtocolListeners web_stomp_listeners;
+  net::TlsSettings web_stomp_tls = TlsSettingsOf("web_stomp.ssl");
 };
 
 }  // namespace warren::server

@@ -104,6 +104,8 @@ const std::vector<Key>& AllKeys() {
     AddNodeKeys(all);
     AddListenerKeys(all);
     AddTlsKeys(all);
+    AddPluginKeys(all);
+    AddStompKeys(all);
     AddAccessKeys(all);
     AddLimitKeys(all);
     AddQueueKeys(all);

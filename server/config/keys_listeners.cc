@@ -1,5 +1,10 @@
 // Keys: listeners and sockets for clients.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
 #include "server/config/key_builder.h"
+#include "server/config/protocols.h"
 
 namespace warren::server {
 namespace {
@@ -7,16 +12,6 @@ namespace {
 constexpr char kListeners[] = "Listeners";
 constexpr char kSockets[] = "Sockets";
 constexpr char kEndpoint[] = "a port, or address:port";
-
-Key EndpointKey(KeyDescription description,
-                std::map<std::string, net::Endpoint> AmqpListenerSettings::*listeners) {
-  return CustomKey(std::move(description), kEndpoint,
-                   [listeners](const KeyNames& names, std::string_view value, Config* config) {
-                     const auto endpoint = ParseEndpoint(value);
-                     if (endpoint.has_value()) (config->listeners.*listeners)[names[0]] = *endpoint;
-                     return endpoint.has_value();
-                   });
-}
 
 void AddSocketKeys(Keys* keys) {
   const auto place = [](auto field) { return Place{&Config::sockets, field}; };
@@ -56,46 +51,54 @@ void AddSocketKeys(Keys* keys) {
 
 }  // namespace
 
-void AddListenerKeys(Keys* keys) {
-  const auto place = [](auto field) { return Place{&Config::sockets, field}; };
-  Key tcp = EndpointKey({"listeners.tcp.$name", kListeners,
-                         "An AMQP listener. Any number of listeners can be defined, each with its "
-                         "own name. The address is an IPv4 or IPv6 address or a host name; a port "
-                         "alone listens on all addresses. Port 0 selects a free port. Unix "
-                         "sockets are not supported."},
-                        &AmqpListenerSettings::tcp);
-  tcp.default_text = "listeners.tcp.default = 5672";
-  keys->push_back(std::move(tcp));
-  keys->push_back(CustomKey(
-      {"listeners.tcp", kListeners, "none: disable all listeners without TLS."}, "none",
-      [](const KeyNames&, std::string_view value, Config* config) {
-        if (value != "none") return false;
-        config->listeners.tcp_enabled = false;
-        return true;
-      },
-      [](const Config& config) -> std::string {
-        return config.listeners.tcp_enabled ? "" : "none";
-      }));
-  keys->push_back(EndpointKey({"listeners.ssl.$name", kListeners,
-                               "A listener for AMQP over TLS; the usual port is 5671. Requires "
-                               "ssl_options.certfile and ssl_options.keyfile."},
-                              &AmqpListenerSettings::tls));
-  keys->push_back(CustomKey(
-      {"listeners.ssl", kListeners, "none: disable all listeners with TLS. This is the default."},
-      "none",
-      [](const KeyNames&, std::string_view value, Config* config) {
-        if (value != "none") return false;
-        config->listeners.tls_enabled = false;
-        return true;
-      },
-      [](const Config& config) -> std::string {
-        return config.listeners.tls_enabled ? "" : "none";
-      }));
+void AddProtocolListenerKeys(Keys* keys, const std::string& section, std::string_view name) {
+  const ProtocolEntry& protocol = *std::ranges::find(AllProtocols(), name, &ProtocolEntry::name);
+  const auto part = protocol.listeners;
+  for (const bool tls : {false, true}) {
+    const std::string key = absl::StrCat(std::string(protocol.key_prefix), tls ? "ssl" : "tcp");
+    const auto endpoints = tls ? &ProtocolListeners::tls : &ProtocolListeners::tcp;
+    const auto enabled = tls ? &ProtocolListeners::tls_enabled : &ProtocolListeners::tcp_enabled;
+    const std::string text = absl::StrCat(
+        "A listener for ", std::string(name),
+        tls ? absl::StrCat(" over TLS; the usual port is ",
+                           name == "AMQP" ? 5671 : protocol.default_port + 1,
+                           ". Requires ssl_options.certfile and ssl_options.keyfile.")
+            : ". Any number of listeners can be defined, each with its own name. The address is an "
+              "IPv4 or IPv6 address or a host name; a port alone listens on all addresses. Port 0 "
+              "selects a free port. Unix sockets are not supported.");
+    Key& listener = keys->emplace_back(
+        CustomKey({key + ".$name", section, text}, kEndpoint,
+                  [part, endpoints](const KeyNames& names, std::string_view value, Config* config) {
+                    const auto endpoint = ParseEndpoint(value);
+                    if (endpoint.has_value()) (config->*part.*endpoints)[names[0]] = *endpoint;
+                    return endpoint.has_value();
+                  }));
+    if (!tls) listener.default_text = absl::StrCat(key, ".default = ", protocol.default_port);
+    keys->push_back(CustomKey(
+        {key, section,
+         tls ? "none: disable all listeners with TLS. This is the default."
+             : "none: disable all listeners without TLS."},
+        "none",
+        [part, enabled](const KeyNames&, std::string_view value, Config* config) {
+          if (value == "none") config->*part.*enabled = false;
+          return value == "none";
+        },
+        [part, enabled](const Config& config) -> std::string {
+          return config.*part.*enabled ? "" : "none";
+        }));
+  }
+  const std::string_view scope =
+      protocol.key_prefix.substr(0, protocol.key_prefix.find("listeners."));
   keys->push_back(FlagKey(
-      {"proxy_protocol", kListeners,
+      {std::string(scope) + "proxy_protocol", section,
        "Require a PROXY protocol header, version 1 or 2, on each connection, and take the client's "
        "address from it. Use this only if no client can reach the listeners without the proxy."},
-      place(&net::SocketSettings::proxy_protocol)));
+      Place{part, &ProtocolListeners::proxy_protocol}));
+}
+
+void AddListenerKeys(Keys* keys) {
+  const auto place = [](auto field) { return Place{&Config::sockets, field}; };
+  AddProtocolListenerKeys(keys, kListeners, "AMQP");
   keys->push_back(
       DurationKey({"handshake_timeout", kListeners,
                    "Time limit from accepting a connection to connection.open. "

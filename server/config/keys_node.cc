@@ -1,4 +1,5 @@
 // Keys: the node, its directories and its resources.
+#include "base/plugins.h"
 #include "server/config/key_builder.h"
 
 namespace warren::server {
@@ -149,6 +150,20 @@ void AddNodeKeys(Keys* keys) {
                   {.unit = absl::Seconds(1), .max = absl::Hours(1)}));
   AddResourceKeys(keys);
   AddStorageKeys(keys);
+}
+
+void AddPluginKeys(Keys* keys) {
+  keys->push_back(CustomKey(
+      {"warren.plugins.$name", "Plugins",
+       "true: enable the plugin with this name, such as rabbitmq_stomp, unless an operator has "
+       "disabled it with rabbitmq-plugins. The file enabled_plugins next to the configuration file "
+       "has the same effect for the plugins of protocols."},
+      "true, for a plugin that `rabbitmq-plugins list` shows",
+      [](const KeyNames& names, std::string_view value, Config* config) {
+        if (value != "true" || base::FindPlugin(names[0]) == nullptr) return false;
+        config->plugins.insert(names[0]);
+        return true;
+      }));
 }
 
 }  // namespace warren::server

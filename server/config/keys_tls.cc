@@ -53,34 +53,6 @@ void AddProtocolKeys(Keys* keys, const std::string& section, const std::string& 
                           place(&net::TlsSettings::honor_cipher_order)));
 }
 
-void AddServerKeys(Keys* keys, const std::string& section, const std::string& prefix,
-                   TlsPart part) {
-  const auto place = [part](auto field) { return Place{part, field}; };
-  keys->push_back(TextKey({prefix + "certfile", section,
-                           "Server certificate with its chain (PEM). Reloaded when the file is "
-                           "replaced, and on SIGHUP."},
-                          place(&net::TlsSettings::certificate_file), "a file"));
-  keys->push_back(TextKey({prefix + "keyfile", section, "Private key of the certificate (PEM)."},
-                          place(&net::TlsSettings::key_file), "a file"));
-  keys->push_back(SecretKey({prefix + "password", section, "Password of the private key."},
-                            place(&net::TlsSettings::key_password)));
-  keys->push_back(TextKey(
-      {prefix + "cacertfile", section, "CA certificates to verify client certificates with (PEM)."},
-      place(&net::TlsSettings::ca_file), "a file"));
-  keys->push_back(ChoiceKey<decltype(place(&net::TlsSettings::verify_peer)), bool>(
-      {prefix + "verify", section,
-       "verify_peer: request a certificate from each client and refuse clients whose certificate "
-       "is not valid."},
-      place(&net::TlsSettings::verify_peer), {{"verify_none", false}, {"verify_peer", true}}));
-  keys->push_back(FlagKey({prefix + "fail_if_no_peer_cert", section,
-                           "With verify_peer, also refuse clients without a certificate."},
-                          place(&net::TlsSettings::fail_if_no_peer_certificate)));
-  keys->push_back(NumberKey({prefix + "depth", section,
-                             "Maximum number of intermediate certificates in a client's chain."},
-                            place(&net::TlsSettings::depth), {.min = 0, .max = 255}));
-  AddProtocolKeys(keys, section, prefix, part);
-}
-
 // Adds the keys for logging in with a client certificate.
 void AddLoginKeys(Keys* keys) {
   const auto place = [](auto field) { return Place{&Config::tls, field}; };
@@ -109,17 +81,45 @@ void AddLoginKeys(Keys* keys) {
 
 }  // namespace
 
+void AddTlsServerKeys(Keys* keys, const std::string& section, const std::string& prefix,
+                      TlsPart part) {
+  const auto place = [part](auto field) { return Place{part, field}; };
+  keys->push_back(TextKey({prefix + "certfile", section,
+                           "Server certificate with its chain (PEM). Reloaded when the file is "
+                           "replaced, and on SIGHUP."},
+                          place(&net::TlsSettings::certificate_file), "a file"));
+  keys->push_back(TextKey({prefix + "keyfile", section, "Private key of the certificate (PEM)."},
+                          place(&net::TlsSettings::key_file), "a file"));
+  keys->push_back(SecretKey({prefix + "password", section, "Password of the private key."},
+                            place(&net::TlsSettings::key_password)));
+  keys->push_back(TextKey(
+      {prefix + "cacertfile", section, "CA certificates to verify client certificates with (PEM)."},
+      place(&net::TlsSettings::ca_file), "a file"));
+  keys->push_back(ChoiceKey<decltype(place(&net::TlsSettings::verify_peer)), bool>(
+      {prefix + "verify", section,
+       "verify_peer: request a certificate from each client and refuse clients whose certificate "
+       "is not valid."},
+      place(&net::TlsSettings::verify_peer), {{"verify_none", false}, {"verify_peer", true}}));
+  keys->push_back(FlagKey({prefix + "fail_if_no_peer_cert", section,
+                           "With verify_peer, also refuse clients without a certificate."},
+                          place(&net::TlsSettings::fail_if_no_peer_certificate)));
+  keys->push_back(NumberKey({prefix + "depth", section,
+                             "Maximum number of intermediate certificates in a client's chain."},
+                            place(&net::TlsSettings::depth), {.min = 0, .max = 255}));
+  AddProtocolKeys(keys, section, prefix, part);
+}
+
 void AddTlsKeys(Keys* keys) {
-  AddServerKeys(keys, kTls, "ssl_options.", &Config::tls);
+  AddTlsServerKeys(keys, kTls, "ssl_options.", &Config::tls);
   AddLoginKeys(keys);
 }
 
 void AddManagementTlsKeys(Keys* keys) {
-  AddServerKeys(keys, "Management HTTP API", "management.ssl.", &Config::management_tls);
+  AddTlsServerKeys(keys, "Management HTTP API", "management.ssl.", &Config::management_tls);
 }
 
 void AddHttpTlsKeys(Keys* keys) {
-  AddServerKeys(keys, "Health and metrics", "prometheus.ssl.", &Config::http_tls);
+  AddTlsServerKeys(keys, "Health and metrics", "prometheus.ssl.", &Config::http_tls);
 }
 
 }  // namespace warren::server

@@ -55,9 +55,10 @@ class Loader {
                          (!sources.default_files.empty() && file == sources.default_files.front());
     const bool has_defaults = !sources.development && !sources.default_files.empty();
     const std::string beside = file.empty() && has_defaults ? sources.default_files.back() : file;
-    if (!beside.empty()) {
-      remarks_.warnings = WarningsAboutRabbitMqFiles(
-          std::filesystem::absolute(beside).parent_path().string(), rabbitmq.plugins_file);
+    if (!beside.empty() || !rabbitmq.plugins_file.empty()) {
+      const std::string folder =
+          std::filesystem::absolute(beside.empty() ? rabbitmq.plugins_file : beside).parent_path();
+      remarks_.warnings = ReadRabbitMqFiles(folder, rabbitmq.plugins_file, &settings_);
     }
     if (!is_ours && !sources.development)
       TakeCookie(absl::StrCat(sources.state_folder, "/rabbitmq/.erlang.cookie"));

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/plugins.h"
+#include "server/config/protocols.h"
 #include "server/config/text_file.h"
 
 namespace warren::server {
@@ -21,30 +22,27 @@ Remark WarningAbout(const std::string& path, std::string text) {
   return {.origin = {.kind = OriginKind::kFile, .file = path}, .key = "", .text = std::move(text)};
 }
 
-bool IsKnown(std::string_view name) {
-  const auto plugins = base::AllPlugins();
-  return std::any_of(plugins.begin(), plugins.end(),
-                     [name](const base::Plugin& plugin) { return plugin.name == name; });
-}
-
-// Returns the plugins in a list of Erlang, such as "[rabbitmq_management,rabbitmq_mqtt].", that
-// Warren does not have.
-std::vector<std::string> UnknownPlugins(std::string_view list) {
+// Returns the plugins in a list of Erlang, such as "[rabbitmq_management,rabbitmq_mqtt].".
+std::vector<std::string> PluginsIn(std::string_view list) {
   constexpr std::string_view kOfName = "abcdefghijklmnopqrstuvwxyz0123456789_";
-  std::vector<std::string> unknown;
+  std::vector<std::string> names;
   while (true) {
-    list.remove_prefix(std::min(list.find_first_of(kOfName), list.size()));
-    if (list.empty()) return unknown;
+    list.remove_prefix(std::min(list.find_first_of("%abcdefghijklmnopqrstuvwxyz"), list.size()));
+    if (list.empty()) return names;
+    if (list.front() == '%') {  // A comment.
+      list.remove_prefix(std::min(list.find('\n'), list.size()));
+      continue;
+    }
     const std::string_view name = list.substr(0, list.find_first_not_of(kOfName));
-    if (name.starts_with("rabbitmq_") && !IsKnown(name)) unknown.emplace_back(name);
+    if (name.starts_with("rabbitmq_")) names.emplace_back(name);
     list.remove_prefix(name.size());
   }
 }
 
 }  // namespace
 
-std::vector<Remark> WarningsAboutRabbitMqFiles(const std::string& folder,
-                                               const std::string& plugins_file) {
+std::vector<Remark> ReadRabbitMqFiles(const std::string& folder, const std::string& plugins_file,
+                                      std::vector<Setting>* settings) {
   std::vector<Remark> warnings;
   for (const char* const name : {"advanced.config", "rabbitmq.config"}) {
     const std::string path = absl::StrCat(folder, "/", name);
@@ -55,7 +53,13 @@ std::vector<Remark> WarningsAboutRabbitMqFiles(const std::string& folder,
   }
   const std::string plugins =
       plugins_file.empty() ? absl::StrCat(folder, "/enabled_plugins") : plugins_file;
-  const std::vector<std::string> unknown = UnknownPlugins(ReadTextFile(plugins).text);
+  std::vector<std::string> unknown;
+  for (const std::string& name : PluginsIn(ReadTextFile(plugins).text)) {
+    if (base::FindPlugin(name) == nullptr) unknown.push_back(name);
+    if (std::ranges::count(AllProtocols(), name, &ProtocolEntry::plugin) == 0) continue;
+    settings->push_back(
+        {"warren.plugins." + name, "true", {.kind = OriginKind::kFile, .file = plugins}});
+  }
   if (!unknown.empty()) {
     warnings.push_back(WarningAbout(
         plugins, absl::StrCat("Warren does not have the plugins ", absl::StrJoin(unknown, ", "))));

@@ -4,42 +4,20 @@
 
 #include "base/descriptor_limit.h"
 #include "base/status_macros.h"
-#include "management/reply.h"
+#include "management/http/reply.h"
 #include "management/static_files.h"
 
 namespace warren::server {
 
-ManagementServer::ManagementServer(const ManagementHost::Platform& platform,
-                                   management::NodeFacts facts, base::MonotonicTime began,
+ManagementServer::ManagementServer(const Config* config, operations::Reporter* reporter,
                                    base::Logger log)
-    : config_(*platform.config),
-      clock_(platform.clock),
+    : config_(*config),
+      clock_(&reporter->context().clock),
       log_(std::move(log)),
-      host_(Completed(platform), std::move(facts), began),
-      api_({.broker = platform.broker,
-            .host = &host_,
-            .clock = clock_,
+      api_({.reporter = reporter,
             .log = log_,
             .cors = {.origins = config_.management.cors_origins,
-                     .max_age = config_.management.cors_max_age}}) {
-  if (config_.management.has_statistics) {
-    api_.statistics().Start(config_.management.statistics_interval);
-  }
-}
-
-// Adds the ports and the admin API of this server.
-ManagementHost::Platform ManagementServer::Completed(ManagementHost::Platform platform) {
-  platform.ports = [this, others = std::move(platform.ports)] {
-    std::vector<PortFacts> all = others();
-    for (PortFacts& port : ports()) all.push_back(std::move(port));
-    return all;
-  };
-  platform.admin = [this] {
-    const absl::MutexLock lock(&mutex_);
-    return admin_;
-  };
-  return platform;
-}
+                     .max_age = config_.management.cors_max_age}}) {}
 
 net::HttpAdmission ManagementServer::Admit(const net::HttpRequest& request) const {
   const std::string& prefix = config_.management.path_prefix;
@@ -51,11 +29,6 @@ net::HttpAdmission ManagementServer::Admit(const net::HttpRequest& request) cons
                      .body = "",
                      .peer_address = request.peer_address,
                      .is_tls = request.is_tls});
-}
-
-void ManagementServer::SetAdmin(std::shared_ptr<grpc::Channel> admin) {
-  const absl::MutexLock lock(&mutex_);
-  admin_ = std::move(admin);
 }
 
 absl::Status ManagementServer::Open() {

@@ -22,6 +22,8 @@ std::string_view TypeName(MetricsText::Type type) {
       return "counter";
     case MetricsText::Type::kGauge:
       return "gauge";
+    case MetricsText::Type::kHistogram:
+      return "histogram";
     case MetricsText::Type::kUntyped:
       break;
   }
@@ -83,7 +85,11 @@ void MetricsText::Gauge(std::string_view name, std::string_view help, uint64_t v
 
 void MetricsText::Histogram(std::string_view name, std::string_view help,
                             const Distribution& values, MetricLabels labels) {
-  Head(name, "histogram", help);
+  Family(name, Type::kHistogram, help);
+  Buckets(values, labels);
+}
+
+void MetricsText::Buckets(const Distribution& values, MetricLabels labels) {
   for (const Bucket& bucket : values.buckets) {
     Line("_bucket", labels, {"le", bucket.le}, fmt::format("{}", bucket.count));
   }

@@ -15,7 +15,7 @@ using MetricLabels = std::initializer_list<std::pair<std::string_view, std::stri
 // Builds a page of metric families. Names must be literals; label values may be any text.
 class MetricsText {
  public:
-  enum class Type : uint8_t { kCounter, kGauge, kUntyped };
+  enum class Type : uint8_t { kCounter, kGauge, kUntyped, kHistogram };
 
   // All names begin with `prefix`.
   explicit MetricsText(std::string_view prefix = "rabbitmq_") : prefix_(prefix) {}
@@ -44,6 +44,7 @@ class MetricsText {
     uint64_t count = 0;
     double sum = 0;
   };
+  void Buckets(const Distribution& values, MetricLabels labels);  // Of the current family.
   void Histogram(std::string_view name, std::string_view help, const Distribution& values,
                  MetricLabels labels);
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -19,7 +20,22 @@ namespace {
 
 using Type = MetricsText::Type;
 
-constexpr std::pair<std::string_view, std::string_view> kProtocol = {"protocol", "amqp091"};
+// The counters of AMQP 0-9-1 are there before its first client.
+broker::ProtocolCounters ByProtocol(const NodeSnapshot& node) {
+  broker::ProtocolCounters all = node.totals.by_protocol;
+  all.try_emplace("amqp091");
+  return all;
+}
+
+// Adds a family with one value for each protocol.
+template <typename Value>
+void AddByProtocol(const NodeSnapshot& node, std::string_view name, std::string_view help,
+                   Value value, MetricsText* page) {
+  page->Family(name, name.ends_with("_total") ? Type::kCounter : Type::kGauge, help);
+  for (const auto& [protocol, counters] : ByProtocol(node)) {
+    page->Value(uint64_t{std::invoke(value, counters)}, {{"protocol", protocol}});
+  }
+}
 
 void AddObjects(const NodeSnapshot& node, MetricsText* page) {
   const broker::Totals& totals = node.totals;
@@ -27,7 +43,7 @@ void AddObjects(const NodeSnapshot& node, MetricsText* page) {
   page->Gauge("connections", "Open connections.", totals.connections);
   page->Gauge("channels", "Open channels.", totals.channels);
   page->Gauge("consumers", "Consumers of all queues.", totals.of_queues.consumers);
-  page->Gauge("queues", "Queues.", totals.queues);
+  page->Gauge("queues", "Queues whose preferred leader is this node.", totals.queues);
   page->Gauge("exchanges", "Exchanges.", totals.exchanges);
   page->Gauge("vhosts", "Virtual hosts.", totals.vhosts);
   page->Counter("connections_opened_total", "Connections opened.", counters.connections_opened);
@@ -38,12 +54,13 @@ void AddObjects(const NodeSnapshot& node, MetricsText* page) {
                 counters.queues_declared);
   page->Counter("queues_created_total", "Queues created.", counters.queues_created);
   page->Counter("queues_deleted_total", "Queues deleted.", counters.queues_deleted);
-  page->Counter("auth_attempts_total", "Login attempts.",
-                counters.logins_accepted + counters.logins_refused, {kProtocol});
-  page->Counter("auth_attempts_succeeded_total", "Successful login attempts.",
-                counters.logins_accepted, {kProtocol});
-  page->Counter("auth_attempts_failed_total", "Refused login attempts.", counters.logins_refused,
-                {kProtocol});
+  AddByProtocol(
+      node, "auth_attempts_total", "Login attempts.",
+      [](const broker::Counters& c) { return c.logins_accepted + c.logins_refused; }, page);
+  AddByProtocol(node, "auth_attempts_succeeded_total", "Successful login attempts.",
+                &broker::Counters::logins_accepted, page);
+  AddByProtocol(node, "auth_attempts_failed_total", "Refused login attempts.",
+                &broker::Counters::logins_refused, page);
 }
 
 // Sums of the figures that /metrics/per-object has for each queue.
@@ -55,14 +72,15 @@ void AddQueueSums(const NodeSnapshot& node, MetricsText* page) {
               totals.of_queues.unacknowledged);
   page->Gauge("queue_messages_unacknowledged", "Same as queue_messages_unacked, for older alerts.",
               totals.of_queues.unacknowledged);
-  page->Gauge("queue_messages", "Ready and unacknowledged messages.",
-              totals.of_queues.ready + totals.of_queues.unacknowledged);
+  page->Gauge("queue_messages",
+              "Messages: ready, unacknowledged, or waiting for a retry or for dead-lettering.",
+              totals.of_queues.messages);
   page->Gauge("queue_messages_ready_bytes", "Bodies of ready messages.",
               totals.of_queues.ready_bytes);
   page->Gauge("queue_messages_unacked_bytes", "Bodies of unacknowledged messages.",
               totals.of_queues.unacknowledged_bytes);
-  page->Gauge("queue_messages_bytes", "Bodies of ready and unacknowledged messages.",
-              totals.of_queues.ready_bytes + totals.of_queues.unacknowledged_bytes);
+  page->Gauge("queue_messages_bytes", "Bodies of the messages in queue_messages.",
+              totals.of_queues.message_bytes);
   page->Family("warren_queue_oldest_message_age_seconds", Type::kGauge,
                "Age of the oldest ready message of all queues.");
   page->Value(absl::ToDoubleSeconds(totals.of_queues.oldest_age));
@@ -129,19 +147,20 @@ constexpr std::array<std::string_view, broker::kSizeBuckets.size()> kSizeLabels 
     "100.0", "1000.0", "10000.0", "100000.0", "1e+06", "1e+07", "5e+07", "1e+08"};
 
 void AddMessageSizes(const NodeSnapshot& node, MetricsText* page) {
-  const broker::Totals& totals = node.totals;
-  std::array<MetricsText::Bucket, broker::kSizeBuckets.size()> buckets;
-  uint64_t count = 0;
-  for (size_t i = 0; i < buckets.size(); ++i) {
-    count += totals.counters.*broker::kSizeBuckets[i].counter;
-    buckets[i] = {.le = kSizeLabels[i], .count = count};
+  page->Family("message_size_bytes", Type::kHistogram, "Size of the bodies of published messages.");
+  for (const auto& [protocol, counters] : ByProtocol(node)) {
+    std::array<MetricsText::Bucket, broker::kSizeBuckets.size()> buckets;
+    uint64_t count = 0;
+    for (size_t i = 0; i < buckets.size(); ++i) {
+      count += counters.*broker::kSizeBuckets[i].counter;
+      buckets[i] = {.le = kSizeLabels[i], .count = count};
+    }
+    // Bodies may be larger than the last bucket.
+    page->Buckets({.buckets = buckets,
+                   .count = std::max(count, counters.published),
+                   .sum = static_cast<double>(counters.published_bytes)},
+                  {{"protocol", protocol}});
   }
-  // Bodies may be larger than the last bucket.
-  page->Histogram("message_size_bytes", "Size of the bodies of published messages.",
-                  {.buckets = buckets,
-                   .count = std::max(count, totals.counters.published),
-                   .sum = static_cast<double>(totals.counters.published_bytes)},
-                  {kProtocol});
 }
 
 struct DurationBucket {
@@ -200,36 +219,47 @@ void AddLatencies(const NodeSnapshot& node, MetricsText* page) {
 }
 
 void AddGlobalCounters(const NodeSnapshot& node, MetricsText* page) {
-  const broker::Counters& c = node.totals.counters;
-  const auto counter = [page](std::string_view name, std::string_view help, uint64_t value) {
-    page->Counter(name, help, value, {kProtocol});
+  using Counters = broker::Counters;
+  const auto counter = [&](std::string_view name, std::string_view help, auto value) {
+    AddByProtocol(node, name, help, value, page);
   };
-  counter("global_messages_received_total", "Messages received from publishers.", c.published);
+  counter("global_messages_received_total", "Messages received from publishers.",
+          &Counters::published);
   counter("global_messages_received_confirm_total",
-          "Messages received on channels in confirm mode.", c.published_confirm);
-  counter("global_messages_routed_total", "Messages routed to queues.", c.routed);
-  counter("global_messages_confirmed_total", "Messages confirmed to publishers.", c.confirmed);
+          "Messages received on channels in confirm mode.", &Counters::published_confirm);
+  counter("global_messages_routed_total", "Messages routed to queues.", &Counters::routed);
+  counter("global_messages_confirmed_total", "Messages confirmed to publishers.",
+          &Counters::confirmed);
   counter("global_messages_unroutable_dropped_total", "Unroutable messages dropped.",
-          c.unroutable_dropped);
+          &Counters::unroutable_dropped);
   counter("global_messages_unroutable_returned_total",
-          "Unroutable messages returned to their publishers.", c.unroutable_returned);
+          "Unroutable messages returned to their publishers.", &Counters::unroutable_returned);
   counter("global_messages_delivered_total", "Messages delivered to consumers and by basic.get.",
-          c.delivered + c.delivered_auto + c.got + c.got_auto);
+          [](const Counters& all) {
+            return all.delivered + all.delivered_auto + all.got + all.got_auto;
+          });
   counter("global_messages_delivered_consume_manual_ack_total",
-          "Messages delivered to consumers with manual acknowledgement.", c.delivered);
+          "Messages delivered to consumers with manual acknowledgement.", &Counters::delivered);
   counter("global_messages_delivered_consume_auto_ack_total",
-          "Messages delivered to consumers with automatic acknowledgement.", c.delivered_auto);
+          "Messages delivered to consumers with automatic acknowledgement.",
+          &Counters::delivered_auto);
   counter("global_messages_delivered_get_manual_ack_total",
-          "Messages delivered by basic.get with manual acknowledgement.", c.got);
+          "Messages delivered by basic.get with manual acknowledgement.", &Counters::got);
   counter("global_messages_delivered_get_auto_ack_total",
-          "Messages delivered by basic.get with automatic acknowledgement.", c.got_auto);
-  counter("global_messages_get_empty_total", "basic.get requests for empty queues.", c.get_empty);
-  counter("global_messages_redelivered_total", "Messages redelivered.", c.redelivered);
-  counter("global_messages_acknowledged_total", "Messages acknowledged.", c.acknowledged);
-  page->Gauge("global_publishers", "Open channels that have published messages.",
-              c.publishers_begun - c.publishers_ended, {kProtocol});
-  page->Gauge("global_consumers", "Consumers.", node.totals.of_queues.consumers, {kProtocol});
+          "Messages delivered by basic.get with automatic acknowledgement.", &Counters::got_auto);
+  counter("global_messages_get_empty_total", "basic.get requests for empty queues.",
+          &Counters::get_empty);
+  counter("global_messages_redelivered_total", "Messages redelivered.", &Counters::redelivered);
+  counter("global_messages_acknowledged_total", "Messages acknowledged.", &Counters::acknowledged);
+  counter("global_publishers", "Open channels that have published messages.",
+          [](const Counters& all) {
+            return all.publishers_begun - std::min(all.publishers_begun, all.publishers_ended);
+          });
+  counter("global_consumers", "Consumers.", [](const Counters& all) {
+    return all.consumers_begun - std::min(all.consumers_begun, all.consumers_ended);
+  });
 
+  const Counters& c = node.totals.counters;
   const auto dead = [page](std::string_view name, std::string_view help, uint64_t value) {
     page->Counter(name, help, value, {{"dead_letter_strategy", "all"}});
   };
@@ -308,12 +338,13 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
   page->Gauge("warren_timeout_factor",
               "Factor by which the cluster has lengthened its timeouts between nodes.",
               node.totals.timeout_factor);
-  page->Family("warren_healed_things", Type::kGauge,
+  page->Family("warren_merged_definitions", Type::kGauge,
                "Definitions created without a majority, by the result of healing.");
   page->Value(node.totals.healed_adopted, {{"fate", "adopted"}});
   page->Value(node.totals.healed_renamed, {{"fate", "renamed"}});
   page->Value(node.totals.healed_discarded, {{"fate", "discarded"}});
-  page->Gauge("warren_links", "Open links between shards and queues.", node.totals.links);
+  page->Gauge("warren_queue_handles", "Queues that a shard uses, summed over the shards.",
+              node.totals.handles);
 }
 
 // Counts with RabbitMQ's names, then what each link does.

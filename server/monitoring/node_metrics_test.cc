@@ -129,6 +129,7 @@ TEST(NodeMetricsTest, CountersAreInTheirFamilies) {
   for (const uint64_t bytes : {101u, 200u, 1000u}) broker::CountSize(&node.totals.counters, bytes);
   node.totals.counters.publishers_begun = 3;
   node.totals.counters.publishers_ended = 1;
+  node.totals.by_protocol["amqp091"] = node.totals.counters;
   const std::string page = NodeMetrics(node);
   EXPECT_THAT(page, HasSubstr("rabbitmq_global_messages_received_total{protocol=\"amqp091\"} 5\n"));
   EXPECT_THAT(page,

@@ -71,8 +71,9 @@ constexpr std::array<Figure<QueueRow>, 13> kQueueFigures = {{
     {kQueueCoarse, "queue_messages_unacked", Type::kGauge,
      "Messages delivered but not acknowledged.",
      [](const QueueRow& row) { return Number(row.counts.leased); }},
-    {kQueueCoarse, "queue_messages", Type::kGauge, "Ready and unacknowledged messages.",
-     [](const QueueRow& row) { return Number(row.counts.ready + row.counts.leased); }},
+    {kQueueCoarse, "queue_messages", Type::kGauge,
+     "Messages: ready, unacknowledged, or waiting for a retry or for dead-lettering.",
+     [](const QueueRow& row) { return Number(row.counts.total()); }},
     {kQueueConsumers, "queue_consumers", Type::kGauge, "Consumers.",
      [](const QueueRow& row) { return Number(row.counts.consumers); }},
     {kQueueMetrics, "queue_consumer_capacity", Type::kGauge,
@@ -87,8 +88,8 @@ constexpr std::array<Figure<QueueRow>, 13> kQueueFigures = {{
      "Bodies of unacknowledged messages.",
      [](const QueueRow& row) { return Number(row.counts.leased_bytes); }},
     {kQueueMetrics, "queue_messages_bytes", Type::kGauge,
-     "Bodies of ready and unacknowledged messages.",
-     [](const QueueRow& row) { return Number(row.counts.ready_bytes + row.counts.leased_bytes); }},
+     "Bodies of the messages in queue_messages.",
+     [](const QueueRow& row) { return Number(row.counts.total_bytes()); }},
     {kQueueMetrics, "queue_messages_persistent", Type::kGauge, "Persistent messages.",
      [](const QueueRow& row) { return Number(row.counts.persistent); }},
     {kQueueMetrics, "queue_messages_persistent_bytes", Type::kGauge,
@@ -156,7 +157,7 @@ constexpr std::array<Figure<TrafficRow>, 8> kTrafficFigures = {{
 }};
 
 std::string_view MembershipOf(const QueueRow& row) {
-  if (row.queue->type != cluster::QueueType::kQuorum) return "undefined";
+  if (!row.queue->traits().is_replicated) return "undefined";
   return row.serves ? "leader" : "follower";
 }
 
@@ -180,7 +181,7 @@ void AddQueues(const ObjectSelection& selection, const ObjectSnapshot& objects, 
   AddFigures(selection, kTrafficFigures, objects.traffic, page, put);
   std::vector<QueueRow> replicated;
   std::copy_if(objects.queues.begin(), objects.queues.end(), std::back_inserter(replicated),
-               [](const QueueRow& row) { return row.queue->type == cluster::QueueType::kQuorum; });
+               [](const QueueRow& row) { return row.queue->traits().is_replicated; });
   AddFigures(selection, kRaftFigures, replicated, page, put);
 }
 
@@ -349,7 +350,7 @@ std::vector<Row> Combine(std::vector<Row> rows, Object object, Add add) {
 
 // ---- Selection --------------------------------------------------------------------------------
 
-absl::StatusOr<ObjectSelection> ObjectSelection::Parse(const management::Query& query) {
+absl::StatusOr<ObjectSelection> ObjectSelection::Parse(const net::Query& query) {
   ObjectSelection selection(/*has_all_families=*/false);
   selection.families_ = query.FindAll("family");
   selection.vhosts_ = query.FindAll("vhost");

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 
 #include "broker/broker.h"
-#include "management/url.h"
+#include "net/http/query.h"
 #include "server/monitoring/node_metrics.h"
 
 namespace warren::server {
@@ -23,7 +23,7 @@ class ObjectSelection {
   // Selects everything, for /metrics/per-object.
   static ObjectSelection All() { return ObjectSelection(/*has_all_families=*/true); }
   // Returns INVALID_ARGUMENT if `queue` is not a regular expression.
-  static absl::StatusOr<ObjectSelection> Parse(const management::Query& query);
+  static absl::StatusOr<ObjectSelection> Parse(const net::Query& query);
 
   bool HasFamily(std::string_view name) const;
   bool HasVhost(std::string_view name) const;

@@ -27,7 +27,7 @@ std::shared_ptr<const cluster::Queue> MakeQueue(const std::string& vhost, const 
 }
 
 ObjectSelection Select(const std::string& query) {
-  auto selection = ObjectSelection::Parse(management::Query(query));
+  auto selection = ObjectSelection::Parse(net::Query(query));
   EXPECT_TRUE(selection.ok()) << selection.status();
   return *std::move(selection);
 }
@@ -113,7 +113,7 @@ TEST_F(ObjectMetricsTest, QueuesAreSelectedByVhostAndPattern) {
   EXPECT_TRUE(selection.HasQueue(*MakeQueue("a", "in")));
   EXPECT_FALSE(selection.HasQueue(*MakeQueue("b", "in")));
   EXPECT_FALSE(selection.HasQueue(*MakeQueue("/", "plugin")));
-  EXPECT_EQ(ObjectSelection::Parse(management::Query("queue=(")).status().code(),
+  EXPECT_EQ(ObjectSelection::Parse(net::Query("queue=(")).status().code(),
             absl::StatusCode::kInvalidArgument);
 }
 

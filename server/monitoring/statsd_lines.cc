@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
-#include "management/statistics.h"
+#include "operations/samples.h"
 
 namespace warren::server {
 namespace {
@@ -46,7 +46,7 @@ void AddQueue(const broker::QueueRow& row, Lines* lines) {
   const cluster::Queue& queue = *row.queue;
   const std::string vhost = queue.vhost == "/" ? "" : Escaped(queue.vhost) + ".";
   const std::string name = absl::StrCat("queues.", vhost, Escaped(queue.name), ".");
-  lines->Gauge(name + "messages", row.counts.ready + row.counts.leased);
+  lines->Gauge(name + "messages", row.counts.total());
   lines->Gauge(name + "messages_ready", row.counts.ready);
   lines->Gauge(name + "messages_unacknowledged", row.counts.leased);
   lines->Gauge(name + "consumers", row.counts.consumers);
@@ -63,11 +63,10 @@ std::vector<std::string> StatsdLines(std::string_view prefix, const StatsdSample
   lines.Gauge("overview.object_totals.consumers", totals.of_queues.consumers);
   lines.Gauge("overview.object_totals.queues", totals.queues);
   lines.Gauge("overview.object_totals.exchanges", totals.exchanges);
-  lines.Gauge("overview.queue_totals.messages",
-              totals.of_queues.ready + totals.of_queues.unacknowledged);
+  lines.Gauge("overview.queue_totals.messages", totals.of_queues.messages);
   lines.Gauge("overview.queue_totals.messages_ready", totals.of_queues.ready);
   lines.Gauge("overview.queue_totals.messages_unacknowledged", totals.of_queues.unacknowledged);
-  for (const management::MessageCounter& each : management::kMessageCounters) {
+  for (const operations::MessageCounter& each : operations::kMessageCounters) {
     lines.Counter(absl::StrCat("overview.message_stats.", each.name), totals.counters.*each.counter,
                   before.*each.counter);
   }

@@ -16,7 +16,7 @@ namespace warren::server {
 namespace {
 
 // Checks that there is enough disk space for a new node. An existing node already has its files.
-absl::Status CheckRoom(const Config& config) {
+absl::Status CheckRoom(const Config& config, const std::string& label) {
   const std::filesystem::path folder = config.node.data_dir;
   std::error_code error;
   const uint64_t wanted = config.storage.segment_bytes + config.storage.reserve_bytes;
@@ -25,7 +25,7 @@ absl::Status CheckRoom(const Config& config) {
     return absl::OkStatus();
   }
   return absl::ResourceExhaustedError(
-      absl::StrCat("the data directory '", folder.string(), "': ", space.available >> 20,
+      absl::StrCat(label, ": ", space.available >> 20,
                    " MiB are free on its disk, but the node needs ", (wanted >> 20) + 1,
                    " MiB to start; free disk space, or lower warren.storage.segment_size (and "
                    "max_message_size)"));
@@ -33,14 +33,21 @@ absl::Status CheckRoom(const Config& config) {
 
 }  // namespace
 
-absl::Status PrepareDataDirectory(const Config& config) {
+std::string DescribeDataDirectory(const Config& config, const SettingsInForce& settings) {
+  const std::string origin = settings.OriginOf("data_dir");
+  return absl::StrCat("the data directory '", config.node.data_dir, "'",
+                      origin.empty() ? "" : absl::StrCat(" (data_dir comes from ", origin, ")"));
+}
+
+absl::Status PrepareDataDirectory(const Config& config, const SettingsInForce& settings) {
+  const std::string label = DescribeDataDirectory(config, settings);
   const std::string& folder = config.node.data_dir;
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) {
-    return absl::UnavailableError(absl::StrCat(
-        "the data directory '", folder, "' cannot be created by user ", geteuid(), ": ",
-        error.message(), "; create it for this user, or set data_dir to a writable folder"));
+    return absl::UnavailableError(
+        absl::StrCat(label, " cannot be created by user ", geteuid(), ": ", error.message(),
+                     "; create it for this user, or set data_dir to a writable folder"));
   }
   struct stat state = {};
   const bool is_ours = stat(folder.c_str(), &state) == 0 && state.st_uid == geteuid();
@@ -49,34 +56,10 @@ absl::Status PrepareDataDirectory(const Config& config) {
   if (access(folder.c_str(), R_OK | W_OK | X_OK) != 0) {
     const int why = errno;
     return absl::PermissionDeniedError(
-        absl::StrCat("the data directory '", folder, "' is not writable for user ", geteuid(), ": ",
-                     std::strerror(why), "; change its owner, or set data_dir to another folder"));
+        absl::StrCat(label, " is not writable for user ", geteuid(), ": ", std::strerror(why),
+                     "; change its owner, or set data_dir to another folder"));
   }
-  return CheckRoom(config);
-}
-
-absl::Status ExplainDataFault(const absl::Status& status, const std::string& data_dir) {
-  // The data directory is not the cause.
-  if (absl::StartsWith(status.message(), "load_definitions")) return status;
-  const bool names_it = absl::StartsWith(status.message(), "the data directory");
-  std::string text = names_it
-                         ? std::string(status.message())
-                         : absl::StrCat("the data directory '", data_dir, "': ", status.message());
-  if (absl::StrContains(text, "in use by")) {
-    absl::StrAppend(&text, "; stop that process, or set data_dir to another folder");
-  } else if (status.code() == absl::StatusCode::kFailedPrecondition &&
-             absl::StrContains(text, "name")) {
-    absl::StrAppend(&text, "; set node_name to the previous name, or data_dir to another folder");
-  }
-  return absl::Status(status.code(), text);
-}
-
-absl::Status WithOrigin(const absl::Status& status, const SettingsInForce& settings) {
-  const std::string origin = settings.OriginOf("data_dir");
-  const bool concerns_it = absl::StrContains(status.message(), "data directory");
-  if (status.ok() || !concerns_it || origin.empty()) return status;
-  return absl::Status(status.code(),
-                      absl::StrCat(status.message(), " (data_dir comes from ", origin, ")"));
+  return CheckRoom(config, label);
 }
 
 }  // namespace warren::server

@@ -10,16 +10,13 @@
 
 namespace warren::server {
 
+// Returns "the data directory '/x'" for error messages, with the place where data_dir was set. That
+// may be the variable WARREN_DATA_DIR, although operators would look in the configuration file
+// first.
+std::string DescribeDataDirectory(const Config& config, const SettingsInForce& settings);
+
 // Creates the directory if it does not exist, and removes the access of other users. Returns an
 // error if it is not writable, or if its disk has too little space for a new node.
-absl::Status PrepareDataDirectory(const Config& config);
-
-// Adds the path of the directory and a remedy to an error that occurred while its files were
-// opened.
-absl::Status ExplainDataFault(const absl::Status& status, const std::string& data_dir);
-
-// If the error is about the data directory, adds the place where data_dir was set. This may be the
-// variable WARREN_DATA_DIR, although operators would look in the configuration file first.
-absl::Status WithOrigin(const absl::Status& status, const SettingsInForce& settings);
+absl::Status PrepareDataDirectory(const Config& config, const SettingsInForce& settings);
 
 }  // namespace warren::server

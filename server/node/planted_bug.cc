@@ -1,17 +1,55 @@
 #include "server/node/planted_bug.h"
 
+#include <mutex>
+#include <thread>
+#include <utility>
+
+#include "base/notification.h"
+#include "base/planted_bug.h"
+#include "broker/access/late_backend.h"
 #include "broker/config.h"
 #include "replication/node.h"
 
 namespace warren::server {
+namespace {
+
+// The backend answers on a thread of its own, after a few milliseconds.
+std::shared_ptr<broker::AuthBackend> StartLateBackend(broker::TopologyFn topology) {
+  struct Answers {
+    std::mutex mutex;
+    std::vector<absl::AnyInvocable<void()>> tasks;
+    base::Notification stopped;
+    std::thread thread;
+  };
+  const auto answers = std::make_shared<Answers>();
+  answers->thread = std::thread([&shared = *answers] {
+    while (!shared.stopped.WaitFor(absl::Milliseconds(2))) {
+      std::unique_lock lock(shared.mutex);
+      auto tasks = std::exchange(shared.tasks, {});
+      lock.unlock();
+      for (auto& task : tasks) task();
+    }
+  });
+  const auto later = [answers](absl::AnyInvocable<void()> task) {
+    const std::lock_guard lock(answers->mutex);
+    answers->tasks.push_back(std::move(task));
+  };
+  return broker::MakeLateBackend(std::move(topology), later, [answers] {
+    answers->stopped.Notify();
+    answers->thread.join();
+  });
+}
+
+}  // namespace
 
 void PlantBug(std::string_view name, broker::BrokerConfig* broker, replication::NodeConfig* node) {
   using replication::SessionPlantedBug;
-  SessionPlantedBug& session = broker->links.session.planted_bug;
+  SessionPlantedBug& session = broker->handles.session.planted_bug;
   if (name == "confirm-before-quorum") session = SessionPlantedBug::kConfirmBeforeQuorum;
   if (name == "lease-lost-on-attach") session = SessionPlantedBug::kLeaseLostOnAttach;
   if (name == "publish-applied-twice") session = SessionPlantedBug::kPublishAppliedTwice;
   node->queues.planted_bug = session;
+  if (base::kHasPlantedBugs && name == "late-backend") broker->auth_backends = {StartLateBackend};
   if (name == "unfinished-unlimited")
     broker->planted_bug = broker::PlantedBug::kUnfinishedUnlimited;
   if (name != "descriptor-leaked" && name != "slower-with-age") return;

@@ -17,10 +17,11 @@ struct NodeConfig;
 namespace warren::server {
 
 // The values of `warrend --planted-bug`. The programs of the packages do not have this option.
-inline constexpr std::array<std::string_view, 7> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 8> kPlantedBugNames = {
     "fenced-late",           "confirm-before-quorum", "lease-lost-on-attach",
     "publish-applied-twice", "unfinished-unlimited",  "descriptor-leaked",
     "slower-with-age",
+    "late-backend",  // Not a bug: adds the users of broker/access/late_backend.h.
 };
 
 // Each function enables the bug `name` if it belongs to this part of the server.

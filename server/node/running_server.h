@@ -16,7 +16,6 @@
 #include "broker/broker.h"
 #include "federation/broker_platform.h"
 #include "links/link_supervisor.h"
-#include "net/listeners.h"
 #include "net/tls_context.h"
 #include "server/admin/admin_server.h"
 #include "server/cluster/formation.h"
@@ -29,8 +28,9 @@
 #include "server/monitoring/monitoring_server.h"
 #include "server/monitoring/node_metrics.h"
 #include "server/monitoring/statsd_exporter.h"
-#include "server/node/amqp_conversation.h"
 #include "server/node/client_gate.h"
+#include "server/node/client_ports.h"
+#include "server/node/node_host.h"
 #include "server/node/server.h"
 #include "shovel/shovels.h"
 
@@ -62,18 +62,19 @@ class RunningServer final : public Server {
                             replication::NodeConfig* node, replication::NodePlatform* platform);
   absl::Status OpenBroker();
   absl::Status Serve();
-  absl::Status Listen();
-  void LetIn();
+  void OpenToClients();
   void Suspend();
-  void KeepOut(const std::string& why);
+  void DisconnectClients(const std::string& why);
   void SetServiceState(cluster::ServiceState service_state);
   absl::Status Drain(absl::Duration within);
   absl::Status Revive();
   absl::Status AcceptClients(bool accepts);
-  void BeginAnew();
+  void RestartForReset();
   absl::Status OpenLinks();
+  void MakeReporter(broker::Broker* broker);
   absl::Status OpenManagement();
-  void ApplyPlugins();
+  absl::Status ApplyPlugins();
+  void SetFeatures();
   void SwitchStatsd();
   links::LinkAccess AccessOfLinks() const;
   absl::Status OpenAdmin(broker::Broker* broker);
@@ -95,13 +96,13 @@ class RunningServer final : public Server {
   void SetSplit(const std::string& why);
   // server_metrics.cc
   absl::StatusOr<std::string> Metrics(std::string_view page, const std::string& query);
+  uint64_t CountOwnQueues();
   NodeSnapshot TakeSnapshot();
   StatsdSample TakeStatsdSample();
 
   // The server's objects for one shard. They must outlive the broker, whose threads use them.
   struct ShardPart {
     std::unique_ptr<net::Loop> loop;
-    AmqpFactory factory;
     std::unique_ptr<net::SocketShard> sockets;
     std::unique_ptr<net::Timer> tick;
   };
@@ -111,10 +112,8 @@ class RunningServer final : public Server {
   const base::MonotonicTime began_;
   mutable std::mutex start_mutex_;
   std::function<std::string()> explain_start_;  // Guarded by start_mutex_. May be empty.
-  net::HalfOpenLimiter half_open_;
-  std::unique_ptr<net::TlsSlot> tls_;
-  net::SocketPlan plan_;
-  net::Listeners listeners_;
+  PluginSwitches plugins_;
+  ClientPorts ports_;
   std::unique_ptr<MonitoringServer> monitoring_;
   std::vector<ShardPart> shards_;
   // Null if this node is not clustered.
@@ -130,17 +129,22 @@ class RunningServer final : public Server {
   std::unique_ptr<shovel::Shovels> shovels_;
   std::unique_ptr<federation::FederationProvider> federation_;
   std::unique_ptr<links::LinkSupervisor> links_;  // Destroyed before the broker.
-  std::unique_ptr<AdminServer> admin_;            // Destroyed before the broker, like the next two.
+  std::unique_ptr<NodeHost> host_;
+  std::unique_ptr<operations::Reporter> reporter_;
+  std::unique_ptr<AdminServer> admin_;  // Destroyed before the broker, like the next two.
   std::unique_ptr<ManagementServer> management_;
+  std::atomic<bool> has_management_ = false;  // Other threads may use management_.
   std::unique_ptr<PartitionController>
       partition_controller_;  // Null if this node is not clustered.
   std::mutex statsd_mutex_;
   std::unique_ptr<StatsdExporter> statsd_;  // Guarded by statsd_mutex_. Null if it is disabled.
-  PluginSwitches plugins_;
+  std::mutex own_queues_mutex_;             // Guards the next two.
+  std::weak_ptr<const broker::Topology> counted_topology_;
+  uint64_t own_queues_ = 0;
   ClientGate client_gate_;
   enum class Phase : uint8_t { kRecovering, kServing, kStopping };
   std::atomic<Phase> phase_ = Phase::kRecovering;  // broker_ may be null in kRecovering.
-  std::atomic<bool> begins_anew_ = false;
+  std::atomic<bool> restarts_for_reset_ = false;
 };
 
 }  // namespace warren::server

@@ -3,8 +3,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 
-#include "base/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "broker/standalone_transport.h"
 #include "server/cluster/formation.h"
@@ -43,7 +43,7 @@ std::string WhyFenced(cluster::ServiceState service_state) {
   switch (service_state) {
     case cluster::ServiceState::kMinority:
       return "the node cannot reach a majority of the cluster";
-    case cluster::ServiceState::kNobodyListed:
+    case cluster::ServiceState::kNoListedNode:
       return "the node cannot reach any node listed in cluster_partition_handling";
     case cluster::ServiceState::kHealing:
       return "the node waits until definitions are merged after a partition";
@@ -68,19 +68,18 @@ absl::Status Server::PutAdministrator(const Config& config, ServerPlatform platf
 
 absl::Status RunningServer::Open() {
   WARREN_RETURN_IF_ERROR(OpenPorts());
-  WARREN_RETURN_IF_ERROR(WithOrigin(OpenBroker(), *platform_.settings));
+  WARREN_RETURN_IF_ERROR(OpenBroker());
   WARREN_RETURN_IF_ERROR(OpenLinks());
   WARREN_RETURN_IF_ERROR(OpenManagement());
   // The admin API is available before the first client is served. It may already be open: see
   // OpenAdminWhileWaiting().
   if (admin_ == nullptr) WARREN_RETURN_IF_ERROR(OpenAdmin(broker_.get()));
-  management_->SetAdmin(admin_->NewChannel());
   return Serve();
 }
 
 absl::Status RunningServer::PutAdministratorAlone(const std::string& name,
                                                   const base::Secret& password) {
-  WARREN_RETURN_IF_ERROR(WithOrigin(OpenBroker(), *platform_.settings));
+  WARREN_RETURN_IF_ERROR(OpenBroker());
   const absl::Status put = broker_->PutAdministrator(name, password);
   Stop(absl::Seconds(5));
   return put;
@@ -90,22 +89,17 @@ RunningServer::RunningServer(const Config& config, ServerPlatform platform)
     : config_(config),
       platform_(std::move(platform)),
       began_(platform_.clock->Now()),
-      half_open_(config.sockets.half_open_per_address_max),
-      partitions_(platform_.clock),
       plugins_(config_),
-      client_gate_({.open = [this] { LetIn(); },
+      ports_(&config_, &plugins_, platform_.log),
+      partitions_(platform_.clock),
+      client_gate_({.open = [this] { OpenToClients(); },
                     .suspend = [this] { Suspend(); },
-                    .shut = [this](const std::string& why) { KeepOut(why); }}) {}
+                    .shut = [this](const std::string& why) { DisconnectClients(why); }}) {}
 
 RunningServer::~RunningServer() { Stop(absl::ZeroDuration()); }
 
 absl::Status RunningServer::OpenPorts() {
-  if (!config_.listeners.tls.empty()) {
-    WARREN_ASSIGN_OR_RETURN(auto context, net::TlsContext::Load(config_.tls));
-    tls_ = std::make_unique<net::TlsSlot>(std::move(context));
-  }
-  WARREN_RETURN_IF_ERROR(
-      listeners_.Open(ListenersOf(config_), config_.sockets, config_.node.shards));
+  WARREN_RETURN_IF_ERROR(ports_.Bind());
   if (!config_.http.enabled) return absl::OkStatus();
   // Health checks are answered from now on, so that service managers do not stop the node during a
   // long recovery.
@@ -114,7 +108,7 @@ absl::Status RunningServer::OpenPorts() {
                        config_,
                        {.why_not_live = [this] { return WhyNotLive(); },
                         .why_not_ready = [this] { return WhyNotReady(); },
-                        .has_metrics = [this] { return plugins_.IsEnabled(kMetricsPlugin); },
+                        .has_metrics = [this] { return plugins_.IsEnabled(base::kMetricsPlugin); },
                         .metrics = [this](auto page, auto& query) { return Metrics(page, query); }},
                        platform_.clock, platform_.log));
   for (const net::ListenerReport& report : monitoring_->listeners()) {
@@ -124,13 +118,8 @@ absl::Status RunningServer::OpenPorts() {
 }
 
 absl::Status RunningServer::OpenBroker() {
-  WARREN_RETURN_IF_ERROR(PrepareDataDirectory(config_));
+  WARREN_RETURN_IF_ERROR(PrepareDataDirectory(config_, *platform_.settings));
   WARREN_ASSIGN_OR_RETURN(auto broker_config, BrokerConfigOf(config_, platform_.version));
-  plan_ = {.settings = config_.sockets,
-           .tls = tls_.get(),
-           .half_open = &half_open_,
-           .log = platform_.log,
-           .descriptors_max = base::DescriptorsMaxForClients(base::DescriptorsMax())};
   shards_ = std::vector<ShardPart>(config_.node.shards);
   replication::NodePlatform node;
   node.clock = platform_.clock;
@@ -139,7 +128,7 @@ absl::Status RunningServer::OpenBroker() {
   node.transport = broker::StandaloneTransport();
   for (ShardPart& shard : shards_) {
     WARREN_ASSIGN_OR_RETURN(shard.loop, net::Loop::Make(platform_.clock));
-    shard.sockets = std::make_unique<net::SocketShard>(shard.loop.get(), &plan_, &shard.factory);
+    shard.sockets = std::make_unique<net::SocketShard>(shard.loop.get(), ports_.plan(), nullptr);
     node.waiters.push_back(shard.loop.get());
   }
   replication::NodeConfig node_config = NodeConfigOf(config_);
@@ -152,10 +141,9 @@ absl::Status RunningServer::OpenBroker() {
     }
     WARREN_RETURN_IF_ERROR(EnterCluster(*formed, &broker_config, &node_config, &node));
   }
-  auto opened =
-      broker::Broker::Open(std::move(broker_config), std::move(node_config), std::move(node));
-  if (!opened.ok()) return ExplainDataFault(opened.status(), config_.node.data_dir);
-  broker_ = *std::move(opened);
+  broker_config.data_label = DescribeDataDirectory(config_, *platform_.settings);
+  WARREN_ASSIGN_OR_RETURN(broker_, broker::Broker::Open(std::move(broker_config),
+                                                        std::move(node_config), std::move(node)));
   WARREN_RETURN_IF_ERROR(RemovePendingReset(config_.node.data_dir));
   if (joining_ != nullptr) joining_->SetBroker(broker_.get());
   if (seed_watch_ != nullptr) seed_watch_->SetBroker(broker_.get());
@@ -191,7 +179,7 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
                          },
                      .waits = [this](broker::Broker* waiting) { OpenAdminWhileWaiting(waiting); },
                      .waits_for_catalog = [this] { WaitForCatalog(); },
-                     .gives_up = [this] { return begins_anew_.load(); }};
+                     .gives_up = [this] { return restarts_for_reset_.load(); }};
   authenticator_ = std::make_shared<replication::PeerAuthenticator>(config_.cluster.secret,
                                                                     platform_.clock, platform_.log);
   joining_ = std::make_unique<JoinService>(platform_.log);
@@ -213,7 +201,6 @@ absl::Status RunningServer::Serve() {
     LineBuffer* const lines = number == 0 ? platform_.log_lines : nullptr;
     broker_->node().Post(
         number, [this, number, part, lines, shard = &broker_->on(number)](replication::Shard&) {
-          part->factory.Begin(shard);
           part->tick =
               std::make_unique<net::Timer>(part->loop.get(), [this, number, part, lines, shard] {
                 shard->Tick();
@@ -224,9 +211,12 @@ absl::Status RunningServer::Serve() {
           Repeat(part->tick.get(), part->loop.get());
         });
   }
-  broker_->PublishEvents(plugins_.IsEnabled(kEventsPlugin));
+  std::vector<net::SocketShard*> sockets;
+  for (const ShardPart& shard : shards_) sockets.push_back(shard.sockets.get());
+  ports_.Attach(broker_.get(), std::move(sockets));
+  SetFeatures();
   if (seed_watch_ != nullptr) seed_watch_->AwaitFirstResults();
-  WARREN_RETURN_IF_ERROR(Listen());
+  WARREN_RETURN_IF_ERROR(ports_.SetAccepting(true));
   links_->SetServing(true);
   if (seed_watch_ != nullptr) seed_watch_->Serve([this](const std::string& why) { SetSplit(why); });
   phase_ = Phase::kServing;
@@ -244,43 +234,23 @@ absl::Status RunningServer::Serve() {
   return absl::OkStatus();
 }
 
-// After an error, the other ports are open.
-absl::Status RunningServer::Listen() {
-  absl::Status listening = listeners_.Listen();
-  std::vector<net::SocketShard*> sockets;
-  for (const ShardPart& shard : shards_) sockets.push_back(shard.sockets.get());
-  listeners_.Start(
-      std::move(sockets),
-      [this](size_t shard, absl::AnyInvocable<void()> task) {
-        broker_->node().Post(static_cast<replication::ShardNo>(shard),
-                             [task = std::move(task)](replication::Shard&) mutable { task(); });
-      },
-      platform_.log);
-  for (const net::ListenerReport& report : listeners_.reports()) {
-    platform_.log.Info("listener.started",
-                       {{"name", report.name}, {"address", report.address}, {"tls", report.tls}});
-  }
-  return listening;
-}
-
-void RunningServer::LetIn() {
-  absl::Status opened = listeners_.OpenAgain();
-  opened.Update(Listen());
+void RunningServer::OpenToClients() {
+  const absl::Status opened = ports_.SetAccepting(true);
   if (!opened.ok()) platform_.log.Error("listener.not_opened", {{"why", opened.ToString()}});
   links_->SetServing(true);
   platform_.log.Info("node.clients_accepted");
 }
 
 void RunningServer::Suspend() {
-  listeners_.Stop();
+  ports_.SetAccepting(false).IgnoreError();
   links_->SetServing(true);  // They do not need the listeners.
   platform_.log.Warning("node.listeners_suspended");
 }
 
 // Connected clients receive the reason. The ports remain closed until the node serves clients
 // again.
-void RunningServer::KeepOut(const std::string& why) {
-  listeners_.Stop();
+void RunningServer::DisconnectClients(const std::string& why) {
+  ports_.SetAccepting(false).IgnoreError();
   links_->SetServing(false);  // Other nodes run them now.
   const uint64_t closed =
       broker_->CloseConnections([](const broker::Client&) { return true; }, why);
@@ -319,13 +289,13 @@ absl::Status RunningServer::AcceptClients(bool accepts) {
   return absl::OkStatus();
 }
 
-void RunningServer::BeginAnew() {
-  begins_anew_ = true;
+void RunningServer::RestartForReset() {
+  restarts_for_reset_ = true;
   if (platform_.restart_for_reset) platform_.restart_for_reset();
 }
 
 std::vector<PortFacts> RunningServer::PortsInUse() const {
-  std::vector<PortFacts> ports;
+  std::vector<PortFacts> ports = ports_.ports();
   const auto put = [&ports](const std::string& address, const char* protocol, const char* purpose) {
     const size_t colon = address.rfind(':');
     uint32_t port = 0;
@@ -335,20 +305,13 @@ std::vector<PortFacts> RunningServer::PortsInUse() const {
                      .protocol = protocol,
                      .purpose = purpose});
   };
-  for (const net::ListenerReport& report : listeners_.reports()) {
-    if (report.tls) {
-      put(report.address, "amqp/ssl", "AMQP 0-9-1 over TLS");
-    } else {
-      put(report.address, "amqp", "AMQP 0-9-1");
-    }
-  }
   if (monitoring_ != nullptr) {
     for (const net::ListenerReport& report : monitoring_->listeners()) {
       put(report.address, report.tls ? "https/prometheus" : "http/prometheus",
           "metrics and health checks");
     }
   }
-  if (management_ != nullptr) {
+  if (has_management_) {
     for (PortFacts& port : management_->ports()) ports.push_back(std::move(port));
   }
   if (config_.cluster.IsEnabled()) {
@@ -363,9 +326,10 @@ bool RunningServer::HasUsers() const { return broker_->topology()->user_count() 
 
 std::string RunningServer::Ports() const {
   std::string ports;
-  for (const net::ListenerReport& report : listeners_.reports()) {
-    absl::StrAppend(&ports, ports.empty() ? "" : " ",
-                    report.tls ? "amqps=" : "amqp=", report.address);
+  for (const PortFacts& port : ports_.ports()) {
+    const std::string name =
+        absl::StrReplaceAll(port.protocol, {{"/ssl", "s"}, {"https/", "secure-"}, {"http/", ""}});
+    absl::StrAppend(&ports, ports.empty() ? "" : " ", name, "=", port.interface, ":", port.port);
   }
   if (monitoring_ != nullptr) {
     for (const net::ListenerReport& report : monitoring_->listeners()) {
@@ -384,7 +348,7 @@ std::string RunningServer::Ports() const {
 }
 
 absl::Status RunningServer::ReloadTls(const Config& config) {
-  if (tls_ != nullptr) WARREN_RETURN_IF_ERROR(tls_->Reload(config.tls));
+  WARREN_RETURN_IF_ERROR(ports_.ReloadTls(config));
   if (monitoring_ != nullptr) WARREN_RETURN_IF_ERROR(monitoring_->ReloadTls(config.http_tls));
   return management_->ReloadTls(config.management_tls);
 }
@@ -403,7 +367,7 @@ void RunningServer::Stop(absl::Duration within) {
   if (joining_ != nullptr) joining_->SetBroker(nullptr);
   if (relay_ != nullptr) relay_->SetAdmin(nullptr);
   admin_.reset();
-  listeners_.Stop();
+  ports_.SetAccepting(false).IgnoreError();
   if (links_ != nullptr) links_->Stop();
   broker_->Stop(within);
   for (replication::ShardNo number = 0; number < shards_.size(); ++number) {
@@ -413,7 +377,9 @@ void RunningServer::Stop(absl::Duration within) {
     });
   }
   if (monitoring_ != nullptr) monitoring_->Stop();  // Reads the following parts.
+  if (has_management_.exchange(false)) management_->Close();
   management_.reset();
+  reporter_.reset();
   links_.reset();
   broker_.reset();
 }

@@ -20,7 +20,7 @@ absl::StatusOr<Formation> RunningServer::FormCluster() {
   auto formed = node->Form(
       [this, &node] { return OpenWaitingAdmin([node] { return node->CreateWithoutMissing(); }); });
   if (!absl::IsFailedPrecondition(formed.status())) return formed;
-  return ExplainDataFault(formed.status(), config_.node.data_dir);
+  return base::Annotate(formed.status(), DescribeDataDirectory(config_, *platform_.settings));
 }
 
 // On Kubernetes, the other nodes may be unable to resolve this node's name until `ping` succeeds.

@@ -35,11 +35,26 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
   if (page == "/detailed") {
     node.identity.endpoint = "detailed";
     WARREN_ASSIGN_OR_RETURN(const ObjectSelection selection,
-                            ObjectSelection::Parse(management::Query(query)));
+                            ObjectSelection::Parse(net::Query(query)));
     return DetailedMetrics(node, selection, CollectObjects(selection, broker_.get()));
   }
   node.identity.endpoint = "per-object";
   return PerObjectMetrics(node, CollectObjects(ObjectSelection::All(), broker_.get()));
+}
+
+// Counts the queues whose preferred leader is this node, once for each topology.
+uint64_t RunningServer::CountOwnQueues() {
+  const std::shared_ptr<const broker::Topology> topology = broker_->topology();
+  const std::lock_guard lock(own_queues_mutex_);
+  if (std::exchange(counted_topology_, topology).lock() == topology) return own_queues_;
+  own_queues_ = 0;
+  const cluster::NodeId self = broker_->node().identity().node;
+  topology->ForEachVhost([&](const broker::VhostView& vhost) {
+    vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
+      if (queue->members.front() == self) ++own_queues_;
+    });
+  });
+  return own_queues_;
 }
 
 NodeSnapshot RunningServer::TakeSnapshot() {
@@ -59,10 +74,12 @@ NodeSnapshot RunningServer::TakeSnapshot() {
     snapshot.sockets.received_bytes += counters.received_bytes;
     snapshot.sockets.sent_bytes += counters.sent_bytes;
   }
-  snapshot.totals = management_->statistics().CurrentTotals();
+  snapshot.totals = reporter_->statistics().CurrentTotals();
+  // Dashboards add the numbers of all nodes.
+  snapshot.totals.queues = CountOwnQueues();
   snapshot.log = broker_->node().LogStatistics();
   snapshot.latencies = broker_->CollectLatencies();
-  snapshot.message_ages = management_->statistics().message_ages();
+  snapshot.message_ages = reporter_->statistics().message_ages();
   const broker::MemberList nodes(broker_->node().identity().node, FullNodeName(config_),
                                  broker_->ListMembers());
   for (const broker::MemberList::Node& node : nodes.nodes()) {

@@ -25,7 +25,11 @@ std::vector<std::string> LogFilesOf(const Config& config) {
 
 // Without a majority, the start waits until an operator decides. The admin API is needed for that.
 void RunningServer::OpenAdminWhileWaiting(broker::Broker* waiting) {
-  if (waiting == nullptr) return admin_.reset();
+  if (waiting == nullptr) {
+    admin_.reset();
+    reporter_.reset();
+    return;
+  }
   if (admin_ != nullptr) return;
   const absl::Status opened = OpenAdmin(waiting);
   if (!opened.ok()) platform_.log.Error("admin.not_started", {{"why", opened.ToString()}});
@@ -74,20 +78,25 @@ absl::Status RunningServer::OpenLinks() {
   return absl::OkStatus();
 }
 
-absl::Status RunningServer::OpenManagement() {
-  const ManagementHost::Platform platform{.broker = broker_.get(),
-                                          .config = &config_,
-                                          .settings = platform_.settings.get(),
-                                          .clock = platform_.clock,
-                                          .plugins = &plugins_,
-                                          .ports = [ports = PortsInUse()] { return ports; },
-                                          .why_not_ready = [this] { return WhyNotReady(); },
-                                          .why_stuck = [this] { return WhyStuck(); },
-                                          .links = links_.get(),
-                                          .admin = {}};
-  management_ = std::make_unique<ManagementServer>(
-      platform,
-      management::NodeFacts{.name = FullNodeName(config_),
+void RunningServer::MakeReporter(broker::Broker* broker) {
+  if (reporter_ != nullptr) return;
+  host_ = std::make_unique<NodeHost>(
+      NodeHost::Platform{
+          .broker = broker,
+          .config = &config_,
+          .settings = platform_.settings.get(),
+          .clock = platform_.clock,
+          .log = platform_.log,
+          .plugins = &plugins_,
+          .ports = [this] { return PortsInUse(); },
+          .has_started = [this] { return phase_ != Phase::kRecovering; },
+          .is_drained = [this] { return client_gate_.IsShutFor(ClientGate::Reason::kDrained); },
+          .why_not_ready = [this] { return WhyNotReady(); },
+          .why_stuck = [this] { return WhyStuck(); },
+          .links = [this] { return IsServing() ? links_.get() : nullptr; },
+          .http_logins =
+              [this] { return IsServing() ? management_->logins() : operations::LoginCounts(); }},
+      operations::NodeFacts{.name = FullNodeName(config_),
                             .version = platform_.version,
                             .cluster_name = config_.node.cluster_name,
                             .data_directory = config_.node.data_dir,
@@ -97,8 +106,18 @@ absl::Status RunningServer::OpenManagement() {
                             .locks_operator_policies = config_.management.locks_operator_policies,
                             .locks_replicas = config_.management.locks_replicas,
                             .target_nodes = config_.cluster.target_nodes},
-      began_, platform_.log);
-  return plugins_.IsEnabled(kManagementPlugin) ? management_->Open() : absl::OkStatus();
+      began_);
+  reporter_ =
+      std::make_unique<operations::Reporter>(broker, host_.get(), platform_.clock, platform_.log);
+}
+
+absl::Status RunningServer::OpenManagement() {
+  MakeReporter(broker_.get());
+  if (config_.management.has_statistics)
+    reporter_->statistics().Start(config_.management.statistics_interval);
+  management_ = std::make_unique<ManagementServer>(&config_, reporter_.get(), platform_.log);
+  has_management_ = true;
+  return plugins_.IsEnabled(base::kManagementPlugin) ? management_->Open() : absl::OkStatus();
 }
 
 void RunningServer::SwitchStatsd() {
@@ -111,50 +130,49 @@ void RunningServer::SwitchStatsd() {
       settings, config_.node.name, [this] { return TakeStatsdSample(); }, platform_.log);
 }
 
-void RunningServer::ApplyPlugins() {
-  if (!IsServing()) return;  // Applied later, when the node starts serving.
-  broker_->PublishEvents(plugins_.IsEnabled(kEventsPlugin));
+void RunningServer::SetFeatures() {
+  broker::OptionalFeatures features{.publishes_events = plugins_.IsEnabled(base::kEventsPlugin)};
+  std::set<std::string> link_components;
+  for (const base::Plugin& plugin : base::AllPlugins()) {
+    if (plugins_.IsEnabled(plugin.name)) continue;
+    if (!plugin.exchange_type.empty())
+      features.disabled_exchange_types.emplace(plugin.exchange_type);
+    if (!plugin.link_component.empty()) link_components.emplace(plugin.link_component);
+  }
+  broker_->SetFeatures(features);
+  links_->SetDisabledComponents(std::move(link_components));
+}
+
+absl::Status RunningServer::ApplyPlugins() {
+  if (!IsServing()) return absl::OkStatus();  // Applied later, when the node starts serving.
+  SetFeatures();
   SwitchStatsd();
-  if (!plugins_.IsEnabled(kManagementPlugin)) return management_->Close();
-  const absl::Status opened = management_->Open();
-  if (!opened.ok()) platform_.log.Error("management.not_started", {{"why", opened.ToString()}});
+  if (!plugins_.IsEnabled(base::kTracingPlugin)) reporter_->tracers().StopAll();
+  WARREN_RETURN_IF_ERROR(ports_.FollowPlugins());
+  if (plugins_.IsEnabled(base::kManagementPlugin)) return management_->Open();
+  management_->Close();
+  return absl::OkStatus();
 }
 
 absl::Status RunningServer::OpenAdmin(broker::Broker* broker) {
-  NodeFacts facts{.name = FullNodeName(config_),
-                  .version = platform_.version,
-                  .cluster_name = config_.node.cluster_name,
-                  .data_directory = config_.node.data_dir,
-                  .log_files = LogFilesOf(config_),
-                  .ports = PortsInUse(),
-                  .began = began_};
-  auto context = std::make_unique<const AdminContext>(
-      AdminContext::Platform{
-          .broker = broker,
-          .clock = platform_.clock,
-          .log = platform_.log,
-          .peer_admins = PeerAdminClients(broker, config_.cluster),
-          .partitions = &partitions_,
-          .settings = platform_.settings,
-          .drain = [this](absl::Duration within) { return Drain(within); },
-          .revive = [this] { return Revive(); },
-          .is_drained = [this] { return client_gate_.IsShutFor(ClientGate::Reason::kDrained); },
-          .is_split_off = [this] { return client_gate_.IsShutFor(ClientGate::Reason::kSplit); },
-          .why_not_ready = [this] { return WhyNotReady(); },
-          .accept_clients = [this](bool accepts) { return AcceptClients(accepts); },
-          .process = platform_.process,
-          .plugins = &plugins_,
-          .plugins_switched = [this] { ApplyPlugins(); },
-          .report =
-              [this](const std::string& question) {
-                return IsServing() ? management_->Report(question) : "[]";
-              },
-          .links = [this] { return IsServing() ? links_.get() : nullptr; },
-          .is_closed_by_operator = [this] { return IsClosedByOperator(); },
-          .why_stuck = [this] { return WhyStuck(); },
-          .restart_for_reset = [this] { BeginAnew(); },
-          .config = &config_},
-      std::move(facts));
+  MakeReporter(broker);
+  auto context = std::make_unique<const AdminContext>(AdminContext::Platform{
+      .reporter = reporter_.get(),
+      .clock = platform_.clock,
+      .log = platform_.log,
+      .peer_admins = PeerAdminClients(broker, config_.cluster),
+      .partitions = &partitions_,
+      .settings = platform_.settings,
+      .drain = [this](absl::Duration within) { return Drain(within); },
+      .revive = [this] { return Revive(); },
+      .is_split_off = [this] { return client_gate_.IsShutFor(ClientGate::Reason::kSplit); },
+      .accept_clients = [this](bool accepts) { return AcceptClients(accepts); },
+      .process = platform_.process,
+      .plugins = &plugins_,
+      .plugins_switched = [this] { return ApplyPlugins(); },
+      .is_closed_by_operator = [this] { return IsClosedByOperator(); },
+      .restart_for_reset = [this] { RestartForReset(); },
+      .config = &config_});
   waiting_admin_.reset();
   WARREN_ASSIGN_OR_RETURN(admin_, AdminServer::Start(config_.admin, std::move(context)));
   if (relay_ != nullptr) relay_->SetAdmin(admin_->NewChannel());

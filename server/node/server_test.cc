@@ -209,7 +209,7 @@ TEST_F(ServerTest, DataDirectoryInUseIsAnError) {
   const auto second = Server::Start(config_, Platform());
   EXPECT_THAT(second, StatusIs(absl::StatusCode::kFailedPrecondition,
                                AllOf(HasSubstr(folder_.string()), HasSubstr("in use by process"),
-                                     HasSubstr("set data_dir"))));
+                                     HasSubstr("stop that process"))));
 }
 
 TEST_F(ServerTest, DefinitionErrorsDoNotNameTheDataDirectory) {

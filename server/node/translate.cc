@@ -167,12 +167,12 @@ bool Permits(const QueueSettings& queues, const std::string& feature) {
 }
 
 void SetLimits(const Config& config, broker::BrokerConfig* to) {
-  to->connections.heartbeat = config.protocol.heartbeat;
-  to->connections.frame_bytes_max = config.protocol.frame_bytes_max;
-  to->connections.first_frame_bytes_max = config.protocol.initial_frame_bytes_max;
-  to->connections.channels_max = config.protocol.channels_per_connection_max;
-  to->connections.consumers_per_channel_max = config.protocol.consumers_per_channel_max;
-  to->connections.message_bytes_max = config.protocol.message_bytes_max;
+  to->clients.heartbeat = config.protocol.heartbeat;
+  to->clients.frame_bytes_max = config.protocol.frame_bytes_max;
+  to->clients.first_frame_bytes_max = config.protocol.initial_frame_bytes_max;
+  to->clients.channels_max = config.protocol.channels_per_connection_max;
+  to->clients.consumers_per_channel_max = config.protocol.consumers_per_channel_max;
+  to->clients.message_bytes_max = config.protocol.message_bytes_max;
   to->limits.connections_max = config.limits.connections_max;
   to->limits.channels_max = config.limits.channels_max;
   to->alarms.memory_relative = config.resources.memory_relative;
@@ -219,9 +219,9 @@ absl::StatusOr<broker::BrokerConfig> BrokerConfigOf(const Config& config,
   if (config.events.enabled) to.own_exchanges.event_vhost = config.events.vhost;
   if (config.log.exchange.enabled) to.own_exchanges.log_vhost = config.access.default_vhost;
   SetLimits(config, &to);
-  to.mechanisms = config.access.mechanisms;
-  to.anonymous_user = config.access.anonymous_user;
-  to.anonymous_password = config.access.anonymous_password;
+  to.clients.mechanisms = config.access.mechanisms;
+  to.clients.anonymous_user = config.access.anonymous_user;
+  to.clients.anonymous_password = config.access.anonymous_password;
   to.loopback_users.clear();
   for (const auto& [user, is_limited] : config.access.loopback_users) {
     if (is_limited) to.loopback_users.push_back(user);
@@ -230,32 +230,17 @@ absl::StatusOr<broker::BrokerConfig> BrokerConfigOf(const Config& config,
                             ? cluster::HashAlgorithm::kSha512
                             : cluster::HashAlgorithm::kSha256;
   WARREN_ASSIGN_OR_RETURN(to.password_rule, PasswordRuleOf(config.access));
-  to.default_queue_type = config.queues.default_kind == QueueKind::kQuorum
-                              ? cluster::QueueType::kQuorum
-                              : cluster::QueueType::kClassic;
-  to.permits_global_qos = Permits(config.queues, "global_qos");
-  to.permits_transient_queues = Permits(config.queues, "transient_nonexcl_queues");
-  to.delivery_limit_counts_nacks = config.queues.delivery_limit_counts_nacks;
+  to.clients.default_queue_type = config.queues.default_kind == QueueKind::kQuorum
+                                      ? cluster::QueueType::kQuorum
+                                      : cluster::QueueType::kClassic;
+  to.clients.permits_global_qos = Permits(config.queues, "global_qos");
+  to.clients.permits_transient_queues = Permits(config.queues, "transient_nonexcl_queues");
+  to.clients.delivery_limit_counts_nacks = config.queues.delivery_limit_counts_nacks;
   AddDefaultUser(config.access, &to);
   WARREN_ASSIGN_OR_RETURN(to.vhost_defaults, VhostDefaultsOf(config));
   WARREN_RETURN_IF_ERROR(AddDefinitions(config.definitions.load_file, &to));
   if (config.definitions.skip_if_unchanged) to.definitions_digest = DigestOf(to.definitions);
   return to;
-}
-
-std::vector<net::ListenerSettings> ListenersOf(const Config& config) {
-  std::vector<net::ListenerSettings> listeners;
-  const auto add = [&listeners](const auto& endpoints, const char* family, bool tls) {
-    for (const auto& [name, endpoint] : endpoints) {
-      listeners.push_back({.name = name,
-                           .key = absl::StrCat("listeners.", family, ".", name),
-                           .endpoint = endpoint,
-                           .tls = tls});
-    }
-  };
-  add(config.listeners.tcp, "tcp", false);
-  add(config.listeners.tls, "ssl", true);
-  return listeners;
 }
 
 absl::StatusOr<std::vector<shovel::StaticShovel>> ShovelsOf(const Config& config) {

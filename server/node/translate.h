@@ -35,6 +35,5 @@ absl::StatusOr<broker::BrokerConfig> BrokerConfigOf(const Config& config,
 replication::NodeConfig NodeConfigOf(const Config& config);
 // Errors name the shovel.
 absl::StatusOr<std::vector<shovel::StaticShovel>> ShovelsOf(const Config& config);
-std::vector<net::ListenerSettings> ListenersOf(const Config& config);
 
 }  // namespace warren::server

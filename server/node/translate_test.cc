@@ -114,12 +114,12 @@ TEST(TranslateTest, DefinitionFilesAreSortedByName) {
 TEST(TranslateTest, DeprecatedFeaturesArePermittedByDefault) {
   Config config;
   WARREN_ASSERT_OK_AND_ASSIGN(auto broker, BrokerConfigOf(config, "1"));
-  EXPECT_TRUE(broker.permits_global_qos);
-  EXPECT_TRUE(broker.permits_transient_queues);
+  EXPECT_TRUE(broker.clients.permits_global_qos);
+  EXPECT_TRUE(broker.clients.permits_transient_queues);
   config.queues.deprecated_permitted = {{"global_qos", false}, {"transient_nonexcl_queues", true}};
   WARREN_ASSERT_OK_AND_ASSIGN(broker, BrokerConfigOf(config, "1"));
-  EXPECT_FALSE(broker.permits_global_qos);
-  EXPECT_TRUE(broker.permits_transient_queues);
+  EXPECT_FALSE(broker.clients.permits_global_qos);
+  EXPECT_TRUE(broker.clients.permits_transient_queues);
 }
 
 TEST(TranslateTest, DiskAlarmKeepsSpaceForTwoSegments) {

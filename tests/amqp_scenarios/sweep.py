@@ -27,12 +27,12 @@ def state(name, channel, legal):
 
 def _connect(server):
     connection = Connection(server.address, lambda arrow, text: None)
-    connection.patience = server.seconds
+    connection.timeout = server.seconds
     return connection
 
 
 def _take(connection, name):
-    frame = connection.next(0, connection.patience)
+    frame = connection.next(0, connection.timeout)
     if frame is None or frame.name != name:
         raise wire.WireError(f"{name} is missing on the way into the state; seen: {frame}")
 
@@ -111,7 +111,7 @@ def _closed_channel(server):
 def _open_channel(server):
     connection = _open(server)
     connection.send(wire.method_frame(1, "channel.open", {}))
-    frame = connection.next(1, connection.patience)
+    frame = connection.next(1, connection.timeout)
     if frame is None or frame.name != "channel.open-ok":
         raise wire.WireError("the channel does not open")
     return connection

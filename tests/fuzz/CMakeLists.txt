@@ -3,12 +3,12 @@ warren_library(
   NAME fuzz_clients
   SOURCES exercise.cc session_client.cc session_listener.cc
   DEPS
-    warren::amqp warren::base warren::broker_events warren::broker_testing warren::catalog
+    warren::amqp warren::base warren::broker_events warren::amqp091 warren::broker_testing warren::catalog
     warren::topology absl::time)
 
 # One line for each target. In every build, ctest runs the corpus of each.
 warren_fuzz(NAME fuzz_amqp_frame SOURCES amqp_frame_fuzz.cc DEPS warren::amqp CORPUS tests/fuzz/corpus/amqp_frame)
-warren_fuzz(NAME fuzz_amqp_session SOURCES amqp_session_fuzz.cc DEPS warren::fuzz_clients warren::broker_testing warren::amqp warren::broker_message CORPUS tests/fuzz/corpus/amqp_session)
+warren_fuzz(NAME fuzz_amqp_session SOURCES amqp_session_fuzz.cc DEPS warren::fuzz_clients warren::amqp091 warren::broker_testing warren::amqp warren::broker_message CORPUS tests/fuzz/corpus/amqp_session)
 warren_fuzz(NAME fuzz_amqp_table SOURCES amqp_table_fuzz.cc DEPS warren::amqp CORPUS tests/fuzz/corpus/amqp_table)
 warren_fuzz(NAME fuzz_catalog SOURCES catalog_fuzz.cc DEPS warren::catalog warren::fuzz_clients CORPUS tests/fuzz/corpus/catalog)
 warren_fuzz(NAME fuzz_config SOURCES config_fuzz.cc DEPS warren::server_config CORPUS tests/fuzz/corpus/config)
@@ -26,4 +26,5 @@ warren_fuzz(NAME fuzz_queue_entry SOURCES queue_entry_fuzz.cc DEPS warren::sessi
 warren_fuzz(NAME fuzz_queue_snapshot SOURCES queue_snapshot_fuzz.cc DEPS warren::queue CORPUS tests/fuzz/corpus/queue_snapshot)
 warren_fuzz(NAME fuzz_raft_codec SOURCES raft_codec_fuzz.cc DEPS warren::raft CORPUS tests/fuzz/corpus/raft_codec)
 warren_fuzz(NAME fuzz_session_message SOURCES session_message_fuzz.cc DEPS warren::session CORPUS tests/fuzz/corpus/session_message)
+warren_fuzz(NAME fuzz_stomp_session SOURCES stomp_session_fuzz.cc DEPS warren::stomp warren::broker_testing CORPUS tests/fuzz/corpus/stomp_session)
 warren_fuzz(NAME fuzz_stored_catalog SOURCES stored_catalog_fuzz.cc DEPS warren::catalog warren::fuzz_clients CORPUS tests/fuzz/corpus/stored_catalog)

@@ -129,7 +129,7 @@ class Session {
   void ForEachConnection(Visit visit);
   bool Turn();
   void Settle();  // Runs until there is nothing left to do.
-  void SayGoodbye(Client& client);
+  void CloseConnection(Client& client);
   void CheckConfirms();
   void CheckNothingLeft();
 
@@ -159,7 +159,7 @@ Session::Session(SessionKind kind, size_t piece)
     neighbour_.emplace(&broker_);
     Settle();
   }
-  if (kind_.is_crowded) broker_.links.SetRoom(1);
+  if (kind_.is_crowded) broker_.handles.SetRoom(1);
 }
 
 // Creates the queue "store" with messages that are larger than any input.
@@ -171,7 +171,7 @@ void Session::FillStore() {
   store.vhost = "/";
   store.name = "store";
   broker_.Apply(std::move(store));
-  const auto link = broker_.links.Open(broker_.directory.Find("/", "store"));
+  const auto link = broker_.handles.Open(broker_.directory.Find("/", "store"));
   for (int i = 0; i < 4; ++i) {
     queue::NewMessage message;
     message.size = 12'000;
@@ -241,7 +241,7 @@ void Session::Happen(Event event) {
       return;
     case Event::kRights:
       if (std::exchange(rights_changed_, true)) return;
-      broker_.authorizer.Forbid(Right::kRead, "q");
+      broker_.backend.Forbid(Right::kRead, "q");
       return broker_.ChangeTopology();
     case Event::kUserGone:
       broker_.directory.Apply(cluster::DeleteUser{.name = "guest"});
@@ -262,8 +262,8 @@ void Session::ForEachConnection(Visit visit) {
 void Session::PassTime() {
   constexpr int kSeconds = 30;
   broker_.now = broker_.now + absl::Seconds(kSeconds);
-  broker_.links.Pass(kSeconds * queue::kSecond);
-  ForEachConnection([this](Connection& connection) {
+  broker_.handles.Pass(kSeconds * queue::kSecond);
+  ForEachConnection([this](amqp091::Connection& connection) {
     const auto deadline = connection.NextDeadline();
     if (deadline && *deadline <= broker_.now) connection.OnDeadline(broker_.now);
   });
@@ -271,8 +271,9 @@ void Session::PassTime() {
 
 void Session::SetAlarm(bool is_alarmed) {
   is_alarmed_ = is_alarmed;
-  ForEachConnection(
-      [&](Connection& connection) { connection.SetBlocked(is_alarmed ? "low on memory" : ""); });
+  ForEachConnection([&](amqp091::Connection& connection) {
+    connection.SetBlocked(is_alarmed ? "low on memory" : "");
+  });
 }
 
 // InMemoryBroker::Turn() would flush all connections. This would hide a connection that does not
@@ -299,7 +300,7 @@ void Session::End() {
   Settle();
   CheckConfirms();
   for (const auto& client : clients_) {
-    if (client != nullptr) SayGoodbye(*client);
+    if (client != nullptr) CloseConnection(*client);
   }
   if (neighbour_) {
     neighbour_->CheckServed();
@@ -316,7 +317,7 @@ void Session::End() {
 }
 
 // After any input, an idle connection must accept data and close on request.
-void Session::SayGoodbye(Client& client) {
+void Session::CloseConnection(Client& client) {
   if (client.connection() == nullptr) return;
   WARREN_CHECK(client.connection()->WantsToRead());
   if (client.IsUnderstood()) {
@@ -345,8 +346,8 @@ void Session::CheckNothingLeft() {
   topology->FindVhost("/")->ForEachQueue([this](const QueuePointer& queue) {
     WARREN_CHECK(!queue->owner.has_value());
     // One reference is held by the links, and one by this expression.
-    WARREN_CHECK(broker_.links.Open(queue).use_count() == 2);
-    const queue::Machine* const machine = broker_.links.Find(queue->group);
+    WARREN_CHECK(broker_.handles.Open(queue).use_count() == 2);
+    const queue::Machine* const machine = broker_.handles.Find(queue->group);
     if (machine == nullptr) return;
     WARREN_CHECK(machine->GetCounts().consumers == 0 && machine->GetCounts().leased == 0);
     machine->CheckInvariants();

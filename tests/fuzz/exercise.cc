@@ -75,7 +75,7 @@ Exercise::Exercise(testing::InMemoryBroker* broker, const amqp::Properties& prop
   announcer_.Begin({.topology = [this]() -> const std::shared_ptr<const Topology>& {
                       return broker_->directory.topology();
                     },
-                    .links = &broker_->links,
+                    .handles = &broker_->handles,
                     .counters = &broker_->counters,
                     .router = &broker_->router,
                     .defer = [this](auto task) { broker_->Defer(std::move(task)); }});

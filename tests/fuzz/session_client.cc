@@ -53,7 +53,7 @@ void Client::Read() {
 
 void Client::Feed() {
   const base::Bytes bytes = base::Bytes::Copy(tail_);
-  const Connection::Taken taken = connection_->OnBytes(bytes);
+  const amqp091::Connection::Taken taken = connection_->OnBytes(bytes);
   tail_.erase(0, taken.consumed);
   tail_is_ready_ = !tail_.empty() && taken.wanted == 0;
   tail_wanted_ = tail_.empty() ? 0 : tail_.size() + taken.wanted;
@@ -64,7 +64,7 @@ void Client::Feed() {
 }
 
 void Client::Write() {
-  if (unwritten_.empty()) connection_->TakeOutput(&unwritten_);
+  if (unwritten_.empty()) connection_->TakeOutput(&unwritten_, SIZE_MAX);
   if (!reads_) {
     WARREN_CHECK(unwritten_.size() + connection_->output_bytes() <=
                  kOutputBytesMax + kPromisedBytesMax);

@@ -13,6 +13,7 @@
 #include "base/bytes_chain.h"
 #include "base/monotonic_time.h"
 #include "broker/testing/in_memory_broker.h"
+#include "protocols/amqp091/connection.h"
 #include "tests/fuzz/session_listener.h"
 
 namespace warren::broker::fuzz {
@@ -29,7 +30,8 @@ class Client {
   Client(testing::InMemoryBroker* broker, size_t piece)
       : broker_(broker),
         piece_(piece),
-        connection_(broker->Connect({}, [this] { wants_attention_ = true; })) {}
+        connection_(broker->Connect<broker::amqp091::Connection>(
+            {}, [this] { wants_attention_ = true; })) {}
   ~Client() { Disconnect(); }
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
@@ -55,7 +57,7 @@ class Client {
   }
 
   // Null if the connection has ended.
-  Connection* connection() { return connection_.get(); }
+  amqp091::Connection* connection() { return connection_.get(); }
   const Listener& heard() const { return listener_; }
   // True if the broker has processed all data, up to the end of a frame.
   bool IsUnderstood() const { return unread_.empty() && tail_.empty(); }
@@ -78,7 +80,7 @@ class Client {
   bool tail_is_ready_ = false;  // The connection could process tail_ later without more data.
   base::BytesChain unwritten_;
   Listener listener_;
-  std::unique_ptr<Connection> connection_;
+  std::unique_ptr<amqp091::Connection> connection_;
 };
 
 // Returns the data that a client sends up to connection.open, without waiting for answers.

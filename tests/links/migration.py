@@ -12,7 +12,7 @@ from tests.links.clusters import WITH_RABBITMQ, LinkTest, one_node, save_queues,
 from tests.links.traffic import Consumer, Publisher
 
 USER, PASSWORD = ADMIN
-PATIENCE = 300
+TIMEOUT = 300
 SHOVEL = {"vhost": "/", "component": "shovel", "name": "relay", "value": {
     "src-uri": "amqp://", "src-queue": "outbox", "dest-uri": "amqp://", "dest-queue": "inbox"}}
 
@@ -32,7 +32,7 @@ class MigrationTest(LinkTest):
     """`self.old` is the old cluster, and `self.new` a node of the new one."""
 
     def api(self, method, path, body=None):
-        status, answer = self.old.api(method, f"/{path}", body, seconds=PATIENCE)
+        status, answer = self.old.api(method, f"/{path}", body, seconds=TIMEOUT)
         self.assertLess(status, 300, answer)
         return answer
 
@@ -201,7 +201,7 @@ class RabbitMqTest(MigrationTest):
                 return (self.old.api("GET", "/overview")[1] or {}).get("listeners")
             except (OSError, ValueError):
                 return False
-        await_that(lists_listeners, "the management API answers", PATIENCE)
+        await_that(lists_listeners, "the management API answers", TIMEOUT)
 
     def test_abort_returns_all_messages(self):
         self.new = self.start_node("new")
@@ -240,12 +240,12 @@ class RabbitMqTest(MigrationTest):
         def await_more(name):
             for progress in (publisher.confirmed[name], received[name]):
                 goal = len(progress) + 100
-                await_that(lambda: len(progress) >= goal, f"progress in {name}", PATIENCE)
+                await_that(lambda: len(progress) >= goal, f"progress in {name}", TIMEOUT)
 
         def await_received(name):
             wanted = set(publisher.confirmed[name])
             await_that(lambda: not wanted - set(received[name].copy()),
-                       lambda: f"lost in {name}: {sorted(wanted - set(received[name].copy()))}", PATIENCE)
+                       lambda: f"lost in {name}: {sorted(wanted - set(received[name].copy()))}", TIMEOUT)
 
         publisher = Publisher(old, [each["name"] for each in fed])
         self.addCleanup(publisher.stop)
@@ -275,7 +275,7 @@ class RabbitMqTest(MigrationTest):
         old_events.stop()
         self.new.ctl("resume_shovel", "relay")
         self.api("DELETE", "parameters/shovel/%2F/relay")
-        await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients", PATIENCE)
+        await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients", TIMEOUT)
         left = self.status()
         self.assertTrue(all(left[name]["old_ready"] > 0 for name in ("dead", "inbox", "ranked", "unread")), left)
 

@@ -1,7 +1,7 @@
 """Tests every operation with every combination of permissions, and compares the answers with
 table.py.
 
-usage: python3 -m tests.permissions [--bin FOLDER | --address HOST:PORT [--user U --password P]]
+usage: python3 -m tests.permissions [--bin FOLDER [--late-backend] | --address HOST:PORT [--user U --password P]]
 
 A running server must have loaded the definitions of --write-definitions. There are eight users, one
 for each combination of configure, write and read. Their permissions apply to names that start with
@@ -70,7 +70,8 @@ def filled(value, names):
 
 
 class Matrix:
-    def __init__(self, server):
+    def __init__(self, server, suffix):
+        self._suffix = suffix  # Of the users' names. It selects the backend.
         self._server = server
         self._player = Player(server)
         self._channels = collections.Counter()  # connection -> number of channels opened so far
@@ -106,6 +107,7 @@ class Matrix:
         self._player.finish()
 
     def _user(self, user, operations, choices, allows):
+        user += self._suffix
         self._player.open(user, {"user": user, "password": PASSWORD})
         for operation in operations:
             if operation.generation > self._server.generation:
@@ -188,8 +190,8 @@ class Matrix:
         return 0, ""
 
 
-def report(server):
-    matrix = Matrix(server)
+def report(server, suffix=""):
+    matrix = Matrix(server, suffix)
     matrix.run()
     for fault in matrix.faults:
         print(f"FAILED {fault}")
@@ -204,6 +206,8 @@ def main():
     parser.add_argument("--user", default=ADMIN[0])
     parser.add_argument("--password", default=ADMIN[1])
     parser.add_argument("--write-definitions", type=pathlib.Path, metavar="FILE")
+    parser.add_argument("--late-backend", action="store_true",
+                        help="log in as users of a backend that answers late, who are not in the catalog")
     options = parser.parse_args()
     if options.write_definitions:
         options.write_definitions.write_text(json.dumps(with_admin(definitions())))
@@ -213,8 +217,11 @@ def main():
         server = Server((host, int(port)), options.user, options.password)
         print(f"against {server.look()}")
         return report(server)
-    with Node(definitions=definitions()) as node:
-        return report(node.server())
+    node = Node(definitions=definitions())
+    if options.late_backend:
+        node.command += ["--planted-bug", "late-backend"]
+    with node:
+        return report(node.server(), "@late" if options.late_backend else "")
 
 
 if __name__ == "__main__":

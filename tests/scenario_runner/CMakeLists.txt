@@ -15,7 +15,7 @@ warren_library(NAME scenario_runner
     member.cc
     member_output.cc
     membership_script.cc
-    parcel.cc
+    envelope.cc
     player.cc
     quorum_script.cc
     report.cc
@@ -41,7 +41,7 @@ warren_test(NAME scenario_runner_tests
     lines_test.cc
     log_line_test.cc
     membership_script_test.cc
-    parcel_test.cc
+    envelope_test.cc
     quorum_script_test.cc
     report_test.cc
     script_files_test.cc

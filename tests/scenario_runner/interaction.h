@@ -9,8 +9,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+#include "tests/scenario_runner/envelope.h"
 #include "tests/scenario_runner/member.h"
-#include "tests/scenario_runner/parcel.h"
 #include "tests/scenario_runner/script.h"
 #include "tests/scenario_runner/transcript.h"
 
@@ -62,7 +62,7 @@ class Interaction {
   absl::Status SetLogLevel(std::string_view name);
   void Tick(Member& member, uint32_t times);
   void WriteLog(const Member& member);
-  // Delivers the waiting parcels of `member`. Returns their number.
+  // Delivers the waiting envelopes of `member`. Returns their number.
   size_t Deliver(Member& member, Network::TypeFilter type);
   size_t Drop(raft::NodeId to, Network::TypeFilter type);
 

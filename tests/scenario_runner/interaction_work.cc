@@ -86,21 +86,21 @@ absl::Status Interaction::DeliverMessages(const Block& block) {
 }
 
 size_t Interaction::Deliver(Member& member, Network::TypeFilter type) {
-  const std::vector<Parcel> parcels = network_.TakeFor(member.id(), type);
-  for (const Parcel& parcel : parcels) {
-    transcript_.WriteLine(Describe(ToWire(parcel)));
-    const absl::Status status = member.Deliver(parcel);
+  const std::vector<Envelope> envelopes = network_.TakeFor(member.id(), type);
+  for (const Envelope& envelope : envelopes) {
+    transcript_.WriteLine(Describe(ToWire(envelope)));
+    const absl::Status status = member.Deliver(envelope);
     if (!status.ok()) transcript_.WriteLine(std::string(status.message()));
   }
-  return parcels.size();
+  return envelopes.size();
 }
 
 size_t Interaction::Drop(raft::NodeId to, Network::TypeFilter type) {
-  const std::vector<Parcel> parcels = network_.LoseFor(to, type);
-  for (const Parcel& parcel : parcels) {
-    transcript_.WriteLine("dropped: " + Describe(ToWire(parcel)));
+  const std::vector<Envelope> envelopes = network_.LoseFor(to, type);
+  for (const Envelope& envelope : envelopes) {
+    transcript_.WriteLine("dropped: " + Describe(ToWire(envelope)));
   }
-  return parcels.size();
+  return envelopes.size();
 }
 
 absl::Status Interaction::RunIndented(Member& member, Work work) {

@@ -86,15 +86,15 @@ absl::Status Member::Compact(raft::Index index) {
   return log_.Compact(index);
 }
 
-absl::Status Member::Deliver(const Parcel& parcel) {
-  if (const auto* done = std::get_if<StoreDone>(&parcel)) {
+absl::Status Member::Deliver(const Envelope& envelope) {
+  if (const auto* done = std::get_if<StoreDone>(&envelope)) {
     FinishStore(done->ticket);
-  } else if (const auto* applied = std::get_if<ApplyDone>(&parcel)) {
+  } else if (const auto* applied = std::get_if<ApplyDone>(&envelope)) {
     Step(raft::Applied{.index = applied->entries.back().id.index});
-  } else if (const auto* wish = std::get_if<TransferWish>(&parcel)) {
+  } else if (const auto* wish = std::get_if<TransferWish>(&envelope)) {
     return Accept(*wish);
   } else {
-    return AcceptMessage(std::get<raft::Message>(parcel));
+    return AcceptMessage(std::get<raft::Message>(envelope));
   }
   return absl::OkStatus();
 }

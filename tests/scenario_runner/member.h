@@ -13,7 +13,7 @@
 
 #include "raft/core.h"
 #include "tests/scenario_runner/appender.h"
-#include "tests/scenario_runner/parcel.h"
+#include "tests/scenario_runner/envelope.h"
 #include "tests/scenario_runner/stored_log.h"
 #include "tests/scenario_runner/transcript.h"
 
@@ -53,7 +53,7 @@ class Member {
   // the leader.
   void Transfer(raft::NodeId target);
   absl::Status Compact(raft::Index index);
-  absl::Status Deliver(const Parcel& parcel);
+  absl::Status Deliver(const Envelope& envelope);
 
   // True if ProcessReady() has something to do. The output of a core is called Ready in etcd.
   bool HasReady() const { return core_.HasOutput() || !wishes_.empty(); }
@@ -71,7 +71,7 @@ class Member {
     std::optional<raft::HardState> hard_state;
     std::vector<raft::Entry> entries;
     raft::SnapshotRef snapshot;
-    std::vector<Parcel> responses;
+    std::vector<Envelope> responses;
     std::optional<raft::WriteTicket> unseen_ticket;  // For a write without StoreDone.
   };
 
@@ -80,7 +80,7 @@ class Member {
   absl::Status Accept(const TransferWish& wish);
   absl::Status AcceptMessage(const raft::Message& message);
 
-  std::vector<Parcel> TakeOutgoing();
+  std::vector<Envelope> TakeOutgoing();
   AppendWork TakeAppendWork();
   bool NeedsAppendWork() const;
   bool MustSync() const;
@@ -88,7 +88,7 @@ class Member {
   WireMessage ToWire(const AppendWork& work) const;
   WireMessage ApplyToWire(const std::vector<raft::Entry>& entries) const;
 
-  absl::Status RunSynchronously(Network& network, std::vector<Parcel> outgoing);
+  absl::Status RunSynchronously(Network& network, std::vector<Envelope> outgoing);
 
   absl::Status Write(const std::vector<raft::Entry>& entries, const raft::SnapshotRef& snapshot);
   void Apply(const std::vector<raft::Entry>& entries);
@@ -96,7 +96,7 @@ class Member {
   void WriteNotes(const std::vector<raft::Note>& notes);
   // `membership` is used in the text of the note.
   void WriteNote(const raft::Note& note, const raft::Membership& membership);
-  void WriteResponses(const std::vector<Parcel>& responses);
+  void WriteResponses(const std::vector<Envelope>& responses);
 
   raft::Core core_;
   Storage storage_;

@@ -21,9 +21,9 @@ std::string DescribeAll(const std::vector<WireMessage>& wires) {
 
 absl::Status Member::ProcessReady(Network& network) {
   core_.TakeOutput(output_);
-  std::vector<Parcel> outgoing = TakeOutgoing();
+  std::vector<Envelope> outgoing = TakeOutgoing();
   std::vector<WireMessage> shown;
-  for (const Parcel& parcel : outgoing) shown.push_back(scenario_runner::ToWire(parcel));
+  for (const Envelope& envelope : outgoing) shown.push_back(scenario_runner::ToWire(envelope));
   if (storage_ == Storage::kAsynchronous) {
     if (NeedsAppendWork()) {
       append_work_.push_back(TakeAppendWork());
@@ -38,14 +38,14 @@ absl::Status Member::ProcessReady(Network& network) {
   WriteNotes(output_.notes);
   if (output_.hard_state) stored_state_ = *output_.hard_state;
   if (storage_ == Storage::kSynchronous) return RunSynchronously(network, std::move(outgoing));
-  for (Parcel& parcel : outgoing) network.Send(std::move(parcel));
+  for (Envelope& envelope : outgoing) network.Send(std::move(envelope));
   return absl::OkStatus();
 }
 
-// Returns the parcels that can be sent. With synchronous storage, these are all messages to other
+// Returns the envelopes that can be sent. With synchronous storage, these are all messages to other
 // members, because they are sent after the write.
-std::vector<Parcel> Member::TakeOutgoing() {
-  std::vector<Parcel> outgoing(output_.send_now.begin(), output_.send_now.end());
+std::vector<Envelope> Member::TakeOutgoing() {
+  std::vector<Envelope> outgoing(output_.send_now.begin(), output_.send_now.end());
   outgoing.insert(outgoing.end(), wishes_.begin(), wishes_.end());
   wishes_.clear();
   if (storage_ == Storage::kAsynchronous) return outgoing;
@@ -108,7 +108,7 @@ WireMessage Member::ToWire(const AppendWork& work) const {
   }
   wire.entries = work.entries;
   wire.snapshot = work.snapshot.get();
-  for (const Parcel& response : work.responses) {
+  for (const Envelope& response : work.responses) {
     wire.responses.push_back(scenario_runner::ToWire(response));
   }
   return wire;
@@ -127,11 +127,11 @@ WireMessage Member::ApplyToWire(const std::vector<raft::Entry>& entries) const {
   return wire;
 }
 
-absl::Status Member::RunSynchronously(Network& network, std::vector<Parcel> outgoing) {
+absl::Status Member::RunSynchronously(Network& network, std::vector<Envelope> outgoing) {
   WARREN_RETURN_IF_ERROR(
       Write(output_.append, output_.install ? output_.install->snapshot : nullptr));
   Apply(output_.commit);
-  for (Parcel& parcel : outgoing) network.Send(std::move(parcel));
+  for (Envelope& envelope : outgoing) network.Send(std::move(envelope));
   // Report the finished work to the core last, so that all of its consequences are part of the next
   // output.
   for (const raft::Message& message : output_.send_after_store) {
@@ -154,7 +154,7 @@ absl::Status Member::ProcessAppendThread(Network& network) {
   transcript_.Write("Processing:\n" + Describe(wire) + "\n");
   WARREN_RETURN_IF_ERROR(Write(work.entries, work.snapshot));
   WriteResponses(work.responses);
-  for (Parcel& response : work.responses) network.Send(std::move(response));
+  for (Envelope& response : work.responses) network.Send(std::move(response));
   if (work.unseen_ticket) FinishStore(*work.unseen_ticket);
   return absl::OkStatus();
 }
@@ -170,7 +170,7 @@ absl::Status Member::ProcessApplyThread(Network& network) {
   wire.responses.clear();
   transcript_.Write("Processing:\n" + Describe(wire) + "\n");
   Apply(entries);
-  std::vector<Parcel> responses = {ApplyDone{.node = id(), .entries = entries}};
+  std::vector<Envelope> responses = {ApplyDone{.node = id(), .entries = entries}};
   WriteResponses(responses);
   network.Send(std::move(responses.front()));
   return absl::OkStatus();
@@ -205,9 +205,9 @@ void Member::Apply(const std::vector<raft::Entry>& entries) {
   }
 }
 
-void Member::WriteResponses(const std::vector<Parcel>& responses) {
+void Member::WriteResponses(const std::vector<Envelope>& responses) {
   transcript_.Write("Responses:\n");
-  for (const Parcel& response : responses) {
+  for (const Envelope& response : responses) {
     transcript_.WriteLine(Describe(scenario_runner::ToWire(response)));
   }
 }

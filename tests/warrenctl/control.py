@@ -173,9 +173,10 @@ class ControlTest(unittest.TestCase):
         self.plugins("enable", "rabbitmq_prometheus")
         self.assertEqual(self.metrics().status, 200)
         self.plugins("is_enabled", "rabbitmq_prometheus")
-        self.assertIn("still works", self.node.attempt("disable", "rabbitmq_shovel", program="rabbitmq-plugins").stderr)
-        self.assertIn("[e*] rabbitmq_shovel\n", self.plugins("list"))
-        self.assertNotIn("rabbitmq_shovel\n", self.plugins("list", "-E", "-m"))
+        built_in = "rabbitmq_web_dispatch"
+        self.assertIn("still works", self.node.attempt("disable", built_in, program="rabbitmq-plugins").stderr)
+        self.assertIn(f"[e*] {built_in}\n", self.plugins("list"))
+        self.assertNotIn(f"{built_in}\n", self.plugins("list", "-E", "-m"))
 
     def test_events_are_published_while_their_plugin_is_enabled(self):
         client = self.client()

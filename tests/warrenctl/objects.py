@@ -337,6 +337,7 @@ class ConnectionTest(WithClient):
         connection = rows("list_connections", "pid", "user", "state", "protocol")[-1]
         self.assertEqual((connection["user"], connection["state"]), (ADMIN[0], "running"))
         self.assertIn('{"product","scenarios"}', ctl("list_connections", "client_properties"))
+        self.assertEqual(rows("list_stomp_connections"), [])
         channel = rows("list_channels", "pid", "connection", "confirm", "consumer_count")[-1]
         self.assertEqual(channel, {"pid": channel["pid"], "connection": connection["pid"],
                                    "confirm": True, "consumer_count": 1})

@@ -5,7 +5,8 @@ A folder or file belongs to the longest entry that is a prefix of its path.
 
 _LOGIC = ["base", "raft", "queue", "amqp"]
 _NODE = _LOGIC + ["proto", "net", "replication", "replication/log", "cluster"]
-_ALL = _NODE + ["broker", "links", "federation", "shovel", "management", "server", "cli"]
+_LINKED = _NODE + ["broker", "links", "federation", "shovel"]
+_ALL = _LINKED + ["protocols", "operations", "management", "server", "cli"]
 
 # Folder -> the other folders whose headers it may include. The lowest layer is first.
 MAY_INCLUDE = {
@@ -19,11 +20,13 @@ MAY_INCLUDE = {
     "replication": ["base", "proto", "raft", "queue", "replication/log"],
     "cluster": _LOGIC + ["proto", "replication", "replication/log"],
     "broker": _NODE,
-    "links": _NODE + ["broker"],
-    "federation": _NODE + ["broker", "links"],
-    "shovel": _NODE + ["broker", "links"],
-    "management": _NODE + ["broker", "links", "federation", "shovel"],
-    "server": _NODE + ["broker", "links", "federation", "shovel", "management"],
+    "protocols": _NODE + ["broker"],
+    "links": _NODE + ["broker", "protocols"],
+    "federation": _NODE + ["broker", "protocols", "links"],
+    "shovel": _NODE + ["broker", "protocols", "links"],
+    "operations": _LINKED,
+    "management": _LINKED + ["operations"],
+    "server": _LINKED + ["protocols", "operations", "management"],
     "cli": ["base", "proto", "amqp", "net"],
     "chaos": _ALL + ["tests"],
     "bench": _ALL + ["chaos", "tests"],
@@ -31,6 +34,33 @@ MAY_INCLUDE = {
     "cmake": _ALL,
     "examples": _LOGIC + ["replication", "replication/log"],
 }
+
+_NO_PROTOCOL = (["protocols", "amqp/methods.h", "amqp/frame.h"], "use the classes of broker/clients/")
+_NO_HTTP_API = (["management"], "move the code that both need to operations/")
+
+# Folder -> (folders and headers that it must not include, what to do instead). Rule interfaces.
+MUST_NOT_INCLUDE = {
+    "broker": _NO_PROTOCOL,
+    "operations": _NO_PROTOCOL,
+    "management": _NO_PROTOCOL,
+    "server/admin": _NO_HTTP_API,
+    "server/monitoring": _NO_HTTP_API,
+}
+
+# The code that may look up permissions and verify passwords in the catalog. Rule permissions.
+MAY_READ_PERMISSIONS = [
+    "broker/access",  # The only code that decides with them.
+    # Code that stores them.
+    "cluster/access",
+    "cluster/catalog",
+    "broker/topology",
+    # Code that lists or edits them.
+    "cluster/definitions",
+    "broker/events/catalog_events.cc",
+    "management/routes/permissions.cc",
+    "management/routes/users.cc",
+    "chaos/broker/limited_user.cc",  # Edits them, and reads them back.
+]
 
 # (folder, included folder): allowed includes that cause cycles. Never add an entry: move the code that both
 # folders need to a lower folder. Lint reports entries that are no longer needed.
@@ -44,6 +74,9 @@ TOOLS = ["bench", "chaos", "examples", "tests"]
 
 # The tests of every folder may include headers from this folder.
 TEST_SUPPORT = "tests/support"
+
+# Tests and the folders named testing may include the clients in this folder.
+TEST_CLIENTS = "protocols/amqp091/testing"
 
 # Deterministic state machines: no clock, thread, random source, file, socket, logger (rule purity).
 PURE = [
@@ -62,7 +95,8 @@ PURE = [
     "broker/access",
     "broker/consuming",
     "broker/publishing",
-    "broker/protocol",
+    "broker/messages",
+    "protocols",
 ]
 
 # More than 500 lines in a file are an error in these folders, and a warning in all others.

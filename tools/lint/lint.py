@@ -12,7 +12,9 @@ import rule_clocks
 import rule_cycles
 import rule_features
 import rule_includes
+import rule_interfaces
 import rule_log_events
+import rule_permissions
 import rule_planted
 import rule_purity
 import rule_size
@@ -24,7 +26,9 @@ RULES = (
     rule_cycles,
     rule_features,
     rule_includes,
+    rule_interfaces,
     rule_log_events,
+    rule_permissions,
     rule_planted,
     rule_purity,
     rule_size,

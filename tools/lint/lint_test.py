@@ -112,7 +112,7 @@ class ClocksTest(LintTest):
             "mutex_.AwaitWithTimeout(done, left);",
             "over_.WaitForNotificationWithDeadline(until);",
             "grpc::Alarm alarm;",
-            "const absl::Time until = absl::Now() + patience;",
+            "const absl::Time until = absl::Now() + timeout;",
         ):
             self.assert_fires("server/a.cc", code + "\n", "clocks")
         self.assert_clean("server/a.cc", "changed_.Wait(&mutex_);\n")
@@ -136,6 +136,50 @@ class IncludesTest(LintTest):
 
     def test_a_folder_without_a_layer_is_refused(self):
         self.assert_fires("attic/a.cc", "int F();\n", "includes")
+
+
+class InterfacesTest(LintTest):
+    def test_shared_rules_include_no_protocol(self):
+        for path in ("broker/clients/a.cc", "operations/a.h", "management/routes/a.cc"):
+            self.assert_fires(path, '#include "amqp/methods.h"\n', "interfaces")
+            self.assert_fires(path, '#include "amqp/frame.h"\n', "interfaces")
+            for header in ("protocols/stomp/frame.h", "protocols/amqp091/testing/test_client.h"):
+                faults = self.faults({path: f'#include "{header}"\n'})
+                self.assertCountEqual(faults, [f"{path}:1 [includes]", f"{path}:1 [interfaces]"])
+            self.assert_clean(path, '#include "amqp/table.h"\n')
+
+    def test_other_interfaces_do_not_include_the_http_api(self):
+        for path in ("server/admin/a.cc", "server/monitoring/a.h"):
+            self.assert_fires(path, '#include "management/http/url.h"\n', "interfaces")
+            self.assert_clean(path, '#include "operations/a.h"\n')
+        self.assert_fires("operations/a.cc", '#include "management/http/url.h"\n', "includes")
+        self.assert_clean("server/node/a.cc", '#include "management/api.h"\n')
+
+    def test_tests_may_use_a_client(self):
+        for path in ("broker/a_test.cc", "management/testing/a.h"):
+            self.assert_clean(path, '#include "amqp/methods.h"\n#include "protocols/amqp091/testing/a.h"\n')
+
+
+class PermissionsTest(LintTest):
+    LOOKUPS = (
+        "return topology.FindPermission(user, vhost);",
+        "return topology->FindTopicPermission(user, vhost, exchange);",
+        "return content.permissions.contains(user);",
+        "return content->topics.empty();",
+        "return cluster::VerifyPassword(hash, password);",
+    )
+
+    def test_interfaces_do_not_look_up_users(self):
+        for path in ("broker/publishing/a.cc", "protocols/stomp/a.cc", "management/login.cc", "server/admin/a.cc"):
+            for code in self.LOOKUPS:
+                self.assert_fires(path, f"\n  {code}\n", "permissions", line=2)
+
+    def test_the_listed_code_and_tests_may(self):
+        for path in ("broker/access/a.cc", "cluster/catalog/a.cc", "management/routes/users.cc", "broker/a_test.cc"):
+            self.assert_clean(path, "".join(f"  {code}\n" for code in self.LOOKUPS))
+
+    def test_similar_names_are_allowed(self):
+        self.assert_clean("cli/a.cc", "  Print(reply.permissions());  // Not FindPermission().\n")
 
 
 class CyclesTest(LintTest):

@@ -20,7 +20,7 @@ _MAY = (
     "base/clock",
     "base/tsan_abseil.cc",  # Annotates Abseil's functions for ThreadSanitizer.
     "replication/transport/grpc/event_loop",
-    "server/admin/queue_placement.cc",  # gRPC returns deadlines as times of the wall clock.
+    "server/admin/admin_context.cc",  # gRPC returns deadlines as times of the wall clock.
 )
 
 

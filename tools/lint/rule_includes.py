@@ -3,7 +3,7 @@
 import re
 
 import floors
-from tree import Fault, line_of
+from tree import Fault, is_test_code, line_of
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]+"([^"]+)"', re.MULTILINE)
 _LIBRARIES = ("absl/", "gtest/", "gmock/", "fmt/", "spdlog/", "CLI/", "rocksdb/", "boost/")
@@ -13,6 +13,8 @@ def _allowed(path, included):
     own = floors.owner(path, floors.MAY_INCLUDE)
     target = floors.owner(included, floors.MAY_INCLUDE)
     if target == own or target in floors.MAY_INCLUDE[own]:
+        return True
+    if is_test_code(path) and floors.owner(included, [floors.TEST_CLIENTS]) is not None:
         return True
     of_test = path.endswith(("_test.cc", "_fuzz.cc"))
     return of_test and floors.owner(included, [floors.TEST_SUPPORT]) is not None

@@ -84,5 +84,9 @@ def code_only(text):
     return "\n".join(kept if kept is not None else line for kept, line in zip(lines, blanked))
 
 
+def is_test_code(path):
+    return path.endswith(("_test.cc", "_fuzz.cc")) or "testing" in path.split("/")
+
+
 def line_of(text, offset):
     return text.count("\n", 0, offset) + 1

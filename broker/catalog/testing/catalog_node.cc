@@ -126,8 +126,8 @@ void CatalogNode::Open(CatalogBeginning beginning, std::vector<replication::Peer
     reconciler_->Begin({.catalog = host_.get(),
                         .node = node_.get(),
                         .shard = &shard,
-                        .create_patience = create_patience_,
-                        .tell = [](ShardNo, const std::vector<QueueNews>&) {},
+                        .create_timeout = create_timeout_,
+                        .notify = [](ShardNo, const std::vector<QueueNews>&) {},
                         .follow = [](std::span<const cluster::Change>) {},
                         .check_owner = [](const cluster::ExclusiveOwner&) {},
                         .started = [&started] { started.Notify(); }});
@@ -201,7 +201,7 @@ DirectoryResult<QueueDeclared> CatalogNode::Declare(cluster::DeclareQueue comman
 }
 DirectoryResult<QueueDeclared> CatalogNode::LookAt(std::shared_ptr<const cluster::Queue> queue) {
   return Wait<DirectoryResult<QueueDeclared>>(
-      1, [&](Directory& directory, auto done) { directory.LookAtQueue(queue, std::move(done)); });
+      1, [&](Directory& directory, auto done) { directory.CountMessages(queue, std::move(done)); });
 }
 DirectoryResult<MessagesGone> CatalogNode::Delete(std::shared_ptr<const cluster::Queue> queue,
                                                   DeleteConditions conditions) {

@@ -34,7 +34,7 @@ class CatalogNode final : public replication::QueueEvents {
   ~CatalogNode() override { Stop(); }
 
   // Sets the timeout for creating the groups of queues. Applies from the next start.
-  void SetCreatePatience(absl::Duration patience) { create_patience_ = patience; }
+  void SetCreateTimeout(absl::Duration timeout) { create_timeout_ = timeout; }
   // Announces this protocol version from the next start, like an older version of Warren.
   void SetProtocolMax(uint32_t version) { protocol_max_ = version; }
   // kStopped: queues are added to the catalog, but their groups are not created.
@@ -86,7 +86,7 @@ class CatalogNode final : public replication::QueueEvents {
   void Unused(cluster::GroupId group);
 
   log::TempDir directory_;
-  absl::Duration create_patience_ = absl::Seconds(10);
+  absl::Duration create_timeout_ = absl::Seconds(10);
   uint32_t protocol_max_ = replication::kProtocolMax;
   const uint64_t number_;
   replication::InProcessHub own_hub_;

@@ -16,7 +16,7 @@ OPTIONS = {
     "files": Choice("log", "which files", {
         "log": "the write-ahead log", "store": "the database behind it", "all": "both"}),
     "times": Count(10, "bits, or files, per node", at_least=1),
-    "patience": Duration(60, "limit until all queues have all their replicas again"),
+    "timeout": Duration(60, "limit until all queues have all their replicas again"),
 }
 
 _BLOCK, _TRIES = 64, 1000  # Most of a preallocated file is zero: damage there would have no effect.
@@ -45,7 +45,7 @@ def _damage(path, how, random):
 
 def inject(fault):
     options = fault.options
-    yield from fault.until(fault.cluster.is_redundant, options.patience)
+    yield from fault.until(fault.cluster.is_redundant, options.timeout)
     victims = order(fault)[:options.nodes or None]
     nodes = [fault.cluster[victim] for victim in victims]
     fault.tells(f"{names(fault, victims)}: {options.how} {options.files}")
@@ -59,10 +59,10 @@ def inject(fault):
         for node in nodes:
             node.start()
     for node in nodes:
-        yield from fault.until(lambda node=node: node.serves() or not node.runs(), options.patience)
+        yield from fault.until(lambda node=node: node.serves() or not node.runs(), options.timeout)
         if not node.runs() and 2 * len(nodes) < len(fault.cluster):
             fault.tells(f"{names(fault, victims)}: {options.how} {options.files}; {node.name} refused to start")
             node.lose_data()
             node.start(after_refusal=True)
-            yield from fault.until(node.serves, options.patience)
-    yield from fault.until(fault.cluster.is_redundant, options.patience)
+            yield from fault.until(node.serves, options.timeout)
+    yield from fault.until(fault.cluster.is_redundant, options.timeout)

@@ -6,7 +6,7 @@ from chaos.hosts.options import Duration
 OPTIONS = {
     "node": TARGET,
     "lasts": Duration(3, "until the new node starts"),
-    "patience": Duration(60, "limit for each step, and until all queues have all their replicas again"),
+    "timeout": Duration(60, "limit for each step, and until all queues have all their replicas again"),
 }
 
 
@@ -15,17 +15,17 @@ def nodes_min(_):
 
 
 def inject(fault):
-    patience = fault.options.patience
-    yield from fault.until(fault.cluster.is_redundant, patience)
+    timeout = fault.options.timeout
+    yield from fault.until(fault.cluster.is_redundant, timeout)
     victim, other = order(fault)[:2]
     node = fault.cluster[victim]
     fault.tells(names(fault, [victim]))
     node.kill()
     try:
-        yield from fault.until(lambda: fault.cluster.forget(victim, by=other), patience)
+        yield from fault.until(lambda: fault.cluster.forget(victim, by=other), timeout)
         node.lose_data()
         yield fault.options.lasts
     finally:
         node.start()
-    yield from fault.until(node.serves, patience)
-    yield from fault.until(fault.cluster.is_redundant, patience)
+    yield from fault.until(node.serves, timeout)
+    yield from fault.until(fault.cluster.is_redundant, timeout)

@@ -6,7 +6,7 @@ COMMANDS = ("stop", "start")  # For clusters that are not started by warren-chao
 
 OPTIONS = {
     "bin": Text("", "folder of the programs with which the nodes start: another version makes it an upgrade"),
-    "patience": Duration(60, "limit for the stop and the start of one node"),
+    "timeout": Duration(60, "limit for the stop and the start of one node"),
 }
 
 
@@ -14,9 +14,9 @@ def inject(fault):
     fault.tells(" ".join(node.name for node in fault.cluster.nodes))
     for node in fault.cluster.nodes:
         node.terminate()
-        yield from fault.until(lambda node=node: not node.runs(), fault.options.patience)
+        yield from fault.until(lambda node=node: not node.runs(), fault.options.timeout)
         if fault.options.bin:
             node.use(fault.options.bin)
         node.start()
-        yield from fault.until(node.serves, fault.options.patience)
-        yield from fault.until(fault.cluster.is_redundant, fault.options.patience)
+        yield from fault.until(node.serves, fault.options.timeout)
+        yield from fault.until(fault.cluster.is_redundant, fault.options.timeout)

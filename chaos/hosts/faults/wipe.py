@@ -6,7 +6,7 @@ from chaos.hosts.options import Duration
 OPTIONS = {
     "node": TARGET,
     "lasts": Duration(2, "until the empty node starts"),
-    "patience": Duration(60, "limit until all queues have all their replicas again"),
+    "timeout": Duration(60, "limit until all queues have all their replicas again"),
 }
 
 
@@ -16,7 +16,7 @@ def nodes_min(_):
 
 def inject(fault):
     # The other nodes must hold everything before a copy is destroyed.
-    yield from fault.until(fault.cluster.is_redundant, fault.options.patience)
+    yield from fault.until(fault.cluster.is_redundant, fault.options.timeout)
     victim = order(fault)[0]
     fault.tells(names(fault, [victim]))
     node = fault.cluster[victim]
@@ -26,5 +26,5 @@ def inject(fault):
         yield fault.options.lasts
     finally:
         node.start()
-    yield from fault.until(node.serves, fault.options.patience)
-    yield from fault.until(fault.cluster.is_redundant, fault.options.patience)
+    yield from fault.until(node.serves, fault.options.timeout)
+    yield from fault.until(fault.cluster.is_redundant, fault.options.timeout)

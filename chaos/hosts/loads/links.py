@@ -22,7 +22,7 @@ OPTIONS = {
     "prefetch": Count(100, "of each consumer", at_least=1),
 }
 
-_PATIENCE = 60  # Until all links are running.
+_TIMEOUT = 60  # Until all links are running.
 _PAUSE = 0.3  # Between two questions for the states.
 _QUESTIONS = (("shovel_status", "name", "state", "blocked_status"), ("federation_status", "type", "status"))
 _USERS = ("link-a", "link-b")  # Of shovels at the destination. The names are also the passwords.
@@ -191,17 +191,17 @@ class Observer:
         return [(link, *answers[link.home, link.is_shovel]) for link in self._links]
 
     async def await_running(self):
-        end = self._site.record.now() + _PATIENCE
+        end = self._site.record.now() + _TIMEOUT
         while not all(link.is_claimed(rows) for link, rows, _ in await self.ask()):
             if self._site.record.now() > end:
-                raise amqp.Lost(f"not all links are running after {_PATIENCE} s")
+                raise amqp.Lost(f"not all links are running after {_TIMEOUT} s")
             await asyncio.sleep(_PAUSE)
 
 
 def _rows(nodes, command):
     """Returns what the first node answers that runs."""
     for node in nodes:
-        if node.runs() and (rows := node.ctl(*command, patience=1)) is not None:
+        if node.runs() and (rows := node.ctl(*command, timeout=1)) is not None:
             return rows or []
     return []
 

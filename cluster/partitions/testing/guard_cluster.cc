@@ -141,7 +141,7 @@ void GuardCluster::Observe(Node& node) {
                          .provisional = node.overlay.size(),
                          .seal = node.seal};
   const CatchUpNumber caught_up = node.caught_up;
-  for (const Order& order : node.guard->Observe(seen)) Obey(node, order);
+  for (const Order& order : node.guard->Observe(seen)) Execute(node, order);
   const bool was_stopped = before == ServiceState::kHealing;
   const bool is_stopped = node.guard->service_state() == ServiceState::kHealing;
   if (was_stopped != is_stopped) {
@@ -150,7 +150,7 @@ void GuardCluster::Observe(Node& node) {
   if (node.caught_up != caught_up) Observe(node);
 }
 
-void GuardCluster::Obey(Node& node, const Order& order) {
+void GuardCluster::Execute(Node& node, const Order& order) {
   ++orders_;
   if (const auto* propose = std::get_if<Propose>(&order)) return Apply(propose->entry);
   if (const auto* catch_up = std::get_if<CatchUp>(&order)) {

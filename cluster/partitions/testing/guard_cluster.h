@@ -73,7 +73,7 @@ class GuardCluster {
   replication::MatrixRow RowOf(const Node& node);
   void UpdateRows(Node& node);
   void Observe(Node& node);
-  void Obey(Node& node, const Order& order);
+  void Execute(Node& node, const Order& order);
   void Apply(const HealingEntry& entry);
 
   const PartitionPolicy policy_;

@@ -36,8 +36,9 @@ absl::StatusOr<DataLock> DataLock::Take(const std::string& directory) {
   if (flock(descriptor, LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return PosixError(errno, "lock", path);
     return absl::FailedPreconditionError(
-        fmt::format("the data directory {} is in use by {}: it holds the lock on {}", directory,
-                    HolderOf(descriptor), path));
+        fmt::format("the data directory {} is in use by {}: it holds the lock on {}; stop that "
+                    "process, or use another directory",
+                    directory, HolderOf(descriptor), path));
   }
   const std::string pid = fmt::format("{}\n", getpid());
   if (ftruncate(descriptor, 0) != 0 || pwrite(descriptor, pid.data(), pid.size(), 0) < 0) {

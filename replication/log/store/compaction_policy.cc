@@ -25,7 +25,7 @@ class Picker {
     }
   }
 
-  std::optional<CompactionWindow> WhollyDead() const {
+  std::optional<CompactionWindow> FindUnusedWindow() const {
     for (size_t i = 0; i < files_.size(); ++i) {
       if (!files_[i].is_damaged && files_[i].alive_bytes == 0 && files_[i].dead_bytes > 0)
         return CompactionWindow{.first = i, .count = 1};
@@ -101,7 +101,7 @@ class Picker {
 std::optional<CompactionWindow> PickCompaction(const std::vector<FileUse>& files,
                                                const CompactionLimits& limits) {
   const Picker picker(files, limits);
-  if (auto window = picker.WhollyDead()) return window;
+  if (auto window = picker.FindUnusedWindow()) return window;
   if (auto window = picker.MostGarbage()) return window;
   return picker.Merge();
 }

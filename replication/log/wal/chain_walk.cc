@@ -36,8 +36,8 @@ FoundItem Lost(const Item& item) {
 }  // namespace
 
 void ChainWalk::Run() {
-  std::optional<Link> link = LastFrame();
-  while (link) link = Follow(*link);
+  std::optional<FrameRef> ref = LastFrame();
+  while (ref) ref = Follow(*ref);
 }
 
 std::vector<FoundFrame> ChainWalk::TakeFrames() {
@@ -45,10 +45,10 @@ std::vector<FoundFrame> ChainWalk::TakeFrames() {
   return std::move(frames_);
 }
 
-void ChainWalk::Lose(const Link& link, bool named, const std::string& what) {
-  losses_.push_back({.frame = link.number,
+void ChainWalk::Lose(const FrameRef& ref, bool named, const std::string& what) {
+  losses_.push_back({.frame = ref.number,
                      .named = named,
-                     .damage = {.segment = link.segment, .block = link.block, .what = what}});
+                     .damage = {.segment = ref.segment, .block = ref.block, .what = what}});
 }
 
 SegmentScan* ChainWalk::Find(SegmentNo number) {
@@ -58,7 +58,7 @@ SegmentScan* ChainWalk::Find(SegmentNo number) {
   return nullptr;
 }
 
-ChainWalk::Link ChainWalk::LinkTo(const SegmentScan::Frame& frame) {
+ChainWalk::FrameRef ChainWalk::RefTo(const SegmentScan::Frame& frame) {
   const FrameHeader& header = frame.found.header;
   return {.number = header.number,
           .segment = header.segment,
@@ -66,7 +66,7 @@ ChainWalk::Link ChainWalk::LinkTo(const SegmentScan::Frame& frame) {
           .blocks = header.blocks};
 }
 
-ChainWalk::Link ChainWalk::LinkBefore(const SegmentScan::Frame& frame) {
+ChainWalk::FrameRef ChainWalk::RefBefore(const SegmentScan::Frame& frame) {
   const FrameHeader& header = frame.found.header;
   return {.number = header.predecessor,
           .segment = header.predecessor_segment,
@@ -77,7 +77,7 @@ ChainWalk::Link ChainWalk::LinkBefore(const SegmentScan::Frame& frame) {
 
 // ---- The last frame ---------------------------------------------------------------------------
 
-std::optional<ChainWalk::Link> ChainWalk::LastFrame() {
+std::optional<ChainWalk::FrameRef> ChainWalk::LastFrame() {
   const SegmentScan::Frame* last = nullptr;
   const SegmentScan* of = nullptr;
   for (const SegmentScan& segment : input_.segments) {
@@ -89,8 +89,8 @@ std::optional<ChainWalk::Link> ChainWalk::LastFrame() {
     if (of == nullptr || segment.life.number >= of->life.number) CheckEndOfSegment(segment);
   }
   if (last == nullptr) return std::nullopt;
-  if (last->damaged && last->torn && !WasAcknowledged(*of, *last)) return LinkBefore(*last);
-  return LinkTo(*last);
+  if (last->damaged && last->torn && !WasAcknowledged(*of, *last)) return RefBefore(*last);
+  return RefTo(*last);
 }
 
 // A frame is durable before the next one in its segment is written. A later segment proves nothing:
@@ -103,7 +103,7 @@ bool ChainWalk::WasAcknowledged(const SegmentScan& segment, const SegmentScan::F
 
 void ChainWalk::CheckEndOfSegment(const SegmentScan& segment) {
   if (segment.end == SegmentScan::End::kUntouched) return;
-  const Link place = {
+  const FrameRef place = {
       .number = kNotKnown, .segment = segment.life.number, .block = segment.end_block, .blocks = 0};
   Lose(place, /*named=*/false,
        segment.end == SegmentScan::End::kWritten
@@ -113,79 +113,80 @@ void ChainWalk::CheckEndOfSegment(const SegmentScan& segment) {
 
 // ---- The walk ---------------------------------------------------------------------------------
 
-std::optional<ChainWalk::Link> ChainWalk::Follow(const Link& link) {
-  if (link.segment <= input_.retired) return std::nullopt;  // Also if there is no predecessor.
-  SegmentScan* const segment = Find(link.segment);
-  if (segment == nullptr) return TakeHeaderless(nullptr, link);
+std::optional<ChainWalk::FrameRef> ChainWalk::Follow(const FrameRef& ref) {
+  if (ref.segment <= input_.retired) return std::nullopt;  // Also if there is no predecessor.
+  SegmentScan* const segment = Find(ref.segment);
+  if (segment == nullptr) return TakeHeaderless(nullptr, ref);
   for (SegmentScan::Frame& frame : segment->frames) {
-    if (frame.found.block != link.block) continue;
-    if (frame.found.header.number == link.number) return TakeFrame(*segment, frame, link);
+    if (frame.found.block != ref.block) continue;
+    if (frame.found.header.number == ref.number) return TakeFrame(*segment, frame, ref);
   }
-  return TakeHeaderless(segment, link);
+  return TakeHeaderless(segment, ref);
 }
 
-std::optional<ChainWalk::Link> ChainWalk::TakeFrame(SegmentScan& segment, SegmentScan::Frame& frame,
-                                                    const Link& link) {
-  const uint64_t number = link.number.value();
+std::optional<ChainWalk::FrameRef> ChainWalk::TakeFrame(SegmentScan& segment,
+                                                        SegmentScan::Frame& frame,
+                                                        const FrameRef& ref) {
+  const uint64_t number = ref.number.value();
   for (const std::string& fault : frame.faults) {
-    Lose(link, /*named=*/true, absl::StrCat("frame ", number, ": ", fault));
+    Lose(ref, /*named=*/true, absl::StrCat("frame ", number, ": ", fault));
   }
-  const Link before = LinkBefore(frame);
+  const FrameRef before = RefBefore(frame);
   if (!frame.directory_lost) {
     frames_.push_back(std::move(frame.found));
-  } else if (link.table != nullptr && BodyBytes(*link.table) == frame.found.header.body_bytes) {
+  } else if (ref.table != nullptr && BodyBytes(*ref.table) == frame.found.header.body_bytes) {
     std::vector<std::string> faults;
-    frame.found.items = ItemsFromTable(&segment, link, &faults);
+    frame.found.items = ItemsFromTable(&segment, ref, &faults);
     for (const std::string& fault : faults) {
-      Lose(link, /*named=*/true, absl::StrCat("frame ", number, ": ", fault));
+      Lose(ref, /*named=*/true, absl::StrCat("frame ", number, ": ", fault));
     }
     frames_.push_back(std::move(frame.found));
   } else {
-    Lose(link, /*named=*/false, absl::StrCat("the changes of frame ", number, " are lost"));
+    Lose(ref, /*named=*/false, absl::StrCat("the changes of frame ", number, " are lost"));
   }
   return before;
 }
 
-std::optional<ChainWalk::Link> ChainWalk::TakeHeaderless(const SegmentScan* segment,
-                                                         const Link& link) {
-  const std::string name = absl::StrCat("frame ", link.number.value());
+std::optional<ChainWalk::FrameRef> ChainWalk::TakeHeaderless(const SegmentScan* segment,
+                                                             const FrameRef& ref) {
+  const std::string name = absl::StrCat("frame ", ref.number.value());
   if (segment == nullptr) {
-    Lose(link, /*named=*/false, absl::StrCat(name, ": its segment is missing"));
+    Lose(ref, /*named=*/false, absl::StrCat(name, ": its segment is missing"));
   } else {
-    Lose(link, /*named=*/true, absl::StrCat(name, ": its header is damaged"));
+    Lose(ref, /*named=*/true, absl::StrCat(name, ": its header is damaged"));
   }
-  if (link.table == nullptr) {
-    Lose(link, /*named=*/false, absl::StrCat("the changes of ", name, " are lost"));
-    return NearestFrameBefore(link);
+  if (ref.table == nullptr) {
+    Lose(ref, /*named=*/false, absl::StrCat("the changes of ", name, " are lost"));
+    return NearestFrameBefore(ref);
   }
   FoundFrame found;
-  found.header.number = link.number;
-  found.header.segment = link.segment;
-  found.header.blocks = link.blocks;
-  found.block = link.block;
+  found.header.number = ref.number;
+  found.header.segment = ref.segment;
+  found.header.blocks = ref.blocks;
+  found.block = ref.block;
   std::vector<std::string> faults;
-  found.items = ItemsFromTable(segment, link, &faults);
+  found.items = ItemsFromTable(segment, ref, &faults);
   for (const std::string& fault : faults) {
-    Lose(link, /*named=*/true, absl::StrCat(name, ": ", fault));
+    Lose(ref, /*named=*/true, absl::StrCat(name, ": ", fault));
   }
   frames_.push_back(std::move(found));
-  return NearestFrameBefore(link);
+  return NearestFrameBefore(ref);
 }
 
-std::vector<FoundItem> ChainWalk::ItemsFromTable(const SegmentScan* segment, const Link& link,
+std::vector<FoundItem> ChainWalk::ItemsFromTable(const SegmentScan* segment, const FrameRef& ref,
                                                  std::vector<std::string>* faults) const {
   std::string raw;
-  if (segment != nullptr && link.block < segment->life.blocks &&
-      link.blocks < segment->life.blocks - link.block &&
-      kFrameHeaderBytes + BodyBytes(*link.table) <= uint64_t{link.blocks} * kBlockContentBytes) {
-    raw = FindRegion(*segment, link.block, link.blocks);
+  if (segment != nullptr && ref.block < segment->life.blocks &&
+      ref.blocks < segment->life.blocks - ref.block &&
+      kFrameHeaderBytes + BodyBytes(*ref.table) <= uint64_t{ref.blocks} * kBlockContentBytes) {
+    raw = FindRegion(*segment, ref.block, ref.blocks);
   }
   if (!raw.empty()) {
     const FrameBytes bytes(segment->life, raw, input_.bug);
-    return FindBodies(bytes, *link.table, faults);
+    return FindBodies(bytes, *ref.table, faults);
   }
   std::vector<FoundItem> items;
-  for (const Item& item : *link.table) {
+  for (const Item& item : *ref.table) {
     items.push_back(Lost(item));
     if (item.HasBody()) faults->push_back(absl::StrCat("the ", Describe(item), " is lost"));
   }
@@ -194,30 +195,30 @@ std::vector<FoundItem> ChainWalk::ItemsFromTable(const SegmentScan* segment, con
 
 // ---- Without a readable header ----------------------------------------------------------------
 
-std::optional<ChainWalk::Link> ChainWalk::NearestFrameBefore(const Link& link) {
+std::optional<ChainWalk::FrameRef> ChainWalk::NearestFrameBefore(const FrameRef& ref) {
   const SegmentScan* previous = nullptr;  // The previous segment with frames.
   for (SegmentScan& segment : input_.segments) {
-    if (segment.life.number >= link.segment) break;
+    if (segment.life.number >= ref.segment) break;
     if (!segment.frames.empty()) previous = &segment;
   }
-  if (const SegmentScan* same = Find(link.segment); same != nullptr) {
+  if (const SegmentScan* same = Find(ref.segment); same != nullptr) {
     const SegmentScan::Frame* before = nullptr;
     for (const SegmentScan::Frame& frame : same->frames) {
-      if (frame.found.block < link.block && frame.found.header.number < link.number) {
+      if (frame.found.block < ref.block && frame.found.header.number < ref.number) {
         before = &frame;
       }
     }
     const uint32_t end = before == nullptr ? 1 : before->found.block + before->found.header.blocks;
-    if (end != link.block) {
-      Lose(link, /*named=*/false,
-           absl::StrCat("the frame before frame ", link.number.value(), " is lost"));
+    if (end != ref.block) {
+      Lose(ref, /*named=*/false,
+           absl::StrCat("the frame before frame ", ref.number.value(), " is lost"));
     }
-    if (before != nullptr) return LinkTo(*before);
+    if (before != nullptr) return RefTo(*before);
   }
-  if (previous != nullptr) return EndOf(*previous, link);
-  if (input_.retired + 1 != link.segment) {
-    Lose(link, /*named=*/false,
-         absl::StrCat("there may have been a frame before frame ", link.number.value()));
+  if (previous != nullptr) return EndOf(*previous, ref);
+  if (input_.retired + 1 != ref.segment) {
+    Lose(ref, /*named=*/false,
+         absl::StrCat("there may have been a frame before frame ", ref.number.value()));
   }
   return std::nullopt;
 }
@@ -225,17 +226,18 @@ std::optional<ChainWalk::Link> ChainWalk::NearestFrameBefore(const Link& link) {
 // Links to the last frame of a segment when the first header of the next segment is lost. If the
 // frame is incomplete, or if segments in between are missing, it is unknown whether it was the
 // predecessor.
-std::optional<ChainWalk::Link> ChainWalk::EndOf(const SegmentScan& segment, const Link& link) {
+std::optional<ChainWalk::FrameRef> ChainWalk::EndOf(const SegmentScan& segment,
+                                                    const FrameRef& ref) {
   const SegmentScan::Frame& last = segment.frames.back();
   const bool torn = last.torn && last.damaged;
   if (torn || segment.end != SegmentScan::End::kUntouched ||
-      segment.life.number + 1 != link.segment || last.found.header.number >= link.number) {
-    Lose(link, /*named=*/false,
-         absl::StrCat("the predecessor of frame ", link.number.value(), " is unknown"));
+      segment.life.number + 1 != ref.segment || last.found.header.number >= ref.number) {
+    Lose(ref, /*named=*/false,
+         absl::StrCat("the predecessor of frame ", ref.number.value(), " is unknown"));
   }
   // The frame is not older than its supposed successor.
-  if (last.found.header.number >= link.number) return std::nullopt;
-  return torn ? LinkBefore(last) : LinkTo(last);
+  if (last.found.header.number >= ref.number) return std::nullopt;
+  return torn ? RefBefore(last) : RefTo(last);
 }
 
 }  // namespace warren::log

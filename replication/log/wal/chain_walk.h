@@ -34,7 +34,7 @@ class ChainWalk {
 
  private:
   // The position of the next frame of the walk, and what its successor contains about it.
-  struct Link {
+  struct FrameRef {
     FrameNo number;
     SegmentNo segment;
     uint32_t block = 0;
@@ -43,26 +43,27 @@ class ChainWalk {
     const std::vector<Item>* table = nullptr;
   };
 
-  std::optional<Link> LastFrame();
+  std::optional<FrameRef> LastFrame();
   bool WasAcknowledged(const SegmentScan& segment, const SegmentScan::Frame& last) const;
   void CheckEndOfSegment(const SegmentScan& segment);
 
-  // Each function processes the frame at `link` and returns the link to its predecessor, or nullopt
-  // at the beginning of the log.
-  std::optional<Link> Follow(const Link& link);
-  std::optional<Link> TakeFrame(SegmentScan& segment, SegmentScan::Frame& frame, const Link& link);
-  std::optional<Link> TakeHeaderless(const SegmentScan* segment, const Link& link);
+  // Each function processes the frame at `ref` and returns the reference to its predecessor, or
+  // nullopt at the beginning of the log.
+  std::optional<FrameRef> Follow(const FrameRef& ref);
+  std::optional<FrameRef> TakeFrame(SegmentScan& segment, SegmentScan::Frame& frame,
+                                    const FrameRef& ref);
+  std::optional<FrameRef> TakeHeaderless(const SegmentScan* segment, const FrameRef& ref);
 
-  static Link LinkTo(const SegmentScan::Frame& frame);
-  static Link LinkBefore(const SegmentScan::Frame& frame);
+  static FrameRef RefTo(const SegmentScan::Frame& frame);
+  static FrameRef RefBefore(const SegmentScan::Frame& frame);
   // Returns the frame before this block, without proof that it was the predecessor.
-  std::optional<Link> NearestFrameBefore(const Link& link);
-  std::optional<Link> EndOf(const SegmentScan& segment, const Link& link);
+  std::optional<FrameRef> NearestFrameBefore(const FrameRef& ref);
+  std::optional<FrameRef> EndOf(const SegmentScan& segment, const FrameRef& ref);
 
   SegmentScan* Find(SegmentNo number);
-  std::vector<FoundItem> ItemsFromTable(const SegmentScan* segment, const Link& link,
+  std::vector<FoundItem> ItemsFromTable(const SegmentScan* segment, const FrameRef& ref,
                                         std::vector<std::string>* faults) const;
-  void Lose(const Link& link, bool named, const std::string& what);
+  void Lose(const FrameRef& ref, bool named, const std::string& what);
 
   LogScanInput& input_;
   std::vector<FoundFrame> frames_;  // Ordered from the newest.

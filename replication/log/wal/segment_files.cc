@@ -197,13 +197,13 @@ absl::StatusOr<std::shared_ptr<const Segment>> SegmentFiles::OpenForReading(
 
 // ---- Creating and reusing files ---------------------------------------------------------------
 
-absl::StatusOr<std::shared_ptr<Segment>> SegmentFiles::Prepare(Haste haste) {
+absl::StatusOr<std::shared_ptr<Segment>> SegmentFiles::Prepare(Urgency urgency) {
   WARREN_CHECK_MSG(!config_.read_only, "the log is not read-only");
   while (!free_.empty() && free_.front().life.blocks != config_.segment_bytes / kBlockBytes) {
     WARREN_RETURN_IF_ERROR(files_->Remove(free_.front().path));  // The configured size has changed.
     free_.erase(free_.begin());
   }
-  auto segment = free_.empty() ? Make(haste) : Reuse(free_.front());
+  auto segment = free_.empty() ? Make(urgency) : Reuse(free_.front());
   if (!segment.ok()) return segment;
   if (!free_.empty()) free_.erase(free_.begin());
   slots_[next_] = {.path = (*segment)->file->path(), .life = (*segment)->life};
@@ -225,7 +225,7 @@ absl::StatusOr<std::shared_ptr<Segment>> SegmentFiles::Reuse(const Slot& slot) {
   return segment;
 }
 
-absl::StatusOr<std::shared_ptr<Segment>> SegmentFiles::Make(Haste haste) {
+absl::StatusOr<std::shared_ptr<Segment>> SegmentFiles::Make(Urgency urgency) {
   const std::string path = PathOf(config_.directory, next_slot_);
   auto segment = std::make_shared<Segment>();
   segment->life =
@@ -234,19 +234,19 @@ absl::StatusOr<std::shared_ptr<Segment>> SegmentFiles::Make(Haste haste) {
     segment->life.nonce = kConstantNonce;
   WARREN_ASSIGN_OR_RETURN(segment->file, files_->Open(path, OpenMode::kCreate, caching_));
   ++next_slot_;
-  const absl::Status status = Fill(*segment, haste);
+  const absl::Status status = Fill(*segment, urgency);
   if (status.ok()) return segment;
   segment->file.reset();
   WARREN_RETURN_IF_ERROR(files_->Remove(path));
   return status;
 }
 
-absl::Status SegmentFiles::Fill(const Segment& segment, Haste haste) {
+absl::Status SegmentFiles::Fill(const Segment& segment, Urgency urgency) {
   const uint64_t size = uint64_t{segment.life.blocks} * kBlockBytes;
   WARREN_RETURN_IF_ERROR(segment.file->Allocate(size));
   // Allocated space also reads as zeros, but each first write to it changes metadata.
   WARREN_ASSIGN_OR_RETURN(const uint64_t reserved, segment.file->Size());
-  const bool will_do = haste == Haste::kWriteWaits && reserved == size;
+  const bool will_do = urgency == Urgency::kWriteWaits && reserved == size;
   if (!will_do) WARREN_RETURN_IF_ERROR(WriteZeros(segment.file.get(), size));
   // The headers are written last, so a file with a header has its full size.
   WARREN_RETURN_IF_ERROR(segment.file->Sync());
@@ -263,7 +263,7 @@ void SegmentFiles::Release(SegmentNo number) {
   slots_.erase(slot);
 }
 
-absl::Status SegmentFiles::SetUnreadableAside() {
+absl::Status SegmentFiles::QuarantineUnreadable() {
   if (unreadable_.empty()) return absl::OkStatus();
   for (const std::string& path : unreadable_) {
     WARREN_RETURN_IF_ERROR(files_->Rename(path, path + ".unreadable"));

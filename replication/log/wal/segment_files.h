@@ -45,7 +45,7 @@ struct SegmentFilesConfig {
 };
 
 // How urgently a segment is needed.
-enum class Haste : uint8_t { kAheadOfTime, kWriteWaits };
+enum class Urgency : uint8_t { kAheadOfTime, kWriteWaits };
 
 // Files have names such as "segment-000001.log" and are reused; each use is a *life*. New files are
 // allocated and, unless a write is waiting, filled with zeros once, so that later writes change no
@@ -56,7 +56,7 @@ class SegmentFiles {
  public:
   // Finds the existing files. Tries direct I/O with a temporary file, and uses buffered I/O if that
   // is refused; see caching(). Deletes files whose creation was interrupted (empty, or with zeros
-  // instead of headers). Keeps other files with unreadable headers; see SetUnreadableAside().
+  // instead of headers). Keeps other files with unreadable headers; see QuarantineUnreadable().
   static absl::StatusOr<std::unique_ptr<SegmentFiles>> Open(FileSystem* files,
                                                             SegmentFilesConfig config);
 
@@ -65,7 +65,7 @@ class SegmentFiles {
   size_t unreadable() const { return unreadable_.size(); }
   // Call when the losses have been handled: renames the unreadable files, so that the next start
   // ignores them. They are kept for analysis.
-  absl::Status SetUnreadableAside();
+  absl::Status QuarantineUnreadable();
   // Reads the file, or its first `blocks`, for ScanSegment(). `out` grows as needed and can be
   // reused.
   absl::StatusOr<std::string_view> Load(SegmentNo number, AlignedBuffer* out,
@@ -74,7 +74,7 @@ class SegmentFiles {
 
   // Returns a segment for writing, with a durable header: a released file or a new one. It has the
   // next number. Returns RESOURCE_EXHAUSTED if the disk is full; then no file is left behind.
-  absl::StatusOr<std::shared_ptr<Segment>> Prepare(Haste haste = Haste::kAheadOfTime);
+  absl::StatusOr<std::shared_ptr<Segment>> Prepare(Urgency urgency = Urgency::kAheadOfTime);
   // Call when nothing in the segment is needed: Prepare() may reuse the file.
   void Release(SegmentNo number);
   // Deletes free files beyond `keep`. Ignores errors.
@@ -106,8 +106,8 @@ class SegmentFiles {
   absl::Status Find(const std::string& path);
   static absl::StatusOr<Headers> ReadHeaders(const File& file, uint64_t size);
   absl::StatusOr<std::shared_ptr<Segment>> Reuse(const Slot& slot);
-  absl::StatusOr<std::shared_ptr<Segment>> Make(Haste haste);
-  absl::Status Fill(const Segment& segment, Haste haste);
+  absl::StatusOr<std::shared_ptr<Segment>> Make(Urgency urgency);
+  absl::Status Fill(const Segment& segment, Urgency urgency);
 
   FileSystem* const files_;
   const SegmentFilesConfig config_;

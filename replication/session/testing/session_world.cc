@@ -101,7 +101,7 @@ void SessionWorld::BreakLink() {
   news_.push_back({.at = to, .of = from});
 }
 
-void SessionWorld::Tell(NodeId of, NodeNews news) {
+void SessionWorld::Notify(NodeId of, NodeNews news) {
   for (auto& [node, member] : members_) {
     member->replica->OnNode(of, news, Incarnation(1));
     member->replica->Flush();
@@ -117,12 +117,12 @@ void SessionWorld::Suspect() {
     Trust(node);
     return;
   }
-  Tell(node, NodeNews::kSuspected);
+  Notify(node, NodeNews::kSuspected);
 }
 
 void SessionWorld::Trust(NodeId node) {
   suspected_.erase(node);
-  Tell(node, NodeNews::kTrusted);
+  Notify(node, NodeNews::kTrusted);
 }
 
 // ---- Log --------------------------------------------------------------------------------------

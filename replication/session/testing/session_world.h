@@ -80,7 +80,7 @@ class SessionWorld {
 
   void Send(Packet packet);
   void Receive(Packet packet);
-  void Tell(NodeId of, NodeNews news);  // Tells all nodes.
+  void Notify(NodeId of, NodeNews news);  // Tells all nodes.
   User& Open(NodeId node);
   bool Chance(uint64_t of_thousand) { return rng_.Below(1000) < of_thousand; }
 

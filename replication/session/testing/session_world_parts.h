@@ -22,7 +22,7 @@ class SessionWorld::Member final : public GroupHandle {
     config.planted_bug = world_->config_.planted_bug;
     config.read_cache_bytes_max = 200;  // A few entries, so most must be read.
     config.outcome_bytes_max = 100;
-    config.unclaimed_patience = absl::Seconds(2);
+    config.unclaimed_timeout = absl::Seconds(2);
     replica = std::make_unique<QueueReplica>(config, this, QueueEventSinks());
   }
 
@@ -86,7 +86,7 @@ class SessionWorld::User final : public SessionHost, public SessionListener {
     config.planted_bug = world->config_.planted_bug;
     config.batch_messages_max = 4;
     config.settlements_max = 3;
-    if (number % 2 == 1) config.settle_patience = absl::Milliseconds(5);
+    if (number % 2 == 1) config.settle_delay = absl::Milliseconds(5);
     config.unresolved_messages_max = 40;
     session =
         std::make_unique<Session>(config, world->ids_.at(node).Next(), GroupId(7),

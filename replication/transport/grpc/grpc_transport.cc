@@ -196,8 +196,8 @@ std::optional<Refusal> GrpcTransport::Receive(const std::shared_ptr<IncomingStre
     peer->incarnation = hello.from.incarnation;
     const auto i = static_cast<size_t>(hello.stream);
     older = std::exchange(peer->incoming[i], stream);
-    peer->outgoing[i]->Hurry();
-    stream->LetIn(std::shared_ptr<ReceivedCounts>(peer, &peer->received[i]));
+    peer->outgoing[i]->RetryNow();
+    stream->Admit(std::shared_ptr<ReceivedCounts>(peer, &peer->received[i]));
   }
   if (older != nullptr) {
     older->Silence();

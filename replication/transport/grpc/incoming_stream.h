@@ -62,7 +62,7 @@ class IncomingStream : public std::enable_shared_from_this<IncomingStream> {
   NodeId from() const { return hello_.from.node; }
   StreamClass stream() const { return hello_.stream; }
   // Receive() calls this before it accepts a stream.
-  void LetIn(std::shared_ptr<ReceivedCounts> counts) { counts_ = std::move(counts); }
+  void Admit(std::shared_ptr<ReceivedCounts> counts) { counts_ = std::move(counts); }
 
  private:
   enum class Phase { kGreeting, kOpen, kEnding };

@@ -154,7 +154,7 @@ void OutgoingStream::WriteFrame(const std::vector<base::BytesChain>& messages) {
 
 // ---- The loop: opening ------------------------------------------------------------------------
 
-// `ok` is false if the delay was ended by Hurry() or Close().
+// `ok` is false if the delay was ended by RetryNow() or Close().
 void OutgoingStream::OnRetry(bool ok) {
   if (!ok || !probe_.HasFailed()) {
     StartTry();

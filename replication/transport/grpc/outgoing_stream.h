@@ -52,7 +52,7 @@ class OutgoingStream : public std::enable_shared_from_this<OutgoingStream> {
   // Permanent. Does not call the listener, but one call that has already begun may still arrive.
   void Close();
   // Ends the delay before the next attempt. Call when the peer has connected to this node.
-  void Hurry() { context_.loop->Cancel(&retry_); }
+  void RetryNow() { context_.loop->Cancel(&retry_); }
 
   bool Send(base::BytesChain message);
   size_t QueuedBytes() const;

@@ -191,7 +191,7 @@ void PeerConnectionGate::Admit() {
   callers_.push_back({.fd = fd,
                       .address = TextOf(address, size),
                       .since = options_.clock->Now(),
-                      .patience = options_.unproven->patience()});
+                      .timeout = options_.unproven->timeout()});
 }
 
 bool PeerConnectionGate::CloseOldest() {
@@ -205,7 +205,7 @@ PeerConnectionGate::Verdict PeerConnectionGate::Look(const Caller& caller) const
   char first = 0;
   const ssize_t got = recv(caller.fd, &first, 1, MSG_PEEK);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
-    const bool waits = options_.clock->Now() - caller.since < caller.patience;
+    const bool waits = options_.clock->Now() - caller.since < caller.timeout;
     return waits ? Verdict::kWait : Verdict::kOverdue;
   }
   if (got <= 0) return Verdict::kGone;
@@ -214,7 +214,7 @@ PeerConnectionGate::Verdict PeerConnectionGate::Look(const Caller& caller) const
 
 void PeerConnectionGate::Settle(const Caller& caller, Verdict verdict) {
   const base::MonotonicTime now = options_.clock->Now();
-  if (verdict == Verdict::kOverdue) options_.unproven->CountTimeout(caller.patience, now);
+  if (verdict == Verdict::kOverdue) options_.unproven->CountTimeout(caller.timeout, now);
   if (verdict == Verdict::kTls || verdict == Verdict::kPlaintext) {
     const auto& acceptor = verdict == Verdict::kTls ? acceptors_.tls : acceptors_.plaintext;
     if (acceptor == nullptr) {

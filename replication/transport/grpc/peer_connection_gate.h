@@ -63,7 +63,7 @@ class PeerConnectionGate {
     int fd = -1;
     std::string address;
     base::MonotonicTime since;
-    absl::Duration patience;
+    absl::Duration timeout;
   };
   enum class Verdict { kWait, kPlaintext, kTls, kOverdue, kGone };
 

@@ -76,8 +76,8 @@ class Caller {
 
 class PeerConnectionGateTest : public ::testing::Test {
  protected:
-  void Open(bool with_tls, absl::Duration patience, uint64_t descriptors_max = UINT64_MAX) {
-    unproven_.emplace(patience);
+  void Open(bool with_tls, absl::Duration timeout, uint64_t descriptors_max = UINT64_MAX) {
+    unproven_.emplace(timeout);
     auto door = PeerConnectionGate::Open("127.0.0.1:0", {.unproven = &*unproven_,
                                                          .descriptors_max = descriptors_max,
                                                          .log = base::Logger(&pipeline_),
@@ -137,7 +137,7 @@ TEST_F(PeerConnectionGateTest, SilentConnectionIsClosed) {
   Open(/*with_tls=*/true, absl::Milliseconds(1));
   const Caller caller(door_->port());
   EXPECT_EQ(caller.HearAll(), "");
-  EXPECT_EQ(unproven_->patience(), absl::Milliseconds(2));
+  EXPECT_EQ(unproven_->timeout(), absl::Milliseconds(2));
 }
 
 TEST_F(PeerConnectionGateTest, SilentConnectionsDoNotBlockOthers) {
@@ -161,7 +161,7 @@ class Keeper final : public grpc::experimental::ExternalConnectionAcceptor {
   std::vector<int> fds_;
 };
 
-TEST(FrontDoorPatienceTest, UnprovenConnectionIsClosedAfterTheTimeout) {
+TEST(FrontDoorTimeoutTest, UnprovenConnectionIsClosedAfterTheTimeout) {
   base::ManualClock clock;
   UnauthenticatedConnections unproven;
   auto door =
@@ -171,7 +171,7 @@ TEST(FrontDoorPatienceTest, UnprovenConnectionIsClosedAfterTheTimeout) {
   const Caller caller((*door)->port());
   caller.Say(kHttpBytes);
   while (unproven.size() == 0) std::this_thread::yield();
-  clock.Advance(UnauthenticatedConnections::kPatience);
+  clock.Advance(UnauthenticatedConnections::kTimeout);
   EXPECT_EQ(caller.HearAll(), "");
 }
 

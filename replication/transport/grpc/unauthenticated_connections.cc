@@ -33,10 +33,9 @@ std::string Normalized(std::string_view client) {
 
 }  // namespace
 
-UnauthenticatedConnections::UnauthenticatedConnections(absl::Duration patience)
-    : initial_patience_(patience),
-      patience_(absl::ToChronoNanoseconds(patience), absl::ToChronoNanoseconds(kHandshakeTimeMax)) {
-}
+UnauthenticatedConnections::UnauthenticatedConnections(absl::Duration timeout)
+    : initial_timeout_(timeout),
+      timeout_(absl::ToChronoNanoseconds(timeout), absl::ToChronoNanoseconds(kHandshakeTimeMax)) {}
 
 UnauthenticatedConnections::~UnauthenticatedConnections() {
   for (const Connection& connection : connections_) close(connection.fd);
@@ -46,14 +45,14 @@ bool UnauthenticatedConnections::Add(int fd, std::string_view client, base::Mono
   const std::lock_guard lock(mutex_);
   if (connections_.size() >= kConnectionsMax) End(connections_.begin());
   // Successes do not lower the limit: fast peers would take it away from a slow one.
-  if (now - slow_at_ >= kSlowMemory) patience_.Reset();
+  if (now - slow_at_ >= kSlowMemory) timeout_.Reset();
   const int duplicate = fcntl(fd, F_DUPFD_CLOEXEC, 0);
   if (duplicate < 0) return false;
   connections_.push_back({.fd = duplicate,
                           .client = Normalized(client),
                           .as_added = std::string(client),
                           .since = now,
-                          .patience = absl::FromChrono(patience_.limit())});
+                          .timeout = absl::FromChrono(timeout_.limit())});
   return true;
 }
 
@@ -85,12 +84,12 @@ std::vector<std::string> UnauthenticatedConnections::TakeReleased() {
 void UnauthenticatedConnections::EndOverdue(base::MonotonicTime now) {
   const std::lock_guard lock(mutex_);
   for (auto it = connections_.begin(); it != connections_.end();) {
-    if (now - it->since >= initial_patience_) slow_at_ = now;
-    if (now - it->since < it->patience) {
+    if (now - it->since >= initial_timeout_) slow_at_ = now;
+    if (now - it->since < it->timeout) {
       ++it;
       continue;
     }
-    Grow(it->patience, now);
+    Grow(it->timeout, now);
     it = End(it);
   }
 }
@@ -107,9 +106,9 @@ size_t UnauthenticatedConnections::size() const {
   return connections_.size();
 }
 
-absl::Duration UnauthenticatedConnections::patience() const {
+absl::Duration UnauthenticatedConnections::timeout() const {
   const std::lock_guard lock(mutex_);
-  return absl::FromChrono(patience_.limit());
+  return absl::FromChrono(timeout_.limit());
 }
 
 void UnauthenticatedConnections::CountTimeout(absl::Duration given, base::MonotonicTime now) {
@@ -120,7 +119,7 @@ void UnauthenticatedConnections::CountTimeout(absl::Duration given, base::Monoto
 // Connections that exceed the same limit double it only once.
 void UnauthenticatedConnections::Grow(absl::Duration exceeded, base::MonotonicTime now) {
   slow_at_ = now;
-  if (absl::FromChrono(patience_.limit()) <= exceeded) patience_.OnTimeout();
+  if (absl::FromChrono(timeout_.limit()) <= exceeded) timeout_.OnTimeout();
 }
 
 UnauthenticatedConnections::Connections::iterator UnauthenticatedConnections::End(

@@ -29,10 +29,10 @@ namespace warren::replication {
 class UnauthenticatedConnections {
  public:
   static constexpr size_t kConnectionsMax = 128;
-  static constexpr absl::Duration kPatience = absl::Seconds(10);  // The initial time limit.
-  static constexpr int kCallsMax = 8;                             // A peer needs two.
+  static constexpr absl::Duration kTimeout = absl::Seconds(10);  // The initial time limit.
+  static constexpr int kCallsMax = 8;                            // A peer needs two.
 
-  explicit UnauthenticatedConnections(absl::Duration patience = kPatience);
+  explicit UnauthenticatedConnections(absl::Duration timeout = kTimeout);
   ~UnauthenticatedConnections();
   UnauthenticatedConnections(const UnauthenticatedConnections&) = delete;
   UnauthenticatedConnections& operator=(const UnauthenticatedConnections&) = delete;
@@ -53,7 +53,7 @@ class UnauthenticatedConnections {
   size_t size() const;
 
   // Returns the time limit for a new connection.
-  absl::Duration patience() const;
+  absl::Duration timeout() const;
   // Call when a connection that was never added has exceeded the limit `given`.
   void CountTimeout(absl::Duration given, base::MonotonicTime now);
 
@@ -63,7 +63,7 @@ class UnauthenticatedConnections {
     std::string client;
     std::string as_added;
     base::MonotonicTime since;
-    absl::Duration patience;
+    absl::Duration timeout;
     int calls = 0;
   };
   using Connections = std::deque<Connection>;
@@ -72,10 +72,10 @@ class UnauthenticatedConnections {
   Connections::iterator End(const Connections::iterator& connection);
   void Grow(absl::Duration exceeded, base::MonotonicTime now);
 
-  const absl::Duration initial_patience_;
+  const absl::Duration initial_timeout_;
   mutable std::mutex mutex_;
   Connections connections_;            // Guarded by mutex_. The oldest is first.
-  base::GrowingTimeout patience_;      // Guarded by mutex_.
+  base::GrowingTimeout timeout_;       // Guarded by mutex_.
   base::MonotonicTime slow_at_;        // Guarded by mutex_. When a connection was last slow.
   std::vector<std::string> released_;  // Guarded by mutex_.
 };

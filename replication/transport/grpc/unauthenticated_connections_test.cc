@@ -33,7 +33,7 @@ class Pair {
   std::array<int, 2> fds_ = {};
 };
 
-constexpr absl::Duration kLimit = UnauthenticatedConnections::kPatience;
+constexpr absl::Duration kLimit = UnauthenticatedConnections::kTimeout;
 const base::MonotonicTime kStart;
 
 TEST(UnauthenticatedConnectionsTest, ConnectionIsClosedUnlessReleasedInTime) {
@@ -68,7 +68,7 @@ TEST(UnauthenticatedConnectionsTest, SlowClientGetsTwiceAsLongAtItsNextAttempt) 
 
   const Pair much_later;
   ASSERT_TRUE(connections.Add(much_later.server(), "10.0.0.1:3", kStart + absl::Hours(1)));
-  EXPECT_EQ(connections.patience(), kLimit);
+  EXPECT_EQ(connections.timeout(), kLimit);
 }
 
 TEST(UnauthenticatedConnectionsTest, ConnectionIsClosedAfterTooManyCalls) {

@@ -8,7 +8,7 @@ namespace warren::replication {
 namespace {
 
 // Much longer than any operation takes. Prevents that a test waits indefinitely.
-constexpr std::chrono::seconds kPatience(60);
+constexpr std::chrono::seconds kTimeout(60);
 
 }  // namespace
 
@@ -47,7 +47,7 @@ void RecordingListener::OnDisconnected(NodeId peer, StreamClass stream, const ab
 bool RecordingListener::Await(NodeId peer, StreamClass stream,
                               const std::function<bool(const Record&)>& enough) {
   std::unique_lock lock(mutex_);
-  const bool came = changed_.wait_for(lock, kPatience, [&] {
+  const bool came = changed_.wait_for(lock, kTimeout, [&] {
     return enough(records_[{peer, stream}]);
   });
   EXPECT_TRUE(came) << "from node " << peer.value() << " on " << Name(stream);
@@ -89,7 +89,7 @@ void RecordingListener::Release() {
 
 bool RecordingListener::AwaitHeldCall() {
   std::unique_lock lock(mutex_);
-  return changed_.wait_for(lock, kPatience, [this] { return calls_ > 0; });
+  return changed_.wait_for(lock, kTimeout, [this] { return calls_ > 0; });
 }
 
 int RecordingListener::CallsUnderWay() const {

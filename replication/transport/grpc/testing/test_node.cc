@@ -8,7 +8,7 @@
 namespace warren::replication {
 namespace {
 
-constexpr std::chrono::seconds kPatience(60);
+constexpr std::chrono::seconds kTimeout(60);
 
 bool HasAll(const std::string& line, const std::vector<std::string>& parts) {
   return std::all_of(parts.begin(), parts.end(), [&line](const std::string& part) {
@@ -26,7 +26,7 @@ void RecordedLog::Write(const base::LogRecord& record) {
 
 bool RecordedLog::AwaitLine(const std::vector<std::string>& parts) {
   std::unique_lock lock(mutex_);
-  const bool came = changed_.wait_for(lock, kPatience, [&] {
+  const bool came = changed_.wait_for(lock, kTimeout, [&] {
     return std::any_of(lines_.begin(), lines_.end(),
                        [&](const std::string& line) { return HasAll(line, parts); });
   });

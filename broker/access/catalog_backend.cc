@@ -1,0 +1,87 @@
+#include "broker/access/catalog_backend.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/access/password.h"
+
+namespace warren::broker {
+namespace {
+
+class CatalogUser final : public Principal {
+ public:
+  explicit CatalogUser(std::string name) : name_(std::move(name)) {}
+
+  const std::string& name() const override { return name_; }
+  std::vector<std::string> Tags(const Topology& topology) const override {
+    const cluster::User* const user = topology.FindUser(name_);
+    return user == nullptr ? std::vector<std::string>() : user->tags;
+  }
+  bool IsDeleted(const Topology& topology) const override {
+    return topology.FindUser(name_) == nullptr;
+  }
+  Decision Decide(const AccessRequest& request, const Topology& topology,
+                  cluster::AccessRules* rules) const override {
+    return Allows(request, topology, rules) ? Decision::kAllowed : Decision::kRefused;
+  }
+
+ private:
+  bool Allows(const AccessRequest& request, const Topology& topology,
+              cluster::AccessRules* rules) const {
+    using Kind = AccessRequest::Kind;
+    if (request.kind != Kind::kKey && request.kind != Kind::kEveryKey) {
+      const cluster::Permission* const permission = topology.FindPermission(name_, request.vhost);
+      if (request.kind == Kind::kVhost) return permission != nullptr;
+      return rules->MayUse(permission, request.right, request.name);
+    }
+    const cluster::TopicPermission* const topic =
+        topology.FindTopicPermission(name_, request.vhost, request.name);
+    if (topic == nullptr) return true;
+    if (request.kind == Kind::kKey) {
+      return rules->MayUseTopic(topic, request.right, request.key,
+                                {.user = name_, .vhost = request.vhost, .client_id = {}});
+    }
+    const std::string& pattern = request.right == Right::kWrite ? topic->write : topic->read;
+    return pattern == ".*" || pattern == "^.*" || pattern == "^.*$";
+  }
+
+  const std::string name_;
+};
+
+class CatalogBackend final : public AuthBackend {
+ public:
+  explicit CatalogBackend(TopologyFn topology) : topology_(std::move(topology)) {}
+
+  void LogIn(const Credentials& credentials, const Peer&, LoginFn done) override {
+    if (credentials.kind == Credentials::Kind::kToken) {
+      return done({.why_not = "no backend accepts the token"});
+    }
+    const std::shared_ptr<const Topology> topology = topology_();
+    const cluster::User* const user = topology->FindUser(credentials.user);
+    const bool has_password = credentials.kind == Credentials::Kind::kPassword;
+    if (user == nullptr) {
+      if (has_password) cluster::VerifyUnknownUser(credentials.secret);
+      return done({.why_not = "the user does not exist"});
+    }
+    if (has_password && !cluster::VerifyPassword(user->password, credentials.secret)) {
+      return done({.why_not = "the password is wrong"});
+    }
+    done({.principal = std::make_shared<CatalogUser>(user->name)});
+  }
+
+ private:
+  const TopologyFn topology_;
+};
+
+}  // namespace
+
+std::shared_ptr<AuthBackend> MakeCatalogBackend(TopologyFn topology) {
+  return std::make_shared<CatalogBackend>(std::move(topology));
+}
+
+bool IsCatalogAdministrator(const Topology& topology, std::string_view user) {
+  return CatalogUser(std::string(user)).HasTag(topology, "administrator");
+}
+
+}  // namespace warren::broker

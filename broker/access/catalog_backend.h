@@ -1,0 +1,18 @@
+// The backend for the users and permissions that the catalog stores.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "broker/access/authenticator.h"
+
+namespace warren::broker {
+
+// Answers during the call. Its principals read the topology that is passed to them, so changes of
+// permissions and tags apply to clients that are logged in.
+std::shared_ptr<AuthBackend> MakeCatalogBackend(TopologyFn topology);
+
+// Returns false for users of other backends.
+bool IsCatalogAdministrator(const Topology& topology, std::string_view user);
+
+}  // namespace warren::broker

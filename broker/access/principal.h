@@ -1,0 +1,73 @@
+// Principal: a logged-in user, who answers questions about permissions.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/time/time.h"
+
+#include "amqp/reply.h"
+#include "base/callback.h"
+#include "broker/topology/topology.h"
+#include "cluster/access/permissions.h"
+
+namespace warren::broker {
+
+using cluster::Right;
+using Refusal = std::optional<amqp::ReplyError>;  // nullopt: not refused.
+
+// What a user wants to do. The strings are borrowed.
+struct AccessRequest {
+  enum class Kind : uint8_t {
+    kVhost,     // Enter the vhost.
+    kExchange,  // Use the exchange `name`. The default exchange has the name "amq.default".
+    kQueue,     // Use the queue `name`.
+    kKey,       // Use the routing key `key` with the topic exchange `name`.
+    kEveryKey,  // Use any routing key with it. If this is refused, single keys may be allowed.
+  };
+  Kind kind = Kind::kVhost;
+  Right right = Right::kRead;
+  std::string_view vhost = {};
+  std::string_view name = {};
+  std::string_view key = {};
+};
+
+enum class Decision : uint8_t { kAllowed, kRefused, kPending };
+
+// Each backend has its own kind of principal. Code outside this folder knows nothing else about the
+// rights of a client.
+//
+// Thread safety: any thread. No function may block.
+class Principal {
+ public:
+  virtual ~Principal() = default;
+
+  virtual const std::string& name() const = 0;
+  virtual std::vector<std::string> Tags(const Topology& topology) const = 0;
+  bool HasTag(const Topology& topology, std::string_view tag) const;
+  // The clients of the principal are disconnected at this time.
+  virtual std::optional<absl::Time> expiry() const { return std::nullopt; }
+  // Returns whether the user was deleted from the catalog.
+  virtual bool IsDeleted(const Topology& /*topology*/) const { return false; }
+  // Must change whenever decisions may change although the topology has not. Called for each
+  // published message.
+  virtual uint64_t version() const { return 0; }
+
+  // Returns kPending if only Ask() can decide. `rules` belongs to the calling thread.
+  virtual Decision Decide(const AccessRequest& request, const Topology& topology,
+                          cluster::AccessRules* rules) const = 0;
+  // Calls `done` once, on any thread. A backend that gets no answer from its server must refuse.
+  using AnswerFn = base::Callback<void(bool is_allowed)>;
+  virtual void Ask(const AccessRequest& /*request*/, AnswerFn done) const { done(false); }
+};
+using PrincipalPointer = std::shared_ptr<const Principal>;
+
+// Returns the principal of the node itself, which may do everything and has an empty name. No login
+// returns it. It acts for operators who have access to the node, such as in their shovels.
+PrincipalPointer NodePrincipal();
+
+}  // namespace warren::broker

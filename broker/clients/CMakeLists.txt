@@ -1,0 +1,11 @@
+warren_library(
+  NAME broker_clients
+  SOURCES client_channel.cc client_context.cc client_list.cc declarer.cc transactions.cc unfinished_bodies.cc
+  DEPS
+    warren::broker_access warren::broker_events warren::broker_limits warren::catalog warren::consuming
+    warren::publishing absl::btree absl::flat_hash_map absl::strings fmt::fmt)
+
+warren_test(
+  NAME broker_clients_tests
+  SOURCES client_list_test.cc
+  DEPS warren::broker_clients warren::broker_test_client warren::test_support)

@@ -1,0 +1,157 @@
+// ClientContext: one logged-in client in one vhost, whatever its protocol.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+
+#include "amqp/packed_table.h"
+#include "base/callback.h"
+#include "broker/access/authenticator.h"
+#include "broker/ports/client.h"
+#include "broker/ports/lifetime.h"
+#include "broker/ports/platform.h"
+
+namespace warren::broker {
+
+class ClientChannel;
+
+// The base class of a protocol's connection. It has the rules that all protocols share: login,
+// admission and limits, alarms, the reaction to changed permissions, and the deletion of temporary
+// queues. Its channels declare, publish and consume.
+//
+//   LogIn  ->  EnterVhost  ->  AddChannel ...  ->  Leave  ->  End
+//
+// End() may come at any time, and is required. Callbacks are dropped after it.
+//
+// Thread safety: its shard only.
+class ClientContext : public Client {
+ public:
+  using Channels = absl::btree_map<uint16_t, std::unique_ptr<ClientChannel>>;
+
+  // `id` must be unique on this node; see ShardBroker::NewClient().
+  ClientContext(const ClientPlatform* platform, uint64_t id, Peer peer, Protocol protocol);
+  ~ClientContext() override;
+  ClientContext(const ClientContext&) = delete;
+  ClientContext& operator=(const ClientContext&) = delete;
+
+  // ---- Client
+  uint64_t id() const final { return id_; }
+  const Protocol& protocol() const final { return protocol_; }
+  const Peer& peer() const final { return peer_; }
+  const std::string& user() const final { return user_; }
+  const std::string& vhost() const final { return vhost_; }
+  ConnectionRow Describe() const override;  // The subclass adds the fields of its protocol.
+  void AddTo(std::vector<ChannelRow>* rows) const final;
+  void AddTo(std::vector<ConsumerRow>* rows) const final;
+  void AddTo(std::vector<ChannelCountersRow>* rows) const final;
+  void AddTo(Counters* counters) const final;
+  void SetBlocked(std::string_view reason) final;
+  void OnPermissionsChanged() final;
+  void OnExclusiveQueue() final { has_exclusive_queues_ = true; }
+  void OnReply(const ReplyAddress& address, const base::Bytes& content) final;
+
+  // ---- For its channels
+  const ClientPlatform& platform() const { return platform_; }
+  const ClientConfig& config() const { return *platform_.config; }
+  const PrincipalPointer& principal() const { return principal_; }  // Null before the login.
+  Counters* counters() const { return counters_; }                  // Of the shard and protocol.
+  uint64_t* route_steps() { return &route_steps_; }
+  cluster::ExclusiveOwner owner() const;
+  // Returns the prefix and 22 characters in URL-safe base 64: 132 unpredictable bits.
+  std::string GenerateName(std::string_view prefix) const;
+  // Call when the client has sent data that may need much memory, such as a part of a message.
+  // During an alarm, the client is blocked from then on.
+  void NotePublisher() {
+    if (!alarm_.empty()) Block();
+  }
+  void CheckChannelsAt(base::MonotonicTime at);  // Calls ClientChannel::CheckDeadlines() then.
+  void ContinueLeaving();                        // A channel has deleted its temporary queues.
+  virtual bool TakesMessages() const = 0;  // False while the client does not read its messages.
+  virtual bool TakesReplies() const = 0;   // False: direct replies are dropped.
+
+ protected:
+  // The results of IsPaused() or NextDeadline() may have changed.
+  virtual void Wake() = 0;
+  // The client was blocked, or unblocked if `reason` is empty.
+  virtual void OnBlocked(std::string_view /*reason*/) {}
+
+  void SetProtocolVersion(std::string_view version) { protocol_.version = version; }
+  // Calls `done` later. `mechanism` is for operators. Repeated failures delay the answer.
+  void LogIn(Credentials credentials, std::string mechanism,
+             base::Callback<void(bool is_accepted)> done);
+  void LogInAs(PrincipalPointer principal);  // For a client within this process.
+  void ReportRefusedLogin(std::string_view user, std::string_view why);
+  // May call `done` during the call. Requires: logged in.
+  void EnterVhost(std::string vhost, base::Callback<void(Refusal)> done);
+  bool has_entered() const { return has_entered_; }  // Stays true.
+
+  Refusal AdmitChannel();  // If the channel is admitted, AddChannel() must follow.
+  void AddChannel(std::unique_ptr<ClientChannel> channel);
+  void RemoveChannel(uint16_t number);
+  void RemoveChannels();  // The destructor of the subclass must call it.
+  const Channels& channels() const { return channels_; }
+
+  const std::string& alarm() const { return alarm_; }  // The reason; empty: no alarm.
+  bool is_blocked() const { return is_blocked_; }
+  // Returns whether the client's next request must wait: for a login, for the end of an alarm, or
+  // because routing has used up the turn.
+  bool IsPaused() const {
+    return is_logging_in_ || is_blocked_ || route_steps_ > kRouteStepsPerTurn;
+  }
+  void EndTurn();
+  std::optional<base::MonotonicTime> Deadline() const;
+  void OnTime(base::MonotonicTime now);
+
+  // Deletes the auto-delete queues that lose their last consumer, shuts the channels, and deletes
+  // the exclusive queues. So a client that connects after `done` can use their names again.
+  void Leave(base::Callback<void()> done);
+  // Abandons a login and ignores alarms, so that the answer of the client is read. Part of Leave().
+  void BeginClosing();
+  // Removes the client at once. `reason` is for the log; empty after a regular close.
+  void End(std::string_view reason);
+
+ private:
+  struct PendingLogin;
+  void OnLogin(Login login);
+  void AnswerLogin();
+  Refusal Admit(const Topology& topology, const std::string& vhost, bool is_allowed);
+  void Block();
+  void DropExclusiveQueues(ResultFn<Changed> done);
+
+  const ClientPlatform& platform_;
+  const uint64_t id_;
+  const Peer peer_;
+  Protocol protocol_;
+  Counters* const counters_;
+  PrincipalPointer principal_;
+  std::string user_;
+  std::string vhost_;
+  std::string mechanism_;
+  std::unique_ptr<PendingLogin> login_;
+  std::optional<base::MonotonicTime> expires_at_;
+  std::optional<base::MonotonicTime> check_channels_at_;
+  Channels channels_;
+  std::string alarm_;
+  uint64_t route_steps_ = 0;  // Since EndTurn().
+  bool is_logging_in_ = false;
+  bool has_entered_ = false;
+  bool is_blocked_ = false;
+  bool is_leaving_ = false;
+  bool has_exclusive_queues_ = false;
+  base::Callback<void()> left_;
+  Lifetime lifetime_;
+};
+
+// Returns the earlier one of two optional deadlines.
+inline std::optional<base::MonotonicTime> Earlier(std::optional<base::MonotonicTime> a,
+                                                  std::optional<base::MonotonicTime> b) {
+  return !a || (b && *b < *a) ? b : a;
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,263 @@
+#include "broker/clients/client_list.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "fmt/format.h"
+
+namespace warren::broker {
+namespace {
+
+std::string ToText(const Peer& peer) { return EndText(peer.address, peer.port); }
+
+Admission Verdict(OverLimit over, const ConnectionCounts::Limits& limits) {
+  switch (over) {
+    case OverLimit::kNone:
+      return {};
+    case OverLimit::kNode:
+      return {Admission::kNodeFull, limits.node.value_or(0)};
+    case OverLimit::kVhost:
+      return {Admission::kVhostFull, limits.vhost.value_or(0)};
+    case OverLimit::kUser:
+      return {Admission::kUserFull, limits.user.value_or(0)};
+  }
+  return {Admission::kNodeFull, 0};
+}
+
+// The log limits the rate of each event. So each reply code has its own event: an application that
+// checks for missing queues must not suppress the errors of others.
+base::LogName ChannelErrorEvent(amqp::ReplyCode code) {
+  switch (code) {
+    case amqp::ReplyCode::kAccessRefused:
+      return "channel.error.access_refused";
+    case amqp::ReplyCode::kNotFound:
+      return "channel.error.not_found";
+    case amqp::ReplyCode::kResourceLocked:
+      return "channel.error.resource_locked";
+    case amqp::ReplyCode::kPreconditionFailed:
+      return "channel.error.precondition_failed";
+    default:
+      return "channel.error";
+  }
+}
+
+base::LogName ConnectionErrorEvent(amqp::ReplyCode code) {
+  switch (code) {
+    case amqp::ReplyCode::kFrameError:
+      return "connection.error.frame_error";
+    case amqp::ReplyCode::kSyntaxError:
+      return "connection.error.syntax_error";
+    case amqp::ReplyCode::kCommandInvalid:
+      return "connection.error.command_invalid";
+    case amqp::ReplyCode::kChannelError:
+      return "connection.error.channel_error";
+    case amqp::ReplyCode::kUnexpectedFrame:
+      return "connection.error.unexpected_frame";
+    case amqp::ReplyCode::kResourceError:
+      return "connection.error.resource_error";
+    case amqp::ReplyCode::kNotAllowed:
+      return "connection.error.not_allowed";
+    case amqp::ReplyCode::kNotImplemented:
+      return "connection.error.not_implemented";
+    case amqp::ReplyCode::kInternalError:
+      return "connection.error.internal_error";
+    default:
+      return "connection.error";
+  }
+}
+
+}  // namespace
+
+void ClientList::Add(Client* client) {
+  clients_.emplace(client->id(), Entry{.client = client, .since = platform_.clock->WallNow()});
+  if (alarms_.any()) client->SetBlocked(alarms_.Reason());
+}
+
+Client* ClientList::Find(uint64_t id) const {
+  const auto found = clients_.find(id);
+  return found == clients_.end() ? nullptr : found->second.client;
+}
+
+// A client may end during the call, and is then removed from the list.
+template <typename Fn>
+void ClientList::ForEach(Fn fn) {
+  for (auto at = clients_.begin(); at != clients_.end();) {
+    const uint64_t id = at->first;
+    fn(*at->second.client);
+    at = clients_.upper_bound(id);
+  }
+}
+
+void ClientList::SetAlarms(const Alarms& alarms) {
+  if (alarms == alarms_) return;
+  alarms_ = alarms;
+  const std::string reason = alarms.Reason();
+  ForEach([&reason](Client& client) { client.SetBlocked(reason); });
+}
+
+void ClientList::OnChanges(const std::vector<cluster::Change>& changes) {
+  bool rights = false;
+  for (const cluster::Change& change : changes) {
+    if (const auto* user = std::get_if<cluster::UserGone>(&change)) {
+      ForEach([&](Client& client) {
+        if (client.user() != user->user->name) return;
+        client.Disconnect(fmt::format("user '{}' was deleted", user->user->name));
+      });
+    } else if (const auto* vhost = std::get_if<cluster::VhostGone>(&change)) {
+      ForEach([&](Client& client) {
+        if (client.vhost() != vhost->vhost->name) return;
+        client.Disconnect(fmt::format("vhost '{}' is deleted", vhost->vhost->name));
+      });
+    } else {
+      rights = rights || std::holds_alternative<cluster::UserPut>(change) ||
+               std::holds_alternative<cluster::PermissionsChanged>(change);
+    }
+  }
+  if (rights) ForEach([](Client& client) { client.OnPermissionsChanged(); });
+}
+
+void ClientList::AddTo(std::vector<ConnectionRow>* rows, Slice* slice) const {
+  slice->Step(clients_, [rows](const Entry& entry) -> size_t {
+    rows->push_back(entry.client->Describe());
+    rows->back().since = entry.since;
+    return 1;
+  });
+}
+
+void ClientList::AddTo(ProtocolCounters* counters, Slice* slice) const {
+  slice->Step(clients_, [counters](const Entry& entry) -> size_t {
+    entry.client->AddTo(&(*counters)[entry.client->protocol().label]);
+    return 1;
+  });
+}
+
+uint64_t ClientList::DisconnectIf(absl::FunctionRef<bool(const Client&)> which,
+                                  std::string_view reason) {
+  uint64_t closed = 0;
+  ForEach([&](Client& client) {
+    if (!which(client)) return;
+    client.Disconnect(reason);
+    ++closed;
+  });
+  return closed;
+}
+
+void ClientList::DisconnectClientsOf(const cluster::Queue& queue) {
+  const std::string reason =
+      fmt::format("queue '{}' was deleted while this node could not reach the cluster", queue.name);
+  if (queue.owner) {
+    if (Client* const owner = Find(queue.owner->connection)) owner->Disconnect(reason);
+    return;
+  }
+  DisconnectIf(
+      [&queue](const Client& client) {
+        std::vector<ConsumerRow> consumers;
+        if (client.vhost() == queue.vhost) client.AddTo(&consumers);
+        return std::ranges::count(consumers, queue.name, &ConsumerRow::queue) > 0;
+      },
+      reason);
+}
+
+// ---- Limits -------------------------------------------------------------------------------------
+
+Admission ClientList::AdmitConnection(const Topology& topology, std::string_view user,
+                                      std::string_view vhost) {
+  ConnectionCounts::Limits limits;
+  const VhostView* view = topology.FindVhost(vhost);
+  const cluster::User* record = topology.FindUser(user);
+  limits.node = platform_.connections_max;
+  if (view != nullptr) limits.vhost = cluster::Enforced(view->record().limits.max_connections);
+  if (record != nullptr) limits.user = cluster::Enforced(record->limits.max_connections);
+  const OverLimit over = platform_.counts->Add(vhost, user, limits);
+  if (over == OverLimit::kNone) platform_.counts_changed();
+  return Verdict(over, limits);
+}
+
+Admission ClientList::AdmitChannel(const Topology& topology, std::string_view user) {
+  ConnectionCounts::Limits limits;
+  const cluster::User* record = topology.FindUser(user);
+  limits.node = platform_.channels_max;
+  if (record != nullptr) limits.user = cluster::Enforced(record->limits.max_channels);
+  return Verdict(platform_.counts->AddChannel(user, limits), limits);
+}
+
+void ClientList::ChannelsGone(std::string_view user, uint32_t count) {
+  platform_.counts->RemoveChannels(user, count);
+}
+
+// ---- Events -----------------------------------------------------------------------------------
+
+void ClientList::OnLoginRefused(const Client& client, std::string_view user,
+                                std::string_view reason) {
+  platform_.logger.Warning("connection.login_refused",
+                           {{"peer", ToText(client.peer())}, {"user", user}, {"why", reason}});
+  platform_.events->OnLoginRefused(client, user, reason);
+}
+
+absl::Duration ClientList::ThrottleLogin(const Client& client, std::string_view user,
+                                         bool is_refused) {
+  if (platform_.logins == nullptr) return absl::ZeroDuration();
+  const std::string& address = client.peer().address;
+  const base::MonotonicTime now = platform_.clock->Now();
+  const absl::Duration delay = platform_.logins->DelayOf(address, user, now);
+  if (is_refused) platform_.logins->OnFailure(address, user, now);
+  return delay;
+}
+
+void ClientList::OnBlocked(const Client& client, std::string_view reason) {
+  platform_.logger.Warning("connection.blocked", {{"peer", ToText(client.peer())},
+                                                  {"connection", client.id()},
+                                                  {"user", client.user()},
+                                                  {"vhost", client.vhost()},
+                                                  {"why", reason}});
+}
+
+void ClientList::OnOpened(const Client& client) {
+  platform_.logger.Info("connection.opened", {{"peer", ToText(client.peer())},
+                                              {"connection", client.id()},
+                                              {"user", client.user()},
+                                              {"vhost", client.vhost()},
+                                              {"protocol", client.protocol().name},
+                                              {"client", client.Describe().client}});
+  platform_.events->OnOpened(client, platform_.clock->WallNow());
+}
+
+void ClientList::OnConnectionError(const Client& client, const amqp::ReplyError& error) {
+  platform_.logger.Warning(ConnectionErrorEvent(error.code),
+                           {{"peer", ToText(client.peer())},
+                            {"connection", client.id()},
+                            {"user", client.user()},
+                            {"vhost", client.vhost()},
+                            {"code", static_cast<uint16_t>(error.code)},
+                            {"text", error.text}});
+}
+
+void ClientList::OnChannelError(const Client& client, uint16_t channel,
+                                const amqp::ReplyError& error) {
+  platform_.logger.Warning(ChannelErrorEvent(error.code),
+                           {{"peer", ToText(client.peer())},
+                            {"connection", client.id()},
+                            {"channel", channel},
+                            {"user", client.user()},
+                            {"vhost", client.vhost()},
+                            {"code", static_cast<uint16_t>(error.code)},
+                            {"text", error.text}});
+}
+
+void ClientList::OnClosed(const Client& client, bool opened, std::string_view reason) {
+  if (clients_.erase(client.id()) == 0) return;
+  platform_.counts->RemoveSocket();
+  if (!opened) return;
+  platform_.counts->Remove(client.vhost(), client.user());
+  platform_.counts_changed();
+  platform_.logger.Info("connection.closed", {{"peer", ToText(client.peer())},
+                                              {"connection", client.id()},
+                                              {"user", client.user()},
+                                              {"vhost", client.vhost()},
+                                              {"why", reason}});
+  platform_.events->OnClosed(client);
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,81 @@
+// Declarer: declares, binds and deletes queues and exchanges for a client.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "absl/functional/any_invocable.h"
+
+#include "amqp/table.h"
+#include "broker/access/access_cache.h"
+#include "broker/ports/directory.h"
+
+namespace warren::broker {
+
+class ClientContext;
+
+struct QueueDeclaration {
+  std::string name = {};  // Empty: the broker generates one.
+  bool durable = false;
+  bool exclusive = false;
+  bool auto_delete = false;
+  amqp::Table arguments = {};
+};
+
+// Checks names, permissions and the ownership of exclusive queues, in the order in which RabbitMQ
+// does, and passes the request to the Directory. It sets the vhost and the user of commands.
+//
+// Each function calls `done` once, possibly during the call, and possibly after the declarer was
+// destroyed; a request that still waits for permissions is dropped then.
+//
+// Thread safety: its shard only.
+class Declarer {
+ public:
+  // Both pointers must outlive it.
+  Declarer(ClientContext* client, AccessCache* access) : client_(*client), access_(*access) {}
+
+  void DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared> done);
+  // A passive declaration. With Counts::kNotNeeded, the queue is not asked and the counts are 0.
+  enum class Counts : bool { kNotNeeded, kNeeded };
+  void FindQueue(std::string name, Counts counts, ResultFn<QueueDeclared> done);
+  bool HasQueue(std::string_view name) const;  // Checks no permission.
+  void PurgeQueue(std::string name, ResultFn<MessagesGone> done);
+  // A missing queue counts as deleted.
+  void DeleteQueue(std::string name, DeleteConditions conditions, ResultFn<MessagesGone> done);
+
+  void DeclareExchange(cluster::DeclareExchange command, ResultFn<Changed> done);
+  void FindExchange(std::string name, ResultFn<Changed> done);
+  void DeleteExchange(std::string name, bool if_unused, ResultFn<Changed> done);
+
+  void Bind(cluster::Binding binding, ResultFn<Changed> done);
+  void Unbind(cluster::Binding binding, ResultFn<Changed> done);
+
+  // Returns a queue from which the client may receive messages. For AccessCache::WhenDecided().
+  DirectoryResult<QueuePointer> CheckRead(const Topology& topology, std::string_view name);
+  // Returns the error for a queue that has gone during a request.
+  amqp::ReplyError WhyGone(const cluster::Queue& queue) const;
+
+ private:
+  using Kind = AccessCache::Kind;
+  void Submit(cluster::Command command,
+              absl::AnyInvocable<Refusal(const Topology&, const cluster::Command&)> check,
+              ResultFn<Changed> done);
+  void FindReplyQueue(const std::string& name, ResultFn<QueueDeclared> done) const;
+  DirectoryResult<QueuePointer> UseQueue(const Topology& topology, std::string_view name) const;
+  bool IsDown(const cluster::Queue& queue) const;
+  Refusal CheckOwner(const cluster::Queue& queue) const;
+  Refusal CheckQueue(const Topology& topology, const cluster::DeclareQueue& command,
+                     bool is_server_named);
+  Refusal CheckExchange(const Topology& topology, const cluster::DeclareExchange& command);
+  Refusal CheckBinding(const Topology& topology, const cluster::Binding& binding);
+  Refusal CheckTarget(const Topology& topology, Kind source_kind, const std::string& source,
+                      const std::string& target, const std::string* key);
+
+  ClientContext& client_;
+  AccessCache& access_;
+};
+
+// Refuses a name that AMQP 0-9-1 could not carry: longer than 255 bytes, or not UTF-8.
+Refusal CheckShortName(const char* what, std::string_view name);
+
+}  // namespace warren::broker

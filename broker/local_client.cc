@@ -1,0 +1,342 @@
+#include "broker/local_client.h"
+
+#include <atomic>
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/status_macros.h"
+#include "base/timed_wait.h"
+#include "broker/clients/client_channel.h"
+
+namespace warren::broker {
+namespace {
+
+constexpr absl::Duration kRequestTimeout = absl::Seconds(30);
+constexpr absl::Duration kLeaveTimeout = absl::Seconds(5);
+constexpr size_t kUnreadBytesMax = size_t{1} << 20;  // Beyond it, the consumer gets no credit.
+
+replication::ShardNo NextShard(const Broker& broker) {
+  static std::atomic<uint32_t> next = 0;
+  return static_cast<replication::ShardNo>(next++ % broker.shards());
+}
+
+absl::StatusOr<LocalClient::Received> ToReceived(const cluster::Queue& queue,
+                                                 const replication::DeliveredMessage& delivered) {
+  WARREN_ASSIGN_OR_RETURN(const Message message, Message::Parse(delivered.content));
+  LocalClient::Received received{.redelivered = delivered.acquired > 0,
+                                 .exchange = std::string(message.exchange()),
+                                 .routing_key = std::string(message.routing_key()),
+                                 .properties = message.DecodeProperties(),
+                                 .body = message.body()};
+  if (HasDeliveryCounts(queue, delivered)) AddDeliveryCounts(delivered, &received.properties);
+  return received;
+}
+
+amqp::ReplyError Unreadable(const absl::Status& status) {
+  return amqp::Refuse(amqp::ReplyCode::kInternalError, std::string(status.message()));
+}
+
+}  // namespace
+
+struct LocalClient::Shared {
+  // Changes the fields below on the shard, and wakes the client's thread.
+  template <typename Change>
+  void Update(Change change) {
+    const std::lock_guard lock(mutex);
+    change();
+    changed.notify_all();
+  }
+  void Fail(const amqp::ReplyError& error) {
+    Update([&] { refusal = refusal.value_or(error); });
+  }
+
+  std::unique_ptr<Connection> connection;  // For the shard only, like `channel`.
+  Channel* channel = nullptr;              // Null unless it takes requests.
+  std::atomic<size_t> unread_bytes = 0;
+
+  std::mutex mutex;
+  std::condition_variable changed;
+  Refusal refusal;  // The first one.
+  uint64_t answers = 0;
+  bool is_routed = true;
+  std::deque<std::pair<Received, size_t>> received;  // With their sizes.
+};
+
+class LocalClient::Channel final : public ClientChannel {
+ public:
+  struct Outgoing {
+    std::string exchange;
+    std::string routing_key;
+    std::string properties;
+    base::BytesChain body;
+  };
+
+  Channel(ClientContext* client, Shared* shared) : ClientChannel(client, 1), shared_(*shared) {}
+
+  void Publish(Outgoing message) {
+    outgoing_.push_back(std::move(message));
+    if (publisher().state() == Publisher::State::kReady) OnRoom();
+  }
+  void AwaitConfirms(DoneFn done) {
+    confirmed_ = std::move(done);
+    FlushLater();
+  }
+  void Release() override {
+    shared_.channel = nullptr;
+    ClientChannel::Release();
+  }
+  void Fail(const amqp::ReplyError& error) {
+    ReportError(error);
+    outgoing_.clear();
+    shared_.channel = nullptr;
+    shared_.Fail(error);
+  }
+
+  void FlushLater() override {
+    if (std::exchange(wants_flush_, true)) return;
+    client().platform().post(Guard([this] {
+      wants_flush_ = false;
+      FlushConsumers();
+      publisher().SendConfirms(
+          [](uint64_t, bool) {},
+          [this](uint64_t, bool) {
+            Fail(amqp::Refuse(amqp::ReplyCode::kPreconditionFailed, "a queue refused the message"));
+          });
+      if (!outgoing_.empty() || publisher().confirms().undecided() > 0) return;
+      std::exchange(confirmed_, nullptr)(std::nullopt);
+    }));
+  }
+
+ private:
+  void OnRoom() override {
+    while (!outgoing_.empty() && publisher().state() == Publisher::State::kReady) {
+      const Outgoing& next = outgoing_.front();
+      const Refusal refusal = publisher().Publish({.exchange = next.exchange,
+                                                   .routing_key = next.routing_key,
+                                                   .properties = next.properties,
+                                                   .body = next.body,
+                                                   .mandatory = true,
+                                                   .wants_confirm = true});
+      if (refusal) return Fail(*refusal);
+      if (publisher().state() != Publisher::State::kAwaitsAccess) outgoing_.pop_front();
+    }
+  }
+  void OnAccessDecided() override { OnRoom(); }
+  void OnReturned(const MessageHead&, const base::Bytes&) override {
+    shared_.Update([this] { shared_.is_routed = false; });
+  }
+  void Deliver(const Deliveries& deliveries) override {
+    for (const replication::DeliveredMessage& message : deliveries.messages) {
+      absl::StatusOr<Received> received =
+          ToReceived(*deliveries.consumer->handle()->queue(), message);
+      if (!received.ok()) return Fail(Unreadable(received.status()));
+      shared_.unread_bytes += message.content.size();
+      shared_.Update(
+          [&] { shared_.received.emplace_back(*std::move(received), message.content.size()); });
+    }
+  }
+  void OnCancelledByBroker(const std::string&, ConsumerEnd) override {
+    shared_.Fail(amqp::Refuse(amqp::ReplyCode::kNotFound, "the broker has ended the consumer"));
+  }
+
+  Shared& shared_;
+  std::deque<Outgoing> outgoing_;
+  DoneFn confirmed_;
+  bool wants_flush_ = false;
+};
+
+class LocalClient::Connection final : public ClientContext {
+ public:
+  Connection(const ClientPlatform* platform, uint64_t id, Peer peer, Shared* shared)
+      : ClientContext(platform, id, std::move(peer),
+                      {.name = "Direct", .version = "0-9-1", .label = "amqp091"}),
+        shared_(*shared) {}
+
+  void Open(PrincipalPointer principal, std::string vhost, DoneFn done) {
+    LogInAs(std::move(principal));
+    EnterVhost(std::move(vhost), [this, done = std::move(done)](Refusal refusal) mutable {
+      if (!refusal) refusal = AdmitChannel();
+      if (refusal) return done(std::move(refusal));
+      auto channel = std::make_unique<Channel>(this, &shared_);
+      shared_.channel = channel.get();
+      AddChannel(std::move(channel));
+      done(std::nullopt);
+    });
+  }
+  // A single request of an administrator is executed during an alarm.
+  Refusal CheckAlarm() const {
+    if (alarm().empty() || principal()->HasTag(*platform().topology(), "administrator"))
+      return std::nullopt;
+    return amqp::Refuse(amqp::ReplyCode::kResourceError,
+                        absl::StrCat("publishers are blocked: ", alarm()));
+  }
+  void Disconnect(std::string_view reason) override {
+    shared_.Fail(amqp::Refuse(amqp::ReplyCode::kConnectionForced, reason));
+    Leave([] {});
+  }
+  bool TakesMessages() const override { return shared_.unread_bytes < kUnreadBytesMax; }
+  bool TakesReplies() const override { return false; }
+  using ClientContext::End;
+  using ClientContext::Leave;
+
+ private:
+  void Wake() override {}
+
+  Shared& shared_;
+};
+
+LocalClient::LocalClient(Broker* broker, const Peer& peer, PrincipalPointer principal,
+                         std::string vhost)
+    : broker_(*broker), shard_(NextShard(*broker)), shared_(std::make_shared<Shared>()) {
+  refusal_ = Wait(kRequestTimeout,
+                  [shard = &broker->on(shard_), shared = shared_, peer,
+                   principal = std::move(principal), vhost = std::move(vhost)](DoneFn done) {
+                    shared->connection = shard->NewClient<Connection>(peer, shared.get());
+                    if (shared->connection != nullptr)
+                      return shared->connection->Open(principal, vhost, std::move(done));
+                    done(amqp::Refuse(amqp::ReplyCode::kInternalError,
+                                      "the node has reached its limit on connections"));
+                  });
+}
+
+// Calls begin(done) on the shard. Waits until `done` is called, or the client has failed.
+Refusal LocalClient::Wait(absl::Duration timeout, absl::AnyInvocable<void(DoneFn)> begin) {
+  std::unique_lock lock(shared_->mutex);
+  const uint64_t before = shared_->answers;
+  lock.unlock();
+  broker_.node().Post(shard_, [weak = std::weak_ptr(shared_),
+                               begin = std::move(begin)](replication::Shard&) mutable {
+    begin([weak](const Refusal& refusal) {
+      const std::shared_ptr<Shared> shared = weak.lock();
+      if (shared == nullptr) return;
+      if (refusal && shared->channel != nullptr) return shared->channel->Fail(*refusal);
+      if (refusal) return shared->Fail(*refusal);
+      shared->Update([&] { ++shared->answers; });
+    });
+  });
+  lock.lock();
+  const auto is_done = [&] { return shared_->answers > before || shared_->refusal.has_value(); };
+  if (base::WaitFor(shared_->changed, lock, timeout, is_done)) return shared_->refusal;
+  return amqp::Refuse(amqp::ReplyCode::kInternalError, "the node did not answer in time");
+}
+
+Refusal LocalClient::Run(absl::AnyInvocable<void(Channel&, DoneFn)> request) {
+  if (refusal_) return refusal_;
+  return refusal_ = Wait(kRequestTimeout,
+                         [shared = shared_, request = std::move(request)](DoneFn done) mutable {
+                           if (shared->channel == nullptr) return;  // The client has failed.
+                           shared->channel->SendSettlement();
+                           request(*shared->channel, std::move(done));
+                         });
+}
+
+void LocalClient::Post(absl::AnyInvocable<void(Channel&)> task) {
+  if (refusal_) return;
+  broker_.node().Post(shard_,
+                      [shared = shared_, task = std::move(task)](replication::Shard&) mutable {
+                        if (shared->channel != nullptr) task(*shared->channel);
+                      });
+}
+
+Refusal LocalClient::Declare(absl::AnyInvocable<void(Declarer&, DoneFn)> request) {
+  return Run([request = std::move(request)](Channel& channel, DoneFn done) mutable {
+    request(channel.declarer(), std::move(done));
+  });
+}
+
+void LocalClient::Publish(std::string exchange, std::string routing_key,
+                          const amqp::Properties& properties, base::Bytes body) {
+  Channel::Outgoing message{.exchange = std::move(exchange),
+                            .routing_key = std::move(routing_key),
+                            .properties = properties.Encode(),
+                            .body = base::BytesChain(std::move(body))};
+  Post([shared = shared_.get(), message = std::move(message)](Channel& channel) mutable {
+    if (const Refusal refusal = shared->connection->CheckAlarm()) return channel.Fail(*refusal);
+    channel.Publish(std::move(message));
+  });
+}
+
+Refusal LocalClient::AwaitConfirms(bool* routed) {
+  if (Run([](Channel& channel, DoneFn done) { channel.AwaitConfirms(std::move(done)); }))
+    return refusal_;
+  const std::lock_guard lock(shared_->mutex);
+  *routed = std::exchange(shared_->is_routed, true);
+  return std::nullopt;
+}
+
+Refusal LocalClient::Get(std::string queue, std::optional<Received>* message) {
+  const auto got = std::make_shared<std::optional<Received>>();
+  Run([queue = std::move(queue), got](Channel& channel, DoneFn done) {
+    channel.Get(queue, /*no_ack=*/false,
+                [got, done = std::move(done)](DirectoryResult<Fetched> result) mutable {
+                  if (const auto* const error = std::get_if<amqp::ReplyError>(&result))
+                    return done(*error);
+                  const Fetched& fetched = std::get<Fetched>(result);
+                  if (fetched.message == nullptr) return done(std::nullopt);
+                  absl::StatusOr<Received> received = ToReceived(*fetched.queue, *fetched.message);
+                  if (!received.ok()) return done(Unreadable(received.status()));
+                  received->delivery_tag = fetched.tag.value();
+                  received->messages_left = fetched.ready_left;
+                  *got = *std::move(received);
+                  done(std::nullopt);
+                });
+  });
+  *message = refusal_ ? std::nullopt : std::move(*got);
+  return refusal_;
+}
+
+void LocalClient::Settle(uint64_t delivery_tag, queue::Verdict verdict) {
+  Post([delivery_tag, verdict](Channel& channel) {
+    const Refusal refusal = channel.Settle(delivery_tag, /*multiple=*/false, verdict, nullptr);
+    if (refusal) channel.Fail(*refusal);
+  });
+}
+
+Refusal LocalClient::Consume(std::string queue) {
+  return Run([queue = std::move(queue)](Channel& channel, DoneFn done) {
+    Consumer::Options options;
+    options.tag = "local";
+    options.no_ack = true;
+    channel.Consume(
+        queue, std::move(options),
+        [done = std::move(done)](const auto& result) mutable { done(RefusalOf(result)); });
+  });
+}
+
+Refusal LocalClient::Receive(absl::Duration timeout, std::optional<Received>* message) {
+  message->reset();
+  if (refusal_) return refusal_;
+  std::unique_lock lock(shared_->mutex);
+  base::WaitFor(shared_->changed, lock, timeout,
+                [this] { return !shared_->received.empty() || shared_->refusal.has_value(); });
+  if (shared_->received.empty()) return refusal_ = shared_->refusal;
+  auto [received, bytes] = std::move(shared_->received.front());
+  shared_->received.pop_front();
+  lock.unlock();
+  *message = std::move(received);
+  const size_t before = shared_->unread_bytes.fetch_sub(bytes);
+  if (before >= kUnreadBytesMax && before - bytes < kUnreadBytesMax) {
+    Post([](Channel& channel) { channel.FlushLater(); });
+  }
+  return std::nullopt;
+}
+
+void LocalClient::Close() {
+  if (shared_ == nullptr) return;
+  if (!refusal_) {
+    refusal_ = Wait(kLeaveTimeout, [shared = shared_](DoneFn done) {
+      shared->connection->Leave([done = std::move(done)]() mutable { done(std::nullopt); });
+    });
+  }
+  broker_.node().Do(shard_, [this](replication::Shard&) {
+    if (shared_->connection != nullptr) shared_->connection->End("");
+    shared_->connection.reset();
+  });
+  shared_.reset();
+  if (!refusal_) refusal_ = amqp::Refuse(amqp::ReplyCode::kInternalError, "the client is closed");
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,176 @@
+// Publisher: sends messages to their queues, and collects the outcomes.
+#include <algorithm>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/container/btree_map.h"
+
+#include "base/planted_bug.h"
+#include "broker/publishing/publisher.h"
+
+namespace warren::broker {
+namespace {
+
+// The copies of a commit have tickets from here on. Lower tickets are the numbers of confirms.
+constexpr PublishTicket kFirstCommitTicket(uint64_t{1} << 62);
+
+}  // namespace
+
+void Publisher::SendCopy(RoutedMessage&& copy, PublishTicket ticket) {
+  const size_t count = copy.queues.size();
+  size_t sent = 0;
+  bool has_room = state_ == State::kReady;
+  // If an earlier copy waits for room, this one waits behind it: opening further handles could
+  // close the handle that reports the room.
+  while (sent < count && has_room) {
+    if (sent + 1 == count) {
+      has_room = SendTo(*copy.queues[sent], ticket, copy.message, copy.content);
+    } else {
+      queue::NewMessage message = copy.message;
+      base::BytesChain content = copy.content;
+      has_room = SendTo(*copy.queues[sent], ticket, message, content);
+    }
+    if (has_room) ++sent;
+  }
+  if (sent == count) return;
+  state_ = State::kAwaitsRoom;
+  Waiting& waiting = waiting_.emplace_back();
+  waiting.outgoing.message = std::move(copy.message);
+  waiting.outgoing.content = std::move(copy.content);
+  for (; sent < count; ++sent) waiting.outgoing.to.push_back(*copy.queues[sent]);
+  waiting.ticket = ticket;
+}
+
+// Moves the message and its content only if the queue has room.
+bool Publisher::SendTo(const QueuePointer& queue, PublishTicket ticket, queue::NewMessage& message,
+                       base::BytesChain& content) {
+  PublishHandles::Entry& to = handles_.Open(sender_.platform->handles, this, queue);
+  const bool wants_outcome = ticket != PublishTicket();
+  if (!wants_outcome &&
+      to.handle->Publish(nullptr, ticket, std::move(message), std::move(content))) {
+    return true;
+  }
+  // Repeats the call with this publisher, so that the handle reports when there is room.
+  //
+  // NOLINTNEXTLINE(bugprone-use-after-move)
+  if (!to.handle->Publish(this, ticket, std::move(message), std::move(content))) return false;
+  ++to.unresolved;
+  return true;
+}
+
+bool Publisher::SendWaiting(Waiting* waiting) {
+  const OutgoingMessage& outgoing = waiting->outgoing;
+  for (; waiting->sent < outgoing.to.size(); ++waiting->sent) {
+    queue::NewMessage message = outgoing.message;
+    base::BytesChain content = outgoing.content;
+    if (!SendTo(outgoing.to[waiting->sent], waiting->ticket, message, content)) return false;
+  }
+  return true;
+}
+
+void Publisher::OnRoom(QueueHandle&) {
+  if (commit_ != nullptr && !commit_->messages.empty()) return SendCommitted();
+  while (!waiting_.empty()) {
+    if (!SendWaiting(&waiting_.front())) return;
+    waiting_.erase(waiting_.begin());
+  }
+  if (state_ != State::kAwaitsRoom) return;
+  state_ = State::kReady;
+  listener_->OnRoom();
+}
+
+void Publisher::Stop() {
+  handles_.ForgetAll(this);
+  waiting_.clear();
+  commit_.reset();
+  EndReplies();
+  state_ = State::kReady;
+}
+
+// ---- Commits ------------------------------------------------------------------------------------
+
+void Publisher::Commit(std::vector<OutgoingMessage> messages,
+                       base::Callback<void(bool is_stored)> done) {
+  commit_ = std::make_unique<PendingCommit>(
+      PendingCommit{.messages = std::move(messages), .done = std::move(done)});
+  SendCommitted();
+}
+
+// If a queue has no room, nothing is sent, and OnRoom() tries again.
+void Publisher::SendCommitted() {
+  absl::btree_map<cluster::GroupId, std::shared_ptr<QueueHandle>> batches;
+  auto end_batches = absl::MakeCleanup([&batches] {
+    for (const auto& [group, handle] : batches) handle->EndBatch();
+  });
+  for (const OutgoingMessage& each : commit_->messages) {
+    for (const QueuePointer& queue : each.to) {
+      if (batches.contains(queue->group)) continue;
+      const auto& handle = handles_.Open(sender_.platform->handles, this, queue).handle;
+      if (!handle->BeginBatch(this)) return;
+      batches.emplace(queue->group, handle);
+    }
+  }
+  for (const OutgoingMessage& each : std::exchange(commit_->messages, {})) {
+    for (const QueuePointer& queue : each.to) {
+      queue::NewMessage message = each.message;
+      base::BytesChain content = each.content;
+      SendTo(queue, kFirstCommitTicket + commit_->undecided++, message, content);
+    }
+    if (!each.to.empty()) continue;
+    const base::Bytes content = each.content.Flatten();
+    const absl::StatusOr<Message> unroutable = Message::Parse(content);
+    if (!unroutable.ok()) continue;
+    listener_->OnReturned({.exchange = unroutable->exchange(),
+                           .routing_key = unroutable->routing_key(),
+                           .properties = unroutable->properties()},
+                          unroutable->body());
+  }
+  std::move(end_batches).Invoke();
+  FinishCommit();
+}
+
+void Publisher::FinishCommit() {
+  if (commit_->undecided > 0) return;
+  const std::unique_ptr<PendingCommit> commit = std::move(commit_);
+  commit->done(commit->is_stored);
+}
+
+// ---- Outcomes -----------------------------------------------------------------------------------
+
+// A message that a deleted queue has refused counts as stored, as in RabbitMQ: the queue would have
+// been deleted with it.
+void Publisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
+                          replication::PublishOutcome::Kind kind, queue::Refusal reason) {
+  handles_.Resolved(handle, last - first + 1);
+  const bool is_stored =
+      kind == replication::PublishOutcome::Kind::kConfirmed || reason == queue::Refusal::kRemoved;
+  if (first >= kFirstCommitTicket) {
+    commit_->undecided -= last - first + 1;
+    commit_->is_stored = commit_->is_stored && is_stored;
+    return FinishCommit();
+  }
+  // Messages without a confirm have the ticket 0.
+  const uint64_t from = std::max<uint64_t>(first.value(), 1);
+  if (!is_stored) listener_->OnRefused(from, last.value(), handle.queue(), reason);
+  confirms_.Resolve(from, last.value(), is_stored);
+  if (base::IsPlanted<PlantedBug::kConfirmBeforeAllQueues>(sender_.platform->config->planted_bug)) {
+    constexpr int kQueues = 16;  // Counts one result for up to 16 queues.
+    for (int i = 0; i < kQueues; ++i) confirms_.Resolve(from, last.value(), is_stored);
+  }
+  if (confirms_.HasNews()) listener_->FlushLater();
+}
+
+void Publisher::SendConfirms(Confirms::SendFn ack, Confirms::SendFn nack) {
+  const ClientPlatform& platform = *sender_.platform;
+  const auto timed = [&](Confirms::SendFn send) {
+    return [&, send](uint64_t number, bool multiple) {
+      send(number, multiple);
+      confirm_time_.End(multiple ? 1 : number, number, platform.now, &platform.latencies->confirm);
+    };
+  };
+  const Confirms::Sent sent = confirms_.SendResults(timed(ack), timed(nack));
+  sender_.counters->confirmed += sent.acknowledged;
+  sender_.counters->refused += sent.refused;
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,404 @@
+#include "broker/queues/session_handle.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/check.h"
+#include "broker/ports/availability.h"
+
+namespace warren::broker {
+
+using replication::ConsumerNumber;
+using replication::DeliveredMessage;
+using replication::PublishId;
+using replication::PublishOutcome;
+
+SessionHandle::SessionHandle(LinkContext* context, std::shared_ptr<const cluster::Queue> queue,
+                             std::shared_ptr<QueueTraffic> traffic)
+    : context_(context),
+      queue_(std::move(queue)),
+      traffic_(std::move(traffic)),
+      self_(std::make_shared<SessionHandle*>(this)) {}
+
+SessionHandle::~SessionHandle() { *self_ = nullptr; }
+
+bool SessionHandle::HasSession() {
+  if (gone_ || closed_) return false;
+  if (session_ == nullptr) {
+    if (IsAway()) return false;
+    session_ =
+        context_->shard->OpenSession(context_->session, queue_->group, queue_->members, this);
+  }
+  if (leaderless_) leaderless_ = IsLeaderless();
+  return !leaderless_;
+}
+
+void SessionHandle::SetQueue(std::shared_ptr<const cluster::Queue> queue) {
+  queue_ = std::move(queue);
+  if (session_ != nullptr) session_->SetMembers(queue_->members);
+}
+
+bool SessionHandle::IsAway() const {
+  return IsDown(*queue_, *context_->shard) &&
+         context_->unreachable_nodes.IsLong(queue_->members.front(), context_->shard->Now());
+}
+
+void SessionHandle::GiveUpIfAway() {
+  if (session_ == nullptr || given_up_ || !IsAway()) return;
+  given_up_ = true;
+  session_->GiveUp();
+}
+
+bool SessionHandle::IsLeaderless() const {
+  if (session_ == nullptr || given_up_) return false;
+  const auto since = session_->searching_since();
+  return since && context_->shard->Now() - *since >= context_->leaderless_max;
+}
+
+void SessionHandle::RefuseIfLeaderless() {
+  leaderless_ = IsLeaderless();
+  if (!leaderless_) return;
+  if (is_deleted_) {
+    leaderless_ = false;
+    gone_ = true;
+    given_up_ = true;
+    return session_->GiveUp();
+  }
+  for (PendingGet& get : gets_) {
+    if (get.user == nullptr) continue;
+    NotifyLater(NotGot{.user = std::exchange(get.user, nullptr), .leaderless = true});
+  }
+  for (const auto& [number, consumer] : consumers_) {
+    if (consumer.user == nullptr || (consumer.attached && !consumer.cancelled)) continue;
+    const Ended ended{.user = consumer.user,
+                      .number = number,
+                      .why = consumer.cancelled ? ConsumerEnd::kCancelled : ConsumerEnd::kNoLeader};
+    Abandon(number);
+    NotifyLater(ended);
+  }
+  PublishId next(1);
+  const PublishId last = runs_.last();
+  while (const auto told = runs_.Take(next, last)) {
+    told->publisher->OnOutcome(*this, told->first, told->last, PublishOutcome::Kind::kUnknown,
+                               queue::Refusal::kNone);
+  }
+  for (size_t i = 0; i < catch_ups_.size(); ++i) {  // Callbacks may add further ones.
+    if (auto then = std::exchange(catch_ups_[i], nullptr)) then(CaughtUp::kLeaderless);
+  }
+  OnRoom();  // Waiting publishers try again, and their messages are refused.
+}
+
+bool SessionHandle::IsQuiet() const {
+  return unresolved_ == 0 && consumers_.empty() && gets_.empty() && catch_ups_.empty() &&
+         pending_events_.empty();
+}
+
+void SessionHandle::Close() {
+  closed_ = true;
+  if (session_ != nullptr) session_->Close();
+}
+
+// ---- Events without a session -----------------------------------------------------------------
+
+void SessionHandle::NotifyLater(PendingEvent what) {
+  pending_events_.PushBack(what);
+  if (std::exchange(is_notification_scheduled_, true)) return;
+  context_->defer([self = self_] {
+    if (*self != nullptr) (*self)->NotifyNow();
+  });
+}
+
+void SessionHandle::NotifyNow() {
+  is_notification_scheduled_ = false;
+  // Callbacks may add further events, which are reported the next time.
+  for (size_t left = pending_events_.size(); left > 0 && !pending_events_.empty(); --left) {
+    const PendingEvent what = pending_events_.front();
+    pending_events_.PopFront();
+    if (const auto* refused = std::get_if<Refused>(&what)) {
+      if (refused->user == nullptr) continue;
+      refused->user->OnOutcome(*this, refused->ticket, refused->ticket,
+                               PublishOutcome::Kind::kRefused, refused->reason);
+    } else if (const auto* ended = std::get_if<Ended>(&what)) {
+      if (ended->user != nullptr) ended->user->OnEnd(*this, ended->why);
+    } else if (const auto* not_got = std::get_if<NotGot>(&what)) {
+      if (not_got->user == nullptr) continue;
+      if (not_got->leaderless) {
+        not_got->user->OnNoLeader(*this);
+      } else {
+        not_got->user->OnGot(*this, nullptr, 0, true);
+      }
+    }
+  }
+}
+
+// ---- Publishing ---------------------------------------------------------------------------------
+
+bool SessionHandle::Publish(QueuePublisher* publisher, PublishTicket ticket,
+                            queue::NewMessage&& message, base::BytesChain&& content) {
+  if (!HasSession() || content.size() > context_->session.message_bytes_max) {
+    auto reason = queue::Refusal::kNone;  // The queue is unreachable.
+    if (gone_) reason = queue::Refusal::kRemoved;
+    if (content.size() > context_->session.message_bytes_max) reason = queue::Refusal::kLength;
+    if (publisher != nullptr) {
+      NotifyLater(Refused{.user = publisher, .ticket = ticket, .reason = reason});
+    }
+    return true;
+  }
+  const PublishId id = session_->Publish(std::move(message), std::move(content));
+  if (id == PublishId()) {
+    // A session that has ended but not reported it yet accepts nothing, and will not report room.
+    NoRoomFor(publisher);
+    return false;
+  }
+  ++unresolved_;
+  if (publisher != nullptr) runs_.Add(id, publisher, ticket);
+  return true;
+}
+
+void SessionHandle::NoRoomFor(QueuePublisher* publisher) {
+  if (publisher == nullptr) return;
+  const bool is_known = std::find(no_room_.begin(), no_room_.end(), publisher) != no_room_.end();
+  if (!is_known) no_room_.push_back(publisher);
+}
+
+bool SessionHandle::BeginBatch(QueuePublisher* publisher) {
+  if (!HasSession() || (!given_up_ && session_->BeginBatch())) return true;
+  NoRoomFor(publisher);
+  return false;
+}
+
+void SessionHandle::EndBatch() {
+  if (session_ != nullptr) session_->EndBatch();
+}
+
+void SessionHandle::Forget(QueuePublisher* publisher) {
+  runs_.Forget(publisher);
+  std::erase(no_room_, publisher);
+  std::replace(told_room_.begin(), told_room_.end(), publisher,
+               static_cast<QueuePublisher*>(nullptr));
+  for (PendingEvent& what : pending_events_) {
+    auto* refused = std::get_if<Refused>(&what);
+    if (refused != nullptr && refused->user == publisher) refused->user = nullptr;
+  }
+}
+
+void SessionHandle::OnPublished(std::span<const PublishOutcome> outcomes) {
+  for (const PublishOutcome& outcome : outcomes) {
+    const uint64_t count = outcome.last - outcome.first + 1;
+    unresolved_ -= std::min(unresolved_, count);
+    if (outcome.kind == PublishOutcome::Kind::kConfirmed) traffic_->published += count;
+    PublishId next = outcome.first;
+    while (const auto told = runs_.Take(next, outcome.last)) {
+      told->publisher->OnOutcome(*this, told->first, told->last, outcome.kind, outcome.reason);
+    }
+  }
+}
+
+void SessionHandle::OnRoom() {
+  if (!told_room_.empty()) return;
+  told_room_.swap(no_room_);
+  for (size_t i = 0; i < told_room_.size(); ++i) {
+    if (told_room_[i] != nullptr) told_room_[i]->OnRoom(*this);
+  }
+  told_room_.clear();
+}
+
+// ---- Consuming ----------------------------------------------------------------------------------
+
+ConsumerNumber SessionHandle::Consume(QueueConsumer* consumer,
+                                      const replication::ConsumerOptions& options) {
+  const ConsumerNumber number(++last_consumer_);
+  if (!HasSession()) {
+    NotifyLater(Ended{.user = consumer,
+                      .number = number,
+                      .why = leaderless_ ? ConsumerEnd::kNoLeader : ConsumerEnd::kQueueGone});
+    return number;
+  }
+  consumers_.emplace(number, Consumer{.user = consumer, .auto_settle = options.auto_settle});
+  session_->AttachConsumer(number, options);
+  return number;
+}
+
+void SessionHandle::Cancel(ConsumerNumber consumer) {
+  const auto found = consumers_.find(consumer);
+  if (found == consumers_.end() || session_ == nullptr) return;
+  found->second.cancelled = true;
+  session_->CancelConsumer(consumer);
+}
+
+void SessionHandle::Abandon(ConsumerNumber consumer) {
+  for (PendingEvent& what : pending_events_) {
+    auto* ended = std::get_if<Ended>(&what);
+    if (ended != nullptr && ended->number == consumer) ended->user = nullptr;
+  }
+  const auto found = consumers_.find(consumer);
+  if (found == consumers_.end()) return;
+  found->second.user = nullptr;
+  found->second.cancelled = true;
+  if (session_ != nullptr) session_->CancelConsumer(consumer);
+}
+
+void SessionHandle::Grant(ConsumerNumber consumer, uint32_t credit) {
+  if (session_ != nullptr) session_->GrantCredit(consumer, credit, false);
+}
+
+void SessionHandle::Drain(ConsumerNumber consumer, uint32_t credit) {
+  if (session_ != nullptr) session_->GrantCredit(consumer, credit, true);
+}
+
+bool SessionHandle::Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys) {
+  if (verdict == queue::Verdict::kSettle) traffic_->acknowledged += keys.size();
+  return session_ != nullptr && session_->Settle(consumer, verdict, keys);
+}
+
+void SessionHandle::GiveBack(ConsumerNumber consumer, std::span<const DeliveredMessage> messages) {
+  for (size_t at = 0; at < messages.size();) {
+    size_t end = at + 1;
+    while (end < messages.size() && messages[end].key == messages[end - 1].key + 1) ++end;
+    session_->Settle(consumer, queue::Verdict::kReturn,
+                     {.first = messages[at].key, .last = messages[end - 1].key});
+    at = end;
+  }
+}
+
+void SessionHandle::OnDelivered(ConsumerNumber consumer,
+                                std::span<const DeliveredMessage> messages) {
+  const auto found = consumers_.find(consumer);
+  if (found != consumers_.end() && found->second.user != nullptr) {
+    (found->second.auto_settle ? traffic_->delivered_auto : traffic_->delivered) += messages.size();
+    for (const DeliveredMessage& message : messages) traffic_->redelivered += message.acquired > 0;
+    found->second.user->OnDelivered(*this, messages);
+  } else if (found == consumers_.end() || !found->second.auto_settle) {
+    GiveBack(consumer, messages);
+  }
+}
+
+void SessionHandle::OnConsumer(ConsumerNumber number, queue::ConsumerEventKind kind) {
+  const auto found = consumers_.find(number);
+  if (found == consumers_.end()) return;
+  QueueConsumer* const user = found->second.user;
+  switch (kind) {
+    case queue::ConsumerEventKind::kAttached:
+      found->second.attached = true;
+      if (user != nullptr) user->OnAttached(*this);
+      return;
+    case queue::ConsumerEventKind::kRefusedExclusive:
+    case queue::ConsumerEventKind::kRefusedInUse:
+      return EndConsumer(number, ConsumerEnd::kRefusedExclusive);
+    case queue::ConsumerEventKind::kCancelled:
+      return EndConsumer(
+          number, found->second.cancelled ? ConsumerEnd::kCancelled : ConsumerEnd::kQueueGone);
+    case queue::ConsumerEventKind::kTimedOut:
+      return EndConsumer(number, ConsumerEnd::kTimedOut);
+    case queue::ConsumerEventKind::kActive:
+    case queue::ConsumerEventKind::kInactive:
+      if (user != nullptr) user->OnActive(*this, kind == queue::ConsumerEventKind::kActive);
+      return;
+    case queue::ConsumerEventKind::kDrained:
+      if (user != nullptr) user->OnDrained(*this);
+      return;
+  }
+}
+
+void SessionHandle::EndConsumer(ConsumerNumber number, ConsumerEnd why) {
+  const auto found = consumers_.find(number);
+  if (found == consumers_.end()) return;
+  QueueConsumer* const user = found->second.user;
+  consumers_.erase(found);
+  if (user != nullptr) user->OnEnd(*this, why);
+}
+
+void SessionHandle::EndAllConsumers(ConsumerEnd why) {
+  // Callbacks may remove other consumers.
+  while (!consumers_.empty()) EndConsumer(consumers_.begin()->first, why);
+}
+
+void SessionHandle::OnLost(ConsumerNumber consumer, queue::KeyRange keys) {
+  const auto found = consumers_.find(consumer);
+  if (found == consumers_.end() || found->second.user == nullptr) return;
+  found->second.user->OnLost(*this, keys);
+}
+
+void SessionHandle::CatchUp(QueueHandles::CaughtUpFn then) {
+  if (session_ == nullptr) return then(CaughtUp::kExecuted);  // There were no commands.
+  if (given_up_ || session_->IsEnded()) return then(CaughtUp::kLost);
+  if (leaderless_) leaderless_ = IsLeaderless();
+  if (leaderless_) return then(CaughtUp::kLeaderless);
+  catch_ups_.PushBack(std::move(then));
+  session_->CatchUp();
+}
+
+void SessionHandle::OnCaughtUp(bool carried_out) {
+  if (catch_ups_.empty()) return;
+  QueueHandles::CaughtUpFn then = std::move(catch_ups_.front());
+  catch_ups_.PopFront();
+  if (then) then(carried_out ? CaughtUp::kExecuted : CaughtUp::kLost);
+}
+
+// ---- Get --------------------------------------------------------------------------------------
+
+// The handle settles the message when it arrives, also with `auto_settle`. Otherwise the queue
+// would lose the message if the getter no longer waits for it.
+void SessionHandle::Get(QueueGetter* getter, bool auto_settle) {
+  if (!HasSession()) return NotifyLater(NotGot{.user = getter, .leaderless = leaderless_});
+  const replication::GetId id = session_->Get(/*auto_settle=*/false);
+  if (id == replication::GetId()) return NotifyLater(NotGot{.user = getter});
+  gets_.PushBack({.id = id, .user = getter, .auto_settle = auto_settle});
+}
+
+void SessionHandle::Forget(QueueGetter* getter) {
+  for (PendingGet& get : gets_) {
+    if (get.user == getter) get.user = nullptr;
+  }
+  for (PendingEvent& what : pending_events_) {
+    auto* not_got = std::get_if<NotGot>(&what);
+    if (not_got != nullptr && not_got->user == getter) not_got->user = nullptr;
+  }
+}
+
+// An empty answer can overtake an earlier message that must first be read from the disk.
+void SessionHandle::OnGet(const replication::GetOutcome& outcome) {
+  PendingGet get;
+  for (PendingGet& each : gets_) {
+    if (each.id == outcome.id) get = std::exchange(each, PendingGet());
+  }
+  while (!gets_.empty() && gets_.front().id == replication::GetId()) gets_.PopFront();
+  const bool found = outcome.kind == replication::GetOutcome::Kind::kFound;
+  if (get.user == nullptr) {
+    if (found) GiveBack(ConsumerNumber(), std::span(&outcome.message, 1));
+    return;
+  }
+  if (!found) {
+    const bool ends = outcome.kind == replication::GetOutcome::Kind::kUnknown &&
+                      (session_ == nullptr || given_up_ || session_->IsEnded());
+    ++traffic_->get_empty;
+    return get.user->OnGot(*this, nullptr, 0, gone_ || ends);
+  }
+  ++(get.auto_settle ? traffic_->got_auto : traffic_->got);
+  const queue::OrderKey key = outcome.message.key;
+  if (get.auto_settle) {
+    session_->Settle(ConsumerNumber(), queue::Verdict::kSettle, {.first = key, .last = key});
+  }
+  get.user->OnGot(*this, &outcome.message, outcome.ready_left, /*gone=*/false);
+}
+
+// ---- The end ------------------------------------------------------------------------------------
+
+void SessionHandle::OnEnded(const absl::Status& why) {
+  session_ = nullptr;
+  given_up_ = false;
+  leaderless_ = false;
+  gone_ = gone_ || absl::IsNotFound(why);
+  runs_.Clear();  // All outcomes were reported.
+  unresolved_ = 0;
+  while (!gets_.empty()) {
+    const PendingGet get = gets_.front();
+    gets_.PopFront();
+    if (get.user != nullptr) get.user->OnGot(*this, nullptr, 0, gone_);
+  }
+  EndAllConsumers(ConsumerEnd::kQueueGone);
+  OnRoom();  // Waiting publishers try again and get the error.
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,151 @@
+// Broker: requests of other threads that wait for a shard or a backend.
+#include <atomic>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "absl/synchronization/notification.h"
+
+#include "base/notification.h"
+#include "broker/broker.h"
+#include "broker/reply_status.h"
+
+namespace warren::broker {
+namespace {
+
+using replication::Shard;
+using replication::ShardNo;
+
+constexpr absl::Duration kPeekTimeout = absl::Seconds(30);
+
+// Calls begin(shard, answer) on the shard and waits until answer(result) is called.
+template <typename Result, typename Begin>
+Result Await(replication::Node& node, ShardNo shard, Begin begin) {
+  Result result;
+  absl::Notification done;
+  node.Post(shard, [&](Shard& owner) {
+    begin(owner, [&](Result answer) {
+      result = std::move(answer);
+      done.Notify();
+    });
+  });
+  done.WaitForNotification();
+  return result;
+}
+
+absl::StatusOr<uint64_t> Count(const DirectoryResult<MessagesGone>& result) {
+  if (const auto* error = std::get_if<amqp::ReplyError>(&result)) return ToStatus(*error);
+  return std::get<MessagesGone>(result).messages;
+}
+
+// Calls begin(answer), and waits until a backend calls answer(result). Returns nullopt if it does
+// not do so in time. The callers are pooled threads, so only a few of them may wait long.
+template <typename Result, typename Begin>
+std::optional<Result> AwaitBackend(std::atomic<int>* waiting, Begin begin) {
+  constexpr int kLongWaitsMax = 4;
+  constexpr absl::Duration kShortWait = absl::Milliseconds(250);
+  constexpr absl::Duration kLongWait = absl::Seconds(10);
+  struct Answer {
+    Result result{};
+    base::Notification done;
+  };
+  const auto answer = std::make_shared<Answer>();
+  begin([answer](Result result) {
+    answer->result = std::move(result);
+    answer->done.Notify();
+  });
+  bool is_answered = answer->done.WaitFor(kShortWait);
+  if (!is_answered) {
+    is_answered = ++*waiting <= kLongWaitsMax && answer->done.WaitFor(kLongWait);
+    --*waiting;
+  }
+  return is_answered ? std::optional(std::move(answer->result)) : std::nullopt;
+}
+
+}  // namespace
+
+Login Broker::LogIn(Credentials credentials, const Peer& peer) {
+  const auto begin = [&](LoginFn done) {
+    core_->shared().authenticator->LogIn(std::move(credentials), peer, std::move(done));
+  };
+  return AwaitBackend<Login>(&waiting_for_backends_, begin)
+      .value_or(Login{.why_not = "the authentication backend did not answer in time"});
+}
+
+bool Broker::Allows(const Principal& principal, const AccessRequest& request) {
+  cluster::AccessRules rules(1);
+  const Decision decision = principal.Decide(request, *topology(), &rules);
+  if (decision != Decision::kPending) return decision == Decision::kAllowed;
+  const auto begin = [&](Principal::AnswerFn done) { principal.Ask(request, std::move(done)); };
+  return AwaitBackend<bool>(&waiting_for_backends_, begin).value_or(false);
+}
+
+absl::StatusOr<uint64_t> Broker::PurgeQueue(const QueuePointer& queue) {
+  const ShardNo shard = node_->ShardOfGroup(queue->group);
+  return Count(Await<DirectoryResult<MessagesGone>>(*node_, shard, [&](Shard&, auto answer) {
+    on(shard).directory().PurgeQueue(queue, std::move(answer));
+  }));
+}
+
+absl::StatusOr<uint64_t> Broker::DeleteQueue(const QueuePointer& queue,
+                                             DeleteConditions conditions) {
+  const ShardNo shard = node_->ShardOfGroup(queue->group);
+  return Count(Await<DirectoryResult<MessagesGone>>(*node_, shard, [&](Shard&, auto answer) {
+    on(shard).directory().DeleteQueue(queue, conditions, std::move(answer));
+  }));
+}
+
+absl::StatusOr<replication::PeekedMessage> Broker::PeekQueue(const cluster::Queue& queue,
+                                                             uint64_t place) {
+  replication::Reply reply = Await<replication::Reply>(
+      *node_, node_->ShardOfGroup(queue.group), [&](Shard& shard, auto answer) {
+        shard.Ask(queue.group, queue.members, replication::PeekMessage{.place = place},
+                  kPeekTimeout, std::move(answer));
+      });
+  if (auto* const peeked = std::get_if<replication::PeekedMessage>(&reply.answer)) {
+    return std::move(*peeked);
+  }
+  return absl::Status(reply.code, reply.text);
+}
+
+std::optional<replication::GroupView> Broker::ViewGroup(replication::GroupId group) {
+  std::optional<replication::GroupView> view;
+  node_->Do(node_->ShardOfGroup(group), [&](Shard& shard) {
+    if (const replication::Group* const found = shard.Find(group)) view = found->View();
+  });
+  return view;
+}
+
+void Broker::ReadCatalog(absl::FunctionRef<void(const cluster::Catalog&)> look) {
+  node_->Do(core_->catalog().shard(), [&](Shard&) { look(*core_->catalog().catalog()); });
+}
+
+uint64_t Broker::CloseConnections(absl::FunctionRef<bool(const Client&)> which,
+                                  std::string_view reason) {
+  uint64_t closed = 0;
+  for (ShardNo shard = 0; shard < shards(); ++shard) {
+    node_->Do(shard, [&](Shard&) { closed += on(shard).DisconnectIf(which, reason); });
+  }
+  return closed;
+}
+
+void Broker::ChangeAlarmLimits(absl::FunctionRef<void(AlarmConfig*)> change) {
+  core_->shared().alarms.ChangeLimits(config_.alarms, change);
+  const replication::ShardNo shard = core_->catalog().shard();
+  node_->Do(shard, [this, shard](replication::Shard&) { on(shard).CheckResourcesNow(); });
+}
+
+void Broker::SetFeatures(const OptionalFeatures& features) {
+  for (replication::ShardNo shard = 0; shard < shards(); ++shard) {
+    node_->Do(shard, [&](replication::Shard&) { on(shard).SetFeatures(features); });
+  }
+}
+
+void Broker::PublishEvent(Event event) {
+  const replication::ShardNo shard = core_->catalog().shard();
+  node_->Post(shard, [this, shard, event = std::move(event)](replication::Shard&) mutable {
+    on(shard).PublishEvent(std::move(event));
+  });
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,268 @@
+// Routes for connections, channels and consumers.
+#include <algorithm>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <tuple>
+#include <utility>
+
+#include "management/list.h"
+#include "management/route.h"
+#include "management/routes/row_json.h"
+#include "operations/clients.h"
+
+namespace warren::management {
+namespace {
+
+using net::HttpResponse;
+
+json::object ClientToJson(const reports::Connection& connection) {
+  const api::Connection& row = connection.row();
+  json::object object{{"name", Text(row.name())},
+                      {"peer_host", Text(row.peer_host())},
+                      {"peer_port", row.peer_port()},
+                      {"pid", Text(row.pid())},
+                      {"node", Text(row.node())},
+                      {"protocol", Text(row.protocol())},
+                      {"host", Text(row.host())},
+                      {"port", row.port()},
+                      {"user", Text(row.user())},
+                      {"user_who_performed_action", Text(row.user())},
+                      {"vhost", Text(row.vhost())},
+                      {"state", Text(row.state())},
+                      {"channels", row.channels()},
+                      {"channel_max", row.channel_max()},
+                      {"frame_max", row.frame_max()},
+                      {"timeout", row.timeout()},
+                      {"auth_mechanism", Text(row.auth_mechanism())},
+                      {"ssl", row.ssl()},
+                      {"ssl_protocol", Text(row.ssl_protocol())},
+                      {"ssl_cipher", Text(row.ssl_cipher())},
+                      {"peer_cert_subject", Text(row.peer_cert_subject())},
+                      {"user_provided_name", Text(row.user_provided_name())},
+                      {"connected_at", row.connected_at()},
+                      {"send_pend", row.send_pend()},
+                      {"type", "network"},
+                      {"client_properties", ParseObject(row.client_properties().text())}};
+  for (const char* const name :
+       {"ssl_hash", "ssl_key_exchange", "peer_cert_issuer", "peer_cert_validity"})
+    object[name] = "";
+  PutCounters(connection.counters(), &object);
+  return object;
+}
+
+json::object ClientToJson(const reports::Channel& channel) {
+  const api::Channel& row = channel.row();
+  return {{"name", Text(row.name())},
+          {"number", row.number()},
+          {"user", Text(row.user())},
+          {"user_who_performed_action", Text(row.user())},
+          {"vhost", Text(row.vhost())},
+          {"confirm", row.confirm()},
+          {"transactional", row.transactional()},
+          {"consumer_count", row.consumer_count()},
+          {"messages_unacknowledged", row.messages_unacknowledged()},
+          {"messages_unconfirmed", row.messages_unconfirmed()},
+          {"messages_uncommitted", row.messages_uncommitted()},
+          {"acks_uncommitted", row.acks_uncommitted()},
+          {"prefetch_count", row.prefetch_count()},
+          {"global_prefetch_count", row.global_prefetch_count()},
+          {"node", Text(channel.node())},
+          {"connection_details",
+           PeerToJson(channel.connection_name(), channel.peer_host(), channel.peer_port())},
+          {"state", "running"},
+          {"pending_raft_commands", 0},
+          {"message_stats", ToJson(channel.counters())}};
+}
+
+json::object ClientToJson(const reports::Consumer& consumer) { return ToJson(consumer); }
+
+template <typename Row>
+using Clients = google::protobuf::RepeatedPtrField<Row>;
+
+Clients<reports::Connection> Connections(const Context& context, const Request& request) {
+  return std::move(
+      *context.AskAll(Question::CONNECTIONS, request.sample_ranges).all.mutable_connections());
+}
+
+Clients<reports::Channel> Channels(const Context& context, const Request& request) {
+  return std::move(
+      *context.AskAll(Question::CHANNELS, request.sample_ranges).all.mutable_channels());
+}
+
+// Sorts by vhost and name. Without monitoring rights, users only see their own clients. `vhost` and
+// `user` in the path are filters. Clients that have not logged in are left out.
+template <typename Row>
+std::vector<const Row*> VisibleClients(const Request& request, const Clients<Row>& all) {
+  std::vector<const Row*> rows;
+  for (const Row& each : all) {
+    const std::string& user = each.row().user();
+    bool is_wanted =
+        !each.row().vhost().empty() && (request.MayMonitor() || user == request.caller.user);
+    for (const auto& [name, value] : request.arguments) {
+      if (name == "vhost") is_wanted = is_wanted && each.row().vhost() == value;
+      if (name == "user") is_wanted = is_wanted && user == value;
+    }
+    if (is_wanted) rows.push_back(&each);
+  }
+  std::ranges::sort(
+      rows, {}, [](const Row* each) { return std::tie(each->row().vhost(), each->row().name()); });
+  return rows;
+}
+
+template <typename Row>
+Rows LazyRows(const std::vector<const Row*>& rows) {
+  return {.size = rows.size(), .make = [&rows](size_t row, const Columns& columns) {
+            return columns.Select(ClientToJson(*rows[row]));
+          }};
+}
+
+HttpResponse ListConnections(const Context& context, const Request& request) {
+  return AnswerPages(request, LazyRows(VisibleClients(request, Connections(context, request))));
+}
+
+HttpResponse ListChannels(const Context& context, const Request& request) {
+  return AnswerPages(request, LazyRows(VisibleClients(request, Channels(context, request))));
+}
+
+HttpResponse NotOwner() { return NotAuthorised("User not authorised to access object"); }
+
+// Answers with serve(the client that the path names), if the user owns it or `may_use_all`.
+template <typename Row, typename Serve>
+HttpResponse WithClient(const Request& request, const Clients<Row>& all, bool may_use_all,
+                        Serve serve) {
+  for (const Row& each : all) {
+    if (each.row().name() != request.Argument("name") || each.row().vhost().empty()) continue;
+    return may_use_all || each.row().user() == request.caller.user ? serve(each) : NotOwner();
+  }
+  return NotFound();
+}
+
+// Like RabbitMQ, ignores the parameter `columns`.
+HttpResponse GetConnection(const Context& context, const Request& request) {
+  return WithClient(
+      request, Connections(context, request), request.MayMonitor(),
+      [](const reports::Connection& found) { return Json(200, json::value(ClientToJson(found))); });
+}
+
+HttpResponse Close(const Context& context, const Request& request,
+                   absl::FunctionRef<bool(const reports::Connection&)> matches) {
+  const net::HttpHeaders& headers = request.http.headers;
+  operations::CloseConnections(
+      context, matches,
+      std::string(headers.Has("x-reason") ? headers.Get("x-reason")
+                                          : "Closed via management plugin"));
+  return Empty(204);
+}
+
+HttpResponse DeleteConnection(const Context& context, const Request& request) {
+  return WithClient(request, Connections(context, request), request.IsAdministrator(),
+                    [&](const reports::Connection& found) {
+                      return Close(context, request, [&found](const reports::Connection& each) {
+                        return each.row().pid() == found.row().pid();
+                      });
+                    });
+}
+
+HttpResponse ListUserConnections(const Context& context, const Request& request) {
+  std::vector<json::object> rows;
+  const Columns columns("name,node,user,vhost");
+  const Clients<reports::Connection> all = Connections(context, request);
+  for (const auto* const each : VisibleClients(request, all))
+    rows.push_back(columns.Select(ClientToJson(*each)));
+  return AnswerList(request, RowsOf(std::move(rows)));
+}
+
+HttpResponse DeleteUserConnections(const Context& context, const Request& request) {
+  const std::string& user = request.Argument("user");
+  if (!request.IsAdministrator() && user != request.caller.user) return NotOwner();
+  return Close(context, request,
+               [&user](const reports::Connection& each) { return each.row().user() == user; });
+}
+
+HttpResponse ListConnectionChannels(const Context& context, const Request& request) {
+  return WithClient(request, Connections(context, request), request.MayMonitor(),
+                    [&](const reports::Connection& found) {
+                      const Clients<reports::Channel> all = Channels(context, request);
+                      std::vector<const reports::Channel*> rows = VisibleClients(request, all);
+                      std::erase_if(rows, [&](const auto* each) {
+                        return each->row().connection() != found.row().pid();
+                      });
+                      return AnswerList(request, LazyRows(rows));
+                    });
+}
+
+// Only connections with AMQP 1.0 have sessions.
+HttpResponse ListConnectionSessions(const Context& context, const Request& request) {
+  return WithClient(
+      request, Connections(context, request), request.MayMonitor(),
+      [](const reports::Connection&) { return BadRequest("connection does not use AMQP 1.0"); });
+}
+
+HttpResponse GetChannel(const Context& context, const Request& request) {
+  return WithClient(request, Channels(context, request), request.MayMonitor(),
+                    [&](const reports::Channel& found) {
+                      json::array consumers;
+                      const operations::ClusterReport report = context.AskAll(Question::CONSUMERS);
+                      for (const reports::Consumer& each : report.all.consumers()) {
+                        if (each.row().channel_pid() == found.row().pid())
+                          consumers.push_back(ToJson(each));
+                      }
+                      json::object row = ClientToJson(found);
+                      row["consumer_details"] = std::move(consumers);
+                      row["publishes"] = json::array();
+                      row["deliveries"] = json::array();
+                      return AnswerObject(request, row);
+                    });
+}
+
+// Without monitoring rights, users only see their own consumers.
+HttpResponse ListConsumers(const Context& context, const Request& request) {
+  Question question;
+  question.set_topic(Question::CONSUMERS);
+  if (!request.arguments.empty()) question.set_vhost(request.Argument("vhost"));
+  const operations::ClusterReport report = context.AskAll(question);
+  std::vector<const reports::Consumer*> rows;
+  for (const reports::Consumer& each : report.all.consumers()) {
+    if (request.MayMonitor() || each.channel().row().user() == request.caller.user)
+      rows.push_back(&each);
+  }
+  std::ranges::sort(rows, {}, [](const reports::Consumer* each) {
+    return std::tie(each->vhost(), each->row().queue_name(), each->row().consumer_tag());
+  });
+  return AnswerList(request, LazyRows(rows));
+}
+
+}  // namespace
+
+void AddConnectionRoutes(Routes* routes) {
+  constexpr Access kUsers = Access::kManagement;
+  routes->insert(
+      routes->end(),
+      {{"GET", "/api/connections", kUsers, ListConnections,
+        "Connections. Only monitoring users see the connections of other users"},
+       {"GET", "/api/vhosts/{vhost}/connections", Access::kVhostVisible, ListConnections,
+        "Connections to a virtual host"},
+       {"GET", "/api/connections/username/{user}", kUsers, ListUserConnections,
+        "Connections of a user"},
+       {"DELETE", "/api/connections/username/{user}", kUsers, DeleteUserConnections,
+        "Closes all connections of a user. The clients receive the text in the request header "
+        "X-Reason"},
+       {"GET", "/api/connections/{name}", kUsers, GetConnection, "One connection"},
+       {"DELETE", "/api/connections/{name}", kUsers, DeleteConnection,
+        "Closes a connection. The client receives the text in the request header X-Reason"},
+       {"GET", "/api/connections/{name}/channels", kUsers, ListConnectionChannels,
+        "Channels of a connection"},
+       {"GET", "/api/connections/{name}/sessions", kUsers, ListConnectionSessions,
+        "Always an error, because connections do not use AMQP 1.0"},
+       {"GET", "/api/channels", kUsers, ListChannels,
+        "Channels. Only monitoring users see the channels of other users"},
+       {"GET", "/api/vhosts/{vhost}/channels", Access::kVhostVisible, ListChannels,
+        "Channels in a virtual host"},
+       {"GET", "/api/channels/{name}", kUsers, GetChannel, "One channel, with its consumers"},
+       {"GET", "/api/consumers", kUsers, ListConsumers,
+        "Consumers. Only monitoring users see the consumers of other users"},
+       {"GET", "/api/consumers/{vhost}", Access::kVhostVisible, ListConsumers,
+        "Consumers in a virtual host"}});
+}
+
+}  // namespace warren::management

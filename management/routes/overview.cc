@@ -1,0 +1,255 @@
+// Routes for the cluster's overview and the current user.
+#include <array>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <string>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+
+#include "base/rabbitmq_version.h"
+#include "broker/cluster_name.h"
+#include "cluster/parameters/json_text.h"
+#include "management/http/body.h"
+#include "management/list.h"
+#include "management/login.h"
+#include "management/route.h"
+#include "management/routes/exchange_types.h"
+#include "management/routes/queue_rows.h"
+#include "management/routes/versions.h"
+#include "operations/replicas.h"
+
+namespace warren::management {
+namespace {
+
+using net::HttpResponse;
+
+// Returns the global parameter cluster_tags, which operators can set.
+json::value ClusterTags(const Context& context) {
+  const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
+  const cluster::GlobalParameter* const tags = topology->FindGlobalParameter("cluster_tags");
+  if (tags == nullptr) return json::object();
+  json::value value = cluster::ParseStoredJson(tags->value_json);
+  return value.is_object() ? value : json::object();
+}
+
+// Returns the fields that all users may see.
+json::object CommonFields(const Context& context) {
+  const operations::NodeFacts& facts = context.host.facts();
+  json::object overview;
+  overview["management_version"] = base::kRabbitMqVersion;
+  PutVersions(&overview);
+  overview["product_name"] = "Warren";
+  overview["product_version"] = Text(facts.version);
+  overview["cluster_name"] = Text(context.ClusterName());
+  overview["rates_mode"] = "basic";
+  overview["disable_stats"] = !facts.has_statistics;
+  overview["enable_queue_totals"] = false;
+  overview["require_definition_json_extension"] = false;
+  overview["is_op_policy_updating_enabled"] = !facts.locks_operator_policies;
+  overview["statistics_db_event_queue"] = 0;
+  overview["default_queue_type"] =
+      Text(cluster::QueueTypeName(context.broker.config().clients.default_queue_type));
+  overview["cluster_tags"] = ClusterTags(context);
+  overview["node_tags"] = json::object();
+  overview["exchange_types"] =
+      ExchangeTypes([&](std::string_view plugin) { return context.host.IsPluginEnabled(plugin); });
+  // The ages of samples that charts can show, in seconds.
+  overview["sample_retention_policies"] =
+      json::object{{"global", json::array{600, 3600, 28'800, 86'400}},
+                   {"basic", json::array{600, 3600}},
+                   {"detailed", json::array{600}}};
+  return overview;
+}
+
+struct Sums {
+  Counters messages;
+  Counters lengths = NoLengths();
+  uint64_t connections = 0;
+  uint64_t channels = 0;
+  uint64_t consumers = 0;
+};
+
+// Without monitoring rights, users only see the totals of their vhosts, and their own clients.
+Sums OwnSums(const Context& context, const Request& request, const VisibleVhosts& visible) {
+  Sums sums;
+  const operations::QueueFigures figures = FiguresFor(context, request);
+  for (const broker::VhostView* const vhost : visible.vhosts()) {
+    vhost->ForEachQueue([&](const broker::QueuePointer& queue) {
+      figures.AddLengths(*queue, &sums.lengths);
+      if (const auto* const state = figures.StateOf(*queue)) sums.consumers += state->consumers();
+    });
+    figures.AddTraffic(*vhost, &sums.messages);
+  }
+  const auto count_own = [&request](const auto& rows) {
+    return static_cast<uint64_t>(std::count_if(rows.begin(), rows.end(), [&](const auto& each) {
+      return each.row().user() == request.caller.user;
+    }));
+  };
+  sums.connections = count_own(context.AskAll(Question::CONNECTIONS).all.connections());
+  sums.channels = count_own(context.AskAll(Question::CHANNELS).all.channels());
+  return sums;
+}
+
+HttpResponse GetOverview(const Context& context, const Request& request) {
+  json::object overview = CommonFields(context);
+  const VisibleVhosts visible(context, request);
+  const operations::ClusterReport totals = context.AskAll(Question::TOTALS, request.sample_ranges);
+  Sums sums;
+  Counters churn;
+  json::array listeners;
+  json::array contexts;
+  for (const reports::Node& node : totals.all.nodes()) {
+    operations::Add(node.churn(), &churn);
+    operations::Add(node.messages(), &sums.messages);
+    operations::Add(node.lengths(), &sums.lengths);
+    sums.connections += node.connections();
+    sums.channels += node.channels();
+    sums.consumers += node.consumers();
+    PutListeners(node, &listeners, &contexts);
+  }
+  if (request.MayMonitor()) {
+    overview["node"] = Text(context.name());
+    overview["listeners"] = std::move(listeners);
+    overview["contexts"] = std::move(contexts);
+  } else {
+    sums = OwnSums(context, request, visible);
+  }
+  uint64_t queues = 0;
+  uint64_t exchanges = 0;
+  for (const broker::VhostView* const vhost : visible.vhosts()) {
+    queues += vhost->queue_count();
+    exchanges += vhost->exchange_count();
+  }
+  overview["churn_rates"] = ToJson(churn);
+  overview["message_stats"] = ToJson(sums.messages);
+  overview["queue_totals"] = ToJson(sums.lengths);
+  overview["object_totals"] = json::object{{"connections", sums.connections},
+                                           {"channels", sums.channels},
+                                           {"consumers", sums.consumers},
+                                           {"queues", queues},
+                                           {"exchanges", exchanges}};
+  return AnswerObject(request, overview);
+}
+
+HttpResponse GetVersion(const Context&, const Request&) {
+  return Json(200, json::value(base::kRabbitMqVersion));
+}
+
+json::object Describe(const Caller& user) {
+  json::array tags;
+  for (const std::string& tag : user.tags) tags.push_back(Text(tag));
+  return {{"name", Text(user.user)}, {"tags", std::move(tags)}, {"is_internal_user", true}};
+}
+
+HttpResponse GetWhoami(const Context&, const Request& request) {
+  return Json(200, json::value(Describe(request.caller)));
+}
+
+// Checks the login form of a browser. The browser sends the returned token with each later request,
+// so no node has to store a session.
+HttpResponse LogIn(const Context& context, const Request& request) {
+  const std::optional<amqp::Credentials> form = ParseLoginForm(request.http.body);
+  if (!form) return BadRequest("the form is too long");
+  const amqp::Credentials& credentials = *form;
+  const Caller login = context.logins.Check(credentials, request.peer);
+  if (login.principal == nullptr) {
+    HttpResponse refused = Failure(401, "not_authorized", Text("Login failed"));
+    refused.headers.Add("www-authenticate", "Basic realm=\"RabbitMQ Management\"");
+    return refused;
+  }
+  const std::string token =
+      absl::Base64Escape(absl::StrCat(credentials.username, ":", credentials.password.Reveal()));
+  return Json(200, json::value(json::object{
+                       {"token", json::object{{"type", "basic"}, {"value", Text(token)}}},
+                       {"user", Describe(login)}}));
+}
+
+HttpResponse LogOut(const Context&, const Request&) { return Empty(204); }
+
+HttpResponse GetAuth(const Context&, const Request&) {
+  return Json(200, json::value(json::object{{"enable_uaa", false},
+                                            {"oauth_enabled", false},
+                                            {"uaa_client_id", ""},
+                                            {"uaa_location", ""}}));
+}
+
+HttpResponse GetClusterName(const Context& context, const Request&) {
+  return Json(200, json::value(json::object{{"name", Text(context.ClusterName())}}));
+}
+
+HttpResponse PutClusterName(const Context& context, const Request& request) {
+  Body body(request.http.body);
+  const std::string name = body.RequireText("name");
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  if (name.empty() || name.size() > 255) {
+    return BadRequest("the cluster name must have 1 to 255 bytes");
+  }
+  const absl::Status status = context.broker.Submit(broker::NameCluster(name));
+  return status.ok() ? Empty(204) : Refused(status);
+}
+
+// Returns the names of scripts in RabbitMQ's web UI. Tools use them to detect plugins.
+HttpResponse GetExtensions(const Context& context, const Request&) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kScripts = {
+      {{"rabbitmq_management", "dispatcher.js"},
+       {"rabbitmq_federation_management", "federation.js"},
+       {"rabbitmq_shovel_management", "shovel.js"},
+       {"rabbitmq_tracing", "tracing.js"}}};
+  json::array extensions;
+  for (const auto& [plugin, script] : kScripts) {
+    if (!context.host.IsPluginEnabled(plugin)) continue;
+    extensions.push_back(json::object{{"javascript", Text(script)}});
+  }
+  return Json(200, json::value(std::move(extensions)));
+}
+
+// Has no effect, because the statistics cannot be reset.
+HttpResponse ResetStatistics(const Context& context, const Request& request) {
+  for (const auto& [name, node] : request.arguments) {
+    if (context.Nodes().Find(node) == nullptr) return NotFound();
+  }
+  return Empty(204);
+}
+
+HttpResponse GetConfiguration(const Context& context, const Request&) {
+  HttpResponse response;
+  response.body = context.host.Configuration();
+  response.headers.Add("content-type", "text/plain; charset=utf-8");
+  return response;
+}
+
+HttpResponse Rebalance(const Context& context, const Request&) {
+  const absl::Status status = operations::Rebalance(context, {}).status();
+  return status.ok() ? Empty(204) : Refused(status);
+}
+
+}  // namespace
+
+void AddOverviewRoutes(Routes* routes) {
+  routes->insert(
+      routes->end(),
+      {{"GET", "/api/overview", Access::kManagement, GetOverview, "Totals, rates and versions"},
+       {"GET", "/api/version", Access::kPublic, GetVersion, "The version of this API"},
+       {"GET", "/api/whoami", Access::kManagement, GetWhoami, "The current user"},
+       {"GET", "/api/auth", Access::kPublic, GetAuth, "The login method for browsers"},
+       {"POST", "/api/login", Access::kPublic, LogIn,
+        "Checks the username and password of a login form"},
+       {"DELETE", "/api/login", Access::kPublic, LogOut, "Has no effect: there are no sessions"},
+       {"GET", "/api/cluster-name", Access::kManagement, GetClusterName, "The cluster's name"},
+       {"PUT", "/api/cluster-name", Access::kAdministrator, PutClusterName, "Renames the cluster"},
+       {"GET", "/api/extensions", Access::kManagement, GetExtensions,
+        "Plugins of RabbitMQ's web UI whose functions are available"},
+       {"GET", "/api/config/effective", Access::kAdministrator, GetConfiguration,
+        "The node's configuration, with the origin of each value and without secrets",
+        "text/plain"},
+       {"DELETE", "/api/reset", Access::kAdministrator, ResetStatistics,
+        "Has no effect: the statistics cannot be reset"},
+       {"DELETE", "/api/reset/{node}", Access::kAdministrator, ResetStatistics,
+        "Has no effect: the statistics cannot be reset"},
+       {"POST", "/api/rebalance/queues", Access::kAdministrator, Rebalance,
+        "Distributes the leaders of quorum queues evenly over the nodes"}});
+}
+
+}  // namespace warren::management

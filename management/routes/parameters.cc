@@ -1,0 +1,221 @@
+// Routes for runtime parameters of vhosts, and for global ones.
+#include "management/routes/parameters.h"
+
+#include <algorithm>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/cluster_name.h"
+#include "broker/messages/message_position.h"
+#include "cluster/definitions/import.h"
+#include "cluster/parameters/component.h"
+#include "cluster/parameters/json_text.h"
+#include "management/http/body.h"
+#include "management/list.h"
+#include "management/route.h"
+#include "management/routes/limits.h"
+#include "management/routes/queue_rows.h"
+
+namespace warren::management {
+namespace {
+
+using net::HttpResponse;
+
+bool IsWanted(const Request& request, std::string_view vhost, std::string_view component,
+              std::string_view parameter) {
+  return std::all_of(request.arguments.begin(), request.arguments.end(), [&](const auto& argument) {
+    const auto& [name, value] = argument;
+    return value == (name == "vhost" ? vhost : name == "component" ? component : parameter);
+  });
+}
+
+// Parsed values can need 70 times the memory of their text, so only one row exists at a time.
+Rows Parameters(const Context& context, const Request& request) {
+  const VisibleVhosts visible(context, request);
+  std::vector<std::shared_ptr<const cluster::Parameter>> found;
+  context.broker.ReadCatalog([&](const cluster::Catalog& catalog) {
+    for (const auto* const vhost : visible.vhosts()) {
+      const auto* const content = catalog.state().FindVhost(vhost->record().name);
+      if (content == nullptr) continue;
+      for (const auto& [key, parameter] : content->parameters) found.push_back(parameter);
+    }
+  });
+  std::erase_if(found, [&](const auto& parameter) {
+    return !IsWanted(request, parameter->vhost, parameter->component, parameter->name);
+  });
+  std::vector<json::object> limits;
+  for (const auto* const vhost : visible.vhosts()) {
+    if (!IsWanted(request, vhost->record().name, "vhost-limits", "limits")) continue;
+    if (auto row = LimitsParameter(vhost->record())) limits.push_back(*std::move(row));
+  }
+  return {.size = found.size() + limits.size(),
+          .make = [found, limits](size_t row, const Columns&) {
+            return row < found.size() ? ParameterRow(*found[row]) : limits[row - found.size()];
+          }};
+}
+
+HttpResponse ListParameters(const Context& context, const Request& request) {
+  return AnswerList(request, Parameters(context, request));
+}
+
+HttpResponse GetParameter(const Context& context, const Request& request) {
+  const Rows found = Parameters(context, request);
+  return found.size == 0 ? NotFound() : AnswerObject(request, found.make(0, request.columns()));
+}
+
+// Returns the reasons why the caller may not store this value, one per line.
+std::string WhyInvalid(const Context& context, const Request& request,
+                       const cluster::Parameter& parameter, const json::value& value) {
+  cluster::ParameterCheck check =
+      cluster::CheckParameter(parameter.vhost, parameter.component, parameter.name, value);
+  // Shovels and federation can read from any vhost of this cluster, so the caller needs permissions
+  // in it.
+  for (const std::string& vhost : check.own_vhosts) {
+    if (MayEnter(context, request, vhost)) continue;
+    check.errors.push_back(absl::StrCat("user \"", request.caller.user,
+                                        "\" may not connect to vhost \"", vhost, "\""));
+  }
+  return check.ToText();
+}
+
+HttpResponse PutParameter(const Context& context, const Request& request) {
+  Body body(request.http.body);
+  const json::value* const value = body.Require("value");
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  cluster::Parameter parameter{.vhost = request.Argument("vhost"),
+                               .component = request.Argument("component"),
+                               .name = request.Argument("name"),
+                               .value_json = json::serialize(*value),
+                               .user = request.caller.user};
+  const std::string why_invalid = WhyInvalid(context, request, parameter, *value);
+  if (!why_invalid.empty()) {
+    return BadRequest(absl::StrCat("Validation failed\n\n", why_invalid, "\n"));
+  }
+  const bool is_new = Parameters(context, request).size == 0;
+  const absl::Status status =
+      context.broker.Submit(cluster::PutParameter{.parameter = std::move(parameter)});
+  return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
+}
+
+HttpResponse DeleteParameter(const Context& context, const Request& request) {
+  if (Parameters(context, request).size == 0) return NotFound();
+  const absl::Status status =
+      context.broker.Submit(cluster::DeleteParameter{.vhost = request.Argument("vhost"),
+                                                     .component = request.Argument("component"),
+                                                     .name = request.Argument("name")});
+  return status.ok() ? Empty(204) : Refused(status);
+}
+
+// ---- Global parameters --------------------------------------------------------------------------
+
+json::object ToRow(const cluster::GlobalParameter& parameter) {
+  return {{"name", Text(parameter.name)},
+          {"value", cluster::ParseStoredJson(parameter.value_json)}};
+}
+
+using Globals = std::vector<std::shared_ptr<const cluster::GlobalParameter>>;
+
+// Also returns cluster_name if it is not set, because RabbitMQ always has it.
+Globals GlobalParameters(const Context& context) {
+  Globals found;
+  context.broker.ReadCatalog([&](const cluster::Catalog& catalog) {
+    for (const auto& [name, parameter] : catalog.state().global_parameters()) {
+      found.push_back(parameter);
+    }
+  });
+  const bool has_name = std::any_of(found.begin(), found.end(), [](const auto& parameter) {
+    return parameter->name == broker::kClusterNameParameter;
+  });
+  if (!has_name) {
+    const cluster::GlobalParameter name{
+        .name = std::string(broker::kClusterNameParameter),
+        .value_json = json::serialize(json::value(Text(context.ClusterName())))};
+    found.insert(found.begin(), std::make_shared<const cluster::GlobalParameter>(name));
+  }
+  return found;
+}
+
+std::optional<json::object> FindGlobal(const Context& context, const Request& request) {
+  for (const auto& parameter : GlobalParameters(context)) {
+    if (parameter->name == request.Argument("name")) return ToRow(*parameter);
+  }
+  return std::nullopt;
+}
+
+HttpResponse ListGlobalParameters(const Context& context, const Request& request) {
+  const Globals found = GlobalParameters(context);
+  return AnswerList(request, {.size = found.size(), .make = [&found](size_t row, const Columns&) {
+                                return ToRow(*found[row]);
+                              }});
+}
+
+HttpResponse GetGlobalParameter(const Context& context, const Request& request) {
+  const std::optional<json::object> parameter = FindGlobal(context, request);
+  return parameter ? AnswerObject(request, *parameter) : NotFound();
+}
+
+// The broker's own parameters identify the cluster and its messages, for all vhosts.
+bool MayChangeGlobal(const Request& request, std::string_view name) {
+  const bool is_own = name.starts_with("internal") || name == broker::kHistoryParameter ||
+                      name == broker::kClusterNameParameter || name == cluster::kImportedDigest;
+  return !is_own || request.IsAdministrator();
+}
+
+HttpResponse PutGlobalParameter(const Context& context, const Request& request) {
+  const std::string& name = request.Argument("name");
+  if (!MayChangeGlobal(request, name)) return NotAuthorised("Not administrator user");
+  Body body(request.http.body);
+  const json::value* const value = body.Require("value");
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  const bool is_new = !FindGlobal(context, request);
+  const absl::Status status = context.broker.Submit(
+      cluster::PutGlobalParameter{{.name = name, .value_json = json::serialize(*value)}});
+  return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
+}
+
+HttpResponse DeleteGlobalParameter(const Context& context, const Request& request) {
+  const std::string& name = request.Argument("name");
+  if (!MayChangeGlobal(request, name)) return NotAuthorised("Not administrator user");
+  if (context.broker.topology()->FindGlobalParameter(name) == nullptr) return NotFound();
+  const absl::Status status = context.broker.Submit(cluster::DeleteGlobalParameter{.name = name});
+  return status.ok() ? Empty(204) : Refused(status);
+}
+
+}  // namespace
+
+json::object ParameterRow(const cluster::Parameter& parameter) {
+  return {{"vhost", Text(parameter.vhost)},
+          {"component", Text(parameter.component)},
+          {"name", Text(parameter.name)},
+          {"value", cluster::ParseStoredJson(parameter.value_json)}};
+}
+
+void AddParameterRoutes(Routes* routes) {
+  constexpr Access kPolicymaker = Access::kPolicymaker;
+  routes->insert(routes->end(), {{"GET", "/api/parameters", kPolicymaker, ListParameters,
+                                  "Parameters of all components"},
+                                 {"GET", "/api/parameters/{component}", kPolicymaker,
+                                  ListParameters, "Parameters of a component"},
+                                 {"GET", "/api/parameters/{component}/{vhost}", kPolicymaker,
+                                  ListParameters, "Parameters of a component in a virtual host"},
+                                 {"GET", "/api/parameters/{component}/{vhost}/{name}", kPolicymaker,
+                                  GetParameter, "One parameter"},
+                                 {"PUT", "/api/parameters/{component}/{vhost}/{name}", kPolicymaker,
+                                  PutParameter, "Sets a parameter: value"},
+                                 {"DELETE", "/api/parameters/{component}/{vhost}/{name}",
+                                  kPolicymaker, DeleteParameter, "Deletes a parameter"},
+                                 {"GET", "/api/global-parameters", kPolicymaker,
+                                  ListGlobalParameters, "All global parameters"},
+                                 {"GET", "/api/global-parameters/{name}", kPolicymaker,
+                                  GetGlobalParameter, "One global parameter"},
+                                 {"PUT", "/api/global-parameters/{name}", kPolicymaker,
+                                  PutGlobalParameter, "Sets a global parameter: value"},
+                                 {"DELETE", "/api/global-parameters/{name}", kPolicymaker,
+                                  DeleteGlobalParameter, "Deletes a global parameter"}});
+}
+
+}  // namespace warren::management

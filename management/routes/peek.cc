@@ -1,0 +1,119 @@
+// A route that shows messages in a queue without delivering them.
+#include <algorithm>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+
+#include "amqp/properties.h"
+#include "base/utf8.h"
+#include "broker/messages/message.h"
+#include "cluster/access/permissions.h"
+#include "cluster/definitions/table_json.h"
+#include "management/route.h"
+#include "management/routes/queue_rows.h"
+#include "management/routes/selected_messages.h"
+
+namespace warren::management {
+namespace {
+
+using net::HttpResponse;
+
+constexpr uint64_t kShownMax = 100;                    // Messages in a response.
+constexpr size_t kPayloadShownMax = size_t{64} << 10;  // Bytes of one payload.
+constexpr size_t kShownBytesMax = size_t{2} << 20;     // No message is added to a larger response.
+constexpr absl::Duration kPeekTimeout = absl::Seconds(10);  // For a request.
+
+const char* NameOf(queue::MessageState state) {
+  switch (state) {
+    case queue::MessageState::kReady:
+      return "ready";
+    case queue::MessageState::kLeased:
+      return "unacked";
+    case queue::MessageState::kRetrying:
+      return "retrying";
+    case queue::MessageState::kDeadLetter:
+      return "dead letter";
+  }
+  return "";
+}
+
+json::object Describe(uint64_t position, const replication::PeekedMessage& peeked,
+                      const broker::Message& stored) {
+  json::object properties;
+  json::value fingerprint;  // Null: the message cannot be selected.
+  // Publishers can send malformed properties. Then only the rest of the message is shown.
+  const auto decoded = amqp::Properties::Decode(stored.properties());
+  if (decoded.ok()) {
+    properties = cluster::PropertiesToJson(*decoded);
+    if (peeked.message.state == queue::MessageState::kReady) {
+      fingerprint = Text(
+          Fingerprint(stored.exchange(), stored.routing_key(), *decoded, stored.body().view()));
+    }
+  }
+  const std::string payload(stored.body().view().substr(0, kPayloadShownMax));
+  const bool is_text = base::IsUtf8(payload);
+  return {{"position", position},
+          {"state", NameOf(peeked.message.state)},
+          {"fingerprint", std::move(fingerprint)},
+          {"delivery_count", peeked.message.failed},
+          {"priority", peeked.message.priority},
+          {"exchange", Text(stored.exchange())},
+          {"routing_key", Text(stored.routing_key())},
+          {"properties", std::move(properties)},
+          {"payload_bytes", stored.body().size()},
+          {"payload", Text(is_text ? payload : absl::Base64Escape(payload))},
+          {"payload_encoding", is_text ? "string" : "base64"}};
+}
+
+uint64_t NumberIn(const Request& request, const char* name, uint64_t otherwise) {
+  uint64_t number = 0;
+  return absl::SimpleAtoi(request.query.Get(name), &number) ? number : otherwise;
+}
+
+bool MayRead(const Context& context, const Request& request, const cluster::Queue& queue) {
+  return context.broker.Allows(*request.caller.principal,
+                               {.kind = broker::AccessRequest::Kind::kQueue,
+                                .right = cluster::Right::kRead,
+                                .vhost = queue.vhost,
+                                .name = queue.name});
+}
+
+HttpResponse PeekMessages(const Context& context, const Request& request) {
+  const broker::QueuePointer queue = FindQueue(context, request);
+  if (queue == nullptr) return NotFound();
+  if (!MayRead(context, request, *queue)) return NotAuthorised("Access refused.");
+  if (queue->owner) {  // The same answer as for a request that gets messages.
+    return BadRequest(
+        absl::StrCat("405 RESOURCE_LOCKED - cannot obtain exclusive access to locked queue '",
+                     queue->name, "' in vhost '", queue->vhost, "'"));
+  }
+  const uint64_t first = std::max<uint64_t>(1, NumberIn(request, "first", 1));
+  const uint64_t count = std::min(NumberIn(request, "count", 20), kShownMax);
+  const base::MonotonicTime until = context.clock.Now() + kPeekTimeout;
+  JsonList messages;
+  for (uint64_t position = first;
+       position - first < count && messages.bytes() < kShownBytesMax && context.clock.Now() < until;
+       ++position) {
+    const auto peeked = context.broker.PeekQueue(*queue, position - 1);
+    if (peeked.status().code() == absl::StatusCode::kNotFound) break;
+    if (!peeked.ok()) return Refused(peeked.status());
+    const absl::StatusOr<broker::Message> stored = broker::Message::Parse(peeked->content);
+    if (!stored.ok()) return Refused(stored.status());
+    messages.Add(Describe(position, *peeked, *stored));
+  }
+  return std::move(messages).ToResponse();
+}
+
+}  // namespace
+
+void AddPeekRoutes(Routes* routes) {
+  routes->push_back(
+      {"GET", "/api/queues/{vhost}/{name}/messages", Access::kVhost, PeekMessages,
+       "Messages in a queue, without delivering them. Parameters: first, count. Not in RabbitMQ"});
+}
+
+}  // namespace warren::management

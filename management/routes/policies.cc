@@ -1,0 +1,151 @@
+// Routes for policies and operator policies.
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "cluster/definitions/table_json.h"
+#include "management/http/body.h"
+#include "management/list.h"
+#include "management/route.h"
+#include "management/routes/queue_rows.h"
+#include "operations/accounts.h"
+
+namespace warren::management {
+namespace {
+
+using cluster::PolicyKind;
+using net::HttpResponse;
+using PolicyPointer = std::shared_ptr<const cluster::Policy>;
+
+json::object MakePolicy(const cluster::Policy& policy) {
+  return {{"vhost", Text(policy.vhost)},
+          {"name", Text(policy.name)},
+          {"pattern", Text(policy.pattern)},
+          {"apply-to", Text(cluster::ApplyToName(policy.apply_to))},
+          {"definition", cluster::TableToJson(policy.definition)},
+          {"priority", policy.priority}};
+}
+
+// Returns the policies sorted by vhost and name.
+std::vector<PolicyPointer> PoliciesIn(const Context& context, PolicyKind kind,
+                                      const std::vector<std::string>& vhosts) {
+  std::vector<PolicyPointer> policies;
+  for (const std::string& vhost : vhosts) {
+    const auto found = operations::ListPolicies(context, vhost, kind);
+    if (found.ok()) policies.insert(policies.end(), found->begin(), found->end());
+  }
+  return policies;
+}
+
+HttpResponse AnswerPolicies(const Context& context, const Request& request, PolicyKind kind,
+                            const std::vector<std::string>& vhosts) {
+  const std::vector<PolicyPointer> found = PoliciesIn(context, kind, vhosts);
+  return AnswerList(request, {.size = found.size(), .make = [&found](size_t row, const Columns&) {
+                                return MakePolicy(*found[row]);
+                              }});
+}
+
+template <PolicyKind kind>
+HttpResponse ListPolicies(const Context& context, const Request& request) {
+  std::vector<std::string> vhosts;
+  const VisibleVhosts visible(context, request);
+  for (const auto* const vhost : visible.vhosts()) {
+    vhosts.push_back(vhost->record().name);
+  }
+  return AnswerPolicies(context, request, kind, vhosts);
+}
+
+template <PolicyKind kind>
+HttpResponse ListVhostPolicies(const Context& context, const Request& request) {
+  return AnswerPolicies(context, request, kind, {request.Argument("vhost")});
+}
+
+PolicyPointer FindPolicy(const Context& context, const Request& request, PolicyKind kind) {
+  for (PolicyPointer& policy : PoliciesIn(context, kind, {request.Argument("vhost")})) {
+    if (policy->name == request.Argument("name")) return std::move(policy);
+  }
+  return nullptr;
+}
+
+template <PolicyKind kind>
+HttpResponse GetPolicy(const Context& context, const Request& request) {
+  const PolicyPointer policy = FindPolicy(context, request, kind);
+  return policy == nullptr ? NotFound() : AnswerObject(request, MakePolicy(*policy));
+}
+
+cluster::Policy ReadPolicy(const Request& request, Body* body) {
+  cluster::Policy policy;
+  policy.vhost = request.Argument("vhost");
+  policy.name = request.Argument("name");
+  policy.pattern = body->RequireText("pattern");
+  if (body->Require("definition") != nullptr) policy.definition = body->Table("definition");
+  if (const json::value* const priority = body->Find("priority")) {
+    boost::system::error_code error;
+    policy.priority = priority->is_int64() ? priority->to_number<int32_t>(error) : 0;
+    if (!priority->is_int64() || error) {
+      body->Fail(
+          Text(absl::StrCat("Validation failed\n\npriority should be a number, actually was ",
+                            json::serialize(*priority), "\n")));
+    }
+  }
+  const std::string apply_to = body->TextOr("apply-to", "all");
+  const auto found = cluster::FindApplyTo(apply_to);
+  if (found) {
+    policy.apply_to = *found;
+  } else {
+    body->Fail(Text(absl::StrCat("Validation failed\n\napply-to '", apply_to,
+                                 "' unrecognised; should be 'queues', 'classic_queues', "
+                                 "'quorum_queues', 'streams', 'exchanges' or 'all'\n")));
+  }
+  return policy;
+}
+
+template <PolicyKind kind>
+HttpResponse PutPolicy(const Context& context, const Request& request) {
+  Body body(request.http.body);
+  cluster::PutPolicy put{.kind = kind, .policy = ReadPolicy(request, &body)};
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  const bool is_new = FindPolicy(context, request, kind) == nullptr;
+  const absl::Status status = context.broker.Submit(std::move(put));
+  return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
+}
+
+template <PolicyKind kind>
+HttpResponse DeletePolicy(const Context& context, const Request& request) {
+  if (FindPolicy(context, request, kind) == nullptr) return NotFound();
+  const absl::Status status = context.broker.Submit(cluster::DeletePolicy{
+      .kind = kind, .vhost = request.Argument("vhost"), .name = request.Argument("name")});
+  return status.ok() ? Empty(204) : Refused(status);
+}
+
+}  // namespace
+
+void AddPolicyRoutes(Routes* routes) {
+  constexpr PolicyKind kUser = PolicyKind::kUser;
+  constexpr PolicyKind kOperator = PolicyKind::kOperator;
+  routes->insert(routes->end(),
+                 {{"GET", "/api/policies", Access::kManagement, ListPolicies<kUser>,
+                   "Policies that the user may see"},
+                  {"GET", "/api/policies/{vhost}", Access::kVhostVisible, ListVhostPolicies<kUser>,
+                   "Policies of a virtual host"},
+                  {"GET", "/api/policies/{vhost}/{name}", Access::kPolicymaker, GetPolicy<kUser>,
+                   "One policy"},
+                  {"PUT", "/api/policies/{vhost}/{name}", Access::kPolicymaker, PutPolicy<kUser>,
+                   "Creates or replaces a policy: pattern, definition, priority, apply-to"},
+                  {"DELETE", "/api/policies/{vhost}/{name}", Access::kPolicymaker,
+                   DeletePolicy<kUser>, "Deletes a policy"},
+                  {"GET", "/api/operator-policies", Access::kManagement, ListPolicies<kOperator>,
+                   "Operator policies that the user may see"},
+                  {"GET", "/api/operator-policies/{vhost}", Access::kVhostVisible,
+                   ListVhostPolicies<kOperator>, "Operator policies of a virtual host"},
+                  {"GET", "/api/operator-policies/{vhost}/{name}", Access::kPolicymaker,
+                   GetPolicy<kOperator>, "One operator policy"},
+                  {"PUT", "/api/operator-policies/{vhost}/{name}", Access::kAdministrator,
+                   PutPolicy<kOperator>, "Creates or replaces an operator policy"},
+                  {"DELETE", "/api/operator-policies/{vhost}/{name}", Access::kAdministrator,
+                   DeletePolicy<kOperator>, "Deletes an operator policy"}});
+}
+
+}  // namespace warren::management

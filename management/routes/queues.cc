@@ -1,0 +1,191 @@
+// Routes for queues.
+#include <algorithm>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/client_id.h"
+#include "broker/local_client.h"
+#include "management/http/body.h"
+#include "management/list.h"
+#include "management/route.h"
+#include "management/routes/queue_rows.h"
+
+namespace warren::management {
+namespace {
+
+using net::HttpResponse;
+
+// Returns the queues sorted by vhost and name.
+std::vector<broker::QueuePointer> QueuesIn(const std::vector<const broker::VhostView*>& vhosts) {
+  std::vector<broker::QueuePointer> queues;
+  for (const broker::VhostView* const vhost : vhosts) {
+    const auto first = static_cast<ptrdiff_t>(queues.size());
+    vhost->ForEachQueue([&](const broker::QueuePointer& queue) { queues.push_back(queue); });
+    std::sort(queues.begin() + first, queues.end(),
+              [](const auto& a, const auto& b) { return a->name < b->name; });
+  }
+  return queues;
+}
+
+HttpResponse AnswerQueues(const Context& context, const Request& request,
+                          const std::vector<broker::QueuePointer>& queues) {
+  const QueueRows rows(context, request);
+  return AnswerPages(request,
+                     {.size = queues.size(), .make = [&](size_t row, const Columns& columns) {
+                        return rows.Make(*queues[row], columns);
+                      }});
+}
+
+HttpResponse ListQueues(const Context& context, const Request& request) {
+  return AnswerQueues(context, request, QueuesIn(VisibleVhosts(context, request).vhosts()));
+}
+
+// Lists the queues that the user in the path has declared.
+HttpResponse ListUserQueues(const Context& context, const Request& request) {
+  std::vector<broker::QueuePointer> queues = QueuesIn(VisibleVhosts(context, request).vhosts());
+  std::erase_if(queues, [&](const broker::QueuePointer& queue) {
+    return queue->user != request.Argument("user");
+  });
+  return AnswerQueues(context, request, queues);
+}
+
+HttpResponse ListVhostQueues(const Context& context, const Request& request) {
+  const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
+  const broker::VhostView* const vhost = topology->FindVhost(request.Argument("vhost"));
+  if (vhost == nullptr) return NotFound();
+  return AnswerQueues(context, request, QueuesIn({vhost}));
+}
+
+// Returns the connection that owns an exclusive queue.
+json::object OwnerOf(const Context& context, const cluster::Queue& queue) {
+  const std::string pid =
+      broker::ConnectionPid(context.Nodes().NameOf(queue.owner->node), queue.owner->connection);
+  const operations::ClusterReport report = context.AskAll(Question::CONNECTIONS);
+  for (const reports::Connection& each : report.all.connections()) {
+    if (each.row().pid() == pid)
+      return PeerToJson(each.row().name(), each.row().peer_host(), each.row().peer_port());
+  }
+  return {};
+}
+
+HttpResponse GetQueue(const Context& context, const Request& request) {
+  const broker::QueuePointer queue = FindQueue(context, request);
+  if (queue == nullptr) return NotFound();
+  const Columns columns = request.columns();
+  json::object row = QueueRows(context, request, queue.get()).Make(*queue, columns);
+  if (columns.Has("consumer_details")) {
+    json::array consumers;
+    Question question;
+    question.set_topic(Question::CONSUMERS);
+    question.set_vhost(queue->vhost);
+    const operations::ClusterReport report = context.AskAll(question);
+    for (const reports::Consumer& each : report.all.consumers()) {
+      if (each.row().queue_name() == queue->name) consumers.push_back(ToJson(each));
+    }
+    row["consumer_details"] = std::move(consumers);
+  }
+  row["incoming"] = json::array();
+  row["deliveries"] = json::array();
+  if (queue->owner && columns.Has("owner_pid_details")) {
+    row["owner_pid_details"] = OwnerOf(context, *queue);
+  }
+  return AnswerObject(request, row);
+}
+
+// Returns whether a queue that is declared without a type becomes a quorum queue.
+bool IsQuorumByDefault(const Context& context, const std::string& vhost) {
+  const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
+  const broker::VhostView* const view = topology->FindVhost(vhost);
+  const std::string type = view == nullptr ? "" : view->record().default_queue_type;
+  const auto quorum = cluster::QueueType::kQuorum;
+  return type.empty() ? context.broker.config().clients.default_queue_type == quorum
+                      : type == cluster::QueueTypeName(quorum);
+}
+
+HttpResponse PutQueue(const Context& context, const Request& request) {
+  const std::string& name = request.Argument("name");
+  const std::string& vhost = request.Argument("vhost");
+  if (name.size() > 255) {
+    return BadRequest(
+        absl::StrCat("queue should be less than 255 bytes, actually was ", name.size()));
+  }
+  Body body(request.http.body);
+  const amqp::Table arguments = body.Table("arguments");
+  const std::optional<bool> durable = body.Flag("durable");
+  const bool auto_delete = body.Flag("auto_delete").value_or(false);
+  const std::string node = body.TextOr("node", "");
+  if (!node.empty() && context.Nodes().Find(node) == nullptr) {
+    body.Fail(Text(absl::StrCat("Node ", node, " is not a cluster member")));
+  }
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  // If the request does not contain `durable`, quorum queues are durable, and other queues are
+  // transient.
+  const amqp::Value* const type = arguments.Find("x-queue-type");
+  const bool is_quorum = type == nullptr ? IsQuorumByDefault(context, vhost) && !auto_delete
+                                         : *type == amqp::Value("quorum");
+  const bool is_new = FindQueue(context, request) == nullptr;
+  const broker::Refusal refusal =
+      context.ClientOf(request, vhost)
+          .Call(&broker::Declarer::DeclareQueue,
+                broker::QueueDeclaration{.name = name,
+                                         .durable = durable.value_or(is_quorum),
+                                         .auto_delete = auto_delete,
+                                         .arguments = arguments});
+  return refusal ? Refused(*refusal) : Empty(is_new ? 201 : 204);
+}
+
+HttpResponse DeleteQueue(const Context& context, const Request& request) {
+  if (FindQueue(context, request) == nullptr) return NotFound();
+  const broker::Refusal refusal =
+      context.ClientOf(request, request.Argument("vhost"))
+          .Call(&broker::Declarer::DeleteQueue, request.Argument("name"),
+                broker::DeleteConditions{.if_unused = request.query.IsTrue("if-unused"),
+                                         .if_empty = request.query.IsTrue("if-empty")});
+  return refusal ? Refused(*refusal) : Empty(204);
+}
+
+HttpResponse PurgeQueue(const Context& context, const Request& request) {
+  if (FindQueue(context, request) == nullptr) return NotFound();
+  const broker::Refusal refusal =
+      context.ClientOf(request, request.Argument("vhost"))
+          .Call(&broker::Declarer::PurgeQueue, request.Argument("name"));
+  return refusal ? Refused(*refusal) : Empty(204);
+}
+
+// Has no effect, because the actions are for mirrored queues.
+HttpResponse ActOnQueue(const Context& context, const Request& request) {
+  if (FindQueue(context, request) == nullptr) return NotFound("queue_not_found");
+  Body body(request.http.body);
+  const std::string action = body.RequireText("action");
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  if (action == "sync" || action == "cancel_sync") return Empty(204);
+  return BadRequestWith(json::value(json::array{"unknown", Text(action)}));
+}
+
+}  // namespace
+
+void AddQueueRoutes(Routes* routes) {
+  routes->insert(
+      routes->end(),
+      {{"GET", "/api/queues", Access::kManagement, ListQueues, "Queues that the user may see"},
+       {"GET", "/api/queues/detailed", Access::kManagement, ListQueues, "Same as /api/queues"},
+       {"GET", "/api/users/{user}/queues", Access::kManagement, ListUserQueues,
+        "Queues that a user has declared"},
+       {"GET", "/api/queues/{vhost}", Access::kVhostVisible, ListVhostQueues,
+        "Queues of a virtual host"},
+       {"GET", "/api/queues/{vhost}/{name}", Access::kVhostVisible, GetQueue,
+        "One queue, with its consumers"},
+       {"PUT", "/api/queues/{vhost}/{name}", Access::kVhost, PutQueue,
+        "Declares a queue: durable, auto_delete, arguments"},
+       {"DELETE", "/api/queues/{vhost}/{name}", Access::kVhost, DeleteQueue,
+        "Deletes a queue. Parameters: if-empty, if-unused"},
+       {"DELETE", "/api/queues/{vhost}/{name}/contents", Access::kVhost, PurgeQueue,
+        "Deletes all ready messages"},
+       {"POST", "/api/queues/{vhost}/{name}/actions", Access::kAdministrator, ActOnQueue,
+        "Has no effect: there are no mirrored queues"}});
+}
+
+}  // namespace warren::management

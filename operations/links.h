@@ -1,0 +1,24 @@
+// Shovels and federation links.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+
+#include "operations/context.h"
+
+namespace warren::operations {
+
+// Returns the links of a component in Report::links. Dynamic shovels that no node runs at the
+// moment are listed as starting.
+Report ListLinks(const Context& context, std::string_view component);
+// Returns whether a node runs the link and has restarted it. `node`: only this one; empty: any.
+bool RestartLink(const Context& context, const links::LinkId& id, const std::string& node = "");
+// Returns the definition of a dynamic shovel, or null.
+std::shared_ptr<const cluster::Parameter> FindShovel(const Context& context,
+                                                     const std::string& vhost,
+                                                     const std::string& name);
+
+}  // namespace warren::operations

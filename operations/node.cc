@@ -1,0 +1,170 @@
+#include "operations/node.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <thread>
+#include <utility>
+
+#include "base/plugins.h"
+#include "operations/health.h"
+#include "operations/reporter.h"
+#include "operations/trends.h"
+
+namespace warren::operations {
+namespace {
+
+using CounterNames = std::array<std::pair<const char*, uint64_t broker::Counters::*>, 7>;
+constexpr CounterNames kChurn = {{{"connection_created", &broker::Counters::connections_opened},
+                                  {"connection_closed", &broker::Counters::connections_closed},
+                                  {"channel_created", &broker::Counters::channels_opened},
+                                  {"channel_closed", &broker::Counters::channels_closed},
+                                  {"queue_declared", &broker::Counters::queues_declared},
+                                  {"queue_created", &broker::Counters::queues_created},
+                                  {"queue_deleted", &broker::Counters::queues_deleted}}};
+
+template <typename Names>
+void PutCounters(const Names& names, const broker::Totals& totals, const Trends& trends,
+                 Counters* counters) {
+  for (const auto& [name, member] : names) {
+    const auto earlier = [counter = member](const Sample& sample) {
+      return static_cast<double>(sample.totals.counters.*counter);
+    };
+    trends.Put(name, totals.counters.*member, earlier, counters);
+  }
+}
+
+void PutLengths(const broker::Totals& totals, const Trends& trends, reports::Node* node) {
+  const auto put = [&](const char* name, uint64_t broker::QueueSums::*length) {
+    trends.Put(
+        name, totals.of_queues.*length,
+        [length](const Sample& sample) {
+          return static_cast<double>(sample.totals.of_queues.*length);
+        },
+        node->mutable_lengths());
+  };
+  put("messages", &broker::QueueSums::messages);
+  put("messages_ready", &broker::QueueSums::ready);
+  put("messages_unacknowledged", &broker::QueueSums::unacknowledged);
+}
+
+void PutLogins(const Context& context, const broker::Totals& totals, reports::Node* node) {
+  std::map<std::string_view, LoginCounts> all = {{"amqp091", {}}};
+  for (const auto& [protocol, counters] : totals.by_protocol)
+    all[protocol] = {counters.logins_accepted, counters.logins_refused};
+  all["http"] = context.host.CountHttpLogins();
+  for (const auto& [protocol, counts] : all) {
+    reports::Node::Logins& logins = *node->add_logins();
+    logins.set_protocol(std::string(protocol));
+    logins.set_accepted(counts.accepted);
+    logins.set_refused(counts.refused);
+  }
+}
+
+void PutResources(const Context& context, const broker::Totals& totals, const Trends& trends,
+                  reports::Node* node) {
+  const auto put = [&](const char* name, uint64_t broker::Resources::*use) {
+    trends.Put(
+        name, totals.resources.*use,
+        [use](const Sample& sample) { return static_cast<double>(sample.totals.resources.*use); },
+        node->mutable_resources());
+  };
+  put("mem_used", &broker::Resources::memory_used);
+  put("disk_free", &broker::Resources::disk_free);
+  const Descriptors descriptors = context.host.CountDescriptors();
+  const log::LogStats log = context.broker.node().LogStatistics();
+  for (const auto& [name, value] :
+       {std::pair<const char*, uint64_t>("fd_used", descriptors.used),
+        {"sockets_used", context.broker.connections()},
+        // RabbitMQ uses one Erlang process for each of these.
+        {"proc_used", totals.connections + totals.channels + totals.groups},
+        {"io_write_count", log.rounds},
+        {"io_write_bytes", log.bytes_written},
+        {"io_sync_count", log.syncs}}) {
+    CounterNamed(name, node->mutable_resources()).set_value(value);
+  }
+  node->set_descriptors_max(descriptors.limit);
+  const bool has_limit = totals.limits.memory_used_max != UINT64_MAX;
+  node->set_memory_limit(has_limit ? totals.limits.memory_used_max
+                                   : totals.resources.memory_available);
+  node->set_disk_free_limit(totals.limits.disk_free_min);
+}
+
+void PutDescription(const Context& context, reports::Node* node) {
+  *node->mutable_runtime() = RuntimeOf(context);
+  node->set_uptime_milliseconds(
+      static_cast<uint64_t>(absl::ToInt64Milliseconds(context.host.uptime())));
+  node->set_processors(std::max(1U, std::thread::hardware_concurrency()));
+  const MemberList members = context.Nodes();
+  for (const MemberList::Node& member : members.nodes()) {
+    if (member.record.node == context.Self()) continue;
+    reports::Node::Peer& peer = *node->add_peers();
+    peer.set_name(member.name);
+    peer.set_reachable(member.is_up);
+  }
+  for (const std::string& name : context.broker.config().clients.mechanisms)
+    node->add_mechanisms(name);
+  for (const base::Plugin& plugin : base::AllPlugins()) {
+    if (context.host.IsPluginEnabled(plugin.name)) node->add_plugins(std::string(plugin.name));
+  }
+}
+
+}  // namespace
+
+api::NodeStatus::Runtime RuntimeOf(const Context& context) {
+  const NodeFacts& facts = context.host.facts();
+  api::NodeStatus::Runtime runtime;
+  runtime.set_node(facts.name);
+  runtime.set_version(facts.version);
+  runtime.set_os_pid(static_cast<uint64_t>(getpid()));
+  runtime.set_uptime_seconds(static_cast<uint64_t>(absl::ToInt64Seconds(context.host.uptime())));
+  runtime.set_why_not_ready(context.host.WhyNotReady());
+  runtime.set_ready(runtime.why_not_ready().empty());
+  runtime.set_in_maintenance(context.host.IsDrained());
+  runtime.set_shards(context.broker.shards());
+  runtime.set_data_directory(facts.data_directory);
+  for (const std::string& file : facts.log_files) runtime.add_log_files(file);
+  for (const std::string& file : facts.config_files) runtime.add_config_files(file);
+  return runtime;
+}
+
+absl::Status ReportNode(const Context& context, const Question& question, Report* report) {
+  const broker::Totals totals = context.reporter.statistics().CurrentTotals();
+  reports::Node& node = *report->add_nodes();
+  node.set_name(context.name());
+  node.set_has_started(context.host.HasStarted());
+  node.set_why_not_ready(context.host.WhyNotReady());
+  for (api::Alarm& alarm : OwnAlarms(context, totals.alarms)) *node.add_alarms() = std::move(alarm);
+  for (api::Listener& each : context.host.Listeners(Host::Expiry::kOmit))
+    *node.add_listeners() = std::move(each);
+  node.set_connections(totals.connections);
+  node.set_channels(totals.channels);
+  node.set_consumers(totals.of_queues.consumers);
+  const bool is_whole = question.topic() == Question::NODE;
+  const reports::SampleRanges& ranges = question.ranges();
+  const Trends rates = Trends::OfNode(context, is_whole ? ranges.resources() : ranges.messages());
+  PutCounters(kChurn, totals, rates, node.mutable_churn());
+  PutCounters(kMessageCounters, totals, rates, node.mutable_messages());
+  PutLengths(totals, Trends::OfNode(context, ranges.lengths()), &node);
+  PutLogins(context, totals, &node);
+  if (!is_whole) return absl::OkStatus();
+  PutResources(context, totals, rates, &node);
+  PutDescription(context, &node);
+  return absl::OkStatus();
+}
+
+absl::Status ReportEvents(const Context& context, const Question&, Report* report) {
+  for (const ClusterEvent& event : context.reporter.events().List()) {
+    reports::Event& row = *report->add_events();
+    row.set_time(absl::ToUnixMillis(event.time));
+    row.set_node(context.name());
+    row.set_kind(event.kind);
+    row.set_subject(event.subject);
+    row.set_vhost(event.vhost);
+    row.set_count(event.count);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace warren::operations

@@ -1,0 +1,201 @@
+#include "operations/node_evacuation.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+#include "cluster/placement/placement.h"
+#include "operations/replicas.h"
+#include "raft/quorum.h"
+
+namespace warren::operations {
+namespace {
+
+using broker::QueuePointer;
+using cluster::NodeId;
+
+// Queues that must be copied may be large.
+constexpr absl::Duration kReplicaTimeout = absl::Hours(1);
+constexpr size_t kNamed = 5;
+
+bool IsQuorum(const cluster::Queue& queue) { return queue.traits().is_replicated; }
+
+uint64_t MessagesIn(const queue::Counts& counts) {
+  return counts.ready + counts.leased + counts.delayed + counts.retrying + counts.dead_letters;
+}
+
+// Returns all nodes except this one, as candidates for new replicas.
+std::vector<cluster::Place> PlacesOf(const MemberList& member_list, NodeId self,
+                                     const std::map<NodeId, uint64_t>& loads) {
+  std::vector<cluster::Place> places;
+  for (const MemberList::Node& node : member_list.nodes()) {
+    if (node.record.node == self) continue;
+    const auto load = loads.find(node.record.node);
+    const uint64_t members = load == loads.end() ? 0 : load->second;
+    places.push_back({.node = node.record.node,
+                      .zone = node.record.zone,
+                      .load = members,
+                      .homes = members,
+                      .is_open = node.is_up && !node.record.drained});
+  }
+  return places;
+}
+
+// Returns the members without `self`. If there are `places`, adds another node instead.
+std::vector<NodeId> OthersOf(const std::vector<NodeId>& members, NodeId self,
+                             std::vector<cluster::Place>* places) {
+  if (members.size() == 1) {
+    const NodeId other = cluster::LeastBusyHome(NodeId(), *places);
+    return other.IsNone() ? std::vector<NodeId>() : std::vector<NodeId>{other};
+  }
+  std::vector<NodeId> others = cluster::ReplaceMember(members, self, places);
+  if (!others.empty()) return others;
+  others = members;
+  std::erase(others, self);
+  return others;
+}
+
+bool HasMajority(const std::vector<NodeId>& members, const MemberList& member_list) {
+  const auto up = static_cast<size_t>(
+      std::count_if(members.begin(), members.end(),
+                    [&member_list](NodeId node) { return member_list.IsUp(node); }));
+  return up >= raft::MajorityOf(members.size());
+}
+
+absl::Status Refusal(const std::vector<QueuePointer>& lost, uint64_t messages) {
+  std::string names;
+  for (size_t i = 0; i < std::min(lost.size(), kNamed); ++i) {
+    absl::StrAppend(&names, i == 0 ? "" : ", ", "'", lost[i]->name, "' in vhost '", lost[i]->vhost,
+                    "'");
+  }
+  if (lost.size() > kNamed) absl::StrAppend(&names, " and ", lost.size() - kNamed, " more");
+  return absl::FailedPreconditionError(absl::StrCat(
+      lost.size() == 1 ? "a queue" : "queues", " would be lost, with ", messages,
+      " messages: ", names, " cannot move to another node. To delete them, add --for-good"));
+}
+
+}  // namespace
+
+std::vector<NodeEvacuation::Part> NodeEvacuation::Parts(Spares spares) const {
+  const NodeId self = context_.Self();
+  std::vector<Part> parts;
+  std::map<NodeId, uint64_t> loads;
+  context_.LookAtState([&](const cluster::State& state) {
+    for (const auto& [vhost_name, vhost] : state.vhosts()) {
+      for (const auto& [name, queue] : vhost.queues) {
+        for (const NodeId member : queue->members) ++loads[member];
+        const bool is_durable = queue->durability() == cluster::Durability::kOnDisk;
+        if (is_durable && absl::c_linear_search(queue->members, self))
+          parts.push_back({.queue = queue, .others = {}});
+      }
+    }
+  });
+  const MemberList member_list = context_.Nodes();
+  std::vector<cluster::Place> places;
+  if (spares == Spares::kTaken) places = PlacesOf(member_list, self, loads);
+  for (Part& part : parts) {
+    if (!IsQuorum(*part.queue)) continue;
+    part.others = OthersOf(part.queue->members, self, &places);
+    if (!part.others.empty() && !HasMajority(part.others, member_list)) part.others.clear();
+  }
+  return parts;
+}
+
+absl::Status NodeEvacuation::Check() const {
+  std::vector<NodeId> others;
+  const MemberList member_list = context_.Nodes();
+  for (const MemberList::Node& node : member_list.nodes()) others.push_back(node.record.node);
+  std::erase(others, context_.Self());
+  if (!others.empty() && !HasMajority(others, member_list)) {
+    return absl::FailedPreconditionError(
+        "too many other nodes are down: without this node, the cluster would have no majority. "
+        "Start them, or remove them with forget_cluster_node. If they have removed this node, use "
+        "force_reset");
+  }
+  return CheckLoss(Spares::kTaken);
+}
+
+absl::Status NodeEvacuation::CheckLoss(Spares spares) const {
+  if (loss_ == Loss::kAccepted) return absl::OkStatus();
+  std::map<cluster::GroupId, uint64_t> messages;
+  for (const broker::QueueRow& row : context_.broker.ListQueues()) {
+    messages[row.queue->group] = MessagesIn(row.counts);
+  }
+  std::vector<QueuePointer> lost;
+  uint64_t messages_lost = 0;
+  const bool is_alone = context_.Nodes().nodes().size() == 1;
+  for (const Part& part : Parts(spares)) {
+    const uint64_t held = messages[part.queue->group];
+    const bool may_go = !is_alone && !IsQuorum(*part.queue) && held == 0;
+    if (may_go || !part.others.empty()) continue;
+    lost.push_back(part.queue);
+    messages_lost += held;
+  }
+  return lost.empty() ? absl::OkStatus() : Refusal(lost, messages_lost);
+}
+
+absl::Status NodeEvacuation::AddReplicas() {
+  std::vector<Part> grown;
+  for (Part& part : Parts(Spares::kTaken)) {
+    std::vector<NodeId> all = part.queue->members;
+    for (const NodeId node : part.others) {
+      if (!absl::c_linear_search(all, node)) all.push_back(node);
+    }
+    if (all.size() == part.queue->members.size()) continue;
+    part.others = std::move(all);
+    grown.push_back(std::move(part));
+  }
+  return Place(grown);
+}
+
+absl::Status NodeEvacuation::RemoveReplicas() {
+  std::vector<Part> parts = Parts(Spares::kLeftOut);
+  // Includes queues and messages that clients have added in the meantime.
+  if (const absl::Status now = CheckLoss(Spares::kLeftOut); !now.ok()) return now;
+  if (loss_ == Loss::kRefused) {
+    if (const absl::Status gone = DeleteEmpty(parts); !gone.ok()) return gone;
+  }
+  std::erase_if(parts, [](const Part& part) { return part.others.empty(); });
+  return Place(parts);
+}
+
+absl::Status NodeEvacuation::Restore() {
+  std::vector<cluster::Step> steps;
+  for (auto& [group, members] : before_) {
+    steps.emplace_back(cluster::PlaceQueue{.group = group, .members = std::move(members)});
+  }
+  before_.clear();
+  return SubmitSteps(context_, std::move(steps));
+}
+
+absl::Status NodeEvacuation::Place(const std::vector<Part>& parts) {
+  std::vector<cluster::Step> steps;
+  for (const Part& part : parts) {
+    before_.try_emplace(part.queue->group, part.queue->members);
+    steps.emplace_back(cluster::PlaceQueue{.group = part.queue->group, .members = part.others});
+  }
+  if (const absl::Status placed = SubmitSteps(context_, std::move(steps)); !placed.ok())
+    return placed;
+  for (const Part& part : parts) {
+    const absl::Status there = AwaitMembers(context_, *part.queue, kReplicaTimeout);
+    if (!there.ok() && !absl::IsNotFound(there)) return there;
+  }
+  return absl::OkStatus();
+}
+
+// Clients of other nodes may publish to these queues until they are deleted, so only the deletion
+// itself can check that they are empty. On a single node there are none.
+absl::Status NodeEvacuation::DeleteEmpty(const std::vector<Part>& parts) const {
+  for (const Part& part : parts) {
+    if (IsQuorum(*part.queue)) continue;
+    const auto deleted = context_.broker.DeleteQueue(part.queue, {.if_empty = true});
+    if (!deleted.ok() && !absl::IsNotFound(deleted.status())) return deleted.status();
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace warren::operations

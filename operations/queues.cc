@@ -1,0 +1,293 @@
+#include "operations/queues.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/status_macros.h"
+#include "broker/client_id.h"
+#include "cluster/catalog/pattern.h"
+#include "operations/reporter.h"
+
+namespace warren::operations {
+namespace {
+
+constexpr std::array<std::pair<const char*, uint64_t broker::QueueTraffic::*>, 8> kTraffic = {
+    {{"publish", &broker::QueueTraffic::published},
+     {"deliver", &broker::QueueTraffic::delivered},
+     {"deliver_no_ack", &broker::QueueTraffic::delivered_auto},
+     {"get", &broker::QueueTraffic::got},
+     {"get_no_ack", &broker::QueueTraffic::got_auto},
+     {"get_empty", &broker::QueueTraffic::get_empty},
+     {"ack", &broker::QueueTraffic::acknowledged},
+     {"redeliver", &broker::QueueTraffic::redelivered}}};
+
+constexpr std::array<std::pair<const char*, uint64_t broker::ExchangeTraffic::*>, 5>
+    kExchangeTraffic = {{{"publish_in", &broker::ExchangeTraffic::published},
+                         {"publish_out", &broker::ExchangeTraffic::routed},
+                         {"confirm", &broker::ExchangeTraffic::confirmed},
+                         {"return_unroutable", &broker::ExchangeTraffic::unroutable_returned},
+                         {"drop_unroutable", &broker::ExchangeTraffic::unroutable_dropped}}};
+
+bool IsAsked(const api::Queue& row, const api::ListQueuesRequest& request,
+             const std::string& self) {
+  switch (request.which()) {
+    case api::ListQueuesRequest::WHICH_ONLINE:
+      return !row.leader().empty();
+    case api::ListQueuesRequest::WHICH_OFFLINE:
+      return row.leader().empty();
+    case api::ListQueuesRequest::WHICH_LOCAL:
+      return row.leader() == self;
+    default:
+      return true;
+  }
+}
+
+bool IsAsked(const cluster::Queue& queue, const Question& question) {
+  return (!question.has_group() || queue.group.value() == question.group()) &&
+         (!question.has_vhost() || queue.vhost == question.vhost());
+}
+
+void PutCounts(const queue::Counts& counts, reports::QueueState* state) {
+  state->set_messages(counts.total());
+  state->set_message_bytes(counts.total_bytes());
+  state->set_ready(counts.ready);
+  state->set_ready_bytes(counts.ready_bytes);
+  state->set_unacknowledged(counts.leased);
+  state->set_unacknowledged_bytes(counts.leased_bytes);
+  state->set_persistent(counts.persistent);
+  state->set_persistent_bytes(counts.persistent_bytes);
+  state->set_dead_letters(counts.dead_letters);
+  state->set_dead_letter_bytes(counts.dead_letters_bytes);
+  state->set_delayed(counts.delayed + counts.retrying);
+  state->set_consumers(counts.consumers);
+}
+
+void PutCounts(const reports::QueueState& state, api::Queue* row) {
+  row->set_messages(state.messages());
+  row->set_messages_ready(state.ready());
+  row->set_messages_unacknowledged(state.unacknowledged());
+  row->set_messages_persistent(state.persistent());
+  row->set_messages_delayed(state.delayed());
+  row->set_message_bytes(state.message_bytes());
+  row->set_message_bytes_ready(state.ready_bytes());
+  row->set_message_bytes_unacknowledged(state.unacknowledged_bytes());
+  row->set_message_bytes_persistent(state.persistent_bytes());
+  row->set_consumers(state.consumers());
+}
+
+api::Queue ToRow(const cluster::Queue& queue, const reports::QueueState* state,
+                 const MemberList& nodes) {
+  api::Queue row;
+  row.set_name(queue.name);
+  row.set_vhost(queue.vhost);
+  row.set_type(std::string(cluster::QueueTypeName(queue.type)));
+  row.set_durable(queue.durable);
+  row.set_auto_delete(queue.auto_delete);
+  row.set_exclusive(queue.owner.has_value());
+  *row.mutable_arguments() = ToTable(queue.arguments.Unpack());
+  row.set_policy(queue.policy);
+  row.set_operator_policy(queue.operator_policy);
+  if (queue.config.delivery_limit) row.set_delivery_limit(*queue.config.delivery_limit);
+  if (queue.owner)
+    row.set_owner_pid(
+        broker::ConnectionPid(nodes.NameOf(queue.owner->node), queue.owner->connection));
+  for (const cluster::NodeId member : queue.members) row.add_members(nodes.NameOf(member));
+  for (const std::string& name : OnlineMembers(queue, state, nodes)) row.add_online(name);
+  row.set_state(state == nullptr ? "down" : "running");
+  row.set_pid(broker::ConnectionPid(state == nullptr ? row.members(0) : state->node(),
+                                    queue.group.value()));
+  if (state == nullptr) return row;
+  row.set_leader(state->node());
+  PutCounts(*state, &row);
+  if (queue.traits().is_replicated)
+    row.set_missing_members(broker::MissingMembers(queue, state->voters(), nodes.nodes().size()));
+  return row;
+}
+
+}  // namespace
+
+// ---- This node ----------------------------------------------------------------------------------
+
+absl::Status ReportQueues(const Context& context, const Question& question, Report* report) {
+  const std::vector<broker::QueueRow> queues = context.broker.ListQueues();
+  const Trends trends = Trends::OfObjects(context, question.ranges().lengths(),
+                                          question.has_group() ? 1 : queues.size());
+  for (const broker::QueueRow& row : queues) {
+    if (!row.serves || !IsAsked(*row.queue, question)) continue;
+    reports::QueueState& state = *report->add_queues();
+    state.set_group(row.queue->group.value());
+    state.set_node(context.name());
+    PutCounts(row.counts, &state);
+    state.set_memory_bytes(row.memory_bytes);
+    state.set_voters(row.voters);
+    for (const cluster::NodeId member : row.stalled) state.add_stalled(member.value());
+    const auto put = [&](const char* name, uint64_t Sample::QueueLengths::*length) {
+      const auto earlier = [&](const Sample& sample) {
+        return ValueIn(sample.queues, row.queue->group, length);
+      };
+      if (!trends.IsFlat(earlier)) trends.Put(name, 0, earlier, state.mutable_trends());
+    };
+    put("messages", &Sample::QueueLengths::messages);
+    put("messages_ready", &Sample::QueueLengths::ready);
+    put("messages_unacknowledged", &Sample::QueueLengths::unacknowledged);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReportLogs(const Context& context, const Question&, Report* report) {
+  for (const broker::QueueRow& row : context.broker.ListQueues()) {
+    if (!row.queue->traits().is_replicated) continue;
+    reports::Log& log = *report->add_logs();
+    log.set_group(row.queue->group.value());
+    log.set_node(context.name());
+    log.set_leads(row.serves);
+    log.set_term(row.log.term);
+    log.set_written(row.log.written);
+    log.set_committed(row.log.committed);
+    log.set_commit_milliseconds(absl::ToDoubleMilliseconds(row.log.commit_time));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReportQueueTraffic(const Context& context, const Question& question, Report* report) {
+  absl::flat_hash_map<cluster::GroupId, broker::QueueTraffic> queues;
+  for (const broker::QueueTrafficRow& row : context.broker.ListQueueTraffic()) {
+    if (IsAsked(*row.queue, question)) queues[row.queue->group] += row.traffic;
+  }
+  const Trends trends = Trends::OfObjects(context, question.ranges().messages(), queues.size());
+  for (const auto& queue : queues) {
+    reports::Traffic& row = *report->add_traffic();
+    row.set_group(queue.first.value());
+    for (const auto& counter : kTraffic) {
+      const auto earlier = [&](const Sample& sample) {
+        return ValueIn(sample.traffic, queue.first, counter.second);
+      };
+      // Most counters of most queues are 0. QueueFigures adds those again.
+      if (queue.second.*counter.second == 0 && trends.IsFlat(earlier)) continue;
+      trends.Put(counter.first, queue.second.*counter.second, earlier, row.mutable_counters());
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReportExchangeTraffic(const Context& context, const Question& question,
+                                   Report* report) {
+  absl::flat_hash_map<std::string, broker::ExchangeTrafficRow> exchanges;
+  for (const broker::ExchangeTrafficRow& row : context.broker.ListExchangeTraffic()) {
+    const auto [known, is_new] = exchanges.try_emplace(ExchangeKey(*row.exchange), row);
+    if (!is_new) known->second.traffic += row.traffic;
+  }
+  const Trends trends = Trends::OfObjects(context, question.ranges().messages(), exchanges.size());
+  for (const auto& exchange : exchanges) {
+    reports::Traffic& row = *report->add_traffic();
+    row.set_vhost(exchange.second.exchange->vhost);
+    row.set_name(exchange.second.exchange->name);
+    for (const auto& counter : kExchangeTraffic) {
+      const auto earlier = [&](const Sample& sample) {
+        return ValueIn(sample.exchanges, exchange.first, counter.second);
+      };
+      trends.Put(counter.first, exchange.second.traffic.*counter.second, earlier,
+                 row.mutable_counters());
+    }
+  }
+  return absl::OkStatus();
+}
+
+// ---- The cluster --------------------------------------------------------------------------------
+
+const Report& QueueFigures::Fetch(Question::Topic topic) const {
+  Question question = question_;
+  question.set_topic(topic);
+  return reports_[topic] = context_.AskAll(question).all;
+}
+
+// During a change of leader, two nodes may report the queue. Either report can be used.
+const reports::QueueState* QueueFigures::StateOf(const cluster::Queue& queue) const {
+  if (!reports_.contains(Question::QUEUES)) {
+    for (const reports::QueueState& row : Fetch(Question::QUEUES).queues())
+      states_[row.group()] = &row;
+  }
+  const auto found = states_.find(queue.group.value());
+  return found == states_.end() ? nullptr : found->second;
+}
+
+void QueueFigures::AddLengths(const cluster::Queue& queue, Counters* sums) const {
+  const reports::QueueState* const state = StateOf(queue);
+  if (state == nullptr) return;
+  for (const auto& [name, value] : {std::pair("messages", state->messages()),
+                                    {"messages_ready", state->ready()},
+                                    {"messages_unacknowledged", state->unacknowledged()}}) {
+    Counter& sum = CounterNamed(name, sums);
+    sum.set_value(sum.value() + value);
+  }
+  Add(state->trends(), sums);
+}
+
+void QueueFigures::AddTraffic(const cluster::Queue& queue, Counters* sums) const {
+  if (!reports_.contains(Question::QUEUE_TRAFFIC)) {
+    for (const reports::Traffic& row : Fetch(Question::QUEUE_TRAFFIC).traffic())
+      queues_[row.group()].push_back(&row);
+  }
+  const auto found = queues_.find(queue.group.value());
+  if (found == queues_.end()) return;
+  for (const auto& counter : kTraffic) CounterNamed(counter.first, sums);
+  for (const reports::Traffic* const row : found->second) Add(row->counters(), sums);
+}
+
+void QueueFigures::AddTraffic(const cluster::Exchange& exchange, Counters* sums) const {
+  if (!reports_.contains(Question::EXCHANGE_TRAFFIC)) {
+    for (const reports::Traffic& row : Fetch(Question::EXCHANGE_TRAFFIC).traffic())
+      exchanges_[{row.vhost(), row.name()}].push_back(&row);
+  }
+  const auto found = exchanges_.find({exchange.vhost, exchange.name});
+  if (found == exchanges_.end()) return;
+  for (const reports::Traffic* const row : found->second) Add(row->counters(), sums);
+}
+
+// The counters of publishers come from the exchanges, because the queues count each copy.
+void QueueFigures::AddTraffic(const broker::VhostView& vhost, Counters* sums) const {
+  Counters all;
+  vhost.ForEachQueue([&](const broker::QueuePointer& queue) { AddTraffic(*queue, &all); });
+  vhost.ForEachExchange([&](const broker::ExchangeView& view) { AddTraffic(view.record(), &all); });
+  if (all.empty()) return;
+  Add(CounterNamed("publish_in", &all), &CounterNamed("publish", sums));
+  for (const Counter& each : all) {
+    if (!each.name().starts_with("publish")) Add(each, &CounterNamed(each.name(), sums));
+  }
+}
+
+std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
+                                       const reports::QueueState* state, const MemberList& nodes) {
+  std::vector<std::string> names;
+  for (const cluster::NodeId member : queue.members) {
+    const bool is_stalled =
+        state != nullptr && absl::c_linear_search(state->stalled(), member.value());
+    if (nodes.IsUp(member) && !is_stalled) names.push_back(nodes.NameOf(member));
+  }
+  return names;
+}
+
+absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
+                                                   const api::ListQueuesRequest& request) {
+  WARREN_ASSIGN_OR_RETURN(const auto pattern, cluster::Pattern::Compile(request.queue_pattern()));
+  WARREN_RETURN_IF_ERROR(context.FindVhost(request.vhost()));
+  std::vector<api::Queue> rows;
+  const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
+  const broker::VhostView* const vhost = topology->FindVhost(request.vhost());
+  if (vhost == nullptr) return rows;
+  Question question;
+  question.set_vhost(request.vhost());
+  const QueueFigures figures(context, question);
+  const MemberList nodes = context.Nodes();
+  vhost->ForEachQueue([&](const broker::QueuePointer& queue) {
+    if (!pattern->Matches(queue->name)) return;
+    api::Queue row = ToRow(*queue, figures.StateOf(*queue), nodes);
+    *row.mutable_effective_policy_definition() = ToTable(vhost->EffectivePolicy(*queue));
+    if (IsAsked(row, request, context.name())) rows.push_back(std::move(row));
+  });
+  std::sort(rows.begin(), rows.end(),
+            [](const auto& a, const auto& b) { return a.name() < b.name(); });
+  return rows;
+}
+
+}  // namespace warren::operations

@@ -1,0 +1,57 @@
+// The state and the counters of queues and exchanges.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "absl/status/statusor.h"
+
+#include "operations/context.h"
+#include "operations/trends.h"
+
+namespace warren::operations {
+
+// The leader of a queue knows its length, and the nodes of its clients have the counters. Each kind
+// is fetched from all nodes on first use, so a list of names asks no node. Borrows the context.
+class QueueFigures {
+ public:
+  // `question` may have ranges, and limit the figures to a group or a vhost.
+  explicit QueueFigures(const Context& context, Question question = {})
+      : context_(context), question_(std::move(question)) {}
+  QueueFigures(const QueueFigures&) = delete;
+  QueueFigures& operator=(const QueueFigures&) = delete;
+
+  // Null: the queue has no leader, or the leader's node did not answer.
+  const reports::QueueState* StateOf(const cluster::Queue& queue) const;
+  // These add to the sums. They add nothing for objects that are down, or were never used.
+  void AddLengths(const cluster::Queue& queue, Counters* sums) const;
+  void AddTraffic(const cluster::Queue& queue, Counters* sums) const;
+  void AddTraffic(const cluster::Exchange& exchange, Counters* sums) const;
+  void AddTraffic(const broker::VhostView& vhost, Counters* sums) const;
+
+ private:
+  const Report& Fetch(Question::Topic topic) const;
+
+  const Context& context_;
+  const Question question_;
+  mutable std::map<Question::Topic, Report> reports_;
+  using Rows = absl::InlinedVector<const reports::Traffic*, 1>;
+  mutable absl::flat_hash_map<uint64_t, const reports::QueueState*> states_;  // By group.
+  mutable absl::flat_hash_map<uint64_t, Rows> queues_;
+  mutable std::map<std::pair<std::string_view, std::string_view>, Rows> exchanges_;
+};
+
+// Returns the names of the members that run and follow the leader. `state` may be null.
+std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
+                                       const reports::QueueState* state, const MemberList& nodes);
+
+// Sorted by name. Queues without a leader are reported as down.
+absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
+                                                   const api::ListQueuesRequest& request);
+
+}  // namespace warren::operations

@@ -1,0 +1,42 @@
+// The members and leaders of quorum queues.
+#pragma once
+
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+
+#include "operations/context.h"
+
+namespace warren::operations {
+
+// Returns the members according to the leader, or to another replica if there is no leader.
+absl::StatusOr<std::vector<api::QueueMember>> ListMembers(const Context& context,
+                                                          const std::string& vhost,
+                                                          const std::string& name);
+
+// The following functions change the catalog. The groups follow
+// (broker/catalog/replica_reconciler.h), and ChangeMember() and ChangeMembers() wait for them.
+
+enum class MemberChange : uint8_t { kAdd, kDelete };
+absl::Status ChangeMember(const Context& context, MemberChange change,
+                          const api::ChangeMemberRequest& request);
+// Calls `done` with the result of each queue, until it returns false.
+absl::Status ChangeMembers(const Context& context, MemberChange change,
+                           const api::ChangeMembersRequest& request,
+                           absl::FunctionRef<bool(const api::ChangedQueue&)> done);
+absl::Status TransferLeadership(const Context& context, const api::ChangeMemberRequest& request);
+// Distributes the leaders evenly over the nodes.
+absl::StatusOr<std::vector<api::NodeLoad>> Rebalance(const Context& context,
+                                                     const api::RebalanceRequest& request);
+
+// Submits any number of steps to the catalog, in batches of limited size.
+absl::Status SubmitSteps(const Context& context, std::vector<cluster::Step> steps);
+
+// Waits until the voters of the queue's group are equal to its members in the catalog. Returns
+// NOT_FOUND if the queue was deleted meanwhile, and DEADLINE_EXCEEDED after the timeout; then the
+// group continues to change its members in the background.
+absl::Status AwaitMembers(const Context& context, const cluster::Queue& queue,
+                          absl::Duration timeout);
+
+}  // namespace warren::operations

@@ -1,0 +1,57 @@
+#include "operations/reporter.h"
+
+#include <array>
+#include <utility>
+
+namespace warren::operations {
+namespace {
+
+constexpr auto kAnswers = std::to_array<std::pair<Question::Topic, AnswerFn*>>({
+    {Question::CONNECTIONS, ReportConnections},
+    {Question::CHANNELS, ReportChannels},
+    {Question::CONSUMERS, ReportConsumers},
+    {Question::SOLE_CONSUMERS, ReportConsumers},
+    {Question::CLOSE_CONNECTIONS, CloseOwnConnections},
+    {Question::QUEUES, ReportQueues},
+    {Question::LOGS, ReportLogs},
+    {Question::QUEUE_TRAFFIC, ReportQueueTraffic},
+    {Question::EXCHANGE_TRAFFIC, ReportExchangeTraffic},
+    {Question::MEMBERS, ReportMembers},
+    {Question::TRANSFER_LEADERSHIP, TransferOwnLeadership},
+    {Question::CRITICAL_QUEUES, ReportCritical},
+    {Question::TOTALS, ReportNode},
+    {Question::NODE, ReportNode},
+    {Question::EVENTS, ReportEvents},
+    {Question::LINKS, ReportLinks},
+    {Question::RESTART_LINK, RestartOwnLink},
+    {Question::TRACES, ReportTraces},
+    {Question::START_TRACE, StartTrace},
+    {Question::STOP_TRACE, StopTrace},
+    {Question::TRACE_FILES, ReportTraceFiles},
+    {Question::READ_TRACE_FILE, ReadTraceFile},
+    {Question::DELETE_TRACE_FILE, DeleteTraceFile},
+});
+
+}  // namespace
+
+Reporter::Reporter(broker::Broker* broker, const Host* host, const base::Clock* clock,
+                   base::Logger log)
+    : broker_(*broker),
+      host_(*host),
+      clock_(*clock),
+      events_(broker, host->facts().name),
+      statistics_(broker, clock),
+      tracers_({.broker = broker, .host = host, .clock = clock, .log = std::move(log)}) {
+  statistics_.set_observer(
+      [this](std::shared_ptr<const Sample> sample) { events_.Observe(std::move(sample)); });
+}
+
+absl::Status Reporter::Answer(const Question& question, Report* report) {
+  if (!question.node().empty() && question.node() != host_.facts().name) return absl::OkStatus();
+  for (const auto& [topic, answer] : kAnswers) {
+    if (topic == question.topic()) return answer(context(), question, report);
+  }
+  return absl::UnimplementedError("this node has an older version, and does not know the question");
+}
+
+}  // namespace warren::operations

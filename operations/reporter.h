@@ -1,0 +1,48 @@
+// Reporter: answers the questions that Context::AskAll() puts to this node.
+#pragma once
+
+#include "absl/status/status.h"
+
+#include "base/logging.h"
+#include "operations/cluster_events.h"
+#include "operations/context.h"
+#include "operations/statistics.h"
+#include "operations/tracers.h"
+
+namespace warren::operations {
+
+// Owns what the node records for operators: samples, events and traces.
+//
+// Thread safety: any thread except a shard's. Destroy it before the broker.
+class Reporter {
+ public:
+  // Borrows the pointers.
+  Reporter(broker::Broker* broker, const Host* host, const base::Clock* clock, base::Logger log);
+
+  Context context() {
+    return {.broker = broker_, .host = host_, .clock = clock_, .reporter = *this};
+  }
+  // The question may come from another node. Adds nothing to the report if it fails.
+  absl::Status Answer(const Question& question, Report* report);
+
+  Statistics& statistics() { return statistics_; }  // Has rates after its Start().
+  Tracers& tracers() { return tracers_; }
+  const ClusterEvents& events() const { return events_; }
+
+ private:
+  broker::Broker& broker_;
+  const Host& host_;
+  const base::Clock& clock_;
+  ClusterEvents events_;
+  Statistics statistics_;  // Destroyed before events_, which its thread uses.
+  Tracers tracers_;
+};
+
+// The answers to the topics, each in the file of its resource.
+using AnswerFn = absl::Status(const Context& context, const Question& question, Report* report);
+AnswerFn ReportConnections, ReportChannels, ReportConsumers, CloseOwnConnections, ReportQueues,
+    ReportLogs, ReportQueueTraffic, ReportExchangeTraffic, ReportMembers, TransferOwnLeadership,
+    ReportCritical, ReportNode, ReportEvents, ReportLinks, RestartOwnLink, ReportTraces, StartTrace,
+    StopTrace, ReportTraceFiles, ReadTraceFile, DeleteTraceFile;
+
+}  // namespace warren::operations

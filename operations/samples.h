@@ -1,0 +1,85 @@
+// Sample: the values of this node's counters at one time.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+
+#include "broker/broker.h"
+
+namespace warren::operations {
+
+// A message counter of a channel, with RabbitMQ's name in the API.
+struct MessageCounter {
+  const char* name;
+  uint64_t broker::Counters::*counter;
+};
+inline constexpr std::array<MessageCounter, 11> kMessageCounters = {
+    {{"publish", &broker::Counters::published},
+     {"confirm", &broker::Counters::confirmed},
+     {"return_unroutable", &broker::Counters::unroutable_returned},
+     {"drop_unroutable", &broker::Counters::unroutable_dropped},
+     {"deliver", &broker::Counters::delivered},
+     {"deliver_no_ack", &broker::Counters::delivered_auto},
+     {"get", &broker::Counters::got},
+     {"get_no_ack", &broker::Counters::got_auto},
+     {"get_empty", &broker::Counters::get_empty},
+     {"ack", &broker::Counters::acknowledged},
+     {"redeliver", &broker::Counters::redelivered}}};
+// The values of kMessageCounters for one channel.
+using ChannelCounterValues = std::array<uint64_t, kMessageCounters.size()>;
+
+// Returns a text that identifies the exchange in the cluster.
+std::string ExchangeKey(const cluster::Exchange& exchange);
+
+// Immutable.
+struct Sample {
+  absl::Time time;  // Rounded to the interval, so that samples of different nodes can be added.
+
+  // Counters and gauges of the whole node.
+  broker::Totals totals;
+
+  // Counters and gauges of each object.
+  struct QueueLengths {
+    uint64_t messages = 0;
+    uint64_t ready = 0;
+    uint64_t unacknowledged = 0;
+  };
+  absl::flat_hash_map<cluster::GroupId, QueueLengths> queues;  // Queues whose leader is this node.
+  absl::flat_hash_map<cluster::GroupId, broker::QueueTraffic> traffic;  // Of this node's clients.
+  struct Traffic {
+    uint64_t received_bytes = 0;
+    uint64_t sent_bytes = 0;
+  };
+  absl::flat_hash_map<uint64_t, Traffic> connections;  // By connection id.
+  // By connection id and channel number.
+  absl::flat_hash_map<std::pair<uint64_t, uint16_t>, ChannelCounterValues> channels;
+  absl::flat_hash_map<std::string, broker::ExchangeTraffic> exchanges;  // By ExchangeKey().
+
+  size_t objects() const {
+    return queues.size() + traffic.size() + connections.size() + channels.size() + exchanges.size();
+  }
+};
+using Samples = std::vector<std::shared_ptr<const Sample>>;  // In the order of their times.
+
+// Samples up to this age are kept, one per interval.
+struct Retention {
+  absl::Duration age;
+  absl::Duration interval;
+};
+
+// Adds the newest sample, and removes old samples. `retention` is sorted by age. Always keeps the
+// samples within the first age. If the older samples have more than `objects_max` objects in total,
+// removes the oldest samples.
+void AddSample(std::shared_ptr<const Sample> sample, absl::Span<const Retention> retention,
+               size_t objects_max, Samples* samples);
+
+}  // namespace warren::operations

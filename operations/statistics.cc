@@ -1,0 +1,137 @@
+#include "operations/statistics.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "base/thread_name.h"
+
+namespace warren::operations {
+namespace {
+
+// The same as RabbitMQ's retention for counters of a node.
+constexpr std::array<Retention, 4> kNodeRetention = {
+    {{.age = absl::Seconds(605), .interval = absl::Seconds(5)},
+     {.age = absl::Seconds(3660), .interval = absl::Minutes(1)},
+     {.age = absl::Seconds(29'400), .interval = absl::Minutes(10)},
+     {.age = absl::Seconds(86'400), .interval = absl::Minutes(30)}}};
+
+// With 10,000 queues, the samples of a minute need about 10 MB.
+constexpr std::array<Retention, 2> kObjectRetention = {
+    {{.age = absl::Seconds(60), .interval = absl::Seconds(5)},
+     {.age = absl::Seconds(3660), .interval = absl::Minutes(1)}}};
+constexpr size_t kObjectsMax = 250'000;  // For samples older than a minute. Needs at most 30 MB.
+
+// Returns a copy with the new sample, and without samples that are too old.
+std::shared_ptr<const Samples> Extended(const Samples& samples, Sample sample,
+                                        absl::Span<const Retention> retention) {
+  auto extended = std::make_shared<Samples>(samples);
+  AddSample(std::make_shared<const Sample>(std::move(sample)), retention, kObjectsMax,
+            extended.get());
+  return extended;
+}
+
+// Returns the time until the next multiple of the interval, when all nodes take their samples.
+absl::Duration UntilNext(absl::Duration interval, absl::Time now) {
+  return interval - (now - absl::UnixEpoch()) % interval;
+}
+
+}  // namespace
+
+void Statistics::Start(absl::Duration interval) {
+  const absl::Duration rounded = absl::Ceil(std::max(interval, kInterval), kInterval);
+  thread_ = std::thread([this, rounded] {
+    base::NameThisThread("statistics");
+    do {
+      TakeSample();
+    } while (!stopped_.WaitFor(UntilNext(rounded, clock_.WallNow())));
+  });
+}
+
+void Statistics::Stop() {
+  if (!thread_.joinable()) return;
+  stopped_.Notify();
+  thread_.join();
+}
+
+void Statistics::TakeSample() {
+  const base::MonotonicTime begin = clock_.Now();
+  Sample sample;
+  const int64_t interval = absl::ToInt64Seconds(kInterval);
+  sample.time = absl::FromUnixSeconds(absl::ToUnixSeconds(clock_.WallNow()) / interval * interval);
+  sample.totals = broker_.Collect();
+  std::vector<uint64_t> ages;
+  for (const broker::QueueRow& row : broker_.ListQueues()) {
+    if (!row.serves) continue;
+    sample.queues[row.queue->group] = {.messages = row.counts.total(),
+                                       .ready = row.counts.ready,
+                                       .unacknowledged = row.counts.leased};
+    if (row.counts.ready > 0) {
+      ages.push_back(static_cast<uint64_t>(absl::ToInt64Nanoseconds(row.oldest_age)));
+    }
+  }
+  for (const broker::QueueTrafficRow& row : broker_.ListQueueTraffic()) {
+    sample.traffic[row.queue->group] += row.traffic;
+  }
+  for (const broker::ConnectionRow& row : broker_.ListConnections()) {
+    sample.connections[row.id] = {.received_bytes = row.received_bytes,
+                                  .sent_bytes = row.sent_bytes};
+  }
+  for (const broker::ChannelCountersRow& row : broker_.ListChannelCounters()) {
+    ChannelCounterValues& counters = sample.channels[{row.connection, row.channel}];
+    for (size_t i = 0; i < counters.size(); ++i) {
+      counters[i] = row.counters.*kMessageCounters[i].counter;
+    }
+  }
+  for (const broker::ExchangeTrafficRow& row : broker_.ListExchangeTraffic()) {
+    sample.exchanges[ExchangeKey(*row.exchange)] += row.traffic;
+  }
+  Sample node_sample;
+  node_sample.time = sample.time;
+  node_sample.totals = sample.totals;
+  // The new lists are made before the mutex is locked, and the old ones are destroyed after it is
+  // unlocked. Only one thread at a time takes samples.
+  std::shared_ptr<const Samples> of_node =
+      Extended(*node_samples(), std::move(node_sample), kNodeRetention);
+  std::shared_ptr<const Samples> of_objects =
+      Extended(*object_samples(), std::move(sample), kObjectRetention);
+  const std::shared_ptr<const Sample> newest = of_objects->back();
+  {
+    const absl::MutexLock lock(&mutex_);
+    node_samples_.swap(of_node);
+    object_samples_.swap(of_objects);
+    sampled_at_ = begin;
+    for (const uint64_t age : ages) message_ages_.Record(age);
+  }
+  if (observer_) observer_(newest);
+}
+
+broker::Totals Statistics::CurrentTotals() const {
+  std::optional<broker::QueueSums> sums;
+  {
+    const absl::MutexLock lock(&mutex_);
+    const bool is_recent = !node_samples_->empty() && clock_.Now() - sampled_at_ <= kSumsAgeMax;
+    if (is_recent && node_samples_->back()->totals.groups > replicas_visited_max_) {
+      sums = node_samples_->back()->totals.of_queues;
+    }
+  }
+  return sums ? broker_.Collect(*sums) : broker_.Collect();
+}
+
+base::Histogram Statistics::message_ages() const {
+  const absl::MutexLock lock(&mutex_);
+  return message_ages_;
+}
+
+std::shared_ptr<const Samples> Statistics::node_samples() const {
+  const absl::MutexLock lock(&mutex_);
+  return node_samples_;
+}
+
+std::shared_ptr<const Samples> Statistics::object_samples() const {
+  const absl::MutexLock lock(&mutex_);
+  return object_samples_;
+}
+
+}  // namespace warren::operations

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+
+#include "base/bytes.h"
+#include "base/ring.h"
+
+namespace warren::broker::amqp091 {
+
+// PendingFrames: the frames that a channel receives while it waits for an answer. So the other
+// channels of its connection can continue. If there is no room for another frame, the connection is
+// not read any more.
+//
+// Thread safety: a plain value.
+class PendingFrames {
+ public:
+  static constexpr size_t kBytesMax = size_t{64} * 1024;
+  static constexpr size_t kFramesMax = 128;
+
+  // Adds a complete frame, which is part of `chunk`. Returns false if there is no room.
+  bool Keep(std::string_view frame, const base::Bytes& chunk) {
+    if (frames_.size() >= kFramesMax || bytes_ + frame.size() > kBytesMax) return false;
+    bytes_ += frame.size();
+    // Small frames are copied, because a slice keeps the whole chunk in memory.
+    const bool is_large = frame.size() >= chunk.size() / 4;
+    frames_.PushBack(
+        is_large ? chunk.Slice(static_cast<size_t>(frame.data() - chunk.data()), frame.size())
+                 : base::Bytes::Copy(frame));
+    return true;
+  }
+  bool empty() const { return frames_.empty(); }
+  // Requires: not empty.
+  const base::Bytes& front() const { return frames_.front(); }
+  void PopFront() {
+    bytes_ -= frames_.front().size();
+    frames_.PopFront();
+  }
+  void Clear() {
+    frames_.Clear();
+    bytes_ = 0;
+  }
+
+ private:
+  base::Ring<base::Bytes> frames_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace warren::broker::amqp091

@@ -1,0 +1,152 @@
+// Channel: basic.publish, confirms and transactions.
+#include <utility>
+
+#include "broker/ports/link_extensions.h"
+#include "protocols/amqp091/channel.h"
+
+namespace warren::broker::amqp091 {
+namespace {
+
+using amqp::ReplyCode;
+
+// Properties up to this size are not counted until a part of the body arrives, because most
+// messages are complete a moment later.
+constexpr size_t kUncountedHeaderBytesMax = 4096;
+
+}  // namespace
+
+void Channel::Handle(const amqp::BasicPublish& method) {
+  if (method.immediate) return Refuse(ReplyCode::kNotImplemented, "immediate=true");
+  content_.Begin(method);
+}
+
+void Channel::OnHeader(std::string_view payload) {
+  connection_.NotePublisher();
+  ContentAssembler::Result result = content_.TakeHeader(payload, publisher().limits());
+  if (result.error) return Fail(*std::move(result.error));
+  if (result.whole) return PublishContent();
+  if (payload.size() <= kUncountedHeaderBytesMax) return;
+  connection_.platform().unfinished->Grow(&unfinished_, payload.size(), connection_, this);
+}
+
+void Channel::OnBody(std::string_view payload, const base::Bytes& chunk) {
+  connection_.NotePublisher();
+  ContentAssembler::Result result = content_.TakeBody(payload, chunk);
+  if (result.error) return Fail(*std::move(result.error));
+  if (result.whole) return PublishContent();
+  connection_.platform().unfinished->Grow(&unfinished_, payload.size(), connection_, this);
+}
+
+void Channel::RefuseUnfinished(const amqp::ReplyError& error) {
+  connection_.platform().unfinished->End(&unfinished_);
+  content_ = ContentAssembler();
+  method_ = amqp::BasicPublish::kId;
+  Passes(error);
+}
+
+void Channel::PublishContent() {
+  if (unfinished_ != 0) connection_.platform().unfinished->End(&unfinished_);
+  method_ = amqp::BasicPublish::kId;
+  const IncomingMessage& content = content_.message();
+  const ClientMessage message{.exchange = content.exchange,
+                              .routing_key = content.routing_key,
+                              .properties = content.properties,
+                              .body = content.body,
+                              .mandatory = content.mandatory,
+                              .wants_confirm = confirms_,
+                              .selects_queues = connection_.is_link()};
+  const bool is_accepted =
+      Passes(transaction_ == nullptr ? publisher().Publish(message)
+                                     : transactions().Publish(transaction_, message));
+  const Publisher::State state = publisher().state();
+  if (is_accepted && state != Publisher::State::kReady) SetBusy(true);
+  if (state != Publisher::State::kAwaitsAccess) return content_.Forget();
+  const size_t bytes = content.properties.size() + content.body.size();
+  connection_.platform().unfinished->Grow(&unfinished_, bytes, connection_, this);
+}
+
+void Channel::OnAccessDecided() {
+  if (unfinished_ == 0) return;  // The message was refused in the meantime.
+  SetBusy(false);
+  PublishContent();
+}
+
+void Channel::OnReturned(const MessageHead& head, const base::Bytes& body) {
+  Send(amqp::BasicReturn{.reply_code = static_cast<uint16_t>(ReplyCode::kNoRoute),
+                         .reply_text = "NO_ROUTE",
+                         .exchange = head.exchange,
+                         .routing_key = head.routing_key});
+  WriteContent(head.properties, body);
+}
+
+// ---- Confirms -----------------------------------------------------------------------------------
+
+void Channel::Handle(const amqp::ConfirmSelect& method) {
+  if (is_transactional_) {
+    return Refuse(ReplyCode::kPreconditionFailed, "cannot switch from tx to confirm mode");
+  }
+  confirms_ = true;
+  if (!method.nowait) Send(amqp::ConfirmSelectOk{});
+}
+
+void Channel::OnRefused(uint64_t first, uint64_t last, const QueuePointer& queue,
+                        queue::Refusal reason) {
+  if (!connection_.is_link()) return;
+  for (uint64_t each = first; each <= last; ++each) refusals_.Add(each, queue, reason);
+}
+
+// A link gets a report before each nack. See docs/link-extensions.md.
+void Channel::SendNack(uint64_t last, bool multiple) {
+  if (!connection_.is_link()) {
+    return Send(amqp::BasicNack{.delivery_tag = last, .multiple = multiple, .requeue = false});
+  }
+  // The other half of a frame is for the headers of the message, when the link publishes it again.
+  const uint32_t frame = connection_.frame_bytes_max();
+  refusals_.Take(
+      multiple ? 1 : last, last, frame == 0 ? SIZE_MAX : frame / 2,
+      [this](const RefusalReports::Report& report) {
+        amqp::ReplyError why;
+        why.text = report.text;
+        Send(amqp::BasicReturn{.reply_code = kRefusalReportCode,
+                               .reply_text = amqp::ShortText(why),
+                               .exchange = {},
+                               .routing_key = {}});
+        WriteContent(report.properties, base::Bytes());
+        Send(amqp::BasicNack{.delivery_tag = report.number, .multiple = false, .requeue = false});
+      });
+}
+
+// ---- Transactions -------------------------------------------------------------------------------
+
+// A transactional channel always has one transaction, without a name.
+void Channel::Handle(const amqp::TxSelect&) {
+  if (confirms_)
+    return Refuse(ReplyCode::kPreconditionFailed, "cannot switch from confirm to tx mode");
+  is_transactional_ = true;
+  if (transaction_ == nullptr && !BeginTransaction()) return;
+  Send(amqp::TxSelectOk{});
+}
+
+bool Channel::BeginTransaction() {
+  if (!Passes(transactions().Begin(""))) return false;
+  transaction_ = transactions().Find("");
+  return true;
+}
+
+void Channel::Handle(const amqp::TxCommit&) {
+  if (!is_transactional_)
+    return Refuse(ReplyCode::kPreconditionFailed, "channel is not transactional");
+  transaction_ = nullptr;
+  transactions().Commit("", Answer<Changed>([this](Changed) {
+                          if (BeginTransaction()) Send(amqp::TxCommitOk{});
+                        }));
+}
+
+void Channel::Handle(const amqp::TxRollback&) {
+  if (!is_transactional_)
+    return Refuse(ReplyCode::kPreconditionFailed, "channel is not transactional");
+  transactions().Rollback("");
+  if (BeginTransaction()) Send(amqp::TxRollbackOk{});
+}
+
+}  // namespace warren::broker::amqp091

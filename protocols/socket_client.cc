@@ -1,0 +1,87 @@
+#include "protocols/socket_client.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/clients/client_channel.h"
+
+namespace warren::broker {
+
+SocketClient::SocketClient(const ClientPlatform* platform, uint64_t id, Peer peer,
+                           Protocol protocol, absl::AnyInvocable<void()> wake)
+    : ClientContext(platform, id, std::move(peer), protocol), wake_(std::move(wake)) {}
+
+void SocketClient::TakeOutput(base::BytesChain* out, size_t /*bytes_max*/) {
+  if (output_.empty()) return;
+  has_sent_ = true;
+  unwritten_ += output_.size();
+  sent_bytes_ += output_.size();
+  output_.MoveTo(out);
+}
+
+void SocketClient::OnWritten(size_t /*bytes*/, size_t left) {
+  const bool had_room = TakesMessages();
+  const bool was_full = OutputIsFull();
+  unwritten_ = left;
+  if (was_full && !OutputIsFull()) Resume();
+  if (had_room || !TakesMessages()) return;
+  // Consumers may get more credit.
+  for (const auto& [number, channel] : channels()) channel->FlushLater();
+}
+
+void SocketClient::SetHeartbeats(absl::Duration send, absl::Duration receive) {
+  const auto timer = [now = platform().now()](absl::Duration interval) -> HeartbeatTimer {
+    if (interval == absl::ZeroDuration()) return {};
+    return {.interval = interval, .next = now + interval / 2};
+  };
+  send_timer_ = timer(send);
+  receive_timer_ = timer(receive);
+}
+
+void SocketClient::StartCloseTimer() {
+  close_deadline_ = platform().now() + config().close_timeout;
+}
+
+std::optional<base::MonotonicTime> SocketClient::NextDeadline() const {
+  if (IsOver()) return std::nullopt;
+  return Earlier(Earlier(send_timer_.next, receive_timer_.next),
+                 Earlier(close_deadline_, Deadline()));
+}
+
+bool SocketClient::HeartbeatTimer::IsDue(base::MonotonicTime now) {
+  if (!next || now < *next) return false;
+  next = now + interval / 2;
+  return true;
+}
+
+// Only checks whether data was sent and received since the last check, so that messages need no
+// clock.
+void SocketClient::OnDeadline(base::MonotonicTime now) {
+  if (close_deadline_ && now >= *close_deadline_) {
+    close_deadline_.reset();
+    return OnCloseTimeout();
+  }
+  OnTime(now);
+  if (send_timer_.IsDue(now) && !std::exchange(has_sent_, false)) {
+    SendHeartbeat();
+    Dirty();
+  }
+  if (!receive_timer_.IsDue(now)) return;
+  // While the connection is not read, the client cannot be heard.
+  if (std::exchange(has_heard_, false) || !WantsToRead()) {
+    missed_checks_ = 0;
+  } else if (++missed_checks_ >= 4) {  // Two intervals.
+    OnHeartbeatsMissed();
+  }
+}
+
+ConnectionRow SocketClient::Describe() const {
+  ConnectionRow row = ClientContext::Describe();
+  row.heartbeat = std::max(send_timer_.interval, receive_timer_.interval);
+  row.received_bytes = received_bytes_;
+  row.sent_bytes = sent_bytes_;
+  row.unsent_bytes = unsent_bytes();
+  return row;
+}
+
+}  // namespace warren::broker

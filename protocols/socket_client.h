@@ -1,0 +1,87 @@
+// SocketClient: the part of a connection that all protocols with a socket share.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+
+#include "broker/clients/client_context.h"
+#include "net/conversation.h"
+#include "protocols/output_queue.h"
+
+namespace warren::broker {
+
+// Collects the output, slows consumers down to the speed of the socket, and keeps the timers for
+// heartbeats and for closing. It has no socket and no clock: bytes go in and out.
+//
+// Thread safety: its shard only.
+class SocketClient : public net::Conversation, public ClientContext {
+ public:
+  // `wake` is net::ConversationPort::WantsAttention(). It must not call the connection.
+  SocketClient(const ClientPlatform* platform, uint64_t id, Peer peer, Protocol protocol,
+               absl::AnyInvocable<void()> wake);
+
+  void TakeOutput(base::BytesChain* out, size_t bytes_max) final;
+  void OnWritten(size_t bytes, size_t left) final;
+  bool IsBlocked() const final { return is_blocked(); }
+  bool IsOpen() const final { return has_entered(); }
+  std::optional<base::MonotonicTime> NextDeadline() const final;
+  void OnDeadline(base::MonotonicTime now) final;
+
+  ConnectionRow Describe() const override;
+  bool TakesMessages() const final { return unsent_bytes() < config().output_bytes_high; }
+  bool TakesReplies() const final { return !OutputIsFull(); }
+
+  OutputQueue& output() { return output_; }
+  size_t output_bytes() const { return output_.size(); }  // Not taken yet.
+  // Call when there is new output, or something to do in Flush().
+  void Dirty() {
+    if (!std::exchange(is_dirty_, true)) wake_();
+  }
+
+ protected:
+  virtual void SendHeartbeat() = 0;
+  virtual void OnHeartbeatsMissed() = 0;
+  virtual void OnCloseTimeout() = 0;
+  virtual void Resume() { Wake(); }  // The output is no longer full.
+
+  void Wake() final { wake_(); }
+  void BeginFlush() { is_dirty_ = false; }
+  void NoteInput(size_t consumed_bytes) {
+    has_heard_ = true;
+    received_bytes_ += consumed_bytes;
+  }
+  // While it is full, the subclass must not execute requests that have an answer.
+  bool OutputIsFull() const { return unsent_bytes() > config().output_bytes_max; }
+  // The client may be silent for two intervals of `receive`. Zero disables either direction.
+  void SetHeartbeats(absl::Duration send, absl::Duration receive);
+  // Calls OnCloseTimeout() after ClientConfig::close_timeout.
+  void StartCloseTimer();
+  bool has_close_timer() const { return close_deadline_.has_value(); }
+
+ private:
+  // Expires twice per interval.
+  struct HeartbeatTimer {
+    bool IsDue(base::MonotonicTime now);
+    absl::Duration interval;
+    std::optional<base::MonotonicTime> next;
+  };
+  size_t unsent_bytes() const { return output_.size() + unwritten_; }
+
+  absl::AnyInvocable<void()> wake_;
+  OutputQueue output_;
+  size_t unwritten_ = 0;  // Taken, and not written yet.
+  uint64_t received_bytes_ = 0;
+  uint64_t sent_bytes_ = 0;
+  HeartbeatTimer send_timer_;
+  HeartbeatTimer receive_timer_;
+  std::optional<base::MonotonicTime> close_deadline_;
+  uint8_t missed_checks_ = 0;
+  bool has_sent_ = false;  // Since the last check, like has_heard_.
+  bool has_heard_ = true;
+  bool is_dirty_ = false;
+};
+
+}  // namespace warren::broker

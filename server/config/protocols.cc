@@ -1,0 +1,97 @@
+#include "server/config/protocols.h"
+
+#include <array>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/text.h"
+#include "broker/shard_broker.h"
+#include "protocols/amqp091/connection.h"
+#include "protocols/stomp/connection.h"
+
+namespace warren::server {
+namespace {
+
+using ConversationPointer = std::unique_ptr<net::Conversation>;
+
+ConversationPointer BeginAmqp(const Config&, broker::ShardBroker& shard, const net::Peer& peer,
+                              net::ConversationPort* port, const std::atomic<bool>&) {
+  return shard.NewClient<broker::amqp091::Connection>(peer, [port] { port->WantsAttention(); });
+}
+
+ConversationPointer BeginStomp(const Config& config, broker::ShardBroker& shard,
+                               const net::Peer& peer, net::ConversationPort* port,
+                               const std::atomic<bool>&) {
+  return shard.NewClient<broker::stomp::Connection>(peer, "STOMP", &config.stomp,
+                                                    [port] { port->WantsAttention(); });
+}
+
+ConversationPointer BeginWebStomp(const Config& config, broker::ShardBroker& shard,
+                                  const net::Peer& peer, net::ConversationPort* port,
+                                  const std::atomic<bool>& is_open) {
+  const auto begin = [&config, &shard, &is_open,
+                      port](const net::Peer& client) -> ConversationPointer {
+    if (!is_open) return nullptr;
+    return shard.NewClient<broker::stomp::Connection>(client, "Web STOMP", &config.stomp,
+                                                      [port] { port->WantsAttention(); });
+  };
+  return net::BeginWebSocket(&config.web_stomp, peer, port,
+                             {.names = {"v12.stomp", "v11.stomp", "v10.stomp"},
+                              .message_size = broker::stomp::SizeOfSentFrame,
+                              .begin = begin});
+}
+
+constexpr auto kProtocols = std::to_array<ProtocolEntry>({
+    {.name = "AMQP",
+     .title = "AMQP 0-9-1",
+     .listener = "amqp",
+     .tls_listener = "amqp/ssl",
+     .plugin = "",
+     .key_prefix = "listeners.",
+     .default_port = 5672,
+     .listeners = &Config::listeners,
+     .tls = &Config::tls,
+     .begin = BeginAmqp},
+    {.name = "STOMP",
+     .title = "STOMP",
+     .listener = "stomp",
+     .tls_listener = "stomp/ssl",
+     .plugin = "rabbitmq_stomp",
+     .key_prefix = "stomp.listeners.",
+     .default_port = 61613,
+     .listeners = &Config::stomp_listeners,
+     .tls = &Config::tls,
+     .begin = BeginStomp},
+    {.name = "Web STOMP",
+     .title = "STOMP over WebSocket",
+     .listener = "http/web-stomp",
+     .tls_listener = "https/web-stomp",
+     .plugin = "rabbitmq_web_stomp",
+     .key_prefix = "web_stomp.",
+     .default_port = 15674,
+     .listeners = &Config::web_stomp_listeners,
+     .tls = &Config::web_stomp_tls,
+     .begin = BeginWebStomp},
+});
+
+}  // namespace
+
+std::span<const ProtocolEntry> AllProtocols() { return kProtocols; }
+
+std::vector<net::ListenerSettings> ListenersOf(const ProtocolEntry& protocol,
+                                               const Config& config) {
+  std::vector<net::ListenerSettings> listeners;
+  for (const bool tls : {false, true}) {
+    const ProtocolListeners& all = config.*protocol.listeners;
+    for (const auto& [name, endpoint] : tls ? all.tls : all.tcp) {
+      listeners.push_back(
+          {.name = name,
+           .key = absl::StrCat(base::Text(protocol.key_prefix), tls ? "ssl." : "tcp.", name),
+           .endpoint = endpoint,
+           .tls = tls});
+    }
+  }
+  return listeners;
+}
+
+}  // namespace warren::server
