@@ -2,7 +2,7 @@
 
 For each check, a program prints `ok NAME`, `skipped NAME: REASON`, or `FAILED NAME` and lines with
 details. It exits with a status other than 0 if a check failed. The environment variables AMQP_*
-describe the server.
+and those in cluster.py describe the server.
 """
 
 import argparse
@@ -17,8 +17,6 @@ import time
 from tests.conformance import cluster
 from tests.harness import certificates, programs
 from tests.harness.definitions import ADMIN
-from tests.harness.ports import free_port
-from tests.harness.warren import Node
 
 HERE = pathlib.Path(__file__).resolve().parent
 _DEADLINE_SECONDS = 600
@@ -31,6 +29,8 @@ COMMANDS = {
     "kombu": ["/usr/bin/python3", "-P", "-m", "tests.conformance.kombu.test"],
     "celery_failover": ["/usr/bin/python3", "-P", "-m", "tests.conformance.celery_failover.test"],
     "ansible": ["/usr/bin/python3", "-P", "-m", "tests.conformance.ansible.test"],
+    "stomp_py": ["/usr/bin/python3", "-P", "-m", "tests.conformance.stomp_py.test"],
+    "stompjs": ["/usr/bin/python3", "-P", "-m", "tests.conformance.stompjs.test"],
     "amqplib": ["node", "amqplib/test.js"],
     "amqp_tools": ["bash", "amqp_tools/test.sh"],
     "go": ["bash", "go/run.sh"],
@@ -75,14 +75,10 @@ def _own_nodes(first=None):
     """Runs one node, or a cluster whose node number `first` gets the first connection."""
     with contextlib.ExitStack() as stack:
         issued = certificates.issue(stack.enter_context(tempfile.TemporaryDirectory()), key=certificates.RSA)
-        tls = issued.settings("ssl_options")
-        if first is None:
-            tls_port = free_port()
-            port = stack.enter_context(Node(settings={"listeners.ssl.default": f"127.0.0.1:{tls_port}", **tls})).port
-        else:
-            port, tls_port = stack.enter_context(cluster.started(first, tls))
-        yield {"WARREN_BIN": os.path.dirname(programs.path("warrend")), **_known(("127.0.0.1", port), *ADMIN),
-               "AMQP_CA_FILE": issued.cacertfile, "AMQP_TLS_PORT": str(tls_port),
+        ports = stack.enter_context(
+            cluster.started(first, issued.settings("ssl_options") | issued.settings("web_stomp.ssl")))
+        yield {"WARREN_BIN": os.path.dirname(programs.path("warrend")), "AMQP_CA_FILE": issued.cacertfile,
+               **_known(("127.0.0.1", ports["AMQP_PORT"]), *ADMIN), **ports,
                **({} if first is None else {"AMQP_QUORUM": "1"})}
 
 
@@ -105,7 +101,7 @@ class Result:
 
 def run(client, known, folder):
     environment = {**os.environ, **known, "CONFORMANCE_FOLDER": str(folder),
-                   "NODE_PATH": str(folder / "amqplib" / "node_modules"),
+                   "NODE_PATH": str(folder / client / "node_modules"),
                    "PYTHONDONTWRITEBYTECODE": "1", "PYTHONPATH": str(programs.ROOT)}
     try:
         done = subprocess.run(COMMANDS[client], cwd=HERE, env=environment, text=True,

@@ -1,4 +1,4 @@
-"""A cluster of three nodes behind one address, like behind a load balancer."""
+"""One node, or a cluster of three nodes behind one address, like behind a load balancer."""
 
 import contextlib
 import itertools
@@ -6,24 +6,40 @@ import socket
 import threading
 
 from tests.harness.ports import free_port
-from tests.harness.warren import Cluster
+from tests.harness.warren import Cluster, Node
 
 NODES = ("a", "b", "c")
+# The environment variable for each port of clients, and the key that configures it.
+_LISTENERS = {"AMQP_TLS_PORT": "listeners.ssl.default",
+              "STOMP_PORT": "stomp.listeners.tcp.1", "STOMP_TLS_PORT": "stomp.listeners.ssl.1",
+              "WEB_STOMP_PORT": "web_stomp.tcp.listener", "WEB_STOMP_TLS_PORT": "web_stomp.ssl.listener"}
 
 
 @contextlib.contextmanager
 def started(first, tls):
-    """Runs a new cluster during the block. Yields a port for AMQP and one for TLS, each for all
-    nodes. The first connection goes to node number `first`, and every other one to the following
-    node. `tls` contains the nodes' settings for TLS. Queues are quorum queues where possible."""
-    nodes = Cluster(NODES, {"default_queue_type": "quorum", **tls})
-    tls_ports = {name: free_port() for name in NODES}
-    for name, port in tls_ports.items():
-        nodes[name].settings["listeners.ssl.default"] = f"127.0.0.1:{port}"
-    order = NODES[first:] + NODES[:first]
-    with nodes, _balanced([("127.0.0.1", nodes[name].port) for name in order]) as address, \
-            _balanced([("127.0.0.1", tls_ports[name]) for name in order]) as tls_address:
-        yield address[1], tls_address[1]
+    """Runs a new cluster during the block, or one node if `first` is None. Yields the environment
+    variables for its ports. Each port for clients serves all nodes: the first connection goes to node
+    number `first`, and every other one to the following node. `tls` contains the nodes' settings for
+    TLS. In a cluster, queues are quorum queues where possible."""
+    settings = {"warren.plugins.rabbitmq_web_stomp": "true", **tls}
+    if first is None:
+        server = Node(settings=settings, management=True, metrics=True)
+        nodes = [server]
+    else:
+        server = Cluster(NODES, {"default_queue_type": "quorum", **settings}, management=True, metrics=True)
+        nodes = [server[name] for name in NODES[first:] + NODES[:first]]
+    ports = {variable: [free_port() for _ in nodes] for variable in _LISTENERS}
+    for variable, key in _LISTENERS.items():
+        for node, port in zip(nodes, ports[variable]):
+            node.settings[key] = f"127.0.0.1:{port}"
+    ports["AMQP_PORT"] = [node.port for node in nodes]
+    known = {"MANAGEMENT_PORT": str(nodes[0].management_port), "WARREN_NODES": ":".join(node.data for node in nodes),
+             "METRICS_PORTS": ":".join(str(node.metrics_port) for node in nodes)}
+    with server, contextlib.ExitStack() as stack:
+        for variable, own in ports.items():
+            targets = [("127.0.0.1", port) for port in own]
+            known[variable] = str(own[0] if first is None else stack.enter_context(_balanced(targets))[1])
+        yield known
 
 
 @contextlib.contextmanager

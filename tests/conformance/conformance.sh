@@ -5,7 +5,7 @@ conformance_help() {
 usage: ./dev conformance [CLIENT...] [--cluster] [--list]
        ./dev conformance [CLIENT...] --server HOST:PORT --user NAME --password WORD
 
-Runs test programs of all AMQP clients, or only of these, against a new warrend or a running server.
+Runs test programs of all clients, or only of these, against a new warrend or a running server.
 Prints a line per client, the details of failures, and `N passed, N failed`.
 
   --cluster   use three nodes with quorum queues. Each connection uses the next node. All programs run
@@ -21,6 +21,12 @@ conformance_packages() {
     ansible) echo ansible python3-requests ;;
     kombu | celery_failover) echo python3 python3-amqp python3-kombu python3-celery ;;
     amqplib) command -v npm >/dev/null || echo nodejs npm ;;
+    stomp_py) echo python3-pika python3-stomp ;;
+    stompjs)
+      echo python3-pika
+      command -v npm >/dev/null || echo nodejs npm
+      command -v "${CHROMIUM:-chromium}" >/dev/null || echo chromium
+      ;;
     amqp_tools) echo amqp-tools ;;
     go) echo golang-go golang-github-rabbitmq-amqp091-go-dev golang-uber-goleak-dev ;;
     bunny) echo ruby ruby-bunny ;;
@@ -30,21 +36,21 @@ conformance_packages() {
   esac
 }
 
-# Installs the npm package in the build folder, so that the source folder remains unchanged.
+# Installs a client's npm packages in the build folder, so that the source folder remains unchanged.
 conformance_npm() {
-  local folder="$root/build/conformance/amqplib" sources="$root/tests/conformance/amqplib"
+  local folder="$root/build/conformance/$1" sources="$root/tests/conformance/$1"
   if cmp -s "$sources/package-lock.json" "$folder/node_modules/.lock-of-ours"; then return; fi
   mkdir -p "$folder"
   cp "$sources/package.json" "$sources/package-lock.json" "$folder"
   if ! quietly npm-ci npm ci --prefix "$folder" --no-audit --no-fund; then
-    fail "npm could not install amqplib; see the errors above" \
+    fail "npm could not install $1; see the errors above" \
       "To run only other clients: ./dev conformance CLIENT..."
   fi
   cp "$sources/package-lock.json" "$folder/node_modules/.lock-of-ours"
 }
 
 conformance() {
-  local -a all=(pika kombu amqplib amqp_tools go bunny php_amqplib java) clients=() options=()
+  local -a all=(pika kombu amqplib amqp_tools go bunny php_amqplib java stomp_py stompjs) clients=() options=()
   local -a with_own_nodes=(celery_failover ansible) # --cluster and --server make no difference to them.
   local server=''
   while (($# > 0)); do
@@ -83,9 +89,11 @@ conformance() {
     done
   done
   if ((${#missing[@]} > 0)); then install_packages "${missing[@]}"; fi
-  if [[ " ${clients[*]} " == *" amqplib "* ]]; then conformance_npm; fi
+  for client in "${clients[@]}"; do
+    if [[ -f $root/tests/conformance/$client/package.json ]]; then conformance_npm "$client"; fi
+  done
   if [[ -z $server ]]; then
-    build "$preset" warrend
+    build "$preset" warrend warrenctl
     options+=(--bin "$root/build/$preset/bin")
   fi
   PYTHONPATH=$root exec python3 -m tests.conformance --folder "$root/build/conformance" \
