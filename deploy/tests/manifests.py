@@ -20,6 +20,9 @@ HELM_VALUES = {
                    "auth.tls.existingSecret=warren-tls", "auth.tls.peerSecret=warren-peer-tls"],
     "tls": ["auth.tls.enabled=true", "auth.tls.only=true", "auth.tls.failIfNoPeerCert=true",
             "auth.tls.existingSecret=warren-tls", "auth.tls.peerSecret=warren-peer-tls"],
+    "stomp": ["stomp.enabled=true"],
+    "stomp over websocket with tls": ["webStomp.enabled=true", "auth.tls.enabled=true", "auth.tls.only=true",
+                                      "auth.tls.failIfNoPeerCert=true", "auth.tls.existingSecret=warren-tls"],
     "secrets of one's own": ["auth.existingPasswordSecret=mine", "auth.existingErlangSecret=ours"],
     "strange passwords": ["auth.password=a'b\\\\c\"d #e", "auth.erlangCookie=x y'z", "auth.username=o'neil"],
     "values in the form of common charts for RabbitMQ": [
@@ -83,6 +86,17 @@ def check_size_hints(sets):
             hint = next(each for each in pods.node["env"] if each["name"].endswith("TARGET_CLUSTER_SIZE_HINT"))
             source = hint["valueFrom"]["configMapKeyRef"]
             assert pods.one("ConfigMap", source["name"])["data"][source["key"]] == str(pods.set["replicas"]), name
+
+
+def check_stomp(sets):
+    """Checks that the pods, the service and the network policy have the same ports for STOMP, and only if enabled."""
+    cases = {"default": [], "stomp": ["stomp"], "stomp over websocket with tls": ["stomps", "web-stomps"]}
+    for name, wanted in cases.items():
+        pods = Manifests(sets[f"helm, {name}"])
+        for ports, key in ((pods.node["ports"], "name"), (pods.one("Service", "warren")["spec"]["ports"], "targetPort"),
+                           (pods.one("NetworkPolicy")["spec"]["ingress"][0]["ports"], "port")):
+            assert [each[key] for each in ports if "stomp" in each[key]] == wanted, (name, ports)
+        assert ("warren.plugins.rabbitmq_stomp = true" in pods.settings) == bool(wanted), name
 
 
 def check_base(helm, folder):

@@ -30,6 +30,7 @@ def test_manifests(options):
     manifests.check_base(helm, folder)
     manifests.check_values(helm)
     manifests.check_size_hints(sets)
+    manifests.check_stomp(sets)
     passed = {}
     for source in ("overlay tls", "helm, production"):
         passed[source] = 0

@@ -46,6 +46,12 @@ clustering:
   # For slow networks: multiplies the times of the failure detector and of the leases. A failover takes as much longer.
   timeoutFactor: 1
 
+# STOMP, and STOMP over WebSocket, which also enables STOMP. auth.tls applies to both.
+stomp:
+  enabled: false
+webStomp:
+  enabled: false
+
 # Lines to add to the configuration, in the syntax of rabbitmq.conf.
 extraConfiguration: ""
 
@@ -81,7 +87,15 @@ hookResources:
 service:
   type: ClusterIP
   annotations: {}
-  ports: {amqp: 5672, amqpTls: 5671, manager: 15672, managerTls: 15671}
+  ports:
+    amqp: 5672
+    amqpTls: 5671
+    manager: 15672
+    managerTls: 15671
+    stomp: 61613
+    stompTls: 61614
+    webStomp: 15674
+    webStompTls: 15673
 
 # For the web UI and the HTTP API.
 ingress:

@@ -96,6 +96,12 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} shovels or federation links of {{ $labels.instance }} do not reach the other broker"
+        - alert: WarrenThreadStuck
+          expr: rabbitmq_warren_thread_silence_seconds > 10
+          for: 30s
+          labels: {severity: critical}
+          annotations:
+            summary: "A thread of {{ $labels.instance }} makes no progress; warrenctl check_threads names it"
         - alert: WarrenQueuesShortOfMembers
           expr: sum by (job) (rabbitmq_warren_queues_short_of_members) > 0
           for: 30m

@@ -31,6 +31,31 @@ management.ssl.certfile = /etc/warren/tls/tls.crt
 management.ssl.keyfile = /etc/warren/tls/tls.key
 {{- end }}
 {{- end }}
+{{- if or .Values.stomp.enabled .Values.webStomp.enabled }}
+warren.plugins.rabbitmq_stomp = true
+{{- if .Values.auth.tls.enabled }}
+stomp.listeners.ssl.default = 61614
+{{- end }}
+{{- if .Values.auth.tls.only }}
+stomp.listeners.tcp = none
+{{- end }}
+{{- end }}
+{{- if .Values.webStomp.enabled }}
+warren.plugins.rabbitmq_web_stomp = true
+{{- if .Values.auth.tls.enabled }}
+web_stomp.ssl.port = 15673
+web_stomp.ssl.certfile = /etc/warren/tls/tls.crt
+web_stomp.ssl.keyfile = /etc/warren/tls/tls.key
+web_stomp.ssl.cacertfile = /etc/warren/tls/ca.crt
+{{- if .Values.auth.tls.failIfNoPeerCert }}
+web_stomp.ssl.verify = verify_peer
+web_stomp.ssl.fail_if_no_peer_cert = true
+{{- end }}
+{{- end }}
+{{- if .Values.auth.tls.only }}
+web_stomp.tcp.listener = none
+{{- end }}
+{{- end }}
 {{- if .Values.auth.tls.peerSecret }}
 warren.cluster.certfile = /etc/warren/peer-tls/tls.crt
 warren.cluster.keyfile = /etc/warren/peer-tls/tls.key
@@ -44,6 +69,19 @@ load_definitions = /etc/warren/definitions/load_definition.json
 {{- end }}
 {{- with .Values.extraConfiguration }}
 {{ . }}
+{{- end }}
+{{- end -}}
+
+{{- /* The open ports of STOMP, as a list in YAML. `value` is the key in service.ports. */ -}}
+{{- define "warren.stompPorts" -}}
+{{- $tls := .Values.auth.tls }}
+{{- if or .Values.stomp.enabled .Values.webStomp.enabled }}
+{{ if not $tls.only }}- {name: stomp, port: 61613, value: stomp}{{ end }}
+{{ if $tls.enabled }}- {name: stomps, port: 61614, value: stompTls}{{ end }}
+{{- end }}
+{{- if .Values.webStomp.enabled }}
+{{ if not $tls.only }}- {name: web-stomp, port: 15674, value: webStomp}{{ end }}
+{{ if $tls.enabled }}- {name: web-stomps, port: 15673, value: webStompTls}{{ end }}
 {{- end }}
 {{- end -}}
 

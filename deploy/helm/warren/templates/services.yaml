@@ -19,6 +19,9 @@ spec:
     {{- if .Values.auth.tls.enabled }}
     - {name: amqps, port: {{ $ports.amqpTls }}, targetPort: amqps, appProtocol: amqps}
     {{- end }}
+    {{- range include "warren.stompPorts" . | fromYamlArray }}
+    - {name: {{ .name }}, port: {{ get $ports .value }}, targetPort: {{ .name }}}
+    {{- end }}
     {{- if .Values.auth.tls.only }}
     - {name: management, port: {{ $ports.managerTls }}, targetPort: management, appProtocol: https}
     {{- else }}

@@ -85,6 +85,9 @@ spec:
             {{- if .Values.auth.tls.enabled }}
             - {name: amqps, containerPort: 5671}
             {{- end }}
+            {{- range include "warren.stompPorts" . | fromYamlArray }}
+            - {name: {{ .name }}, containerPort: {{ .port }}}
+            {{- end }}
             - {name: management, containerPort: {{ ternary 15671 15672 .Values.auth.tls.only }}}
             - {name: prometheus, containerPort: 15692}
             - {name: cluster, containerPort: 25672}
