@@ -90,7 +90,7 @@ void ClientContext::ReportRefusedLogin(std::string_view user, std::string_view w
   platform_.registry->OnLoginRefused(*this, user, why);
 }
 
-void ClientContext::EnterVhost(std::string vhost, base::Callback<void(Refusal)> done) {
+void ClientContext::EnterVhost(const std::string& vhost, base::Callback<void(Refusal)> done) {
   const AccessRequest request{.vhost = vhost};
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const Decision decision = principal_->Decide(request, *topology, &platform_.access->rules);

@@ -88,7 +88,7 @@ class ClientContext : public Client {
   void LogInAs(PrincipalPointer principal);  // For a client within this process.
   void ReportRefusedLogin(std::string_view user, std::string_view why);
   // May call `done` during the call. Requires: logged in.
-  void EnterVhost(std::string vhost, base::Callback<void(Refusal)> done);
+  void EnterVhost(const std::string& vhost, base::Callback<void(Refusal)> done);
   bool has_entered() const { return has_entered_; }  // Stays true.
 
   Refusal AdmitChannel();  // If the channel is admitted, AddChannel() must follow.

@@ -136,7 +136,7 @@ void Declarer::FindReplyQueue(const std::string& name, ResultFn<QueueDeclared> d
   done(QueueDeclared{.queue = std::move(queue), .consumers = 1});
 }
 
-void Declarer::FindQueue(std::string name, Counts counts, ResultFn<QueueDeclared> done) {
+void Declarer::FindQueue(const std::string& name, Counts counts, ResultFn<QueueDeclared> done) {
   if (IsReplyQueue(name)) return FindReplyQueue(name, std::move(done));
   access_.WhenDecided(
       [this, given = GivenName(name)](const Topology& topology) -> DirectoryResult<QueuePointer> {
@@ -224,16 +224,14 @@ Refusal Declarer::CheckTarget(const Topology& topology, Kind source_kind, const 
 }
 
 void Declarer::PurgeQueue(std::string name, ResultFn<MessagesGone> done) {
-  access_.WhenDecided(
-      [this, name = std::move(name)](const Topology& topology) {
-        return CheckRead(topology, name);
-      },
-      WithQueue(std::move(done), [this](QueuePointer queue, auto answer) {
-        client_.platform().directory->PurgeQueue(std::move(queue), std::move(answer));
-      }));
+  access_.WhenDecided([this, name = std::move(name)](
+                          const Topology& topology) { return CheckRead(topology, name); },
+                      WithQueue(std::move(done), [this](const QueuePointer& queue, auto answer) {
+                        client_.platform().directory->PurgeQueue(queue, std::move(answer));
+                      }));
 }
 
-void Declarer::DeleteQueue(std::string name, DeleteConditions conditions,
+void Declarer::DeleteQueue(const std::string& name, DeleteConditions conditions,
                            ResultFn<MessagesGone> done) {
   access_.WhenDecided(
       [this, given = GivenName(name)](const Topology& topology) -> DirectoryResult<QueuePointer> {
@@ -246,9 +244,9 @@ void Declarer::DeleteQueue(std::string name, DeleteConditions conditions,
         if (Refusal locked = CheckOwner(**queue)) return *std::move(locked);
         return *queue;
       },
-      WithQueue(std::move(done), [this, conditions](QueuePointer queue, auto answer) {
+      WithQueue(std::move(done), [this, conditions](const QueuePointer& queue, auto answer) {
         if (queue == nullptr) return answer(MessagesGone());
-        client_.platform().directory->DeleteQueue(std::move(queue), conditions, std::move(answer));
+        client_.platform().directory->DeleteQueue(queue, conditions, std::move(answer));
       }));
 }
 
@@ -300,7 +298,7 @@ Refusal Declarer::CheckExchange(const Topology& topology, const cluster::Declare
   return CheckTarget(topology, Kind::kExchange, name, *target, nullptr);
 }
 
-void Declarer::FindExchange(std::string name, ResultFn<Changed> done) {
+void Declarer::FindExchange(const std::string& name, ResultFn<Changed> done) {
   access_.WhenDecided(
       [this, given = GivenName(name)](const Topology& topology) -> DirectoryResult<Changed> {
         const VhostView* const vhost = topology.FindVhost(client_.vhost());
@@ -314,7 +312,7 @@ void Declarer::FindExchange(std::string name, ResultFn<Changed> done) {
       std::move(done));
 }
 
-void Declarer::DeleteExchange(std::string name, bool if_unused, ResultFn<Changed> done) {
+void Declarer::DeleteExchange(const std::string& name, bool if_unused, ResultFn<Changed> done) {
   cluster::DeleteExchange command;
   command.vhost = client_.vhost();
   command.name = GivenName(name);

@@ -37,15 +37,16 @@ class Declarer {
   void DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared> done);
   // A passive declaration. With Counts::kNotNeeded, the queue is not asked and the counts are 0.
   enum class Counts : bool { kNotNeeded, kNeeded };
-  void FindQueue(std::string name, Counts counts, ResultFn<QueueDeclared> done);
+  void FindQueue(const std::string& name, Counts counts, ResultFn<QueueDeclared> done);
   bool HasQueue(std::string_view name) const;  // Checks no permission.
   void PurgeQueue(std::string name, ResultFn<MessagesGone> done);
   // A missing queue counts as deleted.
-  void DeleteQueue(std::string name, DeleteConditions conditions, ResultFn<MessagesGone> done);
+  void DeleteQueue(const std::string& name, DeleteConditions conditions,
+                   ResultFn<MessagesGone> done);
 
   void DeclareExchange(cluster::DeclareExchange command, ResultFn<Changed> done);
-  void FindExchange(std::string name, ResultFn<Changed> done);
-  void DeleteExchange(std::string name, bool if_unused, ResultFn<Changed> done);
+  void FindExchange(const std::string& name, ResultFn<Changed> done);
+  void DeleteExchange(const std::string& name, bool if_unused, ResultFn<Changed> done);
 
   void Bind(cluster::Binding binding, ResultFn<Changed> done);
   void Unbind(cluster::Binding binding, ResultFn<Changed> done);
