@@ -155,9 +155,9 @@ class LocalClient::Connection final : public ClientContext {
                       {.name = "Direct", .version = "0-9-1", .label = "amqp091"}),
         shared_(*shared) {}
 
-  void Open(PrincipalPointer principal, std::string vhost, DoneFn done) {
+  void Open(PrincipalPointer principal, const std::string& vhost, DoneFn done) {
     LogInAs(std::move(principal));
-    EnterVhost(std::move(vhost), [this, done = std::move(done)](Refusal refusal) mutable {
+    EnterVhost(vhost, [this, done = std::move(done)](Refusal refusal) mutable {
       if (!refusal) refusal = AdmitChannel();
       if (refusal) return done(std::move(refusal));
       auto channel = std::make_unique<Channel>(this, &shared_);
