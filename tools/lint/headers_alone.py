@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Checks that each header compiles without other headers before it. Called by the target headers_alone.
 
-usage: headers_alone.py --build BUILD_DIR [--since COMMIT] [FOLDER...]
-Run it in the root, after the build. --since selects the headers that changed after COMMIT.
+usage: headers_alone.py --build BUILD_DIR [--since COMMIT] [--for SECONDS] [FOLDER...]
+Run it in the root, after the build. --since selects the headers that changed after COMMIT. --for
+starts no further check after that time, and reports how many headers were left out.
 
 Most sources include their own header first. If the build compiles such a source first in its translation
 unit, this shows that the header compiles alone. This program compiles only the other headers, with the
@@ -12,6 +13,7 @@ compiler cache if it is installed.
 import argparse
 import collections
 import concurrent.futures
+import math
 import os
 import pathlib
 import re
@@ -21,7 +23,7 @@ import sys
 
 import commands as build_commands
 import tree
-from tidy import changed_since
+from tidy import changed_since, until
 
 _OPENING = re.compile(r'\s*(?://[^\n]*\n\s*)*#[ \t]*include[ \t]*"([^"]+)"')
 
@@ -71,6 +73,7 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--build", required=True)
     parser.add_argument("--since", metavar="COMMIT")
+    parser.add_argument("--for", dest="seconds", type=float, default=math.inf)
     parser.add_argument("folders", nargs="*", help="default: all")
     arguments = parser.parse_args()
     build = arguments.build
@@ -91,14 +94,18 @@ def main():
     usual = collections.Counter(c.flags for c in known.values()).most_common(1)[0][0]
     anyone = next(command for command in known.values() if command.flags == usual)
     compiler = Compiler(build)
-    failed = 0
+    failed = skipped = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         flags = [by_folder.get(os.path.dirname(header), anyone) for header in rest]
-        for header, said in zip(rest, pool.map(compiler.complaint, rest, flags)):
+        for header, said in zip(rest, pool.map(until(arguments.seconds, compiler.complaint), rest, flags)):
+            skipped += said is None
             if said:
                 failed += 1
                 print(f"{header} does not compile alone:\n{said}", flush=True)
-    print(f"headers alone: {len(headers) - len(rest)} checked by the build, {len(rest)} compiled, {failed} with faults")
+    if skipped:
+        print(f"headers alone: {skipped} skipped: the time is over; .ci/run --slow checks all")
+    print(f"headers alone: {len(headers) - len(rest)} checked by the build, {len(rest) - skipped} compiled, "
+          f"{failed} with faults")
     return 1 if failed else 0
 
 

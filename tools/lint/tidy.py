@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on the sources of a build, on all cores. Called by ./dev lint --tidy.
 
-usage: tidy.py --build BUILD_DIR [--without FOLDER]... [--since COMMIT | FILE...]
+usage: tidy.py --build BUILD_DIR [--without FOLDER]... [--for SECONDS] [--since COMMIT | FILE...]
 FILE is a path from the root. Default: all sources except tests and those in a FOLDER. --since selects
 the sources that changed after COMMIT, and for each changed header one source that includes it.
+--for starts no further check after that time, and reports how many sources were left out.
 
 clang-tidy spends most of its time on headers that many sources include. So sources with the same
 flags are checked together, as one translation unit that includes them all: a *batch*. The compiler
@@ -16,6 +17,7 @@ import argparse
 import collections
 import concurrent.futures
 import hashlib
+import math
 import os
 import pathlib
 import re
@@ -158,11 +160,18 @@ class Tidy:
         return (done.stdout + done.stderr).strip() or f"{command[0]} exits {done.returncode}"
 
 
+def until(seconds, check):
+    """Returns a function that calls `check` for the next `seconds`, and later returns None."""
+    deadline = time.monotonic() + seconds
+    return lambda *arguments: check(*arguments) if time.monotonic() < deadline else None
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--build", required=True)
     parser.add_argument("--without", action="append", default=[], metavar="FOLDER")
     parser.add_argument("--since", metavar="COMMIT")
+    parser.add_argument("--for", dest="seconds", type=float, default=math.inf)
     parser.add_argument("files", nargs="*")
     arguments = parser.parse_args()
 
@@ -185,13 +194,16 @@ def main():
 
     begun = time.monotonic()
     tidy = Tidy(arguments.build, flags)
+    complaints = until(arguments.seconds, tidy.complaints)
     checked = failed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         running = {
-            pool.submit(tidy.complaints, group): group
+            pool.submit(complaints, group): group
             for group in groups({file: flags[file] for file in files})
         }
         for done in concurrent.futures.as_completed(running):
+            if done.result() is None:
+                continue
             checked += len(running[done])
             if sys.stderr.isatty():
                 print(f"\rtidy: {checked} of {len(files)} ", end="", file=sys.stderr, flush=True)
@@ -201,7 +213,9 @@ def main():
     seconds = time.monotonic() - begun
     if left_out:
         print(f"tidy: skipped, not clean yet: {' '.join(arguments.without)}")
-    print(f"tidy: {len(files)} files, {failed} with faults, {seconds:.0f} s")
+    if checked < len(files):
+        print(f"tidy: {len(files) - checked} files skipped: the time is over; .ci/run --slow checks all")
+    print(f"tidy: {checked} files, {failed} with faults, {seconds:.0f} s")
     return 1 if failed else 0
 
 
