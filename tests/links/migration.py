@@ -148,7 +148,9 @@ class WarrenTest(MigrationTest):
         for name in ("relay", "tap"):
             self.old.ctl("clear_parameter", "shovel", name)
         await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients")
-        self.assertIn("queue 'late' in vhost '/' has 1 messages", self.migrate("finish", code=69).stderr)
+        # A deleted shovel may have been connecting, and then shows up once more.
+        await_that(lambda: "queue 'late' in vhost '/' has 1 messages" in self.migrate("finish", code=69).stderr,
+                   "only the late queue is an obstacle")
         self.migrate("start")
         self.assertIn("messages to move", self.migrate("finish", "--timeout", "4", code=75).stderr)
         self.new.ctl("clear_policy", "orders")

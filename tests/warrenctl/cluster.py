@@ -115,12 +115,14 @@ class ClusterTest(unittest.TestCase):
 
     def test_a_drained_node_can_be_stopped(self):
         self.declare("c", "kept")
+        # The declaration needs only a majority. The third member may still be starting.
+        self.ctl("a", "await_online_quorum_plus_one")
         self.ctl("c", "drain")
         self.addCleanup(self.ctl, "c", "revive")
         self.assertIn("maintenance", self.ctl("c", "check_running", code=69))
         self.assertFalse(self.rows("c", "status")["runtime"]["ready"])
-        self.assertNotEqual(self.leader("kept"), "warren@c")
-        self.assertEqual(self.rows("a", "list_critical_queues", "--member", "c"), [])
+        await_that(lambda: self.leader("kept") != "warren@c", "another node leads the queue")
+        await_that(lambda: not self.rows("a", "list_critical_queues", "--member", "c"), "no queue needs the node")
         with self.assertRaises(OSError):
             self.nodes["c"].client()
         members = self.rows("a", "cluster_status")["members"]
@@ -128,6 +130,7 @@ class ClusterTest(unittest.TestCase):
         self.ctl("c", "revive")
         self.ctl("c", "check_running")
         self.client("c")
+        self.ctl("a", "await_online_quorum_plus_one")
         self.ctl("a", "check_if_node_is_quorum_critical")
 
     def test_a_node_stops_when_no_queue_needs_it(self):
