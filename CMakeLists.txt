@@ -24,14 +24,16 @@ find_package(OpenSSL REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS headers json)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(LIBRABBITMQ REQUIRED IMPORTED_TARGET librabbitmq)
+pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
+pkg_check_modules(LDAP REQUIRED IMPORTED_TARGET ldap lber)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 
 enable_testing()
 
 option(WARREN_TOOLS "Build simulators, fault tests, benchmarks and examples, too" ${WARREN_PLANTED_BUGS})
-warren_add_folders(base net proto raft queue amqp replication cluster broker protocols links federation shovel operations management ui server cli
-                   tests)
+warren_add_folders(base net proto raft queue amqp replication cluster broker auth protocols links federation shovel operations
+                   management ui server cli tests)
 if(WARREN_TOOLS)
   warren_add_folders(chaos bench examples tools)
 elseif(NOT WARREN_PLANTED_BUGS)

@@ -82,6 +82,13 @@ warren_library(
   NAME base_terminal
   SOURCES read_password.cc)
 
+# For the server's configuration, and the commands that prepare it.
+warren_library(
+  NAME base_encryption
+  COLD
+  SOURCES encrypted_value.cc
+  DEPS warren::base OpenSSL::Crypto absl::status absl::statusor absl::strings)
+
 # A separate library, so that folders without I/O do not link packages that only hosts need.
 warren_library(
   NAME base_logging

@@ -9,7 +9,7 @@
 #include "base/status_macros.h"
 #include "broker/cluster_name.h"
 #include "broker/events/system_exchanges.h"
-#include "broker/reply_status.h"
+#include "broker/ports/reply_status.h"
 
 namespace warren::broker {
 
@@ -60,7 +60,7 @@ absl::StatusOr<CatalogStep> CatalogWriter::Import(const Topology& now, std::stri
         vhost != nullptr && now.FindVhost(vhost->name) == nullptr ? vhost->name : "";
     WARREN_RETURN_IF_ERROR(batch.Add(std::move(import.batch.steps[i])), import.paths[i]);
     // The permissions in the file come later, and replace these.
-    const bool grants = !new_vhost.empty() && !request.user.empty();
+    const bool grants = !new_vhost.empty() && now.FindUser(request.user) != nullptr;
     WARREN_RETURN_IF_ERROR(grants ? batch.Add(AllPermissions(request.user, new_vhost))
                                   : absl::OkStatus());
     // Also applies to the defaults of a new vhost.
@@ -226,6 +226,16 @@ Bootstrap::MaybeStep Bootstrap::MakeExchange(const Topology& now) {
     const auto& [vhost, name] = wanted[exchange_++];
     if (vhost.empty()) continue;
     const VhostView* const view = now.FindVhost(vhost);
+    // The default is not created again: an operator has deleted it, and may not want events.
+    if (view == nullptr && name == kEventExchange && vhost != "/") {
+      --exchange_;
+      cluster::PutVhost put;
+      put.name = std::string(vhost);
+      BootstrapBatch batch = writer_.NewBatch(now);
+      const absl::Status added = batch.Add(std::move(put));
+      if (!added.ok()) return base::Annotate(added, "event_exchange.vhost");
+      return CatalogStep{.command = batch.Take(), .what = "event_exchange.vhost"};
+    }
     if (view == nullptr) {
       writer_.platform().logger.Warning(
           "exchange.create_failed",

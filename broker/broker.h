@@ -29,6 +29,8 @@
 
 namespace warren::broker {
 
+class Auditor;
+
 // A node with its catalog, and a ShardBroker for the clients of each shard. BrokerCore contains the
 // parts; this class opens the node and waits for the steps of the start.
 //
@@ -66,8 +68,9 @@ class Broker {
   void Stop(absl::Duration within);
 
   // Executes a command on the catalog. Returns when its effect is visible on all reachable nodes.
-  // New virtual hosts get the configured defaults.
-  absl::Status Submit(cluster::Command command);
+  // New virtual hosts get the configured defaults. `by` is the request that the audit log and the
+  // events name as the cause; null: the node itself.
+  absl::Status Submit(cluster::Command command, Auditor* by = nullptr);
   // Sets one key of a parameter's value; see cluster::ChangeKey(). Changes of other keys at the
   // same time are not lost. Returns NOT_FOUND if there is no such parameter.
   struct KeyChange {
@@ -77,7 +80,7 @@ class Broker {
     std::string key;
     std::string value_json;  // "null" removes the key.
   };
-  absl::Status ChangeParameterKey(const KeyChange& change);
+  absl::Status ChangeParameterKey(const KeyChange& change, Auditor* by = nullptr);
   // Imports all definitions, or none if one is invalid: the error then lists all faults. Objects
   // that Warren does not support are skipped and returned. Definitions without a vhost are imported
   // to `vhost`; see cluster::ImportOptions. `user` gets all permissions in the vhosts that the
@@ -85,7 +88,7 @@ class Broker {
   using LeftOut = std::vector<cluster::DefinitionFault>;
   absl::StatusOr<LeftOut> ImportDefinitions(std::string_view source, std::string_view json,
                                             const std::string& vhost = "",
-                                            const std::string& user = "");
+                                            const std::string& user = "", Auditor* by = nullptr);
   // Hashes with the configured algorithm. Returns INVALID_ARGUMENT if the password is blank, or not
   // allowed by the configuration.
   absl::StatusOr<cluster::PasswordHash> HashPassword(const base::Secret& password) const;
@@ -93,9 +96,9 @@ class Broker {
   // existing vhosts.
   absl::Status PutAdministrator(std::string_view name, const base::Secret& password);
   // For callers without a shard, such as the HTTP API. Both wait for a backend that answers late,
-  // for a limited time, and refuse if it does not answer.
+  // for a limited time, and report an error if it does not answer.
   Login LogIn(Credentials credentials, const Peer& peer);
-  bool Allows(const Principal& principal, const AccessRequest& request);
+  Answer Ask(const Principal& principal, const AccessRequest& request);
 
   std::shared_ptr<const Topology> topology() const { return core_->publisher().Get(); }
 
@@ -140,7 +143,8 @@ class Broker {
 
   // Returns the number of purged messages.
   absl::StatusOr<uint64_t> PurgeQueue(const QueuePointer& queue);
-  absl::StatusOr<uint64_t> DeleteQueue(const QueuePointer& queue, DeleteConditions conditions);
+  absl::StatusOr<uint64_t> DeleteQueue(const QueuePointer& queue, DeleteConditions conditions,
+                                       const std::string& acting_user = "");
   // `place` 0 is the message that would be delivered next. Returns NOT_FOUND if there are fewer
   // messages.
   absl::StatusOr<replication::PeekedMessage> PeekQueue(const cluster::Queue& queue, uint64_t place);
@@ -201,8 +205,8 @@ class Broker {
   // catalog_changes.cc
   void MakeWriter();
   absl::Status RunBootstrap();
-  absl::Status SubmitAsItIs(cluster::Command command);
-  cluster::Outcome Ask(cluster::Command command);
+  absl::Status SubmitAsItIs(const cluster::Command& command, Auditor* by);
+  cluster::Outcome Ask(cluster::Command command, const Auditor* by);
 
   const BrokerConfig config_;
   replication::NodePlatform platform_;

@@ -23,11 +23,10 @@ BrokerCore::BrokerCore(const BrokerConfig* config, ShardNo shards, CorePlatform 
   shared_.reconciler = &queues_;
   shared_.clock = platform.clock;
   const TopologyFn topology = [this] { return publisher_.Get(); };
-  std::vector<std::shared_ptr<AuthBackend>> backends;
-  for (const AuthBackendFactory& make : config->auth_backends) backends.push_back(make(topology));
-  backends.push_back(MakeCatalogBackend(topology));
-  shared_.authenticator =
-      std::make_unique<Authenticator>(std::move(backends), config->loopback_users);
+  shared_.authenticator = std::make_unique<Authenticator>(
+      config->auth_chains ? config->auth_chains(topology)
+                          : AuthChains{.clients = {MakeCatalogBackend(topology)}},
+      config->loopback_users);
   shared_.random = std::move(platform.random);
   shared_.read_resources = std::move(platform.read_resources);
   shared_.logger = std::move(platform.logger);

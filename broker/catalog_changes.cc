@@ -11,7 +11,8 @@
 
 #include "base/status_macros.h"
 #include "broker/broker.h"
-#include "broker/reply_status.h"
+#include "broker/events/audit.h"
+#include "broker/ports/reply_status.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
 
@@ -29,13 +30,16 @@ cluster::Salt NewSalt() {
 
 }  // namespace
 
-cluster::Outcome Broker::Ask(cluster::Command command) {
+cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
   cluster::Outcome outcome;
   absl::Notification done;
-  core_->catalog().Submit(0, std::move(command), [&](cluster::Outcome answer) {
-    outcome = std::move(answer);
-    done.Notify();
-  });
+  core_->catalog().Submit(
+      0, std::move(command),
+      [&](cluster::Outcome answer) {
+        outcome = std::move(answer);
+        done.Notify();
+      },
+      by == nullptr ? "" : by->user());
   done.WaitForNotification();
   return outcome;
 }
@@ -60,7 +64,10 @@ absl::Status Broker::RunBootstrap() {
     const std::shared_ptr<const Topology> now = topology();
     WARREN_ASSIGN_OR_RETURN(const std::optional<CatalogStep> step, bootstrap->Next(*now));
     if (!step) return absl::OkStatus();
-    const cluster::Outcome outcome = Ask(step->command);
+    const cluster::Outcome outcome = Ask(step->command, nullptr);
+    if (outcome.ok() && !outcome.is_redundant) {
+      Auditor(config_.audit, {.interface = "configuration"}).Record(step->command, *now, outcome);
+    }
     const BrokerConfig::Cluster& ours = config_.cluster;
     if (!ours.IsEnabled() || !outcome.error || !absl::IsUnavailable(ToStatus(*outcome.error))) {
       if (absl::Status status = writer_->Check(*step, outcome); !status.ok()) return status;
@@ -81,27 +88,30 @@ absl::StatusOr<cluster::PasswordHash> Broker::HashPassword(const base::Secret& p
   return writer_->HashPassword(password);
 }
 
-absl::Status Broker::SubmitAsItIs(cluster::Command command) {
-  const cluster::Outcome outcome = Ask(std::move(command));
+absl::Status Broker::SubmitAsItIs(const cluster::Command& command, Auditor* by) {
+  Auditor node(config_.audit, {});
+  const std::shared_ptr<const Topology> before = topology();
+  const cluster::Outcome outcome = Ask(command, by);
+  (by == nullptr ? node : *by).Record(command, *before, outcome);
   return outcome.error ? ToStatus(*outcome.error) : absl::OkStatus();
 }
 
-absl::Status Broker::Submit(cluster::Command command) {
+absl::Status Broker::Submit(cluster::Command command, Auditor* by) {
   cluster::Batch steps;
   if (auto* const batch = std::get_if<cluster::Batch>(&command)) {
     steps = std::move(*batch);
   } else if (auto* const vhost = std::get_if<cluster::PutVhost>(&command)) {
     steps.steps.emplace_back(std::move(*vhost));
   } else {
-    return SubmitAsItIs(std::move(command));
+    return SubmitAsItIs(command, by);
   }
   const std::shared_ptr<const Topology> now = topology();
   BootstrapBatch batch = writer_->NewBatch(*now);
   for (cluster::Step& step : steps.steps) WARREN_RETURN_IF_ERROR(batch.Add(std::move(step)));
-  return SubmitAsItIs(batch.Take());
+  return SubmitAsItIs(batch.Take(), by);
 }
 
-absl::Status Broker::ChangeParameterKey(const KeyChange& change) {
+absl::Status Broker::ChangeParameterKey(const KeyChange& change, Auditor* by) {
   constexpr int kAttemptsMax = 100;  // An attempt fails only if another request has succeeded.
   WARREN_ASSIGN_OR_RETURN(const boost::json::value value, cluster::ParseJson(change.value_json));
   absl::Status status;
@@ -116,20 +126,38 @@ absl::Status Broker::ChangeParameterKey(const KeyChange& change) {
     }
     WARREN_ASSIGN_OR_RETURN(cluster::Parameter changed,
                             cluster::ChangeKey(*stored, change.key, value));
-    status = SubmitAsItIs(cluster::PutParameter{std::move(changed), stored->value_json});
+    const cluster::Outcome outcome =
+        Ask(cluster::PutParameter{std::move(changed), stored->value_json}, by);
+    status = outcome.error ? ToStatus(*outcome.error) : absl::OkStatus();
     if (!absl::IsAborted(status)) break;
   }
+  AuditEntry entry{.event = "parameter.changed",
+                   .vhost = change.vhost,
+                   .name = change.name,
+                   .details = {{"component", change.component}, {"key", change.key}}};
+  if (value.is_primitive() && !value.is_string()) {  // Texts may be URIs.
+    entry.details.emplace_back("value", change.value_json);
+  }
+  Auditor node(config_.audit, {});
+  (by == nullptr ? node : *by).Record(entry, WithoutMessage(status));
   return status;
 }
 
 absl::StatusOr<Broker::LeftOut> Broker::ImportDefinitions(std::string_view source,
                                                           std::string_view json,
                                                           const std::string& vhost,
-                                                          const std::string& user) {
+                                                          const std::string& user, Auditor* by) {
   const std::shared_ptr<const Topology> now = topology();
   WARREN_ASSIGN_OR_RETURN(CatalogStep step,
                           writer_->Import(*now, source, json, {.vhost = vhost, .user = user}));
-  WARREN_RETURN_IF_ERROR(writer_->Check(step, Ask(step.command)));
+  const cluster::Outcome outcome = Ask(step.command, by);
+  const absl::Status status = writer_->Check(step, outcome);
+  Auditor node(config_.audit, {});
+  Auditor& auditor = by == nullptr ? node : *by;
+  auditor.Record({.event = "definitions.imported_by_operator", .vhost = vhost},
+                 WithoutMessage(outcome.error ? ToStatus(*outcome.error) : status));
+  auditor.Record(step.command, *now, outcome);
+  WARREN_RETURN_IF_ERROR(status);
   return std::move(step.left_out);
 }
 
@@ -143,7 +171,7 @@ absl::Status Broker::PutAdministrator(std::string_view name, const base::Secret&
   topology()->ForEachVhost([&](const VhostView& vhost) {
     batch.steps.emplace_back(AllPermissions(put.name, vhost.record().name));
   });
-  return SubmitAsItIs(std::move(batch));
+  return SubmitAsItIs(std::move(batch), nullptr);
 }
 
 }  // namespace warren::broker

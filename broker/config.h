@@ -45,8 +45,9 @@ struct BrokerConfig {
   QueueHandleConfig handles;
 
   SystemExchanges own_exchanges;
+  AuditSink* audit = nullptr;  // Must outlive the broker. Null: there is no audit log.
 
-  std::vector<AuthBackendFactory> auth_backends;        // Asked before the catalog, in this order.
+  AuthChainsFactory auth_chains;                        // Null: only the users of the catalog.
   std::vector<std::string> loopback_users = {"guest"};  // May connect from this machine only.
   cluster::HashAlgorithm password_hashing = cluster::HashAlgorithm::kSha256;
   cluster::PasswordRule password_rule;  // For passwords that operators set.

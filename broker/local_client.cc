@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "base/timed_wait.h"
 #include "broker/clients/client_channel.h"
+#include "broker/events/audit.h"
 
 namespace warren::broker {
 namespace {
@@ -155,7 +156,9 @@ class LocalClient::Connection final : public ClientContext {
                       {.name = "Direct", .version = "0-9-1", .label = "amqp091"}),
         shared_(*shared) {}
 
-  void Open(PrincipalPointer principal, const std::string& vhost, DoneFn done) {
+  void Open(PrincipalPointer principal, const std::string& vhost, std::shared_ptr<Auditor> auditor,
+            DoneFn done) {
+    SetAuditor(auditor ? std::move(auditor) : std::make_shared<Auditor>(platform().audit, Actor()));
     LogInAs(std::move(principal));
     EnterVhost(vhost, [this, done = std::move(done)](Refusal refusal) mutable {
       if (!refusal) refusal = AdmitChannel();
@@ -189,17 +192,17 @@ class LocalClient::Connection final : public ClientContext {
 };
 
 LocalClient::LocalClient(Broker* broker, const Peer& peer, PrincipalPointer principal,
-                         std::string vhost)
+                         std::string vhost, std::shared_ptr<Auditor> auditor)
     : broker_(*broker), shard_(NextShard(*broker)), shared_(std::make_shared<Shared>()) {
-  refusal_ = Wait(kRequestTimeout,
-                  [shard = &broker->on(shard_), shared = shared_, peer,
-                   principal = std::move(principal), vhost = std::move(vhost)](DoneFn done) {
-                    shared->connection = shard->NewClient<Connection>(peer, shared.get());
-                    if (shared->connection != nullptr)
-                      return shared->connection->Open(principal, vhost, std::move(done));
-                    done(amqp::Refuse(amqp::ReplyCode::kInternalError,
-                                      "the node has reached its limit on connections"));
-                  });
+  refusal_ = Wait(kRequestTimeout, [shard = &broker->on(shard_), shared = shared_, peer,
+                                    principal = std::move(principal), vhost = std::move(vhost),
+                                    auditor = std::move(auditor)](DoneFn done) {
+    shared->connection = shard->NewClient<Connection>(peer, shared.get());
+    if (shared->connection != nullptr)
+      return shared->connection->Open(principal, vhost, auditor, std::move(done));
+    done(amqp::Refuse(amqp::ReplyCode::kInternalError,
+                      "the node has reached its limit on connections"));
+  });
 }
 
 // Calls begin(done) on the shard. Waits until `done` is called, or the client has failed.

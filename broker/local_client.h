@@ -36,8 +36,10 @@ class LocalClient {
     base::Bytes body;
   };
 
-  // Enters the vhost. refusal() tells whether that has failed.
-  LocalClient(Broker* broker, const Peer& peer, PrincipalPointer principal, std::string vhost);
+  // Enters the vhost. refusal() tells whether that has failed. `auditor` records the changes;
+  // null: they are recorded as those of the node.
+  LocalClient(Broker* broker, const Peer& peer, PrincipalPointer principal, std::string vhost,
+              std::shared_ptr<Auditor> auditor = nullptr);
   ~LocalClient() { Close(); }
   LocalClient(const LocalClient&) = delete;
   LocalClient& operator=(const LocalClient&) = delete;

@@ -8,7 +8,7 @@
 
 #include "base/notification.h"
 #include "broker/broker.h"
-#include "broker/reply_status.h"
+#include "broker/ports/reply_status.h"
 
 namespace warren::broker {
 namespace {
@@ -44,17 +44,18 @@ template <typename Result, typename Begin>
 std::optional<Result> AwaitBackend(std::atomic<int>* waiting, Begin begin) {
   constexpr int kLongWaitsMax = 4;
   constexpr absl::Duration kShortWait = absl::Milliseconds(250);
-  constexpr absl::Duration kLongWait = absl::Seconds(10);
-  struct Answer {
+  constexpr absl::Duration kUsualWait = absl::Seconds(2);
+  constexpr absl::Duration kLongWait = absl::Seconds(30);
+  struct Shared {
     Result result{};
     base::Notification done;
   };
-  const auto answer = std::make_shared<Answer>();
+  const auto answer = std::make_shared<Shared>();
   begin([answer](Result result) {
     answer->result = std::move(result);
     answer->done.Notify();
   });
-  bool is_answered = answer->done.WaitFor(kShortWait);
+  bool is_answered = answer->done.WaitFor(*waiting < kLongWaitsMax ? kUsualWait : kShortWait);
   if (!is_answered) {
     is_answered = ++*waiting <= kLongWaitsMax && answer->done.WaitFor(kLongWait);
     --*waiting;
@@ -69,15 +70,16 @@ Login Broker::LogIn(Credentials credentials, const Peer& peer) {
     core_->shared().authenticator->LogIn(std::move(credentials), peer, std::move(done));
   };
   return AwaitBackend<Login>(&waiting_for_backends_, begin)
-      .value_or(Login{.why_not = "the authentication backend did not answer in time"});
+      .value_or(
+          Login{.why_not = "the authentication backend did not answer in time", .is_error = true});
 }
 
-bool Broker::Allows(const Principal& principal, const AccessRequest& request) {
+Answer Broker::Ask(const Principal& principal, const AccessRequest& request) {
   cluster::AccessRules rules(1);
   const Decision decision = principal.Decide(request, *topology(), &rules);
-  if (decision != Decision::kPending) return decision == Decision::kAllowed;
+  if (decision != Decision::kPending) return {.is_allowed = decision == Decision::kAllowed};
   const auto begin = [&](Principal::AnswerFn done) { principal.Ask(request, std::move(done)); };
-  return AwaitBackend<bool>(&waiting_for_backends_, begin).value_or(false);
+  return AwaitBackend<Answer>(&waiting_for_backends_, begin).value_or(Answer{.is_error = true});
 }
 
 absl::StatusOr<uint64_t> Broker::PurgeQueue(const QueuePointer& queue) {
@@ -87,11 +89,11 @@ absl::StatusOr<uint64_t> Broker::PurgeQueue(const QueuePointer& queue) {
   }));
 }
 
-absl::StatusOr<uint64_t> Broker::DeleteQueue(const QueuePointer& queue,
-                                             DeleteConditions conditions) {
+absl::StatusOr<uint64_t> Broker::DeleteQueue(const QueuePointer& queue, DeleteConditions conditions,
+                                             const std::string& acting_user) {
   const ShardNo shard = node_->ShardOfGroup(queue->group);
   return Count(Await<DirectoryResult<MessagesGone>>(*node_, shard, [&](Shard&, auto answer) {
-    on(shard).directory().DeleteQueue(queue, conditions, std::move(answer));
+    on(shard).directory().DeleteQueueAs(acting_user, queue, conditions, std::move(answer));
   }));
 }
 

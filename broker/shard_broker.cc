@@ -178,6 +178,7 @@ void ShardBroker::BeginClients() {
   platform_.registry = &clients_;
   platform_.replies = replies_.get();
   platform_.router = router_.get();
+  platform_.audit = shared_->config->audit;
   platform_.tracer = event_publisher_.tracer();
   platform_.counters = [this](std::string_view protocol) { return &all_counters_[protocol]; };
   platform_.is_down = [this](const cluster::Queue& queue) { return IsDown(queue, *shard_); };

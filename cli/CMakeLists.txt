@@ -10,6 +10,7 @@ warren_library(
     commands/control_commands.cc
     commands/definitions_commands.cc
     commands/diagnostic_commands.cc
+    commands/encryption_commands.cc
     commands/federation_commands.cc
     commands/health_commands.cc
     commands/help_commands.cc
@@ -51,7 +52,7 @@ warren_library(
     status_text.cc
     table.cc
   DEPS
-    warren::admin_proto warren::amqp_client warren::base warren::base_terminal warren::net_http
+    warren::admin_proto warren::amqp_client warren::base warren::base_encryption warren::base_terminal warren::net_http warren::net_http_client
     absl::status absl::statusor absl::strings absl::time Boost::json)
 target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}")
 

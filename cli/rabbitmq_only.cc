@@ -22,10 +22,11 @@ constexpr std::string_view kOpenSsl =
 constexpr std::string_view kSecret =
     "the cluster's secret is the setting warren.cluster.secret; environment shows where it comes "
     "from";
-constexpr std::string_view kNoEncryption =
-    "settings cannot be encrypted; restrict access to the configuration file, or pass secrets as "
-    "environment variables";
+constexpr std::string_view kNoAdvancedConfig =
+    "there is no advanced.config; see the help of encrypt_conf_value and decrypt_conf_value";
 constexpr std::string_view kResolver = "run `getent hosts NAME` on the node's machine";
+constexpr std::string_view kSigningKeys =
+    "name the key's file in auth_oauth2.signing_keys.ID, and send SIGHUP to each node";
 constexpr std::string_view kSettings = "environment lists all settings and where they come from";
 
 struct Entry {
@@ -33,6 +34,8 @@ struct Entry {
   std::string_view why;
 };
 constexpr Entry kEntries[] = {
+    {"add_signing_key", kSigningKeys},
+    {"add_uaa_key", kSigningKeys},
     {"autocomplete", "completion prints a script for bash"},
     {"cancel_sync_queue", kNoMirrors},
     {"check_if_cluster_has_classic_queue_mirroring_policy", kMirrorPolicies},
@@ -41,15 +44,13 @@ constexpr Entry kEntries[] = {
     {"consume_event_stream", "bind a queue to the exchange amq.rabbitmq.event to receive events"},
     {"deactivate_free_disk_space_monitoring",
      "free disk space is always monitored; set_disk_free_limit changes the limit"},
-    {"decode", kNoEncryption},
+    {"decode", kNoAdvancedConfig},
     {"decommission_mqtt_node", kNoMqtt},
-    {"decrypt_conf_value", kNoEncryption},
     {"directories", "all plugins are built in"},
     {"disable_auth_attempt_source_tracking", kLogins},
     {"discover_peers", "cluster_status lists the nodes"},
     {"enable_auth_attempt_source_tracking", kLogins},
-    {"encode", kNoEncryption},
-    {"encrypt_conf_value", kNoEncryption},
+    {"encode", kNoAdvancedConfig},
     {"erlang_cookie_hash", kSecret},
     {"erlang_cookie_sources", kSecret},
     {"erlang_version", kNoErlang},
@@ -59,7 +60,7 @@ constexpr Entry kEntries[] = {
     {"grow_to_count", "call grow for each node that needs replicas"},
     {"list_channel_interceptors", kNoInterceptors},
     {"list_ciphers", kOpenSsl},
-    {"list_hashes", kNoEncryption},
+    {"list_hashes", kNoAdvancedConfig},
     {"list_mqtt_connections", kNoMqtt},
     {"list_network_interfaces", "listeners lists the addresses that the node uses"},
     {"list_node_auth_attempt_stats", kLogins},

@@ -8,7 +8,8 @@ const std::vector<CommandGroup>& AllCommands() {
       DiagnosticCommands(), UserCommands(),       PermissionCommands(),  VhostCommands(),
       PolicyCommands(),     ParameterCommands(),  QueueCommands(),       ReplicaCommands(),
       RoutingCommands(),    ConnectionCommands(), DefinitionsCommands(), BackupCommands(),
-      ShovelCommands(),     FederationCommands(), MigrationCommands(),   HelpCommands()};
+      ShovelCommands(),     FederationCommands(), MigrationCommands(),   EncryptionCommands(),
+      HelpCommands()};
   return *table;
 }
 

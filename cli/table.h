@@ -32,6 +32,7 @@ CommandGroup BackupCommands();
 CommandGroup ShovelCommands();
 CommandGroup FederationCommands();
 CommandGroup MigrationCommands();
+CommandGroup EncryptionCommands();
 CommandGroup HelpCommands();
 CommandGroup PluginCommands();
 

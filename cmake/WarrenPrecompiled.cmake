@@ -16,7 +16,7 @@ endif()
 
 # The folders that use engine.h and broker.h. All others use packages.h.
 set(WARREN_ENGINE_FOLDERS "raft|queue|replication|chaos/(cluster|crash|nodes|processes|queue_model|sim)|tests/scenario_runner")
-set(WARREN_BROKER_FOLDERS "broker|cluster|protocols|links|operations|federation|shovel|management|server|bench$|chaos/(broker|links|partitions)|tests/fuzz")
+set(WARREN_BROKER_FOLDERS "broker|auth|cluster|protocols|links|operations|federation|shovel|management|server|bench$|chaos/(broker|links|partitions)|tests/fuzz")
 
 # Adds the targets precompiled_LAYER_LEVEL. Code with and without optimisation cannot share a precompiled header.
 function(_warren_add_precompiled level)

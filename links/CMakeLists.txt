@@ -12,7 +12,7 @@ warren_library(
   NAME links
   SOURCES http_poster.cc in_process_stream.cc link_access.cc link_supervisor.cc
   DEPS
-    warren::links_core warren::broker warren::net_http absl::status absl::statusor absl::synchronization absl::time
+    warren::links_core warren::broker warren::net_http warren::net_http_client absl::status absl::statusor absl::synchronization absl::time
     Boost::headers)
 
 if(NOT WARREN_FUZZ)

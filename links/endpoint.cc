@@ -21,18 +21,15 @@ absl::StatusOr<Target> HttpTarget(const std::string& text) {
   HttpServer server;
   WARREN_ASSIGN_OR_RETURN(server.options, amqp::client::ConnectionOptions::FromUri(uri.server));
   server.options.port = uri.PortOrDefault();
-  const std::string shown = uri.ToText();
-  const std::string host = shown.substr(shown.find("://") + 3);
-  server.head =
-      absl::StrCat("POST ", uri.target, " HTTP/1.1\r\nHost: ", host, "\r\nUser-Agent: Warren\r\n");
+  server.target = uri.target;
   if (uri.server.username) {
     const std::string password = uri.server.password ? uri.server.password->Reveal() : "";
-    absl::StrAppend(&server.head, "Authorization: Basic ",
-                    absl::Base64Escape(absl::StrCat(*uri.server.username, ":", password)), "\r\n");
+    server.authorization = base::Secret(
+        "Basic " + absl::Base64Escape(absl::StrCat(*uri.server.username, ":", password)));
   }
   Target target;
   target.http = std::move(server);
-  target.uri = shown;
+  target.uri = uri.ToText();
   return target;
 }
 

@@ -13,7 +13,8 @@ namespace warren::links {
 
 struct HttpServer {
   amqp::client::ConnectionOptions options;  // Host, port and TLS.
-  std::string head;  // The request line and the header fields that all requests have.
+  std::string target = "/";                 // Path and query.
+  base::Secret authorization;               // The value of this field. Empty: none.
 };
 
 // The parameters of a connection to one URI of an endpoint.

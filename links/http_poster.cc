@@ -1,114 +1,91 @@
 #include "links/http_poster.h"
 
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+#include <chrono>
+#include <filesystem>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 
+#include "base/status_macros.h"
 #include "base/text.h"
+#include "net/peer.h"
 
 namespace warren::links {
 
-HttpPoster::HttpPoster(boost::asio::io_context* context, HttpServer server,
+HttpPoster::HttpPoster(boost::asio::io_context* context, net::HttpClient* client, HttpServer server,
                        absl::Duration first_timeout)
     : context_(*context),
+      client_(*client),
       server_(std::move(server)),
-      timeout_(absl::ToChronoNanoseconds(first_timeout)),
-      timer_(*context),
-      buffer_(4096, '\0') {}
+      timeout_(absl::ToChronoNanoseconds(first_timeout)) {}
+
+absl::StatusOr<net::HttpCall> HttpPoster::CallFor(const HttpPost& post) const {
+  const amqp::client::ConnectionOptions& options = server_.options;
+  const amqp::client::TlsOptions& tls = options.tls;
+  const std::string address = net::EndText(options.host, options.port);
+  const bool has_other_name = tls.enabled && !tls.server_name.empty();
+  const absl::Duration limit = absl::FromChrono(timeout_.limit());
+  net::HttpCall call{
+      .method = "POST",
+      .url = absl::StrCat(tls.enabled ? "https://" : "http://",
+                          has_other_name ? net::EndText(tls.server_name, options.port) : address,
+                          server_.target),
+      .body = std::string(post.body),
+      .connect_to = has_other_name ? address : "",
+      .checks_host_name = tls.has_server_name,
+      .connect_timeout = limit,
+      .timeout = limit,
+      .reply_bytes_max = 0,
+      .may_connect = options.check_address};
+  if (has_other_name) call.fields.emplace_back("Host", address);
+  if (!server_.authorization.empty()) {
+    call.fields.emplace_back("Authorization", server_.authorization.Reveal());
+  }
+  for (const auto line : absl::StrSplit(base::Text(post.fields), "\r\n", absl::SkipEmpty())) {
+    call.fields.push_back(absl::StrSplit(line, absl::MaxSplits(": ", 1)));
+  }
+  if (!tls.enabled) return call;
+  call.tls = {.verify_peer = tls.verify_peer,
+              .ca_file = tls.verify_peer ? tls.ca_file : "",
+              .certificate_file = tls.certificate_file,
+              .key_file = tls.key_file,
+              .key_password = tls.key_password};
+  for (auto* const path : {&call.tls.ca_file, &call.tls.certificate_file, &call.tls.key_file}) {
+    if (path->empty() || !options.check_file) continue;
+    std::error_code error;
+    *path = std::filesystem::absolute(path->c_str(), error).lexically_normal();
+    WARREN_RETURN_IF_ERROR(options.check_file(*path));
+  }
+  return call;
+}
 
 void HttpPoster::Post(const HttpPost& post, OnAnswer answered) {
-  request_ = std::make_shared<const std::string>(absl::StrCat(server_.head, base::Text(post.fields),
-                                                              "Content-Length: ", post.body.size(),
-                                                              "\r\n\r\n", base::Text(post.body)));
+  using Steady = std::chrono::steady_clock;
   answered_ = std::move(answered);
-  const absl::Duration limit = absl::FromChrono(timeout_.limit());
-  server_.options.open_timeout = limit;
-  posted_at_ = std::chrono::steady_clock::now();
-  timer_.expires_after(timeout_.limit());
-  timer_.async_wait([self = shared_from_this(), number = ++posts_,
-                     limit](const boost::system::error_code& error) {
-    if (error || number != self->posts_ || self->answered_ == nullptr) return;
-    self->Finish(absl::DeadlineExceededError(
-        absl::StrCat("the server has not answered within ", absl::FormatDuration(limit))));
-  });
-  is_reused_ = stream_ != nullptr;
-  Send();
+  auto done = [weak = weak_from_this(), work = boost::asio::make_work_guard(context_),
+               began = Steady::now()](const absl::StatusOr<net::HttpReply>& reply) {
+    absl::StatusOr<int> answer = reply.ok() ? absl::StatusOr<int>(reply->status) : reply.status();
+    boost::asio::post(work.get_executor(),
+                      [weak, answer = std::move(answer), took = Steady::now() - began] {
+                        if (const auto self = weak.lock()) self->Finish(answer, took);
+                      });
+  };
+  absl::StatusOr<net::HttpCall> call = CallFor(post);
+  if (!call.ok()) return done(call.status());
+  call_ = client_.Send(*std::move(call), std::move(done));
 }
 
-void HttpPoster::Send() {
-  const uint64_t attempt = ++attempt_;
-  if (stream_ == nullptr) {
-    return amqp::client::OpenStream(&context_, server_.options,
-                                    [self = shared_from_this(), attempt](auto stream) {
-                                      if (attempt != self->attempt_) {
-                                        if (stream.ok()) (*stream)->Close();
-                                        return;
-                                      }
-                                      if (!stream.ok()) return self->Finish(stream.status());
-                                      self->stream_ = *std::move(stream);
-                                      self->Send();
-                                    });
-  }
-  reader_.emplace();
-  is_written_ = false;
-  // If writing fails, the server may have answered before, for example that the body is too large.
-  stream_->Write({*request_}, [self = shared_from_this(), request = request_,
-                               attempt](const absl::StatusOr<size_t>& size) {
-    if (attempt == self->attempt_) self->is_written_ = size.ok();
-  });
-  Read();
-}
-
-void HttpPoster::Read() {
-  stream_->Read(
-      buffer_.data(), buffer_.size(),
-      [self = shared_from_this(), attempt = attempt_](const absl::StatusOr<size_t>& size) {
-        if (attempt == self->attempt_) self->OnRead(size);
-      });
-}
-
-void HttpPoster::OnRead(const absl::StatusOr<size_t>& size) {
-  if (size.ok()) {
-    is_reused_ = false;  // The server has received this request.
-    reader_->Parse({buffer_.data(), *size});
-  } else {
-    DropConnection();
-    if (std::exchange(is_reused_, false)) return Send();
-    reader_->OnEnd();
-  }
-  switch (reader_->state()) {
-    case net::HttpResponseReader::State::kReading:
-      return Read();
-    case net::HttpResponseReader::State::kMalformed:
-      DropConnection();
-      return Finish(size.ok()
-                        ? absl::UnavailableError("the server has sent an answer that is not HTTP")
-                        : size.status());
-    case net::HttpResponseReader::State::kWhole:
-      if (!reader_->keeps_open() || !is_written_) DropConnection();
-      return Finish(reader_->status());
-  }
-}
-
-void HttpPoster::Finish(const absl::StatusOr<int>& answer) {
-  timer_.cancel();
-  ++attempt_;
-  if (answer.ok()) timeout_.OnSuccess(std::chrono::steady_clock::now() - posted_at_);
+void HttpPoster::Finish(const absl::StatusOr<int>& answer, std::chrono::nanoseconds took) {
+  if (answer.ok()) timeout_.OnSuccess(took);
   if (absl::IsDeadlineExceeded(answer.status())) timeout_.OnTimeout();
-  if (!answer.ok()) DropConnection();
-  OnAnswer answered = std::exchange(answered_, nullptr);
-  answered(answer);
+  std::exchange(answered_, nullptr)(answer);
 }
 
 void HttpPoster::Close() {
-  answered_ = nullptr;
-  timer_.cancel();
-  ++attempt_;
-  DropConnection();
-}
-
-void HttpPoster::DropConnection() {
-  if (stream_ != nullptr) std::exchange(stream_, nullptr)->Close();
+  if (std::exchange(answered_, nullptr) != nullptr) client_.Cancel(call_);
 }
 
 }  // namespace warren::links

@@ -19,7 +19,9 @@ TEST(HttpPosterTest, EachTimeoutDoublesTheLimit) {
   HttpServer server;
   server.options.host = "127.0.0.1";
   server.options.port = silent.local_endpoint().port();
-  const auto poster = std::make_shared<HttpPoster>(&context, server, absl::Milliseconds(10));
+  net::HttpClient client;
+  const auto poster =
+      std::make_shared<HttpPoster>(&context, &client, server, absl::Milliseconds(10));
   std::vector<std::string> errors;
   for (int i = 0; i < 3; ++i) {
     poster->Post({}, [&errors](const absl::StatusOr<int>& answer) {

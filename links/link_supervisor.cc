@@ -133,30 +133,32 @@ class LinkSupervisorImpl final : public LinkSupervisor {
  private:
   LinkPlatform PlatformOfLinks() {
     using amqp::client::Connection;
-    return {
-        .clock = platform_.clock,
-        .log = platform_.log,
-        .seed = platform_.seed,
-        .limits = platform_.limits,
-        .post = [this](base::Callback<void()> task) { asio::post(context_, std::move(task)); },
-        .make_timer = [this] { return std::make_unique<AsioTimer>(&context_); },
-        .resolve = [this](const Endpoint& endpoint, size_t uri) -> absl::StatusOr<Target> {
-          const std::shared_ptr<const broker::Topology> now = platform_.broker->topology();
-          WARREN_ASSIGN_OR_RETURN(Target target, ResolveTarget(endpoint, uri));
-          WARREN_RETURN_IF_ERROR(platform_.access.Restrict(endpoint, *now, &target));
-          return target;
-        },
-        .connect =
-            [this](const Target& to, Connection::OnOpened opened) {
-              if (!to.is_local) return Connection::Open(&context_, to.options, std::move(opened));
-              Connection::Open(&context_, to.options,
-                               OpenInProcess(&context_, platform_.broker, to.acts_for),
-                               std::move(opened));
+    return {.clock = platform_.clock,
+            .log = platform_.log,
+            .seed = platform_.seed,
+            .limits = platform_.limits,
+            .post = [this](base::Callback<void()> task) { asio::post(context_, std::move(task)); },
+            .make_timer = [this] { return std::make_unique<AsioTimer>(&context_); },
+            .resolve = [this](const Endpoint& endpoint, size_t uri) -> absl::StatusOr<Target> {
+              const std::shared_ptr<const broker::Topology> now = platform_.broker->topology();
+              WARREN_ASSIGN_OR_RETURN(Target target, ResolveTarget(endpoint, uri));
+              WARREN_RETURN_IF_ERROR(platform_.access.Restrict(endpoint, *now, &target));
+              return target;
             },
-        .make_poster =
-            [this](const HttpServer& to) { return std::make_shared<HttpPoster>(&context_, to); },
-        .finished = [this](const LinkSpec& link) { AddFinished(link); },
-        .changed = platform_.changed};
+            .connect =
+                [this](const Target& to, Connection::OnOpened opened) {
+                  if (!to.is_local)
+                    return Connection::Open(&context_, to.options, std::move(opened));
+                  Connection::Open(&context_, to.options,
+                                   OpenInProcess(&context_, platform_.broker, to.acts_for),
+                                   std::move(opened));
+                },
+            .make_poster =
+                [this](const HttpServer& to) {
+                  return std::make_shared<HttpPoster>(&context_, &http_, to);
+                },
+            .finished = [this](const LinkSpec& link) { AddFinished(link); },
+            .changed = platform_.changed};
   }
 
   // Runs the task on the links' thread and waits for it. After a timeout, further calls fail at
@@ -278,6 +280,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
 
   // ---- The links' thread
   asio::io_context context_{1};
+  net::HttpClient http_;        // Destroyed before context_, which its callbacks use.
   base::Notification has_run_;  // The context has no more work.
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   AsioTimer select_timer_{&context_};

@@ -24,6 +24,7 @@ warren_library(
     live_updates.cc
     login.cc
     request.cc
+    request_audit.cc
     route.cc
     routes/binding_hash.cc
     routes/bindings.cc
@@ -36,6 +37,7 @@ warren_library(
     routes/federation_links.cc
     routes/health.cc
     routes/limits.cc
+    routes/logins.cc
     routes/messages.cc
     routes/nodes.cc
     routes/overview.cc
@@ -56,7 +58,7 @@ warren_library(
     routes/vhosts.cc
     "${CMAKE_CURRENT_BINARY_DIR}/rabbitmqadmin.cc"
   DEPS
-    warren::access warren::amqp warren::base_logging warren::broker warren::catalog
+    warren::access warren::amqp warren::auth warren::auth_oauth warren::base_logging warren::broker warren::catalog
     warren::definitions warren::federation warren::links warren::net_http warren::operations warren::parameters warren::shovel absl::flat_hash_map absl::hash
     absl::inlined_vector absl::status absl::strings absl::synchronization absl::time Boost::json OpenSSL::Crypto ZLIB::ZLIB)
 

@@ -30,7 +30,7 @@ constexpr char kVhostUsers[] = "AMPU";
 // Patterns for "METHOD PATH" without "/api". The first match applies. Arguments in paths name
 // objects that do not exist or that belong to another user.
 const std::pair<const char*, const char*> kExpected[] = {
-    {"GET /(version|auth)|DELETE /login", kEverybody},
+    {"GET /(version|auth)|DELETE /login|.* /auth/oauth/.*", kEverybody},
     {"POST /login", ""},  // Its credentials are in the body, and the test sends none.
     {"GET /health/checks/(is-in-service|below-.*|ready-to-.*|reached-.*)", kEverybody},
     {"GET /health/checks/.*/vhost/.*", kVhostReaders},

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "base/timed_wait.h"
 #include "management/http/reply.h"
+#include "management/request_audit.h"
 
 namespace warren::management {
 namespace {
@@ -34,11 +35,6 @@ bool Accepts(std::string_view accept, std::string_view content_type) {
     if (type == "*/*" || type == any_subtype || type == content_type) return true;
   }
   return false;
-}
-
-net::HttpResponse AskForLogin(net::HttpResponse response) {
-  response.headers.Add("www-authenticate", "Basic realm=\"RabbitMQ Management\"");
-  return response;
 }
 
 net::HttpResponse WithAllow(int status, const std::string& allowed) {
@@ -90,6 +86,10 @@ net::HttpResponse NoSuchVhost(const Request& request) {
   return creates ? NotFound("vhost_not_found") : NotFound();
 }
 
+net::HttpResponse BackendFailed() {
+  return RefuseRequest(503, "an authentication backend could not check a permission; try again");
+}
+
 // Null: the path has no such argument.
 const std::string* FindArgument(const Request& request, std::string_view name) {
   for (const auto& [each, value] : request.arguments) {
@@ -103,18 +103,29 @@ const std::string* FindArgument(const Request& request, std::string_view name) {
 Api::Api(Platform platform)
     : log_(platform.log),
       cors_(std::move(platform.cors)),
-      logins_(&platform.reporter->context().broker, platform.log),
+      logins_(&platform.reporter->context().broker, platform.log, platform.weakest_scheme),
       context_{platform.reporter->context(), logins_} {}
 
 net::HttpResponse Api::Answer(const net::HttpRequest& http) const {
   std::string methods;
   net::HttpResponse response = Dispatch(
-      http, [this](const Route& route, Request& request) { return ServeInTurn(route, request); },
+      http,
+      [this](const Route& route, Request& request) {
+        net::HttpResponse served = ServeInTurn(route, request);
+        AuditRequest(route, request, served.status);
+        return served;
+      },
       &methods);
   return Finish(http, std::move(response), methods);
 }
 
 net::HttpAdmission Api::Admit(const net::HttpRequest& head) const {
+  // The server's thread must not wait for a backend. Such logins are checked after the body has
+  // arrived. Until then, all these bodies share the room of one user.
+  const Route* const wanted = routes_.Find(head.path).Find(head.method);
+  if (wanted != nullptr && wanted->access != Access::kPublic && !logins_.AnswersAtOnce(head)) {
+    return {.body_bytes_max = BodyBytesMax(*wanted), .user = "\nunchecked"};
+  }
   std::optional<net::HttpAdmission> admission;
   const auto admit = [&](const Route& route, Request& request) {
     admission = {.body_bytes_max = BodyBytesMax(route), .user = request.caller.user};
@@ -154,8 +165,12 @@ net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
   if (IsLocked(context_.host.facts(), *route)) return Empty(405);
   if (route->access != Access::kPublic) {
     if (std::optional<net::HttpResponse> refusal = LogIn(&request)) return *std::move(refusal);
+    request.auditor =
+        std::make_shared<broker::Auditor>(context_.broker.config().audit, ActorOf(*route, request));
   }
   if (std::optional<net::HttpResponse> refusal = CheckAccess(route->access, request)) {
+    if (request.has_failed_check) refusal = BackendFailed();
+    AuditRequest(*route, request, refusal->status);
     return *std::move(refusal);
   }
   return serve(*route, request);
@@ -164,7 +179,7 @@ net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
 // A change holds a thread while a backend decides about permissions. So that a silent backend
 // cannot occupy all threads, each of its users makes only a few changes at a time.
 net::HttpResponse Api::ServeInTurn(const Route& route, Request& request) const {
-  constexpr size_t kChangesMax = 2;
+  constexpr size_t kChangesMax = 10;  // Terraform makes as many.
   constexpr absl::Duration kTurnTimeout = absl::Milliseconds(250);
   const std::string& user = request.caller.user;
   if (route.method == "GET" || request.caller.principal == nullptr || context_.FindUser(user).ok())
@@ -196,7 +211,9 @@ net::HttpResponse Api::Serve(const Route& route, Request& request) const {
   std::set<std::string> missing_nodes;
   Context context = context_;
   context.missing_nodes = &missing_nodes;
+  context.auditor = request.auditor.get();
   net::HttpResponse response = route.handler(context, request);
+  if (request.has_failed_check) return BackendFailed();  // The response would hide objects.
   if (!missing_nodes.empty()) {
     response.headers.Add("x-warren-missing-nodes", absl::StrJoin(missing_nodes, ", "));
   }
@@ -210,18 +227,30 @@ std::optional<net::HttpResponse> Api::LogIn(Request* request) const {
     return Failure(403, "forbidden", Text("Another web site has sent this request"));
   }
   const std::string_view authorization = request->http.headers.Get("authorization");
-  if (authorization.empty()) return AskForLogin(Empty(401));
-  if (!IsBasic(authorization)) {
-    return AskForLogin(Failure(401, "not_authorized", Text("Only Basic authentication works")));
+  if (authorization.empty()) return logins_.AskForLogin(Empty(401));
+  const std::string_view token = ParseBearer(authorization);
+  if (!token.empty()) {
+    request->caller = logins_.CheckToken(token, request->peer);
+  } else if (IsBasic(authorization)) {
+    if (!logins_.accepts_basic()) return logins_.RefuseBasic();
+    const std::optional<amqp::Credentials> credentials = ParseBasic(authorization);
+    if (!credentials) return Empty(400);
+    request->caller = logins_.Check(*credentials, request->peer);
+  } else {
+    return logins_.AskForLogin(
+        Failure(401, "not_authorized", Text("Only Basic and Bearer authentication work")));
   }
-  const std::optional<amqp::Credentials> credentials = ParseBasic(authorization);
-  if (!credentials) return Empty(400);
-  request->caller = logins_.Check(*credentials, request->peer);
   if (request->caller.principal == nullptr) {
-    return AskForLogin(Failure(401, "not_authorized", Text("Login failed")));
+    return logins_.Refuse(request->caller, token.empty() ? Scheme::kBasic : Scheme::kBearer);
   }
-  if (!MayManage(*request)) return NotAuthorised("Not management user");
-  return std::nullopt;
+  if (MayManage(*request)) return std::nullopt;
+  broker::AuditRefusedLogin(context_.broker.config().audit,
+                            {.user = request->caller.user,
+                             .backend = std::string(request->caller.principal->backend()),
+                             .interface = "HTTP",
+                             .address = request->peer.address},
+                            "the user has no tag that permits management");
+  return NotAuthorised("Not management user");
 }
 
 std::optional<net::HttpResponse> Api::CheckAccess(Access access, const Request& request) const {

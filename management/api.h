@@ -33,13 +33,15 @@ class Api {
     operations::Reporter* reporter = nullptr;
     base::Logger log{};
     CorsSettings cors{};
+    Scheme weakest_scheme = Scheme::kBasic;
   };
   explicit Api(Platform platform);
 
   net::HttpResponse Answer(const net::HttpRequest& http) const;
   // For net::HttpScreen. These do not block.
   absl::Duration DelayOf(const net::HttpRequest& http) const { return logins_.DelayOf(http); }
-  // Admits a large body only if the user may use the route.
+  bool HasExternalUser(const net::HttpRequest& http) const { return logins_.HasExternalUser(http); }
+  // Admits a large body only if the user may use the route, or if a backend must be asked first.
   net::HttpAdmission Admit(const net::HttpRequest& head) const;
 
   operations::LoginCounts logins() const {

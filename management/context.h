@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "broker/local_client.h"
 #include "management/request.h"
@@ -17,9 +18,14 @@ class LoginCheck;
 // A handler must not keep the context after it has returned.
 struct Context : operations::Context {
   const LoginCheck& logins;
+  broker::Auditor* auditor = nullptr;  // That of the request.
 
+  // Handlers must use this instead of the broker's function, so that the caller is named.
+  absl::Status Submit(cluster::Command command) const {
+    return broker.Submit(std::move(command), auditor);
+  }
   broker::LocalClient ClientOf(const Request& request, const std::string& vhost) const {
-    return {&broker, request.peer, request.caller.principal, vhost};
+    return {&broker, request.peer, request.caller.principal, vhost, request.auditor};
   }
 };
 

@@ -17,8 +17,10 @@ Each node answers for the whole cluster. This page is generated from the routes 
 
 **Requests**
 
-- Users log in with HTTP basic authentication. A user needs one of the tags `management`, `policymaker`, `monitoring`
-  and `administrator`. An administrator may do everything that the other tags permit.
+- Users log in with HTTP basic authentication, or with `Authorization: Bearer` and an
+  [OAuth 2 token](authentication.md#oauth-2). The status is 503 if an authentication backend cannot decide.
+- A user needs one of the tags `management`, `policymaker`, `monitoring` and `administrator`.
+  An administrator may do everything that the other tags permit.
 - In the column *access*, *users of the virtual host* means users with permissions in it. Other users receive 404.
 - `management.path_prefix` adds a prefix to all paths, for example for a proxy.
 - Names in paths are percent-encoded: the virtual host `/` is `%2F`.

@@ -35,6 +35,11 @@ constexpr ForPath kNames[] = {
 // The bodies of requests with PUT and POST.
 constexpr ForPath kBodies[] = {
     {"/login", "username=alice&password=s3cret"},
+    {"/oauth/authorize",
+     R"({"server":"warren","redirect_uri":"https://HOST/js/oidc-oauth/login-callback.html"})"},
+    {"/oauth/token", R"({"server":"warren","grant_type":"refresh_token","refresh_token":"TOKEN"})"},
+    {"/auth/explain", R"({"user":"alice","vhost":"/","queue":"orders"})"},
+    {"/oauth/portal", "access_token=TOKEN"},
     {"/cluster-name", R"({"name":"production"})"},
     {"/rebalance/", ""},
     {"/deletion/protection", ""},

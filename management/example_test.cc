@@ -39,9 +39,10 @@ class ExampleTest : public ApiTest {
   const RouteTable table_;
 };
 
-// The test has no AMQP clients, and runs no links.
+// The test has no AMQP clients, no links and no OAuth provider.
 bool NeedsMoreThanTheTestHas(const Route& route) {
-  for (const char* const part : {"/connections/{name}", "/channels/{name}", "/{node}/restart"}) {
+  for (const char* const part :
+       {"/connections/{name}", "/channels/{name}", "/{node}/restart", "/auth/oauth/"}) {
     if (route.path.find(part) != std::string_view::npos) return true;
   }
   return false;

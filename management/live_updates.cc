@@ -25,7 +25,6 @@
 #include "management/http/gzip_stream.h"
 #include "management/http/reply.h"
 #include "management/http/url.h"
-#include "management/login.h"
 
 namespace warren::management {
 namespace {
@@ -151,12 +150,10 @@ class LiveUpdates::Hub {
  public:
   explicit Hub(const base::Clock* clock) : clock_(*clock) {}
 
-  void Open(const net::HttpRequest& request, net::HttpReplier* replier) {
+  void Open(const net::HttpRequest& request, const std::string& user, net::HttpReplier* replier) {
     const auto watches = ParseWatches(Query(request.query));
     const bool compresses =
         absl::StrContains(base::Text(request.headers.Get("accept-encoding")), "gzip");
-    const auto credentials = ParseBasic(request.headers.Get("authorization"));
-    const std::string user = credentials ? credentials->username : "";
     const base::MonotonicTime now = clock_.Now();
     const absl::MutexLock lock(&mutex_);
     if (is_closed_ || !watches || !HasRoomFor(user)) {
@@ -275,7 +272,7 @@ class LiveUpdates::Opener final : public net::HttpReplier {
       : hub_(std::move(hub)), request_(std::move(request)), client_(std::move(client)) {}
   void Reply(net::HttpResponse response) override {
     if (response.status != 200) return client_->Reply(std::move(response));
-    hub_->Open(request_, client_.get());
+    hub_->Open(request_, response.user, client_.get());
   }
   std::unique_ptr<net::HttpBodyStream> ReplyInParts(net::HttpResponse head) override {
     return client_->ReplyInParts(std::move(head));

@@ -55,6 +55,7 @@ class FakeApi final : public net::HttpHandler {
  public:
   void Handle(net::HttpRequest request, std::unique_ptr<net::HttpReplier> replier) override {
     paths.push_back(request.path);
+    response.user = request.headers.Get("authorization");
     replier->Reply(request.path == "/api/whoami" ? whoami : response);
   }
   std::vector<std::string> paths;
@@ -139,7 +140,6 @@ TEST_F(LiveUpdatesTest, OneUserCannotOccupyAllStreams) {
   } while (clients.back()->status == 200);
   EXPECT_EQ(clients.back()->status, 503);
   EXPECT_EQ(clients.size(), 101u);
-  EXPECT_EQ(Open("watch=5:/api/overview", "bASIC YTpw")->status, 503);
   EXPECT_EQ(Open("watch=5:/api/overview", "Basic Yjpw")->status, 200);
   clients.front()->is_connected = false;
   Pass(5);

@@ -1,23 +1,42 @@
 #include "management/login.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 
 #include "base/text.h"
+#include "broker/access/catalog_backend.h"
+#include "broker/events/audit.h"
+#include "management/http/reply.h"
 #include "management/http/url.h"
 
 namespace warren::management {
 namespace {
 
 constexpr std::string_view kBasic = "basic ";
+constexpr std::string_view kBearer = "bearer ";
+
+bool HasToken(const net::HttpRequest& request) {
+  return !ParseBearer(request.headers.Get("authorization")).empty() ||
+         absl::StrContains(request.path, "/auth/oauth/");
+}
+
+std::optional<amqp::Credentials> FormOf(const net::HttpRequest& request) {
+  return absl::StrContains(request.path, "/login") ? ParseLoginForm(request.body) : std::nullopt;
+}
 
 }  // namespace
 
 bool IsBasic(std::string_view authorization) {
   return absl::StartsWithIgnoreCase(base::Text(authorization), base::Text(kBasic));
+}
+
+std::string_view ParseBearer(std::string_view authorization) {
+  if (!absl::StartsWithIgnoreCase(base::Text(authorization), base::Text(kBearer))) return {};
+  return authorization.substr(kBearer.size());
 }
 
 std::optional<amqp::Credentials> ParseBasic(std::string_view authorization) {
@@ -57,25 +76,102 @@ absl::Duration LoginCheck::DelayOf(const net::HttpRequest& request) const {
                                                shared.clock->Now())
                        : absl::ZeroDuration();
   };
-  const bool may_have_form = absl::StrContains(request.path, "/login");
-  return std::max(delay_of(ParseBasic(request.headers.Get("authorization"))),
-                  delay_of(may_have_form ? ParseLoginForm(request.body) : std::nullopt));
+  // Refused tokens count for the user without a name.
+  return std::max(
+      {delay_of(ParseBasic(request.headers.Get("authorization"))), delay_of(FormOf(request)),
+       delay_of(HasToken(request) ? std::optional(amqp::Credentials()) : std::nullopt)});
+}
+
+bool LoginCheck::HasExternalUser(const net::HttpRequest& request) const {
+  const auto is_external = [&](const std::optional<amqp::Credentials>& given) {
+    if (!given) return false;
+    bool is_refused = true;  // The catalog answers at once.
+    broker::MakeCatalogBackend([this] { return broker_.topology(); })
+        ->LogIn({.user = given->username, .secret = given->password}, {},
+                [&](const broker::Login& login) { is_refused = login.principal == nullptr; });
+    return is_refused;
+  };
+  return HasToken(request) || is_external(ParseBasic(request.headers.Get("authorization"))) ||
+         is_external(FormOf(request));
 }
 
 Caller LoginCheck::Check(const amqp::Credentials& credentials, const broker::Peer& peer) const {
-  const broker::Login login =
-      broker_.LogIn({.user = credentials.username, .secret = credentials.password}, peer);
+  return LogIn({.user = credentials.username, .secret = credentials.password, .is_for_http = true},
+               peer);
+}
+
+Caller LoginCheck::CheckToken(std::string_view token, const broker::Peer& peer) const {
+  return LogIn({.kind = broker::Credentials::Kind::kToken,
+                .secret = base::Secret(std::string(token)),
+                .is_for_http = true},
+               peer);
+}
+
+bool LoginCheck::AnswersAtOnce(const net::HttpRequest& request) const {
+  const std::string_view authorization = request.headers.Get("authorization");
+  if (!ParseBearer(authorization).empty()) return false;
+  const std::optional<amqp::Credentials> given = ParseBasic(authorization);
+  if (!given || !accepts_basic()) return true;
+  broker::SharedState& shared = broker_.core().shared();
+  const auto is_answered = std::make_shared<bool>(false);
+  shared.authenticator->LogIn(
+      {.user = given->username, .secret = given->password, .is_for_http = true}, PeerOf(request),
+      [&shared, is_answered, thread = std::this_thread::get_id(), address = request.peer_address,
+       user = given->username](const broker::Login& login) {
+        if (std::this_thread::get_id() == thread) {
+          *is_answered = login.principal == nullptr || !login.principal->check_interval();
+        } else if (login.principal == nullptr && !login.is_error) {
+          shared.logins.OnFailure(address, user, shared.clock->Now());  // The body may never come.
+        }
+      });
+  return *is_answered;
+}
+
+Caller LoginCheck::LogIn(const broker::Credentials& credentials, const broker::Peer& peer) const {
+  const broker::Login login = broker_.LogIn(credentials, peer);
   if (login.principal != nullptr) {
     ++accepted_;
     return {.principal = login.principal,
             .user = login.principal->name(),
             .tags = login.principal->Tags(*broker_.topology())};
   }
+  OnRefusal(login, credentials.user, peer);
+  return {.is_undecided = login.is_error};
+}
+
+void LoginCheck::OnRefusal(const broker::Login& login, const std::string& user,
+                           const broker::Peer& peer) const {
   ++refused_;
   broker::SharedState& shared = broker_.core().shared();
-  shared.logins.OnFailure(peer.address, credentials.username, shared.clock->Now());
+  // A password may be a guess even if one backend has failed, because others have checked it.
+  if (!login.is_error || !user.empty()) {
+    shared.logins.OnFailure(peer.address, user, shared.clock->Now());
+  }
   log_.Warning("management.login_refused", {{"from", peer.address}, {"why", login.why_not}});
-  return {};
+  broker::AuditRefusedLogin(broker_.config().audit,
+                            {.user = user, .interface = "HTTP", .address = peer.address},
+                            login.why_not);
+}
+
+net::HttpResponse LoginCheck::AskForLogin(net::HttpResponse response) const {
+  response.headers.Add("www-authenticate", accepts_basic()
+                                               ? "Basic realm=\"RabbitMQ Management\""
+                                               : "Bearer realm=\"RabbitMQ Management\"");
+  return response;
+}
+
+net::HttpResponse LoginCheck::Refuse(const Caller& caller, Scheme scheme) const {
+  if (caller.is_undecided) {
+    return RefuseRequest(503, "an authentication backend could not check the login; try again");
+  }
+  net::HttpResponse response = Failure(401, "not_authorized", Text("Login failed"));
+  if (scheme == Scheme::kBasic) return AskForLogin(std::move(response));
+  response.headers.Add("www-authenticate", "Bearer error=\"invalid_token\"");
+  return response;
+}
+
+net::HttpResponse LoginCheck::RefuseBasic() const {
+  return AskForLogin(Failure(401, "not_authorized", Text("Basic authentication is disabled")));
 }
 
 }  // namespace warren::management

@@ -20,22 +20,46 @@ namespace warren::management {
 // Parses a header such as "Basic dXNlcjpwYXNz". Returns nullopt if it is malformed.
 std::optional<amqp::Credentials> ParseBasic(std::string_view authorization);
 bool IsBasic(std::string_view authorization);
+// Returns the token in a header such as "Bearer eyJ...". Empty: another scheme.
+std::string_view ParseBearer(std::string_view authorization);
+
+enum class Scheme : uint8_t { kBasic, kBearer };
 
 // Returns the credentials in the body of POST /api/login; nullopt if the form is too long.
 std::optional<amqp::Credentials> ParseLoginForm(std::string_view body);
 
 broker::Peer PeerOf(const net::HttpRequest& request);
 
-// Uses the same users and password hashes as AMQP logins. Users who may only connect from the local
+// Uses the node's authentication backends. Users who may only connect from the local
 // machine (loopback_users) are restricted here, too.
 //
 // Thread safety: any thread.
 class LoginCheck {
  public:
-  LoginCheck(broker::Broker* broker, base::Logger log) : broker_(*broker), log_(std::move(log)) {}
+  // `weakest`: with Scheme::kBearer, requests cannot log in with a password.
+  LoginCheck(broker::Broker* broker, base::Logger log, Scheme weakest = Scheme::kBasic)
+      : broker_(*broker), log_(std::move(log)), weakest_(weakest) {}
 
   // Returns a caller without a principal, and logs the reason, if the credentials are refused.
   Caller Check(const amqp::Credentials& credentials, const broker::Peer& peer) const;
+  Caller CheckToken(std::string_view token, const broker::Peer& peer) const;
+  // Returns false if the login of the request, or its permissions, would have to be waited for.
+  // Does not block.
+  bool AnswersAtOnce(const net::HttpRequest& request) const;
+  // Returns whether the request has a token, or a password that the catalog does not accept.
+  bool HasExternalUser(const net::HttpRequest& request) const;
+  // Logs and counts a refusal. It delays later logins, unless a backend has failed.
+  void OnRefusal(const broker::Login& login, const std::string& user,
+                 const broker::Peer& peer) const;
+
+  bool accepts_basic() const { return weakest_ == Scheme::kBasic; }
+  // Return the responses to a request without a login, with a refused one, and with a password
+  // although only tokens are accepted.
+  net::HttpResponse AskForLogin(net::HttpResponse response) const;
+  net::HttpResponse Refuse(const Caller& caller, Scheme scheme) const;
+  net::HttpResponse RefuseBasic() const;
+  // The number of requests that are waiting for an OAuth provider.
+  std::atomic<int>& provider_calls() const { return provider_calls_; }
 
   // Returns how long the request must wait because of failed logins; see broker::LoginThrottle.
   absl::Duration DelayOf(const net::HttpRequest& request) const;
@@ -47,8 +71,12 @@ class LoginCheck {
   Counts counts() const { return {.accepted = accepted_, .refused = refused_}; }
 
  private:
+  Caller LogIn(const broker::Credentials& credentials, const broker::Peer& peer) const;
+
   broker::Broker& broker_;
   const base::Logger log_;
+  const Scheme weakest_;
+  mutable std::atomic<int> provider_calls_ = 0;
   mutable std::atomic<uint64_t> accepted_ = 0;
   mutable std::atomic<uint64_t> refused_ = 0;
 };

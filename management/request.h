@@ -1,6 +1,7 @@
 // Request: a request with its authenticated user.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,6 +14,10 @@
 #include "net/http/http_handler.h"
 #include "proto/reports.pb.h"
 
+namespace warren::broker {
+class Auditor;
+}
+
 namespace warren::management {
 
 namespace reports = ::warren::reports::v1;
@@ -21,6 +26,7 @@ struct Caller {
   broker::PrincipalPointer principal = nullptr;  // Null: not logged in.
   std::string user = {};
   std::vector<std::string> tags = {};
+  bool is_undecided = false;  // The login has failed because a backend has.
 };
 
 struct Request {
@@ -31,6 +37,8 @@ struct Request {
   reports::SampleRanges sample_ranges{};
   // The path's arguments by name.
   std::vector<std::pair<std::string_view, std::string>> arguments{};
+  std::shared_ptr<broker::Auditor> auditor{};  // Null without a login.
+  mutable bool has_failed_check = false;       // A backend could not decide about a permission.
 
   // Sets sample_ranges from pairs of parameters, such as lengths_age and lengths_incr. Ignores
   // incomplete pairs. Returns an error message; empty: success.

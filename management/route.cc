@@ -37,13 +37,13 @@ bool Matches(const std::vector<std::string_view>& pattern,
 
 RouteTable::RouteTable() {
   for (auto* const add :
-       {AddOverviewRoutes,   AddNodeRoutes,     AddHealthRoutes,     AddVhostRoutes,
-        AddQueueRoutes,      AddReplicaRoutes,  AddMessageRoutes,    AddPeekRoutes,
-        AddExchangeRoutes,   AddBindingRoutes,  AddUserRoutes,       AddPermissionRoutes,
-        AddPolicyRoutes,     AddLimitRoutes,    AddParameterRoutes,  AddConnectionRoutes,
-        AddDefinitionRoutes, AddShovelRoutes,   AddFederationRoutes, AddTraceRoutes,
-        AddFeatureRoutes,    AddStreamRoutes,   AddEventRoutes,      AddLiveRoutes,
-        AddRaftGroupRoutes,  AddSelectionRoutes}) {
+       {AddOverviewRoutes,   AddLoginRoutes,      AddNodeRoutes,     AddHealthRoutes,
+        AddVhostRoutes,      AddQueueRoutes,      AddReplicaRoutes,  AddMessageRoutes,
+        AddPeekRoutes,       AddExchangeRoutes,   AddBindingRoutes,  AddUserRoutes,
+        AddPermissionRoutes, AddPolicyRoutes,     AddLimitRoutes,    AddParameterRoutes,
+        AddConnectionRoutes, AddDefinitionRoutes, AddShovelRoutes,   AddFederationRoutes,
+        AddTraceRoutes,      AddFeatureRoutes,    AddStreamRoutes,   AddEventRoutes,
+        AddLiveRoutes,       AddRaftGroupRoutes,  AddSelectionRoutes}) {
     add(&routes_);
   }
 }
@@ -84,8 +84,16 @@ std::string RouteTable::Match::Allowed() const {
   return absl::StrJoin(allowed, ", ");
 }
 
+bool IsAllowed(const Context& context, const Request& request,
+               const broker::AccessRequest& access) {
+  if (request.has_failed_check) return false;  // Does not wait for the backend again.
+  const broker::Answer answer = context.broker.Ask(*request.caller.principal, access);
+  request.has_failed_check = answer.is_error;
+  return answer.is_allowed;
+}
+
 bool MayEnter(const Context& context, const Request& request, std::string_view vhost) {
-  return context.broker.Allows(*request.caller.principal, {.vhost = vhost});
+  return IsAllowed(context, request, {.vhost = vhost});
 }
 
 bool MaySee(const Context& context, const Request& request, std::string_view vhost) {

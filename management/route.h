@@ -64,10 +64,13 @@ class RouteTable {
 bool MaySee(const Context& context, const Request& request, std::string_view vhost);
 // Returns whether the user has permissions in the vhost.
 bool MayEnter(const Context& context, const Request& request, std::string_view vhost);
+// If the backend fails, this returns false, and the request is answered with status 503.
+bool IsAllowed(const Context& context, const Request& request, const broker::AccessRequest& access);
 
 // Each function adds the routes of one file.
 using Routes = std::vector<Route>;
 void AddOverviewRoutes(Routes* routes);
+void AddLoginRoutes(Routes* routes);
 void AddNodeRoutes(Routes* routes);
 void AddHealthRoutes(Routes* routes);
 void AddVhostRoutes(Routes* routes);

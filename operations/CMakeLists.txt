@@ -2,6 +2,7 @@ warren_library(
   NAME operations
   COLD
   SOURCES
+    access.cc
     accounts.cc
     clients.cc
     cluster_events.cc
@@ -24,7 +25,7 @@ warren_library(
     traces.cc
     trends.cc
   DEPS
-    warren::access warren::base_logging warren::broker warren::catalog warren::definitions warren::federation
+    warren::access warren::auth warren::base_logging warren::broker warren::catalog warren::definitions warren::federation
     warren::links warren::placement warren::reports_proto warren::shovel absl::cord absl::flat_hash_map
     absl::inlined_vector absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)
 

@@ -15,6 +15,10 @@
 #include "proto/admin.pb.h"
 #include "proto/reports.pb.h"
 
+namespace warren::auth {
+class Backends;
+}
+
 namespace warren::operations {
 
 namespace api = ::warren::admin::v1;
@@ -66,6 +70,7 @@ class Host {
   virtual bool IsPluginEnabled(std::string_view name) const = 0;
   // The shovels and federation links of this node. Null if the node does not serve clients.
   virtual links::LinkSupervisor* links() const = 0;
+  virtual auth::Backends& backends() const = 0;
 
   struct Answer {
     std::string node;

@@ -30,6 +30,7 @@ constexpr auto kAnswers = std::to_array<std::pair<Question::Topic, AnswerFn*>>({
     {Question::TRACE_FILES, ReportTraceFiles},
     {Question::READ_TRACE_FILE, ReadTraceFile},
     {Question::DELETE_TRACE_FILE, DeleteTraceFile},
+    {Question::CLEAR_AUTH_CACHE, ClearOwnAuthCache},
 });
 
 }  // namespace

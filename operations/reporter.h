@@ -43,6 +43,6 @@ using AnswerFn = absl::Status(const Context& context, const Question& question, 
 AnswerFn ReportConnections, ReportChannels, ReportConsumers, CloseOwnConnections, ReportQueues,
     ReportLogs, ReportQueueTraffic, ReportExchangeTraffic, ReportMembers, TransferOwnLeadership,
     ReportCritical, ReportNode, ReportEvents, ReportLinks, RestartOwnLink, ReportTraces, StartTrace,
-    StopTrace, ReportTraceFiles, ReadTraceFile, DeleteTraceFile;
+    StopTrace, ReportTraceFiles, ReadTraceFile, DeleteTraceFile, ClearOwnAuthCache;
 
 }  // namespace warren::operations

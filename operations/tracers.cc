@@ -60,8 +60,9 @@ TraceFolder Tracers::folder() const {
 }
 
 absl::Status Tracers::Start(const TraceSettings& settings, const std::string& user) {
-  const broker::Login login =
-      platform_.broker->LogIn({.kind = broker::Credentials::Kind::kStoredUser, .user = user}, {});
+  const broker::Login login = user.empty()
+                                  ? broker::Login{.principal = broker::NodePrincipal()}
+                                  : platform_.broker->LogIn(broker::OwnerCredentials(user), {});
   if (login.principal == nullptr) return absl::PermissionDeniedError(login.why_not);
   const absl::MutexLock lock(&mutex_);
   std::erase_if(traces_, [](const auto& trace) { return trace->has_ended.load(); });

@@ -1,4 +1,4 @@
-warren_add_folders(config logging)
+warren_add_folders(config discovery logging)
 
 # The folders of a running node. They are one library, because all of them include most headers of the
 # broker, and the sources of a library share the time to read them.
@@ -14,6 +14,7 @@ warren_library(
     admin/control_admin.cc
     admin/definitions_admin.cc
     admin/admin_context.cc
+    admin/call_audit.cc
     admin/federation_admin.cc
     admin/json.cc
     admin/link_control.cc
@@ -62,6 +63,7 @@ warren_library(
     cluster/background_calls.cc
     cluster/new_node.cc
     cluster/seed_watch.cc
+    monitoring/link_metrics.cc
     monitoring/metrics_text.cc
     monitoring/monitoring_server.cc
     monitoring/node_metrics.cc
@@ -69,11 +71,12 @@ warren_library(
     monitoring/statsd_exporter.cc
     monitoring/statsd_lines.cc
   DEPS
-    warren::admin_proto warren::broker warren::catalog warren::definitions warren::federation
+    warren::admin_proto warren::auth warren::broker warren::catalog warren::definitions warren::federation
     warren::formation
     warren::links warren::log warren::management warren::net warren::net_http warren::operations warren::parameters
     warren::partitions warren::peer_call_proto warren::placement warren::replication
-    warren::server_config warren::shovel warren::transport_grpc warren::ui
+    warren::server_config warren::server_discovery warren::server_logging warren::shovel warren::transport_grpc
+    warren::ui
     OpenSSL::Crypto PkgConfig::RE2 absl::flat_hash_map absl::function_ref absl::status
     absl::statusor absl::strings absl::synchronization absl::time fmt::fmt)
 

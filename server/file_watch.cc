@@ -4,11 +4,11 @@
 
 namespace warren::server {
 
-FileWatch::FileWatch(const std::vector<std::string>& paths) {
+void FileWatch::Add(const std::vector<std::string>& paths) {
   for (const std::string& path : paths) {
-    if (!path.empty()) changed_[path] = {};
+    std::error_code error;
+    if (!path.empty()) changed_.emplace(path, std::filesystem::last_write_time(path, error));
   }
-  HasChanged();
 }
 
 bool FileWatch::HasChanged() {

@@ -11,8 +11,10 @@ namespace warren::server {
 // Thread safety: one thread.
 class FileWatch {
  public:
-  // Ignores empty paths.
-  explicit FileWatch(const std::vector<std::string>& paths);
+  explicit FileWatch(const std::vector<std::string>& paths) { Add(paths); }
+
+  // Ignores paths that are empty, or are watched already.
+  void Add(const std::vector<std::string>& paths);
 
   // Returns whether the modification time of a file has changed since the last call. A missing file
   // counts as unchanged until it exists again.

@@ -27,8 +27,11 @@ TEST(FileWatchTest, ReplacedFilesAreNoticedOnce) {
   fs::remove(link);
   EXPECT_FALSE(watch.HasChanged());
   fs::create_symlink("two", link);
+  watch.Add({link.string(), (folder / "one").string()});
   EXPECT_TRUE(watch.HasChanged());
   EXPECT_FALSE(watch.HasChanged());
+  write("one", std::chrono::hours(3));
+  EXPECT_TRUE(watch.HasChanged());
   fs::remove_all(folder);
 }
 

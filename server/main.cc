@@ -24,12 +24,14 @@
 #include "base/logging.h"
 #include "base/read_password.h"
 #include "base/status_macros.h"
+#include "replication/transport/grpc/peer_authenticator.h"
 #include "server/cluster/background_calls.h"
 #include "server/command_line.h"
 #include "server/config/check.h"
 #include "server/config/load.h"
 #include "server/config/print.h"
 #include "server/file_watch.h"
+#include "server/logging/audit_log.h"
 #include "server/logging/server_log.h"
 #include "server/node/preflight.h"
 #include "server/node/server.h"
@@ -111,10 +113,16 @@ class ProcessLog {
     const absl::MutexLock lock(&mutex_);
     settings_ = config.log;
     pipeline_ = std::make_unique<base::LogPipeline>(log_config, sink_.get(), &clock_);
+    audit_ = std::make_unique<AuditLog>(AuditLog::Platform{.node = FullNodeName(config),
+                                                           .data_dir = config.node.data_dir,
+                                                           .clock = &clock_,
+                                                           .log = logger()},
+                                        config.log);
     return absl::OkStatus();
   }
   base::Logger logger() const { return base::Logger(pipeline_.get()); }
   const base::Clock& clock() const { return clock_; }
+  AuditLog* audit() const { return audit_.get(); }
   LineBuffer* lines() const { return &sink_->lines(); }
 
   void ReportHeldBack() { pipeline_->ReportHeldBack(); }
@@ -143,7 +151,7 @@ class ProcessLog {
     WARREN_RETURN_IF_ERROR(sink_->Reopen(settings));
     pipeline_->SetLevelMin(sink_->LowestLevel());
     settings_ = settings;
-    return absl::OkStatus();
+    return audit_->Reopen(settings);
   }
 
   base::SystemClock clock_;
@@ -151,6 +159,7 @@ class ProcessLog {
   LogSettings settings_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<ServerLog> sink_;
   std::unique_ptr<base::LogPipeline> pipeline_;
+  std::unique_ptr<AuditLog> audit_;
 };
 
 ServerPlatform PlatformOf(ProcessLog& log) {
@@ -158,6 +167,7 @@ ServerPlatform PlatformOf(ProcessLog& log) {
           .log = log.logger(),
           .version = kVersion,
           .log_lines = log.lines(),
+          .audit = log.audit(),
           .process = {.stop = [] { kill(getpid(), SIGTERM); },
                       .set_log_level = [&log](LevelMin level) { return log.SetLevel(level); },
                       .reopen_log = [&log] { return log.ReopenAsItIs(); }},
@@ -189,10 +199,46 @@ int BootstrapAdmin(const CommandLine& line, const base::Secret& password, const 
   return 0;
 }
 
+std::vector<std::string> FilesToWatch(const Assembled& assembled, const Config& config) {
+  std::vector<std::string> paths = assembled.referenced_files;
+  paths.push_back(config.decoder.passphrase_file);
+  for (const NamedFile& file : ServerTlsFiles(config)) paths.push_back(file.path);
+  return paths;
+}
+
+// Returns whether the server has accepted all. What it accepts is copied to `after_reset`.
+bool ReloadServer(const Config& read, Server& server, const base::Logger& logger,
+                  Config* after_reset) {
+  const absl::Status tls = server.ReloadTls(read);
+  if (tls.ok()) {
+    for (auto part :
+         {&Config::tls, &Config::http_tls, &Config::management_tls, &Config::web_stomp_tls}) {
+      after_reset->*part = read.*part;
+    }
+  } else {
+    logger.Error("tls.not_reloaded", {{"reason", tls}});
+  }
+  const absl::Status backends = server.ReloadBackends(read);
+  if (backends.ok()) {
+    after_reset->auth_http = read.auth_http;
+    after_reset->ldap = read.ldap;
+    after_reset->oauth = read.oauth;
+  } else {
+    logger.Error("auth.not_reloaded", {{"reason", backends}});
+  }
+  return tls.ok() && backends.ok();
+}
+
+// What a reload changes, and a reset keeps.
+struct Reloaded {
+  SettingsInForce& settings;
+  replication::PeerSecrets& secrets;
+  Config& config;
+};
+
 // Handles SIGHUP: applies the settings that can be changed at run time.
-void Reload(const CommandLine& line, Server& server, ProcessLog& log, SettingsInForce& settings) {
+void Reload(const Assembled& assembled, Server& server, ProcessLog& log, const Reloaded& kept) {
   const base::Logger logger = log.logger();
-  const Assembled assembled = LoadConfig(SourcesOf(line));
   if (!assembled.remarks.faults.empty()) {
     for (const Remark& fault : assembled.remarks.faults) {
       logger.Error("config.fault", {{"what", fault.ToText()}});
@@ -200,13 +246,16 @@ void Reload(const CommandLine& line, Server& server, ProcessLog& log, SettingsIn
     logger.Error("config.not_reloaded", {{"faults", assembled.remarks.faults.size()}});
     return;
   }
+  // An empty secret would admit everybody. It is valid if the configuration has no cluster anymore.
+  const ClusterSettings& cluster = assembled.config.cluster;
+  if (!cluster.secret.empty() && kept.secrets.Set(cluster.secret, cluster.accepted_secret)) {
+    logger.Info("cluster.secrets_changed", {{"accepts_second", !cluster.accepted_secret.empty()}});
+  }
   const absl::Status reopened = log.Reopen(assembled.config.log);
   if (!reopened.ok()) logger.Error("log.not_reopened", {{"reason", reopened}});
-  const absl::Status tls = server.ReloadTls(assembled.config);
-  if (!tls.ok()) logger.Error("tls.not_reloaded", {{"reason", tls}});
-  if (!reopened.ok() || !tls.ok()) return;
+  if (!ReloadServer(assembled.config, server, logger, &kept.config) || !reopened.ok()) return;
   logger.Info("config.reloaded");
-  const std::vector<std::string> waiting = settings.Reload(assembled.effective);
+  const std::vector<std::string> waiting = kept.settings.Reload(assembled.effective);
   if (waiting.empty()) return;
   logger.Warning("config.needs_restart", {{"changed", absl::StrJoin(waiting, ", ")}});
 }
@@ -230,28 +279,32 @@ void LogReady(const Server& server, const base::Logger& logger) {
 }
 
 // Returns false if a signal has stopped the node, and true if an operator has requested a reset.
-// Calls `reload` for each SIGHUP, and when a certificate file was replaced.
+// Calls `reload` for each SIGHUP, and when a watched file was replaced.
 bool ServeOn(const Signals& signals, ProcessLog& log, const std::atomic<bool>& begins_anew,
-             FileWatch certificates, const std::function<void()>& reload) {
+             FileWatch& files, const std::function<void()>& reload) {
   constexpr absl::Duration kReportInterval = absl::Seconds(10);
   int signal = 0;
   while ((signal == 0 || signal == SIGHUP) && !begins_anew) {
     signal = signals.Wait(kReportInterval);
-    if (signal == SIGHUP || certificates.HasChanged()) reload();
+    if (signal == SIGHUP || files.HasChanged()) reload();
     log.ReportHeldBack();
   }
   return signal == 0 || signal == SIGHUP;
 }
 
 // After a reset, the new node runs in the same process, so that service managers notice nothing.
-int Serve(const CommandLine& line, const Config& config,
-          const std::vector<EffectiveSetting>& effective, ProcessLog& log, const Signals& signals) {
-  const auto settings = std::make_shared<SettingsInForce>(effective);
+int Serve(const CommandLine& line, Config config, const Assembled& assembled, ProcessLog& log,
+          const Signals& signals) {
+  const auto settings = std::make_shared<SettingsInForce>(assembled.effective);
+  const auto secrets = std::make_shared<replication::PeerSecrets>(config.cluster.secret,
+                                                                  config.cluster.accepted_secret);
+  config.cluster.reloaded_secrets = secrets;
   const base::Logger logger = log.logger();
   const auto heartbeats = std::make_shared<LoopHeartbeats>();
   const ServiceNotifier service(ReadServiceManager(), [&log, heartbeats] {
     return heartbeats->LongestSilence(log.clock().Now()) <= LoopHeartbeats::kDeadAfter;
   });
+  FileWatch files(FilesToWatch(assembled, config));  // Before the start, which may take long.
   bool goes_on = true;
   while (goes_on) {
     std::atomic<bool> begins_anew = false;
@@ -272,10 +325,11 @@ int Serve(const CommandLine& line, const Config& config,
     }
     LogReady(**started, logger);
     service.Send(absl::StrCat("READY=1\nSTATUS=serves ", (*started)->Ports()));
-    std::vector<std::string> certificates;
-    for (const NamedFile& file : ServerTlsFiles(config)) certificates.push_back(file.path);
-    goes_on = ServeOn(signals, log, begins_anew, FileWatch(certificates),
-                      [&] { Reload(line, **started, log, *settings); });
+    goes_on = ServeOn(signals, log, begins_anew, files, [&] {
+      const Assembled changed = LoadConfig(SourcesOf(line));
+      files.Add(FilesToWatch(changed, changed.config));
+      Reload(changed, **started, log, {*settings, *secrets, config});
+    });
     logger.Info("server.stopping", {{"within", config.node.shutdown_timeout}});
     service.Send(goes_on ? "STATUS=restarting after a reset" : "STOPPING=1\nSTATUS=stopping");
     const EndAfter end_after(config.node.shutdown_timeout + kStopGrace,
@@ -343,7 +397,7 @@ int Main(int argc, const char* const* argv) {
   if (!line.planted_bug.empty()) {
     log.logger().Warning("server.planted_bug", {{"bug", line.planted_bug}});
   }
-  return Serve(line, config, assembled.effective, log, signals);
+  return Serve(line, std::move(config), assembled, log, signals);
 }
 
 }  // namespace

@@ -52,10 +52,10 @@ Decision AccessCache::Decide(const AccessRequest& request, const Topology& topol
   const Decision decision = principal_->Decide(request, topology, &platform_.access->rules);
   if (decision != Decision::kPending) return decision;
   ++unanswered_;
-  principal_->Ask(request,
-                  OnShard<bool>(platform_, lifetime_.Guard([this, key = key_](bool is_allowed) {
-                    OnAnswer(key, is_allowed);
-                  })));
+  principal_->Ask(
+      request, OnShard<Answer>(platform_, lifetime_.Guard([this, key = key_](const Answer& answer) {
+        OnAnswer(key, answer.is_allowed);
+      })));
   return decision;
 }
 
@@ -100,7 +100,8 @@ Refusal AccessCache::CheckForwarding(const Topology& topology, std::string_view 
   // An exchange that does not exist may be declared as a topic exchange later.
   if (known != nullptr && known->kind() != ExchangeKind::kTopic) return std::nullopt;
   if (key != nullptr) return CheckKey(topology, Right::kWrite, exchange, *key);
-  if (Allows(topology, Right::kWrite, Kind::kEveryKey, exchange)) return std::nullopt;
+  // A backend that can only be asked about single keys decides by the key "#".
+  if (Allows(topology, Right::kWrite, Kind::kEveryKey, exchange, "#")) return std::nullopt;
   amqp::ReplyError error =
       cluster::TopicAccessRefused(Right::kWrite, "#", exchange, vhost_, principal_->name());
   error.text += ": forwarded messages could have any routing key";

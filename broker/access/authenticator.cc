@@ -4,47 +4,91 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+
+#include "broker/access/claimed_name.h"
 
 namespace warren::broker {
+
+std::string OwnerName(const Principal& principal) {
+  const std::string& name = principal.name();
+  if (principal.backend() == kInternalBackend && name.find(':') == std::string::npos) return name;
+  return absl::StrCat(std::string(principal.backend()), ":", name);
+}
+
+Credentials OwnerCredentials(std::string_view owner) {
+  const size_t colon = owner.find(':');
+  const bool is_internal = colon == std::string_view::npos;
+  return {.kind = Credentials::Kind::kStoredUser,
+          .user = std::string(is_internal ? owner : owner.substr(colon + 1)),
+          .backend = std::string(is_internal ? kInternalBackend : owner.substr(0, colon))};
+}
 
 struct Authenticator::Attempt {
   Credentials credentials;
   Peer peer;
   LoginFn done;
-  size_t next = 0;  // The backend to ask.
+  AuthChain backends = {};
+  size_t next = 0;     // The backend to ask.
+  Login refusal = {};  // With the reasons of all backends that were asked.
 };
 
-Authenticator::Authenticator(std::vector<std::shared_ptr<AuthBackend>> backends,
-                             std::vector<std::string> loopback_users)
-    : backends_(std::move(backends)), loopback_users_(std::move(loopback_users)) {}
+Authenticator::Authenticator(AuthChains chains, std::vector<std::string> loopback_users)
+    : chains_(std::move(chains)), loopback_users_(std::move(loopback_users)) {}
 
 void Authenticator::LogIn(Credentials credentials, Peer peer, LoginFn done) const {
-  AskNextBackend(std::make_shared<Attempt>(Attempt{
-      .credentials = std::move(credentials), .peer = std::move(peer), .done = std::move(done)}));
+  const auto attempt = std::make_shared<Attempt>(Attempt{
+      .credentials = std::move(credentials), .peer = std::move(peer), .done = std::move(done)});
+  const std::string& wanted = attempt->credentials.backend;
+  const bool is_stored = attempt->credentials.kind == Credentials::Kind::kStoredUser;
+  const auto add = [&](const AuthChain& chain) {
+    for (const std::shared_ptr<AuthBackend>& backend : chain) {
+      if (wanted.empty() ? !is_stored : backend->name() == wanted) {
+        attempt->backends.push_back(backend);
+      }
+    }
+  };
+  add(attempt->credentials.is_for_http && !chains_.http.empty() ? chains_.http : chains_.clients);
+  // The owner of a link may be known only to the HTTP API.
+  if (is_stored && attempt->backends.empty()) add(chains_.http);
+  if (attempt->backends.empty()) {
+    return attempt->done({.why_not = absl::StrCat("there is no backend '", wanted, "'")});
+  }
+  AskNextBackend(attempt);
 }
 
 void Authenticator::AskNextBackend(const std::shared_ptr<Attempt>& attempt) const {
-  backends_[attempt->next++]->LogIn(
-      attempt->credentials, attempt->peer, [this, attempt](Login login) {
-        if (login.principal == nullptr && attempt->next < backends_.size()) {
-          return AskNextBackend(attempt);
-        }
-        const std::string& claimed = attempt->credentials.user;
-        const bool is_remote = !attempt->peer.is_loopback &&
-                               attempt->credentials.kind != Credentials::Kind::kStoredUser;
-        if (login.principal != nullptr && is_remote &&
-            std::ranges::count(loopback_users_, login.principal->name()) > 0) {
-          login = {.why_not = "the user may only connect from this machine"};
-        }
-        if (login.principal == nullptr && !claimed.empty()) {
-          login.why_not = absl::StrCat("user '", claimed, "': ", login.why_not);
-        }
-        attempt->done(std::move(login));
-      });
+  AuthBackend& backend = *attempt->backends[attempt->next++];
+  backend.LogIn(attempt->credentials, attempt->peer, [this, attempt, &backend](Login login) {
+    Login& refusal = attempt->refusal;
+    if (login.principal != nullptr) {
+      const bool is_remote =
+          !attempt->peer.is_loopback && attempt->credentials.kind != Credentials::Kind::kStoredUser;
+      if (!is_remote || std::ranges::count(loopback_users_, login.principal->name()) == 0) {
+        return attempt->done(std::move(login));
+      }
+      refusal = {.why_not = "the user may only connect from this machine"};
+    } else {
+      if (attempt->next > 1) refusal.why_not += "; ";
+      if (attempt->backends.size() > 1) refusal.why_not.append(backend.name()).append(": ");
+      refusal.why_not += login.why_not;
+      refusal.is_error |= login.is_error;
+      if (attempt->next < attempt->backends.size()) return AskNextBackend(attempt);
+    }
+    const std::string& claimed = attempt->credentials.user;
+    if (!claimed.empty()) {
+      const std::string shown = ShortClaimedName(claimed);
+      refusal.why_not = absl::StrCat(
+          "user '", shown, "': ", absl::StrReplaceAll(refusal.why_not, {{claimed, shown}}));
+    }
+    attempt->done(std::move(refusal));
+  });
 }
 
 void Authenticator::Stop() const {
-  for (const std::shared_ptr<AuthBackend>& backend : backends_) backend->Stop();
+  for (const AuthChain* const chain : {&chains_.clients, &chains_.http}) {
+    for (const std::shared_ptr<AuthBackend>& backend : *chain) backend->Stop();
+  }
 }
 
 }  // namespace warren::broker

@@ -26,11 +26,21 @@ struct Credentials {
   Kind kind = Kind::kPassword;
   std::string user = {};
   base::Secret secret = {};
+  std::string backend = {};  // Only this backend is asked. Empty: any. Required for kStoredUser.
+  bool is_for_http = false;  // The HTTP API may have backends of its own.
+  // Another backend has accepted the credentials and named `user`. Only permissions are wanted.
+  bool is_authenticated = false;
 };
+
+// Returns the text by which a link or a trace remembers its owner: "ann" for an internal user, and
+// "ldap:ann" for another backend's. OwnerCredentials() turns it into credentials of kStoredUser.
+std::string OwnerName(const Principal& principal);
+Credentials OwnerCredentials(std::string_view owner);
 
 struct Login {
   PrincipalPointer principal = nullptr;  // Null: refused.
   std::string why_not = {};              // For the log. Must not be sent to the client.
+  bool is_error = false;  // A backend could not decide, so the password may be right.
 };
 using LoginFn = base::Callback<void(Login)>;
 
@@ -38,6 +48,8 @@ using LoginFn = base::Callback<void(Login)>;
 class AuthBackend {
  public:
   virtual ~AuthBackend() = default;
+  // The name that Principal::backend() of its users returns.
+  virtual std::string_view name() const { return kInternalBackend; }
   // Must not block. Calls `done` once, on any thread, possibly during this call. The duration must
   // not reveal whether the user exists.
   virtual void LogIn(const Credentials& credentials, const Peer& peer, LoginFn done) = 0;
@@ -46,7 +58,14 @@ class AuthBackend {
 };
 
 using TopologyFn = std::function<std::shared_ptr<const Topology>()>;  // Callable on any thread.
-using AuthBackendFactory = std::function<std::shared_ptr<AuthBackend>(TopologyFn)>;
+
+// The backends of a node, in the order in which they are asked.
+using AuthChain = std::vector<std::shared_ptr<AuthBackend>>;
+struct AuthChains {
+  AuthChain clients;
+  AuthChain http = {};  // Empty: the same.
+};
+using AuthChainsFactory = std::function<AuthChains(TopologyFn)>;
 
 // Asks its backends in order, until one accepts the credentials. All protocols and the HTTP API log
 // in through the one authenticator of the node.
@@ -54,9 +73,8 @@ using AuthBackendFactory = std::function<std::shared_ptr<AuthBackend>(TopologyFn
 // Thread safety: any thread.
 class Authenticator {
  public:
-  // `loopback_users` may only connect from this machine. Requires: `backends` is not empty.
-  Authenticator(std::vector<std::shared_ptr<AuthBackend>> backends,
-                std::vector<std::string> loopback_users);
+  // `loopback_users` may only connect from this machine. Requires: `chains.clients` is not empty.
+  Authenticator(AuthChains chains, std::vector<std::string> loopback_users);
 
   // Calls `done` once, on any thread, possibly during this call.
   void LogIn(Credentials credentials, Peer peer, LoginFn done) const;
@@ -67,7 +85,7 @@ class Authenticator {
   struct Attempt;
   void AskNextBackend(const std::shared_ptr<Attempt>& attempt) const;
 
-  const std::vector<std::shared_ptr<AuthBackend>> backends_;
+  const AuthChains chains_;
   const std::vector<std::string> loopback_users_;
 };
 

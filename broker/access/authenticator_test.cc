@@ -64,9 +64,9 @@ class AuthenticatorTest : public ::testing::Test {
   cluster::AccessRules rules_;
   const TopologyFn latest_ = [this] { return topology_; };
   const Authenticator authenticator_{
-      {MakeLateBackend(
-           latest_, [](absl::AnyInvocable<void()> task) { task(); }, [] {}),
-       MakeCatalogBackend(latest_)},
+      {.clients = {MakeLateBackend(
+                       latest_, [](absl::AnyInvocable<void()> task) { task(); }, [] {}),
+                   MakeCatalogBackend(latest_)}},
       {"guest"}};
 };
 
@@ -76,10 +76,10 @@ TEST_F(AuthenticatorTest, PasswordIsChecked) {
   EXPECT_EQ(ann.principal->name(), "ann");
   EXPECT_THAT(ann.principal->Tags(*topology_), ElementsAre("monitoring"));
   EXPECT_EQ(LogIn({.user = "ann", .secret = base::Secret("wrong")}).why_not,
-            "user 'ann': the password is wrong");
+            "user 'ann': internal: the user does not exist; internal: the password is wrong");
   EXPECT_EQ(LogIn({.user = "ann"}).principal, nullptr);
   EXPECT_EQ(LogIn({.user = "bob", .secret = base::Secret("right")}).why_not,
-            "user 'bob': the user does not exist");
+            "user 'bob': internal: the user does not exist; internal: the user does not exist");
 }
 
 TEST_F(AuthenticatorTest, NoLoginReturnsTheNode) {
@@ -100,6 +100,18 @@ TEST_F(AuthenticatorTest, LoopbackUsersConnectOnlyFromThisMachine) {
   EXPECT_EQ(LogIn(guest).why_not, "user 'guest': the user may only connect from this machine");
   EXPECT_EQ(LogIn({.kind = Credentials::Kind::kCertificate, .user = "guest"}).principal, nullptr);
   EXPECT_NE(LogIn(guest, /*is_loopback=*/true).principal, nullptr);
+}
+
+// Otherwise a token for the name "ann" could define a link with the permissions of the internal
+// user.
+TEST_F(AuthenticatorTest, OwnerIsOnlyLookedUpInItsOwnBackend) {
+  PutUser("ldap:ann", "other", {});
+  EXPECT_NE(LogIn(OwnerCredentials("ann")).principal, nullptr);
+  EXPECT_EQ(LogIn(OwnerCredentials("ldap:ann")).why_not, "there is no backend 'ldap'");
+  EXPECT_EQ(LogIn({.kind = Credentials::Kind::kStoredUser, .user = "ann"}).principal, nullptr);
+  const Login odd = LogIn({.user = "ldap:ann", .secret = base::Secret("other")});
+  ASSERT_NE(odd.principal, nullptr);
+  EXPECT_EQ(LogIn(OwnerCredentials(OwnerName(*odd.principal))).principal->name(), "ldap:ann");
 }
 
 TEST_F(AuthenticatorTest, FirstBackendThatAcceptsDecides) {

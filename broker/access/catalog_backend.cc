@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+
 #include "cluster/access/password.h"
 
 namespace warren::broker {
@@ -24,6 +26,24 @@ class CatalogUser final : public Principal {
   Decision Decide(const AccessRequest& request, const Topology& topology,
                   cluster::AccessRules* rules) const override {
     return Allows(request, topology, rules) ? Decision::kAllowed : Decision::kRefused;
+  }
+  std::string Explain(const AccessRequest& request, const Topology& topology) const override {
+    using Kind = AccessRequest::Kind;
+    const auto rule = [&request](const char* kind, const std::string& pattern) {
+      return absl::StrCat("the ", kind, " for ", std::string(cluster::RightName(request.right)),
+                          " is '", pattern, "'");
+    };
+    const bool is_write = request.right == Right::kWrite;
+    if (request.kind == Kind::kKey || request.kind == Kind::kEveryKey) {
+      const auto* const topic = topology.FindTopicPermission(name_, request.vhost, request.name);
+      if (topic == nullptr) return "no topic permission restricts the exchange";
+      return rule("topic permission", is_write ? topic->write : topic->read);
+    }
+    const cluster::Permission* const permission = topology.FindPermission(name_, request.vhost);
+    if (permission == nullptr) return "the user has no permissions in the virtual host";
+    if (request.kind == Kind::kVhost) return "the user has permissions in the virtual host";
+    if (request.right == Right::kConfigure) return rule("permission", permission->configure);
+    return rule("permission", is_write ? permission->write : permission->read);
   }
 
  private:
@@ -54,12 +74,13 @@ class CatalogBackend final : public AuthBackend {
   explicit CatalogBackend(TopologyFn topology) : topology_(std::move(topology)) {}
 
   void LogIn(const Credentials& credentials, const Peer&, LoginFn done) override {
-    if (credentials.kind == Credentials::Kind::kToken) {
-      return done({.why_not = "no backend accepts the token"});
+    if (credentials.kind == Credentials::Kind::kToken && !credentials.is_authenticated) {
+      return done({.why_not = "internal users have no tokens"});
     }
     const std::shared_ptr<const Topology> topology = topology_();
     const cluster::User* const user = topology->FindUser(credentials.user);
-    const bool has_password = credentials.kind == Credentials::Kind::kPassword;
+    const bool has_password =
+        credentials.kind == Credentials::Kind::kPassword && !credentials.is_authenticated;
     if (user == nullptr) {
       if (has_password) cluster::VerifyUnknownUser(credentials.secret);
       return done({.why_not = "the user does not exist"});
@@ -80,8 +101,10 @@ std::shared_ptr<AuthBackend> MakeCatalogBackend(TopologyFn topology) {
   return std::make_shared<CatalogBackend>(std::move(topology));
 }
 
-bool IsCatalogAdministrator(const Topology& topology, std::string_view user) {
-  return CatalogUser(std::string(user)).HasTag(topology, "administrator");
+bool IsCatalogAdministrator(const Topology& topology, std::string_view owner) {
+  const Credentials stored = OwnerCredentials(owner);
+  return stored.backend == kInternalBackend &&
+         CatalogUser(stored.user).HasTag(topology, "administrator");
 }
 
 }  // namespace warren::broker

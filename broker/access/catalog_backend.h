@@ -12,7 +12,7 @@ namespace warren::broker {
 // permissions and tags apply to clients that are logged in.
 std::shared_ptr<AuthBackend> MakeCatalogBackend(TopologyFn topology);
 
-// Returns false for users of other backends.
-bool IsCatalogAdministrator(const Topology& topology, std::string_view user);
+// `owner` is a result of OwnerName(). Returns false for users of other backends.
+bool IsCatalogAdministrator(const Topology& topology, std::string_view owner);
 
 }  // namespace warren::broker

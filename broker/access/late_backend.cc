@@ -30,7 +30,7 @@ class LateUser final : public Principal {
     if (request.kind != AccessRequest::Kind::kVhost && name_.ends_with("@no-rights")) return;
     cluster::AccessRules rules;
     const bool is_allowed = model_->Decide(request, *topology_(), &rules) == Decision::kAllowed;
-    later_([done = std::move(done), is_allowed]() mutable { done(is_allowed); });
+    later_([done = std::move(done), is_allowed]() mutable { done({.is_allowed = is_allowed}); });
   }
 
  private:

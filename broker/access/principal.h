@@ -38,6 +38,15 @@ struct AccessRequest {
 
 enum class Decision : uint8_t { kAllowed, kRefused, kPending };
 
+// The result of Principal::Ask().
+struct Answer {
+  bool is_allowed = false;
+  bool is_error = false;    // The backend could not decide. `is_allowed` is then false.
+  std::string reason = {};  // For operators: the rule that decided, or the error. Has no secrets.
+};
+
+inline constexpr std::string_view kInternalBackend = "internal";
+
 // Each backend has its own kind of principal. Code outside this folder knows nothing else about the
 // rights of a client.
 //
@@ -47,6 +56,9 @@ class Principal {
   virtual ~Principal() = default;
 
   virtual const std::string& name() const = 0;
+  // The name of the backend that has identified the user. Equal names of different backends may be
+  // different people.
+  virtual std::string_view backend() const { return kInternalBackend; }
   virtual std::vector<std::string> Tags(const Topology& topology) const = 0;
   bool HasTag(const Topology& topology, std::string_view tag) const;
   // The clients of the principal are disconnected at this time.
@@ -57,12 +69,19 @@ class Principal {
   // published message.
   virtual uint64_t version() const { return 0; }
 
+  // How often the permissions of idle consumers must be checked. nullopt: when the catalog changes.
+  virtual std::optional<absl::Duration> check_interval() const { return std::nullopt; }
+
   // Returns kPending if only Ask() can decide. `rules` belongs to the calling thread.
   virtual Decision Decide(const AccessRequest& request, const Topology& topology,
                           cluster::AccessRules* rules) const = 0;
-  // Calls `done` once, on any thread. A backend that gets no answer from its server must refuse.
-  using AnswerFn = base::Callback<void(bool is_allowed)>;
-  virtual void Ask(const AccessRequest& /*request*/, AnswerFn done) const { done(false); }
+  // For operators: returns the rule that decides a request which is not pending.
+  virtual std::string Explain(const AccessRequest& /*request*/, const Topology&) const {
+    return {};
+  }
+  // Calls `done` once, on any thread. The strings of `request` are valid only during this call.
+  using AnswerFn = base::Callback<void(Answer)>;
+  virtual void Ask(const AccessRequest& /*request*/, AnswerFn done) const { done({}); }
 };
 using PrincipalPointer = std::shared_ptr<const Principal>;
 

@@ -23,8 +23,9 @@ absl::Status Malformed() { return absl::InvalidArgumentError("invalid call of th
 
 }  // namespace
 
-base::Bytes EncodeProposal(const cluster::Command& command) {
-  return base::Bytes::Adopt(std::string(1, kProposal) + cluster::EncodeCommand(command));
+base::Bytes EncodeProposal(const cluster::Command& command, std::string_view acting_user) {
+  return base::Bytes::Adopt(std::string(1, kProposal) +
+                            cluster::EncodeCommand(command, acting_user));
 }
 
 base::Bytes EncodeProposal(const cluster::HealingEntry& entry) {
@@ -54,17 +55,19 @@ CatalogReply ReplyOf(raft::Index index, cluster::Outcome outcome) {
           .error = std::move(outcome.error),
           .step = outcome.step,
           .made = outcome.made,
-          .queue = outcome.queue == nullptr ? cluster::GroupId() : outcome.queue->group};
+          .queue = outcome.queue == nullptr ? cluster::GroupId() : outcome.queue->group,
+          .is_redundant = outcome.is_redundant};
 }
 
-// Varints for index, queue, step and flags (1: created, 2: error), followed by the code and text of
-// an error.
+// Varints for index, queue, step and flags (1: created, 2: error, 4: redundant), followed by the
+// code and text of an error.
 base::Bytes EncodeCatalogReply(const CatalogReply& reply) {
   std::string bytes;
   base::PutVarint64(&bytes, reply.index.value());
   base::PutVarint64(&bytes, reply.queue.value());
   base::PutVarint64(&bytes, reply.step);
-  base::PutVarint64(&bytes, (reply.made ? 1U : 0U) | (reply.error ? 2U : 0U));
+  base::PutVarint64(
+      &bytes, (reply.made ? 1U : 0U) | (reply.error ? 2U : 0U) | (reply.is_redundant ? 4U : 0U));
   if (reply.error) {
     base::PutVarint64(&bytes, static_cast<uint64_t>(reply.error->code));
     base::PutVarint64(&bytes, reply.error->text.size());
@@ -81,6 +84,7 @@ absl::StatusOr<CatalogReply> DecodeCatalogReply(std::string_view bytes) {
   reply.step = reader.Varint64().value_or(0);
   const uint64_t flags = reader.Varint64().value_or(0);
   reply.made = (flags & 1) != 0;
+  reply.is_redundant = (flags & 4) != 0;
   if ((flags & 2) != 0) {
     amqp::ReplyError& error = reply.error.emplace();
     error.code = static_cast<amqp::ReplyCode>(reader.Varint64().value_or(0));

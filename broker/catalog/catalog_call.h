@@ -31,7 +31,7 @@ struct CatalogSeen {
 struct RosterRequest {};
 using CatalogCall = std::variant<CatalogProposal, CatalogSeen, RosterRequest>;
 
-base::Bytes EncodeProposal(const cluster::Command& command);
+base::Bytes EncodeProposal(const cluster::Command& command, std::string_view acting_user = {});
 base::Bytes EncodeProposal(const cluster::HealingEntry& entry);
 base::Bytes EncodeSeen(raft::Index index);
 base::Bytes EncodeRosterRequest();
@@ -46,6 +46,7 @@ struct CatalogReply {
   size_t step = 0;
   bool made = false;
   cluster::GroupId queue = {};
+  bool is_redundant = false;
   friend bool operator==(const CatalogReply&, const CatalogReply&) = default;
 };
 

@@ -38,7 +38,7 @@ void CatalogDirectory::DeclareQueue(cluster::DeclareQueue command, ResultFn<Queu
     ++platform_.counters->queues_declared;
     if (declared.made) {
       ++platform_.counters->queues_created;
-      return done(QueueDeclared{.queue = std::move(declared.queue)});
+      return done(QueueDeclared{.queue = std::move(declared.queue), .is_new = true});
     }
     CountMessages(std::move(declared.queue), std::move(done));
   });
@@ -108,18 +108,19 @@ void CatalogDirectory::CountMessages(std::shared_ptr<const cluster::Queue> queue
 
 // Commands that the queue has not executed in time may publish messages. An unconditional deletion
 // does not depend on them.
-void CatalogDirectory::DeleteQueue(std::shared_ptr<const cluster::Queue> queue,
-                                   DeleteConditions conditions, ResultFn<MessagesGone> done) {
+void CatalogDirectory::DeleteQueueAs(const std::string& user,
+                                     std::shared_ptr<const cluster::Queue> queue,
+                                     DeleteConditions conditions, ResultFn<MessagesGone> done) {
   const bool is_conditional = conditions.if_unused || conditions.if_empty;
   auto go_on =
-      [this, queue, conditions, is_conditional,
+      [this, user, queue, conditions, is_conditional,
        answer = Here<DirectoryResult<MessagesGone>>(std::move(done))](const Reply& reply) mutable {
         if (is_conditional && reply.code != absl::StatusCode::kOk) {
           return answer(NoAnswer(*queue, reply));
         }
-        AtCatalog([reconciler = platform_.reconciler, queue, conditions,
+        AtCatalog([reconciler = platform_.reconciler, user, queue, conditions,
                    answer = std::move(answer)]() mutable {
-          reconciler->Delete(queue, conditions, std::move(answer));
+          reconciler->Delete(queue, conditions, std::move(answer), user);
         });
       };
   const base::MonotonicTime until =
@@ -143,7 +144,8 @@ void CatalogDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
              });
 }
 
-void CatalogDirectory::Submit(cluster::Command command, ResultFn<Changed> done) {
+void CatalogDirectory::SubmitAs(const std::string& user, cluster::Command command,
+                                ResultFn<Changed> done) {
   // DropOwner is sent once, when a connection has ended. If it were lost, the connection's queues
   // would remain forever.
   std::optional<cluster::DropOwner> again;
@@ -151,10 +153,11 @@ void CatalogDirectory::Submit(cluster::Command command, ResultFn<Changed> done) 
   platform_.catalog->Submit(
       platform_.shard->shard(), std::move(command),
       [this, again, done = std::move(done)](cluster::Outcome outcome) mutable {
-        if (!outcome.error) return done(Changed{});
+        if (!outcome.error) return done(Changed{.is_redundant = outcome.is_redundant});
         if (again) unheard_.push_back(*again);
         done(*std::move(outcome.error));
-      });
+      },
+      user);
 }
 
 void CatalogDirectory::Tick() {

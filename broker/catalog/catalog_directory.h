@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -39,11 +40,11 @@ class CatalogDirectory final : public Directory {
   void DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) override;
   void CountMessages(std::shared_ptr<const cluster::Queue> queue,
                      ResultFn<QueueDeclared> done) override;
-  void DeleteQueue(std::shared_ptr<const cluster::Queue> queue, DeleteConditions conditions,
-                   ResultFn<MessagesGone> done) override;
+  void DeleteQueueAs(const std::string& user, std::shared_ptr<const cluster::Queue> queue,
+                     DeleteConditions conditions, ResultFn<MessagesGone> done) override;
   void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                   ResultFn<MessagesGone> done) override;
-  void Submit(cluster::Command command, ResultFn<Changed> done) override;
+  void SubmitAs(const std::string& user, cluster::Command command, ResultFn<Changed> done) override;
 
   // Call about once a second. Retries failed DropOwner commands, and ends requests to queues whose
   // only node has failed, or which do not answer in time.

@@ -25,6 +25,13 @@ cluster::Outcome Failed(std::string_view why) {
   return outcome;
 }
 
+bool IsOfClients(const cluster::Command& command) {
+  return std::holds_alternative<cluster::DeclareExchange>(command) ||
+         std::holds_alternative<cluster::DeleteExchange>(command) ||
+         std::holds_alternative<cluster::AddBinding>(command) ||
+         std::holds_alternative<cluster::RemoveBinding>(command);
+}
+
 }  // namespace
 
 CatalogHost::CatalogHost(TopologyPublisher* publisher, std::vector<CatalogListener*> followers,
@@ -67,18 +74,27 @@ void CatalogHost::Begin(replication::ShardedNode* node, CatalogBeginning beginni
 
 // ---- Asking -------------------------------------------------------------------------------------
 
-void CatalogHost::Submit(ShardNo asker, cluster::Command command, DoneFn done) {
-  node_->Post(shard_, [this, asker, command = std::move(command),
+void CatalogHost::Submit(ShardNo asker, cluster::Command command, DoneFn done,
+                         std::string acting_user) {
+  node_->Post(shard_, [this, asker, command = std::move(command), user = std::move(acting_user),
                        done = std::move(done)](Shard&) mutable {
-    SubmitHere(command, [this, asker, done = std::move(done)](cluster::Outcome outcome) mutable {
-      node_->Post(asker, [done = std::move(done), outcome = std::move(outcome)](Shard&) mutable {
-        done(std::move(outcome));
-      });
-    });
+    // A command that is repeated after a change of leader has no effect the second time. So the
+    // leader's word is not enough to keep a client's command out of the audit log.
+    const bool is_new =
+        IsOfClients(command) && (machine_ == nullptr || !machine_->Confirm(command));
+    SubmitHere(
+        command,
+        [this, asker, is_new, done = std::move(done)](cluster::Outcome outcome) mutable {
+          if (is_new) outcome.is_redundant = false;
+          node_->Post(asker, [done = std::move(done), outcome = std::move(outcome)](
+                                 Shard&) mutable { done(std::move(outcome)); });
+        },
+        user);
   });
 }
 
-void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done) {
+void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done,
+                             std::string_view acting_user) {
   const bool drops = std::holds_alternative<cluster::DropOwner>(command);
   const bool can_wait = drops || std::holds_alternative<cluster::ForgetGroups>(command);
   if (machine_ != nullptr) {
@@ -86,7 +102,7 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done) {
     if (own_->own().Concerns(command)) return own_->Define(command, std::move(done));
     if (is_alone() && !can_wait) return AnswerAlone(command, std::move(done));
   }
-  replication::MachineCall call{EncodeProposal(command)};
+  replication::MachineCall call{EncodeProposal(command, acting_user)};
   if (can_wait) {
     owner_->Ask(
         kCatalogGroup, Members(), std::move(call), absl::FromChrono(own_timeout_.limit()),
@@ -140,6 +156,7 @@ void CatalogHost::RefuseAsked() {
 
 void CatalogHost::AnswerAlone(const cluster::Command& command, DoneFn done) {
   std::optional<cluster::Outcome> outcome = machine_->Confirm(command);
+  if (outcome) outcome->is_redundant = true;
   if (!outcome && service_state_ == cluster::ServiceState::kProvisional) {
     return own_->Define(command, std::move(done));
   }
@@ -251,6 +268,7 @@ void CatalogHost::Finish(const CatalogReply& reply, DoneFn done) const {
   outcome.error = reply.error;
   outcome.step = reply.step;
   outcome.made = reply.made;
+  outcome.is_redundant = reply.is_redundant;
   if (!reply.queue.IsNone()) {
     const auto* const queue = machine_->catalog().state().FindQueue(reply.queue);
     if (queue != nullptr) outcome.queue = *queue;  // Unless it was deleted in the meantime.

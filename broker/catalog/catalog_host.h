@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -70,9 +71,10 @@ class CatalogHost final : public CatalogListener {
              BegunFn begun);
 
   // Calls `done` once, on the shard `asker`. Reply code 541: the catalog has no leader, or it is
-  // unknown whether the command was executed.
-  void Submit(replication::ShardNo asker, cluster::Command command, DoneFn done);
-  void SubmitHere(const cluster::Command& command, DoneFn done);
+  // unknown whether the command was executed. Events name `acting_user` as the cause.
+  void Submit(replication::ShardNo asker, cluster::Command command, DoneFn done,
+              std::string acting_user = {});
+  void SubmitHere(const cluster::Command& command, DoneFn done, std::string_view acting_user = {});
   // Keeps this node on the leader's LinkRoster. Calls `done` on the catalog's shard with the nodes
   // of the roster, when this node's catalog is as recent as the leader's was. Passes nullopt if the
   // leader does not answer within `timeout`. Thread safety: any thread.

@@ -229,10 +229,16 @@ void CatalogMachine::Apply(const raft::Entry& entry) {
 }
 
 cluster::Outcome CatalogMachine::ApplyCommand(const raft::Entry& entry) {
-  const auto command = cluster::DecodeCommand(entry.payload.view());
+  cluster::ActingUser user;
+  const auto command = cluster::DecodeCommand(entry.payload.view(), &user.name);
   if (!command.ok()) return NotUnderstood(entry, command.status());
   const size_t earlier = changes_.size();
   cluster::Outcome outcome = catalog_->Apply(*command, &changes_);
+  outcome.is_redundant = outcome.ok() && changes_.size() == earlier;
+  if (changes_.size() > earlier && !user.name.empty()) {
+    changes_.emplace(changes_.begin() + static_cast<ptrdiff_t>(earlier), std::move(user));
+    changes_.emplace_back(cluster::ActingUser());
+  }
   if (catalog_->state().settings().protocol >= replication::kProtocolListingLostQueues &&
       healing_.RecordLostQueues(std::span(changes_).subspan(earlier), TimeOf(entry))) {
     ++healing_version_;

@@ -376,22 +376,23 @@ void QueueReconciler::Configure(GroupId group) {
 
 // ---- Deleting queues --------------------------------------------------------------------------
 
-void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditions,
-                             DeletedFn done) {
+void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditions, DeletedFn done,
+                             const std::string& acting_user) {
   if (auto refusal = platform_.catalog->CannotDelete(*queue)) return done(*std::move(refusal));
   // While a queue does not answer, it is unknown whether it is empty or in use. Without these
   // conditions, the name can be freed for another queue.
   const bool is_conditional = conditions.if_unused || conditions.if_empty;
   if (IsDown(*queue, *platform_.shard)) {
     if (is_conditional) return done(HomeIsDown(*queue));
-    return DeleteRecord(queue, 0, std::move(done));
+    return DeleteRecord(queue, 0, std::move(done), acting_user);
   }
   // The group is deleted before the record, so that no messages remain without a queue.
   platform_.shard->Ask(
       queue->group, queue->members,
       queue::Remove{.if_unused = conditions.if_unused, .if_empty = conditions.if_empty},
       is_conditional ? kAskTimeout : kDeleteTimeout,
-      [this, queue, is_conditional, done = std::move(done)](const Reply& reply) mutable {
+      [this, queue, is_conditional, acting_user,
+       done = std::move(done)](const Reply& reply) mutable {
         uint64_t messages = 0;
         switch (reply.code) {
           case absl::StatusCode::kOk:
@@ -412,22 +413,23 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
             return done(IsDown(*queue, *platform_.shard) ? HomeIsDown(*queue)
                                                          : Unreachable(*queue, reply.text));
         }
-        DeleteRecord(queue, messages, std::move(done));
+        DeleteRecord(queue, messages, std::move(done), acting_user);
       });
 }
 
-void QueueReconciler::DeleteRecord(const QueuePointer& queue, uint64_t messages, DeletedFn done) {
-  platform_.catalog->SubmitHere(
-      cluster::DeleteQueue{.vhost = queue->vhost, .name = queue->name, .group = queue->group},
-      [this, group = queue->group, messages,
-       done = std::move(done)](cluster::Outcome outcome) mutable {
-        const bool was_removed = queues_.End<QueueStates::DeletingRecord>(group).has_value();
-        if (outcome.error) {
-          if (was_removed) to_delete_.push_back(group);
-          return done(*std::move(outcome.error));
-        }
-        done(MessagesGone{.messages = messages});
-      });
+void QueueReconciler::DeleteRecord(const QueuePointer& queue, uint64_t messages, DeletedFn done,
+                                   const std::string& acting_user) {
+  auto answer = [this, group = queue->group, messages,
+                 done = std::move(done)](cluster::Outcome outcome) mutable {
+    const bool was_removed = queues_.End<QueueStates::DeletingRecord>(group).has_value();
+    if (outcome.error) {
+      if (was_removed) to_delete_.push_back(group);
+      return done(*std::move(outcome.error));
+    }
+    done(MessagesGone{.messages = messages});
+  };
+  const cluster::DeleteQueue command{queue->vhost, queue->name, queue->group};
+  platform_.catalog->SubmitHere(command, std::move(answer), acting_user);
 }
 
 void QueueReconciler::DeleteIfUnused(GroupId group) {

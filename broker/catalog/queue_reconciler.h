@@ -94,7 +94,7 @@ class QueueReconciler final : public CatalogListener {
   void Declare(cluster::DeclareQueue command, DeclaredFn done);
   using DeletedFn = base::Callback<void(DirectoryResult<MessagesGone>)>;
   void Delete(const std::shared_ptr<const cluster::Queue>& queue, DeleteConditions conditions,
-              DeletedFn done);
+              DeletedFn done, const std::string& acting_user = {});
   // Call when the group reports that it has expired or has lost its last consumer.
   void DeleteIfUnused(cluster::GroupId group);
 
@@ -135,7 +135,8 @@ class QueueReconciler final : public CatalogListener {
   void Submit(Declaration declaration);
   void Create(const QueuePointer& queue, Origin origin);
   void AwaitLeader(const QueuePointer& queue, DeclaredFn done, bool made);
-  void DeleteRecord(const QueuePointer& queue, uint64_t messages, DeletedFn done);
+  void DeleteRecord(const QueuePointer& queue, uint64_t messages, DeletedFn done,
+                    const std::string& acting_user);
   void OnCreated(GroupId group, const absl::Status& status);
   void OnNotCreated(GroupId group, const absl::Status& status);
   // Call when the creation has succeeded or failed.

@@ -8,13 +8,19 @@
 
 #include "base/planted_bug.h"
 #include "base/text.h"
+#include "broker/access/claimed_name.h"
 #include "broker/clients/client_channel.h"
+#include "broker/events/audit.h"
 
 namespace warren::broker {
 namespace {
 
 amqp::ReplyError NotAllowed(const std::string& text) {
   return amqp::Refuse(amqp::ReplyCode::kNotAllowed, text);
+}
+
+std::string VhostRefused(const std::string& vhost, const std::string& user) {
+  return absl::StrCat("access to vhost '", vhost, "' refused for user '", user, "'");
 }
 
 }  // namespace
@@ -25,6 +31,40 @@ struct ClientContext::PendingLogin {
   base::Callback<void(bool is_accepted)> done;
   Login result = {};
   std::optional<base::MonotonicTime> answer_at = {};
+};
+
+// Lets the channels of a client use its latest credentials. Only used on the client's shard.
+class ClientContext::RenewablePrincipal final : public Principal {
+ public:
+  explicit RenewablePrincipal(PrincipalPointer first) : current_(std::move(first)) {}
+
+  void Replace(PrincipalPointer next) {
+    offset_ = version() + 1 - next->version();
+    current_ = std::move(next);
+  }
+
+  const std::string& name() const override { return current_->name(); }
+  std::string_view backend() const override { return current_->backend(); }
+  std::vector<std::string> Tags(const Topology& topology) const override {
+    return current_->Tags(topology);
+  }
+  std::optional<absl::Time> expiry() const override { return current_->expiry(); }
+  bool IsDeleted(const Topology& topology) const override { return current_->IsDeleted(topology); }
+  uint64_t version() const override { return offset_ + current_->version(); }
+  std::optional<absl::Duration> check_interval() const override {
+    return current_->check_interval();
+  }
+  Decision Decide(const AccessRequest& request, const Topology& topology,
+                  cluster::AccessRules* rules) const override {
+    return current_->Decide(request, topology, rules);
+  }
+  void Ask(const AccessRequest& request, AnswerFn done) const override {
+    current_->Ask(request, std::move(done));
+  }
+
+ private:
+  PrincipalPointer current_;
+  uint64_t offset_ = 0;
 };
 
 ClientContext::ClientContext(const ClientPlatform* platform, uint64_t id, Peer peer,
@@ -81,42 +121,115 @@ void ClientContext::AnswerLogin() {
 void ClientContext::LogInAs(PrincipalPointer principal) {
   principal_ = std::move(principal);
   user_ = principal_->name();
-  const std::optional<absl::Time> expiry = principal_->expiry();
-  if (expiry) expires_at_ = platform_.now() + (*expiry - platform_.wall_now());
+  if (principal_->expiry()) {
+    const auto renewable = std::make_shared<RenewablePrincipal>(principal_);
+    renewable_ = renewable.get();
+    principal_ = renewable;
+  }
+  SetDeadlinesOfPrincipal();
+}
+
+void ClientContext::SetDeadlinesOfPrincipal() {
+  expires_at_ = check_permissions_at_ = std::nullopt;
+  if (const auto expiry = principal_->expiry()) {
+    constexpr absl::Duration kLongest = absl::Hours(24 * 366 * 10);  // Prevents an overflow.
+    expires_at_ = platform_.now() + std::min(*expiry - platform_.wall_now(), kLongest);
+  }
+  if (const auto every = principal_->check_interval()) {
+    check_permissions_at_ = platform_.now() + *every;
+  }
+}
+
+void ClientContext::UpdateSecret(base::Secret secret, base::Callback<void(Refusal)> done) {
+  if (renewable_ == nullptr) return done(std::nullopt);
+  is_logging_in_ = true;
+  auto check = [this, done = std::move(done)](Login login) mutable {
+    is_logging_in_ = false;
+    Wake();
+    if (login.principal != nullptr && login.principal->name() != user_) {
+      login = {.why_not = "the new secret belongs to another user"};
+    }
+    if (login.principal != nullptr) return Renew(std::move(login.principal), std::move(done));
+    ReportRefusedLogin(user_, login.why_not);
+    done(NotAllowed("New secret was refused by one of the backends"));
+  };
+  platform_.authenticator->LogIn(
+      {.user = user_, .secret = std::move(secret), .backend = std::string(principal_->backend())},
+      peer_, OnShard<Login>(platform_, lifetime_.Guard(std::move(check))));
+}
+
+void ClientContext::Renew(PrincipalPointer principal, base::Callback<void(Refusal)> done) {
+  const Principal& asked = *principal;
+  AskForVhost(asked, vhost_,
+              [this, principal = std::move(principal), done = std::move(done)](bool may) mutable {
+                if (!may) return done(NotAllowed(VhostRefused(vhost_, user_)));
+                renewable_->Replace(principal);
+                SetDeadlinesOfPrincipal();
+                Wake();
+                done(std::nullopt);
+                OnPermissionsChanged();
+              });
 }
 
 void ClientContext::ReportRefusedLogin(std::string_view user, std::string_view why) {
   ++counters_->logins_refused;
-  platform_.registry->OnLoginRefused(*this, user, why);
+  platform_.registry->OnLoginRefused(*this, ShortClaimedName(user), why);
+  AuditRefusedLogin(platform_.audit, ActorAs(user), why);
+}
+
+// Links within this process have no socket, and so no local port.
+Actor ClientContext::ActorAs(std::string_view user) const {
+  const bool is_link = peer_.local_port == 0;
+  return {
+      .user = std::string(user),
+      .backend = principal_ == nullptr || user.empty() ? "" : std::string(principal_->backend()),
+      .interface = is_link ? "link" : std::string(protocol_.name),
+      .address = is_link ? "" : EndText(peer_.address, peer_.port)};
+}
+
+const std::shared_ptr<Auditor>& ClientContext::auditor() {
+  if (auditor_ == nullptr) auditor_ = std::make_shared<Auditor>(platform_.audit, ActorAs(user_));
+  return auditor_;
+}
+
+// With an auditor, the client is a part of a request that has its own login.
+Refusal ClientContext::RefuseVhost(const std::string& vhost, const std::string& why) const {
+  if (auditor_ == nullptr) AuditRefusedLogin(platform_.audit, ActorAs(user_), why, vhost);
+  return NotAllowed(why);
+}
+
+void ClientContext::AskForVhost(const Principal& principal, const std::string& vhost,
+                                base::Callback<void(bool is_allowed)> done) {
+  const AccessRequest request{.vhost = vhost};
+  const Decision decision =
+      principal.Decide(request, *platform_.topology(), &platform_.access->rules);
+  if (decision != Decision::kPending) return done(decision == Decision::kAllowed);
+  is_logging_in_ = true;
+  auto go_on = [this, done = std::move(done)](const Answer& answer) mutable {
+    is_logging_in_ = false;
+    Wake();
+    done(answer.is_allowed);
+  };
+  principal.Ask(request, OnShard<Answer>(platform_, lifetime_.Guard(std::move(go_on))));
 }
 
 void ClientContext::EnterVhost(const std::string& vhost, base::Callback<void(Refusal)> done) {
-  const AccessRequest request{.vhost = vhost};
-  const std::shared_ptr<const Topology> topology = platform_.topology();
-  const Decision decision = principal_->Decide(request, *topology, &platform_.access->rules);
-  if (decision != Decision::kPending) {
-    return done(Admit(*topology, vhost, decision == Decision::kAllowed));
-  }
-  is_logging_in_ = true;
-  auto enter = [this, vhost, done = std::move(done)](bool is_allowed) mutable {
-    is_logging_in_ = false;
-    Wake();
-    const std::shared_ptr<const Topology> now = platform_.topology();
-    done(Admit(*now, vhost, is_allowed));
-  };
-  principal_->Ask(request, OnShard<bool>(platform_, lifetime_.Guard(std::move(enter))));
+  AskForVhost(*principal_, vhost, [this, vhost, done = std::move(done)](bool is_allowed) mutable {
+    const std::shared_ptr<const Topology> topology = platform_.topology();
+    done(Admit(*topology, vhost, is_allowed));
+  });
 }
 
 Refusal ClientContext::Admit(const Topology& topology, const std::string& vhost, bool is_allowed) {
   if (topology.FindVhost(vhost) == nullptr) {
-    return NotAllowed(absl::StrCat("vhost ", vhost, " not found"));
+    return RefuseVhost(vhost, absl::StrCat("vhost ", vhost, " not found"));
   }
-  const std::string refused =
-      absl::StrCat("access to vhost '", vhost, "' refused for user '", user_, "'");
-  if (!is_allowed) return NotAllowed(refused);
+  const std::string refused = VhostRefused(vhost, user_);
+  if (!is_allowed) return RefuseVhost(vhost, refused);
   const Admission admission = platform_.registry->AdmitConnection(topology, user_, vhost);
-  const auto reached = [&admission](const std::string& what) {
-    return NotAllowed(absl::StrCat(what, "connection limit (", admission.limit, ") is reached"));
+  const auto reached = [&](const std::string& what) {
+    return RefuseVhost(vhost,
+                       absl::StrCat(what, "connection limit (", admission.limit, ") is reached"));
   };
   switch (admission.verdict) {
     case Admission::kYes:
@@ -229,7 +342,8 @@ void ClientContext::CheckChannelsAt(base::MonotonicTime at) {
 }
 
 std::optional<base::MonotonicTime> ClientContext::Deadline() const {
-  return login_ != nullptr ? login_->answer_at : Earlier(expires_at_, check_channels_at_);
+  if (login_ != nullptr) return login_->answer_at;
+  return Earlier(Earlier(expires_at_, check_permissions_at_), check_channels_at_);
 }
 
 void ClientContext::OnTime(base::MonotonicTime now) {
@@ -237,7 +351,11 @@ void ClientContext::OnTime(base::MonotonicTime now) {
   if (login_ != nullptr && login_->answer_at && now >= *login_->answer_at) AnswerLogin();
   if (expires_at_ && now >= *expires_at_) {
     expires_at_.reset();
-    Disconnect("the credentials have expired");
+    Disconnect("credential expired");
+  }
+  if (check_permissions_at_ && now >= *check_permissions_at_) {
+    check_permissions_at_ = now + principal_->check_interval().value_or(kCheckEvery);
+    OnPermissionsChanged();
   }
   if (!check_channels_at_ || now < *check_channels_at_) return;
   check_channels_at_.reset();

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -19,6 +20,8 @@
 
 namespace warren::broker {
 
+struct Actor;
+class Auditor;
 class ClientChannel;
 
 // The base class of a protocol's connection. It has the rules that all protocols share: login,
@@ -61,6 +64,7 @@ class ClientContext : public Client {
   const ClientConfig& config() const { return *platform_.config; }
   const PrincipalPointer& principal() const { return principal_; }  // Null before the login.
   Counters* counters() const { return counters_; }                  // Of the shard and protocol.
+  const std::shared_ptr<Auditor>& auditor();                        // Requires: logged in.
   uint64_t* route_steps() { return &route_steps_; }
   cluster::ExclusiveOwner owner() const;
   // Returns the prefix and 22 characters in URL-safe base 64: 132 unpredictable bits.
@@ -86,9 +90,14 @@ class ClientContext : public Client {
   void LogIn(Credentials credentials, std::string mechanism,
              base::Callback<void(bool is_accepted)> done);
   void LogInAs(PrincipalPointer principal);  // For a client within this process.
+  // For a client that acts for a request of another interface. Null has no effect.
+  void SetAuditor(std::shared_ptr<Auditor> auditor) { auditor_ = std::move(auditor); }
   void ReportRefusedLogin(std::string_view user, std::string_view why);
   // May call `done` during the call. Requires: logged in.
   void EnterVhost(const std::string& vhost, base::Callback<void(Refusal)> done);
+  // Replaces credentials that expire by a new secret of the same user. Has no effect for other
+  // credentials. May call `done` during the call. Requires: has_entered().
+  void UpdateSecret(base::Secret secret, base::Callback<void(Refusal)> done);
   bool has_entered() const { return has_entered_; }  // Stays true.
 
   Refusal AdmitChannel();  // If the channel is admitted, AddChannel() must follow.
@@ -118,9 +127,17 @@ class ClientContext : public Client {
 
  private:
   struct PendingLogin;
+  class RenewablePrincipal;
   void OnLogin(Login login);
   void AnswerLogin();
+  // Calls `done` with the answer of `principal`, possibly during this call.
+  void AskForVhost(const Principal& principal, const std::string& vhost,
+                   base::Callback<void(bool is_allowed)> done);
+  void Renew(PrincipalPointer principal, base::Callback<void(Refusal)> done);
+  void SetDeadlinesOfPrincipal();
   Refusal Admit(const Topology& topology, const std::string& vhost, bool is_allowed);
+  Refusal RefuseVhost(const std::string& vhost, const std::string& why) const;
+  Actor ActorAs(std::string_view user) const;
   void Block();
   void DropExclusiveQueues(ResultFn<Changed> done);
 
@@ -130,11 +147,14 @@ class ClientContext : public Client {
   Protocol protocol_;
   Counters* const counters_;
   PrincipalPointer principal_;
+  std::shared_ptr<Auditor> auditor_;         // Created when it is first needed.
+  RenewablePrincipal* renewable_ = nullptr;  // Equals principal_ if the credentials expire.
   std::string user_;
   std::string vhost_;
   std::string mechanism_;
   std::unique_ptr<PendingLogin> login_;
   std::optional<base::MonotonicTime> expires_at_;
+  std::optional<base::MonotonicTime> check_permissions_at_;
   std::optional<base::MonotonicTime> check_channels_at_;
   Channels channels_;
   std::string alarm_;

@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "broker/clients/client_context.h"
+#include "broker/events/audit.h"
 #include "broker/ports/availability.h"
+#include "broker/ports/reply_status.h"
 #include "broker/publishing/reply_to.h"
 #include "cluster/catalog/arguments.h"
 
@@ -72,6 +74,32 @@ auto WithQueue(ResultFn<T> done, Fn fn) {
     if (auto* const error = std::get_if<amqp::ReplyError>(&found)) return done(std::move(*error));
     fn(std::get<QueuePointer>(std::move(found)), std::move(done));
   };
+}
+
+// Returns a callback that records the result in the audit log and passes it to `done`, also after
+// the client has gone. Applications repeat their declarations all the time, so successes for which
+// is_redundant(result) holds are left out.
+template <typename T, typename IsRedundant>
+ResultFn<T> Audited(ClientContext& client, AuditEntry entry, ResultFn<T> done,
+                    IsRedundant is_redundant) {
+  if (client.platform().audit == nullptr) return done;
+  return [auditor = client.auditor(), entry = std::move(entry), done = std::move(done),
+          is_redundant](DirectoryResult<T> result) mutable {
+    if (const auto* const error = std::get_if<amqp::ReplyError>(&result)) {
+      auditor->Record(entry, ToStatus(*error));
+    } else if (is_redundant(std::get<T>(result))) {
+      auditor->RecordNothing();
+    } else {
+      auditor->Record(entry, absl::OkStatus());
+    }
+    done(std::move(result));
+  };
+}
+
+ResultFn<MessagesGone> AuditedOnQueue(ClientContext& client, base::LogName event,
+                                      const std::string& queue, ResultFn<MessagesGone> done) {
+  return Audited(client, {.event = event, .vhost = client.vhost(), .name = GivenName(queue)},
+                 std::move(done), [](const MessagesGone&) { return false; });
 }
 
 }  // namespace
@@ -166,6 +194,10 @@ void Declarer::DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared
   command->members = {client_.platform().node};
   command->home_incarnation = client_.platform().incarnation;
   command->user = client_.user();
+  done = Audited(client_, AuditEntryOf(*command), std::move(done),
+                 [existed = HasQueue(command->name)](const QueueDeclared& declared) {
+                   return existed && !declared.is_new;
+                 });
   access_.WhenDecided(
       [this, command, is_server_named](const Topology& topology) {
         return CheckQueue(topology, *command, is_server_named);
@@ -224,6 +256,7 @@ Refusal Declarer::CheckTarget(const Topology& topology, Kind source_kind, const 
 }
 
 void Declarer::PurgeQueue(std::string name, ResultFn<MessagesGone> done) {
+  done = AuditedOnQueue(client_, "queue.purged", name, std::move(done));
   access_.WhenDecided([this, name = std::move(name)](
                           const Topology& topology) { return CheckRead(topology, name); },
                       WithQueue(std::move(done), [this](const QueuePointer& queue, auto answer) {
@@ -233,6 +266,7 @@ void Declarer::PurgeQueue(std::string name, ResultFn<MessagesGone> done) {
 
 void Declarer::DeleteQueue(const std::string& name, DeleteConditions conditions,
                            ResultFn<MessagesGone> done) {
+  done = AuditedOnQueue(client_, "queue.deleted", name, std::move(done));
   access_.WhenDecided(
       [this, given = GivenName(name)](const Topology& topology) -> DirectoryResult<QueuePointer> {
         Refusal refusal = access_.Check(topology, Right::kConfigure, Kind::kQueue, given);
@@ -246,7 +280,8 @@ void Declarer::DeleteQueue(const std::string& name, DeleteConditions conditions,
       },
       WithQueue(std::move(done), [this, conditions](const QueuePointer& queue, auto answer) {
         if (queue == nullptr) return answer(MessagesGone());
-        client_.platform().directory->DeleteQueue(queue, conditions, std::move(answer));
+        client_.platform().directory->DeleteQueueAs(client_.user(), queue, conditions,
+                                                    std::move(answer));
       }));
 }
 
@@ -255,13 +290,17 @@ void Declarer::DeleteQueue(const std::string& name, DeleteConditions conditions,
 void Declarer::Submit(cluster::Command command,
                       absl::AnyInvocable<Refusal(const Topology&, const cluster::Command&)> check,
                       ResultFn<Changed> done) {
+  done = Audited(client_, AuditEntryOf(command, *client_.platform().topology()), std::move(done),
+                 [](const Changed& changed) { return changed.is_redundant; });
   const auto shared = std::make_shared<cluster::Command>(std::move(command));
-  access_.WhenDecided([shared, check = std::move(check)](
-                          const Topology& topology) mutable { return check(topology, *shared); },
-                      [this, shared, done = std::move(done)](Refusal refusal) mutable {
-                        if (refusal) return done(*std::move(refusal));
-                        client_.platform().directory->Submit(std::move(*shared), std::move(done));
-                      });
+  access_.WhenDecided(
+      [shared, check = std::move(check)](const Topology& topology) mutable {
+        return check(topology, *shared);
+      },
+      [this, shared, done = std::move(done)](Refusal refusal) mutable {
+        if (refusal) return done(*std::move(refusal));
+        client_.platform().directory->SubmitAs(client_.user(), std::move(*shared), std::move(done));
+      });
 }
 
 void Declarer::DeclareExchange(cluster::DeclareExchange command, ResultFn<Changed> done) {
@@ -317,15 +356,15 @@ void Declarer::DeleteExchange(const std::string& name, bool if_unused, ResultFn<
   command.vhost = client_.vhost();
   command.name = GivenName(name);
   command.if_unused = if_unused;
-  if (command.name.empty()) return done(DefaultExchangeRefused());
-  if (command.name.starts_with("amq.")) {
-    return done(Refuse(ReplyCode::kAccessRefused,
-                       absl::StrCat("deletion of system exchange '", command.name, "' in vhost '",
-                                    command.vhost, "' not allowed")));
-  }
   Submit(
       command,
-      [this, given = command.name](const Topology& topology, const cluster::Command&) {
+      [this, given = command.name](const Topology& topology, const cluster::Command&) -> Refusal {
+        if (given.empty()) return DefaultExchangeRefused();
+        if (given.starts_with("amq.")) {
+          return Refuse(ReplyCode::kAccessRefused,
+                        absl::StrCat("deletion of system exchange '", given, "' in vhost '",
+                                     client_.vhost(), "' not allowed"));
+        }
         return access_.Check(topology, Right::kConfigure, Kind::kExchange, given);
       },
       std::move(done));

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 
 namespace warren::broker {
 namespace {
@@ -41,7 +41,10 @@ class EventBuilder {
   }
 
  private:
-  void Add(std::string name, amqp::Table properties) {
+  // `declarer` is named if the command has named no acting user.
+  void Add(std::string name, amqp::Table properties, const std::string& declarer = "") {
+    const std::string& user = acting_user_.empty() ? declarer : acting_user_;
+    if (!user.empty()) properties.Set(kActingUserHeader, user);
     events_.push_back({.name = std::move(name), .properties = std::move(properties)});
   }
 
@@ -54,41 +57,63 @@ class EventBuilder {
     return *before_;
   }
 
+  void On(const cluster::ActingUser& change) { acting_user_ = change.name; }
+
   // ---- Queues, exchanges, bindings
 
-  // A policy may change a hundred thousand queues at once. These are not looked up individually in
-  // the previous topology.
+  // A policy may change a hundred thousand queues at once. Before() would make a topology for each.
   void On(const cluster::QueuePut& change) {
     const cluster::Queue& queue = *change.queue;
-    if (change.config_changed || !made_.insert(queue.group).second) return;
-    const VhostView* const vhost = before_->FindVhost(queue.vhost);
-    const QueuePointer* const old = vhost == nullptr ? nullptr : vhost->FindQueue(queue.name);
-    if (old != nullptr && (*old)->group == queue.group) return;
-    Add("queue.created", {{"name", queue.name},
-                          {"vhost", queue.vhost},
-                          {"type", cluster::QueueTypeName(queue.type)},
-                          {"durable", queue.durable},
-                          {"auto_delete", queue.auto_delete},
-                          {"exclusive", queue.owner.has_value()},
-                          {"arguments", queue.arguments.Unpack()},
-                          {"user_who_performed_action", queue.user}});
+    const cluster::Queue* old = std::exchange(latest_[queue.group], &queue);
+    if (const VhostView* const vhost = before_->FindVhost(queue.vhost); !old && vhost != nullptr) {
+      const QueuePointer* const found = vhost->FindQueue(queue.name);
+      if (found != nullptr && (*found)->group == queue.group) old = found->get();
+    }
+    if (old != nullptr) return AddPolicyEvent(*old, change);
+    if (change.config_changed) return;
+    Add("queue.created",
+        {{"name", queue.name},
+         {"vhost", queue.vhost},
+         {"type", cluster::QueueTypeName(queue.type)},
+         {"durable", queue.durable},
+         {"auto_delete", queue.auto_delete},
+         {"exclusive", queue.owner.has_value()},
+         {"arguments", queue.arguments.Unpack()}},
+        queue.user);
+  }
+  void AddPolicyEvent(const cluster::Queue& old, const cluster::QueuePut& change) {
+    const cluster::Queue& queue = *change.queue;
+    const bool has_policy = !queue.policy.empty() || !queue.operator_policy.empty();
+    const bool has_other_effect = change.config_changed || queue.dead_letter != old.dead_letter;
+    if (queue.policy == old.policy && queue.operator_policy == old.operator_policy &&
+        !(has_policy && has_other_effect)) {
+      return;
+    }
+    Add(has_policy ? "queue.policy.updated" : "queue.policy.cleared",
+        {{"name", queue.name},
+         {"vhost", queue.vhost},
+         {"type", cluster::QueueTypeName(queue.type)},
+         {"policy", queue.policy},
+         {"operator_policy", queue.operator_policy}});
   }
   void On(const cluster::QueueGone& change) {
-    Add("queue.deleted", {{"name", change.queue->name}, {"vhost", change.queue->vhost}});
+    Add("queue.deleted", {{"name", change.queue->name}, {"vhost", change.queue->vhost}},
+        change.queue->owner ? change.queue->user : "");
   }
 
   void On(const cluster::ExchangePut& change) {
     const cluster::Exchange& exchange = *change.exchange;
     const VhostView* const vhost = Before().FindVhost(exchange.vhost);
     if (vhost != nullptr && vhost->FindExchange(exchange.name) != nullptr) return;
-    Add("exchange.created", {{"name", exchange.name},
-                             {"vhost", exchange.vhost},
-                             {"type", exchange.type},
-                             {"durable", exchange.durable},
-                             {"auto_delete", exchange.auto_delete},
-                             {"internal", exchange.internal},
-                             {"arguments", exchange.arguments.Unpack()},
-                             {"user_who_performed_action", exchange.user}});
+    Add("exchange.created",
+        {{"name", exchange.name},
+         {"vhost", exchange.vhost},
+         {"type", exchange.type},
+         {"durable", exchange.durable},
+         {"auto_delete", exchange.auto_delete},
+         {"internal", exchange.internal},
+         {"arguments", exchange.arguments.Unpack()}},
+        exchange.user);
   }
   void On(const cluster::ExchangeGone& change) {
     Add("exchange.deleted", {{"name", change.exchange->name}, {"vhost", change.exchange->vhost}});
@@ -240,7 +265,8 @@ class EventBuilder {
   const std::span<const cluster::Change> changes_;
   size_t at_ = 0;
   size_t folded_ = 0;
-  absl::flat_hash_set<cluster::GroupId> made_;
+  absl::flat_hash_map<cluster::GroupId, const cluster::Queue*> latest_;  // Within `changes_`.
+  std::string acting_user_;
   std::vector<Event> events_;
 };
 

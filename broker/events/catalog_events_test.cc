@@ -81,13 +81,28 @@ class CatalogEventsTest : public ::testing::Test {
 };
 
 TEST_F(CatalogEventsTest, QueueChangesAreNotCreations) {
-  EXPECT_THAT(Names({Queue("q"), Policy("max-length", 5)}),
-              ElementsAre("queue.created", "policy.set"));
-  EXPECT_THAT(Names({Policy("max-length", 6)}), ElementsAre("policy.set"));
+  EXPECT_THAT(
+      Names({Queue("q"), Policy("max-length", 5)}),
+      ::testing::UnorderedElementsAre("queue.created", "policy.set", "queue.policy.updated"));
+  EXPECT_THAT(Names({Policy("max-length", 6)}),
+              ::testing::UnorderedElementsAre("policy.set", "queue.policy.updated"));
+  EXPECT_THAT(Names({cluster::DeletePolicy{.vhost = "/", .name = "p"}}),
+              ::testing::UnorderedElementsAre("policy.cleared", "queue.policy.cleared"));
   EXPECT_THAT(Build({Queue("q"), Queue("r")}),
               ElementsAre(HasSubstr("{name: \"r\", vhost: \"/\", type: \"classic\"")));
   EXPECT_THAT(Names({cluster::DeleteQueue{"/", "q", {}}, Queue("q")}),
               ElementsAre("queue.deleted", "queue.created"));
+}
+
+TEST_F(CatalogEventsTest, ActingUserAppliesUntilTheNextOne) {
+  std::vector<cluster::Change> changes = {cluster::ActingUser{"root"}};
+  catalog_.Apply(User("a"), &changes);
+  changes.emplace_back(cluster::ActingUser());
+  catalog_.Apply(User("b"), &changes);
+  const std::vector<Event> events = EventsOf(now_, changes);
+  ASSERT_EQ(events.size(), 2u);
+  EXPECT_EQ(events[0].properties.ToText(), R"({name: "a", user_who_performed_action: "root"})");
+  EXPECT_EQ(events[1].properties.ToText(), R"({name: "b"})");
 }
 
 TEST_F(CatalogEventsTest, ExchangeChangesAreNotCreations) {

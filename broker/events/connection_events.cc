@@ -44,7 +44,7 @@ amqp::Table ConnectionEvents::Ends(const Client& client) {
 }
 
 void ConnectionEvents::Publish(std::string name, amqp::Table properties, const Client& client) {
-  properties.Set("user_who_performed_action", client.user());
+  if (!client.user().empty()) properties.Set(kActingUserHeader, client.user());
   exchange_->Publish({.name = std::move(name), .properties = std::move(properties)});
 }
 
@@ -57,7 +57,7 @@ void ConnectionEvents::OnLogin(const Client& client, std::string_view mechanism)
   table.Set("connection_name", NameOf(client.peer()));
   table.Set("connection_type", "network");
   table.Set("auth_mechanism", mechanism);
-  exchange_->Publish({.name = "user.authentication.success", .properties = std::move(table)});
+  Publish("user.authentication.success", std::move(table), client);
 }
 
 void ConnectionEvents::OnLoginRefused(const Client& client, std::string_view user,

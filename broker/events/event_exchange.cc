@@ -12,6 +12,9 @@ void EventExchange::Publish(Event event) {
   properties.delivery_mode = amqp::kPersistent;
   properties.timestamp = static_cast<uint64_t>(now) / 1000;
   properties.headers = std::move(event.properties);
+  if (properties.headers->Find(kActingUserHeader) == nullptr) {
+    properties.headers->Set(kActingUserHeader, "rmq-internal");  // As in RabbitMQ.
+  }
   properties.headers->Set("timestamp_in_ms", now);
   platform_.publisher->Publish({.vhost = platform_.vhost,
                                 .exchange = std::string(kEventExchange),

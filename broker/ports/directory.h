@@ -32,11 +32,14 @@ struct QueueDeclared {
   std::shared_ptr<const cluster::Queue> queue;
   uint64_t messages = 0;  // Ready messages.
   uint32_t consumers = 0;
+  bool is_new = false;  // This declaration has created the queue.
 };
 struct MessagesGone {  // Messages that were purged, or deleted with the queue.
   uint64_t messages = 0;
 };
-struct Changed {};
+struct Changed {
+  bool is_redundant = false;  // The catalog was already in the requested state.
+};
 
 struct DeleteConditions {
   bool if_unused = false;
@@ -60,13 +63,22 @@ class Directory {
   // queue.
   virtual void CountMessages(std::shared_ptr<const cluster::Queue> queue,
                              ResultFn<QueueDeclared> done) = 0;
-  virtual void DeleteQueue(std::shared_ptr<const cluster::Queue> queue, DeleteConditions conditions,
-                           ResultFn<MessagesGone> done) = 0;
+  // Events name `user` as the cause of the change. Empty: the broker itself.
+  virtual void DeleteQueueAs(const std::string& user, std::shared_ptr<const cluster::Queue> queue,
+                             DeleteConditions conditions, ResultFn<MessagesGone> done) = 0;
+  void DeleteQueue(std::shared_ptr<const cluster::Queue> queue, DeleteConditions conditions,
+                   ResultFn<MessagesGone> done) {
+    DeleteQueueAs({}, std::move(queue), conditions, std::move(done));
+  }
   virtual void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                           ResultFn<MessagesGone> done) = 0;
 
   // For all other commands: exchanges, bindings, users, policies and so on.
-  virtual void Submit(cluster::Command command, ResultFn<Changed> done) = 0;
+  virtual void SubmitAs(const std::string& user, cluster::Command command,
+                        ResultFn<Changed> done) = 0;
+  void Submit(cluster::Command command, ResultFn<Changed> done) {
+    SubmitAs({}, std::move(command), std::move(done));
+  }
 };
 
 }  // namespace warren::broker

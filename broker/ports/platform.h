@@ -31,6 +31,7 @@
 
 namespace warren::broker {
 
+class AuditSink;
 class Authenticator;
 class ExchangeWatchers;
 class MessageRouter;
@@ -88,7 +89,8 @@ struct ClientPlatform {
   ClientRegistry* registry = nullptr;
   ReplyRouter* replies = nullptr;
   MessageRouter* router = nullptr;
-  Tracer* tracer = nullptr;  // Null: tracing is disabled.
+  AuditSink* audit = nullptr;  // Null: there is no audit log.
+  Tracer* tracer = nullptr;    // Null: tracing is disabled.
   UnfinishedBodies* unfinished = nullptr;
   ExchangeWatchers* exchange_watchers = nullptr;
   Latencies* latencies = nullptr;

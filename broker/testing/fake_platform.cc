@@ -33,7 +33,7 @@ class FakeBackend::User final : public Principal {
   void Ask(const AccessRequest& request, AnswerFn done) const override {
     backend_.late_answers.emplace_back(
         [done = std::move(done), is_allowed = backend_.Allows(request)]() mutable {
-          done(is_allowed);
+          done({.is_allowed = is_allowed});
         });
   }
 

@@ -99,8 +99,8 @@ class InMemoryBroker {
   void BeginDeadLetters();
   void UseLatestProtocol();
 
-  const Authenticator authenticator_{{std::shared_ptr<AuthBackend>(&backend, [](AuthBackend*) {})},
-                                     {}};
+  const Authenticator authenticator_{
+      {.clients = {std::shared_ptr<AuthBackend>(&backend, [](AuthBackend*) {})}}, {}};
   ShardAccess access_;
   UnfinishedBodies unfinished_;
   ExchangeWatchers exchange_watchers_;

@@ -103,8 +103,9 @@ void MachineDirectory::CountMessages(std::shared_ptr<const cluster::Queue> queue
   });
 }
 
-void MachineDirectory::DeleteQueue(std::shared_ptr<const cluster::Queue> queue,
-                                   DeleteConditions conditions, ResultFn<MessagesGone> done) {
+void MachineDirectory::DeleteQueueAs(const std::string& /*user*/,
+                                     std::shared_ptr<const cluster::Queue> queue,
+                                     DeleteConditions conditions, ResultFn<MessagesGone> done) {
   asked_.emplace_back([this, queue, conditions, done = std::move(done)]() mutable {
     const uint64_t messages = Look(queue).messages;
     switch (handles_->Remove(queue->group, conditions.if_unused, conditions.if_empty)) {
@@ -131,7 +132,8 @@ void MachineDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
   });
 }
 
-void MachineDirectory::Submit(cluster::Command command, ResultFn<Changed> done) {
+void MachineDirectory::SubmitAs(const std::string& /*user*/, cluster::Command command,
+                                ResultFn<Changed> done) {
   asked_.emplace_back([this, command = std::move(command), done = std::move(done)]() mutable {
     cluster::Outcome outcome = Apply(std::move(command));
     if (outcome.error) return done(*std::move(outcome.error));

@@ -28,11 +28,11 @@ class MachineDirectory final : public Directory {
   void DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) override;
   void CountMessages(std::shared_ptr<const cluster::Queue> queue,
                      ResultFn<QueueDeclared> done) override;
-  void DeleteQueue(std::shared_ptr<const cluster::Queue> queue, DeleteConditions conditions,
-                   ResultFn<MessagesGone> done) override;
+  void DeleteQueueAs(const std::string& user, std::shared_ptr<const cluster::Queue> queue,
+                     DeleteConditions conditions, ResultFn<MessagesGone> done) override;
   void PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                   ResultFn<MessagesGone> done) override;
-  void Submit(cluster::Command command, ResultFn<Changed> done) override;
+  void SubmitAs(const std::string& user, cluster::Command command, ResultFn<Changed> done) override;
 
   // Answers one request. Returns false if there is none.
   bool Pump();

@@ -100,6 +100,7 @@ void Topology::Apply(const cluster::SettingsPut& change) { settings_ = change.se
 void Topology::Apply(const cluster::MemberPut&) {}
 void Topology::Apply(const cluster::MemberGone&) {}
 void Topology::Apply(const cluster::GroupToDelete&) {}
+void Topology::Apply(const cluster::ActingUser&) {}
 
 const VhostView* Topology::FindVhost(std::string_view name) const {
   const base::CopyOnWrite<VhostView>* vhost = vhosts_.Find(name);

@@ -89,6 +89,7 @@ class Topology {
   void Apply(const cluster::MemberPut& change);
   void Apply(const cluster::MemberGone& change);
   void Apply(const cluster::GroupToDelete& change);
+  void Apply(const cluster::ActingUser& change);
   template <typename InVhost>
   void Apply(const InVhost& change);
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/access/catalog_backend.h"
 #include "broker/access/late_backend.h"
 #include "fmt/format.h"
 
@@ -31,9 +32,10 @@ broker::BrokerConfig BrokerProcess::ConfigOf(const BrokerSetup& setup, NodeId se
   const broker::LaterFn later = [this](absl::AnyInvocable<void()> task) {
     node_->In(DrawDelay(), kBackendLabel, std::move(task));
   };
-  config.auth_backends = {[later](broker::TopologyFn topology) {
-    return broker::MakeLateBackend(std::move(topology), later, [] {});
-  }};
+  config.auth_chains = [later](const broker::TopologyFn& topology) {
+    return broker::AuthChains{.clients = {broker::MakeLateBackend(topology, later, [] {}),
+                                          broker::MakeCatalogBackend(topology)}};
+  };
   const replication::PeerAddress address = AddressOf(self);
   config.node_name = address.name;
   config.cluster_name = "simulated";

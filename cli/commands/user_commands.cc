@@ -1,3 +1,5 @@
+#include <iostream>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -105,6 +107,35 @@ std::vector<Command> AccountCommands() {
   };
 }
 
+std::vector<Command> BackendCommands() {
+  Command explain = Lists(
+      {.name = "explain_access",
+       .help = "Show what each authentication backend answers about a user, why, and how fast.",
+       .arguments = {kUser},
+       .options = {{"queue", "name", "also ask for the rights to this queue"},
+                   {"exchange", "name", "also ask for the rights to this exchange"},
+                   {"key", "key", "also ask for this routing key of the exchange"},
+                   {"right", "right", "ask only for configure, write or read"},
+                   {"password", "text",
+                    "log in with this password; -: read it from the standard input. Without it, "
+                    "the user is only looked up"},
+                   {"token", "text", "the same for a token"},
+                   {"http", "", "ask the backends of the HTTP API"}}},
+      &Users::ExplainAccess, [](const Call& call, admin::v1::ExplainAccessRequest* request) {
+        if (call.Has("token")) request->set_password(call.Get("token"));
+        if (request->password() == "-") {
+          request->clear_password();
+          std::getline(std::cin, *request->mutable_password());
+        }
+      });
+  return {std::move(explain),
+          Changes({.name = "clear_auth_backend_cache",
+                   .help = "Clear the cache of the authentication backends on all nodes. Connected "
+                           "clients ask again for their permissions.",
+                   .done = "the caches are cleared"},
+                  &Users::ClearAuthCache)};
+}
+
 Command ListUserLimits() {
   Command command =
       Lists({.name = "list_user_limits",
@@ -147,6 +178,7 @@ std::vector<Command> LimitCommands() {
 
 CommandGroup UserCommands() {
   CommandGroup group{"Users", AccountCommands()};
+  for (Command& command : BackendCommands()) group.commands.push_back(std::move(command));
   for (Command& command : LimitCommands()) group.commands.push_back(std::move(command));
   return group;
 }

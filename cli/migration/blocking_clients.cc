@@ -10,9 +10,9 @@
 #include "absl/strings/strip.h"
 
 #include "amqp/client/connection.h"
-#include "amqp/client/stream.h"
 #include "base/status_macros.h"
-#include "net/http/http_response_reader.h"
+#include "net/http/http_client.h"
+#include "net/peer.h"
 
 namespace warren::cli {
 namespace {
@@ -36,16 +36,6 @@ absl::StatusOr<Result> RunUntilAnswered(io_context* context, Start start) {
   return std::move(**result);
 }
 
-std::string GetRequest(const amqp::HttpUri& base, const std::string& path) {
-  const std::string origin = base.ToText();
-  const std::string login = absl::StrCat(base.server.username.value_or(""), ":",
-                                         base.server.password.value_or(base::Secret()).Reveal());
-  return absl::StrCat("GET ", absl::StripSuffix(base.target, "/"), path,
-                      " HTTP/1.1\r\nHost: ", origin.substr(origin.find("://") + 3),
-                      "\r\nAuthorization: Basic ", absl::Base64Escape(login),
-                      "\r\nAccept: application/json\r\nConnection: close\r\n\r\n");
-}
-
 std::optional<uint64_t> Probe(io_context* context, client::Channel& channel,
                               const QueueProbe& queue) {
   client::QueueSpec spec(queue.name);
@@ -65,36 +55,34 @@ std::optional<uint64_t> Probe(io_context* context, client::Channel& channel,
 
 absl::StatusOr<std::string> HttpGet(const amqp::HttpUri& base, const std::string& path) {
   WARREN_ASSIGN_OR_RETURN(auto options, client::ConnectionOptions::FromUri(base.server));
-  options.port = base.PortOrDefault();
-  const std::string request = GetRequest(base, path);
-  std::string buffer(size_t{64} << 10, '\0');
-  io_context context;
-  const auto open = [&](auto done) { client::OpenStream(&context, options, std::move(done)); };
-  WARREN_ASSIGN_OR_RETURN(const auto stream,
-                          RunUntilAnswered<std::shared_ptr<client::Stream>>(&context, open));
-  const auto write = [&](auto done) { stream->Write({request}, std::move(done)); };
-  WARREN_RETURN_IF_ERROR(RunUntilAnswered<size_t>(&context, write).status());
-
-  using Reader = net::HttpResponseReader;
-  std::string body;
-  Reader reader(&body);
-  while (reader.state() == Reader::State::kReading && body.size() <= kBodyBytesMax) {
-    const auto size = RunUntilAnswered<size_t>(
-        &context, [&](auto done) { stream->Read(buffer.data(), buffer.size(), std::move(done)); });
-    if (size.ok()) {
-      reader.Parse({buffer.data(), *size});
-    } else {
-      reader.OnEnd();
-    }
+  const std::string login = absl::StrCat(base.server.username.value_or(""), ":",
+                                         base.server.password.value_or(base::Secret()).Reveal());
+  const client::TlsOptions& tls = options.tls;
+  const uint16_t port = base.PortOrDefault();
+  const std::string& name = tls.server_name.empty() ? options.host : tls.server_name;
+  auto reply = net::HttpClient().SendAndWait(
+      {.url = absl::StrCat(tls.enabled ? "https://" : "http://", net::EndText(name, port),
+                           absl::StripSuffix(base.target, "/"), path),
+       .fields = {{"Authorization", "Basic " + absl::Base64Escape(login)},
+                  {"Accept", "application/json"}},
+       .tls = {.verify_peer = tls.verify_peer,
+               .ca_file = tls.ca_file,
+               .certificate_file = tls.certificate_file,
+               .key_file = tls.key_file,
+               .key_password = tls.key_password},
+       .connect_to = net::EndText(options.host, port),
+       .checks_host_name = tls.has_server_name,
+       .timeout = absl::FromChrono(kAnswerTimeout),
+       .reply_bytes_max = kBodyBytesMax});
+  if (!reply.ok()) {
+    return absl::UnavailableError(
+        absl::StrCat(reply.status().message(), "; use the port of the management API"));
   }
-  if (reader.state() != Reader::State::kWhole) {
-    return absl::UnavailableError("no complete HTTP answer; use the port of the management API");
-  }
-  if (reader.status() == 200) return body;
-  if (reader.status() == 401) {
+  if (reply->status == 200) return std::move(reply->body);
+  if (reply->status == 401) {
     return absl::UnauthenticatedError("wrong password, or the user is not an administrator");
   }
-  return absl::UnavailableError(absl::StrCat("HTTP status ", reader.status()));
+  return absl::UnavailableError(absl::StrCat("HTTP status ", reply->status));
 }
 
 absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReadyMessages(

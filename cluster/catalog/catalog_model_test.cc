@@ -122,6 +122,7 @@ class Mirror {
     Put({"s"}, std::to_string(change.settings.consumer_timeout.value_or(0)));
   }
   void On(const GroupToDelete& /*change*/) {}
+  void On(const ActingUser& /*change*/) {}
 
   std::map<Key, std::string> things_;
 };

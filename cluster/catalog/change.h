@@ -97,10 +97,16 @@ struct GroupToDelete {
   Tombstone tombstone;
 };
 
+// Changes nothing, and is never reported by a Catalog. Its host inserts it to tell listeners that
+// the following changes were made by this user. Empty: by the cluster itself.
+struct ActingUser {
+  std::string name;
+};
+
 using Change =
     std::variant<QueuePut, QueueGone, ExchangePut, ExchangeGone, BindingAdded, BindingRemoved,
                  VhostPut, VhostGone, UserPut, UserGone, PermissionsChanged, PolicyPut, PolicyGone,
                  ParameterPut, ParameterGone, GlobalParameterPut, GlobalParameterGone, SettingsPut,
-                 MemberPut, MemberGone, GroupToDelete>;
+                 MemberPut, MemberGone, GroupToDelete, ActingUser>;
 
 }  // namespace warren::cluster

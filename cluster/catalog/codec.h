@@ -16,11 +16,12 @@ namespace warren::cluster {
 inline constexpr char kCommandVersion = 1;
 inline constexpr char kSnapshotVersion = 1;
 
-std::string EncodeCommand(const Command& command);
+// `acting_user` has asked for the command. Earlier versions ignore it.
+std::string EncodeCommand(const Command& command, std::string_view acting_user = {});
 
 // Returns UNIMPLEMENTED for a later version or an unknown command, and INVALID_ARGUMENT for damaged
 // bytes.
-absl::StatusOr<Command> DecodeCommand(std::string_view bytes);
+absl::StatusOr<Command> DecodeCommand(std::string_view bytes, std::string* acting_user = nullptr);
 
 // Equal states produce equal bytes.
 std::string EncodeSnapshot(const State& state);

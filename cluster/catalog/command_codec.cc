@@ -406,15 +406,16 @@ Command ReadCommand(const wire::Command& from, WireReader* reader) {
 
 }  // namespace
 
-std::string EncodeCommand(const Command& command) {
+std::string EncodeCommand(const Command& command, std::string_view acting_user) {
   wire::Command message;
+  if (!acting_user.empty()) message.set_acting_user(std::string(acting_user));
   std::visit([&message](const auto& each) { Write(each, &message); }, command);
   std::string bytes(1, kCommandVersion);
   message.AppendToString(&bytes);
   return bytes;
 }
 
-absl::StatusOr<Command> DecodeCommand(std::string_view bytes) {
+absl::StatusOr<Command> DecodeCommand(std::string_view bytes, std::string* acting_user) {
   if (bytes.empty()) return absl::InvalidArgumentError("catalog command: empty");
   if (bytes.front() != kCommandVersion) {
     return absl::UnimplementedError(absl::StrCat("catalog command of version ", int{bytes.front()},
@@ -429,6 +430,7 @@ absl::StatusOr<Command> DecodeCommand(std::string_view bytes) {
   WireReader reader;
   Command command = ReadCommand(message, &reader);
   if (!reader.status().ok()) return reader.status();
+  if (acting_user != nullptr) *acting_user = message.acting_user();
   return command;
 }
 

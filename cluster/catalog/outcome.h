@@ -22,6 +22,9 @@ struct Outcome {
   // DeclareExchange, DeleteExchange: the exchange; null if it does not exist.
   std::shared_ptr<const Exchange> exchange;
 
+  // The command has succeeded without changing anything. Set by the host of the catalog.
+  bool is_redundant = false;
+
   bool ok() const { return !error.has_value(); }
 };
 

@@ -56,7 +56,9 @@ void ClusterFinder::SetSeeds(Seeds seeds) {
 ClusterFinder::Calls ClusterFinder::Step(base::MonotonicTime now) {
   Calls calls;
   if (decision_ != Decision::kNone || join_.is_pending()) return calls;
-  if (MayCreate(now)) {
+  const bool may_create = MayCreate(now);
+  calls.wants_lock = may_create && listed_.lock == Seeds::Lock::kMissing;
+  if (may_create && !calls.wants_lock) {
     decision_ = Decision::kCreate;
     return calls;
   }
@@ -130,6 +132,14 @@ NodeReport ClusterFinder::Report() const {
 // ---- Creating -----------------------------------------------------------------------------------
 
 bool ClusterFinder::MayCreate(base::MonotonicTime now) const {
+  if (listed_.lock == Seeds::Lock::kHeld) {  // An operator may have created a cluster meanwhile.
+    return std::none_of(seeds_.begin(), seeds_.end(), [](const auto& each) {
+      return each.second.report && each.second.report->stage != Stage::kEmpty;
+    });
+  }
+  if (listed_.lock == Seeds::Lock::kMissing && (!listed_.obstacle.empty() || !IsSeed())) {
+    return false;
+  }
   const bool ignores_rank =
       base::IsPlanted<FormationPlantedBug::kBothFirst>(bug_) && listed_.is_first;
   if (FindCreator() != nullptr && !ignores_rank) return false;
@@ -241,6 +251,10 @@ std::string ClusterFinder::WhyWaiting() const {
   if (const std::string why = WhyNotAdmitted(); !why.empty()) return waits + why;
   if (const std::string why = DescribeSilentMember(); !why.empty()) return waits + why;
   const std::string missing = ListMissing();
+  if (!listed_.obstacle.empty()) {
+    return absl::StrCat(waits, listed_.obstacle, missing.empty() ? "" : ". No answer from ",
+                        missing);
+  }
   const Seed* const creator = FindCreator();
   if (listed_.expected == 0 || !IsSeed()) {
     return absl::StrCat(waits, "no seed belongs to one yet, and the first seed creates it",

@@ -33,12 +33,16 @@ namespace warren::cluster {
 //    The rank survives restarts, so the same host always creates the cluster.
 //
 // If they are unknown, the first seed creates a cluster after a few attempts have found none.
+//
+// With a registry, these rules only decide which node asks for the lock. The node that gets it
+// creates the cluster, whatever its rank is by then, because no other node can.
 class ClusterFinder {
  public:
   enum class Decision : uint8_t { kNone, kCreate, kJoined };
   struct Calls {
     std::vector<SeedCall> questions;  // The results go to OnReport().
     std::optional<SeedCall> join;     // The result goes to OnJoinResult().
+    bool wants_lock = false;          // The result goes to SetSeeds().
   };
 
   ClusterFinder(ReportedMember self, base::MonotonicTime now,

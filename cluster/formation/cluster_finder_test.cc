@@ -41,6 +41,7 @@ class ClusterFinderTest : public ::testing::Test {
                          answer == answers_.end() ? absl::UnavailableError("down") : answer->second,
                          now_);
       }
+      wants_lock_ = calls.wants_lock;
       if (calls.join.has_value()) finder_.OnJoinResult(admission_, now_);
     }
   }
@@ -51,7 +52,37 @@ class ClusterFinderTest : public ::testing::Test {
   std::map<std::string, absl::StatusOr<NodeReport>> answers_;
   absl::Status admission_;
   absl::Duration timeout_;
+  bool wants_lock_ = false;
 };
+
+TEST_F(ClusterFinderTest, WithARegistryOnlyTheHolderOfTheLockCreates) {
+  Seeds seeds{.addresses = {"b:1"}, .is_first = true, .lock = Seeds::Lock::kMissing};
+  List(seeds);
+  Run();
+  EXPECT_TRUE(wants_lock_);
+  EXPECT_EQ(finder_.decision(), Decision::kNone);
+
+  // A node with a better rank comes too late: it would wait for the lock for ever.
+  answers_["a:1"] = NodeReport{.node = raft::NodeId(2), .name = "a", .is_first = true};
+  seeds.addresses.emplace_back("a:1");
+  List(seeds);
+  Run();
+  EXPECT_FALSE(wants_lock_);
+  seeds.lock = Seeds::Lock::kHeld;
+  List(seeds);
+  Run();
+  EXPECT_EQ(finder_.decision(), Decision::kCreate);
+}
+
+TEST_F(ClusterFinderTest, ARegistryThatFailsOrOmitsTheNodeProvesNothing) {
+  List({.addresses = {}, .is_first = true, .lock = Seeds::Lock::kMissing});
+  Run();
+  EXPECT_FALSE(wants_lock_);
+  List({.addresses = {"b:1"}, .is_first = true, .lock = Seeds::Lock::kMissing, .obstacle = "down"});
+  Run();
+  EXPECT_FALSE(wants_lock_);
+  EXPECT_THAT(finder_.WhyWaiting(), HasSubstr("down"));
+}
 
 TEST_F(ClusterFinderTest, WaitsForAllExpectedNodesAndNamesTheMissingOnes) {
   answers_["a:1"] = EmptyNode("a", 2);

@@ -16,6 +16,11 @@ struct Seeds {
   // the same at each start of the node.
   bool is_first = false;
   size_t expected = 0;  // The number of nodes that form the cluster; 0 if it is unknown.
+
+  // With a registry, such as Consul, only the node that holds its lock creates the cluster.
+  enum class Lock : uint8_t { kNotNeeded, kMissing, kHeld };
+  Lock lock = Lock::kNotNeeded;
+  std::string obstacle{};  // Why the lock cannot be taken, for operators. Empty if it can.
 };
 
 struct ReportedMember {

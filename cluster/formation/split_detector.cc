@@ -33,8 +33,10 @@ void SplitDetector::SetOwn(NodeReport own, std::optional<std::vector<raft::NodeI
 }
 
 bool SplitDetector::IsAsking() const {
+  // A registry lists each running node once.
+  const size_t registered = seeds_.lock == Seeds::Lock::kNotNeeded ? 0 : seeds_.addresses.size();
   return !members_up_.has_value() ||
-         members_up_->size() < std::max(seeds_.expected, own_.members.size()) ||
+         members_up_->size() < std::max({seeds_.expected, own_.members.size(), registered}) ||
          !ForeignNodes().empty();
 }
 
@@ -146,7 +148,8 @@ std::string SplitDetector::FindSplit() const {
     const bool has_moved = member.node != own_.node && foreign.contains(member.name);
     if (!has_moved) ++own;
   }
-  const size_t expected = seeds_.expected > 1 ? seeds_.expected : own + foreign.size();
+  // With more nodes than the hint says, two clusters could each have a majority of the hint.
+  const size_t expected = std::max(seeds_.expected, own + foreign.size());
   if (2 * own > expected) return "";
   if (base::IsPlanted<FormationPlantedBug::kHalfIsMajority>(bug_) && 2 * own == expected) return "";
   std::map<std::string, size_t> sizes;

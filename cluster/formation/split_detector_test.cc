@@ -98,6 +98,20 @@ TEST_F(SplitDetectorTest, MajorityStaysButMembersThatHaveMovedDoNotCount) {
   EXPECT_NE(detector_.FindSplit(), "");
 }
 
+TEST_F(SplitDetectorTest, AMajorityOfTheHintIsNotEnoughIfMoreNodesAreKnown) {
+  detector_.SetSeeds({.addresses = {"a", "b", "c", "d"}, .expected = 3});
+  Be("ad", "ad");
+  answers_ = {{"b", ReportOf('b', 'y', "abc")}, {"c", ReportOf('c', 'y', "abc")}};
+  Ask();
+  EXPECT_THAT(detector_.FindSplit(), HasSubstr("2 of the 4"));
+}
+
+TEST_F(SplitDetectorTest, OtherNodesInARegistryAreAsked) {
+  detector_.SetSeeds({.addresses = {"a", "b"}, .lock = Seeds::Lock::kMissing});
+  Be("a", "a");
+  EXPECT_EQ(Ask(), 1U);
+}
+
 TEST_F(SplitDetectorTest, ResetOfOneOfTwoSeedsDoesNotStopTheOther) {
   Expect(2);
   Be("a", "a");

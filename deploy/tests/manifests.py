@@ -24,6 +24,8 @@ HELM_VALUES = {
     "stomp over websocket with tls": ["webStomp.enabled=true", "auth.tls.enabled=true", "auth.tls.only=true",
                                       "auth.tls.failIfNoPeerCert=true", "auth.tls.existingSecret=warren-tls"],
     "secrets of one's own": ["auth.existingPasswordSecret=mine", "auth.existingErlangSecret=ours"],
+    "a second secret": ["auth.erlangCookie=the-old-one", "auth.acceptedErlangCookie=the-new-one"],
+    "a second secret of one's own": ["auth.existingErlangSecret=ours", "auth.existingSecretAcceptedErlangKey=next"],
     "strange passwords": ["auth.password=a'b\\\\c\"d #e", "auth.erlangCookie=x y'z", "auth.username=o'neil"],
     "values in the form of common charts for RabbitMQ": [
         "auth.username=shop", "auth.existingPasswordSecret=mine", "auth.existingSecretPasswordKey=rabbitmq-password",

@@ -19,8 +19,8 @@ constexpr std::array<Moved, 5> kMoved = {{{"/api", "/api/index.html"},
                                           {"/doc/stats.html", "/api/index.html"},
                                           {"/mgmt", "/"}}};
 
-net::HttpResponse RedirectTo(std::string location) {
-  net::HttpResponse response = Empty(301);
+net::HttpResponse RedirectTo(std::string location, int status = 301) {
+  net::HttpResponse response = Empty(status);
   response.headers.Add("location", std::move(location));
   return response;
 }
@@ -45,6 +45,11 @@ void PathPrefixHandler::Handle(net::HttpRequest request,
   for (const Moved& moved : kMoved) {
     if (path == moved.from) return replier->Reply(RedirectTo(prefix_ + std::string(moved.to)));
   }
+  // Providers know these two addresses from RabbitMQ.
+  if (path == "/js/oidc-oauth/login-callback.html") {
+    return replier->Reply(RedirectTo("../../#/oauth?" + request.query, 303));
+  }
+  if (path == "/login") request.path = "/api/auth/oauth/portal";
   next_.Handle(std::move(request), std::move(replier));
 }
 

@@ -31,16 +31,29 @@ bool IsChange(std::string_view method) {
 
 }  // namespace
 
-RequestPools::RequestPools(const base::Clock* clock, const net::BlockingHttpHandler::Answer& answer)
-    : changes_(clock, kChangesThreads, kWaitingMax, answer, RefuseRequest),
-      reads_(clock, kReadsThreads, kWaitingMax, answer, RefuseRequest),
-      health_checks_(clock, kHealthChecksThreads, kWaitingMax, answer, RefuseRequest),
-      watches_(clock, kWatchesThreads, kWaitingMax, answer, RefuseRequest) {}
+RequestPools::Pool::Pool(const Platform* platform, size_t threads_max)
+    : platform_(*platform),
+      stored_users_(platform->clock, threads_max, kWaitingMax, platform->answer, RefuseRequest),
+      external_users_(platform->clock, threads_max, kWaitingMax, platform->answer, RefuseRequest) {}
+
+void RequestPools::Pool::Handle(net::HttpRequest request,
+                                std::unique_ptr<net::HttpReplier> replier) {
+  net::HttpHandler& threads =
+      platform_.has_external_user(request) ? external_users_ : stored_users_;
+  threads.Handle(std::move(request), std::move(replier));
+}
+
+RequestPools::RequestPools(Platform platform)
+    : platform_(std::move(platform)),
+      changes_(&platform_, kChangesThreads),
+      reads_(&platform_, kReadsThreads),
+      health_checks_(&platform_, kHealthChecksThreads),
+      watches_(&platform_, kWatchesThreads) {}
 
 void RequestPools::Handle(net::HttpRequest request, std::unique_ptr<net::HttpReplier> replier) {
-  net::BlockingHttpHandler& pool = IsHealthCheck(request.path) ? health_checks_
-                                   : IsChange(request.method)  ? changes_
-                                                               : reads_;
+  Pool& pool = IsHealthCheck(request.path) ? health_checks_
+               : IsChange(request.method)  ? changes_
+                                           : reads_;
   pool.Handle(std::move(request), std::move(replier));
 }
 

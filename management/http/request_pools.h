@@ -2,6 +2,7 @@
 // others.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "net/http/blocking_handler.h"
@@ -12,21 +13,39 @@ namespace warren::management {
 // A change waits up to 30 seconds for a queue or a catalog without a majority. A list waits a few
 // seconds for a node that does not respond. So there is a pool for changes, one for requests that
 // only read, and one for health checks. In each pool, requests wait in order for a thread.
+// Each pool exists twice, so that a silent authentication backend does not delay stored users.
 //
 // Thread safety: any thread.
 class RequestPools final : public net::HttpHandler {
  public:
-  RequestPools(const base::Clock* clock, const net::BlockingHttpHandler::Answer& answer);
+  struct Platform {
+    const base::Clock* clock = nullptr;
+    net::BlockingHttpHandler::Answer answer = nullptr;
+    std::function<bool(const net::HttpRequest&)> has_external_user = nullptr;  // Must not block.
+  };
+  explicit RequestPools(Platform platform);
 
   void Handle(net::HttpRequest request, std::unique_ptr<net::HttpReplier> replier) override;
   // A further pool for the requests that LiveUpdates repeats.
   net::HttpHandler* watches() { return &watches_; }
 
  private:
-  net::BlockingHttpHandler changes_;
-  net::BlockingHttpHandler reads_;
-  net::BlockingHttpHandler health_checks_;
-  net::BlockingHttpHandler watches_;
+  class Pool final : public net::HttpHandler {
+   public:
+    Pool(const Platform* platform, size_t threads_max);
+    void Handle(net::HttpRequest request, std::unique_ptr<net::HttpReplier> replier) override;
+
+   private:
+    const Platform& platform_;
+    net::BlockingHttpHandler stored_users_;
+    net::BlockingHttpHandler external_users_;
+  };
+
+  const Platform platform_;
+  Pool changes_;
+  Pool reads_;
+  Pool health_checks_;
+  Pool watches_;
 };
 
 }  // namespace warren::management

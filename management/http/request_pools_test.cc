@@ -33,14 +33,35 @@ void Send(RequestPools* pools, const std::string& method, const std::string& pat
   pools->Handle(std::move(request), std::make_unique<TestReplier>(is_there));
 }
 
+RequestPools::Platform SlowUntil(absl::Notification* may_end, const base::Clock* clock) {
+  return {.clock = clock,
+          .answer =
+              [may_end](const net::HttpRequest& request) {
+                if (request.path.starts_with("/api/slow")) may_end->WaitForNotification();
+                return Empty(200);
+              },
+          .has_external_user =
+              [](const net::HttpRequest& request) { return request.path.ends_with("external"); }};
+}
+
+TEST(RequestPoolsTest, StoredUsersDoNotWaitForExternalOnes) {
+  absl::Notification may_end;
+  const base::ManualClock clock;
+  RequestPools pools(SlowUntil(&may_end, &clock));
+  for (const char* const method : {"GET", "PUT"}) {
+    for (int i = 0; i < 300; ++i) Send(&pools, method, "/api/slow/external");
+    absl::Notification is_answered;
+    Send(&pools, method, "/api/overview", &is_answered);
+    is_answered.WaitForNotification();
+  }
+  may_end.Notify();
+}
+
 TEST(RequestPoolsTest, HealthChecksAndReadsDoNotWaitForSlowRequests) {
   constexpr int kMany = 100;  // More than there are threads.
   absl::Notification may_end;
   const base::ManualClock clock;
-  RequestPools pools(&clock, [&may_end](const net::HttpRequest& request) {
-    if (request.path == "/api/slow") may_end.WaitForNotification();
-    return Empty(200);
-  });
+  RequestPools pools(SlowUntil(&may_end, &clock));
   for (int i = 0; i < kMany; ++i) Send(&pools, i % 2 == 0 ? "PUT" : "POST", "/api/slow");
   absl::Notification has_read;
   Send(&pools, "GET", "/api/overview", &has_read);

@@ -75,8 +75,8 @@ HttpResponse Import(const Context& context, const Request& request, const std::s
   const std::string_view text = UploadedFile(request.http);
   std::string definitions(text.empty() ? "{}" : text);
   if (request.query.IsTrue("pause_links")) definitions = cluster::WithLinksPaused(definitions);
-  const auto left_out =
-      context.broker.ImportDefinitions("definitions", definitions, vhost, request.caller.user);
+  const auto left_out = context.broker.ImportDefinitions("definitions", definitions, vhost,
+                                                         request.caller.user, context.auditor);
   if (!left_out.ok()) {
     const bool is_object = cluster::ParseStoredJson(definitions).is_object();
     return is_object ? Refused(left_out.status()) : BadRequest("failed_to_parse_json");

@@ -85,7 +85,7 @@ HttpResponse PutVhostLimit(const Context& context, const Request& request) {
   cluster::SetVhostLimits set{
       .vhost = name, .limits = VhostLimitsOf(context, name), .only = {request.Argument("name")}};
   if (auto refusal = ReadLimit(request, &set.limits)) return *std::move(refusal);
-  const absl::Status status = context.broker.Submit(std::move(set));
+  const absl::Status status = context.Submit(std::move(set));
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -94,7 +94,7 @@ HttpResponse DeleteVhostLimit(const Context& context, const Request& request) {
   cluster::SetVhostLimits set{
       .vhost = name, .limits = VhostLimitsOf(context, name), .only = {request.Argument("name")}};
   if (!ClearLimit(request.Argument("name"), &set.limits)) return NotFound();
-  const absl::Status status = context.broker.Submit(std::move(set));
+  const absl::Status status = context.Submit(std::move(set));
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -123,15 +123,14 @@ HttpResponse PutLimitsParameter(const Context& context, const Request& request) 
   }
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   const bool is_new = VhostLimitsOf(context, name) == cluster::VhostLimits();
-  const absl::Status status = context.broker.Submit(std::move(set));
+  const absl::Status status = context.Submit(std::move(set));
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 
 HttpResponse DeleteLimitsParameter(const Context& context, const Request& request) {
   const std::string& name = request.Argument("vhost");
   if (VhostLimitsOf(context, name) == cluster::VhostLimits()) return NotFound();
-  const absl::Status status =
-      context.broker.Submit(cluster::SetVhostLimits{.vhost = name, .limits = {}});
+  const absl::Status status = context.Submit(cluster::SetVhostLimits{.vhost = name, .limits = {}});
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -175,7 +174,7 @@ HttpResponse PutUserLimit(const Context& context, const Request& request) {
   std::optional<cluster::SetUserLimits> set = LimitsOfUser(context, request);
   if (!set) return NoSuchUser(request);
   if (auto refusal = ReadLimit(request, &set->limits)) return *std::move(refusal);
-  const absl::Status status = context.broker.Submit(*std::move(set));
+  const absl::Status status = context.Submit(*std::move(set));
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -183,7 +182,7 @@ HttpResponse DeleteUserLimit(const Context& context, const Request& request) {
   std::optional<cluster::SetUserLimits> set = LimitsOfUser(context, request);
   if (!set) return NotFound();
   if (!ClearLimit(request.Argument("name"), &set->limits)) return NotFound();
-  const absl::Status status = context.broker.Submit(*std::move(set));
+  const absl::Status status = context.Submit(*std::move(set));
   return status.ok() ? Empty(204) : Refused(status);
 }
 

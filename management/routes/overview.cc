@@ -1,19 +1,15 @@
-// Routes for the cluster's overview and the current user.
+// Routes for the cluster's overview.
 #include <array>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <string>
 #include <utility>
 
-#include "absl/strings/escaping.h"
-#include "absl/strings/str_cat.h"
-
 #include "base/rabbitmq_version.h"
 #include "broker/cluster_name.h"
 #include "cluster/parameters/json_text.h"
 #include "management/http/body.h"
 #include "management/list.h"
-#include "management/login.h"
 #include "management/route.h"
 #include "management/routes/exchange_types.h"
 #include "management/routes/queue_rows.h"
@@ -137,44 +133,6 @@ HttpResponse GetVersion(const Context&, const Request&) {
   return Json(200, json::value(base::kRabbitMqVersion));
 }
 
-json::object Describe(const Caller& user) {
-  json::array tags;
-  for (const std::string& tag : user.tags) tags.push_back(Text(tag));
-  return {{"name", Text(user.user)}, {"tags", std::move(tags)}, {"is_internal_user", true}};
-}
-
-HttpResponse GetWhoami(const Context&, const Request& request) {
-  return Json(200, json::value(Describe(request.caller)));
-}
-
-// Checks the login form of a browser. The browser sends the returned token with each later request,
-// so no node has to store a session.
-HttpResponse LogIn(const Context& context, const Request& request) {
-  const std::optional<amqp::Credentials> form = ParseLoginForm(request.http.body);
-  if (!form) return BadRequest("the form is too long");
-  const amqp::Credentials& credentials = *form;
-  const Caller login = context.logins.Check(credentials, request.peer);
-  if (login.principal == nullptr) {
-    HttpResponse refused = Failure(401, "not_authorized", Text("Login failed"));
-    refused.headers.Add("www-authenticate", "Basic realm=\"RabbitMQ Management\"");
-    return refused;
-  }
-  const std::string token =
-      absl::Base64Escape(absl::StrCat(credentials.username, ":", credentials.password.Reveal()));
-  return Json(200, json::value(json::object{
-                       {"token", json::object{{"type", "basic"}, {"value", Text(token)}}},
-                       {"user", Describe(login)}}));
-}
-
-HttpResponse LogOut(const Context&, const Request&) { return Empty(204); }
-
-HttpResponse GetAuth(const Context&, const Request&) {
-  return Json(200, json::value(json::object{{"enable_uaa", false},
-                                            {"oauth_enabled", false},
-                                            {"uaa_client_id", ""},
-                                            {"uaa_location", ""}}));
-}
-
 HttpResponse GetClusterName(const Context& context, const Request&) {
   return Json(200, json::value(json::object{{"name", Text(context.ClusterName())}}));
 }
@@ -186,7 +144,7 @@ HttpResponse PutClusterName(const Context& context, const Request& request) {
   if (name.empty() || name.size() > 255) {
     return BadRequest("the cluster name must have 1 to 255 bytes");
   }
-  const absl::Status status = context.broker.Submit(broker::NameCluster(name));
+  const absl::Status status = context.Submit(broker::NameCluster(name));
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -232,11 +190,6 @@ void AddOverviewRoutes(Routes* routes) {
       routes->end(),
       {{"GET", "/api/overview", Access::kManagement, GetOverview, "Totals, rates and versions"},
        {"GET", "/api/version", Access::kPublic, GetVersion, "The version of this API"},
-       {"GET", "/api/whoami", Access::kManagement, GetWhoami, "The current user"},
-       {"GET", "/api/auth", Access::kPublic, GetAuth, "The login method for browsers"},
-       {"POST", "/api/login", Access::kPublic, LogIn,
-        "Checks the username and password of a login form"},
-       {"DELETE", "/api/login", Access::kPublic, LogOut, "Has no effect: there are no sessions"},
        {"GET", "/api/cluster-name", Access::kManagement, GetClusterName, "The cluster's name"},
        {"PUT", "/api/cluster-name", Access::kAdministrator, PutClusterName, "Renames the cluster"},
        {"GET", "/api/extensions", Access::kManagement, GetExtensions,

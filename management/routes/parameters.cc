@@ -19,6 +19,7 @@
 #include "management/route.h"
 #include "management/routes/limits.h"
 #include "management/routes/queue_rows.h"
+#include "operations/access.h"
 
 namespace warren::management {
 namespace {
@@ -67,11 +68,19 @@ HttpResponse GetParameter(const Context& context, const Request& request) {
   return found.size == 0 ? NotFound() : AnswerObject(request, found.make(0, request.columns()));
 }
 
-// Returns the reasons why the caller may not store this value, one per line.
+// Sets the owner of the parameter. Returns the reasons why the caller may not store this value, one
+// per line.
 std::string WhyInvalid(const Context& context, const Request& request,
-                       const cluster::Parameter& parameter, const json::value& value) {
+                       cluster::Parameter* parameter, const json::value& value) {
   cluster::ParameterCheck check =
-      cluster::CheckParameter(parameter.vhost, parameter.component, parameter.name, value);
+      cluster::CheckParameter(parameter->vhost, parameter->component, parameter->name, value);
+  const absl::StatusOr<std::string> owner =
+      operations::OwnerFor(context, *request.caller.principal);
+  parameter->user = owner.value_or(broker::OwnerName(*request.caller.principal));
+  // A shovel whose URIs have credentials or hosts does not act for its owner.
+  if (!owner.ok() && (parameter->component != "shovel" || !check.own_vhosts.empty())) {
+    check.errors.emplace_back(owner.status().message());
+  }
   // Shovels and federation can read from any vhost of this cluster, so the caller needs permissions
   // in it.
   for (const std::string& vhost : check.own_vhosts) {
@@ -89,24 +98,23 @@ HttpResponse PutParameter(const Context& context, const Request& request) {
   cluster::Parameter parameter{.vhost = request.Argument("vhost"),
                                .component = request.Argument("component"),
                                .name = request.Argument("name"),
-                               .value_json = json::serialize(*value),
-                               .user = request.caller.user};
-  const std::string why_invalid = WhyInvalid(context, request, parameter, *value);
+                               .value_json = json::serialize(*value)};
+  const std::string why_invalid = WhyInvalid(context, request, &parameter, *value);
   if (!why_invalid.empty()) {
     return BadRequest(absl::StrCat("Validation failed\n\n", why_invalid, "\n"));
   }
   const bool is_new = Parameters(context, request).size == 0;
   const absl::Status status =
-      context.broker.Submit(cluster::PutParameter{.parameter = std::move(parameter)});
+      context.Submit(cluster::PutParameter{.parameter = std::move(parameter)});
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 
 HttpResponse DeleteParameter(const Context& context, const Request& request) {
   if (Parameters(context, request).size == 0) return NotFound();
   const absl::Status status =
-      context.broker.Submit(cluster::DeleteParameter{.vhost = request.Argument("vhost"),
-                                                     .component = request.Argument("component"),
-                                                     .name = request.Argument("name")});
+      context.Submit(cluster::DeleteParameter{.vhost = request.Argument("vhost"),
+                                              .component = request.Argument("component"),
+                                              .name = request.Argument("name")});
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -172,7 +180,7 @@ HttpResponse PutGlobalParameter(const Context& context, const Request& request) 
   const json::value* const value = body.Require("value");
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   const bool is_new = !FindGlobal(context, request);
-  const absl::Status status = context.broker.Submit(
+  const absl::Status status = context.Submit(
       cluster::PutGlobalParameter{{.name = name, .value_json = json::serialize(*value)}});
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
@@ -181,7 +189,7 @@ HttpResponse DeleteGlobalParameter(const Context& context, const Request& reques
   const std::string& name = request.Argument("name");
   if (!MayChangeGlobal(request, name)) return NotAuthorised("Not administrator user");
   if (context.broker.topology()->FindGlobalParameter(name) == nullptr) return NotFound();
-  const absl::Status status = context.broker.Submit(cluster::DeleteGlobalParameter{.name = name});
+  const absl::Status status = context.Submit(cluster::DeleteGlobalParameter{.name = name});
   return status.ok() ? Empty(204) : Refused(status);
 }
 

@@ -75,11 +75,11 @@ uint64_t NumberIn(const Request& request, const char* name, uint64_t otherwise) 
 }
 
 bool MayRead(const Context& context, const Request& request, const cluster::Queue& queue) {
-  return context.broker.Allows(*request.caller.principal,
-                               {.kind = broker::AccessRequest::Kind::kQueue,
-                                .right = cluster::Right::kRead,
-                                .vhost = queue.vhost,
-                                .name = queue.name});
+  return IsAllowed(context, request,
+                   {.kind = broker::AccessRequest::Kind::kQueue,
+                    .right = cluster::Right::kRead,
+                    .vhost = queue.vhost,
+                    .name = queue.name});
 }
 
 HttpResponse PeekMessages(const Context& context, const Request& request) {

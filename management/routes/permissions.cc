@@ -105,7 +105,7 @@ HttpResponse PutPermission(const Context& context, const Request& request) {
     return BadRequest("vhost_or_user_not_found");
   }
   const bool is_new = topology->FindPermission(user, vhost) == nullptr;
-  const absl::Status status = context.broker.Submit(cluster::PutPermission{std::move(permission)});
+  const absl::Status status = context.Submit(cluster::PutPermission{std::move(permission)});
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 
@@ -114,7 +114,7 @@ HttpResponse DeletePermission(const Context& context, const Request& request) {
   const std::string& vhost = request.Argument("vhost");
   if (context.broker.topology()->FindPermission(user, vhost) == nullptr) return NotFound();
   const absl::Status status =
-      context.broker.Submit(cluster::ClearPermission{.user = user, .vhost = vhost});
+      context.Submit(cluster::ClearPermission{.user = user, .vhost = vhost});
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -157,8 +157,7 @@ HttpResponse PutTopicPermission(const Context& context, const Request& request) 
     return BadRequest("vhost_or_user_not_found");
   }
   const bool is_new = SelectTopics(context, request).empty();
-  const absl::Status status =
-      context.broker.Submit(cluster::PutTopicPermission{std::move(permission)});
+  const absl::Status status = context.Submit(cluster::PutTopicPermission{std::move(permission)});
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 
@@ -169,7 +168,7 @@ HttpResponse DeleteTopicPermissions(const Context& context, const Request& reque
   for (const auto& [name, value] : request.arguments) {
     if (name == "exchange") clear.exchange = value;
   }
-  const absl::Status status = context.broker.Submit(std::move(clear));
+  const absl::Status status = context.Submit(std::move(clear));
   return status.ok() ? Empty(204) : Refused(status);
 }
 

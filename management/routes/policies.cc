@@ -108,14 +108,14 @@ HttpResponse PutPolicy(const Context& context, const Request& request) {
   cluster::PutPolicy put{.kind = kind, .policy = ReadPolicy(request, &body)};
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   const bool is_new = FindPolicy(context, request, kind) == nullptr;
-  const absl::Status status = context.broker.Submit(std::move(put));
+  const absl::Status status = context.Submit(std::move(put));
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 
 template <PolicyKind kind>
 HttpResponse DeletePolicy(const Context& context, const Request& request) {
   if (FindPolicy(context, request, kind) == nullptr) return NotFound();
-  const absl::Status status = context.broker.Submit(cluster::DeletePolicy{
+  const absl::Status status = context.Submit(cluster::DeletePolicy{
       .kind = kind, .vhost = request.Argument("vhost"), .name = request.Argument("name")});
   return status.ok() ? Empty(204) : Refused(status);
 }

@@ -79,9 +79,9 @@ HttpResponse DeleteShovel(const Context& context, const Request& request) {
     return Failure(405, "not_allowed", Text("Protected: the shovel is internal"));
   }
   const absl::Status status =
-      context.broker.Submit(cluster::DeleteParameter{.vhost = request.Argument("vhost"),
-                                                     .component = shovel::kComponent,
-                                                     .name = request.Argument("name")});
+      context.Submit(cluster::DeleteParameter{.vhost = request.Argument("vhost"),
+                                              .component = shovel::kComponent,
+                                              .name = request.Argument("name")});
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -107,7 +107,8 @@ HttpResponse ChangeShovel(const Context& context, const Request& request) {
                                          .component = definition->component,
                                          .name = definition->name,
                                          .key = key,
-                                         .value_json = json::serialize(*value)});
+                                         .value_json = json::serialize(*value)},
+                                        context.auditor);
   return status.ok() ? Empty(204) : Refused(status);
 }
 

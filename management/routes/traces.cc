@@ -19,6 +19,7 @@
 #include "management/login.h"
 #include "management/route.h"
 #include "management/routes/queue_rows.h"
+#include "operations/access.h"
 #include "operations/tracers.h"
 
 namespace warren::management {
@@ -105,7 +106,7 @@ absl::Status SetTracing(const Context& context, const std::string& vhost, bool i
   put.name = vhost;
   put.tracing = is_traced;
   put.must_exist = true;
-  return context.broker.Submit(std::move(put));
+  return context.Submit(std::move(put));
 }
 
 HttpResponse PutTrace(const Context& context, const Request& request) {
@@ -132,7 +133,9 @@ HttpResponse PutTrace(const Context& context, const Request& request) {
     return BadRequest("the name of a trace must be a valid file name");
   const std::optional<Caller> user = TracingUser(context, request, trace.named_user(), password);
   if (!user) return BadRequest("tracer_connection_username or tracer_connection_password is wrong");
-  trace.set_user(user->user);
+  const absl::StatusOr<std::string> owner = operations::OwnerFor(context, *user->principal);
+  if (!owner.ok()) return Refused(owner.status());
+  trace.set_user(*owner);
   if (HasTrace(context, trace.vhost(), trace.name()))
     return BadRequest("a trace with this name already exists in the virtual host");
   if (question.node().empty()) question.set_node(context.name());

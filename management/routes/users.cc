@@ -12,6 +12,7 @@
 #include "management/http/body.h"
 #include "management/list.h"
 #include "management/route.h"
+#include "operations/access.h"
 #include "operations/accounts.h"
 
 namespace warren::management {
@@ -134,7 +135,7 @@ HttpResponse PutUser(const Context& context, const Request& request) {
   ReadPermissions(name, &body, &batch);
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   const bool is_new = topology->FindUser(name) == nullptr;
-  const absl::Status status = context.broker.Submit(std::move(batch));
+  const absl::Status status = context.Submit(std::move(batch));
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 
@@ -144,7 +145,7 @@ HttpResponse DeleteUser(const Context& context, const Request& request) {
   const cluster::User* const user = topology->FindUser(name);
   if (user == nullptr) return NotFound();
   if (auto refusal = RefuseProtected(user)) return *std::move(refusal);
-  const absl::Status status = context.broker.Submit(cluster::DeleteUser{.name = name});
+  const absl::Status status = context.Submit(cluster::DeleteUser{.name = name});
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -167,7 +168,7 @@ HttpResponse DeleteUsers(const Context& context, const Request& request) {
     batch.steps.emplace_back(cluster::DeleteUser{.name = name});
   }
   if (batch.steps.empty()) return Empty(204);
-  const absl::Status status = context.broker.Submit(std::move(batch));
+  const absl::Status status = context.Submit(std::move(batch));
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -175,6 +176,36 @@ HttpResponse HashPassword(const Context& context, const Request& request) {
   const auto hash = context.broker.HashPassword(base::Secret(request.Argument("password")));
   if (!hash.ok()) return Refused(hash.status());
   return Json(200, json::value(json::object{{"ok", Text(cluster::ToBase64(*hash))}}));
+}
+
+HttpResponse ExplainAccess(const Context& context, const Request& request) {
+  Body body(request.http.body);
+  operations::api::ExplainAccessRequest asked;
+  asked.set_user(body.RequireText("user"));
+  asked.set_password(body.TextOr("password", ""));
+  asked.set_vhost(body.TextOr("vhost", "/"));
+  if (body.Has("queue")) asked.set_queue(body.RequireText("queue"));
+  if (body.Has("exchange")) asked.set_exchange(body.RequireText("exchange"));
+  if (body.Has("key")) asked.set_key(body.RequireText("key"));
+  asked.set_right(body.TextOr("right", ""));
+  asked.set_http(body.Flag("http").value_or(false));
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  const auto steps = operations::ExplainAccess(context, asked);
+  if (!steps.ok()) return BadRequest(std::string(steps.status().message()));
+  json::array rows;
+  for (const operations::api::AccessStep& step : *steps) {
+    rows.push_back(json::object{{"backend", Text(step.backend())},
+                                {"question", Text(step.question())},
+                                {"answer", Text(step.answer())},
+                                {"milliseconds", step.milliseconds()},
+                                {"reason", Text(step.reason())}});
+  }
+  return Json(200, json::value(std::move(rows)));
+}
+
+HttpResponse ClearAuthCache(const Context& context, const Request&) {
+  const absl::Status status = operations::ClearAuthCache(context);
+  return status.ok() ? Empty(204) : Refused(status);
 }
 
 }  // namespace
@@ -192,6 +223,11 @@ void AddUserRoutes(Routes* routes) {
        {"PUT", "/api/users/{user}", kAdministrator, PutUser,
         "Creates or replaces a user: tags, and password or password_hash"},
        {"DELETE", "/api/users/{user}", kAdministrator, DeleteUser, "Deletes a user"},
+       {"POST", "/api/auth/explain", kAdministrator, ExplainAccess,
+        "Warren only: the answers of the authentication backends for user, and optionally "
+        "password, vhost, queue or exchange, key, right, http"},
+       {"DELETE", "/api/auth/cache", kAdministrator, ClearAuthCache,
+        "Warren only: clears the cache of the authentication backends on all nodes"},
        {"GET", "/api/auth/hash_password/{password}", kAdministrator, HashPassword,
         "The hash of a password, to use in definitions"}});
 }

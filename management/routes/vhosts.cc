@@ -119,9 +119,11 @@ HttpResponse PutVhost(const Context& context, const Request& request) {
   cluster::Batch batch;
   batch.steps.emplace_back(std::move(put));
   // The creator gets permissions, so that scripts can use the vhost immediately.
-  if (is_new && topology->FindUser(request.caller.user) != nullptr)
+  // A token's user is not the stored user of the same name.
+  if (is_new && topology->FindUser(request.caller.user) != nullptr &&
+      !request.caller.principal->expiry())
     batch.steps.emplace_back(broker::AllPermissions(request.caller.user, name));
-  const absl::Status status = context.broker.Submit(std::move(batch));
+  const absl::Status status = context.Submit(std::move(batch));
   return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
 }
 
@@ -135,7 +137,7 @@ HttpResponse DeleteVhost(const Context& context, const Request& request) {
                    Text("Refusing to delete virtual host '" + name +
                         "' because it is protected from deletion"));
   }
-  const absl::Status status = context.broker.Submit(cluster::DeleteVhost{.name = name});
+  const absl::Status status = context.Submit(cluster::DeleteVhost{.name = name});
   return status.ok() ? Empty(204) : Refused(status);
 }
 
@@ -144,7 +146,7 @@ HttpResponse Protect(const Context& context, const Request& request, bool is_pro
   put.name = request.Argument("vhost");
   put.protected_from_deletion = is_protected;
   put.must_exist = true;
-  const absl::Status status = context.broker.Submit(std::move(put));
+  const absl::Status status = context.Submit(std::move(put));
   return status.ok() ? Empty(204) : Refused(status);
 }
 

@@ -36,7 +36,9 @@ const json::object& ObjectAt(const json::object& object, std::string_view name) 
   return value != nullptr && value->is_object() ? value->get_object() : *empty;
 }
 
-FakeHost::FakeHost() {
+FakeHost::FakeHost()
+    : auth_backends(
+          *auth::Backends::Create({}, {.http = {}, .ldap = {}, .oauth = {}}, &clock, {})) {
   for (const auto& [protocol, port] : {std::pair("amqp", 5672U), {"http", 15672U}}) {
     api::Listener& listener = listeners.emplace_back();
     listener.set_node(node.name);
@@ -76,6 +78,7 @@ ApiTest::ApiTest() {
   EXPECT_TRUE(opened.ok()) << opened.status();
   if (!opened.ok()) return;
   broker_ = *std::move(opened);
+  host_.auth_backends->Chains([this] { return broker_->topology(); });
   const auto hash = broker_->HashPassword(base::Secret("example"));
   EXPECT_TRUE(hash.ok()) << hash.status();
   const absl::Status put = broker_->Submit(cluster::PutUser{

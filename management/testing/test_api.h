@@ -10,6 +10,7 @@
 
 #include "gtest/gtest.h"
 
+#include "auth/backends.h"
 #include "broker/broker.h"
 #include "management/api.h"
 #include "protocols/amqp091/testing/node_client.h"
@@ -35,6 +36,7 @@ class FakeHost final : public operations::Host {
   std::string WhyStuck() const override { return why_stuck; }
   bool IsPluginEnabled(std::string_view) const override { return true; }
   links::LinkSupervisor* links() const override { return nullptr; }
+  auth::Backends& backends() const override { return *auth_backends; }
   std::vector<Answer> AskOthers(const Question&, std::optional<absl::Duration>) const override {
     return others;
   }
@@ -46,6 +48,8 @@ class FakeHost final : public operations::Host {
   void AddOther(const std::string& name, const std::string& report);
 
   const Api* http = nullptr;
+  base::SystemClock clock;
+  std::unique_ptr<auth::Backends> auth_backends;  // The broker does not use them.
   operations::NodeFacts node{.name = "warren@node1",
                              .version = "0.1.0",
                              .cluster_name = "example-cluster",

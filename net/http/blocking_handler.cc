@@ -1,18 +1,21 @@
 #include "net/http/blocking_handler.h"
 
+#include <algorithm>
+#include <system_error>
 #include <utility>
 
 #include "base/thread_name.h"
 
 namespace warren::net {
 
-BlockingHttpHandler::BlockingHttpHandler(const base::Clock* clock, size_t threads,
+BlockingHttpHandler::BlockingHttpHandler(const base::Clock* clock, size_t threads_max,
                                          size_t waiting_max, Answer answer, HttpRefusal refuse)
     : clock_(*clock),
+      threads_max_(threads_max),
       waiting_max_(waiting_max),
       answer_(std::move(answer)),
       refuse_(std::move(refuse)) {
-  for (size_t i = 0; i < threads; ++i) threads_.emplace_back([this] { Work(); });
+  threads_.emplace_back([this] { Work(); });
 }
 
 BlockingHttpHandler::~BlockingHttpHandler() {
@@ -31,22 +34,33 @@ void BlockingHttpHandler::Handle(HttpRequest request, std::unique_ptr<HttpReplie
     if (jobs_.size() < waiting_max_) {
       jobs_.push_back(
           {.request = std::move(request), .replier = std::move(replier), .since = clock_.Now()});
-      return;
+      return AddThreadIfNeeded();
     }
   }
   replier->Reply(refuse_(503, "too many requests are waiting"));
 }
 
+void BlockingHttpHandler::AddThreadIfNeeded() {
+  if (stops_ || threads_.size() >= std::min(running_jobs_ + jobs_.size(), threads_max_)) return;
+  try {
+    threads_.emplace_back([this] { Work(); });
+  } catch (const std::system_error&) {
+    return;  // The process may have no more threads. The request waits for one of the others.
+  }
+}
+
 void BlockingHttpHandler::Work() {
   base::NameThisThread("http worker");
-  while (true) {
+  for (bool has_worked = false;; has_worked = true) {
     Job job;
     {
       const absl::MutexLock lock(&mutex_);
+      if (has_worked) --running_jobs_;
       mutex_.Await(absl::Condition(this, &BlockingHttpHandler::HasWork));
       if (stops_) return;
       job = std::move(jobs_.front());
       jobs_.pop_front();
+      ++running_jobs_;
     }
     if (!job.replier->IsWanted()) continue;
     const bool is_late = clock_.Now() - job.since >= kWaitMax;

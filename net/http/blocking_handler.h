@@ -28,8 +28,8 @@ class BlockingHttpHandler final : public HttpHandler {
   using Answer = std::function<HttpResponse(const HttpRequest&)>;
   static constexpr absl::Duration kWaitMax = absl::Seconds(20);
 
-  BlockingHttpHandler(const base::Clock* clock, size_t threads, size_t waiting_max, Answer answer,
-                      HttpRefusal refuse = RefuseWithText);
+  BlockingHttpHandler(const base::Clock* clock, size_t threads_max, size_t waiting_max,
+                      Answer answer, HttpRefusal refuse = RefuseWithText);
   // Waits for running requests. Waiting requests get status 503.
   ~BlockingHttpHandler() override;
   BlockingHttpHandler(const BlockingHttpHandler&) = delete;
@@ -43,17 +43,20 @@ class BlockingHttpHandler final : public HttpHandler {
     std::unique_ptr<HttpReplier> replier;
     base::MonotonicTime since;
   };
+  void AddThreadIfNeeded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Work();
   bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stops_ || !jobs_.empty(); }
 
   const base::Clock& clock_;
+  const size_t threads_max_;
   const size_t waiting_max_;
   const Answer answer_;
   const HttpRefusal refuse_;
   absl::Mutex mutex_;
   std::deque<Job> jobs_ ABSL_GUARDED_BY(mutex_);
   bool stops_ ABSL_GUARDED_BY(mutex_) = false;
-  std::vector<std::thread> threads_;
+  size_t running_jobs_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::vector<std::thread> threads_;  // Grows under mutex_ when all threads are busy.
 };
 
 }  // namespace warren::net

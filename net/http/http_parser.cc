@@ -1,4 +1,4 @@
-// Includes Boost.Beast, which compiles slowly: only this file and http_response_reader.cc do.
+// Includes Boost.Beast, which compiles slowly: only this file does.
 //
 // All builds define assertions, and some client input triggers assertions in Beast, for example a
 // last chunk that arrives in parts. They must not stop the node.

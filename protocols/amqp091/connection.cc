@@ -87,9 +87,12 @@ void Connection::OnConnectionMethod(const amqp::Method& method) {
     if (state_ == State::kClosing) return Over();
   }
   if (state_ != State::kOpen) return;
-  // No backend has secrets that can be renewed, so the method has no effect.
-  if (std::holds_alternative<amqp::ConnectionUpdateSecret>(method)) {
-    return Send(amqp::ConnectionUpdateSecretOk{});
+  if (const auto* const update = std::get_if<amqp::ConnectionUpdateSecret>(&method)) {
+    return UpdateSecret(base::Secret(std::string(update->new_secret)), [this](Refusal refusal) {
+      if (!refusal) return Send(amqp::ConnectionUpdateSecretOk{});
+      refusal->method = amqp::ConnectionUpdateSecret::kId;
+      Close(*refusal);
+    });
   }
   OnUnexpected(method);
 }

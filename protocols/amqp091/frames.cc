@@ -58,9 +58,11 @@ Connection::Taken Connection::OnFrames(const base::Bytes& bytes) {
         at += result.size;
         continue;
       case FrameStatus::kTooLarge:
-        Fail(amqp::Refuse(ReplyCode::kFrameError,
-                          absl::StrCat("frame of ", result.size,
-                                       " bytes exceeds the negotiated frame_max = ", frame_max_)));
+        Fail(amqp::Refuse(
+            ReplyCode::kFrameError,
+            absl::StrCat("frame of ", result.size, " bytes exceeds ",
+                         state_ == State::kStart ? "initial_frame_max" : "the negotiated frame_max",
+                         " = ", frame_max_)));
         break;
       case FrameStatus::kBadType:
         Fail(amqp::Refuse(ReplyCode::kFrameError, "unknown frame type"));

@@ -111,7 +111,7 @@ void Connection::OnStartOk(const amqp::ConnectionStartOk& start) {
 
 std::optional<Credentials> Connection::ReadCredentials(const amqp::ConnectionStartOk& start) const {
   using Kind = Credentials::Kind;
-  if (acts_for_ != nullptr) return Credentials{.kind = Kind::kStoredUser, .user = *acts_for_};
+  if (acts_for_ != nullptr) return OwnerCredentials(*acts_for_);
   if (start.mechanism == "EXTERNAL") {
     return Credentials{.kind = Kind::kCertificate, .user = peer().certificate_name};
   }
@@ -131,7 +131,8 @@ void Connection::AnswerLogin(const std::string& mechanism, bool is_accepted) {
   if (!is_accepted && acts_for_ != nullptr) {
     return Close(amqp::Refuse(
         ReplyCode::kAccessRefused,
-        absl::StrCat("the user '", *acts_for_, "' who defined the link does not exist any more")));
+        absl::StrCat("the user '", *acts_for_,
+                     "' who defined the link does not exist any more, or its backend has failed")));
   }
   if (!is_accepted) {
     if (!Can("authentication_failure_close")) return Over();

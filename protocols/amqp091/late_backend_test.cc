@@ -149,6 +149,20 @@ TEST_F(LateBackendTest, ConnectionEndsWhenItsCredentialsExpire) {
   EXPECT_THAT(std::string(other.Expect<amqp::ConnectionClose>(0).reply_text), HasSubstr("expired"));
 }
 
+TEST_F(LateBackendTest, UpdateSecretReplacesCredentialsThatExpire) {
+  backend_.answers_late = false;
+  backend_.expiry = broker_.platform().wall_now() + absl::Minutes(1);
+  testing::TestClient other(&broker_);
+  ASSERT_TRUE(other.Open());
+  backend_.expiry = broker_.platform().wall_now() + absl::Minutes(2);
+  other.Call<amqp::ConnectionUpdateSecretOk>(0,
+                                             amqp::ConnectionUpdateSecret{.new_secret = "guest"});
+  broker_.Pass(absl::Seconds(119));
+  EXPECT_TRUE(other.HearsNothing());
+  other.Send(0, amqp::ConnectionUpdateSecret{.new_secret = "wrong"});
+  EXPECT_EQ(other.Expect<amqp::ConnectionClose>(0).reply_code, 530);
+}
+
 }  // namespace
 
 }  // namespace warren::broker::amqp091

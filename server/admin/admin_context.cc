@@ -27,11 +27,20 @@ operations::Context AdminContext::For(const grpc::ServerContext& call) const {
 
 grpc::Status AdminContext::Change(const grpc::ServerContext& call, const AuditEntry& entry,
                                   cluster::Command command) const {
-  return Done(call, entry, broker().Submit(std::move(command)));
+  return Done(call, entry, broker().Submit(std::move(command), calls_.AuditorOf(call).get()));
+}
+
+void AdminContext::Announce(const grpc::ServerContext& call, std::string event) const {
+  amqp::Table properties = {{"node", facts().name}};
+  const std::string user = calls_.AuditorOf(call)->user();
+  if (!user.empty()) properties.Set(broker::kActingUserHeader, user);
+  broker().PublishEvent({.name = std::move(event), .properties = std::move(properties)});
 }
 
 grpc::Status AdminContext::Done(const grpc::ServerContext& call, const AuditEntry& entry,
                                 const absl::Status& status) const {
+  const std::shared_ptr<broker::Auditor> auditor = calls_.AuditorOf(call);
+  if (!auditor->is_handled()) auditor->Record(entry, broker::WithoutMessage(status));
   if (status.code() == absl::StatusCode::kNotFound) {
     const grpc::Status user = entry.user.empty() ? grpc::Status::OK : FindUser(entry.user);
     if (!user.ok()) return user;

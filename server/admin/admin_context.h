@@ -23,6 +23,7 @@
 #include "cluster/catalog/command.h"
 #include "operations/reporter.h"
 #include "proto/admin.pb.h"
+#include "server/admin/call_audit.h"
 #include "server/admin/plugin_switches.h"
 #include "server/admin/process_control.h"
 #include "server/cluster/partition_log.h"
@@ -33,6 +34,7 @@ namespace warren::server {
 
 namespace api = ::warren::admin::v1;
 namespace reports = ::warren::reports::v1;
+using broker::AuditEntry;
 using broker::MemberList;
 
 // A port on which the node listens.
@@ -41,15 +43,6 @@ struct PortFacts {
   uint16_t port = 0;
   std::string protocol;
   std::string purpose;
-};
-
-// A log entry for an operator's command, with the object that the command changes. If the user or
-// the vhost does not exist, the error message names it.
-struct AuditEntry {
-  base::LogName event;
-  std::string user{};
-  std::string vhost{};
-  std::string name{};
 };
 
 grpc::Status ToGrpc(const absl::Status& status);
@@ -80,7 +73,9 @@ class AdminContext {
     const Config* config = nullptr;  // Must outlive the AdminContext.
   };
   explicit AdminContext(Platform platform)
-      : platform_(std::move(platform)), context_(platform_.reporter->context()) {}
+      : platform_(std::move(platform)),
+        context_(platform_.reporter->context()),
+        calls_(context_.broker.config().audit) {}
 
   broker::Broker& broker() const { return context_.broker; }
   const Platform& platform() const { return platform_; }
@@ -89,7 +84,12 @@ class AdminContext {
   // For operations that ask other nodes or wait: these end with the call.
   operations::Context For(const grpc::ServerContext& call) const;
 
-  // Submits the command. If it succeeds, logs the operation with the caller's address.
+  const CallAudit& calls() const { return calls_; }
+  // Publishes an event about this node that names the caller.
+  void Announce(const grpc::ServerContext& call, std::string event) const;
+
+  // Submits the command, and records the result in the audit log. A success is also mentioned in
+  // the node's log. If the entry's user or vhost does not exist, the error message names it.
   grpc::Status Change(const grpc::ServerContext& call, const AuditEntry& entry,
                       cluster::Command command) const;
   // The same for an operation that has already ended with `status`.
@@ -103,6 +103,7 @@ class AdminContext {
  private:
   const Platform platform_;
   const operations::Context context_;
+  const CallAudit calls_;
 };
 
 // Writes rows until the end, or until the client has gone.

@@ -81,13 +81,12 @@ absl::StatusOr<std::unique_ptr<AdminPort>> AdminPort::Open(const AdminSettings& 
   return port;
 }
 
-void AdminPort::AddTo(grpc::ServerBuilder* builder) {
+void AdminPort::AddTo(grpc::ServerBuilder* builder, Interceptors others) {
   using FromFd = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
   acceptor_ =
       builder->experimental().AddExternalConnectionAcceptor(FromFd::FROM_FD, credentials_.server);
-  std::vector<std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface>> factories;
-  factories.push_back(std::make_unique<CallWatcherFactory>(&unauthenticated_));
-  builder->experimental().SetInterceptorCreators(std::move(factories));
+  others.insert(others.begin(), std::make_unique<CallWatcherFactory>(&unauthenticated_));
+  builder->experimental().SetInterceptorCreators(std::move(others));
 }
 
 }  // namespace warren::server

@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 
@@ -31,7 +32,10 @@ class AdminPort {
 
   // Call AddTo() before the server is built, and Start() when it runs. Stop() refuses later
   // connections. This object must outlive the server.
-  void AddTo(grpc::ServerBuilder* builder);
+  // AddTo() sets the server's interceptors: its own, and then `others`.
+  using Interceptors =
+      std::vector<std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface>>;
+  void AddTo(grpc::ServerBuilder* builder, Interceptors others = {});
   void Start() { gate_->Start({.plaintext = nullptr, .tls = std::move(acceptor_)}); }
   void Stop() { gate_->Stop(); }
 

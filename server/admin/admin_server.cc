@@ -45,12 +45,13 @@ absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::Start(
 
 absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::StartWaiting(
     const Config& config, const base::Clock* clock, const base::Logger& log,
-    std::unique_ptr<grpc::CallbackGenericService> service) {
+    std::unique_ptr<grpc::CallbackGenericService> service, broker::AuditSink* audit) {
   WARREN_ASSIGN_OR_RETURN(PrivateSocket socket,
                           PrivateSocket::Prepare(config.node.data_dir, kAdminSocket),
                           "the admin socket");
   std::unique_ptr<AdminServer> server(new AdminServer(std::move(socket)));
   server->waiting_ = std::move(service);
+  server->waiting_calls_ = std::make_unique<CallAudit>(audit);
   WARREN_RETURN_IF_ERROR(server->Listen(config.admin, clock, log));
   return server;
 }
@@ -68,9 +69,15 @@ absl::Status AdminServer::Listen(const AdminSettings& settings, const base::Cloc
   for (const auto& service : services_) builder.RegisterService(service.get());
   if (waiting_ != nullptr) builder.RegisterCallbackGenericService(waiting_.get());
   builder.AddListeningPort(socket_.address(), grpc::InsecureServerCredentials());
+  AdminPort::Interceptors interceptors;
+  interceptors.push_back(admin_ != nullptr
+                             ? admin_->calls().NewFactory(CallAudit::Requests::kMessages)
+                             : waiting_calls_->NewFactory(CallAudit::Requests::kBytes));
   if (settings.remote) {
     WARREN_ASSIGN_OR_RETURN(port_, AdminPort::Open(settings, clock, log));
-    port_->AddTo(&builder);
+    port_->AddTo(&builder, std::move(interceptors));
+  } else {
+    builder.experimental().SetInterceptorCreators(std::move(interceptors));
   }
   server_ = builder.BuildAndStart();
   if (server_ == nullptr) return absl::UnavailableError("cannot listen on the admin socket");

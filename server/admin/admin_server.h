@@ -35,7 +35,7 @@ class AdminServer {
   // For a node without a broker: `service` receives all calls.
   static absl::StatusOr<std::unique_ptr<AdminServer>> StartWaiting(
       const Config& config, const base::Clock* clock, const base::Logger& log,
-      std::unique_ptr<grpc::CallbackGenericService> service);
+      std::unique_ptr<grpc::CallbackGenericService> service, broker::AuditSink* audit);
   // Waits for running calls. The broker must still be running.
   ~AdminServer();
 
@@ -52,6 +52,7 @@ class AdminServer {
   std::unique_ptr<const AdminContext> admin_;
   std::vector<std::unique_ptr<grpc::Service>> services_;
   std::unique_ptr<grpc::CallbackGenericService> waiting_;  // Set instead of the two above.
+  std::unique_ptr<CallAudit> waiting_calls_;               // Set with `waiting_`.
   PrivateSocket socket_;
   std::unique_ptr<AdminPort> port_;  // For other machines; null if there is none.
   std::unique_ptr<grpc::Server> server_;

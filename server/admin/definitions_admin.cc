@@ -99,7 +99,8 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
     if (!vhost.empty() && !AreOfOneVhost(text)) vhost.clear();
     const grpc::Status known = vhost.empty() ? grpc::Status::OK : admin_.FindVhost(vhost);
     if (!known.ok()) return known;
-    const auto left_out = admin_.broker().ImportDefinitions("definitions", text, vhost);
+    const auto left_out = admin_.broker().ImportDefinitions("definitions", text, vhost, "",
+                                                            admin_.calls().AuditorOf(*call).get());
     if (left_out.ok()) AddTexts(*left_out, reply->mutable_left_out());
     return admin_.Done(*call, {.event = "definitions.imported_by_operator"}, left_out.status());
   }

@@ -12,7 +12,8 @@ grpc::Status ChangeLinks(const AdminContext& admin, const grpc::ServerContext& c
                                          .component = std::string(change.component),
                                          .name = entry.name,
                                          .key = std::string(change.key),
-                                         .value_json = boost::json::serialize(change.value)}));
+                                         .value_json = boost::json::serialize(change.value)},
+                                        admin.calls().AuditorOf(call).get()));
 }
 
 boost::json::value RateLimitJson(uint32_t rate) {

@@ -131,6 +131,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
         absl::Seconds(request->wait_seconds() == 0 ? 30 : request->wait_seconds());
     const base::Clock& clock = *admin_.platform().clock;
     const base::MonotonicTime until = clock.Now() + timeout;
+    admin_.Announce(*call, "maintenance.draining");
     absl::Status drained = admin_.platform().drain(timeout);
     std::vector<api::CriticalQueue> critical;
     do {
@@ -146,7 +147,9 @@ class NodeAdmin final : public api::NodeAdmin::Service {
   }
 
   grpc::Status Revive(ServerContext* call, const api::ReviveRequest*, api::Done*) override {
-    return admin_.Done(*call, {.event = "node.revived"}, admin_.platform().revive());
+    const absl::Status revived = admin_.platform().revive();
+    if (revived.ok()) admin_.Announce(*call, "maintenance.revived");
+    return admin_.Done(*call, {.event = "node.revived"}, revived);
   }
 
   grpc::Status AskToStop(ServerContext* call, const api::AskToStopRequest*,
@@ -221,7 +224,11 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     if (!request->for_good()) {
       if (grpc::Status safe = CheckOtherMembers(node); !safe.ok()) return safe;
     }
-    return admin_.Change(*call, entry, cluster::RemoveMember{node.record.node});
+    // The command has only the node's id, so its entry would not name the node.
+    const std::shared_ptr<broker::Auditor> auditor = admin_.calls().AuditorOf(*call);
+    broker::Auditor for_events(nullptr, {.user = auditor->user()});
+    return admin_.Done(
+        *call, entry, admin_.broker().Submit(cluster::RemoveMember{node.record.node}, &for_events));
   }
 
   grpc::Status ListPartitions(ServerContext*, const api::ListPartitionsRequest*,
@@ -277,6 +284,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
   // incomplete.
   grpc::Status DrainAtOnce(const ServerContext& call) const {
     constexpr absl::Duration kTimeout = absl::Seconds(5);
+    admin_.Announce(call, "maintenance.draining");
     const absl::Status drained = admin_.platform().drain(kTimeout);
     const bool is_serving = host().WhyNotReady().empty();
     return admin_.Done(call, {.event = "node.drained"}, is_serving ? drained : absl::OkStatus());

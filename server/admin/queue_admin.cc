@@ -60,7 +60,8 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     if (!found.ok()) return found;
     return Count(*call, {.event = "queue.deleted", .vhost = queue->vhost, .name = queue->name},
                  admin_.broker().DeleteQueue(
-                     queue, {.if_unused = request->if_unused(), .if_empty = request->if_empty()}),
+                     queue, {.if_unused = request->if_unused(), .if_empty = request->if_empty()},
+                     admin_.calls().AuditorOf(*call)->user()),
                  reply);
   }
 

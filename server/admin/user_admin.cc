@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/access/password.h"
+#include "operations/access.h"
 #include "operations/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/json.h"
@@ -61,14 +62,28 @@ class UserAdmin final : public api::UserAdmin::Service {
                          cluster::DeleteUser{.name = request->user()});
   }
 
-  grpc::Status AuthenticateUser(ServerContext*, const api::AuthenticateUserRequest* request,
+  grpc::Status AuthenticateUser(ServerContext* call, const api::AuthenticateUserRequest* request,
                                 api::Done*) override {
     const broker::Login login = admin_.broker().LogIn(
         {.user = request->user(), .secret = base::Secret(request->password())},
         {.address = "127.0.0.1"});
     if (login.principal != nullptr) return grpc::Status::OK;
+    admin_.calls().AuditorOf(*call)->Record({.event = "login.refused", .user = request->user()},
+                                            absl::UnauthenticatedError(login.why_not));
     return {grpc::StatusCode::UNAUTHENTICATED,
             absl::StrCat("user '", request->user(), "' cannot log in with this password")};
+  }
+
+  grpc::Status ExplainAccess(ServerContext*, const api::ExplainAccessRequest* request,
+                             grpc::ServerWriter<api::AccessStep>* writer) override {
+    const auto steps = operations::ExplainAccess(admin_.context(), *request);
+    if (!steps.ok()) return ToGrpc(steps.status());
+    return WriteAll(writer, *steps, [](const api::AccessStep& step) { return step; });
+  }
+
+  grpc::Status ClearAuthCache(ServerContext*, const api::ClearAuthCacheRequest*,
+                              api::Done*) override {
+    return ToGrpc(operations::ClearAuthCache(admin_.context()));
   }
 
   grpc::Status HashPassword(ServerContext*, const api::HashPasswordRequest* request,

@@ -11,6 +11,7 @@
 #include "replication/host/identity.h"
 #include "replication/log/disk/posix_file_system.h"
 #include "replication/transport/grpc/over_grpc.h"
+#include "replication/transport/grpc/peer_authenticator.h"
 #include "server/cluster/peers_file.h"
 
 namespace warren::server {
@@ -84,6 +85,11 @@ replication::TransportFactory PeerTransport(
   options.services = {calls};
   options.log = std::move(log);
   return replication::OverGrpc(std::move(options));
+}
+
+std::shared_ptr<const replication::PeerSecrets> SecretsOf(const ClusterSettings& settings) {
+  if (settings.reloaded_secrets != nullptr) return settings.reloaded_secrets;
+  return std::make_shared<replication::PeerSecrets>(settings.secret, settings.accepted_secret);
 }
 
 std::optional<replication::TlsFiles> PeerTls(const ClusterSettings& settings) {

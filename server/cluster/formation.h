@@ -19,6 +19,8 @@
 
 namespace warren::server {
 
+class Registration;
+
 struct Formation {
   std::string cluster;                          // The cluster's id.
   replication::NodeId node;                     // This node.
@@ -33,11 +35,13 @@ struct FormationPlatform {
   // Timeout for leaving a cluster. The other nodes must agree, and may have to elect a leader
   // first.
   absl::Duration leave_timeout = absl::Seconds(5);
+  Registration* registration = nullptr;  // Borrowed. Null without Consul or etcd.
 };
 
 // Returns the address for other nodes: the configured one, or the node's name with its port.
 std::string AdvertisedAddress(const Config& config);
 std::optional<replication::TlsFiles> PeerTls(const ClusterSettings& settings);
+std::shared_ptr<const replication::PeerSecrets> SecretsOf(const ClusterSettings& settings);
 // Returns the transport between nodes. It also serves `calls`, which it borrows.
 replication::TransportFactory PeerTransport(
     const ClusterSettings& settings, std::shared_ptr<replication::PeerAuthenticator> authenticator,

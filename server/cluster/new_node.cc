@@ -10,6 +10,7 @@
 #include "server/cluster/join_client.h"
 #include "server/cluster/peer_call_service.h"
 #include "server/cluster/seeds.h"
+#include "server/discovery/registration.h"
 
 namespace warren::server {
 namespace {
@@ -57,7 +58,7 @@ absl::StatusOr<Formation> NewNode::Form(const std::function<absl::Status()>& wai
 absl::Status NewNode::Wait() {
   const replication::NodeId id(self_.id());
   const auto authenticator = std::make_shared<replication::PeerAuthenticator>(
-      config_.cluster.secret, platform_.clock, platform_.log);
+      SecretsOf(config_.cluster), platform_.clock, platform_.log);
   JoinService joining(platform_.log);
   RelayService relay(id);
   PeerCallService service(authenticator.get(), &joining, &relay, [this](const auto&) {
@@ -87,7 +88,9 @@ absl::Status NewNode::Wait() {
 }
 
 void NewNode::LookUp() {
-  cluster::Seeds seeds = LookUpSeeds(config_.cluster, self_.address());
+  cluster::Seeds seeds = platform_.registration != nullptr
+                             ? platform_.registration->seeds()
+                             : LookUpSeeds(config_.cluster, self_.address());
   expected_ = seeds.expected;
   looks_up_at_ = platform_.clock->Now() + kSeedLookupInterval;
   const std::lock_guard lock(mutex_);
@@ -99,6 +102,7 @@ bool NewNode::Step() {
   const ClusterFinder::Calls due = finder_.Step(platform_.clock->Now());
   for (const cluster::SeedCall& call : due.questions) Ask(call);
   if (due.join.has_value()) Join(*due.join);
+  if (platform_.registration != nullptr) platform_.registration->SetWantsLock(due.wants_lock);
   return finder_.decision() != ClusterFinder::Decision::kNone;
 }
 
@@ -134,7 +138,7 @@ Formation NewNode::Conclude() {
         {{"hint",
           "the node creates a cluster without proof that none exists. List all nodes in "
           "cluster_formation.classic_config.nodes, or set "
-          "cluster_formation.target_cluster_size_hint for the backends k8s and dns"}});
+          "cluster_formation.target_cluster_size_hint for the other backends"}});
   }
   platform_.log.Info("cluster.created", {{"node", config_.node.name}});
   return FoundCluster(self_, platform_.random);

@@ -167,7 +167,7 @@ absl::StatusOr<grpc::Status> ConnectAndCall(const ClusterSettings& settings, con
   if (!channel.ok()) return absl::UnavailableError(channel.status().message());
 
   QuietNodeWatch watch(&socket, question.is_suspected);
-  auto status = Call(*channel, settings.secret, timeout, question.request, messages);
+  auto status = Call(*channel, SecretsOf(settings)->own(), timeout, question.request, messages);
   const bool was_given_up = watch.Stop();
   // FAILED_PRECONDITION: another node may have the address now.
   if (!status.ok() || status->error_code() == grpc::StatusCode::FAILED_PRECONDITION) {

@@ -6,6 +6,7 @@
 #include "base/timed_wait.h"
 #include "server/cluster/join_client.h"
 #include "server/cluster/seeds.h"
+#include "server/discovery/registration.h"
 
 namespace warren::server {
 namespace {
@@ -135,6 +136,7 @@ void SeedWatch::Step() {
   const base::MonotonicTime now = platform_.clock->Now();
   detector_.SetOwn(Report(), std::move(up));
   if (broker == nullptr && now < began_ + kUsualStart) return;
+  if (platform_.registration != nullptr) detector_.SetSeeds(platform_.registration->seeds());
   const bool uses_dns = config_.cluster.discovery == Discovery::kDns;
   if (uses_dns && detector_.IsAsking() && looks_up_at_ && now >= *looks_up_at_) LookUp();
   for (const cluster::SplitDetector::Question& question : detector_.Step(now)) Ask(question);

@@ -131,6 +131,9 @@ Seeds LookUpSeeds(const ClusterSettings& settings, const std::string& self,
       return FromOrdinals(settings.first_ordinal, hint, self);
     case Discovery::kDns:
       return FromDns(settings.dns_name, hint, self, resolve);
+    case Discovery::kConsul:
+    case Discovery::kEtcd:
+      return {.addresses = {}, .is_first = false, .expected = hint};
     case Discovery::kListed:
       break;
   }

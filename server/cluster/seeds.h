@@ -26,6 +26,7 @@ std::string FullHostName(const std::string& host);
 //   listed     the configured seeds. All of them are expected.
 //   ordinals   the first pods of a Kubernetes stateful set, such as "rabbit-0.nodes.ns.svc"
 //   DNS        all addresses of the name
+//   registry   none; they come from a Registration
 //
 // With ordinals and DNS, the size hint is the number of expected nodes. Its default, 1, means that
 // the number is unknown.

@@ -5,17 +5,22 @@ warren_library(
     assemble.cc
     check.cc
     conf_file.cc
+    decoder.cc
     fault.cc
     key.cc
     keys_access.cc
     keys_admin.cc
+    keys_backends.cc
     keys_cluster.cc
+    keys_discovery.cc
     keys_http.cc
+    keys_ldap.cc
     keys_limits.cc
     keys_listeners.cc
     keys_log.cc
     keys_management.cc
     keys_node.cc
+    keys_oauth.cc
     keys_queues.cc
     keys_shovels.cc
     keys_statsd.cc
@@ -33,8 +38,8 @@ warren_library(
     text_file.cc
     value.cc
   APART keys_without_effect.cc
-  DEPS warren::amqp091 warren::broker warren::net_http warren::stomp
-    warren::net warren::partitions warren::base warren::base_logging warren::catalog absl::status absl::statusor absl::strings
+  DEPS warren::amqp091 warren::auth warren::broker warren::net_http warren::stomp
+    warren::net warren::partitions warren::base warren::base_encryption warren::base_logging warren::catalog absl::status absl::statusor absl::strings
     absl::synchronization absl::time fmt::fmt)
 
 warren_test(
@@ -42,6 +47,7 @@ warren_test(
   SOURCES
     assemble_test.cc
     conf_file_test.cc
+    decoder_test.cc
     key_test.cc
     load_test.cc
     print_test.cc

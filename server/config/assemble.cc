@@ -5,12 +5,12 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
 #include "fmt/format.h"
 #include "server/config/check.h"
+#include "server/config/decoder.h"
 #include "server/config/key.h"
 #include "server/config/protocols.h"
 #include "server/config/value.h"
@@ -52,7 +52,11 @@ class Assembler {
  public:
   Assembled Run(const std::vector<Setting>& settings, FileCheck files) {
     for (const Setting& setting : settings) Take(setting);
-    for (const auto& [words, chosen] : chosen_) Apply(chosen);
+    for (const bool of_decoder : {true, false}) {  // The other values may need the passphrase.
+      for (const auto& [words, chosen] : chosen_) {
+        if (chosen.key->pattern.starts_with(kDecoderKeys) == of_decoder) Apply(chosen);
+      }
+    }
     Finish();
     const auto origin_of = [this](const std::string& key) { return OriginOf(key); };
     CheckConfig(result_.config, origin_of, &result_.remarks);
@@ -124,12 +128,17 @@ class Assembler {
   void Apply(const Chosen& chosen) {
     const Key& key = *chosen.key;
     const Setting& setting = chosen.setting;
-    if (absl::StartsWith(setting.value, "encrypted:")) {
-      return Fault(setting, "encrypted values are not supported");
+    if (!setting.referenced_file.empty()) {
+      result_.referenced_files.push_back(setting.referenced_file);
+    }
+    const absl::StatusOr<std::string> value = Decoded(key, setting.value, result_.config.decoder);
+    if (!value.ok()) return Fault(setting, std::string(value.status().message()));
+    if (key.is_secret && HasOtherTag(setting.value)) {
+      Warning(setting, "is used as plain text; if it is encrypted, let it begin with 'encrypted:'");
     }
     if (key.begin && begun_.insert(&key).second) key.begin(&result_.config);
-    if (key.set(chosen.names, setting.value, &result_.config)) {
-      std::string warning = key.warn ? key.warn(setting.value) : "";
+    if (key.set(chosen.names, *value, &result_.config)) {
+      std::string warning = key.warn ? key.warn(*value) : "";
       if (!warning.empty()) Warning(setting, std::move(warning));
       return;
     }

@@ -23,6 +23,7 @@ struct Assembled {
   Config config;  // Complete if there are no faults.
   std::vector<EffectiveSetting> effective;
   Remarks remarks;
+  std::vector<std::string> referenced_files{};  // Of values such as $(<FILE).
 };
 
 // Whether to check that the files named in the settings are readable.

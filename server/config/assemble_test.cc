@@ -158,7 +158,7 @@ TEST(ConfigAssembleTest, PathPrefixesBeginWithASlashAndDoNotEndWithOne) {
 
 TEST(ConfigAssembleTest, KeysWithoutEffectAreWarnings) {
   const Assembled assembled =
-      Of("num_acceptors.tcp = 10\ncluster_formation.consul.host = c\n"
+      Of("num_acceptors.tcp = 10\ncluster_formation.aws.region = c\n"
          "log.syslog.ip = 10.0.0.1\nmanagement.tcp.compress = false\n");
   EXPECT_THAT(Texts(assembled.remarks.faults), IsEmpty());
   EXPECT_THAT(assembled.remarks.warnings, SizeIs(4));
@@ -174,7 +174,7 @@ TEST(ConfigAssembleTest, ShortSecretWithoutTlsIsAWarning) {
 
 TEST(ConfigAssembleTest, UnsupportedProtectionIsAnError) {
   const Assembled assembled =
-      Of("ssl_options.crl_check = true\nauth_backends.1 = ldap\nauth_ldap.servers.1 = a\n");
+      Of("ssl_options.crl_check = true\nauth_backends.1 = amqp\ntrust_store.directory = a\n");
   EXPECT_THAT(assembled.remarks.faults, SizeIs(3));
   EXPECT_THAT(
       Texts(Of("ssl_options.crl_check = false\nauth_backends.1 = internal\n").remarks.faults),

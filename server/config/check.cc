@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "auth/backends.h"
 #include "cluster/catalog/pattern.h"
 #include "server/config/protocols.h"
 #include "server/config/value.h"
@@ -46,7 +47,10 @@ class Checker {
     if (config_.http.TlsEndpoint()) CheckHttps(config_.http_tls);
     CheckAdmin();
     CheckCluster();
+    CheckRegistry();
     CheckUsers();
+    CheckBrowserLogin();
+    CheckBackends();
     CheckDefinitions();
     CheckProtocol();
     CheckStorage();
@@ -60,6 +64,52 @@ class Checker {
   void Warning(std::string key, std::string text) {
     Origin origin = origin_of_(key);
     remarks_->warnings.push_back({std::move(origin), std::move(key), std::move(text)});
+  }
+
+  void CheckEntry(const std::string& key, const auth::Entry& entry) {
+    if (entry.both && (entry.authn || entry.authz)) {
+      Fault(key, "cannot be combined with its keys authn and authz");
+    } else if (entry.authn.has_value() != entry.authz.has_value()) {
+      Warning(key, "has only one of authn and authz, so this backend is used for both");
+    }
+  }
+
+  void CheckBackends() {
+    const auth::Settings& backends = config_.backends;
+    for (const auto& [number, entry] : backends.chain) {
+      CheckEntry(absl::StrCat("auth_backends.", number), entry);
+    }
+    for (const auto& [number, entry] : backends.http_chain) {
+      CheckEntry(absl::StrCat("http_dispatch.auth_backends.", number), entry);
+    }
+    CheckEntry("auth_cache.cached_backend", backends.cached);
+    if (backends.cached.Has(auth::Kind::kCache)) {
+      Fault("auth_cache.cached_backend", "must not be the cache itself");
+    }
+    const bool ldap_uses_tls = config_.ldap.uses_ldaps || config_.ldap.uses_starttls;
+    if (!ldap_uses_tls && origin_of_("auth_ldap.ssl_options") != Origin()) {
+      Warning("auth_ldap.ssl_options",
+              "has no effect without auth_ldap.use_ssl or auth_ldap.use_starttls");
+    }
+    for (const auto& [prefix, kind] : {std::pair("auth_ldap", auth::Kind::kLdap),
+                                       {"auth_oauth2", auth::Kind::kOauth},
+                                       {"auth_http", auth::Kind::kHttp},
+                                       {"auth_cache", auth::Kind::kCache}}) {
+      if (origin_of_(prefix) == Origin() || backends.Uses(kind)) continue;
+      Warning(prefix, absl::StrCat("these keys have no effect until auth_backends names ",
+                                   std::string(auth::NameOf(kind))));
+    }
+  }
+
+  void CheckBrowserLogin() {
+    if (config_.backends.Uses(auth::Kind::kOauth)) return;
+    if (config_.oauth.browser.is_enabled) {
+      Warning("management.oauth_enabled", "has no effect, because auth_backends lacks oauth2");
+    }
+    if (config_.management.refuses_basic_auth) {
+      Warning("management.disable_basic_auth",
+              "no user can log in to the HTTP API, because auth_backends lacks oauth2");
+    }
   }
 
   void CheckNode() {
@@ -78,7 +128,7 @@ class Checker {
   void CheckCluster() {
     const ClusterSettings& cluster = config_.cluster;
     if (!cluster.IsEnabled()) {
-      if (!cluster.seeds.empty()) {
+      if (!cluster.seeds.empty() || cluster.UsesRegistry()) {
         Fault("warren.cluster.listener",
               "is missing: the nodes of a cluster must be able to connect to each other");
       }
@@ -108,6 +158,24 @@ class Checker {
       Warning("warren.cluster.tls_mode",
               "lets other nodes connect without TLS; set it to require when all nodes connect "
               "with TLS");
+    }
+  }
+
+  void CheckRegistry() {
+    const auto is_set = [this](const std::string& key) { return origin_of_(key) != Origin(); };
+    for (const auto& [name, backend] :
+         {std::pair("consul", Discovery::kConsul), {"etcd", Discovery::kEtcd}}) {
+      const std::string prefix = absl::StrCat("cluster_formation.", name);
+      if (config_.cluster.discovery == backend || !is_set(prefix)) continue;
+      Warning(prefix, absl::StrCat("has no effect here: peer_discovery_backend is not ", name));
+    }
+    if (!config_.consul.uses_tls && is_set("cluster_formation.consul.ssl_options")) {
+      Warning("cluster_formation.consul.ssl_options",
+              "has no effect unless cluster_formation.consul.scheme is https");
+    }
+    if (config_.etcd.user.empty() != config_.etcd.password.empty()) {
+      Fault("cluster_formation.etcd.username",
+            "must be set together with cluster_formation.etcd.password");
     }
   }
 
@@ -332,7 +400,29 @@ void CheckFiles(const Config& config, const OriginOf& origin_of, Remarks* remark
     check("warren.cluster.certfile", config.cluster.certificate_file);
     check("warren.cluster.keyfile", config.cluster.key_file);
   }
+  if (config.cluster.UsesRegistry()) {
+    const bool is_consul = config.cluster.discovery == Discovery::kConsul;
+    const net::ClientTls tls =
+        is_consul ? config.consul.tls : config.etcd.tls.value_or(net::ClientTls());
+    const std::string prefix = is_consul ? "cluster_formation.consul" : "cluster_formation.etcd";
+    check(prefix + ".ssl_options.cacertfile", tls.ca_file);
+    check(prefix + ".ssl_options.certfile", tls.certificate_file);
+    check(prefix + ".ssl_options.keyfile", tls.key_file);
+  }
   check("load_definitions", config.definitions.load_file);
+  if (config.backends.Uses(auth::Kind::kHttp)) {
+    check("auth_http.ssl_options.cacertfile", config.auth_http.tls.ca_file);
+    check("auth_http.ssl_options.certfile", config.auth_http.tls.certificate_file);
+    check("auth_http.ssl_options.keyfile", config.auth_http.tls.key_file);
+  }
+  // The backends read their files and queries when they are created.
+  const base::SystemClock clock;
+  const auto backends = auth::Backends::Create(
+      config.backends, {config.auth_http, config.ldap, config.oauth}, &clock, base::Logger());
+  if (!backends.ok()) {
+    remarks->faults.push_back(
+        {origin_of("auth_backends"), "auth_backends", std::string(backends.status().message())});
+  }
 }
 
 }  // namespace warren::server

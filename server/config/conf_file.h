@@ -14,6 +14,7 @@ struct Setting {
   std::string key;
   std::string value;
   Origin origin;
+  std::string referenced_file{};  // The value is the content of this file: references.h.
 };
 
 // An `include FILE` line. The caller reads the file.

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,8 +16,13 @@
 
 #include "absl/time/time.h"
 
+#include "auth/http/settings.h"
+#include "auth/ldap/settings.h"
+#include "auth/oauth/settings.h"
+#include "auth/settings.h"
 #include "base/logging.h"
 #include "base/secret.h"
+#include "net/client_tls.h"
 #include "net/http/http_limits.h"
 #include "net/http/websocket.h"
 #include "net/network.h"
@@ -24,6 +30,10 @@
 #include "protocols/stomp/config.h"
 #include "replication/transport/hello.h"
 #include "replication/transport/tls_mode.h"
+
+namespace warren::replication {
+class PeerSecrets;
+}
 
 namespace warren::server {
 
@@ -178,6 +188,8 @@ struct LogOutput {
   LogFormat format = LogFormat::kText;
 };
 
+enum class AuditOutput : uint8_t { kFile, kStdout, kStderr, kNone };
+
 struct LogSettings {
   LogOutput console{.enabled = true};
   bool console_to_stdout = false;  // Otherwise to the standard error stream.
@@ -185,14 +197,21 @@ struct LogSettings {
   LogOutput file;
   std::string file_name = "warren.log";  // In `directory`, unless the path is absolute.
   std::string directory;                 // Empty: "log-files" in the data directory.
-  std::string FilePath(const std::string& data_dir) const {
-    if (file_name.starts_with('/')) return file_name;
-    return (directory.empty() ? data_dir + "/log-files" : directory) + "/" + file_name;
+  std::string FilePath(const std::string& data_dir) const { return PathOf(file_name, data_dir); }
+  std::string PathOf(const std::string& name, const std::string& data_dir) const {
+    if (name.starts_with('/')) return name;
+    return (directory.empty() ? data_dir + "/log-files" : directory) + "/" + name;
   }
   uint64_t rotation_bytes = uint64_t{64} << 20;  // 0: no rotation.
   uint32_t rotation_count = 5;
   // The lowest level per category (log_areas.h). "default" is the category of all other events.
   std::map<std::string, LevelMin> areas;
+
+  // The audit log; see docs/audit.md.
+  AuditOutput audit_output = AuditOutput::kFile;
+  std::string audit_file_name = "audit.log";  // Like `file_name`.
+  uint64_t audit_rotation_bytes = uint64_t{16} << 20;
+  uint32_t audit_rotation_count = 5;
 };
 
 // The event exchange, "amq.rabbitmq.event".
@@ -244,6 +263,7 @@ struct ManagementSettings {
   absl::Duration statistics_interval = absl::Seconds(5);
   bool locks_operator_policies = false;  // They cannot be changed over HTTP.
   bool locks_replicas = false;           // The same for replicas of quorum queues.
+  bool refuses_basic_auth = false;       // Only bearer tokens are accepted.
 
   std::optional<net::Endpoint> PlainEndpoint() const {
     if (!enabled || (!port && tls_port)) return std::nullopt;
@@ -264,7 +284,50 @@ struct AdminSettings {
 };
 
 // How a node finds the other nodes of its cluster: server/cluster/seeds.h.
-enum class Discovery : uint8_t { kListed, kOrdinals, kDns };
+enum class Discovery : uint8_t { kListed, kOrdinals, kDns, kConsul, kEtcd };
+
+struct ConsulSettings {
+  bool uses_tls = false;
+  std::string host = "localhost";
+  uint16_t port = 8500;
+  base::Secret token;
+  net::ClientTls tls;
+  std::string cluster_name = "default";
+  std::string lock_prefix = "rabbitmq";
+  bool includes_warnings = false;  // Nodes whose checks have the state "warning" are seeds.
+
+  // The service that the node registers.
+  std::string service = "rabbitmq";
+  std::string id;                // Empty: "service:node".
+  std::string address;           // Empty: the agent's address.
+  bool has_own_address = false;  // The address is the host at which other nodes reach this one.
+  uint16_t service_port = 5672;
+  std::vector<std::string> tags;
+  std::map<std::string, std::string> meta;
+  absl::Duration ttl = absl::Seconds(30);
+  std::optional<absl::Duration> deregister_after;
+};
+
+struct EtcdSettings {
+  std::vector<std::string> endpoints;  // host:port. Empty: `host` and `port`.
+  std::string host = "localhost";
+  uint16_t port = 2379;
+  std::string user;  // Empty: no authentication.
+  base::Secret password;
+  std::optional<net::ClientTls> tls;
+  std::string cluster_name = "default";
+  std::string key_prefix = "rabbitmq";
+  absl::Duration ttl = absl::Seconds(61);
+};
+
+// For values that begin with "encrypted:". Empty texts: the defaults of base::ValueCipher.
+struct DecoderSettings {
+  base::Secret passphrase;
+  std::string passphrase_file;
+  std::string cipher;
+  std::string hash;
+  uint32_t iterations = 1;
+};
 
 // The cluster. Without a listener for other nodes, the node is not clustered.
 struct ClusterSettings {
@@ -275,8 +338,15 @@ struct ClusterSettings {
   std::vector<std::string> seeds;  // host:port of the members that are asked for admission.
   uint32_t first_ordinal = 0;
   std::string dns_name;
+  bool registers = true;  // In Consul or etcd.
+  bool UsesRegistry() const {
+    return discovery == Discovery::kConsul || discovery == Discovery::kEtcd;
+  }
   uint32_t target_nodes = 1;  // A health check fails while fewer nodes are running.
   base::Secret secret;
+  base::Secret accepted_secret;  // Other nodes may prove this one instead. Empty: none.
+  // Replaces the two if the process reloads them; all copies share it. Use SecretsOf().
+  std::shared_ptr<const replication::PeerSecrets> reloaded_secrets;
   std::string zone;
   std::string ca_file;  // Empty: no TLS.
   std::string certificate_file;
@@ -303,6 +373,9 @@ inline net::TlsSettings TlsSettingsOf(const char* section) {
 struct Config {
   NodeSettings node;
   ClusterSettings cluster;
+  ConsulSettings consul;
+  EtcdSettings etcd;
+  DecoderSettings decoder;
   ProtocolListeners listeners;
   net::SocketSettings sockets;
   net::TlsSettings tls;
@@ -310,6 +383,10 @@ struct Config {
   NodeLimits limits;
   ResourceSettings resources;
   AccessSettings access;
+  auth::Settings backends;
+  auth::http::Settings auth_http;
+  auth::ldap::Settings ldap;
+  auth::oauth::Settings oauth;
   DefinitionSettings definitions;
   ShovelSettings shovels;
   QueueSettings queues;

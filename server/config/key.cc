@@ -107,6 +107,9 @@ const std::vector<Key>& AllKeys() {
     AddPluginKeys(all);
     AddStompKeys(all);
     AddAccessKeys(all);
+    AddBackendKeys(all);
+    AddLdapKeys(all);
+    AddOauthKeys(all);
     AddLimitKeys(all);
     AddQueueKeys(all);
     AddDefinitionKeys(all);
@@ -118,6 +121,8 @@ const std::vector<Key>& AllKeys() {
     AddManagementKeys(all);
     AddAdminKeys(all);
     AddClusterKeys(all);
+    AddDiscoveryKeys(all);
+    AddDecoderKeys(all);
     return all;
   }();
   return *keys;

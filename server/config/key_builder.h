@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 
+#include "net/client_tls.h"
 #include "server/config/key.h"
 #include "server/config/value.h"
 
@@ -285,6 +286,8 @@ using Keys = std::vector<Key>;
 void AddNodeKeys(Keys* keys);
 void AddAdminKeys(Keys* keys);
 void AddClusterKeys(Keys* keys);
+void AddDiscoveryKeys(Keys* keys);
+void AddDecoderKeys(Keys* keys);
 void AddListenerKeys(Keys* keys);
 void AddTlsKeys(Keys* keys);
 void AddManagementTlsKeys(Keys* keys);
@@ -305,6 +308,14 @@ void AddProtocolListenerKeys(Keys* keys, const std::string& section, std::string
 // Adds the keys of a TLS server. They begin with `prefix`, such as "ssl_options.".
 void AddTlsServerKeys(Keys* keys, const std::string& section, const std::string& prefix,
                       net::TlsSettings Config::*part);
+// Adds the keys of a TLS client. They begin with `prefix`, such as "auth_ldap.ssl_options.", which
+// may have wildcards. `place` returns the settings for the words that match them.
+using ClientTlsPlace = std::function<net::ClientTls&(const KeyNames&, Config*)>;
+void AddTlsClientKeys(Keys* keys, const std::string& section, const std::string& prefix,
+                      const ClientTlsPlace& place);
+void AddBackendKeys(Keys* keys);
+void AddLdapKeys(Keys* keys);
+void AddOauthKeys(Keys* keys);
 void AddManagementKeys(Keys* keys);
 
 }  // namespace warren::server

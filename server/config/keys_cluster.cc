@@ -29,15 +29,19 @@ void AddFormationKeys(Keys* keys) {
       {"cluster_formation.peer_discovery_backend", kCluster,
        "How a node finds the others. classic_config: the list of seed nodes. k8s: the pod names of "
        "a Kubernetes stateful set, whose first pod creates the cluster. dns: a DNS name that "
-       "resolves to all nodes."},
+       "resolves to all nodes. consul, etcd: each node registers there."},
       backend,
       {{"classic_config", Discovery::kListed},
        {"k8s", Discovery::kOrdinals},
        {"dns", Discovery::kDns},
+       {"consul", Discovery::kConsul},
+       {"etcd", Discovery::kEtcd},
        {"kubernetes", Discovery::kOrdinals},
        {"rabbit_peer_discovery_classic_config", Discovery::kListed},
        {"rabbit_peer_discovery_k8s", Discovery::kOrdinals},
-       {"rabbit_peer_discovery_dns", Discovery::kDns}}));
+       {"rabbit_peer_discovery_dns", Discovery::kDns},
+       {"rabbit_peer_discovery_consul", Discovery::kConsul},
+       {"rabbit_peer_discovery_etcd", Discovery::kEtcd}}));
   keys->push_back(NumberKey(
       {"cluster_formation.k8s.ordinal_start", kCluster, "Ordinal of the stateful set's first pod."},
       place(&ClusterSettings::first_ordinal)));
@@ -46,7 +50,7 @@ void AddFormationKeys(Keys* keys) {
                           place(&ClusterSettings::dns_name), "a host's name"));
   keys->push_back(
       NumberKey({"cluster_formation.target_cluster_size_hint", kCluster,
-                 "The number of nodes. With the backends k8s and dns, a cluster is created only "
+                 "The number of nodes. Without a list of seed nodes, a cluster is created only "
                  "when this many nodes have answered that they are empty; 1 means that the number "
                  "is unknown. The health check reached-target-cluster-size fails while fewer "
                  "nodes are running."},
@@ -55,6 +59,10 @@ void AddFormationKeys(Keys* keys) {
                              "Shared secret of the cluster's nodes, like RabbitMQ's Erlang cookie. "
                              "A node without it cannot join."},
                             place(&ClusterSettings::secret)));
+  keys->push_back(SecretKey({"warren.cluster.accepted_secret", kCluster,
+                             "A second secret that other nodes may use, while the secret is "
+                             "changed. A reload applies both keys."},
+                            place(&ClusterSettings::accepted_secret)));
   keys->push_back(TextKey({"warren.cluster.zone", kCluster,
                            "Failure domain of the node, such as an availability zone or a rack. "
                            "The replicas of a queue are spread over zones."},

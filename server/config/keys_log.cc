@@ -121,9 +121,38 @@ void AddFileKeys(Keys* keys) {
                 Place{&Config::log, &LogSettings::rotation_count}, {.min = 0, .max = 1000}));
 }
 
+void AddAuditKeys(Keys* keys) {
+  static constexpr std::array<std::string_view, 4> kOutputs = {"file", "stdout", "stderr", "none"};
+  const auto place = [](auto field) { return Place{&Config::log, field}; };
+  keys->push_back(CustomKey(
+      {"warren.audit.output", kLog,
+       "Where to write the audit log: a JSON line for each change and each refused login."},
+      "file, stdout, stderr or none",
+      [](const KeyNames&, std::string_view value, Config* config) {
+        const auto* const found = std::ranges::find(kOutputs, value);
+        if (found == kOutputs.end()) return false;
+        config->log.audit_output = static_cast<AuditOutput>(found - kOutputs.begin());
+        return true;
+      },
+      [](const Config& config) {
+        return std::string(kOutputs[static_cast<size_t>(config.log.audit_output)]);
+      }));
+  keys->push_back(TextKey(
+      {"warren.audit.file", kLog, "File of the audit log; in log.dir unless the path is absolute."},
+      place(&LogSettings::audit_file_name), "a file"));
+  keys->push_back(SizeKey({"warren.audit.rotation.size", kLog,
+                           "Maximum size of a file of the audit log. 0: no rotation."},
+                          place(&LogSettings::audit_rotation_bytes)));
+  keys->push_back(
+      NumberKey({"warren.audit.rotation.count", kLog,
+                 "Number of files of the audit log to keep, including the current one."},
+                place(&LogSettings::audit_rotation_count), {.min = 2, .max = 1000}));
+}
+
 }  // namespace
 
 void AddLogKeys(Keys* keys) {
+  AddAuditKeys(keys);
   AddConsoleKeys(keys);
   AddFileKeys(keys);
   AddExchangeKeys(keys);
@@ -155,8 +184,10 @@ void AddEventKeys(Keys* keys) {
        "amq.rabbitmq.event, like RabbitMQ's event exchange plugin. Without bindings there is no "
        "cost. Users who may read from the exchange see events of all virtual hosts."},
       place(&EventSettings::enabled)));
-  keys->push_back(TextKey({"event_exchange.vhost", kEvents, "Virtual host of the event exchange."},
-                          place(&EventSettings::vhost), "a virtual host"));
+  keys->push_back(TextKey(
+      {"event_exchange.vhost", kEvents,
+       "Virtual host of the event exchange. Unless it is /, it is created if it is missing."},
+      place(&EventSettings::vhost), "a virtual host"));
 }
 
 }  // namespace warren::server

@@ -109,6 +109,47 @@ void AddTlsServerKeys(Keys* keys, const std::string& section, const std::string&
   AddProtocolKeys(keys, section, prefix, part);
 }
 
+void AddTlsClientKeys(Keys* keys, const std::string& section, const std::string& prefix,
+                      const ClientTlsPlace& place) {
+  const auto add = [&](const char* name, const char* help, const char* expects, auto set) {
+    keys->push_back(
+        CustomKey({prefix + name, section, help}, expects,
+                  [place, set](const KeyNames& names, std::string_view value, Config* config) {
+                    return set(place(names, config), value);
+                  }));
+  };
+  const auto file = [](std::string net::ClientTls::*field) {
+    return [field](net::ClientTls& tls, std::string_view value) {
+      return !(tls.*field = value).empty();
+    };
+  };
+  add("verify", "verify_peer: verify the server's certificate and its host name.",
+      "verify_peer or verify_none", [](net::ClientTls& tls, std::string_view value) {
+        tls.verify_peer = value != "verify_none";
+        return value == "verify_peer" || value == "verify_none";
+      });
+  keys->back().default_text = "verify_peer";
+  add("cacertfile", "CA certificates to verify the server with (PEM).", "a file",
+      file(&net::ClientTls::ca_file));
+  keys->back().default_text = "those of the system";
+  add("certfile", "The node's client certificate (PEM).", "a file",
+      file(&net::ClientTls::certificate_file));
+  add("keyfile", "Its private key (PEM).", "a file", file(&net::ClientTls::key_file));
+  add("password", "Password of the private key.", "a text",
+      [](net::ClientTls& tls, std::string_view value) {
+        tls.key_password = base::Secret(std::string(value));
+        return true;
+      });
+  keys->back().is_secret = true;
+  add("versions.$n", "Enabled TLS versions, one per key. TLS 1.3 is always enabled.",
+      "tlsv1.2 or tlsv1.3", [](net::ClientTls& tls, std::string_view value) {
+        if (!std::exchange(tls.has_versions, true)) tls.allows_tls_1_2 = false;
+        tls.allows_tls_1_2 |= value != "tlsv1.3";
+        return value == "tlsv1.2" || value == "tlsv1.3" || IsOldVersion(value);
+      });
+  keys->back().default_text = "tlsv1.2 and tlsv1.3";
+}
+
 void AddTlsKeys(Keys* keys) {
   AddTlsServerKeys(keys, kTls, "ssl_options.", &Config::tls);
   AddLoginKeys(keys);

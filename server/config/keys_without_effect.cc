@@ -6,6 +6,7 @@ namespace {
 
 constexpr char kErlang[] = "it configures the Erlang runtime";
 constexpr char kCluster[] = "Warren's clusters do not need this setting";
+constexpr char kLockNeverExpires[] = "a new node waits for its cluster without a limit";
 constexpr char kStreams[] = "streams are not supported";
 constexpr char kMirrors[] = "mirrored queues do not exist any more, as in RabbitMQ 4";
 constexpr char kOurStorage[] = "storage is configured by warren.storage.*";
@@ -13,11 +14,39 @@ constexpr char kPlugin[] = "the plugin is not supported";
 constexpr char kManagement[] = "the management API does not have this setting yet";
 constexpr char kManagedTls[] = "OpenSSL's defaults are used";
 
+// Adds RabbitMQ's keys for TLS clients that AddTlsClientKeys() does not have.
+std::vector<KeyWithoutEffect> WithTlsClientKeys(std::vector<KeyWithoutEffect> keys) {
+  const std::vector<KeyWithoutEffect> of_client = {
+      {"crl_check", "certificate revocation lists are not supported", {"false"}},
+      {"psk_identity", "pre-shared keys are not supported", {"none"}},
+      {"key.**", "use keyfile", {"none"}},
+      {"cert", "use certfile", {"none"}},
+      {"cacerts.**", "use cacertfile", {"none"}},
+      {"hostname_verification", "the host name is always verified, also with wildcards", {}},
+      {"sni", "the server's host name is always used", {}},
+      {"fail_if_no_peer_cert", "a server always needs a certificate", {}}};
+  std::vector<KeyWithoutEffect> added;
+  for (const Key& key : AllKeys()) {
+    if (!key.pattern.ends_with(".verify") || key.default_text != "verify_peer") continue;
+    const std::string prefix = key.pattern.substr(0, key.pattern.rfind('.') + 1);
+    for (const KeyWithoutEffect& each : of_client) {
+      added.push_back({prefix + each.pattern, each.why, each.harmless});
+    }
+    for (const char* const name :
+         {"depth", "ciphers.$n", "dh", "dhfile", "reuse_sessions", "secure_renegotiate",
+          "client_renegotiation", "honor_cipher_order", "honor_ecc_order", "log_alert"}) {
+      added.push_back({prefix + name, "the defaults of the TLS library are used", {}});
+    }
+  }
+  keys.insert(keys.begin(), added.begin(), added.end());  // Before patterns with "**".
+  return keys;
+}
+
 }  // namespace
 
 // One table. NOLINTNEXTLINE(readability-function-size)
 const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
-  static const auto* const keys = new std::vector<KeyWithoutEffect>{
+  static const auto* const keys = new std::vector<KeyWithoutEffect>(WithTlsClientKeys({
       // Listeners and sockets.
       {"num_acceptors.**", "each event loop accepts connections", {}},
       {"socket_writer.gc_threshold", kErlang, {}},
@@ -46,13 +75,8 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"ssl_options.cacerts.**", "use ssl_options.cacertfile", {"none"}},
 
       // Users.
-      {"auth_backends.$n",
-       "only the internal user database is supported",
-       {"internal", "rabbit_auth_backend_internal"}},
-      {"auth_backends.$n.$part",
-       "only the internal user database is supported",
-       {"internal", "rabbit_auth_backend_internal"}},
-      {"auth_cache.**", kPlugin, {}},
+      {"auth_cache.cache_module", "there is only one kind of cache", {}},
+      {"auth_http.authorization_failure_disclosure", "clients never see the server's reason", {}},
 
       // Definitions.
       {"definitions.import_backend",
@@ -67,6 +91,14 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"vm_memory_calculation_strategy", "the resident memory of the process is used", {}},
 
       // Cluster.
+      {"cluster_formation.$backend.lock_timeout", kLockNeverExpires, {}},
+      {"cluster_formation.$backend.lock_wait_time", kLockNeverExpires, {}},
+      {"cluster_formation.consul.svc_addr_nic", "use svc_addr or svc_addr_auto", {}},
+      {"cluster_formation.consul.svc_addr_use_nodename", "use svc_addr or svc_addr_auto", {}},
+      {"cluster_formation.consul.use_longname", "nodes register warren.cluster.address", {}},
+      {"cluster_formation.consul.domain_suffix", "nodes register warren.cluster.address", {}},
+      {"cluster_formation.proxy.**", "Consul and etcd are reached without a proxy", {}},
+      {"cluster_formation.node_cleanup.**", "only forget_cluster_node removes members", {}},
       {"cluster_formation.**", kCluster, {}},
       {"cluster_keepalive_interval", kCluster, {}},
       {"cluster_tags.**", "clusters have no tags", {}},
@@ -185,9 +217,6 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"tracing.password", "a trace has the permissions of the user who starts it", {}},
       {"aws.**", kPlugin, {}},
       {"trust_store.**", kPlugin, {"none"}},
-      {"auth_ldap.**", kPlugin, {"none"}},
-      {"auth_oauth2.**", kPlugin, {"none"}},
-      {"auth_http.**", kPlugin, {"none"}},
       {"mqtt.**", kPlugin, {}},
       {"stomp.tcp_listen_options.**", "tcp_listen_options apply to all protocols", {}},
       {"stomp.num_acceptors.**", "each event loop accepts connections", {}},
@@ -200,8 +229,7 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"amqp_client.**", "it configures the Erlang client", {}},
       {"amqp10_client.**", "AMQP 1.0 is not supported", {}},
       {"amqp1_0.**", "AMQP 1.0 is not supported", {}},
-      {"config_entry_decoder.**", "encrypted values are not supported", {"none"}},
-  };
+  }));
   return *keys;
 }
 

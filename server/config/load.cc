@@ -17,6 +17,7 @@
 #include "absl/strings/str_replace.h"
 
 #include "base/data_directory.h"
+#include "server/config/decoder.h"
 #include "server/config/key.h"
 #include "server/config/rabbitmq_environment.h"
 #include "server/config/rabbitmq_files.h"
@@ -77,6 +78,11 @@ class Loader {
     if (rabbitmq.listener && !HasListeners()) settings_.push_back(*std::move(rabbitmq.listener));
     Take(std::move(rabbitmq.overrides));
     for (const std::string& variable : variables) TakeVariable(variable);
+    for (const std::string& variable : sources.environment) {  // The files may need a passphrase.
+      if (sources.only_files && KeyOfVariable(variable).starts_with(kDecoderKeys)) {
+        TakeVariable(variable);
+      }
+    }
     for (const std::string& text : sources.overrides) TakeOverride(text);
     Assembled assembled = Assemble(settings_, FileCheck::kReadable);
     const auto prepend = [](std::vector<Remark>* to, std::vector<Remark> from) {

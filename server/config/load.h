@@ -17,7 +17,7 @@ struct ConfigSources {
   std::string state_folder = "/var/lib";  // Contains the data directory if data_dir is not set.
   // "NAME=value". Only WARREN_* and some RABBITMQ_* are used.
   std::vector<std::string> environment{};
-  bool only_files = false;  // Use the environment only for references in files: references.h.
+  bool only_files = false;               // Use the environment only for references and decryption.
   std::vector<std::string> overrides{};  // "key=value" from --set.
   bool development = false;  // Creates the user guest/guest unless configured otherwise.
 };

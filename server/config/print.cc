@@ -58,6 +58,7 @@ include extra/*.conf                # The path is relative to this file.
 | write a value with several lines | enclose it in three single quotes: `'''` |
 | use several files | put `*.conf` files into the directory `conf.d` next to the main file; they are read in the order of their names |
 | keep a password out of the file | `default_pass = $(</run/secrets/password)` reads it from another file, and `default_pass = $(ADMIN_PASSWORD)` from an environment variable. `$(KEY)` inserts the value of another key. This works as in RabbitMQ: everywhere in a value, except that a file must be the whole value |
+| encrypt a password | `warrenctl encrypt_conf_value` prints a value that begins with `encrypted:`; RabbitMQ's values work too. Give the node the passphrase with [these keys](#encrypted-values). With the default options it must be long and random. Unlike in RabbitMQ, other values with a colon, such as `abc:def`, are plain text |
 
 Later sources override earlier ones: the main file, `conf.d`, RabbitMQ's variables, Warren's variables, `--set`. At
 startup the log shows which settings come from which source.
@@ -66,7 +67,8 @@ In the tables below, `$name` stands for a name of your choice, and `$n` for the 
 Sizes can have the units k, kB, MB, GB (powers of 1000) and KiB, MiB, GiB (powers of 1024). Durations can have us, ms,
 s, m, h, d and w, also combined: 1h30m.
 
-SIGHUP reloads certificates and log settings. All other changes require a restart.
+SIGHUP reloads certificates, log settings, the cluster's secret, and the keys of the authentication backends. A node also
+reloads them within 10 s after a certificate or a file in `$(<FILE)` was replaced. All other changes require a restart.
 )";
 
 constexpr char kBeforeIgnored[] = R"(

@@ -9,9 +9,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 
 #include "base/status_macros.h"
 #include "server/config/environment.h"
+#include "server/config/key.h"
 #include "server/config/text_file.h"
 
 namespace warren::server {
@@ -27,12 +29,13 @@ std::string Trimmed(std::string_view text) {
   return trimmed;
 }
 
-absl::StatusOr<std::string> ReadReferencedFile(const Setting& setting) {
-  std::string_view name = setting.value;
+absl::StatusOr<std::string> ReadReferencedFile(Setting* setting) {
+  std::string_view name = setting->value;
   name.remove_prefix(kBeginOfFile.size());
   name.remove_suffix(1);
-  const std::filesystem::path folder = std::filesystem::path(setting.origin.file).parent_path();
+  const std::filesystem::path folder = std::filesystem::path(setting->origin.file).parent_path();
   const std::string path = folder / Trimmed(name);
+  setting->referenced_file = path;
   FileText read = ReadTextFile(path);
   if (!read.fault.empty()) {
     return absl::NotFoundError(absl::StrCat("'", path, "' cannot be read: ", read.fault));
@@ -40,6 +43,14 @@ absl::StatusOr<std::string> ReadReferencedFile(const Setting& setting) {
   if (read.text.ends_with('\n')) read.text.pop_back();
   if (read.text.ends_with('\r')) read.text.pop_back();
   return std::move(read.text);
+}
+
+// Returns whether "$(...)" in the value may be a part of a password, and must not be shown.
+bool MayHidePassword(const Setting& setting) {
+  if (setting.value.starts_with(kBegin) && setting.value.ends_with(')')) return false;
+  KeyNames names;
+  const Key* const key = FindKey(absl::StrSplit(setting.key, '.'), &names);
+  return key != nullptr && key->is_secret;
 }
 
 class Replacer {
@@ -65,10 +76,16 @@ class Replacer {
     if (done_.contains(setting)) return absl::OkStatus();
     std::string text = setting->value;
     if (text.starts_with(kBeginOfFile) && text.ends_with(')')) {
-      WARREN_ASSIGN_OR_RETURN(text, ReadReferencedFile(*setting));
+      WARREN_ASSIGN_OR_RETURN(text, ReadReferencedFile(setting));
       ++depth;
     }
-    WARREN_ASSIGN_OR_RETURN(setting->value, Replaced(text, depth));
+    absl::StatusOr<std::string> replaced = Replaced(text, depth);
+    if (absl::IsNotFound(replaced.status()) && depth == 0 && MayHidePassword(*setting)) {
+      return absl::NotFoundError(
+          "contains $(NAME), and NAME is neither a key in the configuration files nor an "
+          "environment variable with a value");
+    }
+    WARREN_ASSIGN_OR_RETURN(setting->value, std::move(replaced));
     done_.insert(setting);
     return absl::OkStatus();
   }

@@ -13,7 +13,14 @@ bool IsReloaded(const EffectiveSetting& setting) {
   const std::string_view key = setting.key;
   const bool is_of_https = key.starts_with("management.ssl.") || key.starts_with("prometheus.ssl.");
   const bool is_address = key.ends_with(".port") || key.ends_with(".ip");
-  return key.starts_with("log.") || key.starts_with("ssl_options.") || (is_of_https && !is_address);
+  for (const char* const backend :
+       {"auth_ldap.", "auth_oauth2.", "warren.oauth.", "management.oauth_", "auth_http."}) {
+    if (key.starts_with(backend)) return true;
+  }
+  if (key == "warren.cluster.secret" || key == "warren.cluster.accepted_secret") return true;
+  if (key.starts_with("config_entry_decoder.")) return true;
+  return key.starts_with("log.") || key.starts_with("warren.audit.") ||
+         key.starts_with("ssl_options.") || (is_of_https && !is_address);
 }
 
 // Returns the settings that require a restart, as far as they can be compared: the texts of secrets

@@ -88,6 +88,14 @@ void AppendValue(std::string* line, std::string_view* text) {
 
 }  // namespace
 
+void AppendJsonText(std::string* out, std::string_view value) {
+  std::string logged;
+  base::AppendLogValue(&logged, value);
+  std::string_view rest = logged;
+  std::string text = rest.starts_with('"') ? TakeQuoted(&rest) : "";
+  AppendJsonString(out, text.append(rest));
+}
+
 std::string JsonLine(const base::LogRecord& record) {
   std::string line =
       fmt::format("{{\"time\":\"{}\",\"level\":\"{}\",\"event\":", base::LogTimeText(record.time),

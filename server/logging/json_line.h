@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/logging.h"
 
@@ -12,5 +13,8 @@ namespace warren::server {
 // booleans keep their type. Bytes that are not UTF-8 become \xNN, as in the text format. The result
 // is always one line.
 std::string JsonLine(const base::LogRecord& record);
+
+// Appends the value as a JSON string, with the limits and escapes of base::AppendLogValue().
+void AppendJsonText(std::string* out, std::string_view value);
 
 }  // namespace warren::server

@@ -17,7 +17,10 @@ ManagementServer::ManagementServer(const Config* config, operations::Reporter* r
       api_({.reporter = reporter,
             .log = log_,
             .cors = {.origins = config_.management.cors_origins,
-                     .max_age = config_.management.cors_max_age}}) {}
+                     .max_age = config_.management.cors_max_age},
+            .weakest_scheme = config_.management.refuses_basic_auth ? management::Scheme::kBearer
+                                                                    : management::Scheme::kBasic}) {
+}
 
 net::HttpAdmission ManagementServer::Admit(const net::HttpRequest& request) const {
   const std::string& prefix = config_.management.path_prefix;
@@ -60,11 +63,14 @@ absl::Status ManagementServer::Open() {
     return absl::OkStatus();
   }
   server_ = *std::move(opened);
-  pools_ =
-      std::make_unique<management::RequestPools>(clock_, [this](const net::HttpRequest& request) {
-        auto file = management::AnswerFile(management::UiFiles(), request);
-        return file ? *std::move(file) : api_.Answer(request);
-      });
+  const auto answer = [this](const net::HttpRequest& request) {
+    auto file = management::AnswerFile(management::UiFiles(), request);
+    return file ? *std::move(file) : api_.Answer(request);
+  };
+  pools_ = std::make_unique<management::RequestPools>(management::RequestPools::Platform{
+      .clock = clock_, .answer = answer, .has_external_user = [this](const auto& request) {
+        return api_.HasExternalUser(request);
+      }});
   live_ = std::make_unique<management::LiveUpdates>(pools_.get(), pools_->watches(), clock_);
   live_->Start();
   prefix_ =

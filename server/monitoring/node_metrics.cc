@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/descriptor_limit.h"
+#include "server/monitoring/link_metrics.h"
 #include "server/monitoring/metrics_text.h"
 
 namespace warren::server {
@@ -347,55 +348,32 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
               node.totals.handles);
 }
 
-// Counts with RabbitMQ's names, then what each link does.
-void AddLinks(const NodeSnapshot& node, MetricsText* page) {
-  std::map<std::pair<std::string, std::string>, uint64_t> counts;  // Type and state.
-  for (const LinkSample& link : node.links) {
-    if (link.component == "shovel") ++counts[{link.type, link.state}];
-  }
-  for (const char* const type : {"dynamic", "static"}) {
-    page->Family(std::string("shovel_") + type, Type::kGauge, "Shovels on this node, by state.");
-    for (const auto& [key, count] : counts) {
-      if (key.first == type) page->Value(count, {{"status", key.second}});
-    }
-  }
-  std::map<std::string, uint64_t> federation;  // By state.
-  for (const LinkSample& link : node.links) {
-    if (link.component == "federation") ++federation[link.state];
-  }
-  page->Family("federation_links", Type::kGauge, "Federation links on this node, by state.");
-  for (const auto& [state, count] : federation) page->Value(count, {{"status", state}});
-  const auto add = [&](std::string_view name, Type type, std::string_view help, auto value) {
-    page->Family(name, type, help);
-    for (const LinkSample& link : node.links) {
-      const std::optional<uint64_t> number = value(link);
-      if (!number) continue;
-      if (link.worker == 0) {
-        page->Value(*number,
-                    {{"component", link.component}, {"vhost", link.vhost}, {"name", link.name}});
-        continue;
-      }
-      page->Value(*number, {{"component", link.component},
-                            {"vhost", link.vhost},
-                            {"name", link.name},
-                            {"worker", std::to_string(link.worker + 1)}});
+void AddBackends(const NodeSnapshot& node, MetricsText* page) {
+  const auto for_each_kind_of_call = [&node](auto add) {
+    for (const auth::BackendCounters& each : node.backends) {
+      add(each.backend, "login", each.logins);
+      add(each.backend, "permission", each.checks);
     }
   };
-  using Number = std::optional<uint64_t>;
-  add("warren_link_messages_total", Type::kCounter, "Messages that a link has forwarded.",
-      [](const LinkSample& link) { return Number(link.forwarded); });
-  add("warren_link_failures_total", Type::kCounter, "How often a link has failed.",
-      [](const LinkSample& link) { return Number(link.failures); });
-  add("warren_link_held_bytes", Type::kGauge, "Memory for the messages that a link holds.",
-      [](const LinkSample& link) { return Number(link.held_bytes); });
-  add("warren_link_isolated_messages", Type::kGauge,
-      "Messages that a link holds because the destination refuses their content.",
-      [](const LinkSample& link) { return Number(link.isolated_messages); });
-  add("warren_link_backlog", Type::kGauge, "Messages that wait in a link's source queue.",
-      [](const LinkSample& link) { return link.backlog; });
-  add("warren_link_lag_seconds", Type::kGauge,
-      "How long a message waits that arrives in a link's source queue now.",
-      [](const LinkSample& link) { return link.lag_seconds; });
+  page->Family("warren_auth_backend_calls_total", Type::kCounter,
+               "Answers of authentication backends. The cache counts only its hits.");
+  for_each_kind_of_call([page](auto backend, const char* call, const auth::CallCounts& counts) {
+    for (const auto& [result, count] : {std::pair("allowed", counts.allowed),
+                                        {"refused", counts.refused},
+                                        {"error", counts.failed}}) {
+      page->Value(count, {{"backend", backend}, {"call", call}, {"result", result}});
+    }
+  });
+  page->Family("warren_auth_backend_seconds_total", Type::kCounter,
+               "Time until the answers of authentication backends.");
+  for_each_kind_of_call([page](auto backend, const char* call, const auth::CallCounts& counts) {
+    page->Value(counts.seconds, {{"backend", backend}, {"call", call}});
+  });
+  page->Family("warren_auth_backend_pending_calls", Type::kGauge,
+               "Calls that an authentication backend has not answered yet.");
+  for (const auth::BackendCounters& each : node.backends) {
+    page->Value(each.pending, {{"backend", each.backend}});
+  }
 }
 
 // RabbitMQ's alert rules count the connections between nodes by Erlang's metric.
@@ -475,7 +453,14 @@ void AddNodeMetrics(const NodeSnapshot& node, MetricsText* page) {
   AddStorage(node, page);
   AddLatencies(node, page);
   AddSockets(node, page);
-  AddLinks(node, page);
+  AddLinkMetrics(node, page);
+  AddBackends(node, page);
+  page->Counter("warren_audit_lines_written_total", "Lines that were written to the audit log.",
+                node.audit_lines_written);
+  page->Counter(
+      "warren_audit_lines_dropped_total",
+      "Lines that are missing in the audit log, because its output failed or was too slow.",
+      node.audit_lines_dropped);
 }
 
 std::string NodeMetrics(const NodeSnapshot& node) {

@@ -8,6 +8,7 @@
 
 #include "absl/time/time.h"
 
+#include "auth/counters.h"
 #include "base/histogram.h"
 #include "broker/ports/latencies.h"
 #include "broker/totals.h"
@@ -72,10 +73,13 @@ struct NodeSnapshot {
   log::LogStats log;
   std::vector<LinkSample> links{};
   std::vector<PeerSample> peers{};
+  std::vector<auth::BackendCounters> backends{};
   broker::Latencies latencies{};
   // The ages of each queue's oldest message at regular times, in nanoseconds.
   base::Histogram message_ages{};
   absl::Duration loop_silence{};  // See LoopHeartbeats.
+  uint64_t audit_lines_written = 0;
+  uint64_t audit_lines_dropped = 0;
 };
 
 // These functions use RabbitMQ's names, types and labels where they exist. All other names start

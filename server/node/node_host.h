@@ -27,6 +27,7 @@ class NodeHost final : public operations::Host {
     const base::Clock* clock = nullptr;
     base::Logger log;
     const PluginSwitches* plugins = nullptr;
+    auth::Backends* backends = nullptr;
     std::function<std::vector<PortFacts>()> ports;
     std::function<bool()> has_started;
     std::function<bool()> is_drained;
@@ -51,6 +52,7 @@ class NodeHost final : public operations::Host {
     return platform_.plugins->IsEnabled(name);
   }
   links::LinkSupervisor* links() const override { return platform_.links(); }
+  auth::Backends& backends() const override { return *platform_.backends; }
   std::vector<Answer> AskOthers(const reports::Question& question,
                                 std::optional<absl::Duration> timeout) const override;
   Answer Call(cluster::NodeId node, std::string_view method,

@@ -49,7 +49,13 @@ void PlantBug(std::string_view name, broker::BrokerConfig* broker, replication::
   if (name == "lease-lost-on-attach") session = SessionPlantedBug::kLeaseLostOnAttach;
   if (name == "publish-applied-twice") session = SessionPlantedBug::kPublishAppliedTwice;
   node->queues.planted_bug = session;
-  if (base::kHasPlantedBugs && name == "late-backend") broker->auth_backends = {StartLateBackend};
+  if (base::kHasPlantedBugs && name == "late-backend") {
+    broker->auth_chains = [make = broker->auth_chains](const broker::TopologyFn& topology) {
+      broker::AuthChains chains = make(topology);
+      chains.clients.insert(chains.clients.begin(), StartLateBackend(topology));
+      return chains;
+    };
+  }
   if (name == "unfinished-unlimited")
     broker->planted_bug = broker::PlantedBug::kUnfinishedUnlimited;
   if (name != "descriptor-leaked" && name != "slower-with-age") return;

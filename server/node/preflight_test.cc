@@ -112,9 +112,11 @@ std::vector<DocumentedConfiguration> DocumentedConfigurations() {
   std::vector<DocumentedConfiguration> found;
   for (const auto& entry : fs::recursive_directory_iterator("docs")) {
     if (entry.path().extension() != ".md") continue;
-    // tests/guides runs the examples of these pages, with the files that they need.
+    // tests/guides and tests/auth run the examples of these pages, with the files that they need.
     const fs::path name = entry.path().filename();
-    if (name == "production.md" || name == "differences-from-rabbitmq.md") continue;
+    if (name == "production.md" || name == "differences-from-rabbitmq.md" ||
+        name == "authentication.md")
+      continue;
     std::ifstream file(entry.path());
     const std::string page{std::istreambuf_iterator<char>(file), {}};
     const std::vector<std::string> parts = absl::StrSplit(page, "\n```");
@@ -142,6 +144,7 @@ class DocumentedConfigurationTest : public ::testing::Test {
     const std::string peers = absl::StrCat(FreePort());
     text =
         std::regex_replace(text, std::regex(R"([a-z0-9.-]+\.svc(:25672)?)"), "127.0.0.1:" + peers);
+    text = std::regex_replace(text, std::regex(R"(\$\(</run/secrets/[a-z-]+\))"), "secret");
     return absl::StrReplaceAll(text, {{"25672", peers},
                                       {"= 25673", "= 0"},
                                       {"= 5671", "= 0"},
@@ -176,6 +179,8 @@ TEST_F(DocumentedConfigurationTest, IsValidAndStarts) {
     const Assembled loaded = Load(each.text);
     ASSERT_THAT(loaded.remarks.faults, IsEmpty());
     EXPECT_THAT(FaultsAtStart(loaded.config), IsEmpty());
+    // The node would wait for its registry. tests/discovery starts such nodes.
+    if (std::regex_search(each.text, std::regex("backend += (consul|etcd)"))) continue;
     const auto started = Server::Start(
         Completed(loaded.config),
         {.clock = &clock, .log = {}, .version = "1", .failed = [](const absl::Status&) {}});

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+#include "auth/backends.h"
 #include "base/clock.h"
 #include "broker/broker.h"
 #include "federation/broker_platform.h"
@@ -24,6 +25,7 @@
 #include "server/cluster/peers_file.h"
 #include "server/cluster/seed_watch.h"
 #include "server/config/assemble.h"
+#include "server/discovery/registration.h"
 #include "server/management/management_server.h"
 #include "server/monitoring/monitoring_server.h"
 #include "server/monitoring/node_metrics.h"
@@ -52,6 +54,7 @@ class RunningServer final : public Server {
   std::string Ports() const override;
   bool HasUsers() const override;
   absl::Status ReloadTls(const Config& config) override;
+  absl::Status ReloadBackends(const Config& config) override;
   void Stop(absl::Duration within) override;
 
  private:
@@ -88,6 +91,7 @@ class RunningServer final : public Server {
   bool IsClosedByOperator() const;
   // server_formation.cc
   absl::StatusOr<Formation> FormCluster();
+  void Register(Registration::Role role);
   void WaitForCatalog();
   absl::Status OpenWaitingAdmin(std::function<absl::Status()> create_cluster);
   FormationPlatform Forming() const;
@@ -118,6 +122,7 @@ class RunningServer final : public Server {
   std::vector<ShardPart> shards_;
   // Null if this node is not clustered.
   std::unique_ptr<PeersSaver> peers_saver_;
+  std::unique_ptr<Registration> registration_;  // Also null without Consul or etcd.
   std::unique_ptr<SeedWatch> seed_watch_;
   std::unique_ptr<AdminServer> waiting_admin_;  // Until admin_ exists.
   std::shared_ptr<replication::PeerAuthenticator> authenticator_;
@@ -125,6 +130,7 @@ class RunningServer final : public Server {
   std::unique_ptr<RelayService> relay_;
   std::unique_ptr<PeerCallService> peer_calls_;
   PartitionLog partitions_;
+  std::unique_ptr<auth::Backends> backends_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<shovel::Shovels> shovels_;
   std::unique_ptr<federation::FederationProvider> federation_;

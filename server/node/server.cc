@@ -9,6 +9,7 @@
 #include "broker/standalone_transport.h"
 #include "server/cluster/formation.h"
 #include "server/cluster/pending_reset.h"
+#include "server/logging/audit_log.h"
 #include "server/node/data_directory.h"
 #include "server/node/planted_bug.h"
 #include "server/node/running_server.h"
@@ -35,6 +36,10 @@ void PublishLines(LineBuffer* lines, broker::ShardBroker* shard) {
 }
 
 std::string LoopName(replication::ShardNo number) { return absl::StrCat("event loop ", number); }
+
+auth::ServerSettings ServersOf(const Config& config) {
+  return {.http = config.auth_http, .ldap = config.ldap, .oauth = config.oauth};
+}
 
 void Repeat(net::Timer* timer, net::Loop* loop) { timer->Set(loop->Now() + kTick); }
 
@@ -120,6 +125,11 @@ absl::Status RunningServer::OpenPorts() {
 absl::Status RunningServer::OpenBroker() {
   WARREN_RETURN_IF_ERROR(PrepareDataDirectory(config_, *platform_.settings));
   WARREN_ASSIGN_OR_RETURN(auto broker_config, BrokerConfigOf(config_, platform_.version));
+  if (platform_.audit != nullptr) WARREN_RETURN_IF_ERROR(platform_.audit->Open());
+  broker_config.audit = platform_.audit;
+  WARREN_ASSIGN_OR_RETURN(backends_, auth::Backends::Create(config_.backends, ServersOf(config_),
+                                                            platform_.clock, platform_.log));
+  broker_config.auth_chains = [this](const auto& topology) { return backends_->Chains(topology); };
   shards_ = std::vector<ShardPart>(config_.node.shards);
   replication::NodePlatform node;
   node.clock = platform_.clock;
@@ -157,6 +167,7 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
   // Saved before the identity.
   WARREN_RETURN_IF_ERROR(SavePeers(config_.node.data_dir, formed.peers));
   peers_saver_ = std::make_unique<PeersSaver>(config_.node.data_dir, platform_.log);
+  Register(Registration::Role::kMember);
   seed_watch_ = std::make_unique<SeedWatch>(&config_, Forming(), formed);
   seed_watch_->Start();
   ExplainStartBy([this] { return seed_watch_->WhyNotStarted(); });
@@ -180,7 +191,7 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
                      .waits = [this](broker::Broker* waiting) { OpenAdminWhileWaiting(waiting); },
                      .waits_for_catalog = [this] { WaitForCatalog(); },
                      .gives_up = [this] { return restarts_for_reset_.load(); }};
-  authenticator_ = std::make_shared<replication::PeerAuthenticator>(config_.cluster.secret,
+  authenticator_ = std::make_shared<replication::PeerAuthenticator>(SecretsOf(config_.cluster),
                                                                     platform_.clock, platform_.log);
   joining_ = std::make_unique<JoinService>(platform_.log);
   relay_ = std::make_unique<RelayService>(formed.node);
@@ -353,9 +364,14 @@ absl::Status RunningServer::ReloadTls(const Config& config) {
   return management_->ReloadTls(config.management_tls);
 }
 
+absl::Status RunningServer::ReloadBackends(const Config& config) {
+  return backends_->Reload(ServersOf(config));
+}
+
 void RunningServer::Stop(absl::Duration within) {
   waiting_admin_.reset();
   if (seed_watch_ != nullptr) seed_watch_->Stop();
+  if (registration_ != nullptr) registration_->Stop();
   if (broker_ == nullptr) {  // The node has never served clients.
     if (monitoring_ != nullptr) monitoring_->Stop();
     return;

@@ -20,12 +20,15 @@
 
 namespace warren::server {
 
+class AuditLog;
+
 struct ServerPlatform {
   const base::Clock* clock = nullptr;
   base::Logger log;
   std::string version;
   std::shared_ptr<const SettingsInForce> settings = std::make_shared<const SettingsInForce>();
   LineBuffer* log_lines = nullptr;  // For the log exchange. Null: disabled.
+  AuditLog* audit = nullptr;        // Opened by the server. Null: there is no audit log.
   ProcessControl process{};
   // Called once, on any thread, when the disk has failed. The process must exit, because later
   // writes are not durable.
@@ -56,6 +59,9 @@ class Server {
   virtual bool HasUsers() const = 0;  // Without users, no client can log in.
   // Reloads the certificates according to `config`. After an error, some may remain unchanged.
   virtual absl::Status ReloadTls(const Config& config) = 0;
+  // Applies new credentials and rules of the authentication backends. After an error, some may
+  // remain unchanged.
+  virtual absl::Status ReloadBackends(const Config& config) = 0;
   // Disconnects the clients, waits at most `within` for that, and stops the node.
   virtual void Stop(absl::Duration within) = 0;
 };

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "server/admin/waiting_admin.h"
 #include "server/cluster/new_node.h"
+#include "server/logging/audit_log.h"
 #include "server/node/data_directory.h"
 #include "server/node/running_server.h"
 #include "server/node/translate.h"
@@ -15,12 +16,23 @@ namespace warren::server {
 absl::StatusOr<Formation> RunningServer::FormCluster() {
   WARREN_ASSIGN_OR_RETURN(std::optional<Formation> known, LoadFormation(config_.node.data_dir));
   if (known.has_value()) return *std::move(known);
+  Register(Registration::Role::kNewNode);
   const auto node = std::make_shared<NewNode>(&config_, Forming());
   ExplainStartBy([node] { return node->WhyWaiting(); });
   auto formed = node->Form(
       [this, &node] { return OpenWaitingAdmin([node] { return node->CreateWithoutMissing(); }); });
   if (!absl::IsFailedPrecondition(formed.status())) return formed;
   return base::Annotate(formed.status(), DescribeDataDirectory(config_, *platform_.settings));
+}
+
+void RunningServer::Register(Registration::Role role) {
+  if (!config_.cluster.UsesRegistry()) return;
+  if (registration_ == nullptr) {
+    const Registry::Self self{.name = FullNodeName(config_), .address = AdvertisedAddress(config_)};
+    registration_ =
+        std::make_unique<Registration>(config_, self, Random64(), platform_.clock, platform_.log);
+  }
+  registration_->Start(role);
 }
 
 // On Kubernetes, the other nodes may be unable to resolve this node's name until `ping` succeeds.
@@ -44,12 +56,16 @@ absl::Status RunningServer::OpenWaitingAdmin(std::function<absl::Status()> creat
                                                   .version = platform_.version,
                                                   .why_waiting = [this] { return WhyStarting(); },
                                                   .create_cluster = std::move(create_cluster),
-                                                  .stop = platform_.process.stop})));
+                                                  .stop = platform_.process.stop}),
+                                platform_.audit));
   return absl::OkStatus();
 }
 
 FormationPlatform RunningServer::Forming() const {
-  return {.clock = platform_.clock, .log = platform_.log, .random = Random64};
+  return {.clock = platform_.clock,
+          .log = platform_.log,
+          .random = Random64,
+          .registration = registration_.get()};
 }
 
 void RunningServer::ExplainStartBy(std::function<std::string()> explain) {

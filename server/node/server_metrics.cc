@@ -7,6 +7,7 @@
 #include "broker/cluster_name.h"
 #include "broker/member_list.h"
 #include "federation/link_json.h"
+#include "server/logging/audit_log.h"
 #include "server/monitoring/object_metrics.h"
 #include "server/node/running_server.h"
 #include "server/node/translate.h"
@@ -66,6 +67,10 @@ NodeSnapshot RunningServer::TakeSnapshot() {
       .version = platform_.version};
   snapshot.uptime = platform_.clock->Now() - began_;
   snapshot.process = ReadProcessUse();
+  if (platform_.audit != nullptr) {
+    snapshot.audit_lines_written = platform_.audit->written();
+    snapshot.audit_lines_dropped = platform_.audit->dropped();
+  }
   for (const ShardPart& shard : shards_) {
     const net::SocketCounters& counters = shard.sockets->counters();
     snapshot.sockets.accepted += counters.accepted;
@@ -77,6 +82,7 @@ NodeSnapshot RunningServer::TakeSnapshot() {
   snapshot.totals = reporter_->statistics().CurrentTotals();
   // Dashboards add the numbers of all nodes.
   snapshot.totals.queues = CountOwnQueues();
+  snapshot.backends = backends_->Counters();
   snapshot.log = broker_->node().LogStatistics();
   snapshot.latencies = broker_->CollectLatencies();
   snapshot.message_ages = reporter_->statistics().message_ages();

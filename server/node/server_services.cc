@@ -88,6 +88,7 @@ void RunningServer::MakeReporter(broker::Broker* broker) {
           .clock = platform_.clock,
           .log = platform_.log,
           .plugins = &plugins_,
+          .backends = backends_.get(),
           .ports = [this] { return PortsInUse(); },
           .has_started = [this] { return phase_ != Phase::kRecovering; },
           .is_drained = [this] { return client_gate_.IsShutFor(ClientGate::Reason::kDrained); },

@@ -16,6 +16,7 @@ warren_fuzz(NAME fuzz_definitions SOURCES definitions_fuzz.cc DEPS warren::defin
 warren_fuzz(NAME fuzz_host_message SOURCES host_message_fuzz.cc DEPS warren::host CORPUS tests/fuzz/corpus/host_message)
 warren_fuzz(NAME fuzz_http_conversation SOURCES http_conversation_fuzz.cc DEPS warren::net_http absl::hash CORPUS tests/fuzz/corpus/http_conversation)
 warren_fuzz(NAME fuzz_interval_set SOURCES interval_set_fuzz.cc DEPS warren::base CORPUS tests/fuzz/corpus/interval_set)
+warren_fuzz(NAME fuzz_ldap_query SOURCES ldap_query_fuzz.cc DEPS warren::auth_ldap CORPUS tests/fuzz/corpus/ldap_query)
 warren_fuzz(NAME fuzz_log_frame SOURCES log_frame_fuzz.cc DEPS warren::log_wal CORPUS tests/fuzz/corpus/log_frame)
 warren_fuzz(NAME fuzz_log_segment SOURCES log_segment_fuzz.cc DEPS warren::log_wal_testing CORPUS tests/fuzz/corpus/log_segment)
 warren_fuzz(NAME fuzz_peer_beat SOURCES peer_beat_fuzz.cc DEPS warren::liveness CORPUS tests/fuzz/corpus/peer_beat)
@@ -28,3 +29,4 @@ warren_fuzz(NAME fuzz_raft_codec SOURCES raft_codec_fuzz.cc DEPS warren::raft CO
 warren_fuzz(NAME fuzz_session_message SOURCES session_message_fuzz.cc DEPS warren::session CORPUS tests/fuzz/corpus/session_message)
 warren_fuzz(NAME fuzz_stomp_session SOURCES stomp_session_fuzz.cc DEPS warren::stomp warren::broker_testing CORPUS tests/fuzz/corpus/stomp_session)
 warren_fuzz(NAME fuzz_stored_catalog SOURCES stored_catalog_fuzz.cc DEPS warren::catalog warren::fuzz_clients CORPUS tests/fuzz/corpus/stored_catalog)
+warren_fuzz(NAME fuzz_token SOURCES token_fuzz.cc DEPS warren::auth_oauth CORPUS tests/fuzz/corpus/token)

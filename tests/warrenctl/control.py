@@ -162,7 +162,8 @@ class ControlTest(unittest.TestCase):
     def test_a_disabled_plugin_is_off_until_it_is_enabled(self):
         self.assertIn("[E*] rabbitmq_prometheus", self.plugins("list"))
         self.assertIn("rabbitmq_shovel\n", self.plugins("list", "-e", "-m"))
-        self.assertEqual(self.plugins("list", "-E", "-m"), self.plugins("list", "-e", "-m"))
+        explicit, enabled = (set(self.plugins("list", flag, "-m").split()) for flag in ("-E", "-e"))
+        self.assertEqual(explicit, {name for name in enabled if not name.startswith("rabbitmq_auth_backend_")})
         self.plugins("disable", "rabbitmq_prometheus")
         self.assertEqual(self.metrics().status, 404)
         self.plugins("is_enabled", "rabbitmq_prometheus", code=69)

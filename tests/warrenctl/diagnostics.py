@@ -32,6 +32,11 @@ class DiagnosticsTest(unittest.TestCase):
         self.assertIn("does not run on Erlang", self.ctl("eval", "node().", code=65))
         self.assertRegex(self.ctl("status", "--unit", "mb"), r"(?m)^Free disk space: \d+\.\d+ mb$")
 
+    def test_access_is_explained_without_another_backend(self):
+        self.assertEqual({row["answer"] for row in self.rows("explain_access", ADMIN[0], "--queue", "q")}, {"allowed"})
+        self.assertEqual([row["answer"] for row in self.rows("explain_access", "nobody")], ["refused"])
+        self.ctl("clear_auth_backend_cache")
+
     def test_certificates_that_expire_are_found(self):
         issued = certificates.issue(self.enterContext(tempfile.TemporaryDirectory()), days=10, key=certificates.RSA)
         settings = {"listeners.ssl.default": f"127.0.0.1:{free_port()}", **issued.settings("ssl_options")}
@@ -87,6 +92,10 @@ class DiagnosticsTest(unittest.TestCase):
                          ["transient_nonexcl_queues"])
         self.assertIn("transient_nonexcl_queues", self.ctl("check_if_any_deprecated_features_are_used", code=69))
         client.ask("queue.delete", {"queue": "transient"})
+
+    def test_an_encrypted_value_is_decrypted(self):
+        value = self.ctl("encrypt_conf_value", "pass: word", "phrase").strip()
+        self.assertEqual(self.ctl("decrypt_conf_value", value, "phrase"), "pass: word\n")
 
     def test_a_hashed_password_logs_in(self):
         hashed = self.ctl("hash_password", "secret", "--hashing-algorithm", "sha-256").strip()

@@ -23,7 +23,8 @@ ensure_packages() {
   touch "$stamp"
 }
 
-install_packages() {
+# Starts no services, because tests start their own servers. A subshell, so that the trap ends with it.
+install_packages() (
   say "installing $# packages: $*"
   local -a as_root=()
   if (($(id -u) != 0)); then
@@ -33,6 +34,14 @@ install_packages() {
     fi
     as_root=(sudo)
     if [[ ! -t 0 ]]; then as_root+=(-n); fi
+  fi
+  # While this file exists, Debian packages do not start services.
+  local policy=/usr/sbin/policy-rc.d
+  if [[ " $* " =~ ( slapd |-server ) && ! -e $policy ]]; then
+    # shellcheck disable=SC2064 # Expanded now.
+    trap "${as_root[*]} rm -f $policy" EXIT
+    printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" tee "$policy" >/dev/null
+    "${as_root[@]}" chmod 755 "$policy"
   fi
   local -a apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -y
     -o DPkg::Lock::Timeout=300 -o Acquire::Retries=3)
@@ -51,7 +60,7 @@ install_packages() {
     fail "apt-get could not install: $*" \
       "The project is built on Debian 12. Other releases may use different names."
   fi
-}
+)
 
 # On other distributions, packages have other names. Continues if the main tools are installed.
 ensure_tools_by_hand() {

@@ -15,28 +15,11 @@ ensure_rabbitmq() {
   ensure_debians_rabbitmq
 }
 
-# Does not start the service, because tests start their own servers.
 ensure_debians_rabbitmq() {
   if [[ -x /usr/lib/rabbitmq/bin/rabbitmq-server ]]; then return; fi
   if ! command -v apt-get >/dev/null; then
     fail "RabbitMQ is not installed, and this is not Debian" \
       "Install micromamba, or set RABBITMQ_HOME to the folder of an unpacked release."
   fi
-  local policy=/usr/sbin/policy-rc.d
-  local -a as_root=()
-  if (($(id -u) != 0)); then as_root=(sudo); fi
-  # While this file exists, Debian packages do not start services.
-  local placed=
-  if [[ ! -e $policy ]]; then
-    printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" tee "$policy" >/dev/null
-    "${as_root[@]}" chmod 755 "$policy"
-    placed=1
-    # shellcheck disable=SC2064 # Expanded now.
-    trap "${as_root[*]} rm -f $policy" EXIT
-  fi
   install_packages rabbitmq-server
-  if [[ -n $placed ]]; then
-    "${as_root[@]}" rm -f "$policy"
-    trap - EXIT
-  fi
 }

@@ -5,7 +5,7 @@ A folder or file belongs to the longest entry that is a prefix of its path.
 
 _LOGIC = ["base", "raft", "queue", "amqp"]
 _NODE = _LOGIC + ["proto", "net", "replication", "replication/log", "cluster"]
-_LINKED = _NODE + ["broker", "links", "federation", "shovel"]
+_LINKED = _NODE + ["broker", "auth", "links", "federation", "shovel"]
 _ALL = _LINKED + ["protocols", "operations", "management", "server", "cli"]
 
 # Folder -> the other folders whose headers it may include. The lowest layer is first.
@@ -20,6 +20,7 @@ MAY_INCLUDE = {
     "replication": ["base", "proto", "raft", "queue", "replication/log"],
     "cluster": _LOGIC + ["proto", "replication", "replication/log"],
     "broker": _NODE,
+    "auth": _NODE + ["broker"],
     "protocols": _NODE + ["broker"],
     "links": _NODE + ["broker", "protocols"],
     "federation": _NODE + ["broker", "protocols", "links"],

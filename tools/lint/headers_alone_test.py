@@ -16,7 +16,7 @@ _LONELY = "#pragma once\nstruct Lonely { std::string name; };\n"
 
 
 class HeadersAloneTest(unittest.TestCase):
-    def check(self, files, committed=None):
+    def check(self, files, committed=None, options=()):
         """Runs the script in a project with `files`. Returns its exit code and its output. With
         `committed`, the script checks only the headers that differ from these files."""
         with tempfile.TemporaryDirectory() as folder:
@@ -37,7 +37,7 @@ class HeadersAloneTest(unittest.TestCase):
                     )
             (build / "compile_commands.json").write_text(json.dumps(entries))
             done = subprocess.run(
-                [sys.executable, str(_SCRIPT), "--build", "build"]
+                [sys.executable, str(_SCRIPT), "--build", "build", *options]
                 + (["--since", "HEAD"] if committed is not None else []),
                 cwd=root,
                 env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"},
@@ -57,6 +57,12 @@ class HeadersAloneTest(unittest.TestCase):
         self.assertEqual(code, 1, said)
         self.assertIn("room/lonely.h does not compile alone", said)
         self.assertIn("0 checked by the build, 2 compiled, 1 with faults", said)
+
+    def test_headers_that_are_left_out_after_the_time_are_counted(self):
+        code, said = self.check({"room/lonely.h": _LONELY, "room/user.cc": ""}, options=["--for", "0"])
+        self.assertEqual(code, 0, said)
+        self.assertIn("1 skipped: the time is over", said)
+        self.assertIn("0 compiled", said)
 
     def test_header_included_first_by_a_source_is_not_compiled(self):
         source = '// What it does.\n\n#include "room/fine.h"\n\n#include <string>\n'

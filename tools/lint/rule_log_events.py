@@ -10,7 +10,7 @@ from tree import Fault, line_of
 
 _PAGE = "docs/log-events.md"
 # Folders with code of programs that operators run.
-_FOLDERS = ("base/", "broker/", "cluster/", "federation/", "links/", "management/", "net/", "operations/",
+_FOLDERS = ("auth/", "base/", "broker/", "cluster/", "federation/", "links/", "management/", "net/", "operations/",
             "replication/", "server/", "shovel/")  # fmt: skip
 _NAME = r'"([a-z][a-z0-9_]*(?:\.[a-z0-9_]+)+)"'
 _LEVELS = {"Debug", "Info", "Warning", "Error"}  # Methods of base::Logger.

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 
 export const PASSWORD = "example-of-a-password";
 
-function freePorts(count) {
+export function freePorts(count) {
   const servers = Array.from({ length: count }, () => createServer());
   const open = (server) =>
     new Promise((done) => server.listen(0, "127.0.0.1", () => done(server.address().port)));
@@ -19,7 +19,7 @@ function freePorts(count) {
   });
 }
 
-class Node {
+export class Node {
   constructor(binary, folder, name, config) {
     this.binary = binary;
     this.name = `warren@${name}`;

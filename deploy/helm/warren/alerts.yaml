@@ -62,6 +62,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanize }} logins a second fail at {{ $labels.instance }}"
+      - alert: WarrenAuthBackendFails
+        expr: sum by (instance, backend) (rate(rabbitmq_warren_auth_backend_calls_total{result="error"}[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The authentication backend {{ $labels.backend }} of {{ $labels.instance }} fails"
       - alert: WarrenUnroutableMessages
         expr: rate(rabbitmq_global_messages_unroutable_dropped_total[5m]) + rate(rabbitmq_global_messages_unroutable_returned_total[5m]) > 0
         for: 10m

@@ -27,6 +27,10 @@ auth:
   erlangCookie: ""
   existingErlangSecret: ""
   existingSecretErlangKey: rabbitmq-erlang-cookie
+  # A second secret that nodes accept while the first one is changed: docs/kubernetes.md
+  acceptedErlangCookie: ""
+  # With existingErlangSecret: its key for that second secret. The key must exist, and may be empty.
+  existingSecretAcceptedErlangKey: ""
   tls:
     # Clients connect to port 5671. The secret has the keys tls.crt, tls.key and ca.crt.
     enabled: false
@@ -52,7 +56,7 @@ stomp:
 webStomp:
   enabled: false
 
-# Lines to add to the configuration, in the syntax of rabbitmq.conf.
+# Lines to add to the configuration, in the syntax of rabbitmq.conf. For LDAP and OAuth 2, see docs/authentication.md.
 extraConfiguration: ""
 
 # Definitions that are imported at every start: a secret with the key load_definition.json.

@@ -20,9 +20,24 @@ std::string MakeChallenge(std::string_view key, std::string_view random, std::st
 
 }  // namespace
 
+bool PeerSecrets::Set(const base::Secret& own, const base::Secret& accepted) {
+  const std::pair secrets(own, accepted);
+  const std::lock_guard lock(mutex_);
+  return std::exchange(secrets_, secrets) != secrets;
+}
+
+std::pair<base::Secret, base::Secret> PeerSecrets::both() const {
+  const std::lock_guard lock(mutex_);
+  return secrets_;
+}
+
 PeerAuthenticator::PeerAuthenticator(base::Secret secret, const base::Clock* clock,
                                      base::Logger log)
-    : secret_(std::move(secret)), clock_(clock), log_(std::move(log)) {
+    : PeerAuthenticator(std::make_shared<PeerSecrets>(std::move(secret)), clock, std::move(log)) {}
+
+PeerAuthenticator::PeerAuthenticator(std::shared_ptr<const PeerSecrets> secrets,
+                                     const base::Clock* clock, base::Logger log)
+    : secrets_(std::move(secrets)), clock_(clock), log_(std::move(log)) {
   for (Period& period : periods_) period = {RandomBytes(kPeriodKeyBytes), clock->Now(), {}};
 }
 
@@ -45,7 +60,9 @@ absl::StatusOr<CallCipher> PeerAuthenticator::Admit(std::string_view method,
   if (!is_valid && proof.size() == kCallProofBytes) {
     return absl::UnavailableError("the challenge has expired");
   }
-  absl::StatusOr<CallCipher> seal = CallCipher::ForServer(secret_, method, proof);
+  const auto [own, accepted] = secrets_->both();
+  absl::StatusOr<CallCipher> seal = CallCipher::ForServer(own, method, proof);
+  if (!seal.ok() && !accepted.empty()) seal = CallCipher::ForServer(accepted, method, proof);
   if (!seal.ok()) {
     LogRefusal(client);
     return seal;

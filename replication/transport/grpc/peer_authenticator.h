@@ -3,10 +3,12 @@
 #pragma once
 
 #include <array>
+#include <memory>
 #include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -21,6 +23,25 @@
 
 namespace warren::replication {
 
+// The secret that a node proves, and a second one that it accepts while the secret is changed. A
+// change does not affect calls that have begun.
+//
+// Thread safety: any thread.
+class PeerSecrets {
+ public:
+  explicit PeerSecrets(base::Secret own, base::Secret accepted = {})
+      : secrets_(std::move(own), std::move(accepted)) {}
+
+  // An empty `accepted` means that there is no second secret. Returns whether a secret has changed.
+  bool Set(const base::Secret& own, const base::Secret& accepted);
+  std::pair<base::Secret, base::Secret> both() const;  // The node's own secret is first.
+  base::Secret own() const { return both().first; }
+
+ private:
+  mutable std::mutex mutex_;
+  std::pair<base::Secret, base::Secret> secrets_;  // Guarded by mutex_.
+};
+
 // Issues challenges and checks the clients' proofs. A challenge is valid for one call on the
 // connection that requested it, for a time between kChallengeLife and twice that. Challenges are
 // recognised without being stored, so clients without the secret cannot use up memory.
@@ -34,8 +55,10 @@ class PeerAuthenticator {
 
   // Borrows the clock.
   PeerAuthenticator(base::Secret secret, const base::Clock* clock, base::Logger log);
+  PeerAuthenticator(std::shared_ptr<const PeerSecrets> secrets, const base::Clock* clock,
+                    base::Logger log);
 
-  const base::Secret& secret() const { return secret_; }
+  base::Secret secret() const { return secrets_->own(); }
   UnauthenticatedConnections& connections() { return connections_; }
 
   // `client` is the client's address and port.
@@ -60,7 +83,7 @@ class PeerAuthenticator {
   Period* PeriodOf(std::string_view challenge, std::string_view client);
   void LogRefusal(std::string_view client);
 
-  const base::Secret secret_;
+  const std::shared_ptr<const PeerSecrets> secrets_;
   const base::Clock* const clock_;
   const base::Logger log_;
   UnauthenticatedConnections connections_;

@@ -1,6 +1,6 @@
 // Sends calls to the server.
 import { server, type Call } from "./call";
-import { authorization, logout } from "./session";
+import { authorization, logout, user, usesOauth } from "./session";
 
 export class Refusal extends Error {
   constructor(
@@ -24,14 +24,15 @@ function reasonOf(status: number, body: any): string {
 export function unwrap<Answer>(status: number, body: any): Answer {
   if (status >= 200 && status < 300) return body as Answer;
   if (status === 401 && (body === null || body.reason === "Login failed")) {
-    logout("The password has changed, or the user was deleted. Log in again.");
+    const why = usesOauth() ? "The session has ended." : "The password has changed, or the user was deleted.";
+    if (user.value) logout(`${why} Log in again.`);
   }
   throw new Refusal(status, reasonOf(status, body));
 }
 
 // Returns the status and the text of the answer.
 async function exchange(call: Call, signal?: AbortSignal): Promise<[number, string]> {
-  const headers: Record<string, string> = { authorization: authorization(), ...call.headers };
+  const headers: Record<string, string> = { authorization: await authorization(), ...call.headers };
   if (call.method !== "GET") headers["content-type"] = "application/json";
   try {
     const response = await fetch(server() + call.path, {

@@ -1,7 +1,7 @@
 // Receives changed responses from the server over one stream, for all data of the visible page.
 import { server } from "./call";
 import { readEvents } from "./event_stream";
-import { authorization } from "./session";
+import { authorization, usesOauth } from "./session";
 
 type Take = (status: number, body: any) => void;
 
@@ -46,7 +46,7 @@ async function run(own: Stream) {
   own.hasConnection = true;
   const query = new URLSearchParams(own.names.map((name) => ["watch", name]));
   const response = await fetch(`${server()}/api/live?${query}`, {
-    headers: { authorization: authorization() },
+    headers: { authorization: await authorization() },
     credentials: "omit",
     cache: "no-store",
     signal: own.controller.signal,
@@ -55,6 +55,8 @@ async function run(own: Stream) {
   own.isOpen = true;
   await readEvents(response.body, own.controller, (event) => {
     if (stream !== own) return;
+    // The stream ends with its token. Later requests get a new one.
+    if ((event.body as any)?.reason === "Login failed" && usesOauth()) return;
     for (const watch of [...watches]) {
       if (watch.name === own.names[event.watch]) watch.take(event.status, event.body);
     }

@@ -8,6 +8,7 @@ import { ask } from "../parts/dialog";
 import { Action, Choice, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
 import { firstVhost, useVhosts, VhostChoice } from "./queues";
+import { ExplainAccess } from "./explain_access";
 import { SetLimit } from "./limits";
 
 export const tagsOf = (user: Row): string[] =>
@@ -148,6 +149,9 @@ export function Users() {
       />
       <Fold title="Add a user">
         <PutUser />
+      </Fold>
+      <Fold title="Explain access">
+        <ExplainAccess />
       </Fold>
     </>
   );

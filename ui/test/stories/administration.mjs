@@ -24,6 +24,14 @@ story("a user is added, gets permissions, and is deleted", async ({ page, open }
   await see(page, "was deleted");
 });
 
+story("the access of a user is explained", async ({ page, open }) => {
+  await open("#/users");
+  const form = await openForm(page, "Explain access");
+  await form.getByLabel("User", { exact: true }).fill("nobody");
+  await form.getByRole("button", { name: "Explain", exact: true }).click();
+  await row(page, "the user does not exist").getByText("refused").waitFor();
+});
+
 story("a virtual host is added, limited and deleted", async ({ page, open }) => {
   await open("#/vhosts");
   let form = await openForm(page, "Add a virtual host");

@@ -5,6 +5,9 @@ cluster_name = {{ include "warren.fullname" . }}
 default_user = {{ include "warren.quoted" .Values.auth.username }}
 default_pass = $(<default-password)
 warren.cluster.secret = $(<cluster-secret)
+{{- if include "warren.acceptedKey" . }}
+warren.cluster.accepted_secret = $(<accepted-secret)
+{{- end }}
 # The first pod of the set creates the cluster when all pods have answered that they are empty.
 cluster_formation.peer_discovery_backend = k8s
 warren.cluster.listener = 25672

@@ -40,6 +40,15 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- default (printf "%s-cluster" (include "warren.fullname" .)) .Values.auth.existingErlangSecret -}}
 {{- end -}}
 
+{{- /* Returns the key of the second secret that nodes accept; nothing if there is no such key. */ -}}
+{{- define "warren.acceptedKey" -}}
+{{- if not .Values.auth.existingErlangSecret -}}
+accepted-erlang-cookie
+{{- else -}}
+{{- .Values.auth.existingSecretAcceptedErlangKey | default "" -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* Returns a text as a value of a configuration file. */ -}}
 {{- define "warren.quoted" -}}
 '{{ . | replace "\\" "\\\\" | replace "'" "\\'" }}'

@@ -15,6 +15,7 @@ data:
   # The secrets may not exist before the upgrade. No node starts with these texts.
   default-password: Only-to-check-the-configuration-0
   cluster-secret: Only-to-check-the-configuration-0
+  accepted-secret: ""
 ---
 apiVersion: v1
 kind: Pod

@@ -34,4 +34,5 @@ metadata:
 type: Opaque
 stringData:
   {{ .Values.auth.existingSecretErlangKey }}: {{ $secret | quote }}
+  {{ include "warren.acceptedKey" . }}: {{ .Values.auth.acceptedErlangCookie | default "" | quote }}
 {{- end }}

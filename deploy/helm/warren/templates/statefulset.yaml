@@ -128,7 +128,8 @@ spec:
                   items: [{key: {{ include "warren.passwordKey" . }}, path: default-password}]
               - secret:
                   name: {{ include "warren.clusterSecret" . }}
-                  items: [{key: {{ .Values.auth.existingSecretErlangKey }}, path: cluster-secret}]
+                  items: [{key: {{ .Values.auth.existingSecretErlangKey }}, path: cluster-secret}
+                    {{- with include "warren.acceptedKey" . }}, {key: {{ . }}, path: accepted-secret}{{ end }}]
         {{- if not .Values.persistence.enabled }}
         - {name: data, emptyDir: {}}
         {{- end }}

@@ -1,0 +1,228 @@
+#include "auth/guarded_backend.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/strings/str_cat.h"
+
+#include "base/text.h"
+
+namespace warren::auth {
+
+using broker::AccessRequest;
+using broker::Answer;
+using broker::Decision;
+using broker::Login;
+
+class GuardedBackend::RememberingPrincipal final
+    : public broker::Principal,
+      public std::enable_shared_from_this<RememberingPrincipal> {
+ public:
+  RememberingPrincipal(std::shared_ptr<GuardedBackend> guard, broker::PrincipalPointer user)
+      : guard_(std::move(guard)), user_(std::move(user)), first_tick_(guard_->calls_.ticks()) {}
+
+  const std::string& name() const override { return user_->name(); }
+  std::string_view backend() const override { return user_->backend(); }
+  std::vector<std::string> Tags(const broker::Topology& topology) const override {
+    return user_->Tags(topology);
+  }
+  // Counts from the login, so that the clients of a node do not all ask at the same time.
+  uint64_t version() const override {
+    return (guard_->calls_.ticks() - first_tick_) / PendingCalls::kTicksPerRefresh + revocations_ +
+           guard_->expirations_ + user_->version();
+  }
+  std::optional<absl::Duration> check_interval() const override {
+    return guard_->settings_.refresh_interval / 4;
+  }
+  std::string Explain(const AccessRequest& request,
+                      const broker::Topology& topology) const override {
+    return user_->Explain(request, topology);
+  }
+  Decision Decide(const AccessRequest& request, const broker::Topology& topology,
+                  cluster::AccessRules* rules) const override;
+  void Ask(const AccessRequest& request, AnswerFn done) const override;
+
+ private:
+  static constexpr size_t kResourcesMax = 2048;
+  static constexpr size_t kRoutingKeysMax = 256;
+  struct Remembered {
+    bool is_allowed = false;
+    base::MonotonicTime at;
+    uint64_t expirations = 0;
+    bool is_asked_again = false;
+  };
+  using Answers = absl::flat_hash_map<std::string, Remembered>;
+  static constexpr char kHasRoutingKey = 'k';
+  static std::string KeyOf(const AccessRequest& request) {
+    return absl::StrCat(
+        std::string(1, request.key.empty() ? '-' : kHasRoutingKey), static_cast<int>(request.kind),
+        static_cast<int>(request.right), request.vhost.size(), ",", request.name.size(), ",",
+        base::Text(request.vhost), base::Text(request.name), base::Text(request.key));
+  }
+  Answers& AnswersFor(const std::string& key) const {
+    return key.front() == kHasRoutingKey ? routing_keys_ : resources_;
+  }
+  bool WasAllowed(const std::string& key) const;
+  void Remember(const std::string& key, const Answer& answer, uint64_t expirations) const;
+
+  const std::shared_ptr<GuardedBackend> guard_;
+  const broker::PrincipalPointer user_;
+  const uint64_t first_tick_;
+  mutable std::atomic<uint64_t> revocations_ = 0;
+  mutable std::mutex mutex_;
+  // Guarded by mutex_. Separate, so that many routing keys do not displace a consumer's permission.
+  mutable Answers resources_;
+  mutable Answers routing_keys_;
+};
+
+Decision GuardedBackend::RememberingPrincipal::Decide(const AccessRequest& request,
+                                                      const broker::Topology& topology,
+                                                      cluster::AccessRules* rules) const {
+  // Each change of the catalog makes all channels ask again. This limits the load on the server.
+  constexpr absl::Duration kFreshWithoutCache = absl::Seconds(1);
+  const Decision decision = user_->Decide(request, topology, rules);
+  if (decision != Decision::kPending) return decision;
+  const absl::Duration fresh =
+      guard_->is_cached_ ? guard_->settings_.cache_time : kFreshWithoutCache;
+  const std::string key = KeyOf(request);
+  std::unique_lock lock(mutex_);
+  const auto found = AnswersFor(key).find(key);
+  if (found == AnswersFor(key).end()) return Decision::kPending;
+  Remembered& known = found->second;
+  if (guard_->clock_.Now() - known.at < fresh && known.expirations == guard_->expirations_) {
+    return known.is_allowed ? Decision::kAllowed : Decision::kRefused;
+  }
+  if (!known.is_allowed || !guard_->calls_.IsSlow()) return Decision::kPending;
+  const bool must_ask = !std::exchange(known.is_asked_again, true);
+  lock.unlock();
+  if (must_ask) Ask(request, nullptr);
+  return Decision::kAllowed;
+}
+
+void GuardedBackend::RememberingPrincipal::Ask(const AccessRequest& request, AnswerFn done) const {
+  const std::string key = KeyOf(request);
+  const auto self = shared_from_this();
+  const auto answer = std::make_shared<AnswerFn>(std::move(done));
+  const auto fail = [self, key, answer](const std::string& why) {
+    const bool was_allowed = self->WasAllowed(key);
+    self->guard_->log_.Warning("auth.check_failed", {{"backend", self->backend()},
+                                                     {"user", self->name()},
+                                                     {"allowed", was_allowed},
+                                                     {"why", why}});
+    (*answer)({.is_allowed = was_allowed, .is_error = !was_allowed, .reason = why});
+  };
+  const base::MonotonicTime began = guard_->clock_.Now();
+  const absl::StatusOr<uint64_t> id = guard_->calls_.Begin(
+      {.wait = WasAllowed(key) ? PendingCalls::kUsualTime : absl::InfiniteDuration(),
+       .give_up = fail});
+  auto on_answer = [self, key, answer, fail, began, id,
+                    expirations = guard_->expirations_.load()](Answer given) {
+    self->Remember(key, given, expirations);
+    self->guard_->Count(&BackendCounters::checks, began, given.is_allowed, given.is_error);
+    if (id.ok() && !self->guard_->calls_.End(*id, given.is_error)) return;
+    if (given.is_error) return fail(given.reason);
+    (*answer)(std::move(given));
+  };
+  if (!id.ok()) return on_answer({.is_error = true, .reason = std::string(id.status().message())});
+  user_->Ask(request, std::move(on_answer));
+}
+
+bool GuardedBackend::RememberingPrincipal::WasAllowed(const std::string& key) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = AnswersFor(key).find(key);
+  return found != AnswersFor(key).end() && found->second.is_allowed;
+}
+
+void GuardedBackend::RememberingPrincipal::Remember(const std::string& key, const Answer& answer,
+                                                    uint64_t expirations) const {
+  const std::lock_guard lock(mutex_);
+  Answers& answers = AnswersFor(key);
+  if (const auto found = answers.find(key); found != answers.end()) {
+    found->second.is_asked_again = false;
+    if (answer.is_error) return;
+    if (found->second.is_allowed && !answer.is_allowed) ++revocations_;
+    answers.erase(found);
+  }
+  const bool keeps_refusal = guard_->is_cached_ && guard_->settings_.caches_refusals;
+  if (answer.is_error || (!answer.is_allowed && !keeps_refusal)) return;
+  if (answers.size() >= (&answers == &resources_ ? kResourcesMax : kRoutingKeysMax)) {
+    answers.erase(answers.begin());
+  }
+  answers[key] = {
+      .is_allowed = answer.is_allowed, .at = guard_->clock_.Now(), .expirations = expirations};
+}
+
+GuardedBackend::GuardedBackend(Kind kind, std::shared_ptr<broker::AuthBackend> backend,
+                               const Settings* settings, const base::Clock* clock, base::Logger log)
+    : kind_(kind),
+      backend_(std::move(backend)),
+      settings_(*settings),
+      clock_(*clock),
+      log_(std::move(log)),
+      is_cached_(settings->Uses(Kind::kCache) && settings->cached.Has(kind)),
+      counters_{.backend = NameOf(kind)},
+      calls_(settings, clock) {}
+
+void GuardedBackend::LogIn(const broker::Credentials& credentials, const broker::Peer& peer,
+                           broker::LoginFn done) {
+  const base::MonotonicTime began = clock_.Now();
+  if (kind_ == Kind::kInternal || kind_ == Kind::kInternalLoopback) {  // It answers at once.
+    const bool is_remote =
+        !peer.is_loopback && credentials.kind != broker::Credentials::Kind::kStoredUser;
+    const auto count = [&](Login login) {
+      CountLogin(began, login);
+      done(std::move(login));
+    };
+    if (kind_ == Kind::kInternal || !is_remote) return backend_->LogIn(credentials, peer, count);
+    return count({.why_not = "only clients on this machine are accepted"});
+  }
+  const auto answer = std::make_shared<broker::LoginFn>(std::move(done));
+  const auto give_up = [answer](const std::string& why) {
+    (*answer)({.why_not = why, .is_error = true});
+  };
+  const absl::StatusOr<uint64_t> id = calls_.Begin({.address = peer.address, .give_up = give_up});
+  if (!id.ok()) {
+    CountLogin(began, {.is_error = true});
+    return give_up(std::string(id.status().message()));
+  }
+  backend_->LogIn(credentials, peer,
+                  [self = shared_from_this(), answer, began, id = *id](Login login) {
+                    self->CountLogin(began, login);
+                    if (!self->calls_.End(id, login.is_error)) return;
+                    // A token contains its permissions.
+                    if (login.principal != nullptr && self->kind_ != Kind::kOauth) {
+                      login.principal =
+                          std::make_shared<RememberingPrincipal>(self, std::move(login.principal));
+                    }
+                    (*answer)(std::move(login));
+                  });
+}
+
+void GuardedBackend::Stop() {
+  calls_.Stop();
+  backend_->Stop();
+}
+
+void GuardedBackend::CountLogin(base::MonotonicTime began, const Login& login) {
+  Count(&BackendCounters::logins, began, login.principal != nullptr, login.is_error);
+}
+
+void GuardedBackend::Count(CallCounts BackendCounters::*which, base::MonotonicTime began,
+                           bool is_allowed, bool is_error) {
+  const std::lock_guard lock(mutex_);
+  CallCounts& counts = counters_.*which;
+  ++(is_allowed ? counts.allowed : is_error ? counts.failed : counts.refused);
+  counts.seconds += absl::ToDoubleSeconds(clock_.Now() - began);
+}
+
+BackendCounters GuardedBackend::counters() const {
+  const std::lock_guard lock(mutex_);
+  BackendCounters copy = counters_;
+  copy.pending = calls_.size();
+  return copy;
+}
+
+}  // namespace warren::auth

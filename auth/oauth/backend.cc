@@ -1,0 +1,157 @@
+#include "auth/oauth/backend.h"
+
+#include <condition_variable>
+#include <mutex>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "auth/oauth/browser_login.h"
+#include "auth/oauth/token_user.h"
+#include "auth/oauth/verifier.h"
+#include "base/status_macros.h"
+#include "base/thread_name.h"
+#include "base/timed_wait.h"
+
+namespace warren::auth::oauth {
+namespace {
+
+// Logins without an answer. Further ones are refused while the list has 16 MiB.
+struct PendingLogins {
+  struct Entry {
+    base::Secret token = {};
+    broker::LoginFn done = nullptr;
+  };
+  std::vector<Entry> all = {};
+  size_t bytes = 0;
+
+  bool IsFull() const { return bytes >= size_t{16} << 20; }
+  void Add(Entry entry) {
+    bytes += entry.token.Reveal().size() + 1024;
+    all.push_back(std::move(entry));
+  }
+};
+
+broker::Login Undecided(const char* why) { return {.why_not = why, .is_error = true}; }
+
+void VerifyAll(PendingLogins logins, const Verifier& verifier, Verifier::Attempt attempt,
+               PendingLogins* waiting) {
+  const base::SystemClock clock;
+  for (PendingLogins::Entry& entry : logins.all) {
+    std::optional<broker::Login> login =
+        verifier.Verify(entry.token.Reveal(), attempt, clock.WallNow());
+    if (login) {
+      entry.done(*std::move(login));
+    } else if (waiting->IsFull()) {
+      entry.done(Undecided("too many logins are waiting for the provider's keys"));
+    } else {
+      waiting->Add(std::move(entry));
+    }
+  }
+}
+
+}  // namespace
+
+struct Backend::Shared {
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::shared_ptr<const Verifier> verifier;
+  std::shared_ptr<const BrowserLogin> browser_login;
+  PendingLogins arrived;
+  bool has_download_ended = false;
+  bool is_stopped = false;
+};
+
+Backend::Backend(net::HttpClient* http, base::Logger log)
+    : http_(http), log_(std::move(log)), shared_(std::make_shared<Shared>()) {}
+
+Backend::~Backend() { Stop(); }
+
+absl::StatusOr<std::shared_ptr<Backend>> Backend::Create(Settings settings, net::HttpClient* http,
+                                                         base::Logger log) {
+  std::shared_ptr<Backend> backend(new Backend(http, std::move(log)));
+  WARREN_RETURN_IF_ERROR(backend->Reload(std::move(settings)));
+  return backend;
+}
+
+absl::Status Backend::Reload(Settings settings) {
+  const auto on_end = [weak = std::weak_ptr(shared_)] {
+    const std::shared_ptr<Shared> shared = weak.lock();
+    if (shared == nullptr) return;
+    const std::lock_guard lock(shared->mutex);
+    shared->has_download_ended = true;
+    shared->changed.notify_one();
+  };
+  std::unique_lock lock(shared_->mutex);
+  const std::shared_ptr<const Verifier> previous = shared_->verifier;
+  lock.unlock();  // Shards must not wait for the key files.
+  WARREN_ASSIGN_OR_RETURN(
+      Verifier verifier,
+      Verifier::Create(std::move(settings), {http_, log_, on_end}, previous.get()));
+  WARREN_ASSIGN_OR_RETURN(BrowserLogin login, BrowserLogin::Create(verifier.settings(), http_));
+  lock.lock();
+  shared_->verifier = std::make_shared<const Verifier>(std::move(verifier));
+  shared_->browser_login = std::make_shared<const BrowserLogin>(std::move(login));
+  return absl::OkStatus();
+}
+
+std::shared_ptr<const BrowserLogin> Backend::browser_login() const {
+  const std::lock_guard lock(shared_->mutex);
+  return shared_->browser_login;
+}
+
+std::string_view Backend::name() const { return kBackendName; }
+
+void Backend::LogIn(const broker::Credentials& credentials, const broker::Peer&,
+                    broker::LoginFn done) {
+  using Kind = broker::Credentials::Kind;
+  if (credentials.kind != Kind::kToken && credentials.kind != Kind::kPassword) {
+    return done({.why_not = "OAuth 2 needs a token; it cannot look up a user by name"});
+  }
+  const absl::Status form = CheckForm(credentials.secret.Reveal());
+  if (!form.ok()) return done({.why_not = std::string(form.message())});
+  std::unique_lock lock(shared_->mutex);
+  if (shared_->is_stopped || shared_->arrived.IsFull()) {
+    const char* const why =
+        shared_->is_stopped ? "the node is stopping" : "too many tokens at once";
+    lock.unlock();
+    return done(Undecided(why));
+  }
+  shared_->arrived.Add({credentials.secret, std::move(done)});
+  if (!thread_.joinable()) thread_ = std::thread([this] { Work(); });
+  shared_->changed.notify_one();
+}
+
+void Backend::Work() {
+  base::NameThisThread("oauth");
+  Shared& shared = *shared_;
+  PendingLogins waiting;
+  for (bool is_stopped = false; !is_stopped;) {
+    std::unique_lock lock(shared.mutex);
+    base::WaitFor(shared.changed, lock, shared.verifier->settings().key_retry_interval, [&shared] {
+      return shared.is_stopped || shared.has_download_ended || !shared.arrived.all.empty();
+    });
+    is_stopped = shared.is_stopped;
+    const std::shared_ptr<const Verifier> verifier = shared.verifier;
+    PendingLogins arrived = std::exchange(shared.arrived, {});
+    const bool has_download_ended = std::exchange(shared.has_download_ended, false);
+    lock.unlock();
+    if (has_download_ended) {
+      VerifyAll(std::exchange(waiting, {}), *verifier, Verifier::Attempt::kAfterDownload, &waiting);
+    }
+    VerifyAll(std::move(arrived), *verifier, Verifier::Attempt::kFirst, &waiting);
+    if (!is_stopped) verifier->RefreshKeys();
+  }
+  for (PendingLogins::Entry& entry : waiting.all) entry.done(Undecided("the node is stopping"));
+}
+
+void Backend::Stop() {
+  std::unique_lock lock(shared_->mutex);
+  shared_->is_stopped = true;
+  shared_->changed.notify_one();
+  std::thread thread = std::move(thread_);
+  lock.unlock();
+  if (thread.joinable()) thread.join();
+}
+
+}  // namespace warren::auth::oauth
