@@ -32,14 +32,26 @@ export function ExplainAccess() {
       method: "POST",
       path: "/api/auth/explain",
       body: { user, ...(password ? { password } : {}), ...Object.fromEntries(objects) },
-      command: command("warrenctl", "explain_access", user, ...options, ...(password ? ["--password", "-"] : [])),
+      command: command(
+        "warrenctl",
+        "explain_access",
+        user,
+        ...options,
+        ...(password ? ["--password", "-"] : []),
+      ),
     };
   };
   return (
     <>
       <Action<Row[]> button="Explain" call={call} then={setSteps}>
         <Text form={form} name="user" label="User" required />
-        <Text form={form} name="password" label="Password or token" type="password" hint="Empty: only look the user up" />
+        <Text
+          form={form}
+          name="password"
+          label="Password or token"
+          type="password"
+          hint="Empty: only look the user up"
+        />
         <Choice
           form={{ ...form, values: { ...form.values, vhost } }}
           name="vhost"
