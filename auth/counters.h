@@ -1,4 +1,4 @@
-// What a backend has done since the start of the node.
+// The counts of a backend's logins and checks since the start of the node.
 #pragma once
 
 #include <cstdint>

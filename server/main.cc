@@ -206,7 +206,7 @@ std::vector<std::string> FilesToWatch(const Assembled& assembled, const Config& 
   return paths;
 }
 
-// Returns whether the server has accepted all. What it accepts is copied to `after_reset`.
+// Copies the settings that the server accepts to `after_reset`. Returns false if it refuses some.
 bool ReloadServer(const Config& read, Server& server, const base::Logger& logger,
                   Config* after_reset) {
   const absl::Status tls = server.ReloadTls(read);
@@ -229,7 +229,7 @@ bool ReloadServer(const Config& read, Server& server, const base::Logger& logger
   return tls.ok() && backends.ok();
 }
 
-// What a reload changes, and a reset keeps.
+// The settings that a reload changes. They stay in force after a reset.
 struct Reloaded {
   SettingsInForce& settings;
   replication::PeerSecrets& secrets;

@@ -16,7 +16,7 @@
 
 namespace warren::broker {
 
-// Who has sent a request, and from where.
+// The user who has sent a request, and the client's interface and address.
 struct Actor {
   std::string user = {};           // Empty: the node itself.
   std::string backend = {};        // See Principal::backend().
@@ -25,7 +25,7 @@ struct Actor {
   std::string request = {};  // The HTTP route, or the method of the admin API.
 };
 
-// What was done, to which object. Must contain no secrets.
+// An action and its object. Must contain no secrets.
 struct AuditEntry {
   base::LogName event;
   std::string user{};  // The user who was changed.
