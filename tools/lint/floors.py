@@ -3,7 +3,7 @@
 A folder or file belongs to the longest entry that is a prefix of its path.
 """
 
-_LOGIC = ["base", "raft", "queue", "amqp"]
+_LOGIC = ["base", "raft", "queue", "amqp", "amqp10"]
 _NODE = _LOGIC + ["proto", "net", "replication", "replication/log", "cluster"]
 _LINKED = _NODE + ["broker", "auth", "links", "federation", "shovel"]
 _ALL = _LINKED + ["protocols", "operations", "management", "server", "cli"]
@@ -16,6 +16,7 @@ MAY_INCLUDE = {
     "raft": ["base"],
     "queue": ["base"],
     "amqp": ["base"],
+    "amqp10": ["base", "amqp"],
     "replication/log": ["base", "raft"],
     "replication": ["base", "proto", "raft", "queue", "replication/log"],
     "cluster": _LOGIC + ["proto", "replication", "replication/log"],
@@ -83,6 +84,7 @@ TEST_CLIENTS = "protocols/amqp091/testing"
 PURE = [
     "raft",
     "queue",
+    "amqp10",
     "replication/liveness",
     "replication/protocol",
     "replication/session",
