@@ -3,7 +3,7 @@
 A folder or file belongs to the longest entry that is a prefix of its path.
 """
 
-_LOGIC = ["base", "raft", "queue", "amqp", "amqp10"]
+_LOGIC = ["base", "raft", "queue", "amqp", "amqp10", "stream"]
 _NODE = _LOGIC + ["proto", "net", "replication", "replication/log", "cluster"]
 _LINKED = _NODE + ["broker", "auth", "links", "federation", "shovel"]
 _ALL = _LINKED + ["protocols", "operations", "management", "server", "cli"]
@@ -17,6 +17,7 @@ MAY_INCLUDE = {
     "queue": ["base"],
     "amqp": ["base"],
     "amqp10": ["base", "amqp"],
+    "stream": ["base", "amqp"],
     "replication/log": ["base", "raft"],
     "replication": ["base", "proto", "raft", "queue", "replication/log"],
     "cluster": _LOGIC + ["proto", "replication", "replication/log"],
@@ -85,6 +86,7 @@ PURE = [
     "raft",
     "queue",
     "amqp10",
+    "stream",
     "replication/liveness",
     "replication/protocol",
     "replication/session",
