@@ -1,6 +1,7 @@
 // The state of shovels. Their definitions are runtime parameters, which parameters.cc changes.
 #include "shovel/shovels.h"
 
+#include <boost/json/serialize.hpp>
 #include <utility>
 
 #include "amqp/uri.h"
