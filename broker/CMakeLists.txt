@@ -1,5 +1,5 @@
 warren_add_folders(
-  ports messages limits routing topology access publishing consuming clients queues catalog dead_letters testing events)
+  ports messages limits routing topology access publishing consuming clients queues streams catalog dead_letters testing events)
 
 warren_library(
   NAME broker

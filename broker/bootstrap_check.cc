@@ -8,6 +8,7 @@
 #include "broker/bootstrap.h"
 #include "broker/topology/topology.h"
 #include "cluster/catalog/catalog.h"
+#include "replication/transport/hello.h"
 
 namespace warren::broker {
 
@@ -23,6 +24,8 @@ absl::Status CheckBootstrap(const BrokerConfig& config) {
   Bootstrap bootstrap(&writer);
   cluster::Catalog catalog;
   std::vector<cluster::Change> changes;
+  catalog.Apply(cluster::SetClusterSettings{{.protocol = replication::kProtocolMax}}, &changes);
+  changes.clear();
   catalog.Describe(&changes);
   std::shared_ptr<const Topology> topology = Topology::Empty()->With(changes);
   while (true) {

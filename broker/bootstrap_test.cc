@@ -136,20 +136,28 @@ TEST_F(BootstrapTest, TheFirstNodeNamesTheCluster) {
   EXPECT_EQ(name(), "none");
 }
 
-constexpr const char* kWithStream = R"({
-  "queues": [{"name": "s", "vhost": "/", "arguments": {"x-queue-type": "stream"}},
+constexpr const char* kWithUnknownType = R"({
+  "queues": [{"name": "s", "vhost": "/", "arguments": {"x-queue-type": "odd"}},
              {"name": "q", "vhost": "/"}],
   "bindings": [
     {"source": "amq.fanout", "vhost": "/", "destination": "s", "destination_type": "queue"},
     {"source": "amq.fanout", "vhost": "/", "destination": "q", "destination_type": "queue"}]})";
 
-TEST_F(BootstrapTest, StreamsAreSkippedDuringImport) {
-  config_.definitions = {{.source = "f", .json = kWithStream}};
+TEST_F(BootstrapTest, TheFirstStartImportsStreams) {
+  config_.definitions = {{.source = "f", .json = R"({"queues": [
+      {"name": "s", "vhost": "/", "durable": true, "arguments": {"x-queue-type": "stream"}}]})"}};
+  Restart();
+  ASSERT_EQ(broker_->ListQueues().size(), 1u);
+  EXPECT_TRUE(broker_->ListQueues().front().queue->traits().is_stream);
+}
+
+TEST_F(BootstrapTest, UnknownQueueTypesAreSkippedDuringImport) {
+  config_.definitions = {{.source = "f", .json = kWithUnknownType}};
   Restart();
   EXPECT_EQ(broker_->ListQueues().size(), 1u);
   ASSERT_THAT(broker_->Submit(cluster::DeleteQueue{.vhost = "/", .name = "q", .group = {}}),
               IsOk());
-  ASSERT_THAT(broker_->ImportDefinitions("g", kWithStream), IsOk());
+  ASSERT_THAT(broker_->ImportDefinitions("g", kWithUnknownType), IsOk());
   EXPECT_EQ(broker_->ListQueues().size(), 1u);
 }
 

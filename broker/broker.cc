@@ -136,9 +136,11 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   replication::NodePlatform platform = platform_;
   platform.dead_letters = core_.get();
   platform.queue_events = core_.get();
-  platform.machines[replication::GroupKind::kCatalog] = [this](replication::GroupHandle* group) {
-    return core_->MakeMachine(replication::GroupKind::kCatalog, group);
-  };
+  for (const auto kind : {replication::GroupKind::kCatalog, replication::GroupKind::kStream}) {
+    platform.machines[kind] = [this, kind](replication::Group* group) {
+      return core_->MakeMachine(kind, group);
+    };
+  }
   if (!platform.transport) platform.transport = StandaloneTransport();
   WARREN_ASSIGN_OR_RETURN(node_, replication::Node::Open(std::move(node), std::move(platform)),
                           config_.data_label);
@@ -146,6 +148,12 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   core_->BeginShards(node_.get());
   AwaitShards();
   WARREN_RETURN_IF_ERROR(StartCatalog());
+  // ClusterStateMonitor would do this too late for definitions that need the latest protocol.
+  if (cluster::SetClusterSettings raise = {topology()->settings()};
+      ListMembers().size() <= 1 && raise.settings.protocol < node_->identity().protocol_max) {
+    raise.settings.protocol = node_->identity().protocol_max;
+    Ask(raise, nullptr);
+  }
   WARREN_RETURN_IF_ERROR(RunBootstrap());
   // The alarms must be known before the first client publishes.
   const ShardNo home = core_->catalog().shard();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/access/catalog_backend.h"
+#include "broker/streams/replica.h"
 
 namespace warren::broker {
 
@@ -37,6 +38,12 @@ BrokerCore::BrokerCore(const BrokerConfig* config, ShardNo shards, CorePlatform 
 }
 
 BrokerCore::~BrokerCore() = default;
+
+std::unique_ptr<replication::StateMachine> BrokerCore::MakeMachine(replication::GroupKind kind,
+                                                                   replication::Group* group) {
+  if (kind != replication::GroupKind::kStream) return catalog_.MakeMachine(kind, group);
+  return std::make_unique<streams::Replica>(group, shared_.clock, config_.planted_bug);
+}
 
 // ---- The start ----------------------------------------------------------------------------------
 

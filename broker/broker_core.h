@@ -54,11 +54,9 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
   BrokerCore(const BrokerConfig* config, replication::ShardNo shards, CorePlatform platform);
   ~BrokerCore() override;
 
-  // Creates the machines of groups that are not queues. Returns null unless `kind` is the catalog.
+  // Creates the machines of the catalog and of streams. Returns null for other kinds.
   std::unique_ptr<replication::StateMachine> MakeMachine(replication::GroupKind kind,
-                                                         replication::GroupHandle* group) {
-    return catalog_.MakeMachine(kind, group);
-  }
+                                                         replication::Group* group);
 
   // ---- The steps of the start
 

@@ -6,9 +6,11 @@
 #include "broker/catalog/queue_types.h"
 #include "broker/cluster_name.h"
 #include "broker/ineffective_settings.h"
+#include "broker/messages/message_position.h"
 #include "broker/ports/availability.h"
 #include "broker/publishing/reply_to.h"
 #include "broker/server_properties.h"
+#include "broker/streams/handle.h"
 
 namespace warren::broker {
 
@@ -47,6 +49,22 @@ UnfinishedLimits UnfinishedLimitsOf(const BrokerConfig& config,
   const uint64_t share = std::min(memory_max / 8 / shards, kShardBytesMax);
   return {.connection_bytes_max = std::max(share / 2, two_messages),
           .shard_bytes_max = std::max(share, two_messages)};
+}
+
+// After the loss of a majority, streams may give the offsets of lost messages to new ones.
+bool BeginsNewHistory(const cluster::Change& change) {
+  const auto* const put = std::get_if<cluster::GlobalParameterPut>(&change);
+  return put != nullptr && put->parameter->name == kHistoryParameter;
+}
+
+bool ConsumesFromStream(const Client& client, const Topology& topology) {
+  const VhostView* const vhost = topology.FindVhost(client.vhost());
+  std::vector<ConsumerRow> consumers;
+  client.AddTo(&consumers);
+  return vhost != nullptr && std::ranges::any_of(consumers, [vhost](const ConsumerRow& each) {
+           const QueuePointer* const queue = vhost->FindQueue(each.queue);
+           return queue != nullptr && (*queue)->traits().is_stream;
+         });
 }
 
 }  // namespace
@@ -124,7 +142,8 @@ void ShardBroker::Begin(Shard* shard) {
   router_ = std::make_unique<MessageRouter>(shared_->node->identity().node, recorder_.get());
   QueueHandleConfig handles = shared_->config->handles;
   handles_ = std::make_unique<SessionHandles>(
-      handles, shard, [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); });
+      handles, shard, [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
+      streams::HandleMaker(shared_->random()));
   directory_ = std::make_unique<CatalogDirectory>(
       CatalogDirectory::Platform{.node = shared_->node,
                                  .shard = shard,
@@ -182,6 +201,7 @@ void ShardBroker::BeginClients() {
   platform_.tracer = event_publisher_.tracer();
   platform_.counters = [this](std::string_view protocol) { return &all_counters_[protocol]; };
   platform_.is_down = [this](const cluster::Queue& queue) { return IsDown(queue, *shard_); };
+  platform_.is_reachable = [this](cluster::NodeId node) { return shard_->Trusts(node); };
   platform_.now = [this] { return shard_->Now(); };
   platform_.random = shared_->random;
   platform_.node = shared_->node->identity().node;
@@ -215,6 +235,9 @@ bool ShardBroker::AdmitSocket() {
 void ShardBroker::SetFeatures(const OptionalFeatures& features) {
   event_publisher_.PublishEvents(features.publishes_events);
   client_config_.disabled_exchange_types = features.disabled_exchange_types;
+  client_config_.stream_addresses = features.stream_addresses;
+  members_->Advertise(features.stream_addresses);
+  if (shared_->catalog->shard() == number_) members_->Tick(shared_->alarms.Get().alarms);
 }
 
 // Operators may rename the cluster or complete an upgrade. Existing connections are not told.
@@ -321,8 +344,10 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
     const auto* const put = std::get_if<cluster::QueuePut>(&change);
     const auto* const gone = std::get_if<cluster::QueueGone>(&change);
     const bool concerns = (put != nullptr && put->queue->has_moved) ||
+                          (put != nullptr && put->config_changed && put->queue->config.stream) ||
                           (gone != nullptr && gone->queue->traits().is_replicated) ||
                           (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
+                          BeginsNewHistory(change) ||
                           std::holds_alternative<cluster::ExchangeGone>(change) ||
                           std::holds_alternative<cluster::UserGone>(change) ||
                           std::holds_alternative<cluster::UserPut>(change) ||
@@ -341,6 +366,11 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
 void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   clients_.OnChanges(changes);
   exchange_watchers_.OnChanges(changes);
+  if (std::ranges::any_of(changes, BeginsNewHistory)) {
+    clients_.DisconnectIf(
+        [this](const Client& client) { return ConsumesFromStream(client, *topology_->Current()); },
+        "the cluster was recovered after the loss of its majority; streams may have lost messages");
+  }
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) handles_->OnMoved(put->queue);
     if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {

@@ -55,6 +55,7 @@ class ShardBroker;
 struct OptionalFeatures {
   bool publishes_events = true;  // To the event exchange, if it is configured.
   std::set<std::string, std::less<>> disabled_exchange_types = {};
+  cluster::StreamAddresses stream_addresses = {};
 };
 
 // State shared by all shards of a node. Must outlive them.
@@ -152,6 +153,7 @@ class ShardBroker {
     return clients_.DisconnectIf(which, reason);
   }
   Directory& directory() { return *directory_; }
+  QueueHandles& handles() { return *handles_; }
 
   bool HasRoomForDeadLetters() const { return dead_letters_.HasRoom(); }
   // Events of this shard's groups. They are processed later.

@@ -90,6 +90,10 @@ void ShardBroker::AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const {
     sums->unacknowledged_bytes += counts.leased_bytes;
     sums->delayed += counts.delayed + counts.retrying;
     sums->dead_letters += counts.dead_letters;
+    if (const std::optional<StreamStatus> stream = type->stream_status(*group.machine())) {
+      sums->stream_messages += counts.ready;
+      sums->stream_segments += stream->segments;
+    }
     sums->oldest_age = std::max(sums->oldest_age, OldestAge(group, counts));
     return 0;
   });
@@ -132,6 +136,7 @@ void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
     const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
     if (type == nullptr) return 1;
     row.counts = type->counts(*group->machine());
+    row.stream = type->stream_status(*group->machine());
     row.voters = VotersOf(*group);
     row.stalled.assign(group->stalled().begin(), group->stalled().end());
     row.serves = group->leads();

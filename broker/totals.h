@@ -10,6 +10,7 @@
 #include "broker/limits/alarms.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/rows.h"
+#include "broker/ports/stream_status.h"
 #include "cluster/catalog/records.h"
 #include "queue/inspection.h"
 
@@ -48,8 +49,10 @@ struct QueueSums {
   uint64_t delayed = 0;
   uint64_t dead_letters = 0;      // Kept until their target queue confirms them.
   absl::Duration oldest_age;      // Of the oldest ready message.
-  uint64_t short_of_members = 0;  // Quorum queues with too few members; see MissingMembers().
-  LogPositions logs;              // Also of the followers on this node.
+  uint64_t short_of_members = 0;  // Queues with too few members; see MissingMembers().
+  uint64_t stream_messages = 0;   // The part of `ready` that streams keep.
+  uint64_t stream_segments = 0;
+  LogPositions logs;  // Also of the followers on this node.
 };
 
 // The sums of all shards at about the same time.
@@ -93,6 +96,7 @@ struct QueueRow {
   uint64_t memory_bytes = 0;  // The state of the queue; with its messages if it is in memory.
   absl::Duration oldest_age;  // Of the oldest ready message; zero if there is none.
   LogPositions log;
+  std::optional<StreamStatus> stream;  // Set if this node has a replica of a stream.
 };
 
 // Returns how many members the queue lacks in a cluster with this number of nodes. A member on an

@@ -24,6 +24,7 @@ warren_library(
     commands/replica_commands.cc
     commands/routing_commands.cc
     commands/shovel_commands.cc
+    commands/stream_commands.cc
     commands/user_commands.cc
     commands/vhost_commands.cc
     definitions_upload.cc
@@ -59,7 +60,7 @@ target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}
 warren_program(NAME warrenctl SOURCES main.cc DEPS warren::cli)
 
 # It answers to the names of RabbitMQ's programs, so that scripts need not be changed.
-set(names rabbitmqctl rabbitmq-queues rabbitmq-diagnostics rabbitmq-plugins rabbitmq-upgrade)
+set(names rabbitmqctl rabbitmq-queues rabbitmq-streams rabbitmq-diagnostics rabbitmq-plugins rabbitmq-upgrade)
 foreach(name IN LISTS names)
   add_custom_command(TARGET warrenctl POST_BUILD
     COMMAND "${CMAKE_COMMAND}" -E create_symlink warrenctl "$<TARGET_FILE_DIR:warrenctl>/${name}"

@@ -130,7 +130,8 @@ std::string BashCompletion(std::span<const CommandGroup> table) {
       "  esac\n"
       "  mapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$word\")\n"
       "}\n"
-      "complete -F _warrenctl warrenctl rabbitmqctl rabbitmq-queues rabbitmq-diagnostics "
+      "complete -F _warrenctl warrenctl rabbitmqctl rabbitmq-queues rabbitmq-streams "
+      "rabbitmq-diagnostics "
       "rabbitmq-upgrade\n");
 }
 

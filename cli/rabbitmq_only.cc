@@ -15,7 +15,6 @@ constexpr std::string_view kNoInterceptors = "Warren has no channel interceptors
 constexpr std::string_view kNoMirrors = "classic queues are not mirrored; use quorum queues";
 constexpr std::string_view kNoRename =
     "a node keeps its name; remove it from the cluster, and add one with another name";
-constexpr std::string_view kNoStreams = "Warren has no streams yet";
 constexpr std::string_view kNoMqtt = "Warren does not support MQTT yet";
 constexpr std::string_view kOpenSsl =
     "Warren uses OpenSSL: `openssl ciphers -v` lists the cipher suites";
@@ -42,6 +41,7 @@ constexpr Entry kEntries[] = {
     {"cipher_suites", kOpenSsl},
     {"command_line_arguments", kSettings},
     {"consume_event_stream", "bind a queue to the exchange amq.rabbitmq.event to receive events"},
+    {"coordinator_status", "each stream elects its own leader; see stream_status"},
     {"deactivate_free_disk_space_monitoring",
      "free disk space is always monitored; set_disk_free_limit changes the limit"},
     {"decode", kNoAdvancedConfig},
@@ -67,7 +67,6 @@ constexpr Entry kEntries[] = {
     {"list_operator_policies_with_classic_queue_mirroring", kMirrorPolicies},
     {"list_policies_that_match", "list_queues name policy shows the policy of each queue"},
     {"list_policies_with_classic_queue_mirroring", kMirrorPolicies},
-    {"list_stream_connections", kNoStreams},
     {"list_unresponsive_queues", "list_queues --offline lists queues that are not available"},
     {"log_tail_stream", "run `tail -f` with the file that log_location shows"},
     {"maybe_stuck", kNoErlang},
@@ -84,7 +83,6 @@ constexpr Entry kEntries[] = {
     {"runtime_thread_stats", kNoErlang},
     {"schema_info", kSettings},
     {"set_channel_interceptor_priorities", kNoInterceptors},
-    {"stream_status", kNoStreams},
     {"sync_queue", kNoMirrors},
     {"update_cluster_nodes", kNoRename},
 };

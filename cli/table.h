@@ -25,6 +25,7 @@ CommandGroup PolicyCommands();
 CommandGroup ParameterCommands();
 CommandGroup QueueCommands();
 CommandGroup ReplicaCommands();
+CommandGroup StreamCommands();
 CommandGroup RoutingCommands();
 CommandGroup ConnectionCommands();
 CommandGroup DefinitionsCommands();

@@ -144,7 +144,9 @@ void FederationProvider::ListVhost(const broker::VhostView& vhost, Listing* list
   if (const std::vector<SelectedUpstream> all = UpstreamsOfAllQueues(vhost); !all.empty()) {
     vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
       // The upstream cluster has no queue with a name that this one has generated.
-      if (!queue->name.starts_with("amq.")) ListQueue(queue, all, listing);
+      // The messages of a stream cannot be moved.
+      if (!queue->name.starts_with("amq.") && !queue->traits().is_stream)
+        ListQueue(queue, all, listing);
     });
   }
   absl::flat_hash_map<std::string, std::vector<SelectedUpstream>> policies;

@@ -51,6 +51,8 @@ const std::pair<const char*, const char*> kExpected[] = {
      kVhostUsers},
     {"GET /(queues|exchanges|bindings|policies|operator-policies|vhost-limits)/.*", kVhostReaders},
     {"GET /(consumers|stream|raft-groups)/.*|POST /exchanges/.*/route", kVhostReaders},
+    {"DELETE /stream/connections/.*", kVhostReaders},
+    {"PUT /stream/super-streams/.*", kVhostUsers},
     {".* /queues/(quorum/.*|.*/actions)", kAdministrators},
     {".* /(queues|exchanges|bindings|aliveness-test)/.*", kVhostUsers},
     {".*", kAdministrators},

@@ -65,7 +65,8 @@ bool IsOpen(std::string_view name) {
                                              "cluster_state",
                                              "socket_opts",
                                              "message_stats",
-                                             "open_files"};
+                                             "open_files",
+                                             "readers"};
   return names->contains(name);
 }
 
@@ -156,6 +157,7 @@ class CapturesTest : public ApiTest {
         R"({"pattern":"^lazy","definition":{"max-length":5},"priority":1,"apply-to":"queues"})");
     put("/api/operator-policies/orders/cap",
         R"({"pattern":".*","definition":{"max-length":500000},"apply-to":"queues"})");
+    put("/api/queues/orders/stream", R"({"arguments":{"x-queue-type":"stream"}})");
     put("/api/global-parameters/g1", R"({"value":5})");
     put("/api/traces/orders/all-messages",
         R"({"format":"json","pattern":"#","max_payload_bytes":1000})");
@@ -258,12 +260,10 @@ TEST_F(CapturesTest, ObjectsHaveRabbitMqsFields) {
       {"GET /api/connections/nosuch/channels admin ", 404},
       {"GET /api/nodes/nosuch admin ", 404},
       {"GET /api/user-limits manager ", 401},
-      // Hashes of arguments differ. The test has no connections between nodes, no streams and no
-      // certificates.
+      // Hashes of arguments differ. The test has no connections between nodes and no certificates.
       {"GET /api/bindings/orders/e/route/q/classic.args/~RfArsQ admin ", 404},
       {"GET /api/bindings/orders/e/route/q/classic.args/rk~ZhZMSw admin ", 404},
       {"GET /api/connections/%3Crabbit%40node1.1797821333.31876.0%3E admin ", 404},
-      {"GET /api/queues/orders/stream admin ", 404},
       {"GET /api/health/checks/certificate-expiration/2/years admin ", 200},
       // The test has no shovels.
       {"GET /api/shovels/vhost/%2F/dynamic-copy admin ", 404},
@@ -296,12 +296,8 @@ TEST_F(CapturesTest, ResponsesToChangesMatchRabbitMq) {
       // AMQP does not support such long names.
       {absl::StrCat("PUT /api/vhosts/", long_name, " admin {}"), 400},
       {absl::StrCat("DELETE /api/vhosts/", long_name, " admin "), 404},
-      // There is only one node, and there are no streams.
+      // There is only one node.
       {R"(PUT /api/queues/scratch/q4 admin {"node":"rabbit@node2"})", 400},
-      {R"(POST /api/queues/scratch/ss/get admin )"
-       R"({"count":1,"ackmode":"ack_requeue_false","encoding":"auto"})",
-       404},
-      {"DELETE /api/queues/scratch/ss/contents admin ", 404},
       // Erlang writes an empty object as [].
       {R"(POST /api/exchanges/scratch/amq.default/publish admin {"properties":[],)"
        R"("routing_key":"q1","payload":"x","payload_encoding":"string"})",
@@ -320,6 +316,7 @@ TEST_F(CapturesTest, ResponsesToChangesMatchRabbitMq) {
     // These queues existed before each file was captured.
     Put("/api/queues/scratch/q1", R"({"durable":true})");
     Put("/api/queues/scratch/q2", R"({"durable":true})");
+    Put("/api/queues/scratch/ss", R"({"arguments":{"x-queue-type":"stream"}})");
     absl::StrAppend(&report, ReplayFile(absl::StrCat("write/", file, ".json"), expected));
   }
   EXPECT_EQ(report, "");
@@ -334,9 +331,8 @@ TEST_F(CapturesTest, QueriesAndOtherRequestsMatchRabbitMq) {
   std::map<std::string, int> expected = {
       // Newer versions of RabbitMQ answer the same.
       {"GET /api/queues/orders?sort=name&sort_reverse=yes&columns=name admin ", 200},
-      // There is no user guest, and there are no streams.
+      // There is no user guest.
       {"GET /api/whoami guest ", 401},
-      {"PUT /api/feature-flags/stream_queue/enable admin {}", 400},
       // RabbitMQ has failed to start this trace.
       {R"(PUT /api/traces/scratch/t1 admin {"format":"text","pattern":"#"})", 201},
       {"DELETE /api/trace-files/t1.log admin ", 204}};

@@ -41,8 +41,8 @@ class ExampleTest : public ApiTest {
 
 // The test has no AMQP clients, no links and no OAuth provider.
 bool NeedsMoreThanTheTestHas(const Route& route) {
-  for (const char* const part :
-       {"/connections/{name}", "/channels/{name}", "/{node}/restart", "/auth/oauth/"}) {
+  for (const char* const part : {"/connections/{name}", "/connections/{vhost}/{name}",
+                                 "/channels/{name}", "/{node}/restart", "/auth/oauth/"}) {
     if (route.path.find(part) != std::string_view::npos) return true;
   }
   return false;
@@ -55,6 +55,11 @@ TEST_F(ExampleTest, AllExamplesSucceed) {
     EXPECT_EQ(example.path.find('{'), std::string::npos) << example.path;
     // A trace cannot be started twice.
     if (route.method == "PUT" && route.path.starts_with("/api/traces/")) Delete(example.path);
+    if (route.path.starts_with("/api/stream/super-streams/")) {  // It cannot be created twice.
+      Delete("/api/exchanges/orders/payments");
+      for (const char* const key : {"0", "1", "2"})
+        Delete(absl::StrCat("/api/queues/orders/payments-", key));
+    }
     const Reply reply = Run(route, example);
     if (NeedsMoreThanTheTestHas(route)) {
       EXPECT_EQ(reply.status, 404) << route.method << " " << example.path << ": " << reply.text;

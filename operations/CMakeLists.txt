@@ -19,13 +19,18 @@ warren_library(
     samples.cc
     statistics.cc
     stop_advisor.cc
+    stream_access.cc
+    stream_clients.cc
+    stream_lag.cc
+    streams.cc
     trace_folder.cc
     trace_format.cc
     tracers.cc
     traces.cc
     trends.cc
   DEPS
-    warren::access warren::auth warren::base_logging warren::broker warren::catalog warren::definitions warren::federation
+    warren::access warren::amqp10_conversion warren::stream
+    warren::auth warren::base_logging warren::broker warren::catalog warren::definitions warren::federation
     warren::links warren::placement warren::reports_proto warren::shovel absl::cord absl::flat_hash_map
     absl::inlined_vector absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)
 

@@ -13,7 +13,6 @@
 #include "operations/trends.h"
 
 namespace warren::operations {
-namespace {
 
 api::Connection ToRow(const broker::ConnectionRow& connection, const std::string& node) {
   api::Connection row;
@@ -45,6 +44,8 @@ api::Connection ToRow(const broker::ConnectionRow& connection, const std::string
   row.set_node(node);
   return row;
 }
+
+namespace {
 
 api::Channel ToRow(const broker::ChannelRow& channel, const std::string& node) {
   api::Channel row;
@@ -93,6 +94,20 @@ std::map<ChannelKey, reports::Channel> OwnChannels(const Context& context) {
     channel.set_peer_port(each.peer.port);
   }
   return channels;
+}
+
+// The stream protocol has no channels. Its consumers get a nameless one that describes the client.
+void AddChannelsOfStreamClients(const Context& context,
+                                std::map<ChannelKey, reports::Channel>* channels) {
+  for (const broker::ConnectionRow& each : context.broker.ListConnections()) {
+    if (each.stream_subscriptions.empty()) continue;
+    reports::Channel& channel = (*channels)[{each.id, 0}];
+    channel.mutable_row()->set_user(each.user);
+    channel.set_node(context.name());
+    channel.set_connection_name(broker::NameOf(each.peer));
+    channel.set_peer_host(each.peer.address);
+    channel.set_peer_port(each.peer.port);
+  }
 }
 
 }  // namespace
@@ -147,6 +162,8 @@ absl::Status ReportConsumers(const Context& context, const Question& question, R
     return std::tie(row.queue, row.connection, row.channel, row.tag);
   });
   std::map<ChannelKey, reports::Channel> channels = OwnChannels(context);
+  if (std::ranges::count(all, 0, &broker::ConsumerRow::channel) > 0)
+    AddChannelsOfStreamClients(context, &channels);
   const auto timeout = context.broker.topology()->settings().consumer_timeout;
   for (const broker::ConsumerRow& each : all) {
     reports::Consumer& consumer = *report->add_consumers();
@@ -154,6 +171,7 @@ absl::Status ReportConsumers(const Context& context, const Question& question, R
     *consumer.mutable_channel() = channels[{each.connection, each.channel}];
     consumer.set_vhost(each.vhost);
     consumer.set_exclusive(each.exclusive);
+    if (each.next_offset) consumer.set_next_offset(*each.next_offset);
     if (timeout) consumer.set_timeout_milliseconds(static_cast<uint64_t>(*timeout / 1000));
   }
   return absl::OkStatus();

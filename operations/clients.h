@@ -10,6 +10,8 @@
 
 namespace warren::operations {
 
+api::Connection ToRow(const broker::ConnectionRow& connection, const std::string& node);
+
 // Closes at most `limit` connections of the cluster that match, those of this node first. Their
 // clients get the reason. Returns how many were closed.
 uint64_t CloseConnections(const Context& context,

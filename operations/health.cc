@@ -42,6 +42,8 @@ constexpr auto kProtocolNames = std::to_array<std::pair<std::string_view, std::s
      {"amqp/tls", "amqp/ssl"},
      {"stomps", "stomp/ssl"},
      {"stomp/tls", "stomp/ssl"},
+     {"streams", "stream"},
+     {"stream/tls", "stream/ssl"},
      {"webstomp", "http/web-stomp"},
      {"webstomp/ssl", "https/web-stomp"},
      {"webstomp/tls", "https/web-stomp"},

@@ -22,7 +22,7 @@ using cluster::NodeId;
 constexpr absl::Duration kReplicaTimeout = absl::Hours(1);
 constexpr size_t kNamed = 5;
 
-bool IsQuorum(const cluster::Queue& queue) { return queue.traits().is_replicated; }
+bool IsReplicated(const cluster::Queue& queue) { return queue.traits().is_replicated; }
 
 uint64_t MessagesIn(const queue::Counts& counts) {
   return counts.ready + counts.leased + counts.delayed + counts.retrying + counts.dead_letters;
@@ -98,7 +98,7 @@ std::vector<NodeEvacuation::Part> NodeEvacuation::Parts(Spares spares) const {
   std::vector<cluster::Place> places;
   if (spares == Spares::kTaken) places = PlacesOf(member_list, self, loads);
   for (Part& part : parts) {
-    if (!IsQuorum(*part.queue)) continue;
+    if (!IsReplicated(*part.queue)) continue;
     part.others = OthersOf(part.queue->members, self, &places);
     if (!part.others.empty() && !HasMajority(part.others, member_list)) part.others.clear();
   }
@@ -130,7 +130,7 @@ absl::Status NodeEvacuation::CheckLoss(Spares spares) const {
   const bool is_alone = context_.Nodes().nodes().size() == 1;
   for (const Part& part : Parts(spares)) {
     const uint64_t held = messages[part.queue->group];
-    const bool may_go = !is_alone && !IsQuorum(*part.queue) && held == 0;
+    const bool may_go = !is_alone && !IsReplicated(*part.queue) && held == 0;
     if (may_go || !part.others.empty()) continue;
     lost.push_back(part.queue);
     messages_lost += held;
@@ -191,7 +191,7 @@ absl::Status NodeEvacuation::Place(const std::vector<Part>& parts) {
 // itself can check that they are empty. On a single node there are none.
 absl::Status NodeEvacuation::DeleteEmpty(const std::vector<Part>& parts) const {
   for (const Part& part : parts) {
-    if (IsQuorum(*part.queue)) continue;
+    if (IsReplicated(*part.queue)) continue;
     const auto deleted = context_.broker.DeleteQueue(part.queue, {.if_empty = true});
     if (!deleted.ok() && !absl::IsNotFound(deleted.status())) return deleted.status();
   }

@@ -11,12 +11,12 @@
 
 namespace warren::operations {
 
-// Each quorum queue keeps its number of replicas if there are enough other nodes. Queues that
+// A replicated queue keeps its number of replicas if there are enough other nodes. Queues that
 // cannot be moved are reported and prevent the node from leaving, unless the operator accepts their
 // loss:
 //
 //   single node    all durable queues
-//   in a cluster   classic queues with messages; quorum queues whose other members are unavailable
+//   in a cluster   classic queues with messages; replicated ones without other running members
 //
 // Thread safety: one thread, which may block.
 class NodeEvacuation {
@@ -34,7 +34,7 @@ class NodeEvacuation {
   // Removes all replicas from this node. Requires: the node has no clients, and leads only queues
   // that no other node can lead.
   absl::Status RemoveReplicas();
-  // Restores the previous members of quorum queues. Call if the node stays in the cluster after an
+  // Restores the previous members of the queues. Call if the node stays in the cluster after an
   // error.
   absl::Status Restore();
 

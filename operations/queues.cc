@@ -62,6 +62,15 @@ void PutCounts(const queue::Counts& counts, reports::QueueState* state) {
   state->set_consumers(counts.consumers);
 }
 
+void PutStream(const broker::StreamStatus& status, reports::StreamState* state) {
+  state->set_first_offset(status.first.value());
+  state->set_next_offset(status.next.value());
+  state->set_segments(status.segments);
+  state->set_last_chunk(status.last_chunk.value());
+  state->set_first_time(status.first_time.ms);
+  state->set_last_time(status.last_time.ms);
+}
+
 void PutCounts(const reports::QueueState& state, api::Queue* row) {
   row->set_messages(state.messages());
   row->set_messages_ready(state.ready());
@@ -93,7 +102,7 @@ api::Queue ToRow(const cluster::Queue& queue, const reports::QueueState* state,
         broker::ConnectionPid(nodes.NameOf(queue.owner->node), queue.owner->connection));
   for (const cluster::NodeId member : queue.members) row.add_members(nodes.NameOf(member));
   for (const std::string& name : OnlineMembers(queue, state, nodes)) row.add_online(name);
-  row.set_state(state == nullptr ? "down" : "running");
+  row.set_state(std::string(StateName(queue, state, nodes)));
   row.set_pid(broker::ConnectionPid(state == nullptr ? row.members(0) : state->node(),
                                     queue.group.value()));
   if (state == nullptr) return row;
@@ -118,6 +127,7 @@ absl::Status ReportQueues(const Context& context, const Question& question, Repo
     state.set_group(row.queue->group.value());
     state.set_node(context.name());
     PutCounts(row.counts, &state);
+    if (row.stream) PutStream(*row.stream, state.mutable_stream());
     state.set_memory_bytes(row.memory_bytes);
     state.set_voters(row.voters);
     for (const cluster::NodeId member : row.stalled) state.add_stalled(member.value());
@@ -265,6 +275,14 @@ std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
     if (nodes.IsUp(member) && !is_stalled) names.push_back(nodes.NameOf(member));
   }
   return names;
+}
+
+std::string_view StateName(const cluster::Queue& queue, const reports::QueueState* state,
+                           const MemberList& nodes) {
+  if (state != nullptr) return "running";
+  if (!queue.traits().is_stream) return "down";
+  const size_t online = OnlineMembers(queue, state, nodes).size();
+  return online > 0 && 2 * online <= queue.members.size() ? "minority" : "down";
 }
 
 absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,

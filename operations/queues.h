@@ -50,6 +50,10 @@ class QueueFigures {
 std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
                                        const reports::QueueState* state, const MemberList& nodes);
 
+// Returns "running" or "down". A stream is in "minority" if too few of its members run.
+std::string_view StateName(const cluster::Queue& queue, const reports::QueueState* state,
+                           const MemberList& nodes);
+
 // Sorted by name. Queues without a leader are reported as down.
 absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
                                                    const api::ListQueuesRequest& request);

@@ -42,12 +42,13 @@ std::string_view MembershipName(const raft::Membership& membership, cluster::Nod
   return membership.IsVoter(node) ? "voter" : "learner";
 }
 
-absl::StatusOr<QueuePointer> FindQuorumQueue(const Context& context, const std::string& vhost,
-                                             const std::string& name) {
+absl::StatusOr<QueuePointer> FindReplicatedQueue(const Context& context, const std::string& vhost,
+                                                 const std::string& name) {
   QueuePointer queue;
   WARREN_RETURN_IF_ERROR(context.FindQueue(vhost, name, &queue));
   if (queue->traits().is_replicated) return queue;
-  return absl::InvalidArgumentError(absl::StrCat("queue '", name, "' is not a quorum queue"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("queue '", name, "' is not a quorum queue or a stream"));
 }
 
 absl::StatusOr<std::vector<QueuePointer>> SelectQueues(const Context& context,
@@ -89,6 +90,17 @@ cluster::PlaceQueue Placement(const cluster::Queue& queue, std::vector<NodeId> m
 absl::Status LastOne(const cluster::Queue& queue) {
   return absl::FailedPreconditionError(absl::StrCat(
       "queue '", queue.name, "' has no other member; to remove the last one, delete the queue"));
+}
+
+// Distributes the homes evenly over the nodes, and adds a step for each changed placement.
+void EvenOut(const std::vector<NodeId>& nodes, std::vector<cluster::Placement>* placements,
+             std::vector<cluster::Step>* steps) {
+  for (cluster::Placement& changed : cluster::EvenOutHomes(*placements, nodes)) {
+    const auto old = std::ranges::find(*placements, changed.group, &cluster::Placement::group);
+    steps->emplace_back(cluster::PlaceQueue{
+        .group = changed.group, .members = changed.members, .expected_members = old->members});
+    *old = std::move(changed);
+  }
 }
 
 bool IsOfLeader(const reports::Members& members) {
@@ -165,7 +177,7 @@ absl::Status TransferOwnLeadership(const Context& context, const Question& quest
 absl::StatusOr<std::vector<api::QueueMember>> ListMembers(const Context& context,
                                                           const std::string& vhost,
                                                           const std::string& name) {
-  WARREN_ASSIGN_OR_RETURN(const QueuePointer queue, FindQuorumQueue(context, vhost, name));
+  WARREN_ASSIGN_OR_RETURN(const QueuePointer queue, FindReplicatedQueue(context, vhost, name));
   const reports::Members members = MembersOf(context, *queue);
   if (!members.rows().empty()) return std::vector(members.rows().begin(), members.rows().end());
   return absl::UnavailableError(absl::StrCat("no member of queue '", name, "' answers"));
@@ -174,7 +186,7 @@ absl::StatusOr<std::vector<api::QueueMember>> ListMembers(const Context& context
 absl::Status ChangeMember(const Context& context, MemberChange change,
                           const api::ChangeMemberRequest& request) {
   WARREN_ASSIGN_OR_RETURN(const QueuePointer queue,
-                          FindQuorumQueue(context, request.vhost(), request.queue()));
+                          FindReplicatedQueue(context, request.vhost(), request.queue()));
   MemberList::Node node;
   WARREN_RETURN_IF_ERROR(context.FindNode(request.member(), &node));
   if (change == MemberChange::kAdd && !node.is_up) {
@@ -220,7 +232,7 @@ absl::Status ChangeMembers(const Context& context, MemberChange change,
 
 absl::Status TransferLeadership(const Context& context, const api::ChangeMemberRequest& request) {
   WARREN_ASSIGN_OR_RETURN(const QueuePointer queue,
-                          FindQuorumQueue(context, request.vhost(), request.queue()));
+                          FindReplicatedQueue(context, request.vhost(), request.queue()));
   MemberList::Node node;
   WARREN_RETURN_IF_ERROR(context.FindNode(request.member(), &node));
   std::vector<NodeId> members = queue->members;
@@ -251,6 +263,11 @@ absl::Status TransferLeadership(const Context& context, const api::ChangeMemberR
 
 absl::StatusOr<std::vector<api::NodeLoad>> Rebalance(const Context& context,
                                                      const api::RebalanceRequest& request) {
+  const std::optional<cluster::QueueType> only = cluster::FindQueueType(request.type());
+  if (!only && !request.type().empty() && request.type() != "all") {
+    return absl::InvalidArgumentError(
+        absl::StrCat("expected all, quorum or stream, not '", request.type(), "'"));
+  }
   WARREN_ASSIGN_OR_RETURN(const std::vector<QueuePointer> queues,
                           SelectQueues(context, request.vhost_pattern(), request.queue_pattern()));
   const MemberList member_list = context.Nodes();
@@ -258,28 +275,28 @@ absl::StatusOr<std::vector<api::NodeLoad>> Rebalance(const Context& context,
   for (const MemberList::Node& node : member_list.nodes()) {
     if (node.is_up && !node.record.drained) nodes.push_back(node.record.node);
   }
-  std::vector<cluster::Placement> placements;
-  for (const QueuePointer& queue : queues) {
-    placements.push_back({.group = queue->group, .members = queue->members});
-  }
-  std::map<NodeId, uint32_t> homes;
-  for (const NodeId node : nodes) homes[node] = 0;
-  for (const cluster::Placement& placement : placements) ++homes[placement.members.front()];
+  std::map<cluster::QueueType, std::vector<cluster::Placement>> by_type;
+  for (const QueuePointer& queue : queues)
+    by_type[queue->type].push_back({.group = queue->group, .members = queue->members});
+  std::map<NodeId, api::NodeLoad> loads;
+  for (const NodeId node : nodes) loads.try_emplace(node);
   std::vector<cluster::Step> steps;
-  for (cluster::Placement& placement : cluster::EvenOutHomes(placements, nodes)) {
-    const auto old = std::find_if(placements.begin(), placements.end(),
-                                  [&](const auto& each) { return each.group == placement.group; });
-    --homes[old->members.front()];
-    ++homes[placement.members.front()];
-    steps.emplace_back(cluster::PlaceQueue{.group = placement.group,
-                                           .members = std::move(placement.members),
-                                           .expected_members = old->members});
+  for (auto& [type, placements] : by_type) {
+    if (only.value_or(type) == type) EvenOut(nodes, &placements, &steps);
+    for (const cluster::Placement& placement : placements) {
+      api::NodeLoad& load = loads[placement.members.front()];
+      if (cluster::TraitsOf(type).is_stream) {
+        load.set_streams(load.streams() + 1);
+      } else {
+        load.set_quorum_queues(load.quorum_queues() + 1);
+      }
+    }
   }
   WARREN_RETURN_IF_ERROR(SubmitSteps(context, std::move(steps)));
   std::vector<api::NodeLoad> rows;
-  for (const auto& [node, count] : homes) {
-    rows.emplace_back().set_node(member_list.NameOf(node));
-    rows.back().set_quorum_queues(count);
+  for (auto& [node, load] : loads) {
+    load.set_node(member_list.NameOf(node));
+    rows.push_back(std::move(load));
   }
   return rows;
 }

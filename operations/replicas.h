@@ -1,4 +1,4 @@
-// The members and leaders of quorum queues.
+// The members and leaders of quorum queues and streams.
 #pragma once
 
 #include <vector>
@@ -26,7 +26,7 @@ absl::Status ChangeMembers(const Context& context, MemberChange change,
                            const api::ChangeMembersRequest& request,
                            absl::FunctionRef<bool(const api::ChangedQueue&)> done);
 absl::Status TransferLeadership(const Context& context, const api::ChangeMemberRequest& request);
-// Distributes the leaders evenly over the nodes.
+// Distributes the leaders of each type of queue evenly over the nodes.
 absl::StatusOr<std::vector<api::NodeLoad>> Rebalance(const Context& context,
                                                      const api::RebalanceRequest& request);
 

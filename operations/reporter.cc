@@ -31,6 +31,8 @@ constexpr auto kAnswers = std::to_array<std::pair<Question::Topic, AnswerFn*>>({
     {Question::READ_TRACE_FILE, ReadTraceFile},
     {Question::DELETE_TRACE_FILE, DeleteTraceFile},
     {Question::CLEAR_AUTH_CACHE, ClearOwnAuthCache},
+    {Question::STREAM_CLIENTS, ReportStreamClients},
+    {Question::STREAM_REPLICA, ReportStreamReplica},
 });
 
 }  // namespace

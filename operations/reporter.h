@@ -43,6 +43,7 @@ using AnswerFn = absl::Status(const Context& context, const Question& question, 
 AnswerFn ReportConnections, ReportChannels, ReportConsumers, CloseOwnConnections, ReportQueues,
     ReportLogs, ReportQueueTraffic, ReportExchangeTraffic, ReportMembers, TransferOwnLeadership,
     ReportCritical, ReportNode, ReportEvents, ReportLinks, RestartOwnLink, ReportTraces, StartTrace,
-    StopTrace, ReportTraceFiles, ReadTraceFile, DeleteTraceFile, ClearOwnAuthCache;
+    StopTrace, ReportTraceFiles, ReadTraceFile, DeleteTraceFile, ClearOwnAuthCache,
+    ReportStreamClients, ReportStreamReplica;
 
 }  // namespace warren::operations

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,6 +47,7 @@ struct Sample {
 
   // Counters and gauges of the whole node.
   broker::Totals totals;
+  std::optional<uint64_t> max_offset_lag;  // Of this node's consumers of streams.
 
   // Counters and gauges of each object.
   struct QueueLengths {

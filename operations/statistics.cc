@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/thread_name.h"
+#include "operations/stream_lag.h"
 
 namespace warren::operations {
 namespace {
@@ -67,7 +68,7 @@ void Statistics::TakeSample() {
     sample.queues[row.queue->group] = {.messages = row.counts.total(),
                                        .ready = row.counts.ready,
                                        .unacknowledged = row.counts.leased};
-    if (row.counts.ready > 0) {
+    if (row.counts.ready > 0 && !row.stream) {
       ages.push_back(static_cast<uint64_t>(absl::ToInt64Nanoseconds(row.oldest_age)));
     }
   }
@@ -87,7 +88,10 @@ void Statistics::TakeSample() {
   for (const broker::ExchangeTrafficRow& row : broker_.ListExchangeTraffic()) {
     sample.exchanges[ExchangeKey(*row.exchange)] += row.traffic;
   }
+  for (const StreamLag& lag : OwnStreamLags(&broker_))
+    sample.max_offset_lag = std::max(sample.max_offset_lag.value_or(0), lag.messages);
   Sample node_sample;
+  node_sample.max_offset_lag = sample.max_offset_lag;
   node_sample.time = sample.time;
   node_sample.totals = sample.totals;
   // The new lists are made before the mutex is locked, and the old ones are destroyed after it is

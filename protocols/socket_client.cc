@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "amqp/sasl.h"
 #include "broker/clients/client_channel.h"
 
 namespace warren::broker {
@@ -24,8 +25,11 @@ void SocketClient::OnWritten(size_t /*bytes*/, size_t left) {
   const bool was_full = OutputIsFull();
   unwritten_ = left;
   if (was_full && !OutputIsFull()) Resume();
-  if (had_room || !TakesMessages()) return;
-  // Consumers may get more credit.
+  if (!had_room && TakesMessages()) ResumeDeliveries();
+}
+
+// Consumers may get more credit.
+void SocketClient::ResumeDeliveries() {
   for (const auto& [number, channel] : channels()) channel->FlushLater();
 }
 
@@ -45,7 +49,7 @@ void SocketClient::StartCloseTimer() {
 std::optional<base::MonotonicTime> SocketClient::NextDeadline() const {
   if (IsOver()) return std::nullopt;
   return Earlier(Earlier(send_timer_.next, receive_timer_.next),
-                 Earlier(close_deadline_, Deadline()));
+                 Earlier(Earlier(close_deadline_, timer_), Deadline()));
 }
 
 bool SocketClient::HeartbeatTimer::IsDue(base::MonotonicTime now) {
@@ -62,6 +66,10 @@ void SocketClient::OnDeadline(base::MonotonicTime now) {
     return OnCloseTimeout();
   }
   OnTime(now);
+  if (timer_ && now >= *timer_) {
+    timer_.reset();
+    OnTimer(now);
+  }
   if (send_timer_.IsDue(now) && !std::exchange(has_sent_, false)) {
     SendHeartbeat();
     Dirty();
@@ -73,6 +81,26 @@ void SocketClient::OnDeadline(base::MonotonicTime now) {
   } else if (++missed_checks_ >= 4) {  // Two intervals.
     OnHeartbeatsMissed();
   }
+}
+
+std::vector<std::string> SocketClient::OfferedMechanisms() const {
+  std::vector<std::string> mechanisms = config().mechanisms;
+  if (peer().certificate_name.empty()) std::erase(mechanisms, "EXTERNAL");
+  return mechanisms;
+}
+
+std::optional<Credentials> SocketClient::ReadSasl(std::string_view mechanism,
+                                                  std::string_view response) const {
+  if (mechanism == "EXTERNAL") {
+    return Credentials{.kind = Credentials::Kind::kCertificate, .user = peer().certificate_name};
+  }
+  if (mechanism == "ANONYMOUS") {
+    return Credentials{.user = config().anonymous_user, .secret = config().anonymous_password};
+  }
+  absl::StatusOr<amqp::Credentials> parsed =
+      mechanism == "PLAIN" ? amqp::ParsePlain(response) : amqp::ParseAmqplain(response);
+  if (!parsed.ok()) return std::nullopt;
+  return Credentials{.user = std::move(parsed->username), .secret = std::move(parsed->password)};
 }
 
 ConnectionRow SocketClient::Describe() const {

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 
@@ -40,12 +42,16 @@ class SocketClient : public net::Conversation, public ClientContext {
   void Dirty() {
     if (!std::exchange(is_dirty_, true)) wake_();
   }
+  // Calls OnTimer() once, at the earliest of the times that were set since its last call.
+  void SetTimer(base::MonotonicTime at) { timer_ = Earlier(timer_, at); }
 
  protected:
   virtual void SendHeartbeat() = 0;
   virtual void OnHeartbeatsMissed() = 0;
-  virtual void OnCloseTimeout() = 0;
+  virtual void OnCloseTimeout() {}
+  virtual void OnTimer(base::MonotonicTime /*now*/) {}
   virtual void Resume() { Wake(); }  // The output is no longer full.
+  virtual void ResumeDeliveries();   // TakesMessages() has become true.
 
   void Wake() final { wake_(); }
   void BeginFlush() { is_dirty_ = false; }
@@ -60,6 +66,11 @@ class SocketClient : public net::Conversation, public ClientContext {
   // Calls OnCloseTimeout() after ClientConfig::close_timeout.
   void StartCloseTimer();
   bool has_close_timer() const { return close_deadline_.has_value(); }
+
+  // EXTERNAL is offered only to clients with a certificate that contains a user name.
+  std::vector<std::string> OfferedMechanisms() const;
+  // Returns nullopt for a malformed response. Requires: the mechanism is offered.
+  std::optional<Credentials> ReadSasl(std::string_view mechanism, std::string_view response) const;
 
  private:
   // Expires twice per interval.
@@ -78,6 +89,7 @@ class SocketClient : public net::Conversation, public ClientContext {
   HeartbeatTimer send_timer_;
   HeartbeatTimer receive_timer_;
   std::optional<base::MonotonicTime> close_deadline_;
+  std::optional<base::MonotonicTime> timer_;
   uint8_t missed_checks_ = 0;
   bool has_sent_ = false;  // Since the last check, like has_heard_.
   bool has_heard_ = true;

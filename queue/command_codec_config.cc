@@ -40,11 +40,11 @@ void ConfigFields(Io& io, Config& config) {
     to.Number32(deduplication.cache_size);
     to.Bounded(deduplication.ttl);
   });
-  if constexpr (Io::kReads) {  // A reserved field, always 0.
-    if (io.Number() != 0) io.Fail("an unknown setting");
-  } else {
-    io.Number(0);
-  }
+  io.Optional(config.stream, [span](Io& to, auto& stream) {
+    to.Optional(stream.max_age, span);
+    to.Number(stream.segment_bytes);
+    to.Number32(stream.filter_bytes);
+  });
 }
 
 }  // namespace

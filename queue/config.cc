@@ -99,6 +99,10 @@ absl::Status QueueConfig::Validate() const {
                    DeduplicationConfig::kCacheSizeMax);
     faults.Between("deduplication.ttl", deduplication->ttl, 0, kSpanMax);
   }
+  if (stream) {
+    faults.Between("stream.max_age", stream->max_age, 0, kSpanMax);
+    faults.Between("stream.filter_bytes", stream->filter_bytes, 16, 255);
+  }
   return faults.ToStatus();
 }
 

@@ -47,6 +47,14 @@ struct DeduplicationConfig {
   friend bool operator==(const DeduplicationConfig&, const DeduplicationConfig&) = default;
 };
 
+// The settings that only streams have. Their limit in bytes is QueueConfig::max_length_bytes.
+struct StreamConfig {
+  std::optional<Span> max_age;
+  uint64_t segment_bytes = 500'000'000;  // Retention deletes this many bytes at a time.
+  uint32_t filter_bytes = 16;            // The size of a chunk's bloom filter. 16 to 255.
+  friend bool operator==(const StreamConfig&, const StreamConfig&) = default;
+};
+
 // All replicas must use the same configuration, so it changes only through a Configure command.
 struct QueueConfig {
   // Priorities are 0 .. max_priority, with default 0. If not set: 0 .. 31, with default 4.
@@ -81,6 +89,7 @@ struct QueueConfig {
 
   ProducerLimits producers;
   std::optional<DeduplicationConfig> deduplication;
+  std::optional<StreamConfig> stream;  // Set for streams, which have a state machine of their own.
 
   // Returns INVALID_ARGUMENT with all fields that are out of range.
   absl::Status Validate() const;

@@ -26,5 +26,6 @@ warren_test(
     memory_queue_test.cc
     node_test.cc
     node_waiting_test.cc
+    stream_repair_test.cc
   APART log_time_test.cc memory_queue_test.cc node_waiting_test.cc
   DEPS warren::replication warren::replication_testing warren::test_support)

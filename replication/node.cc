@@ -139,6 +139,7 @@ absl::Status Node::Start() {
   log_platform.listener = dispatcher_.get();
   log_platform.logger = platform_.logger;
   log_platform.random = Random;
+  log_platform.is_stream = IsOfStream;
   // The shards are created before any write completes; groups are added later.
   WARREN_ASSIGN_OR_RETURN(log_,
                           log::ThreadedLog::Open(config_.log, std::move(log_platform), &recovery_));

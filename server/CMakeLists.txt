@@ -31,6 +31,7 @@ warren_library(
     admin/report_admin.cc
     admin/routing_admin.cc
     admin/shovel_admin.cc
+    admin/stream_admin.cc
     admin/user_admin.cc
     admin/vhost_admin.cc
     admin/waiting_admin.cc
@@ -70,6 +71,7 @@ warren_library(
     monitoring/object_metrics.cc
     monitoring/statsd_exporter.cc
     monitoring/statsd_lines.cc
+    monitoring/stream_metrics.cc
   DEPS
     warren::admin_proto warren::auth warren::broker warren::catalog warren::definitions warren::federation
     warren::formation

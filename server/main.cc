@@ -24,6 +24,7 @@
 #include "base/logging.h"
 #include "base/read_password.h"
 #include "base/status_macros.h"
+#include "broker/limits/memory_in_use.h"
 #include "replication/transport/grpc/peer_authenticator.h"
 #include "server/cluster/background_calls.h"
 #include "server/command_line.h"
@@ -283,9 +284,15 @@ void LogReady(const Server& server, const base::Logger& logger) {
 bool ServeOn(const Signals& signals, ProcessLog& log, const std::atomic<bool>& begins_anew,
              FileWatch& files, const std::function<void()>& reload) {
   constexpr absl::Duration kReportInterval = absl::Seconds(10);
+  FreeMemoryReleaser free_memory(broker::ReadResidentBytes);
+  absl::Duration waited;
   int signal = 0;
   while ((signal == 0 || signal == SIGHUP) && !begins_anew) {
-    signal = signals.Wait(kReportInterval);
+    signal = signals.Wait(FreeMemoryReleaser::kInterval);
+    free_memory.Check();
+    waited += FreeMemoryReleaser::kInterval;
+    if (signal == 0 && waited < kReportInterval) continue;
+    waited = absl::ZeroDuration();
     if (signal == SIGHUP || files.HasChanged()) reload();
     log.ReportHeldBack();
   }

@@ -11,6 +11,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
@@ -53,6 +54,18 @@ void TuneAllocator() {
   // Each arena keeps the memory that is freed into it, and messages are often freed on other
   // threads than they were allocated on.
   mallopt(M_ARENA_MAX, 4);
+}
+
+void FreeMemoryReleaser::Check() {
+  constexpr std::clock_t kQuietCpuTimeMax = CLOCKS_PER_SEC / 20;
+  constexpr uint64_t kGrowthMin = uint64_t{8} << 20;
+  const std::clock_t before = std::exchange(cpu_time_, std::clock());
+  if (cpu_time_ - before > kQuietCpuTimeMax) return;
+  const uint64_t resident = resident_bytes_();
+  resident_min_ = std::min(resident_min_, resident);
+  if (resident - resident_min_ < std::max(kGrowthMin, resident_min_ / 8)) return;
+  malloc_trim(0);
+  resident_min_ = resident_bytes_();
 }
 
 void TuneLibraries() {

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <csignal>
+#include <cstdint>
+#include <ctime>
 #include <functional>
 #include <string>
 #include <thread>
@@ -28,6 +30,23 @@ void ReapOrphans();
 absl::Status ContinueAs(const std::string& user, const std::string& directory);
 // Raises the limit on file descriptors to the maximum.
 void RaiseDescriptorLimit();
+
+// After a burst of traffic, malloc keeps the freed buffers, often 50 MiB. This class returns them
+// to the operating system. That blocks allocations for a moment, so it waits until the process is
+// quiet, and does nothing unless the process has grown.
+class FreeMemoryReleaser {
+ public:
+  static constexpr absl::Duration kInterval = absl::Milliseconds(500);
+
+  explicit FreeMemoryReleaser(uint64_t (*resident_bytes)())
+      : resident_bytes_(resident_bytes), resident_min_(resident_bytes()) {}
+  void Check();  // Call at each kInterval.
+
+ private:
+  uint64_t (*const resident_bytes_)();
+  uint64_t resident_min_;  // Since the last release.
+  std::clock_t cpu_time_ = 0;
+};
 
 // Waits for signals instead of handling them. Call Block() before the first thread is started.
 class Signals {

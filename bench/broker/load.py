@@ -30,6 +30,20 @@ class LoadTool:
         """Returns the summary of one run, parsed from warren-perf's JSON."""
         return json.loads(_output([self.program, "--quiet", "--json-output", "-", *arguments], timeout))
 
+    def run_during(self, arguments, action):
+        """Calls action() when a run has begun, and then ends the run. Returns its summary."""
+        command = [str(word) for word in (self.program, "--json-output", "-", "-i", 0.5, *arguments)]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+            try:
+                first = process.stderr.readline()
+                action()
+            finally:
+                process.terminate()
+                output, errors = process.communicate()
+        if process.returncode != 0:
+            raise Failed(f"{' '.join(command)}\n{first}{errors.strip()}")
+        return json.loads(output)
+
     def run_librabbitmq(self, arguments, timeout):
         """Returns the figures of one run of the load tool that uses RabbitMQ's C client."""
         lines = _output([programs.path("warren-librabbitmq-perf"), *arguments], timeout).splitlines()

@@ -105,9 +105,9 @@ class Cluster:
 class WarrenCluster(Cluster):
     name = "cluster"  # Used in the names of its figures.
 
-    def __init__(self):
+    def __init__(self, **choices):
         names = [f"warren-{number}" for number in range(1, NODES + 1)]
-        super().__init__(list(warren.Cluster(names, as_installed=True).values()))
+        super().__init__(list(warren.Cluster(names, as_installed=True, **choices).values()))
 
     def _members(self, queue):
         # The catalog's group and all queues must remain available without any one node.
@@ -122,11 +122,11 @@ class BaselineCluster(WarrenCluster):
 
     name = "baseline"
 
-    def __init__(self, folder):
+    def __init__(self, folder, **choices):
         program = pathlib.Path(folder).resolve() / "warrend"
         if not program.exists():
             raise programs.Missing(f"there is no {program}; --against takes 'rabbitmq' or a folder with warrend")
-        super().__init__()
+        super().__init__(**choices)
         for node in self.nodes:
             node.command[0] = str(program)
 
@@ -134,9 +134,9 @@ class BaselineCluster(WarrenCluster):
 class RabbitMqCluster(Cluster):
     name = "rabbitmq"
 
-    def __init__(self):
-        first = RabbitMq("rabbitmq-1", as_installed=True)
-        super().__init__([first, *(RabbitMq(f"rabbitmq-{number}", beside=first, as_installed=True)
+    def __init__(self, **choices):
+        first = RabbitMq("rabbitmq-1", as_installed=True, **choices)
+        super().__init__([first, *(RabbitMq(f"rabbitmq-{number}", beside=first, as_installed=True, **choices)
                                    for number in range(2, NODES + 1))])
         self._is_formed = False
 

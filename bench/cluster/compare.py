@@ -50,12 +50,12 @@ def parse(arguments):
     return parser.parse_args(arguments)
 
 
-def measure_once(name, cluster, others, tool, scale):
+def measure_once(name, row, cluster, others, tool, scale):
     """Returns the figures of one round; None if it failed."""
     for other in others:
         other.freeze()
     try:
-        return rows.ALL[name](cluster, tool, scale)
+        return row(cluster, tool, scale)
     except (Failed, AssertionError) as failure:  # The harness raises AssertionError if a node does not start.
         say(f"{cluster.name}.{name} failed: {failure}")
         return None
@@ -64,15 +64,16 @@ def measure_once(name, cluster, others, tool, scale):
             other.thaw()
 
 
-def measure(clusters, tool, scale, names):
-    """Returns {(row, key, unit): {cluster: [value of each round]}}, and (cluster, row) for each failed round."""
+def measure(clusters, tool, scale, chosen, once=()):
+    """Measures the rows {name: function}; those named in `once` have one round. Returns {(row, key, unit): {cluster:
+    [value of each round]}}, and (cluster, row) for each failed round."""
     rounds, failures = {}, []
-    for name in names:
-        for number in range(1 if name in rows.ONCE else scale.rounds):
+    for name, row in chosen.items():
+        for number in range(1 if name in once else scale.rounds):
             for cluster in clusters:
                 others = [other for other in clusters if other is not cluster]
                 begun = time.monotonic()
-                figures = measure_once(name, cluster, others, tool, scale)
+                figures = measure_once(name, row, cluster, others, tool, scale)
                 if figures is None:
                     failures.append((cluster.name, name))
                     continue
@@ -125,8 +126,9 @@ def run(options, stack):
         clusters.append(stack.enter_context(BaselineCluster(options.against)))
     for cluster in clusters:
         say(f"three nodes of {cluster.name} are running")
-    names = [name for name in rows.ALL if name in (options.only or rows.ALL) and name not in options.skip]
-    rounds, failures = measure(clusters, tool, scale, names)
+    chosen = {name: row for name, row in rows.ALL.items()
+              if name in (options.only or rows.ALL) and name not in options.skip}
+    rounds, failures = measure(clusters, tool, scale, chosen, rows.ONCE)
     report([cluster.name for cluster in clusters], rounds, failures)
     return [f"{cluster}.{row}" for cluster, row in failures]
 

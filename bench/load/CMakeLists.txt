@@ -1,6 +1,7 @@
 warren_library(
   NAME load
   SOURCES
+    amqp_clients.cc
     checker.cc
     command_line.cc
     consumer.cc
@@ -16,12 +17,15 @@ warren_library(
     sink.cc
     sink_protocol.cc
     stats.cc
+    stream_clients.cc
+    stream_connection.cc
     summary.cc
     topology.cc
     worker.cc
-  APART producer.cc
+    worker_streams.cc
   DEPS
-    warren::amqp_client warren::base absl::flat_hash_map absl::status absl::statusor absl::strings
+    warren::amqp10 warren::amqp_client warren::base warren::stream warren::stream_codec
+    absl::flat_hash_map absl::status absl::statusor absl::strings
     absl::str_format absl::time Boost::headers CLI11::CLI11 fmt::fmt)
 
 warren_program(NAME warren-perf SOURCES main.cc DEPS warren::load)

@@ -27,6 +27,8 @@ Examples:
                                            100 slow producers, each with its queue
   warren-perf -x 0 -y 2 -u orders -p --exit-when empty
                                            read what is in the queue "orders", then stop
+  warren-perf -h rabbitmq-stream://guest:guest@127.0.0.1 -u events -y 3 -z 10
+                                           a stream with three readers, over the stream protocol
   warren-perf --sink -s 16 -z 5            what this tool itself can do
   warren-perf -x 0 -y 0 --idle-connections 10000 -z 60
 
@@ -39,7 +41,7 @@ struct Alias {
   std::string_view given;
   std::string_view meant;
 };
-constexpr std::array<Alias, 20> kAliases = {{
+constexpr std::array<Alias, 22> kAliases = {{
     {"-ad", "--auto-delete"},
     {"-ca", "--consumer-args"},
     {"-ct", "--confirm-timeout"},
@@ -51,6 +53,8 @@ constexpr std::array<Alias, 20> kAliases = {{
     {"-qpf", "--queue-pattern-from"},
     {"-qpt", "--queue-pattern-to"},
     {"-qq", "--quorum-queue"},
+    {"-sco", "--stream-consumer-offset"},
+    {"-sq", "--stream-queue"},
     {"-st", "--drain"},
     {"--shutdown-timeout", "--drain"},
     {"--framemax", "--frame-max"},
@@ -132,6 +136,21 @@ void AddTopology(CLI::App* app, Options* options, RawOptions* raw) {
   app->add_option("-k,--routing-key", raw->routing_key, "Routing key");
 }
 
+void AddStreams(CLI::App* app, Options* options, RawOptions* raw) {
+  Head(app, "Streams");
+  app->add_flag("--stream-queue", options->stream_queue,
+                "The queues are streams: each consumer receives all messages (-sq)");
+  app->add_option(
+      "--stream-consumer-offset", raw->stream_offset,
+      "first, last, next (default), an offset, or a time like 2026-06-03T08:45:54Z (-sco)");
+  app->add_option("--batch-size", options->batch_size,
+                  "Stream protocol: maximum number of messages per frame")
+      ->capture_default_str();
+  app->add_option("--initial-credits", options->initial_credits,
+                  "Stream protocol: number of chunks that a consumer requests in advance")
+      ->capture_default_str();
+}
+
 void AddRun(CLI::App* app, Options* options, RawOptions* raw) {
   Head(app, "Duration and output");
   app->add_option("-z,--time", raw->time, "Publishing time (seconds, or 500ms, 2m)");
@@ -153,7 +172,8 @@ void AddRun(CLI::App* app, Options* options, RawOptions* raw) {
 void AddConnections(CLI::App* app, Options* options, RawOptions* raw) {
   Head(app, "Connections");
   app->add_option("-h,--uri", raw->uri,
-                  "amqp:// or amqps:// (default: amqp://guest:guest@127.0.0.1:5672/)");
+                  "amqp[s]://, or rabbitmq-stream[+tls]:// for the stream protocol (default: "
+                  "amqp://guest:guest@127.0.0.1:5672/)");
   app->add_option("--uris", raw->uris,
                   "Several URIs, separated by commas, which connections use in turn (-H)");
   app->add_option("-b,--heartbeat", options->heartbeat_seconds, "Seconds")->capture_default_str();
@@ -199,13 +219,14 @@ absl::StatusOr<Options> ParseOptions(int argc, const char* const* argv) {
   Options options;
   RawOptions raw;
   CLI::App app(
-      "Publishes to and consumes from an AMQP 0-9-1 server. Measures rates and latencies, "
-      "and\nchecks that no message is lost, duplicated or out of order.");
+      "Publishes to and consumes from a broker, with AMQP 0-9-1 or the stream protocol. Measures\n"
+      "rates and latencies, and checks that no message is lost, duplicated or out of order.");
   app.name("warren-perf");
   app.footer(kExamples);
   app.set_help_flag("--help", "Print this help");
   AddLoad(&app, &options, &raw);
   AddTopology(&app, &options, &raw);
+  AddStreams(&app, &options, &raw);
   AddRun(&app, &options, &raw);
   AddConnections(&app, &options, &raw);
   AddOutput(&app, &options);

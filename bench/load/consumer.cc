@@ -1,54 +1,44 @@
 #include "bench/load/consumer.h"
 
 #include <algorithm>
-#include <boost/asio/io_context.hpp>
 #include <chrono>
-#include <utility>
 
 #include "bench/load/clock.h"
 
 namespace warren::load {
 namespace {
 
-constexpr uint32_t kPerReading = 16;    // Messages for each reading of the clock.
-constexpr size_t kPendingMax = 10'000;  // For a slow consumer without a prefetch.
+constexpr uint32_t kPerReading = 16;  // Messages for each reading of the clock.
 
 }  // namespace
 
-Consumer::Consumer(const Options* options, uint32_t number_in_queue, Checker* checker,
-                   std::shared_ptr<amqp::client::Connection> connection,
-                   std::shared_ptr<amqp::client::Channel> channel, ThreadStats* stats)
+Consumer::Consumer(const Options* options, Place place, boost::asio::io_context* context,
+                   ThreadStats* stats)
     : options_(options),
-      number_in_queue_(number_in_queue),
-      checker_(checker),
-      connection_(std::move(connection)),
-      channel_(std::move(channel)),
+      place_(place),
       stats_(stats),
+      is_slow_(options->consumer_rate > 0 || options->consumer_latency > absl::ZeroDuration()),
       pacer_(options->consumer_rate, NowNanos()),
-      timer_(*connection_->context()) {}
+      timer_(*context) {}
 
-bool Consumer::IsSlow() const {
-  return options_->consumer_rate > 0 || options_->consumer_latency > absl::ZeroDuration();
-}
-
-void Consumer::OnDelivery(const amqp::client::DeliveryView& delivery) {
-  const Pending message{.tag = delivery.tag,
-                        .stamp = ReadStamp(delivery.body),
-                        .redelivered = delivery.redelivered,
-                        .size = static_cast<uint32_t>(delivery.body.size())};
-  if (!IsSlow()) {
-    // Messages from the same read have arrived together.
-    if (connection_->reads() != clock_read_in_ || ++since_clock_ >= kPerReading) {
-      clock_read_in_ = connection_->reads();
-      since_clock_ = 0;
-      now_ = NowNanos();
-    }
-    Take(message, now_);
+void Consumer::OnMessage(std::string_view body, uint64_t tag, bool redelivered, uint64_t read) {
+  if (Done()) return;
+  const Pending message{.tag = tag,
+                        .stamp = ReadStamp(body),
+                        .redelivered = redelivered,
+                        .size = static_cast<uint32_t>(body.size())};
+  if (is_slow_) {
+    pending_.PushBack(message);
+    if (!working_) Work();
     return;
   }
-  pending_.PushBack(message);
-  if (pending_.size() > kPendingMax) connection_->PauseReading();
-  if (!working_) Work();
+  // Messages from the same read have arrived together.
+  if (read != clock_read_in_ || ++since_clock_ >= kPerReading) {
+    clock_read_in_ = read;
+    since_clock_ = 0;
+    now_ = NowNanos();
+  }
+  Take(message, now_);
 }
 
 void Consumer::Take(const Pending& message, int64_t now) {
@@ -58,25 +48,14 @@ void Consumer::Take(const Pending& message, int64_t now) {
   ++stats_->total.received;
   stats_->total.received_bytes += message.size;
   if (message.stamp.has_value()) {
-    const bool judged = checker_->Received(number_in_queue_, *message.stamp, message.redelivered);
+    const bool judged =
+        place_.checker->Received(place_.number_in_checker, *message.stamp, message.redelivered);
     const std::optional<int64_t> latency = message.stamp->AgeAt(now);
     if (judged && latency.has_value()) stats_->end_to_end.Record(static_cast<uint64_t>(*latency));
   } else {
-    checker_->ReceivedUnstamped();
+    place_.checker->ReceivedUnstamped();
   }
-  if (!options_->auto_ack) Ack(message.tag);
-}
-
-void Consumer::Ack(amqp::DeliveryTag tag) {
-  last_tag_ = tag;
-  if (++unacked_ >= options_->multi_ack_every || Done()) AckRest();
-}
-
-void Consumer::AckRest() {
-  if (unacked_ == 0) return;
-  const auto extent = unacked_ == 1 ? amqp::client::Extent::kOne : amqp::client::Extent::kUpTo;
-  unacked_ = 0;
-  channel_->Ack(last_tag_, extent).IgnoreError();  // A closed channel is reported elsewhere.
+  OnProcessed(message.tag);
 }
 
 // Processes one message when it is due, and then waits for the next one.
@@ -94,7 +73,6 @@ void Consumer::Work() {
     pending_.PopFront();
     pacer_.Sent(1);
     Take(message, NowNanos());
-    if (pending_.size() < kPendingMax / 2) connection_->ResumeReading();
     Work();
   });
 }

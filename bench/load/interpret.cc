@@ -1,4 +1,5 @@
 // Converts and validates the values of the command line.
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -11,6 +12,10 @@
 
 namespace warren::load {
 namespace {
+
+constexpr uint32_t kStreamPrefetch = 200;   // Streams refuse consumers without a prefetch.
+constexpr uint32_t kStreamWindow = 10'000;  // The stream protocol confirms every message.
+constexpr uint32_t kStreamIdsMax = 256;     // Publishers or subscriptions of a connection.
 
 absl::Status SetDuration(const std::string& text, std::string_view name, absl::Duration* into,
                          absl::Duration unit = absl::Seconds(1)) {
@@ -72,21 +77,64 @@ bool MayDrop(const Options& options) {
   bool refuses = false;
   for (const auto& [name, value] : options.queue_arguments) {
     limited = limited || name == "x-max-length" || name == "x-max-length-bytes";
-    expires = expires || name == "x-message-ttl" || name == "x-expires";
+    expires = expires || name == "x-message-ttl" || name == "x-expires" || name == "x-max-age";
     const auto* text = std::get_if<std::string>(&value);
     refuses = refuses || (name == "x-overflow" && text != nullptr && *text != "drop-head");
   }
   return expires || (limited && !(refuses && options.confirm > 0));
 }
 
+absl::Status SetProtocol(const RawOptions& raw, Options* options) {
+  const auto is_stream = [](const std::string& uri) { return AsAmqpUri(uri).has_value(); };
+  if (std::ranges::none_of(options->uris, is_stream)) return absl::OkStatus();
+  if (!std::ranges::all_of(options->uris, is_stream)) {
+    return absl::InvalidArgumentError("all URIs must have the same protocol");
+  }
+  if (options->sink || options->auto_ack || options->prefetch > 0 || options->multi_ack_every > 1 ||
+      !options->exchange.empty() || !raw.type.empty() || !raw.consumer_args.empty()) {
+    return absl::InvalidArgumentError(
+        "--sink, --autoack, --qos, --multi-ack-every, --exchange, --type and --consumer-args do "
+        "not "
+        "apply to the stream protocol");
+  }
+  if (std::max(options->producer_channels, options->consumer_channels) > kStreamIdsMax) {
+    return absl::InvalidArgumentError(
+        "the stream protocol allows 256 publishers or subscriptions per connection");
+  }
+  options->protocol = Protocol::kStream;
+  if (options->confirm == 0) options->confirm = kStreamWindow;
+  return absl::OkStatus();
+}
+
+absl::Status SetStreams(const RawOptions& raw, Options* options) {
+  if (!raw.stream_offset.empty()) {
+    WARREN_ASSIGN_OR_RETURN(options->stream_offset, ParseOffset(raw.stream_offset),
+                            "--stream-consumer-offset");
+  }
+  const Arguments::value_type type("x-queue-type", std::string("stream"));
+  const bool has_type = std::ranges::count(options->queue_arguments, type) > 0;
+  options->stream_queue = options->stream_queue || has_type || options->stream_offset.has_value() ||
+                          options->protocol == Protocol::kStream;
+  if (!options->stream_queue) return absl::OkStatus();
+  if (options->quorum) return absl::InvalidArgumentError("a stream cannot be a --quorum-queue");
+  if (options->exit_when == ExitWhen::kEmpty) {
+    return absl::InvalidArgumentError("reading does not empty a stream; use --exit-when idle");
+  }
+  if (options->protocol == Protocol::kStream) return absl::OkStatus();
+  if (!has_type) options->queue_arguments.push_back(type);
+  if (options->prefetch == 0) options->prefetch = kStreamPrefetch;
+  return absl::OkStatus();
+}
+
 absl::Status SetTopology(const RawOptions& raw, Options* options) {
   WARREN_ASSIGN_OR_RETURN(options->queue_arguments, ParseArguments(raw.queue_args), "--queue-args");
   WARREN_ASSIGN_OR_RETURN(options->consumer_arguments, ParseArguments(raw.consumer_args),
                           "--consumer-args");
+  WARREN_RETURN_IF_ERROR(SetStreams(raw, options));
   options->allow_loss = options->allow_loss || MayDrop(*options);
   if (!raw.auto_delete.empty()) {
     WARREN_RETURN_IF_ERROR(SetBool(raw.auto_delete, "--auto-delete", &options->auto_delete));
-  } else if (options->quorum) {
+  } else if (options->quorum || options->stream_queue) {
     options->auto_delete = false;
   }
   if (!raw.durable.empty()) {
@@ -125,10 +173,11 @@ absl::Status CheckNumbers(const Options& options) {
     return absl::InvalidArgumentError("--threads must be from 1 to 256");
   }
   if (options.producer_channels == 0 || options.consumer_channels == 0 ||
-      options.multi_ack_every == 0 || options.connecting_max == 0) {
+      options.multi_ack_every == 0 || options.connecting_max == 0 || options.batch_size == 0 ||
+      options.initial_credits == 0) {
     return absl::InvalidArgumentError(
-        "--producer-channel-count, --consumer-channel-count, --multi-ack-every and "
-        "--connecting-max must be at least 1");
+        "--producer-channel-count, --consumer-channel-count, --multi-ack-every, "
+        "--connecting-max, --batch-size and --initial-credits must be at least 1");
   }
   if (options.size > (128u << 20))
     return absl::InvalidArgumentError("--size must be at most 128 MiB");
@@ -151,6 +200,7 @@ absl::Status CheckNumbers(const Options& options) {
 absl::Status Interpret(const RawOptions& raw, Options* options) {
   WARREN_RETURN_IF_ERROR(SetDurations(raw, options));
   WARREN_RETURN_IF_ERROR(SetFlags(raw, options));
+  WARREN_RETURN_IF_ERROR(SetProtocol(raw, options));
   WARREN_RETURN_IF_ERROR(SetTopology(raw, options));
   return CheckNumbers(*options);
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 
 #include "base/status_macros.h"
 
@@ -44,6 +45,27 @@ absl::StatusOr<Arguments> ParseArguments(std::string_view text) {
     arguments.emplace_back(std::string(pair.substr(0, equals)), std::move(typed));
   }
   return arguments;
+}
+
+absl::StatusOr<stream::OffsetSpec> ParseOffset(const std::string& text) {
+  if (text == "first") return stream::NamedOffset::kFirst;
+  if (text == "last") return stream::NamedOffset::kLast;
+  if (text == "next") return stream::NamedOffset::kNext;
+  if (int64_t offset = 0; absl::SimpleAtoi(text, &offset) && offset >= 0) {
+    return stream::Offset(static_cast<uint64_t>(offset));
+  }
+  if (absl::Time time; absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
+    return stream::Timestamp{std::max<int64_t>(absl::ToUnixMillis(time), 0)};
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "'", text, "' is not first, last, next, an offset, or a time like 2026-06-03T08:45:54Z"));
+}
+
+std::optional<std::string> AsAmqpUri(const std::string& stream_uri) {
+  absl::string_view rest = stream_uri;
+  if (absl::ConsumePrefix(&rest, "rabbitmq-stream://")) return absl::StrCat("amqp://", rest);
+  if (absl::ConsumePrefix(&rest, "rabbitmq-stream+tls://")) return absl::StrCat("amqps://", rest);
+  return std::nullopt;
 }
 
 absl::StatusOr<absl::Duration> ParseDuration(std::string_view text, absl::Duration unit) {

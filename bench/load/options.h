@@ -12,8 +12,11 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
+#include "stream/offset_spec.h"
+
 namespace warren::load {
 
+enum class Protocol : uint8_t { kAmqp, kStream };
 enum class ExitWhen : uint8_t { kNever, kEmpty, kIdle };
 
 // An argument of a queue or consumer. The text determines its type: 5 is a number, true a boolean.
@@ -23,6 +26,7 @@ using Arguments = std::vector<std::pair<std::string, ArgumentValue>>;
 struct Options {
   // The servers. Connections use them in turn.
   std::vector<std::string> uris = {"amqp://guest:guest@127.0.0.1:5672/"};
+  Protocol protocol = Protocol::kAmqp;  // Follows from the scheme of the URIs.
   std::string id;  // The id of the run. Used for the names of connections and the default queue.
 
   uint32_t producers = 1;
@@ -37,7 +41,9 @@ struct Options {
   uint32_t queue_from = 1;
   uint32_t queue_to = 1;
   bool quorum = false;
-  bool predeclared = false;  // Do not declare, bind or delete anything.
+  bool stream_queue = false;
+  std::optional<stream::OffsetSpec> stream_offset;  // Where consumers start. Default: next.
+  bool predeclared = false;                         // Do not declare, bind or delete anything.
   bool auto_delete = true;
   std::optional<bool> durable;  // Default: the same as `persistent`.
   Arguments queue_arguments;
@@ -57,6 +63,8 @@ struct Options {
   uint32_t prefetch = 0;  // 0: no limit. With manual acks, use about 1,000 to limit the memory.
   uint32_t multi_ack_every = 1;
   absl::Duration consumer_latency;  // Simulated processing time of a message.
+  uint16_t batch_size = 100;        // Stream protocol: maximum number of messages in a frame.
+  uint16_t initial_credits = 10;    // Stream protocol: unprocessed chunks of a consumer.
 
   absl::Duration time;             // Duration of publishing; 0: until stopped.
   uint64_t producer_messages = 0;  // Per producer; 0: no limit.
@@ -83,7 +91,7 @@ struct Options {
 
   std::vector<std::string> Queues() const;
   std::string RoutingKeyOf(const std::string& queue_name) const;
-  bool IsDurable() const { return durable.value_or(persistent || quorum); }
+  bool IsDurable() const { return durable.value_or(persistent || quorum || stream_queue); }
 };
 
 // Parses the command line. If help was requested or there is an error, returns CANCELLED or
@@ -92,6 +100,13 @@ absl::StatusOr<Options> ParseOptions(int argc, const char* const* argv);
 
 // Parses the value of --queue-args, for example "x-max-length=10,x-queue-type=quorum".
 absl::StatusOr<Arguments> ParseArguments(std::string_view text);
+
+// Parses first, last, next, an offset, or a time such as 2026-06-03T08:45:54Z.
+absl::StatusOr<stream::OffsetSpec> ParseOffset(const std::string& text);
+
+// Converts a URI of the stream protocol, rabbitmq-stream[+tls]://, to amqp[s]:// with the same
+// parts. Returns nullopt for other URIs.
+std::optional<std::string> AsAmqpUri(const std::string& stream_uri);
 
 // Parses a duration like "30", "2.5", "500ms" or "2m". A number without a unit uses `unit`.
 absl::StatusOr<absl::Duration> ParseDuration(std::string_view text,

@@ -168,6 +168,54 @@ TEST(LoadPlanTest, FanoutReachesAllQueuesAndTopicIsNotChecked) {
   EXPECT_THAT(MakePlan(options).producers[0].reaches, ElementsAre(0u, 1u, 2u));
 }
 
+TEST(LoadOptionsTest, AStreamIsDurableAndKeptAndHasAPrefetch) {
+  WARREN_ASSERT_OK_AND_ASSIGN(const Options options, Parse({"-sq", "-sco", "42"}));
+  EXPECT_EQ(options.protocol, Protocol::kAmqp);
+  EXPECT_THAT(options.queue_arguments,
+              ElementsAre(Pair("x-queue-type", ArgumentValue(std::string("stream")))));
+  EXPECT_TRUE(options.IsDurable());
+  EXPECT_FALSE(options.auto_delete);
+  EXPECT_EQ(options.prefetch, 200u);
+  EXPECT_TRUE(options.stream_offset == stream::OffsetSpec(stream::Offset(42)));
+}
+
+TEST(LoadOptionsTest, TheSchemeSelectsTheStreamProtocol) {
+  WARREN_ASSERT_OK_AND_ASSIGN(const Options options, Parse({"-h", "rabbitmq-stream+tls://u:p@h",
+                                                            "-sco", "1970-01-01T00:00:02.5Z"}));
+  EXPECT_EQ(options.protocol, Protocol::kStream);
+  EXPECT_TRUE(options.stream_queue);
+  EXPECT_EQ(options.confirm, 10'000u);
+  EXPECT_TRUE(options.stream_offset == stream::OffsetSpec(stream::Timestamp{2500}));
+  EXPECT_EQ(AsAmqpUri(options.uris.front()), "amqps://u:p@h");
+}
+
+TEST(LoadOptionsTest, OptionsThatDoNotFitStreamsAreRefused) {
+  const auto refusal = [](const char* text) {
+    return StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(text));
+  };
+  EXPECT_THAT(Parse({"-H", "rabbitmq-stream://a,amqp://b"}), refusal("same protocol"));
+  EXPECT_THAT(Parse({"-h", "rabbitmq-stream://a", "-q", "10"}), refusal("--qos"));
+  EXPECT_THAT(Parse({"-sq", "-qq"}), refusal("--quorum-queue"));
+  EXPECT_THAT(Parse({"-sq", "-ew", "empty"}), refusal("--exit-when idle"));
+  EXPECT_THAT(Parse({"-sco", "yesterday"}), refusal("'yesterday'"));
+}
+
+TEST(LoadPlanTest, EachConsumerOfAStreamIsCheckedSeparately) {
+  Options options;
+  options.id = "p";
+  options.stream_queue = true;
+  options.producers = 2;
+  options.consumers = 3;
+  options.queue_pattern = "q%d";
+  options.queue_to = 2;
+  const Plan plan = MakePlan(options);
+  EXPECT_THAT(plan.consumers_of, ElementsAre(1u, 1u, 1u));
+  EXPECT_THAT(plan.producers[0].reaches, ElementsAre(0u, 2u));
+  EXPECT_THAT(plan.producers[1].reaches, ElementsAre(1u));
+  options.consumers = 1;
+  EXPECT_THAT(MakePlan(options).producers[1].reaches, ElementsAre());
+}
+
 TEST(LoadPlanTest, EachChannelHasItsOwnProducer) {
   Options options;
   options.id = "p";

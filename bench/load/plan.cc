@@ -25,14 +25,34 @@ bool ReachIsKnown(const Options& options) {
          options.exchange_type == "fanout";
 }
 
-// Returns the queues for each routing key. An empty key means all queues.
+// Returns the checkers for each routing key. An empty key means all checkers.
 std::map<std::string, std::vector<uint32_t>> ReachOf(const Options& options, const Plan& plan) {
   std::map<std::string, std::vector<uint32_t>> reach;
   const bool fanout = !options.exchange.empty() && options.exchange_type == "fanout";
-  for (uint32_t i = 0; i < plan.queues.size(); ++i) {
-    reach[fanout ? "" : options.RoutingKeyOf(plan.queues[i])].push_back(i);
+  for (uint32_t i = 0; i < plan.consumers_of.size(); ++i) {
+    const std::string& queue = plan.queues[options.stream_queue ? plan.consumers[i].queue : i];
+    reach[fanout ? "" : options.RoutingKeyOf(queue)].push_back(i);
   }
   return reach;
+}
+
+void PlanConsumers(const Options& options, Plan* plan) {
+  plan->consumers_of.resize(options.stream_queue
+                                ? size_t{options.consumers} * options.consumer_channels
+                                : plan->queues.size());
+  for (uint32_t connection = 0; connection < options.consumers; ++connection) {
+    const uint32_t queue = connection % static_cast<uint32_t>(plan->queues.size());
+    for (uint32_t channel = 0; channel < options.consumer_channels; ++channel) {
+      const uint32_t checker =
+          options.stream_queue ? static_cast<uint32_t>(plan->consumers.size()) : queue;
+      plan->consumers.push_back(
+          {.number_in_checker = plan->consumers_of[checker]++,
+           .connection = connection,
+           .thread = (options.stream_queue ? connection : queue) % options.threads,
+           .queue = queue,
+           .checker = checker});
+    }
+  }
 }
 
 }  // namespace
@@ -41,7 +61,7 @@ Plan MakePlan(const Options& options) {
   Plan plan;
   plan.run = RunOf(options.id);
   plan.queues = options.Queues();
-  plan.consumers_of.resize(plan.queues.size(), 0);
+  PlanConsumers(options, &plan);
   plan.loss_checked = ReachIsKnown(options);
   const auto queue_count = static_cast<uint32_t>(plan.queues.size());
   for (uint32_t connection = 0; connection < options.producers; ++connection) {
@@ -58,17 +78,8 @@ Plan MakePlan(const Options& options) {
   if (plan.loss_checked) {
     const auto reach = ReachOf(options, plan);
     for (Plan::PlannedProducer& producer : plan.producers) {
-      const auto found = reach.find(producer.routing_key);
-      producer.reaches = found == reach.end() ? reach.begin()->second : found->second;
-    }
-  }
-  for (uint32_t connection = 0; connection < options.consumers; ++connection) {
-    const uint32_t queue = connection % queue_count;
-    for (uint32_t channel = 0; channel < options.consumer_channels; ++channel) {
-      plan.consumers.push_back({.number_in_queue = plan.consumers_of[queue]++,
-                                .connection = connection,
-                                .thread = queue % options.threads,
-                                .queue = queue});
+      const auto found = reach.find(reach.contains("") ? "" : producer.routing_key);
+      if (found != reach.end()) producer.reaches = found->second;
     }
   }
   return plan;

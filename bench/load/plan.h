@@ -16,27 +16,30 @@ struct Plan {
     uint32_t thread = 0;
     std::string queue;
     std::string routing_key;
-    // The queues that receive its messages. Empty unless loss_checked.
+    // The checkers that receive its messages. Empty unless loss_checked.
     std::vector<uint32_t> reaches;
   };
   struct PlannedConsumer {
-    uint32_t number_in_queue = 0;
+    uint32_t number_in_checker = 0;
     uint32_t connection = 0;
     uint32_t thread = 0;
-    uint32_t queue = 0;  // Index in `queues`.
+    uint32_t queue = 0;    // Index in `queues`.
+    uint32_t checker = 0;  // Index in `consumers_of`.
   };
 
   uint8_t run = 0;  // The run's number in message stamps.
   std::vector<std::string> queues;
-  std::vector<uint32_t> consumers_of;  // The number of consumers of each queue.
+  // The number of consumers of each checker. The consumers of a queue share one checker. Each
+  // consumer of a stream has its own, because it receives all messages.
+  std::vector<uint32_t> consumers_of;
   std::vector<PlannedProducer> producers;
   std::vector<PlannedConsumer> consumers;
   // True if the queues of each message are known, so that missing messages can be reported as lost.
   bool loss_checked = false;
 };
 
-// Assigns queues to producers and consumers in turn. All consumers of a queue are on the same
-// thread, because they share a checker. Producers are assigned to threads in reverse order,
+// Assigns queues to producers and consumers in turn. Consumers that share a checker are on the same
+// thread. Producers are assigned to threads in reverse order,
 // starting with the last.
 Plan MakePlan(const Options& options);
 

@@ -1,57 +1,30 @@
 #include "bench/load/producer.h"
 
 #include <algorithm>
-#include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
 #include <utility>
 
-#include "amqp/properties.h"
-#include "base/check.h"
 #include "bench/load/clock.h"
-#include "bench/load/stamp.h"
 
 namespace warren::load {
 namespace {
 
 using amqp::client::ConfirmRange;
 
-constexpr uint64_t kBatch = 512;      // Messages published before the event loop continues.
-constexpr uint64_t kPerReading = 16;  // Messages for each reading of the clock.
-
-std::string EncodeProperties(const Options& options) {
-  amqp::Properties properties;
-  if (options.persistent) properties.delivery_mode = amqp::kPersistent;
-  return properties.Encode();
-}
+constexpr uint64_t kBatchMin = 512;
 
 }  // namespace
 
-Producer::Producer(const Options* options, Place place,
-                   std::shared_ptr<amqp::client::Connection> connection,
-                   std::shared_ptr<amqp::client::Channel> channel, ThreadStats* stats)
+Producer::Producer(const Options* options, Place place, boost::asio::io_context* context,
+                   ThreadStats* stats, uint64_t group)
     : options_(options),
       place_(std::move(place)),
-      connection_(std::move(connection)),
-      channel_(std::move(channel)),
       stats_(stats),
-      body_(options->size, 'x'),
-      timer_(*connection_->context()),
-      pacer_(options->rate, 0) {
-  const std::string properties = EncodeProperties(*options_);
-  absl::StatusOr<amqp::client::PublishTemplate> message =
-      amqp::client::PublishTemplate::Make({.exchange = place_.exchange,
-                                           .routing_key = place_.routing_key,
-                                           .mandatory = options_->mandatory,
-                                           .properties = properties});
-  // The names are valid, because they were declared before.
-  if (message.ok()) message_ = *std::move(message);
-  channel_->OnConfirm([this](ConfirmRange range) { OnConfirm(range); });
-  channel_->OnReturn([this](const amqp::client::ReturnedView& returned) {
-    ++stats_->total.returned;
-    if (const auto stamp = ReadStamp(returned.body)) refused_.Insert(stamp->sequence);
-  });
-}
+      group_(group),
+      batch_((kBatchMin + group - 1) / group * group),
+      timer_(*context),
+      pacer_(options->rate, 0) {}
 
 void Producer::Start(int64_t now) {
   stopped_ = false;
@@ -71,21 +44,19 @@ void Producer::Stop() {
 }
 
 uint64_t Producer::Allowed(int64_t now) {
-  uint64_t allowed = std::min(pacer_.Due(now), kBatch);
+  uint64_t allowed = std::min(pacer_.Due(now), batch_);
   if (options_->producer_messages > 0) {
     allowed = std::min(allowed, options_->producer_messages - sent_);
   }
   if (options_->confirm > 0) {
-    const uint64_t open = channel_->confirms().outstanding();
+    const uint64_t open = confirms().outstanding();
     allowed = std::min(allowed, options_->confirm > open ? options_->confirm - open : 0);
   }
   return allowed;
 }
 
 void Producer::Pump() {
-  if (stopped_ || !channel_->is_open()) return;
-  // Pump() is called again when this ends.
-  if (connection_->blocked() || connection_->WouldBlock()) return;
+  if (stopped_ || !CanPublish()) return;
   const int64_t now = NowNanos();
   const uint64_t allowed = Allowed(now);
   PublishBatch(allowed);
@@ -95,30 +66,31 @@ void Producer::Pump() {
   }
   if (pacer_.Due(now) == 0) {
     WaitUntil(std::max(pacer_.NextAt(), now + 1));
-  } else if (allowed == kBatch || (allowed > 0 && options_->confirm == 0)) {
+  } else if (allowed == batch_ || (allowed > 0 && options_->confirm == 0)) {
     WaitUntil(0);
   }
 }
 
 void Producer::PublishBatch(uint64_t count) {
-  Stamp stamp{.run = place_.run, .producer = place_.number, .sequence = 0, .sent_at_nanos = 0};
-  uint64_t published = 0;
-  for (; published < count; ++published) {
-    if (published % kPerReading == 0) {
-      if (connection_->WouldBlock()) break;
-      stamp.sent_at_nanos = NowNanos();
-    }
-    stamp.sequence = sent_ + published + 1;
-    WriteStamp(stamp, body_.data(), body_.size());
-    const absl::StatusOr<uint64_t> number = channel_->Publish(message_, body_);
-    if (!number.ok()) break;
-    if (options_->confirm > 0) sent_at_.PushBack(*stamp.sent_at_nanos);
+  while (count > 0 && CanPublish()) {
+    const int64_t now = NowNanos();
+    const uint64_t published = Publish(
+        {.run = place_.run, .producer = place_.number, .sequence = sent_ + 1, .sent_at_nanos = now},
+        std::min(count, group_));
+    if (published == 0) return;
+    for (uint64_t i = 0; i < published && options_->confirm > 0; ++i) sent_at_.PushBack(now);
+    count -= published;
+    sent_ += published;
+    pacer_.Sent(published);
+    stats_->active_nanos = now;
+    stats_->total.sent += published;
+    stats_->total.sent_bytes += published * options_->size;
   }
-  if (published > 0) stats_->active_nanos = *stamp.sent_at_nanos;
-  sent_ += published;
-  pacer_.Sent(published);
-  stats_->total.sent += published;
-  stats_->total.sent_bytes += published * body_.size();
+}
+
+void Producer::OnReturn(std::string_view body) {
+  ++stats_->total.returned;
+  if (const auto stamp = ReadStamp(body)) refused_.Insert(stamp->sequence);
 }
 
 void Producer::ForgetTimes(uint64_t before) {
@@ -143,13 +115,12 @@ void Producer::OnConfirm(const ConfirmRange& range) {
   }
   // One answer can cover several ranges. The channel updates its window before it reports them, so
   // later ranges may still need their times.
-  ForgetTimes(std::min(channel_->confirms().oldest(), range.last + 1));
-  Pump();
+  ForgetTimes(std::min(confirms().oldest(), range.last + 1));
 }
 
 bool Producer::Overdue(int64_t now) const {
   if (unconfirmed() == 0) return false;
-  const uint64_t oldest = channel_->confirms().oldest();
+  const uint64_t oldest = confirms().oldest();
   const int64_t sent_at = sent_at_[oldest - sent_at_base_];
   return now - sent_at > absl::ToInt64Nanoseconds(options_->confirm_timeout);
 }
@@ -159,7 +130,7 @@ void Producer::WaitUntil(int64_t at) {
   if (timer_set_) return;
   timer_set_ = true;
   if (at == 0) {
-    boost::asio::post(*connection_->context(), [this] {
+    boost::asio::post(timer_.get_executor(), [this] {
       timer_set_ = false;
       Pump();
     });

@@ -1,17 +1,17 @@
 #pragma once
 
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstdint>
-#include <functional>
-#include <memory>
 #include <string>
+#include <string_view>
 
-#include "amqp/client/channel.h"
-#include "amqp/client/connection.h"
+#include "amqp/client/confirm_window.h"
 #include "base/interval_set.h"
 #include "base/ring.h"
 #include "bench/load/options.h"
 #include "bench/load/pacer.h"
+#include "bench/load/stamp.h"
 #include "bench/load/stats.h"
 
 namespace warren::load {
@@ -25,8 +25,9 @@ struct ThreadStats {
   int64_t consuming_nanos = 0;  // When the first consumer was started; 0 if there is none.
 };
 
-// Publishes stamped messages on one channel, as fast as the rate, the confirm window and the socket
-// allow. Ends after Stop() or after the configured number of messages.
+// Publishes stamped messages, as fast as the rate, the confirm window and the socket
+// allow. Ends after Stop() or after the configured number of messages. A subclass adds the
+// protocol.
 //
 // Thread safety: use it on the thread of the connection.
 class Producer {
@@ -39,9 +40,7 @@ class Producer {
     std::string routing_key;
   };
 
-  Producer(const Options* options, Place place,
-           std::shared_ptr<amqp::client::Connection> connection,
-           std::shared_ptr<amqp::client::Channel> channel, ThreadStats* stats);
+  virtual ~Producer() = default;
 
   void Start(int64_t now);
   void Stop();  // Stops publishing. Confirms are still processed.
@@ -52,25 +51,34 @@ class Producer {
   uint64_t sent() const { return sent_; }
   const base::IntervalSet& refused() const { return refused_; }
   bool Done() const { return stopped_; }
-  uint64_t unconfirmed() const {
-    return options_->confirm > 0 ? channel_->confirms().outstanding() : 0;
-  }
+  uint64_t unconfirmed() const { return options_->confirm > 0 ? confirms().outstanding() : 0; }
   bool Overdue(int64_t now) const;  // True if a confirm is missing for longer than the timeout.
 
+ protected:
+  // Messages are published in groups of at most `group`, with one reading of the clock.
+  Producer(const Options* options, Place place, boost::asio::io_context* context,
+           ThreadStats* stats, uint64_t group);
+
+  void OnConfirm(const amqp::client::ConfirmRange& range);
+  void OnReturn(std::string_view body);
+
  private:
+  // False while the connection is closed, blocked or full. Pump() must be called when this ends.
+  virtual bool CanPublish() const = 0;
+  // Publishes `count` messages. The first one has `stamp`. Returns the number that were published.
+  virtual uint64_t Publish(Stamp stamp, uint64_t count) = 0;
+  virtual const amqp::client::ConfirmWindow& confirms() const = 0;
+
   uint64_t Allowed(int64_t now);
   void PublishBatch(uint64_t count);
-  void OnConfirm(const amqp::client::ConfirmRange& range);
   void ForgetTimes(uint64_t before);  // Forgets the times of messages with lower numbers.
   void WaitUntil(int64_t at);
 
   const Options* const options_;
   const Place place_;
-  const std::shared_ptr<amqp::client::Connection> connection_;
-  const std::shared_ptr<amqp::client::Channel> channel_;
   ThreadStats* const stats_;
-  amqp::client::PublishTemplate message_;
-  std::string body_;
+  const uint64_t group_;
+  const uint64_t batch_;  // Messages published before the event loop continues; whole groups.
   boost::asio::steady_timer timer_;
   bool timer_set_ = false;
   Pacer pacer_;

@@ -10,6 +10,7 @@
 
 #include "amqp/client/connection.h"
 #include "amqp/client/testing/scripted_server.h"
+#include "bench/load/amqp_clients.h"
 #include "bench/load/clock.h"
 
 namespace warren::load {
@@ -64,7 +65,7 @@ TEST(LoadProducerTest, ConfirmsInAnyOrderAreTimedFromTheirOwnMessages) {
       const std::shared_ptr<Channel> channel = *opened;
       channel->SelectConfirms([&, held, channel](auto selected) {
         ASSERT_TRUE(selected.ok());
-        producer = std::make_unique<Producer>(&options, place, held, channel, &stats);
+        producer = std::make_unique<AmqpProducer>(&options, place, held, channel, &stats);
         producer->Start(begun);
       });
     });

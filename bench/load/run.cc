@@ -11,6 +11,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/client/co.h"
+#include "amqp/uri.h"
+#include "base/status_macros.h"
 #include "bench/load/clock.h"
 #include "bench/load/on_worker.h"
 #include "bench/load/topology.h"
@@ -23,10 +25,16 @@ namespace asio = boost::asio;
 namespace co = amqp::client::co;
 using amqp::client::ConnectionOptions;
 
+constexpr uint16_t kStreamPort = 5552, kStreamTlsPort = 5551;
+
 absl::StatusOr<std::vector<ConnectionOptions>> ServersOf(const Options& options) {
   std::vector<ConnectionOptions> servers;
   for (const std::string& uri : options.uris) {
-    absl::StatusOr<ConnectionOptions> server = ConnectionOptions::FromUri(uri);
+    WARREN_ASSIGN_OR_RETURN(amqp::Uri parsed, amqp::ParseUri(AsAmqpUri(uri).value_or(uri)));
+    if (options.protocol == Protocol::kStream && !parsed.port.has_value()) {
+      parsed.port = parsed.tls ? kStreamTlsPort : kStreamPort;
+    }
+    absl::StatusOr<ConnectionOptions> server = ConnectionOptions::FromUri(parsed);
     if (!server.ok()) return server.status();
     server->heartbeat_seconds = options.heartbeat_seconds;
     server->frame_max = options.frame_max;
@@ -115,6 +123,11 @@ asio::awaitable<absl::Status> LoadRun::Prepare() {
 asio::awaitable<absl::Status> LoadRun::OpenControl() {
   ConnectionOptions server = servers_.front();
   server.connection_name = absl::StrCat(options_.id, "-control");
+  if (options_.protocol == Protocol::kStream) {
+    if (options_.predeclared) co_return absl::OkStatus();
+    WARREN_CO_ASSIGN_OR_RETURN(stream_control_, co_await StreamConnection::Open(&context_, server));
+    co_return co_await CreateStreams(stream_control_, &options_, &plan_, &declared_queues_);
+  }
   WARREN_CO_ASSIGN_OR_RETURN(control_, co_await co::Open(&context_, std::move(server)));
   if (options_.predeclared) co_return absl::OkStatus();
   co_return co_await DeclareTopology(control_, &options_, &plan_, &declared_queues_);

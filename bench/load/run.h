@@ -19,6 +19,7 @@
 #include "bench/load/options.h"
 #include "bench/load/plan.h"
 #include "bench/load/sink.h"
+#include "bench/load/stream_connection.h"
 #include "bench/load/summary.h"
 #include "bench/load/worker.h"
 
@@ -77,6 +78,7 @@ class LoadRun {
   std::unique_ptr<MetricsServer> metrics_;
   std::vector<amqp::client::ConnectionOptions> servers_;
   std::shared_ptr<amqp::client::Connection> control_;  // Used to declare the topology.
+  StreamConnection::Ptr stream_control_;  // Replaces control_ with the stream protocol.
   std::vector<std::unique_ptr<Worker>> workers_;
   absl::Status failed_;  // An error before the start of the run.
   Summary summary_;

@@ -67,6 +67,10 @@ asio::awaitable<void> LoadRun::Drain() {
 
 asio::awaitable<void> LoadRun::CloseAll() {
   for (const auto& worker : workers_) co_await On(worker.get(), worker->Close());
+  if (stream_control_ != nullptr) {
+    if (options_.auto_delete) co_await DeleteStreams(stream_control_, declared_queues_);
+    co_await stream_control_->Close();
+  }
   if (control_ == nullptr) co_return;
   if (options_.auto_delete) co_await DeleteQueues(control_, declared_queues_);
   co_await co::Close(control_);
@@ -75,19 +79,19 @@ asio::awaitable<void> LoadRun::CloseAll() {
 // The worker threads have ended, so their data can be read here.
 void LoadRun::Judge() {
   summary_.loss_checked = plan_.loss_checked && !options_.sink;
-  std::vector<Checker*> checkers(plan_.queues.size(), nullptr);
+  std::vector<Checker*> checkers(plan_.consumers_of.size(), nullptr);
   for (const auto& worker : workers_) {
-    for (size_t queue = 0; queue < checkers.size(); ++queue) {
-      if (worker->checker(queue) != nullptr) checkers[queue] = worker->checker(queue);
+    for (size_t number = 0; number < checkers.size(); ++number) {
+      if (worker->checker(number) != nullptr) checkers[number] = worker->checker(number);
     }
   }
   for (const auto& worker : workers_) {
     if (!summary_.loss_checked) break;
     for (const auto& producer : worker->producers()) {
       const Plan::PlannedProducer& planned = plan_.producers[producer->place().number];
-      for (const uint32_t queue : planned.reaches) {
-        if (checkers[queue] == nullptr) continue;
-        checkers[queue]->Sent(planned.number, producer->sent(), producer->refused());
+      for (const uint32_t number : planned.reaches) {
+        if (checkers[number] == nullptr) continue;
+        checkers[number]->Sent(planned.number, producer->sent(), producer->refused());
       }
     }
   }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/client/co.h"
+#include "fmt/format.h"
 
 namespace warren::load {
 namespace {
@@ -48,14 +49,65 @@ asio::awaitable<absl::Status> DeclareTheExchange(co::ConnectionPtr connection,
   co_return (co_await co::Close(channel)).status();
 }
 
-}  // namespace
-
 amqp::Table TableOf(const Arguments& arguments) {
   amqp::Table table;
   for (const auto& [name, value] : arguments) {
     std::visit([&table, &key = name](const auto& typed) { table.Set(key, typed); }, value);
   }
   return table;
+}
+
+// The stream protocol has names without "x-", and only texts as values.
+void SendCreate(StreamConnection* connection, const std::string& name, const Arguments& arguments) {
+  std::vector<std::string> values;
+  values.reserve(arguments.size());  // The command refers to them.
+  stream_protocol::Create create{.stream = name};
+  for (const auto& [key, value] : arguments) {
+    values.push_back(std::visit([](const auto& typed) { return fmt::to_string(typed); }, value));
+    create.arguments.emplace_back(std::string_view(key).substr(key.starts_with("x-") ? 2 : 0),
+                                  values.back());
+  }
+  connection->Send(create);
+}
+
+}  // namespace
+
+amqp::Table ConsumerArgumentsOf(const Options& options) {
+  constexpr std::string_view kOffset = "x-stream-offset";
+  amqp::Table table = TableOf(options.consumer_arguments);
+  if (!options.stream_offset.has_value()) return table;
+  const stream::OffsetSpec& start = *options.stream_offset;
+  if (const auto* offset = std::get_if<stream::Offset>(&start)) {
+    table.Set(kOffset, static_cast<int64_t>(offset->value()));
+  } else if (const auto* time = std::get_if<stream::Timestamp>(&start)) {
+    table.Set(kOffset, amqp::Timestamp{static_cast<uint64_t>(time->ms / 1000)});
+  } else if (start != stream::OffsetSpec(stream::NamedOffset::kNext)) {
+    table.Set(
+        kOffset,
+        std::string(start == stream::OffsetSpec(stream::NamedOffset::kFirst) ? "first" : "last"));
+  }
+  return table;
+}
+
+asio::awaitable<absl::Status> CreateStreams(StreamConnection::Ptr connection,
+                                            const Options* options, const Plan* plan,
+                                            std::vector<std::string>* declared) {
+  for (const std::string& name : plan->queues) {
+    SendCreate(connection.get(), name, options->queue_arguments);
+    const absl::Status created =
+        co_await connection->Answer(absl::StrCat("create stream '", name, "'"));
+    if (!created.ok() && !absl::IsAlreadyExists(created)) co_return created;
+    declared->push_back(name);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<void> DeleteStreams(StreamConnection::Ptr connection,
+                                    std::vector<std::string> streams) {
+  for (const std::string& name : streams) {
+    connection->Send(stream_protocol::Delete{.stream = name});
+    (co_await connection->Answer("delete")).IgnoreError();  // The stream may be deleted already.
+  }
 }
 
 asio::awaitable<absl::Status> DeclareTopology(co::ConnectionPtr connection, const Options* options,
@@ -67,7 +119,7 @@ asio::awaitable<absl::Status> DeclareTopology(co::ConnectionPtr connection, cons
     QueueSpec spec;
     spec.name = queue;
     spec.durable = options->IsDurable();
-    spec.auto_delete = options->auto_delete;
+    spec.auto_delete = options->auto_delete && !options->stream_queue;
     spec.arguments = TableOf(options->queue_arguments);
     const absl::Status status = (co_await co::DeclareQueue(channel, std::move(spec))).status();
     if (!status.ok()) {

@@ -11,6 +11,7 @@
 #include "amqp/client/connection.h"
 #include "bench/load/options.h"
 #include "bench/load/plan.h"
+#include "bench/load/stream_connection.h"
 
 namespace warren::load {
 
@@ -29,7 +30,14 @@ boost::asio::awaitable<void> DeleteQueues(std::shared_ptr<amqp::client::Connecti
 boost::asio::awaitable<absl::StatusOr<uint64_t>> CountReady(
     std::shared_ptr<amqp::client::Connection> connection, const Plan* plan);
 
-// Converts arguments from the command line.
-amqp::Table TableOf(const Arguments& arguments);
+// Like DeclareTopology() and DeleteQueues(), over the stream protocol.
+boost::asio::awaitable<absl::Status> CreateStreams(StreamConnection::Ptr connection,
+                                                   const Options* options, const Plan* plan,
+                                                   std::vector<std::string>* declared);
+boost::asio::awaitable<void> DeleteStreams(StreamConnection::Ptr connection,
+                                           std::vector<std::string> streams);
+
+// Returns the arguments of basic.consume.
+amqp::Table ConsumerArgumentsOf(const Options& options);
 
 }  // namespace warren::load

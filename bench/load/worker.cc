@@ -10,6 +10,7 @@
 
 #include "amqp/client/await.h"
 #include "amqp/client/co.h"
+#include "bench/load/amqp_clients.h"
 #include "bench/load/clock.h"
 #include "bench/load/topology.h"
 
@@ -62,7 +63,7 @@ Worker::Worker(const Options* options, const Plan* plan,
       thread_number_(thread),
       context_(1),
       guard_(asio::make_work_guard(context_)),
-      checkers_(plan->queues.size()),
+      checkers_(plan->consumers_of.size()),
       thread_([this] { context_.run(); }) {}
 
 Worker::~Worker() { Join(); }
@@ -90,10 +91,29 @@ void Worker::WatchChannel(const ConnectionPtr& connection, amqp::client::Channel
   });
 }
 
-asio::awaitable<absl::StatusOr<Worker::ConnectionPtr>> Worker::Connect(uint32_t number,
-                                                                       std::string role) {
+ConnectionOptions Worker::ServerOf(uint32_t number, const std::string& role) const {
   ConnectionOptions server = (*servers_)[number % servers_->size()];
   server.connection_name = absl::StrCat(options_->id, "-", role, "-", number);
+  return server;
+}
+
+Producer::Place Worker::ProducerPlace(size_t planned) const {
+  const Plan::PlannedProducer& plan = plan_->producers[planned];
+  return {.number = plan.number,
+          .run = plan_->run,
+          .queue = plan.queue,
+          .exchange = options_->exchange,
+          .routing_key = plan.routing_key};
+}
+
+Consumer::Place Worker::ConsumerPlace(size_t planned) const {
+  const Plan::PlannedConsumer& plan = plan_->consumers[planned];
+  return {.checker = checkers_[plan.checker].get(), .number_in_checker = plan.number_in_checker};
+}
+
+asio::awaitable<absl::StatusOr<Worker::ConnectionPtr>> Worker::Connect(uint32_t number,
+                                                                       std::string role) {
+  const ConnectionOptions server = ServerOf(number, role);
   absl::StatusOr<ConnectionPtr> connection = co_await co::Open(&context_, server);
   if (!connection.ok()) {
     co_return absl::Status(connection.status().code(), absl::StrCat(server.connection_name, ": ",
@@ -123,6 +143,9 @@ asio::awaitable<absl::Status> Worker::OpenMany(
 }
 
 asio::awaitable<absl::Status> Worker::OpenIdleOne(uint32_t number) {
+  if (options_->protocol == Protocol::kStream) {
+    co_return (co_await ConnectStream(number, "idle")).status();
+  }
   co_return (co_await Connect(number, "idle")).status();
 }
 
@@ -134,17 +157,19 @@ asio::awaitable<absl::Status> Worker::OpenConsumers() {
   std::vector<Group> groups = GroupsOf(plan_->consumers, thread_number_);
   for (const Group& group : groups) {
     for (const size_t planned : group) {
-      const uint32_t queue = plan_->consumers[planned].queue;
-      if (checkers_[queue] != nullptr) continue;
-      checkers_[queue] = std::make_unique<Checker>(
-          plan_->run, plan_->consumers_of[queue],
+      const uint32_t checker = plan_->consumers[planned].checker;
+      if (checkers_[checker] != nullptr) continue;
+      checkers_[checker] = std::make_unique<Checker>(
+          plan_->run, plan_->consumers_of[checker],
           options_->producers > 0 ? Checker::Origins::kThisRun : Checker::Origins::kAny,
           NowNanos());
     }
   }
   const auto count = static_cast<uint32_t>(groups.size());
-  co_return co_await OpenMany(count,
-                              [this, &groups](uint32_t i) { return OpenConsumerGroup(groups[i]); });
+  co_return co_await OpenMany(count, [this, &groups](uint32_t i) {
+    return options_->protocol == Protocol::kStream ? OpenStreamConsumers(groups[i])
+                                                   : OpenConsumerGroup(groups[i]);
+  });
 }
 
 asio::awaitable<absl::Status> Worker::OpenConsumerGroup(Group group) {
@@ -168,13 +193,14 @@ asio::awaitable<absl::Status> Worker::OpenConsumer(ConnectionPtr connection, siz
     const auto prefetch = static_cast<uint16_t>(options_->prefetch);
     WARREN_CO_RETURN_IF_ERROR((co_await co::SetPrefetch(channel, prefetch)).status());
   }
-  consumers_.push_back(std::make_unique<Consumer>(
-      options_, plan.number_in_queue, checkers_[plan.queue].get(), connection, channel, &stats_));
-  Consumer* const consumer = consumers_.back().get();
+  auto owned = std::make_unique<AmqpConsumer>(options_, ConsumerPlace(planned), connection, channel,
+                                              &stats_);
+  AmqpConsumer* const consumer = owned.get();
+  consumers_.push_back(std::move(owned));
   amqp::client::ConsumeSpec spec(plan_->queues[plan.queue], options_->auto_ack
                                                                 ? amqp::client::AckMode::kAutomatic
                                                                 : amqp::client::AckMode::kManual);
-  spec.arguments = TableOf(options_->consumer_arguments);
+  spec.arguments = ConsumerArgumentsOf(*options_);
   if (stats_.consuming_nanos == 0) stats_.consuming_nanos = NowNanos();
   co_return (co_await co::Consume(channel, std::move(spec),
                                   [consumer](const amqp::client::DeliveryView& delivery) {
@@ -186,8 +212,10 @@ asio::awaitable<absl::Status> Worker::OpenConsumer(ConnectionPtr connection, siz
 asio::awaitable<absl::Status> Worker::OpenProducers() {
   std::vector<Group> groups = GroupsOf(plan_->producers, thread_number_);
   const auto count = static_cast<uint32_t>(groups.size());
-  co_return co_await OpenMany(count,
-                              [this, &groups](uint32_t i) { return OpenProducerGroup(groups[i]); });
+  co_return co_await OpenMany(count, [this, &groups](uint32_t i) {
+    return options_->protocol == Protocol::kStream ? OpenStreamProducers(groups[i])
+                                                   : OpenProducerGroup(groups[i]);
+  });
 }
 
 asio::awaitable<absl::Status> Worker::OpenProducerGroup(Group group) {
@@ -212,19 +240,13 @@ asio::awaitable<absl::Status> Worker::OpenProducerGroup(Group group) {
 
 asio::awaitable<absl::StatusOr<Producer*>> Worker::OpenProducer(ConnectionPtr connection,
                                                                 size_t planned) {
-  const Plan::PlannedProducer& plan = plan_->producers[planned];
   WARREN_CO_ASSIGN_OR_RETURN(const co::ChannelPtr channel, co_await co::OpenChannel(connection));
   WatchChannel(connection, channel.get(), absl::StrCat("producer ", planned));
   if (options_->confirm > 0) {
     WARREN_CO_RETURN_IF_ERROR((co_await co::SelectConfirms(channel)).status());
   }
-  producers_.push_back(std::make_unique<Producer>(options_,
-                                                  Producer::Place{.number = plan.number,
-                                                                  .run = plan_->run,
-                                                                  .queue = plan.queue,
-                                                                  .exchange = options_->exchange,
-                                                                  .routing_key = plan.routing_key},
-                                                  connection, channel, &stats_));
+  producers_.push_back(std::make_unique<AmqpProducer>(options_, ProducerPlace(planned), connection,
+                                                      channel, &stats_));
   co_return producers_.back().get();
 }
 
@@ -294,6 +316,7 @@ asio::awaitable<void> Worker::Close() {
   const absl::Status closed =
       co_await OpenMany(count, [&connections](uint32_t i) { return CloseOne(connections[i]); });
   closed.IgnoreError();  // Always OK
+  for (const auto& connection : stream_connections_) co_await connection->Close();
 }
 
 }  // namespace warren::load

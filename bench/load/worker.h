@@ -20,6 +20,7 @@
 #include "bench/load/plan.h"
 #include "bench/load/producer.h"
 #include "bench/load/stats.h"
+#include "bench/load/stream_connection.h"
 
 namespace warren::load {
 
@@ -58,27 +59,34 @@ class Worker {
   boost::asio::awaitable<uint64_t> CountReceived();
   boost::asio::awaitable<Progress> Look();  // Returns the measurements since the last call.
   // The number of different messages received from this worker's queues, and the number sent by its
-  // producers. A message for several queues counts once for each.
+  // producers. A message for several checkers counts once for each.
   boost::asio::awaitable<uint64_t> DistinctReceived();
   boost::asio::awaitable<uint64_t> DistinctSent();
   boost::asio::awaitable<void> Close();
 
   void Join();  // Ends the thread. Call the following functions only afterwards.
   const std::vector<std::unique_ptr<Producer>>& producers() const { return producers_; }
-  // Null if another worker has the queue.
-  Checker* checker(size_t queue) const { return checkers_[queue].get(); }
+  // Null if another worker has the checker.
+  Checker* checker(size_t number) const { return checkers_[number].get(); }
 
  private:
   using ConnectionPtr = std::shared_ptr<amqp::client::Connection>;
   // Indexes of the planned producers or consumers that share a connection.
   using Group = std::vector<size_t>;
 
+  amqp::client::ConnectionOptions ServerOf(uint32_t number, const std::string& role) const;
+  Producer::Place ProducerPlace(size_t planned) const;
+  Consumer::Place ConsumerPlace(size_t planned) const;
   boost::asio::awaitable<absl::StatusOr<ConnectionPtr>> Connect(uint32_t number, std::string role);
   boost::asio::awaitable<absl::Status> OpenConsumerGroup(Group group);
   boost::asio::awaitable<absl::Status> OpenConsumer(ConnectionPtr connection, size_t planned);
   boost::asio::awaitable<absl::Status> OpenProducerGroup(Group group);
   boost::asio::awaitable<absl::StatusOr<Producer*>> OpenProducer(ConnectionPtr connection,
                                                                  size_t planned);
+  boost::asio::awaitable<absl::StatusOr<StreamConnection::Ptr>> ConnectStream(uint32_t number,
+                                                                              std::string role);
+  boost::asio::awaitable<absl::Status> OpenStreamConsumers(Group group);
+  boost::asio::awaitable<absl::Status> OpenStreamProducers(Group group);
   boost::asio::awaitable<absl::Status> OpenIdleOne(uint32_t number);
   // Calls `open` with the numbers from 0 to count - 1, several at the same time. Returns the first
   // error.
@@ -96,9 +104,10 @@ class Worker {
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard_;
   ThreadStats stats_;
   std::vector<ConnectionPtr> connections_;
+  std::vector<StreamConnection::Ptr> stream_connections_;
   std::vector<std::unique_ptr<Producer>> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
-  std::vector<std::unique_ptr<Checker>> checkers_;  // By queue.
+  std::vector<std::unique_ptr<Checker>> checkers_;  // See Plan::consumers_of.
   std::vector<std::string> failures_;
   bool closing_ = false;
   std::thread thread_;

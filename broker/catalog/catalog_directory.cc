@@ -136,6 +136,12 @@ void CatalogDirectory::DeleteQueueAs(const std::string& user,
 
 void CatalogDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
                                   ResultFn<MessagesGone> done) {
+  if (queue->traits().is_stream) {
+    return Here<DirectoryResult<MessagesGone>>(std::move(done))(amqp::Refuse(
+        amqp::ReplyCode::kNotImplemented,
+        fmt::format("queue.purge not supported by stream queues queue '{}' in vhost '{}'",
+                    queue->name, queue->vhost)));
+  }
   AskInOrder(queue, kTimeout, queue::Purge{},
              [queue, done = std::move(done)](const Reply& reply) mutable {
                const auto* counted = std::get_if<replication::Counted>(&reply.answer);

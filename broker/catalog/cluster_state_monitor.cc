@@ -34,12 +34,16 @@ void ClusterStateMonitor::Tick(const Alarms& own) {
 }
 
 void ClusterStateMonitor::Submit(const cluster::MemberRecord& known, const Alarms& own) {
-  const bool is_known = known.low_on_memory == own.memory && known.low_on_disk == own.disk;
+  cluster::MarkMember mark{
+      .node = known.node, .low_on_memory = own.memory, .low_on_disk = own.disk};
+  if (protocol_ >= replication::kProtocolStreams && addresses_ != known.stream_addresses) {
+    mark.stream_addresses = addresses_;
+  }
+  const bool is_known =
+      known.low_on_memory == own.memory && known.low_on_disk == own.disk && !mark.stream_addresses;
   if (is_known || is_submitting_ || platform_.catalog->is_alone()) return;
   is_submitting_ = true;
-  platform_.catalog->SubmitHere(
-      cluster::MarkMember{.node = known.node, .low_on_memory = own.memory, .low_on_disk = own.disk},
-      [this](const cluster::Outcome&) { is_submitting_ = false; });
+  platform_.catalog->SubmitHere(mark, [this](const cluster::Outcome&) { is_submitting_ = false; });
 }
 
 void ClusterStateMonitor::RaiseProtocol(const cluster::State& state) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -37,6 +38,8 @@ class ClusterStateMonitor {
 
   // Call about once a second, and when this node's alarms have changed.
   void Tick(const Alarms& own);
+  // A later Tick() writes them to the catalog, when all nodes support streams.
+  void Advertise(const cluster::StreamAddresses& addresses) { addresses_ = addresses; }
 
  private:
   void Submit(const cluster::MemberRecord& known, const Alarms& own);
@@ -45,6 +48,7 @@ class ClusterStateMonitor {
   const Platform platform_;
   std::vector<replication::NodeId> drained_;
   Alarms alarms_;
+  std::optional<cluster::StreamAddresses> addresses_;
   bool is_submitting_ = false;
   uint32_t protocol_ = 0;
   bool is_raising_ = false;

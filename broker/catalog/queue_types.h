@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "broker/ports/stream_status.h"
 #include "cluster/catalog/records.h"
 #include "queue/command.h"
 #include "queue/config.h"
@@ -23,6 +24,7 @@ struct QueueMachineType {
   queue::Counts (*counts)(const replication::StateMachine& machine);
   size_t (*memory_bytes)(const replication::StateMachine& machine);  // Without the messages.
   const queue::QueueConfig& (*config)(const replication::StateMachine& machine);
+  std::optional<StreamStatus> (*stream_status)(const replication::StateMachine& machine);
   // Tells the queue which of its dead letters were confirmed or refused. Has no effect unless this
   // replica leads the queue.
   void (*confirm_dead_letters)(replication::StateMachine& machine,

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "broker/clients/exchange_watchers.h"
+#include "broker/clients/stream_selection.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/reply_to.h"
 #include "cluster/access/fingerprint.h"
@@ -110,9 +111,6 @@ Refusal ClientChannel::CheckConsumer(const Topology& topology, const cluster::Qu
     return Refuse(ReplyCode::kNotAllowed,
                   absl::StrCat("reached maximum (", *limit, ") of consumers per channel"));
   }
-  if (!queue.traits().has_channel_prefetch && subscriber_.limit() > 0) {
-    return Refuse(ReplyCode::kNotImplemented, NameInVhost(queue) + " does not support global qos");
-  }
   if (options->exclusive && queue.config.single_active_consumer &&
       queue.traits().has_exclusive_consumers) {
     return InExclusiveUse(queue);
@@ -130,6 +128,12 @@ Refusal ClientChannel::CheckConsumer(const Topology& topology, const cluster::Qu
   const amqp::Value* const positions = arguments.Find(kPositionHeader);
   options->wants_positions = positions != nullptr && positions->AsBool().value_or(false);
   if (Refusal refusal = ReadLinkArguments(topology, arguments, options)) return refusal;
+  if (queue.traits().is_stream) {
+    if (Refusal refusal = SelectFromStream(queue, arguments, platform_, options)) return refusal;
+  }
+  if (!queue.traits().has_channel_prefetch && subscriber_.limit() > 0) {
+    return Refuse(ReplyCode::kNotImplemented, NameInVhost(queue) + " does not support global qos");
+  }
   return CheckTag(options->tag);
 }
 
@@ -359,6 +363,10 @@ void ClientChannel::Get(std::string queue, bool no_ack, ResultFn<Fetched> done) 
         if (auto* const error = std::get_if<amqp::ReplyError>(&found))
           return done(std::move(*error));
         const QueuePointer& source = std::get<QueuePointer>(found);
+        if (source->traits().is_stream) {
+          return done(Refuse(ReplyCode::kNotImplemented,
+                             "basic.get not supported by stream queues " + NameInVhost(*source)));
+        }
         if (source->config.single_active_consumer) {
           return done(Refuse(ReplyCode::kResourceLocked,
                              absl::StrCat("cannot obtain access to locked ", NameInVhost(*source),
@@ -479,7 +487,8 @@ void ClientChannel::AddTo(std::vector<ConsumerRow>* rows) const {
                      .active = consumer->active(),
                      .is_single = queue.config.single_active_consumer,
                      .prefetch = options.prefetch,
-                     .arguments = options.arguments});
+                     .arguments = options.arguments,
+                     .next_offset = consumer->next_offset()});
   }
 }
 

@@ -142,31 +142,40 @@ void ClientContext::SetDeadlinesOfPrincipal() {
 
 void ClientContext::UpdateSecret(base::Secret secret, base::Callback<void(Refusal)> done) {
   if (renewable_ == nullptr) return done(std::nullopt);
+  LogInAgain(std::move(secret), [this, done = std::move(done)](Renewal result) mutable {
+    if (result == Renewal::kAccepted) return done(std::nullopt);
+    done(NotAllowed(result == Renewal::kVhostRefused
+                        ? VhostRefused(vhost_, user_)
+                        : "New secret was refused by one of the backends"));
+  });
+}
+
+void ClientContext::LogInAgain(base::Secret secret, base::Callback<void(Renewal)> done) {
   is_logging_in_ = true;
   auto check = [this, done = std::move(done)](Login login) mutable {
     is_logging_in_ = false;
     Wake();
-    if (login.principal != nullptr && login.principal->name() != user_) {
-      login = {.why_not = "the new secret belongs to another user"};
-    }
+    const bool is_other = login.principal != nullptr && login.principal->name() != user_;
+    if (is_other) login = {.why_not = "the new secret belongs to another user"};
     if (login.principal != nullptr) return Renew(std::move(login.principal), std::move(done));
     ReportRefusedLogin(user_, login.why_not);
-    done(NotAllowed("New secret was refused by one of the backends"));
+    done(is_other ? Renewal::kOtherUser : Renewal::kRefused);
   };
   platform_.authenticator->LogIn(
       {.user = user_, .secret = std::move(secret), .backend = std::string(principal_->backend())},
       peer_, OnShard<Login>(platform_, lifetime_.Guard(std::move(check))));
 }
 
-void ClientContext::Renew(PrincipalPointer principal, base::Callback<void(Refusal)> done) {
+void ClientContext::Renew(PrincipalPointer principal, base::Callback<void(Renewal)> done) {
   const Principal& asked = *principal;
   AskForVhost(asked, vhost_,
               [this, principal = std::move(principal), done = std::move(done)](bool may) mutable {
-                if (!may) return done(NotAllowed(VhostRefused(vhost_, user_)));
+                if (!may) return done(Renewal::kVhostRefused);
+                if (renewable_ == nullptr) return done(Renewal::kAccepted);
                 renewable_->Replace(principal);
                 SetDeadlinesOfPrincipal();
                 Wake();
-                done(std::nullopt);
+                done(Renewal::kAccepted);
                 OnPermissionsChanged();
               });
 }
@@ -323,6 +332,7 @@ void ClientContext::OnPermissionsChanged() {
     return Disconnect(absl::StrCat("vhost '", vhost_, "' is deleted"));
   }
   for (const auto& [number, channel] : channels_) channel->CheckConsumers();
+  CheckPermissions();
 }
 
 void ClientContext::OnReply(const ReplyAddress& address, const base::Bytes& content) {

@@ -51,7 +51,7 @@ class ClientContext : public Client {
   const std::string& vhost() const final { return vhost_; }
   ConnectionRow Describe() const override;  // The subclass adds the fields of its protocol.
   void AddTo(std::vector<ChannelRow>* rows) const final;
-  void AddTo(std::vector<ConsumerRow>* rows) const final;
+  void AddTo(std::vector<ConsumerRow>* rows) const override;
   void AddTo(std::vector<ChannelCountersRow>* rows) const final;
   void AddTo(Counters* counters) const final;
   void SetBlocked(std::string_view reason) final;
@@ -84,6 +84,8 @@ class ClientContext : public Client {
   virtual void Wake() = 0;
   // The client was blocked, or unblocked if `reason` is empty.
   virtual void OnBlocked(std::string_view /*reason*/) {}
+  // Permissions may have changed. For a protocol without channels, which check themselves.
+  virtual void CheckPermissions() {}
 
   void SetProtocolVersion(std::string_view version) { protocol_.version = version; }
   // Calls `done` later. `mechanism` is for operators. Repeated failures delay the answer.
@@ -98,6 +100,9 @@ class ClientContext : public Client {
   // Replaces credentials that expire by a new secret of the same user. Has no effect for other
   // credentials. May call `done` during the call. Requires: has_entered().
   void UpdateSecret(base::Secret secret, base::Callback<void(Refusal)> done);
+  // The same, but also verifies the secret if the credentials do not expire.
+  enum class Renewal : uint8_t { kAccepted, kRefused, kOtherUser, kVhostRefused };
+  void LogInAgain(base::Secret secret, base::Callback<void(Renewal)> done);
   bool has_entered() const { return has_entered_; }  // Stays true.
 
   Refusal AdmitChannel();  // If the channel is admitted, AddChannel() must follow.
@@ -133,7 +138,7 @@ class ClientContext : public Client {
   // Calls `done` with the answer of `principal`, possibly during this call.
   void AskForVhost(const Principal& principal, const std::string& vhost,
                    base::Callback<void(bool is_allowed)> done);
-  void Renew(PrincipalPointer principal, base::Callback<void(Refusal)> done);
+  void Renew(PrincipalPointer principal, base::Callback<void(Renewal)> done);
   void SetDeadlinesOfPrincipal();
   Refusal Admit(const Topology& topology, const std::string& vhost, bool is_allowed);
   Refusal RefuseVhost(const std::string& vhost, const std::string& why) const;

@@ -12,6 +12,11 @@ namespace {
 
 std::string ToText(const Peer& peer) { return EndText(peer.address, peer.port); }
 
+std::string ReasonFor(const Client& client, Alarms alarms) {
+  alarms.memory = alarms.memory && client.protocol().is_blocked_by_memory;
+  return alarms.Reason();
+}
+
 Admission Verdict(OverLimit over, const ConnectionCounts::Limits& limits) {
   switch (over) {
     case OverLimit::kNone:
@@ -72,7 +77,7 @@ base::LogName ConnectionErrorEvent(amqp::ReplyCode code) {
 
 void ClientList::Add(Client* client) {
   clients_.emplace(client->id(), Entry{.client = client, .since = platform_.clock->WallNow()});
-  if (alarms_.any()) client->SetBlocked(alarms_.Reason());
+  if (alarms_.any()) client->SetBlocked(ReasonFor(*client, alarms_));
 }
 
 Client* ClientList::Find(uint64_t id) const {
@@ -93,12 +98,12 @@ void ClientList::ForEach(Fn fn) {
 void ClientList::SetAlarms(const Alarms& alarms) {
   if (alarms == alarms_) return;
   alarms_ = alarms;
-  const std::string reason = alarms.Reason();
-  ForEach([&reason](Client& client) { client.SetBlocked(reason); });
+  ForEach([&alarms](Client& client) { client.SetBlocked(ReasonFor(client, alarms)); });
 }
 
 void ClientList::OnChanges(const std::vector<cluster::Change>& changes) {
   bool rights = false;
+  bool streams = false;
   for (const cluster::Change& change : changes) {
     if (const auto* user = std::get_if<cluster::UserGone>(&change)) {
       ForEach([&](Client& client) {
@@ -110,12 +115,15 @@ void ClientList::OnChanges(const std::vector<cluster::Change>& changes) {
         if (client.vhost() != vhost->vhost->name) return;
         client.Disconnect(fmt::format("vhost '{}' is deleted", vhost->vhost->name));
       });
+    } else if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
+      streams = streams || gone->queue->traits().is_stream;
     } else {
       rights = rights || std::holds_alternative<cluster::UserPut>(change) ||
                std::holds_alternative<cluster::PermissionsChanged>(change);
     }
   }
   if (rights) ForEach([](Client& client) { client.OnPermissionsChanged(); });
+  if (streams) ForEach([](Client& client) { client.OnStreamsDeleted(); });
 }
 
 void ClientList::AddTo(std::vector<ConnectionRow>* rows, Slice* slice) const {

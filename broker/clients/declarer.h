@@ -8,6 +8,7 @@
 
 #include "amqp/table.h"
 #include "broker/access/access_cache.h"
+#include "broker/clients/super_streams.h"
 #include "broker/ports/directory.h"
 
 namespace warren::broker {
@@ -51,6 +52,14 @@ class Declarer {
   void Bind(cluster::Binding binding, ResultFn<Changed> done);
   void Unbind(cluster::Binding binding, ResultFn<Changed> done);
 
+  // These two check all permissions first. Their steps continue if the client disconnects.
+  //
+  // Creates the exchange, the partitions and the bindings, or none of them. The result
+  // `is_redundant` if the exchange or a partition exists; nothing is changed then.
+  void CreateSuperStream(SuperStream wanted, ResultFn<Changed> done);
+  // Deletes the exchange and the streams that are bound to it. A missing exchange is an error.
+  void DeleteSuperStream(const std::string& name, ResultFn<Changed> done);
+
   // Returns a queue from which the client may receive messages. For AccessCache::WhenDecided().
   DirectoryResult<QueuePointer> CheckRead(const Topology& topology, std::string_view name);
   // Returns the error for a queue that has gone during a request.
@@ -69,6 +78,7 @@ class Declarer {
                      bool is_server_named);
   Refusal CheckExchange(const Topology& topology, const cluster::DeclareExchange& command);
   Refusal CheckBinding(const Topology& topology, const cluster::Binding& binding);
+  Refusal CheckSuperStream(const Topology& topology, const SuperStream& wanted);
   Refusal CheckTarget(const Topology& topology, Kind source_kind, const std::string& source,
                       const std::string& target, const std::string* key);
 

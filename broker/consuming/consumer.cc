@@ -108,6 +108,7 @@ void Consumer::OnDelivered(QueueHandle&, std::span<const replication::DeliveredM
   for (const replication::DeliveredMessage& message : messages) bytes += message.content.size();
   outstanding_ -= std::min(outstanding_, static_cast<uint32_t>(messages.size()));
   queue_was_empty_ = false;
+  if (options_.selection != nullptr) next_offset_ = messages.back().key.value();
   received_bytes_ += bytes;
   AdaptWindow(bytes, messages.size());
   subscriber_->OnDelivered(*this, messages);

@@ -43,6 +43,7 @@ class Consumer final : public QueueConsumer {
     std::optional<queue::LinkClaim> link;
     std::optional<std::string> exchange;  // The consumer ends when this exchange is deleted.
     amqp::PackedTable arguments;          // As received, for operators.
+    std::shared_ptr<const StreamSelection> selection;  // Only for streams.
   };
   Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, Options options);
   ~Consumer() override;
@@ -93,6 +94,10 @@ class Consumer final : public QueueConsumer {
   const std::shared_ptr<QueueHandle>& handle() const { return holder_->handle; }
   const std::shared_ptr<Holder>& holder() const { return holder_; }
 
+  // For a stream: the offset after the last delivered message, if there was one.
+  std::optional<uint64_t> next_offset() const { return next_offset_; }
+
+  const StreamSelection* selection() const override { return options_.selection.get(); }
   void OnAttached(QueueHandle& handle) override;
   void OnDelivered(QueueHandle& handle,
                    std::span<const replication::DeliveredMessage> messages) override;
@@ -116,6 +121,7 @@ class Consumer final : public QueueConsumer {
   uint64_t received_bytes_ = 0;  // Since the last grant.
   Credit credit_ = Credit::kStanding;
   bool queue_was_empty_ = false;
+  std::optional<uint64_t> next_offset_;
 };
 
 // The consumers of a client by their tags.

@@ -1,3 +1,3 @@
 warren_library(
   NAME broker_ports
-  DEPS warren::amqp warren::catalog warren::replication warren::base warren::topology absl::any_invocable absl::status)
+  DEPS warren::amqp warren::catalog warren::replication warren::base warren::stream warren::topology absl::any_invocable absl::status)

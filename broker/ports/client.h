@@ -15,9 +15,10 @@ namespace warren::broker {
 
 // The strings are literals.
 struct Protocol {
-  std::string_view name;     // "AMQP", "Web STOMP"
-  std::string_view version;  // "0-9-1", "1.2"; empty before the handshake.
-  std::string_view label;    // In metrics: "amqp091", "stomp".
+  std::string_view name;             // "AMQP", "Web STOMP"
+  std::string_view version;          // "0-9-1", "1.2"; empty before the handshake.
+  std::string_view label;            // In metrics: "amqp091", "stomp".
+  bool is_blocked_by_memory = true;  // Otherwise only a disk alarm blocks its publishers.
 };
 
 // ClientContext implements most of this interface. Thread safety: the client's shard only.
@@ -47,6 +48,8 @@ class Client {
   virtual void Disconnect(std::string_view reason) = 0;
   // Permissions have changed: the client must not use cached answers.
   virtual void OnPermissionsChanged() = 0;
+  // Streams were deleted, possibly in another vhost.
+  virtual void OnStreamsDeleted() {}
   // The catalog contains an exclusive queue of this client. The client must delete its exclusive
   // queues when it disconnects. This call can arrive during the disconnect, if a declaration was
   // delayed; then the client must delete them once more.

@@ -67,6 +67,23 @@ struct Counters {
   uint64_t bytes_in = 0;
   uint64_t bytes_out = 0;
 
+  // The error codes that clients of the stream protocol have received.
+  uint64_t error_stream_does_not_exist = 0;
+  uint64_t error_subscription_id_already_exists = 0;
+  uint64_t error_subscription_id_does_not_exist = 0;
+  uint64_t error_stream_already_exists = 0;
+  uint64_t error_stream_not_available = 0;
+  uint64_t error_sasl_mechanism_not_supported = 0;
+  uint64_t error_authentication_failure = 0;
+  uint64_t error_sasl_error = 0;
+  uint64_t error_vhost_access_failure = 0;
+  uint64_t error_unknown_frame = 0;
+  uint64_t error_frame_too_large = 0;
+  uint64_t error_internal_error = 0;
+  uint64_t error_access_refused = 0;
+  uint64_t error_precondition_failed = 0;
+  uint64_t error_publisher_does_not_exist = 0;
+
   Counters& operator+=(const Counters& more);
 };
 
@@ -126,6 +143,24 @@ inline constexpr std::array kCounterNames = {
     CounterName{"queues_deleted", &Counters::queues_deleted},
     CounterName{"bytes_in", &Counters::bytes_in},
     CounterName{"bytes_out", &Counters::bytes_out},
+    CounterName{"error_stream_does_not_exist", &Counters::error_stream_does_not_exist},
+    CounterName{"error_subscription_id_already_exists",
+                &Counters::error_subscription_id_already_exists},
+    CounterName{"error_subscription_id_does_not_exist",
+                &Counters::error_subscription_id_does_not_exist},
+    CounterName{"error_stream_already_exists", &Counters::error_stream_already_exists},
+    CounterName{"error_stream_not_available", &Counters::error_stream_not_available},
+    CounterName{"error_sasl_mechanism_not_supported",
+                &Counters::error_sasl_mechanism_not_supported},
+    CounterName{"error_authentication_failure", &Counters::error_authentication_failure},
+    CounterName{"error_sasl_error", &Counters::error_sasl_error},
+    CounterName{"error_vhost_access_failure", &Counters::error_vhost_access_failure},
+    CounterName{"error_unknown_frame", &Counters::error_unknown_frame},
+    CounterName{"error_frame_too_large", &Counters::error_frame_too_large},
+    CounterName{"error_internal_error", &Counters::error_internal_error},
+    CounterName{"error_access_refused", &Counters::error_access_refused},
+    CounterName{"error_precondition_failed", &Counters::error_precondition_failed},
+    CounterName{"error_publisher_does_not_exist", &Counters::error_publisher_does_not_exist},
 };
 static_assert(sizeof(Counters) == kCounterNames.size() * sizeof(uint64_t),
               "kCounterNames must contain all counters");

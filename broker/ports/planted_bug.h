@@ -17,19 +17,29 @@ enum class PlantedBug : uint8_t {
   kExclusiveQueueStays,     // If a connection breaks, its exclusive queues remain.
   kQueueCreatedTwice,       // Each member of a queue creates its own group.
   kPermissionsCheckedOnce,  // The first result of a permission check is used forever.
+  kStreamConfirmedEarly,    // A stream's leader confirms a batch before it is committed.
+  kStreamRetryStoredTwice,  // A new leader of a stream does not know the batches of the old one.
+  kStreamOffsetsReused,     // A new leader of a stream begins at the offset of the last chunk.
+  kStreamChunkSkipped,      // A reader that waits for new chunks misses the first of several.
+  kStreamRetentionEarly,    // Retention deletes a segment that is partly within the limits.
   // Only real processes show the following bugs: see server/node/planted_bug.h.
   kUnfinishedUnlimited,  // Messages whose last frame never arrives may use any amount of memory.
   kDescriptorLeaked,     // Each check of the free disk space leaves a file descriptor open.
   kSlowerWithAge,        // Each of these checks blocks its shard 3 ms longer than the one before.
 };
 // The bugs that the simulator must find.
-inline constexpr std::array<std::string_view, 6> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {
     "none",
     "binding-lost-in-failover",
     "confirm-before-all-queues",
     "exclusive-queue-stays",
     "queue-created-twice",
     "permissions-checked-once",
+    "stream-confirmed-early",
+    "stream-retry-stored-twice",
+    "stream-offsets-reused",
+    "stream-chunk-skipped",
+    "stream-retention-early",
 };
 
 }  // namespace warren::broker

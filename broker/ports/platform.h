@@ -70,10 +70,12 @@ struct ClientConfig {
   bool delivery_limit_counts_nacks = true;  // A nack with requeue counts as a failed delivery.
   bool permits_transient_queues = true;
   cluster::QueueType default_queue_type = cluster::QueueType::kClassic;
+  uint32_t super_stream_partitions_max = 1000;
 
   // ---- Set by the shard
   amqp::Table server_properties;
   std::set<std::string, std::less<>> disabled_exchange_types;  // They cannot be declared.
+  cluster::StreamAddresses stream_addresses;                   // Of this node.
   PlantedBug planted_bug = PlantedBug::kNone;
 };
 
@@ -97,6 +99,7 @@ struct ClientPlatform {
   std::function<Counters*(std::string_view protocol)> counters;  // See Protocol::label.
   // Returns whether the only node of the queue is down. Null: never.
   std::function<bool(const cluster::Queue&)> is_down;
+  std::function<bool(cluster::NodeId)> is_reachable;     // For other nodes. Null: all are.
   std::function<void(absl::AnyInvocable<void()>)> post;  // Runs a task on the shard, later.
   std::function<base::MonotonicTime()> now;
   std::function<absl::Time()> wall_now;

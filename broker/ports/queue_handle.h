@@ -19,6 +19,8 @@
 namespace warren::broker {
 
 class QueueHandle;
+class StreamHandle;
+struct StreamSelection;
 
 // Chosen by the publisher to identify a message; returned with its outcome.
 using PublishTicket = base::Ordinal<struct PublishTicketTag>;
@@ -51,6 +53,9 @@ enum class ConsumerEnd : uint8_t {
 class QueueConsumer {
  public:
   virtual ~QueueConsumer() = default;
+  // What the consumer wants from a stream; null: the messages that are published from now on. The
+  // key of a stream's message is its offset plus 1.
+  virtual const StreamSelection* selection() const { return nullptr; }
   virtual void OnAttached(QueueHandle& handle) = 0;  // Called before the first message.
   virtual void OnDelivered(QueueHandle& handle,
                            std::span<const replication::DeliveredMessage> messages) = 0;
@@ -94,6 +99,7 @@ class QueueHandle {
 
   virtual const std::shared_ptr<const cluster::Queue>& queue() const = 0;
   virtual bool IsGone() const = 0;
+  virtual StreamHandle* AsStream() { return nullptr; }  // Null unless the queue is a stream.
 
   // Returns false if the queue has no room; OnRoom() follows. Moves the contents out of the
   // arguments only if it accepts the message. `publisher` may be null if the outcome is not needed.

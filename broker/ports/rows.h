@@ -2,16 +2,42 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/time/time.h"
 
 #include "amqp/packed_table.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/peer.h"
+#include "broker/ports/stream_status.h"
 
 namespace warren::broker {
+
+// A publisher of the stream protocol.
+struct StreamPublisherRow {
+  uint8_t id = 0;
+  std::string stream{};
+  std::string reference{};
+  uint64_t published = 0;
+  uint64_t confirmed = 0;
+  uint64_t errored = 0;
+};
+
+// A subscription of the stream protocol.
+struct StreamSubscriptionRow {
+  uint8_t id = 0;
+  std::string stream{};
+  uint64_t consumed = 0;  // Messages.
+  uint64_t credit = 0;    // Chunks.
+  // The offset of the next message that it will get. Not set while it has not started.
+  std::optional<uint64_t> next_offset{};
+  bool active = false;
+  std::optional<ConsumerGroupName> group{};  // Set for a single active consumer.
+  amqp::PackedTable properties{};
+};
 
 struct ConnectionRow {
   uint64_t id = 0;
@@ -31,6 +57,8 @@ struct ConnectionRow {
   uint64_t sent_bytes = 0;
   uint64_t unsent_bytes = 0;  // Waiting until the client reads them.
   absl::Time since{};
+  std::vector<StreamPublisherRow> stream_publishers{};
+  std::vector<StreamSubscriptionRow> stream_subscriptions{};
 };
 
 struct ChannelRow {
@@ -69,6 +97,8 @@ struct ConsumerRow {
   bool is_single = false;  // Its queue has a single active consumer.
   uint32_t prefetch = 0;
   amqp::PackedTable arguments{};
+  // For a stream: the offset after the last delivered message, if there was one.
+  std::optional<uint64_t> next_offset{};
 };
 
 }  // namespace warren::broker

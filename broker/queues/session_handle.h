@@ -15,21 +15,12 @@
 #include "broker/ports/queue_handle.h"
 #include "broker/queues/publish_runs.h"
 #include "broker/queues/queue_traffic.h"
+#include "broker/queues/shard_handle.h"
 #include "broker/queues/unreachable_nodes.h"
 #include "replication/host/shard.h"
 #include "replication/session/session.h"
 
 namespace warren::broker {
-
-// Shared by all handles of a shard.
-struct LinkContext {
-  replication::Shard* shard = nullptr;
-  replication::SessionConfig session;
-  // Runs the task on the shard's thread soon, not during this call.
-  absl::AnyInvocable<void(absl::AnyInvocable<void()>)> defer;
-  UnreachableNodes unreachable_nodes;
-  absl::Duration leaderless_max;  // See QueueHandleConfig.
-};
 
 // The queue ends the session if this node was unreachable for too long. The next publish or consume
 // then opens a new one. Consumers end with their session. Publishers can continue; the outcomes of
@@ -44,12 +35,11 @@ struct LinkContext {
 //
 // Users are never called during their own calls. Events of the session arrive at the end of a pass
 // and are passed on directly. Events of the handle itself are deferred.
-class SessionHandle final : public QueueHandle, private replication::SessionListener {
+class SessionHandle final : public ShardHandle, private replication::SessionListener {
  public:
   // `context` must outlive it. `traffic` receives the counts.
   SessionHandle(LinkContext* context, std::shared_ptr<const cluster::Queue> queue,
                 std::shared_ptr<QueueTraffic> traffic);
-  // Requires: CanDestroy(), or the node has stopped.
   ~SessionHandle() override;
 
   const std::shared_ptr<const cluster::Queue>& queue() const override { return queue_; }
@@ -71,27 +61,17 @@ class SessionHandle final : public QueueHandle, private replication::SessionList
   bool Settle(replication::ConsumerNumber consumer, queue::Verdict verdict,
               queue::KeyRange keys) override;
 
-  // ---- For SessionHandles
-
-  // Replaces the queue's record. Call when the queue's members have changed.
-  void SetQueue(std::shared_ptr<const cluster::Queue> queue);
-  // Call when the queue's record was deleted. A queue without a leader cannot report that.
-  void OnDeleted() { is_deleted_ = true; }
-  // See QueueHandles.
-  void CatchUp(QueueHandles::CaughtUpFn then);
-  // Returns whether nothing is pending, so the handle can be closed without losing or reordering
-  // messages.
-  bool IsQuiet() const;
-  // Ends the session. Further operations of the handle have no effect.
-  void Close();
-  // If the queue's only node is unavailable for long, ends all pending operations.
-  void GiveUpIfAway();
-  // If the queue has had no leader for too long, answers the pending requests.
-  void RefuseIfLeaderless();
-  // Returns whether one of these two functions has something to do.
-  bool IsUnavailable() const { return IsLeaderless() || (session_ != nullptr && IsAway()); }
-  // Returns whether the session has ended and no events are pending.
-  bool CanDestroy() const { return session_ == nullptr && pending_events_.empty(); }
+  void SetQueue(std::shared_ptr<const cluster::Queue> queue) override;
+  void OnDeleted() override { is_deleted_ = true; }
+  void CatchUp(QueueHandles::CaughtUpFn then) override;
+  bool IsQuiet() const override;
+  void Close() override;
+  bool CanDestroy() const override { return session_ == nullptr && pending_events_.empty(); }
+  void GiveUpIfAway() override;
+  void RefuseIfLeaderless() override;
+  bool IsUnavailable() const override {
+    return IsLeaderless() || (session_ != nullptr && IsAway());
+  }
 
  private:
   struct Consumer {

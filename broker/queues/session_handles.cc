@@ -3,16 +3,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/queues/session_handle.h"
+
 namespace warren::broker {
 
 SessionHandles::SessionHandles(const QueueHandleConfig& config, replication::Shard* shard,
-                               DeferFn defer)
+                               DeferFn defer, MakeHandleFn make_stream_handle)
     : config_(config),
       context_{.shard = shard,
                .session = config.session,
                .defer = std::move(defer),
                .unreachable_nodes = UnreachableNodes(config.absence_max),
                .leaderless_max = config.leaderless_max},
+      make_stream_handle_(std::move(make_stream_handle)),
       self_(std::make_shared<SessionHandles*>(this)) {}
 
 SessionHandles::~SessionHandles() { *self_ = nullptr; }
@@ -26,7 +29,9 @@ std::shared_ptr<QueueHandle> SessionHandles::Open(
     Counted& counted = traffic_[queue->group];
     counted.queue = queue;
     if (counted.traffic == nullptr) counted.traffic = std::make_shared<QueueTraffic>();
-    kept.handle = std::make_unique<SessionHandle>(&context_, queue, counted.traffic);
+    kept.handle = queue->traits().is_stream
+                      ? make_stream_handle_(&context_, queue, counted.traffic)
+                      : std::make_unique<SessionHandle>(&context_, queue, counted.traffic);
   }
   kept.idle = 0;
   std::shared_ptr<QueueHandle> handle(kept.handle.get(),
@@ -64,7 +69,7 @@ void SessionHandles::OnUnused(replication::GroupId group) {
   newly_idle_.push_back({.group = group, .number = last_idle_, .since = {}});
 }
 
-void SessionHandles::Retire(std::unique_ptr<SessionHandle> handle) {
+void SessionHandles::Retire(std::unique_ptr<ShardHandle> handle) {
   handle->Close();
   retired_.push_back(std::move(handle));
 }
@@ -84,7 +89,7 @@ void SessionHandles::LookForAbsences() {
   for (const replication::GroupId group : groups) {
     const auto found = handles_.find(group);
     if (found == handles_.end()) continue;
-    SessionHandle& handle = *found->second.handle;  // Remains valid when users open other handles.
+    ShardHandle& handle = *found->second.handle;  // Remains valid when users open other handles.
     handle.GiveUpIfAway();
     handle.RefuseIfLeaderless();
   }

@@ -14,7 +14,8 @@
 #include "base/monotonic_time.h"
 #include "broker/ports/queue_handle.h"
 #include "broker/ports/slice.h"
-#include "broker/queues/session_handle.h"
+#include "broker/queues/queue_traffic.h"
+#include "broker/queues/shard_handle.h"
 
 namespace warren::broker {
 
@@ -43,8 +44,12 @@ struct QueueHandleConfig {
 class SessionHandles final : public QueueHandles {
  public:
   using DeferFn = absl::AnyInvocable<void(absl::AnyInvocable<void()>)>;
-  // `shard` must outlive it.
-  SessionHandles(const QueueHandleConfig& config, replication::Shard* shard, DeferFn defer);
+  using MakeHandleFn = absl::AnyInvocable<std::unique_ptr<ShardHandle>(
+      LinkContext* context, std::shared_ptr<const cluster::Queue> queue,
+      std::shared_ptr<QueueTraffic> traffic)>;
+  // `shard` must outlive it. `make_stream_handle` is required if there are streams.
+  SessionHandles(const QueueHandleConfig& config, replication::Shard* shard, DeferFn defer,
+                 MakeHandleFn make_stream_handle = nullptr);
   ~SessionHandles() override;
 
   std::shared_ptr<QueueHandle> Open(const std::shared_ptr<const cluster::Queue>& queue) override;
@@ -67,7 +72,7 @@ class SessionHandles final : public QueueHandles {
 
  private:
   struct Kept {
-    std::unique_ptr<SessionHandle> handle;
+    std::unique_ptr<ShardHandle> handle;
     std::weak_ptr<QueueHandle> shared;  // Shared by the users.
     uint64_t idle = 0;                  // Identifies the current idle period; 0: in use.
   };
@@ -77,7 +82,7 @@ class SessionHandles final : public QueueHandles {
     base::MonotonicTime since;
   };
   void OnUnused(replication::GroupId group);
-  void Retire(std::unique_ptr<SessionHandle> handle);
+  void Retire(std::unique_ptr<ShardHandle> handle);
   void LookForAbsences();
 
   struct Counted {
@@ -87,6 +92,7 @@ class SessionHandles final : public QueueHandles {
 
   const QueueHandleConfig config_;
   LinkContext context_;
+  MakeHandleFn make_stream_handle_;
   absl::flat_hash_map<replication::GroupId, Kept> handles_;
   // For all queues that were used here; their counters outlive the handles.
   absl::btree_map<replication::GroupId, Counted> traffic_;
@@ -94,8 +100,8 @@ class SessionHandles final : public QueueHandles {
   std::deque<Idle>
       idle_;  // The longest idle ones first. Handles that are in use again are skipped.
   uint64_t last_idle_ = 0;
-  std::vector<std::unique_ptr<SessionHandle>> retired_;  // Kept until their sessions have ended.
-  std::shared_ptr<SessionHandles*> self_;                // For handles that outlive this object.
+  std::vector<std::unique_ptr<ShardHandle>> retired_;  // Kept until their sessions have ended.
+  std::shared_ptr<SessionHandles*> self_;              // For handles that outlive this object.
 };
 
 }  // namespace warren::broker

@@ -91,7 +91,9 @@ void MachineDirectory::DeclareQueue(cluster::DeclareQueue command, ResultFn<Queu
   asked_.emplace_back([this, command = std::move(command), done = std::move(done)]() mutable {
     cluster::Outcome outcome = Apply(std::move(command));
     if (outcome.error) return done(*std::move(outcome.error));
-    done(Look(std::move(outcome.queue)));
+    QueueDeclared declared = Look(std::move(outcome.queue));
+    declared.is_new = outcome.made;
+    done(std::move(declared));
   });
 }
 

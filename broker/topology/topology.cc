@@ -97,10 +97,21 @@ void Topology::Apply(const cluster::GlobalParameterGone& change) {
 void Topology::Apply(const cluster::SettingsPut& change) { settings_ = change.settings; }
 
 // The topology does not contain these records.
-void Topology::Apply(const cluster::MemberPut&) {}
-void Topology::Apply(const cluster::MemberGone&) {}
+void Topology::Apply(const cluster::MemberPut& change) {
+  members_.Edit(change.member->node.value()) = change.member;
+}
+
+void Topology::Apply(const cluster::MemberGone& change) {
+  members_.Erase(change.member->node.value());
+}
+
 void Topology::Apply(const cluster::GroupToDelete&) {}
 void Topology::Apply(const cluster::ActingUser&) {}
+
+const cluster::MemberRecord* Topology::FindMember(cluster::NodeId node) const {
+  const auto* const member = members_.Find(node.value());
+  return member == nullptr ? nullptr : member->get();
+}
 
 const VhostView* Topology::FindVhost(std::string_view name) const {
   const base::CopyOnWrite<VhostView>* vhost = vhosts_.Find(name);

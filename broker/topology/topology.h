@@ -40,6 +40,7 @@ class Topology {
   const cluster::TopicPermission* FindTopicPermission(std::string_view user, std::string_view vhost,
                                                       std::string_view exchange) const;
   const cluster::GlobalParameter* FindGlobalParameter(std::string_view name) const;
+  const cluster::MemberRecord* FindMember(cluster::NodeId node) const;
   const cluster::ClusterSettings& settings() const { return settings_; }
 
   size_t vhost_count() const { return vhosts_.size(); }
@@ -98,6 +99,7 @@ class Topology {
   base::PersistentMap<std::string, std::shared_ptr<const cluster::User>> users_;
   base::PersistentMap<std::string, Grants> grants_;  // By user.
   base::PersistentMap<std::string, std::shared_ptr<const cluster::GlobalParameter>> global_;
+  base::PersistentMap<uint64_t, std::shared_ptr<const cluster::MemberRecord>> members_;
   cluster::ClusterSettings settings_;
   std::vector<std::string> unsealed_;  // Names of vhosts; empty except during With().
 };

@@ -3,9 +3,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+
 #include "cluster/catalog/policies.h"
 
 namespace warren::broker {
+namespace {
+
+std::string KeyWithinSource(const cluster::Binding& binding) {
+  std::string key = absl::StrCat(binding.destination.size(), ":", binding.key.size(), ":",
+                                 binding.destination, binding.key);
+  key += binding.arguments.bytes();
+  return key;
+}
+
+}  // namespace
 
 uint32_t VhostView::Slots::Take() {
   if (free.empty()) return next++;
@@ -98,25 +110,37 @@ bool VhostView::FindDestination(const cluster::Binding& binding, Destination* de
   return slot != nullptr;
 }
 
-Router* VhostView::EditSource(const cluster::Binding& binding) {
+ExchangeView* VhostView::EditSource(const cluster::Binding& binding) {
   const uint32_t* slot = exchange_names_.Find(binding.source);
   if (slot == nullptr) return nullptr;
   unsealed_.push_back(*slot);
-  return &exchanges_.Edit(*slot).Edit().router_;
+  return &exchanges_.Edit(*slot).Edit();
+}
+
+bool VhostView::IsToStream(const cluster::Binding& binding) const {
+  if (binding.kind != cluster::DestinationKind::kQueue) return false;
+  const QueuePointer* const queue = FindQueue(binding.destination);
+  return queue != nullptr && (*queue)->traits().is_stream;
 }
 
 void VhostView::Apply(const cluster::BindingAdded& change) {
   Destination destination;
   if (!FindDestination(*change.binding, &destination)) return;
-  Router* router = EditSource(*change.binding);
-  if (router != nullptr) router->Add(*change.binding, destination);
+  ExchangeView* source = EditSource(*change.binding);
+  if (source == nullptr) return;
+  source->router_.Add(*change.binding, destination);
+  if (IsToStream(*change.binding)) {
+    source->to_streams_.Edit(KeyWithinSource(*change.binding)) = change.binding;
+  }
 }
 
 void VhostView::Apply(const cluster::BindingRemoved& change) {
   Destination destination;
   if (!FindDestination(*change.binding, &destination)) return;
-  Router* router = EditSource(*change.binding);
-  if (router != nullptr) router->Remove(*change.binding, destination);
+  ExchangeView* source = EditSource(*change.binding);
+  if (source == nullptr) return;
+  source->router_.Remove(*change.binding, destination);
+  if (IsToStream(*change.binding)) source->to_streams_.Erase(KeyWithinSource(*change.binding));
 }
 
 void VhostView::Apply(const cluster::PolicyPut& change) {

@@ -28,6 +28,10 @@ class ExchangeView {
   ExchangeKind kind() const { return kind_; }
   bool delays() const { return delays_; }  // See Delays().
   size_t binding_count() const { return router_.size(); }
+  template <typename Visit>  // const cluster::Binding&; in any order
+  void ForEachBindingToStream(Visit visit) const {
+    to_streams_.ForEach([&](const std::string&, const auto& binding) { visit(*binding); });
+  }
 
  private:
   friend class VhostView;
@@ -37,6 +41,8 @@ class ExchangeView {
   bool delays_ = false;
   uint32_t slot_ = 0;
   Router router_;
+  // Super streams need the arguments of these bindings, which routers do not keep.
+  base::PersistentMap<std::string, std::shared_ptr<const cluster::Binding>> to_streams_;
 };
 
 // Queues and exchanges have a name and a slot, a small number that is reused after their deletion.
@@ -117,7 +123,8 @@ class VhostView {
   bool MustSeal() const { return !unsealed_.empty(); }
 
   // Returns null if the exchange does not exist.
-  Router* EditSource(const cluster::Binding& binding);
+  ExchangeView* EditSource(const cluster::Binding& binding);
+  bool IsToStream(const cluster::Binding& binding) const;
   bool FindDestination(const cluster::Binding& binding, Destination* destination) const;
   const Policies& PoliciesOf(cluster::PolicyKind kind) const {
     return kind == cluster::PolicyKind::kUser ? policies_ : operator_policies_;

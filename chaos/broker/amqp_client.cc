@@ -53,10 +53,14 @@ uint64_t AmqpClient::Publish(std::string_view exchange, std::string_view key, st
                              bool mandatory) {
   amqp::Properties properties;
   properties.delivery_mode = amqp::kPersistent;
+  return Publish({.exchange = exchange, .routing_key = key, .mandatory = mandatory}, properties,
+                 body);
+}
+
+uint64_t AmqpClient::Publish(const amqp::BasicPublish& method, const amqp::Properties& properties,
+                             std::string_view body) {
   std::string bytes;
-  amqp::AppendMethodFrame(
-      &bytes, kChannel,
-      amqp::BasicPublish{.exchange = exchange, .routing_key = key, .mandatory = mandatory});
+  amqp::AppendMethodFrame(&bytes, kChannel, method);
   amqp::AppendContentHeaderFrame(&bytes, kChannel, amqp::kBasicClass, body.size(),
                                  properties.Encode());
   amqp::AppendBodyFrame(&bytes, kChannel, body);
@@ -93,9 +97,12 @@ void AmqpClient::OnFrame(const amqp::FrameView& frame) {
       WARREN_CHECK(method.ok());
       return OnMethod(*method);
     }
-    case amqp::FrameType::kHeader:
-      body_left_ = amqp::ContentHeader::Parse(frame.payload)->body_size;
+    case amqp::FrameType::kHeader: {
+      const auto header = amqp::ContentHeader::Parse(frame.payload);
+      body_left_ = header->body_size;
+      message_.properties = header->properties;
       return OnBody("");
+    }
     case amqp::FrameType::kBody:
       return OnBody(frame.payload);
     case amqp::FrameType::kHeartbeat:

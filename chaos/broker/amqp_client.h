@@ -12,6 +12,7 @@
 
 #include "amqp/frame.h"
 #include "amqp/methods.h"
+#include "amqp/properties.h"
 #include "chaos/broker/broker_process.h"
 #include "chaos/broker/client_end.h"
 
@@ -21,6 +22,7 @@ struct ReceivedMessage {
   uint64_t tag = 0;
   bool redelivered = false;
   bool returned = false;  // Received with basic.return: a `mandatory` message reached no queue.
+  std::string properties = {};  // Encoded.
   std::string body = {};
 };
 
@@ -75,6 +77,8 @@ class AmqpClient final : public ClientEnd {
   // Returns the number by which confirms on this channel identify the message.
   uint64_t Publish(std::string_view exchange, std::string_view key, std::string_view body,
                    bool mandatory = false);
+  uint64_t Publish(const amqp::BasicPublish& method, const amqp::Properties& properties,
+                   std::string_view body);
 
   void OnBytes(std::string_view bytes) override;
   void OnClosed() override;

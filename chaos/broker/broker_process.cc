@@ -89,8 +89,8 @@ BrokerProcess::BrokerProcess(Node* node, const BrokerSetup& setup, node_sim::Tim
 
 BrokerProcess::~BrokerProcess() = default;
 
-std::unique_ptr<replication::StateMachine> BrokerProcess::MakeMachine(
-    replication::GroupKind kind, replication::GroupHandle* group) {
+std::unique_ptr<replication::StateMachine> BrokerProcess::MakeMachine(replication::GroupKind kind,
+                                                                      replication::Group* group) {
   if (kind != replication::GroupKind::kQueue) return core_->MakeMachine(kind, group);
   return std::make_unique<replication::QueueReplica>(
       setup_.queues, group,

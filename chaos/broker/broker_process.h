@@ -37,11 +37,13 @@ class BrokerProcess final : public replication::ShardedNode {
   ~BrokerProcess() override;
 
   std::unique_ptr<replication::StateMachine> MakeMachine(replication::GroupKind kind,
-                                                         replication::GroupHandle* group);
+                                                         replication::Group* group);
   void Start();  // Call when the node's groups are recovered.
   bool IsReady() const { return ready_ && !is_fenced_; }  // The broker accepts clients.
   void End();                                             // Call before the shards are destroyed.
   void OnPass(const Shard& shard) { AttendSockets(shard.shard()); }
+  // End() runs the action, for users that keep objects of the broker.
+  void AtEnd(absl::AnyInvocable<void()> action) { at_end_.push_back(std::move(action)); }
 
   broker::BrokerCore& core() { return *core_; }
   Node& node() { return *node_; }
@@ -113,6 +115,7 @@ class BrokerProcess final : public replication::ShardedNode {
   bool ready_ = false;
   bool is_fenced_ = false;
   bool ended_ = false;
+  std::vector<absl::AnyInvocable<void()>> at_end_;
 
   absl::btree_map<SocketId, std::unique_ptr<Socket>> sockets_;
   std::vector<std::vector<SocketId>> attention_;  // By shard: sockets with pending work.

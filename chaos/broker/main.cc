@@ -9,7 +9,9 @@ int main(int argc, char** argv) {
   program.about =
       "Simulates clusters of brokers and their clients, each in one thread from one seed.";
   program.figures = "broker.sim";
-  program.bugs = broker::kPlantedBugNames;
+  // chaos/streams/ finds the later ones.
+  program.bugs = std::span(broker::kPlantedBugNames)
+                     .first(static_cast<size_t>(broker::PlantedBug::kStreamConfirmedEarly));
   program.faults = node_sim::kFaultNames;
   static constexpr auto kSetupOf = [](const seed_runs::SeedChoice& choice) {
     broker_sim::BrokerSetup setup = broker_sim::DrawSetup(choice.seed);

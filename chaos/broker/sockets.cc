@@ -147,6 +147,7 @@ void BrokerProcess::End() {
   ended_ = true;
   ready_ = false;
   while (!sockets_.empty()) Close(*sockets_.begin()->second, "the process ends");
+  for (absl::AnyInvocable<void()>& action : at_end_) action();
 }
 
 }  // namespace warren::broker_sim

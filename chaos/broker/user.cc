@@ -45,8 +45,8 @@ void User::Connect() {
   if (client_.IsConnected()) return;
   const BrokerSetup& setup = world_->setup();
   std::shared_ptr<BrokerProcess> process = world_->ProcessOn(NodeId(number_ % setup.nodes + 1));
-  const bool stays = setup.DefinesAlone() && process != nullptr && process->IsReady();
-  if (!stays) process = world_->AnyReady(rng_);
+  const bool is_ready = process != nullptr && process->IsReady();
+  if (!is_ready || !(prefers_one_node_ || setup.DefinesAlone())) process = world_->AnyReady(rng_);
   if (process == nullptr) return ConnectSoon();
   ++connection_;
   process_ = process;

@@ -49,6 +49,7 @@ class User : public AmqpUser {
   const std::string name_;
   base::Rng rng_;
   bool is_finishing_ = false;
+  bool prefers_one_node_ = false;  // The user's number selects it.
   AmqpClient client_;
 
  private:

@@ -275,7 +275,7 @@ void World::MergeForEver() {
 
 std::unique_ptr<replication::StateMachine> World::MakeMachine(Node& node,
                                                               replication::GroupKind kind,
-                                                              replication::GroupHandle* group) {
+                                                              replication::Group* group) {
   return processes_.at(node.id())->MakeMachine(kind, group);
 }
 
@@ -285,7 +285,10 @@ void World::OnProcessBegins(Node& node) {
 
 void World::OnStarted(Node& node) { processes_.at(node.id())->Start(); }
 
-void World::OnPass(Node& node, Shard& shard) { processes_.at(node.id())->OnPass(shard); }
+void World::OnPass(Node& node, Shard& shard) {
+  processes_.at(node.id())->OnPass(shard);
+  if (after_each_pass_) after_each_pass_(node);
+}
 
 void World::OnProcessEnds(Node& node) {
   processes_.at(node.id())->End();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -92,6 +93,7 @@ class World final : public node_sim::NodeOwner {
   void AddConsumer(const std::string& queue, std::unique_ptr<User> consumer) {
     consumers_[queue] = Add(std::move(consumer));
   }
+  void AfterEachPass(std::function<void(Node&)> look) { after_each_pass_ = std::move(look); }
   // Runs until the condition holds. If that takes too long, reports a violation and returns false.
   bool Await(std::string_view rule, const node_sim::Timeline::Condition& holds);
   // Executes a command through the first node. Returns false if it failed.
@@ -101,7 +103,7 @@ class World final : public node_sim::NodeOwner {
 
   std::vector<NodeId> Peers() const override { return admitted_; }
   std::unique_ptr<replication::StateMachine> MakeMachine(Node& node, replication::GroupKind kind,
-                                                         replication::GroupHandle* group) override;
+                                                         replication::Group* group) override;
   void OnProcessBegins(Node& node) override;
   void OnStarted(Node& node) override;
   void OnPass(Node& node, Shard& shard) override;
@@ -125,6 +127,7 @@ class World final : public node_sim::NodeOwner {
   std::vector<std::unique_ptr<Node>> nodes_;  // Destroyed before the objects that they call.
   node_sim::Faults faults_;
   bool is_disturbed_ = false;
+  std::function<void(Node&)> after_each_pass_;
   std::map<std::string, const User*> consumers_;  // One consumer of each queue.
   std::vector<const Binder*> binders_;
   std::vector<const ExclusiveUser*> exclusive_users_;

@@ -78,7 +78,7 @@ Node* World::AnyUp(base::Rng& rng) {
 
 std::unique_ptr<replication::StateMachine> World::MakeMachine(Node& node,
                                                               replication::GroupKind /*kind*/,
-                                                              replication::GroupHandle* group) {
+                                                              replication::Group* group) {
   return std::make_unique<WatchedMachine>(setup_.queues, node.id(), group, this);
 }
 

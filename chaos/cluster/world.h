@@ -86,7 +86,7 @@ class World final : public node_sim::NodeOwner {
   // ---- NodeOwner
 
   std::unique_ptr<replication::StateMachine> MakeMachine(Node& node, replication::GroupKind kind,
-                                                         replication::GroupHandle* group) override;
+                                                         replication::Group* group) override;
   void OnStarted(Node& node) override;
   void OnPass(Node& node, replication::Shard& shard) override;
   void OnProcessEnds(Node& node) override;

@@ -38,13 +38,19 @@ std::optional<log::SegmentScan> Scan(log::SimulatedDisk& disk, const std::string
 std::string PickFile(const log::SimulatedDisk& disk, base::Rng& rng) {
   std::vector<std::string> segments;
   std::vector<std::string> tables;
+  std::vector<std::string> streams;
   std::vector<std::string> others;
   for (const std::string& path : disk.Files()) {
     const bool has_no_data = path.find("/reserve") != std::string::npos || path.ends_with("/LOCK");
     if (has_no_data) continue;
+    if (path.find("/streams/") != std::string::npos) {
+      streams.push_back(path);
+      continue;
+    }
     const bool is_segment = path.find("/segment-") != std::string::npos;
     (is_segment ? segments : path.ends_with(".sst") ? tables : others).push_back(path);
   }
+  if (!streams.empty() && rng.OneIn(2)) return streams[rng.Below(streams.size())];
   const uint64_t draw = rng.Below(10);
   const std::vector<std::string>* from = draw < 6 ? &segments : draw < 8 ? &tables : &others;
   if (from->empty()) from = &others;
@@ -63,8 +69,8 @@ std::optional<uint64_t> PickFrame(log::SimulatedDisk& disk, const std::string& p
 }  // namespace
 
 std::string Describe(const DamageDone& damage) {
-  static constexpr std::string_view kNames[] = {"a flipped bit", "zeros", "garbage", "old content",
-                                                "a truncated file"};
+  static constexpr std::string_view kNames[] = {
+      "a flipped bit", "zeros", "garbage", "old content", "a truncated file", "a removal"};
   return fmt::format("{} in {} at {}..{}", kNames[static_cast<size_t>(damage.kind)], damage.path,
                      damage.offset, damage.end);
 }
@@ -81,6 +87,7 @@ DamageDone DoDamage(log::SimulatedDisk& disk, base::Rng& rng) {
               : draw < 80 ? DamageKind::kGarbage
               : draw < 95 ? DamageKind::kOlder
                           : DamageKind::kCut;
+  if (done.IsInStreamFile() && rng.OneIn(4)) done.kind = DamageKind::kRemoval;
   done.offset = rng.Below(size);
   if (const std::optional<uint64_t> frame = PickFrame(disk, done.path, rng);
       frame.has_value() && rng.OneIn(3)) {
@@ -91,6 +98,10 @@ DamageDone DoDamage(log::SimulatedDisk& disk, base::Rng& rng) {
   if (done.kind == DamageKind::kFlip) {
     done.end = done.offset + 1;
     status = disk.Flip(done.path, done.offset, static_cast<uint8_t>(1U << rng.Below(8)));
+  } else if (done.kind == DamageKind::kRemoval) {
+    done.offset = 0;
+    status = disk.Remove(done.path);
+    if (status.ok()) status = disk.SyncDirectory(done.path.substr(0, done.path.rfind('/')));
   } else if (done.kind == DamageKind::kCut) {
     // An empty segment looks like one that was never completed (docs/formats/log_segments.md).
     if (done.IsInSegment()) done.offset = std::max<uint64_t>(done.offset, 1);

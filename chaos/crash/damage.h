@@ -10,7 +10,7 @@
 
 namespace warren::crash {
 
-enum class DamageKind : uint8_t { kFlip, kZeros, kGarbage, kOlder, kCut };
+enum class DamageKind : uint8_t { kFlip, kZeros, kGarbage, kOlder, kCut, kRemoval };
 
 struct DamageDone {
   std::string path;  // "" if there was no file to damage.
@@ -19,11 +19,12 @@ struct DamageDone {
   uint64_t end = 0;
 
   bool IsInStore() const { return path.find("/store/") != std::string::npos; }
+  bool IsInStreamFile() const { return path.find("/streams/") != std::string::npos; }
   bool IsInSegment() const { return path.find("/segment-") != std::string::npos; }
 };
 std::string Describe(const DamageDone& damage);
 
-// Damages one place in a file of the log or of the store.
+// Damages one place in a file of the log, of the store or of a stream.
 DamageDone DoDamage(log::SimulatedDisk& disk, base::Rng& rng);
 
 // The intact frame with the highest number; number 0 if there is none.

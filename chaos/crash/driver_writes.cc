@@ -118,6 +118,11 @@ void Driver::Truncate(const GroupModel& now, log::Write& write) {
 
 base::IntervalSet Driver::DrawLive(const IntervalSet& from) {
   IntervalSet live;
+  if (setup_.has_streams && !from.empty() && !rng_.OneIn(8)) {
+    live = from;
+    if (rng_.OneIn(2)) live.EraseRange(0, rng_.Between(*from.First(), *from.Last()));
+    return live;
+  }
   const uint64_t kind = rng_.Below(4);
   for (const IntervalSet::Run& run : from.Runs()) {
     for (uint64_t i = run.first; i <= run.last; ++i) {

@@ -73,6 +73,7 @@ CrashSetup DrawSetup(uint64_t seed) {
   setup.groups_max = rng.Between(1, 6);
   setup.entries_max = rng.Between(1, 20);
   setup.lost_one_in = rng.OneIn(3) ? 2 : rng.Between(5, 50);
+  setup.has_streams = rng.OneIn(3);
   return setup;
 }
 

@@ -44,6 +44,7 @@ struct CrashSetup {
   uint64_t groups_max = 4;
   uint64_t entries_max = 20;  // Maximum number of entries in one write.
   uint64_t lost_one_in = 6;   // One in this many writes may be lost in a power failure.
+  bool has_streams = false;   // Most groups are streams, and most snapshots keep long runs.
 };
 
 CrashSetup DrawSetup(uint64_t seed);

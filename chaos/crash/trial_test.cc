@@ -31,9 +31,14 @@ TEST(CrashTrialTest, SeedDeterminesTheRun) {
   for (uint64_t seed = 1; seed <= 3; ++seed) EXPECT_EQ(story_of(seed), story_of(seed));
 }
 
-// Tests a single planted bug; `./dev crash --planted` searches for all of them.
+// Tests two planted bugs; `./dev crash --planted` searches for all of them.
 TEST(CrashTrialTest, FindsAWatermarkAheadOfTheSync) {
   const auto bug = static_cast<size_t>(log::PlantedBug::kWatermarkAheadOfSync);
+  EXPECT_TRUE(seed_runs::FindPlanted(MakeProgram(), bug, /*processes=*/1).has_value());
+}
+
+TEST(CrashTrialTest, FindsAStreamFileThatIsNotSynced) {
+  const auto bug = static_cast<size_t>(log::PlantedBug::kStreamFileNotSynced);
   EXPECT_TRUE(seed_runs::FindPlanted(MakeProgram(), bug, /*processes=*/1).has_value());
 }
 

@@ -24,6 +24,9 @@ if(NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME chaos.conditions
     COMMAND Python3::Interpreter -m chaos.hosts.conditions_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME chaos.streams
+    COMMAND Python3::Interpreter -m chaos.hosts.streams_test
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME chaos.hosts
     COMMAND Python3::Interpreter -m chaos.hosts.installed_test --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

@@ -26,8 +26,7 @@ class Worker:
         while not self.stops:
             channel = None
             try:
-                server = next(self._nodes).server
-                channel = await amqp.Channel.connect(server.address, server.user, server.password)
+                channel = await self.connect(next(self._nodes).server)
                 await self.work(channel)
                 await channel.finish()
             except amqp.Lost:
@@ -36,9 +35,15 @@ class Worker:
                 if channel is not None:
                     channel.close()
 
+    async def connect(self, server):
+        return await amqp.Channel.connect(server.address, server.user, server.password)
+
     async def work(self, channel):
         """Uses the channel until `stops` is set or the connection is lost."""
         raise NotImplementedError
+
+    def lag(self):
+        """Returns what a reader of a stream has not received yet, as a text; None if it lacks nothing."""
 
     async def await_resume(self):
         while self.pauses and not self.stops:

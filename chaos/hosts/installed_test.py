@@ -40,6 +40,9 @@ class CaseTest(Installed):
         listed = self.chaos("list").split()
         self.assertLessEqual({"smoke", "partition", "work", "lost"}, set(listed))
 
+    def test_streams(self):
+        self.assertIn("streams: ok", self.chaos("run", "streams", "--for", "2s"))
+
 
 for _case in CASES:
     setattr(CaseTest, f"test_{_case}", lambda self, case=_case: self.play(case))

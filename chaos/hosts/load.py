@@ -29,6 +29,7 @@ class Site:
     queues: list  # Names of all queues that loads have declared.
     clusters: list  # The nodes of each cluster, if they form several.
     record: object
+    streams: set  # The queues that keep their messages.
 
     async def declare(self, queue, arguments):
         await clients.declare(self.nodes, queue, arguments)
@@ -42,6 +43,8 @@ class Load:
         self.record = record
         self.ledger = Ledger(record, body_bytes)
         self.queues = []  # Names.
+        self.lags = []  # Descriptions of the readers that finish() has left behind.
+        self._streams = set()
         self._publishers, self._consumers = [], []
         self._paused_queues = []
         self._loop = asyncio.new_event_loop()
@@ -59,7 +62,7 @@ class Load:
     async def _start(self):
         for number, part in enumerate(self._parts):
             site = Site(self._nodes, self.ledger, part.options, f"chaos-{part.kind}-{number}",
-                        self.queues, self._clusters, self.record)
+                        self.queues, self._clusters, self.record, self._streams)
             publishers, consumers = await part.module.prepare(site)
             self._publishers += publishers
             self._consumers += consumers
@@ -72,7 +75,7 @@ class Load:
     @property
     def routes(self):
         """Returns the routes on which confirms are expected; see Record."""
-        return sorted({each.route for each in self._publishers if isinstance(each, clients.Publisher)})
+        return sorted({each.route for each in self._publishers if hasattr(each, "route")})
 
     def works(self):
         """Returns whether the cluster has confirmed something."""
@@ -106,6 +109,8 @@ class Load:
                 drained = time.monotonic() - began
                 break
             time.sleep(0.1)
+        if drained is None:
+            self.lags = self._call(self._lags)
         self._stop_consumers()
         return drained
 
@@ -152,7 +157,8 @@ class Load:
         of the last messages may still be under way."""
         end = time.monotonic() + timeout
         while True:
-            found = {queue: self._call(functools.partial(self._count, queue)) for queue in self.queues}
+            found = {queue: self._call(functools.partial(self._count, queue)) for queue in self.queues
+                     if queue not in self._streams}
             if not any(found.values()) or time.monotonic() > end:
                 return found
             time.sleep(0.2)
@@ -190,7 +196,11 @@ class Load:
         return all(self._tasks[publisher].done() for publisher in self._publishers)
 
     def _is_drained(self):
-        return self._have_published() and self.ledger.lost()[0] == 0
+        return self._have_published() and self.ledger.lost()[0] == 0 and not self._lags()
+
+    def _lags(self):
+        return [lag for consumer in self._consumers if isinstance(consumer, clients.Worker)
+                and (lag := consumer.lag())]
 
     async def _cancel(self):
         # Before Python 3.12, asyncio.wait_for() drops a cancellation that coincides with its result.

@@ -15,7 +15,7 @@ import subprocess
 import threading
 import time
 
-from chaos.hosts import block_device, power, usage
+from chaos.hosts import block_device, power, stream_protocol, usage
 from chaos.hosts.cgroups import Cgroup
 from chaos.hosts.member import Group, Member
 from tests.harness import certificates, http_client
@@ -26,6 +26,7 @@ _USER, _PASSWORD = "chaos", "chaos-password"
 _FILLER = "filler"  # A file that occupies the rest of a disk.
 _DEVICE_SIZE = "8g"  # Of a block device, unless Machine.disk is set.
 _COMMANDS_AT_ONCE = 5
+_REPLICATED = ("quorum", "stream")  # Types of queues.
 _ERROR_EXIT = 1  # The exit code of a node that has logged an error and stopped.
 
 
@@ -84,6 +85,8 @@ class Node(Member):
             "data_dir": self._data,
             "node_name": self.name,
             "listeners.tcp.default": f"{self.address}:5672",
+            **({"stream.listeners.tcp.1": f"{self.address}:{stream_protocol.PORT}"}
+               if stream_protocol.PLUGIN in settings else {}),
             "prometheus.tcp.ip": self.address,
             **({"management.tcp.ip": self.address} if network.has_proxies else {}),
             "warren.cluster.listener": f"{self.address}:25672",
@@ -197,8 +200,9 @@ class Node(Member):
             log.unlink()
 
     def files(self, which):
-        """Returns the files of the "log", of the "store" behind it, or "all"."""
-        folders = {"log": ["log"], "store": ["store"], "all": ["log", "store"]}[which]
+        """Returns the files of the "log", of the "store" behind it, of "streams", or "all"."""
+        folders = {"log": ["log"], "store": ["store", "streams"], "streams": ["streams"],
+                   "all": ["log", "store", "streams"]}[which]
         return sorted(path for folder in folders for path in self._data.glob(f"**/{folder}/**/*")
                       if path.is_file())
 
@@ -380,7 +384,7 @@ class Cluster(Group):
         first, found = self.nodes[0], []
         rows = first.ctl("list_queues", "name", "type", "missing_members") or []
         for row in rows:
-            if row["name"] not in queues or row["type"] != "quorum":
+            if row["name"] not in queues or row["type"] not in _REPLICATED:
                 continue
             members = first.ctl("quorum_status", row["name"]) or []
             logs = {member["Node Name"]: (member["Term"], member["Last Log Index"]) for member in members}
@@ -396,7 +400,7 @@ class Cluster(Group):
         for queue, members in zip(queues, statuses):
             if queue not in rows or rows[queue]["missing_members"]:
                 yield queue, None
-            elif rows[queue]["type"] == "quorum":
+            elif rows[queue]["type"] in _REPLICATED:
                 ends = {member["Node Name"]: member["Last Log Index"] if member["Membership"] == "voter" else None
                         for member in members or []}
                 yield queue, ends if all(isinstance(end, int) for end in ends.values()) else None

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import time
 
+from chaos.hosts import stream_protocol
 from chaos.hosts.member import Group, Member
 from tests.harness import processes, rabbitmq
 from tests.harness.amqp.player import Server
@@ -29,7 +30,7 @@ class RabbitNode(Member):
                       "disk_free_limit.absolute": "1MB", "cluster_partition_handling": "pause_minority"})
         lines.update({key: value for key, value in settings.items() if not key.startswith("warren.")})
         (self._box / "rabbitmq.conf").write_text("".join(f"{key} = {value}\n" for key, value in lines.items()))
-        (self._box / "plugins").write_text("[].\n")
+        (self._box / "plugins").write_text("[rabbitmq_stream].\n" if stream_protocol.PLUGIN in settings else "[].\n")
         cookie = pathlib.Path(folder) / ".erlang.cookie"
         if not cookie.exists():
             cookie.write_text("CHAOS")

@@ -33,8 +33,8 @@ def clusters(scenario, broker, options):
 
         def build(first):
             hosts = range(first, first + count)
-            built = (rabbitmq.RabbitCluster(folder, network, hosts, scenario.settings) if broker == "rabbitmq" else
-                     _warren(scenario, folder, network, hosts, options.bin))
+            built = (rabbitmq.RabbitCluster(folder, network, hosts, _needs(scenario)[1] | scenario.settings)
+                     if broker == "rabbitmq" else _warren(scenario, folder, network, hosts, options.bin))
             stack.callback(built.stop)
             return built
 
@@ -56,11 +56,13 @@ def _warren(scenario, folder, network, hosts, programs):
 
 
 def _needs(scenario):
-    """Returns the machine and the settings that the faults of a scenario need."""
+    """Returns the machine and the settings that the faults and loads of a scenario need."""
     machine, settings = {"tls": scenario.cluster.tls, "is_slow": bool(scenario.conditions)}, {}
     for fault in scenario.faults:
         machine.update(getattr(fault.module, "MACHINE", {}))
         settings.update(getattr(fault.module, "SETTINGS", {}))
+    for load in scenario.loads:
+        settings.update(getattr(load.module, "SETTINGS", {}))
     return Machine(**machine), settings
 
 

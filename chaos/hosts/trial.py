@@ -49,6 +49,10 @@ class Trial:
         return self._load.ledger
 
     @property
+    def lags(self):
+        return self._load.lags
+
+    @property
     def has_links(self):
         return self.record.false_running is not None
 

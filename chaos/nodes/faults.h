@@ -34,7 +34,7 @@ enum class FaultKind : uint8_t {
   kClockStep,  // A wall clock is set forward or back by seconds.
   // The following ones hit only kFrailNode.
   kClockFar,  // A wall clock is set 90 days ahead, or back again.
-  // Damage of a log segment, in the order of `Damage`.
+  // Damage of a log segment or a stream file, in the order of `Damage`.
   kBitFlip,  // A bit changes.
   kGarbage,  // A block is overwritten.
   kStale,    // A block has its previous content again.

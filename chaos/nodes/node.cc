@@ -24,9 +24,9 @@ bool IsBeat(const base::Bytes& message) {
 
 // Returns whether a node with damaged data logs this as an error.
 bool IsAboutDamage(std::string_view event) {
-  static constexpr std::array<std::string_view, 6> kEvents = {
-      "log.damage",     "log.incomplete",     "log.not_whole",
-      "log.entry_lost", "group.entries_lost", "log.failed"};
+  static constexpr std::array<std::string_view, 7> kEvents = {
+      "log.damage",         "log.incomplete", "log.not_whole",          "log.entry_lost",
+      "group.entries_lost", "log.failed",     "log.stream_file_missing"};
   return std::find(kEvents.begin(), kEvents.end(), event) != kEvents.end();
 }
 
@@ -125,7 +125,7 @@ void Node::OpenShards() {
   platform.removed_groups = process_->removed_groups.get();
   platform.logger = base::Logger(&pipeline_);
   platform.bug = setup_.host_bug;
-  platform.machines = [this](GroupKind kind, replication::GroupHandle* group) {
+  platform.machines = [this](GroupKind kind, replication::Group* group) {
     return owner_->MakeMachine(*this, kind, group);
   };
   process_->shards.resize(setup_.shards);

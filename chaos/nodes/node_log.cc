@@ -5,6 +5,7 @@
 #include "chaos/nodes/node.h"
 #include "chaos/seed_runs/draw.h"
 #include "replication/host/entry_reader.h"
+#include "replication/host/group_spec.h"
 
 namespace warren::node_sim {
 namespace {
@@ -23,6 +24,7 @@ absl::Status Node::OpenLog(log::Recovery* recovery) {
   platform.logger = base::Logger(&pipeline_);
   platform.random = [this] { return secrets_.Next(); };
   platform.compacts_by_itself = false;
+  platform.is_stream = replication::IsOfStream;
   WARREN_ASSIGN_OR_RETURN(process_->log,
                           log::LogEngine::Open(setup_.log, std::move(platform), recovery));
   process_->memory_log = std::make_unique<log::MemoryLog>(this);

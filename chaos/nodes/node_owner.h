@@ -22,8 +22,9 @@ class NodeOwner {
 
   // Returns the nodes that a process knows when it starts; may include itself.
   virtual std::vector<NodeId> Peers() const = 0;
-  virtual std::unique_ptr<replication::StateMachine> MakeMachine(
-      Node& node, replication::GroupKind kind, replication::GroupHandle* group) = 0;
+  virtual std::unique_ptr<replication::StateMachine> MakeMachine(Node& node,
+                                                                 replication::GroupKind kind,
+                                                                 replication::Group* group) = 0;
 
   virtual void OnProcessBegins(Node& /*node*/) {}  // The node has neither shards nor groups yet.
   virtual void OnStarted(Node& /*node*/) {}        // The groups are recovered.

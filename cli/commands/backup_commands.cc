@@ -96,24 +96,26 @@ absl::Status ImportMessages(Call& call) {
 }  // namespace
 
 CommandGroup BackupCommands() {
-  return {"Backups of messages",
-          {
-              {.name = "export_messages",
-               .help = "Copy the ready messages of all queues to a file, or those of the queues in "
-                       "--vhost. The messages stay in their queues. Stop the consumers first: "
-                       "unacknowledged and delayed messages are not copied, and the command fails "
-                       "if messages leave a queue while it is copied.",
-               .arguments = {{"file", "output file"}},
-               .options = {{"queue", "name", "copy only this queue of --vhost"}},
-               .timeout = absl::Hours(12),
-               .run = ExportMessages},
-              {.name = "import_messages",
-               .help = "Append the messages of a file from export_messages to their queues, which "
-                       "must exist. A second import adds the messages again.",
-               .arguments = {{"file", "input file"}},
-               .timeout = absl::Hours(12),
-               .run = ImportMessages},
-          }};
+  return {
+      "Backups of messages",
+      {
+          {.name = "export_messages",
+           .help = "Copy the ready messages of all queues to a file, or those of the queues in "
+                   "--vhost. The messages stay in their queues. Stop the consumers first: "
+                   "unacknowledged and delayed messages are not copied, and the command fails "
+                   "if messages leave a queue while it is copied. Streams are copied as AMQP 0-9-1 "
+                   "clients see them, without their offsets.",
+           .arguments = {{"file", "output file"}},
+           .options = {{"queue", "name", "copy only this queue of --vhost"}},
+           .timeout = absl::Hours(12),
+           .run = ExportMessages},
+          {.name = "import_messages",
+           .help = "Append the messages of a file from export_messages to their queues, which "
+                   "must exist. A second import adds the messages again.",
+           .arguments = {{"file", "input file"}},
+           .timeout = absl::Hours(12),
+           .run = ImportMessages},
+      }};
 }
 
 }  // namespace warren::cli

@@ -89,7 +89,7 @@ Command JoinCluster() {
        .help =
            "Join another cluster. The node is reset first: a standalone node loses its users, "
            "queues and all other definitions (save them with export_definitions); a cluster member "
-           "moves its quorum queue replicas to other nodes. Fails if messages, or queues of a "
+           "moves its replicas of queues to other nodes. Fails if messages, or queues of a "
            "standalone node, would be lost.",
        .arguments = {{"member", "any node of that cluster: host, host:port or rabbit@host"}},
        .options = {kForGood, {"disc", "", "accepted and ignored"}},
@@ -102,7 +102,7 @@ Command Reset() {
   return Resets(
       {.name = "reset",
        .help = "Remove the node from its cluster and delete all its data. It restarts as an empty "
-               "standalone node. Its quorum queue replicas move to other nodes first. Fails if "
+               "standalone node. Its replicas of queues move to other nodes first. Fails if "
                "messages, or queues of a standalone node, would be lost.",
        .options = {kForGood},
        .done = "the node is empty and standalone; add it to a cluster with join_cluster",
@@ -127,7 +127,7 @@ Command ForgetNode() {
   return Changes(
       {.name = "forget_cluster_node",
        .help = "Remove a permanently lost node from the cluster. Classic queues on "
-               "that node are lost. Fails if a quorum queue has no replica on another "
+               "that node are lost. Fails if a quorum queue or a stream has no replica on another "
                "node. After stop_app or drain, the node is reset as well, and restarts as an "
                "empty standalone node.",
        .arguments = {{"member", "the node's name"}},
@@ -194,17 +194,16 @@ CommandGroup ClusterCommands() {
           JoinCluster(),
           Reset(),
           ForceReset(),
-          Changes(
-              {.name = "evacuate",
-               .help =
-                   "Move the node's replicas of quorum queues to other nodes and take it out of "
-                   "service, before it is removed permanently. Then stop it, and call "
-                   "forget_cluster_node on another node. Fails if messages would be lost.",
-               .options = {kForGood},
-               .done = "the node has no queues and no clients, and can be removed",
-               .timeout = kMovingTimeout,
-               .is_harmful = true},
-              &Membership::Evacuate),
+          Changes({.name = "evacuate",
+                   .help = "Move the node's replicas of quorum queues and streams to other nodes "
+                           "and take it out of "
+                           "service, before it is removed permanently. Then stop it, and call "
+                           "forget_cluster_node on another node. Fails if messages would be lost.",
+                   .options = {kForGood},
+                   .done = "the node has no queues and no clients, and can be removed",
+                   .timeout = kMovingTimeout,
+                   .is_harmful = true},
+                  &Membership::Evacuate),
           ForgetNode(),
           RecoverMajority(),
           Changes({.name = "resume_voting",

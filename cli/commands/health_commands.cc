@@ -94,15 +94,15 @@ absl::Status CheckLeaders(Call& call) {
     request.set_queue_pattern(call.Get("pattern"));
     WARREN_RETURN_IF_ERROR(call.node().Read(
         &admin::v1::QueueAdmin::Stub::ListQueues, request, [&](const admin::v1::Queue& queue) {
-          if (queue.type() != "quorum") return;
+          if (queue.type() == "classic") return;
           names.push_back(absl::StrCat(queue.name(), " in ", vhost));
         }));
   }
   if (!names.empty()) {
     return absl::UnavailableError(
-        absl::StrCat(names.size(), " quorum queues have no leader: ", First(names)));
+        absl::StrCat(names.size(), " replicated queues have no leader: ", First(names)));
   }
-  call.output().Remark("all quorum queues have a leader");
+  call.output().Remark("all quorum queues and streams have a leader");
   return absl::OkStatus();
 }
 
@@ -139,7 +139,7 @@ absl::Status CheckNewReplicas(Call& call) {
   }
   if (!names.empty()) {
     return absl::UnavailableError(absl::StrCat(
-        names.size(), " quorum queues are still being copied to this node: ", First(names)));
+        names.size(), " replicated queues are still being copied to this node: ", First(names)));
   }
   call.output().Remark("all replicas on this node are complete");
   return absl::OkStatus();
@@ -252,13 +252,14 @@ CommandGroup HealthCommands() {
                    "with a single replica are ignored.",
            .run = CheckQuorumCritical},
           {.name = "check_for_quorum_queues_without_an_elected_leader",
-           .help = "Check that all quorum queues have a leader.",
+           .help = "Check that all quorum queues and streams have a leader.",
            .arguments = {{"pattern", "regular expression for names of queues; default: all",
                           Count::kOptional}},
            .options = {{"across-all-vhosts", "", "check the queues of all virtual hosts"}},
            .run = CheckLeaders},
           {.name = "check_if_new_quorum_queue_replicas_have_finished_initial_sync",
-           .help = "Check that new replicas of quorum queues on this node are complete.",
+           .help =
+               "Check that new replicas of quorum queues and streams on this node are complete.",
            .run = CheckNewReplicas},
           {.name = "check_if_metadata_store_is_initialized",
            .help = "Check that the node has the cluster's definitions.",

@@ -54,10 +54,11 @@ CommandGroup QueueCommands() {
                  .help = "Show a message without removing it from the queue.",
                  .arguments = {{"queue", "the queue's name"},
                                {"position",
-                                "position in the queue; 1 is the next message to be delivered"}}},
+                                "position in the queue; 1 is the next message to be delivered, or "
+                                "the oldest one of a stream"}}},
                 &Queues::PeekMessage),
           Lists({.name = "quorum_status",
-                 .help = "Show the replicas of a quorum queue and their Raft state.",
+                 .help = "Show the replicas of a quorum queue or a stream, and their Raft state.",
                  .arguments = {{"queue", "the queue's name"}}},
                 &Queues::ListMembers),
       }};

@@ -26,61 +26,67 @@ CommandGroup ReplicaCommands() {
   changes.push_back({"errors-only", "", "list only queues that could not be changed"});
   std::vector<Option> additions = changes;
   additions.push_back(kMembership);
-  return {"Quorum queue replicas",
-          {
-              Changes({.name = "add_member",
-                       .help = "Add a replica of a quorum queue on a node.",
-                       .arguments = {queue, member},
-                       .options = {kMembership},
-                       .aliases = {"add_replica"},
-                       .done = "queue '{queue}' has a replica on {member}"},
-                      &Replicas::AddMember),
-              Changes({.name = "delete_member",
-                       .help = "Remove the replica of a quorum queue from a node.",
-                       .arguments = {queue, member},
-                       .aliases = {"delete_replica"},
-                       .done = "queue '{queue}' has no replica on {member}",
-                       .is_harmful = true},
-                      &Replicas::DeleteMember),
-              Changes({.name = "transfer_leadership",
-                       .help = "Transfer the leadership of a quorum queue to another node, which "
-                               "stays its preferred leader.",
-                       .arguments = {queue, member},
-                       .done = "the leader of queue '{queue}' is {member}"},
-                      &Replicas::TransferLeadership),
-              Lists(
-                  {.name = "grow",
-                   .help = "Add replicas of quorum queues on a node.",
-                   .arguments = {member,
-                                 {"which",
-                                  "all; or even: only queues with an even number of replicas"}},
-                   .options = additions,
-                   .timeout = absl::Minutes(10),
-                   .if_none = "nothing to change"},
-                  &Replicas::Grow,
-                  [](const Call& call, admin::v1::ChangeMembersRequest* request) {
-                    request->set_even_sizes_only(call.Get("which") == "even");
-                  },
-                  IsChangeShown),
-              Lists({.name = "shrink",
-                     .help = "Remove the replicas of quorum queues from a node. The last replica "
-                             "of a queue stays, and is listed with an error.",
-                     .arguments = {member},
-                     .options = changes,
-                     .timeout = absl::Minutes(10),
-                     .is_harmful = true,
-                     .if_none = "nothing to change"},
-                    &Replicas::Shrink, nullptr, IsChangeShown),
-              Lists({.name = "rebalance",
-                     .help = "Distribute the leaders of quorum queues evenly over the nodes.",
-                     .arguments = {{"type", "quorum or all; only quorum queues can be rebalanced"}},
-                     .options = patterns},
-                    &Replicas::Rebalance),
-              Lists({.name = "post_upgrade",
-                     .help = "Distribute the leaders of all quorum queues evenly, after all nodes "
-                             "were upgraded."},
-                    &Replicas::Rebalance),
-          }};
+  return {
+      "Replicas of quorum queues and streams",
+      {
+          Changes({.name = "add_member",
+                   .help = "Add a replica of a quorum queue or a stream on a node.",
+                   .arguments = {queue, member},
+                   .options = {kMembership},
+                   .aliases = {"add_replica"},
+                   .done = "queue '{queue}' has a replica on {member}"},
+                  &Replicas::AddMember),
+          Changes({.name = "delete_member",
+                   .help = "Remove the replica of a quorum queue or a stream from a node.",
+                   .arguments = {queue, member},
+                   .aliases = {"delete_replica"},
+                   .done = "queue '{queue}' has no replica on {member}",
+                   .is_harmful = true},
+                  &Replicas::DeleteMember),
+          Changes(
+              {.name = "transfer_leadership",
+               .help =
+                   "Transfer the leadership of a quorum queue or a stream to another node, which "
+                   "stays its preferred leader.",
+               .arguments = {queue, member},
+               .done = "the leader of queue '{queue}' is {member}"},
+              &Replicas::TransferLeadership),
+          Lists(
+              {.name = "grow",
+               .help = "Add replicas of quorum queues and streams on a node.",
+               .arguments =
+                   {member, {"which", "all; or even: only queues with an even number of replicas"}},
+               .options = additions,
+               .timeout = absl::Minutes(10),
+               .if_none = "nothing to change"},
+              &Replicas::Grow,
+              [](const Call& call, admin::v1::ChangeMembersRequest* request) {
+                request->set_even_sizes_only(call.Get("which") == "even");
+              },
+              IsChangeShown),
+          Lists(
+              {.name = "shrink",
+               .help =
+                   "Remove the replicas of quorum queues and streams from a node. The last replica "
+                   "of a queue stays, and is listed with an error.",
+               .arguments = {member},
+               .options = changes,
+               .timeout = absl::Minutes(10),
+               .is_harmful = true,
+               .if_none = "nothing to change"},
+              &Replicas::Shrink, nullptr, IsChangeShown),
+          Lists(
+              {.name = "rebalance",
+               .help = "Distribute the leaders of quorum queues and streams evenly over the nodes.",
+               .arguments = {{"type", "quorum, stream or all"}},
+               .options = patterns},
+              &Replicas::Rebalance),
+          Lists({.name = "post_upgrade",
+                 .help = "Distribute the leaders of all quorum queues and streams evenly, after "
+                         "all nodes "
+                         "were upgraded."},
+                &Replicas::Rebalance),
+      }};
 }
 
 }  // namespace warren::cli

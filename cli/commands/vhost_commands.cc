@@ -67,7 +67,7 @@ CommandGroup VhostCommands() {
       {"description", "text", "description"},
       {"tags", "words", "tags, separated by commas"},
       {"default-queue-type", "type",
-       "type of queues that are declared without x-queue-type: classic or quorum"}};
+       "type of queues that are declared without x-queue-type: classic, quorum or stream"}};
   std::vector<Option> changes = metadata;
   changes.push_back({"protected-from-deletion", "true|false", "whether delete_vhost is refused"});
   CommandGroup group{

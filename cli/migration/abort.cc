@@ -54,6 +54,7 @@ absl::StatusOr<std::string> ReturnMessages(const Migration& migration,
   WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
   Backlog backlog;
   for (const api::Queue& queue : queues) {
+    if (queue.type() == "stream") continue;  // A stream never becomes empty.
     const std::string description = Describe("queue", queue.vhost(), queue.name());
     backlog.Add(description, queue.has_messages() ? std::optional(queue.messages()) : std::nullopt);
     boost::system::error_code error;
@@ -74,6 +75,19 @@ absl::StatusOr<std::string> ReturnMessages(const Migration& migration,
                                 {"dest-queue-args", arguments}}}}));
   }
   return backlog.ToText();
+}
+
+// Returns whether streams of this cluster may have messages.
+absl::StatusOr<bool> WarnOfStreams(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  bool found = false;
+  for (const api::Queue& queue : queues) {
+    if (queue.type() != "stream" || (queue.has_messages() && queue.messages() == 0)) continue;
+    found = true;
+    migration.call().output().Warn(absl::StrCat(Describe("stream", queue.vhost(), queue.name()),
+                                                " keeps its messages here: they are not returned"));
+  }
+  return found;
 }
 
 absl::Status WarnOfDeletedLinks(const Migration& migration) {
@@ -108,9 +122,11 @@ absl::Status AbortMigration(Migration& migration) {
     if (!std::exchange(was_empty, is_empty) && is_empty) return "the queues to stay empty";
     return left;
   }));
+  WARREN_ASSIGN_OR_RETURN(const bool has_streams, WarnOfStreams(migration));
   WARREN_RETURN_IF_ERROR(migration.Remove());
-  migration.call().output().Remark(absl::StrCat("the migration is aborted: all messages are in '",
-                                                migration.old().name(), "' again"));
+  migration.call().output().Remark(absl::StrCat("the migration is aborted: all messages",
+                                                has_streams ? " except those of streams" : "",
+                                                " are in '", migration.old().name(), "' again"));
   return absl::OkStatus();
 }
 

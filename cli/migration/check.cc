@@ -26,7 +26,7 @@ namespace json = boost::json;
 constexpr char kWorks[] = "works";
 constexpr char kDiffers[] = "differs";
 constexpr char kFails[] = "fails";
-constexpr char kProtocols[] = "Warren only supports AMQP 0-9-1 and STOMP";
+constexpr char kProtocols[] = "Warren only supports AMQP 0-9-1, STOMP and the stream protocol";
 
 // The default of quorum queues in Warren and RabbitMQ 4, which links assume for their sources.
 constexpr uint64_t kDeliveryLimit = 20;
@@ -93,6 +93,11 @@ void CheckQueue(const json::value& queue, const std::string& version, Findings* 
   }
   if (TextOf(queue, "type") == "classic" && !FieldOf(policy, "ha-mode").is_null()) {
     findings->Add(kDiffers, subject, "is not mirrored in Warren: use a quorum queue for replicas");
+  }
+  if (TextOf(queue, "type") == "stream") {
+    findings->Add(kDiffers, subject,
+                  "is created empty: its messages, stored offsets and publishing ids are not "
+                  "copied. Delete it in the old cluster when its consumers have read it");
   }
   if (TextOf(queue, "type") != "quorum") return;
   const auto by_argument = CountOf(FieldOf(queue, "arguments"), "x-delivery-limit");
@@ -174,7 +179,8 @@ absl::Status CheckPluginsAndProtocols(const OldCluster& old, Findings* findings)
       findings->Add(kDiffers, subject + "an unknown protocol", kProtocols);
     } else if (protocol.ends_with(" 0-9-1")) {
       findings->Add(kWorks, subject, "");
-    } else if (protocol.starts_with("STOMP ") || protocol.starts_with("Web STOMP ")) {
+    } else if (protocol.starts_with("STOMP ") || protocol.starts_with("Web STOMP ") ||
+               protocol == "stream") {
       findings->Add(kWorks, subject, "enable its plugin in Warren");
     } else {
       findings->Add(kFails, subject, kProtocols);

@@ -36,6 +36,11 @@ absl::StatusOr<std::string> DescribeRemaining(const Migration& migration, Zeros 
   Backlog backlog;
   for (const OldQueue& queue : queues) {
     const std::string name = Describe("queue", queue.vhost, queue.name);
+    if (queue.is_stream && (queue.ready > 0 || queue.total > 0)) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(name, " is a stream, whose messages are not moved. Delete it in the old ",
+                       "cluster when its consumers have read it"));
+    }
     if (queue.ready > 0 && (queue.is_internal || !linked.contains({queue.vhost, queue.name}))) {
       return absl::FailedPreconditionError(absl::StrCat(
           name, " has ", *queue.ready, " messages in the old cluster, but no link. If it is new, ",

@@ -133,6 +133,7 @@ absl::StatusOr<std::vector<OldQueue>> OldCluster::ReadQueues(Zeros zeros) const 
           {.vhost = vhost,
            .name = probes[i].name,
            .is_internal = !FieldOf(FieldOf(*rows[i], "arguments"), "x-internal-purpose").is_null(),
+           .is_stream = TextOf(*rows[i], "type") == "stream",
            .ready = ready[i],
            .unacked = CountOf(*rows[i], "messages_unacknowledged"),
            .total = CountOf(*rows[i], "messages")});

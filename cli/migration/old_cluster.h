@@ -22,6 +22,7 @@ struct OldQueue {
   std::string vhost{};
   std::string name{};
   bool is_internal = false;         // It belongs to a link, and is never federated.
+  bool is_stream = false;           // Its messages are not moved.
   std::optional<uint64_t> ready{};  // Current.
   // From the statistics, which are several seconds old.
   std::optional<uint64_t> unacked{};

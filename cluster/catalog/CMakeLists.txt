@@ -31,7 +31,7 @@ warren_library(
     without_effect.cc
   APART policy_keys.cc
   DEPS
-    warren::amqp warren::base warren::proto warren::queue warren::raft absl::btree absl::function_ref absl::status
+    warren::amqp warren::base warren::proto warren::queue warren::raft warren::stream absl::btree absl::function_ref absl::status
     absl::statusor absl::strings PkgConfig::PCRE2 PkgConfig::RE2)
 
 # Only for tests.

@@ -12,6 +12,8 @@
 
 #include "cluster/catalog/config_keys.h"
 #include "queue/config.h"
+#include "stream/filter.h"
+#include "stream/max_age.h"
 
 namespace warren::cluster {
 namespace {
@@ -27,6 +29,7 @@ using Check = Fault (*)(const Value& value, const Table& arguments);
 enum Types : uint8_t { kClassic = 1, kQuorum = 2, kStream = 4, kBoth = kClassic | kQuorum };
 
 constexpr int64_t kMillisecondsMax = int64_t{10} * 365 * 86'400 * 1000;  // 10 years.
+constexpr int64_t kSegmentBytesMax = 3'000'000'000;
 
 // ---- Checks -------------------------------------------------------------------------------------
 
@@ -125,6 +128,32 @@ Fault QueueVersion(const Value& value, const Table& arguments) {
   return absl::StrCat("\"unsupported queue version '", *value.AsInteger(), "'\"");
 }
 
+Fault MaxAge(const Value& value, const Table& arguments) {
+  if (Fault fault = Text(value, arguments)) return fault;
+  return stream::ParseMaxAge(*value.AsString()) ? Fault() : "invalid_max_age";
+}
+
+Fault SegmentSize(const Value& value, const Table& arguments) {
+  if (Fault fault = NotNegative(value, arguments)) return fault;
+  if (*value.AsInteger() <= kSegmentBytesMax) return std::nullopt;
+  return "Exceeded max value for x-stream-max-segment-size-bytes";
+}
+
+Fault FilterSize(const Value& value, const Table& arguments) {
+  if (Fault fault = Integer(value, arguments)) return fault;
+  const auto size = static_cast<uint64_t>(*value.AsInteger());
+  if (size >= stream::kFilterBytesMin && size <= stream::kFilterBytesMax) return std::nullopt;
+  return "Invalid value for x-stream-filter-size-bytes";
+}
+
+Fault FilterValues(const Value& value, const Table& arguments) {
+  if (value.AsArray() == nullptr) return Text(value, arguments);
+  for (const Value& each : *value.AsArray()) {
+    if (Fault fault = Text(each, arguments)) return fault;
+  }
+  return std::nullopt;
+}
+
 Fault Anything(const Value& /*value*/, const Table& /*arguments*/) { return std::nullopt; }
 
 // ---- The arguments ----------------------------------------------------------------------------
@@ -160,10 +189,10 @@ constexpr Argument kArguments[] = {
     {"x-max-in-memory-bytes", kQuorum, NotNegative},
     {"x-queue-mode", kClassic, Anything},
     {"x-queue-version", kClassic, QueueVersion},
-    {"x-max-age", kStream, Anything},
-    {"x-stream-max-segment-size-bytes", kStream, Anything},
-    {"x-stream-filter-size-bytes", kStream, Anything},
-    {"x-initial-cluster-size", kStream, Anything},
+    {"x-max-age", kStream, MaxAge},
+    {"x-stream-max-segment-size-bytes", kStream, SegmentSize},
+    {"x-stream-filter-size-bytes", kStream, FilterSize},
+    {"x-initial-cluster-size", kStream, Positive},
     // Specific to Warren; RabbitMQ has them in a plugin.
     {kArgDeduplication, kBoth, Flag},
     {kArgCacheSize, kBoth, CacheSize},
@@ -171,12 +200,15 @@ constexpr Argument kArguments[] = {
 };
 
 constexpr Argument kConsumerArguments[] = {
-    {"x-priority", kBoth, ConsumerPriority},          {"x-consumer-timeout", kBoth, Milliseconds},
-    {"x-stream-offset", kStream, Anything},           {"x-stream-filter", kStream, Anything},
-    {"x-stream-match-unfiltered", kStream, Anything},
+    {"x-priority", kBoth, ConsumerPriority},      {"x-consumer-timeout", kBoth, Milliseconds},
+    {"x-stream-offset", kStream, Anything},       {"x-stream-filter", kStream, FilterValues},
+    {"x-stream-match-unfiltered", kStream, Flag},
 };
 
-constexpr uint8_t Bit(QueueType type) { return type == QueueType::kQuorum ? kQuorum : kClassic; }
+constexpr uint8_t Bit(QueueType type) {
+  if (type == QueueType::kStream) return kStream;
+  return type == QueueType::kQuorum ? kQuorum : kClassic;
+}
 
 Refusal Invalid(const Argument& argument, const Value& value, const std::string& fault,
                 const Subject& subject) {

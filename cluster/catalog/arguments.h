@@ -28,8 +28,7 @@ Refusal CompareQueueArguments(QueueType type, const amqp::Table& received,
 // of the node. Queues that are transient, exclusive or auto-delete are always classic queues.
 std::string DefaultQueueType(const DeclareQueue& command, const Vhost& vhost);
 
-// Sets `type` to the declared queue type. Refuses unknown types and types that are not supported
-// yet (streams) with 406.
+// Sets `type` to the declared queue type. Refuses unknown types with 406.
 Refusal ResolveQueueType(const DeclareQueue& command, const Vhost& vhost, const Subject& subject,
                          QueueType* type);
 

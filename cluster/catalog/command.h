@@ -215,6 +215,7 @@ struct MarkMember {
   std::optional<bool> drained = {};
   std::optional<bool> low_on_memory = {};
   std::optional<bool> low_on_disk = {};
+  std::optional<StreamAddresses> stream_addresses = {};  // Requires: kProtocolStreams.
   friend bool operator==(const MarkMember&, const MarkMember&) = default;
 };
 // Removes a node from the cluster, and the queues that existed only on it.

@@ -7,6 +7,8 @@
 #include <string>
 
 #include "cluster/catalog/config_keys.h"
+#include "stream/filter.h"
+#include "stream/max_age.h"
 
 namespace warren::cluster {
 namespace {
@@ -68,6 +70,10 @@ class Settings {
   const std::string* PolicyElseArgument(const std::string& key) const {
     const std::string* text = Text(policy_, key);
     return text != nullptr ? text : Text(arguments_, "x-" + key);
+  }
+  std::optional<int64_t> PolicyElseArgumentNumber(const std::string& key) const {
+    const std::optional<int64_t> number = Integer(policy_, key);
+    return number ? number : Integer(arguments_, "x-" + key);
   }
   std::optional<int64_t> Argument(std::string_view name) const { return Integer(arguments_, name); }
   bool IsSet(std::string_view name) const {
@@ -182,6 +188,24 @@ void SetClassicOnly(const Settings& from, const ClusterSettings& settings,
   config->consumer_disconnected_timeout = Bounded(settings.consumer_disconnected_timeout);
 }
 
+queue::QueueConfig StreamConfigOf(const Settings& from) {
+  queue::QueueConfig config;
+  config.delivery_limit.reset();
+  config.consumer_timeout.reset();
+  config.max_length_bytes = NotNegative(from.PolicyElseArgumentNumber("max-length-bytes"));
+  config.producers.expires = config.producers.forgotten;  // See MakeConfig().
+  queue::StreamConfig& to = config.stream.emplace();
+  if (const std::string* const text = from.PolicyElseArgument("max-age")) {
+    if (const auto age = stream::ParseMaxAge(*text)) to.max_age = Settings::ToSpan(age->count());
+  }
+  to.segment_bytes = NotNegative(from.PolicyElseArgumentNumber("stream-max-segment-size-bytes"))
+                         .value_or(to.segment_bytes);
+  to.filter_bytes = static_cast<uint32_t>(
+      std::clamp<int64_t>(from.PolicyElseArgumentNumber("stream-filter-size-bytes").value_or(0),
+                          stream::kFilterBytesMin, stream::kFilterBytesMax));
+  return config;
+}
+
 void SetDeduplication(const Settings& from, queue::QueueConfig* config) {
   if (!from.IsSet(kArgDeduplication)) return;
   queue::DeduplicationConfig deduplication;
@@ -208,6 +232,7 @@ Value StricterSetting(std::string_view key, const Value& operators, const Value&
 EffectiveConfig MakeConfig(QueueType type, const Table& arguments, const Table& policy,
                            const ClusterSettings& settings) {
   const Settings from(arguments, policy);
+  if (type == QueueType::kStream) return {.config = StreamConfigOf(from), .dead_letter = {}};
   EffectiveConfig effective;
   queue::QueueConfig& config = effective.config;
   SetLimits(from, &config);
@@ -231,7 +256,7 @@ uint32_t GroupSizeOf(const Table& arguments, const Table& policy) {
   int64_t size = 0;
   for (const Value* const wanted :
        {arguments.Find("x-quorum-initial-group-size"), arguments.Find("x-quorum-target-group-size"),
-        policy.Find("target-group-size")}) {
+        arguments.Find("x-initial-cluster-size"), policy.Find("target-group-size")}) {
     if (wanted != nullptr) size = std::max(size, wanted->AsInteger().value_or(0));
   }
   if (size <= 0) return kGroupSizeByDefault;

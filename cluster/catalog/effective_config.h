@@ -26,7 +26,7 @@ struct EffectiveConfig {
 EffectiveConfig MakeConfig(QueueType type, const amqp::Table& arguments, const amqp::Table& policy,
                            const ClusterSettings& settings);
 
-// Returns the number of members of a quorum queue: the largest value in the arguments and the
+// Returns the number of members of a replicated queue: the largest value in the arguments and the
 // policy, at most 7; 3 by default.
 uint32_t GroupSizeOf(const amqp::Table& arguments, const amqp::Table& policy);
 

@@ -69,6 +69,7 @@ Refusal Apply(const MarkMember& command, Work& work) {
   member.drained = command.drained.value_or(member.drained);
   member.low_on_memory = command.low_on_memory.value_or(member.low_on_memory);
   member.low_on_disk = command.low_on_disk.value_or(member.low_on_disk);
+  member.stream_addresses = command.stream_addresses.value_or(member.stream_addresses);
   return Apply(PutMember{std::move(member)}, work);
 }
 

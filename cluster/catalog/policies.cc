@@ -22,6 +22,7 @@ bool AppliesTo(ApplyTo apply_to, QueueType type) {
     case ApplyTo::kQuorumQueues:
       return type == QueueType::kQuorum;
     case ApplyTo::kStreams:
+      return type == QueueType::kStream;
     case ApplyTo::kExchanges:
       return false;
   }

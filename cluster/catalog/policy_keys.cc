@@ -12,6 +12,8 @@
 #include "absl/strings/str_join.h"
 
 #include "cluster/catalog/pattern.h"
+#include "stream/filter.h"
+#include "stream/max_age.h"
 
 namespace warren::cluster {
 namespace {
@@ -59,13 +61,10 @@ bool LocatorName(const Value& value) {
 bool ModeName(const Value& value) { return OneOf(value, {"default", "lazy"}); }
 bool VersionNumber(const Value& value) { return Between(value, 1, 2); }
 
-// A number with a unit: 7D, 12h.
-bool Age(const Value& value) {
-  if (!NonEmptyText(value)) return false;
-  const std::string& text = *value.AsString();
-  const bool digits = text.size() > 1 && std::all_of(text.begin(), text.end() - 1,
-                                                     [](char c) { return c >= '0' && c <= '9'; });
-  return digits && std::string_view("YMDhms").find(text.back()) != std::string_view::npos;
+bool Age(const Value& value) { return Text(value) && stream::ParseMaxAge(*value.AsString()); }
+bool SegmentSize(const Value& value) { return Between(value, 1, 3'000'000'000); }
+bool FilterSize(const Value& value) {
+  return Between(value, stream::kFilterBytesMin, stream::kFilterBytesMax);
 }
 
 // ---- The keys ---------------------------------------------------------------------------------
@@ -104,8 +103,8 @@ constexpr Key kKeys[] = {
     {"delayed-retry-max", kQuorum, Milliseconds, "delayed retry maximum"},
     {"queue-leader-locator", kQueues | kStream, LocatorName, "queue leader locator value"},
     {"max-age", kStream, Age, "max age"},
-    {"stream-max-segment-size-bytes", kStream, Positive, "segment size"},
-    {"stream-filter-size-bytes", kStream, Positive, "filter size"},
+    {"stream-max-segment-size-bytes", kStream, SegmentSize, "segment size"},
+    {"stream-filter-size-bytes", kStream, FilterSize, "filter size"},
     {"initial-cluster-size", kStream, Positive, "cluster size"},
     {"queue-version", kClassic | kOperator, VersionNumber, "queue-version value"},
     {"queue-mode", kClassic, ModeName, "queue-mode value"},
@@ -188,8 +187,9 @@ Refusal CheckPolicy(PolicyKind kind, const Policy& policy) {
 
 bool SupportsPolicyKey(QueueType type, std::string_view name) {
   const Key* key = FindKey(name);
+  const Where of_queue = type == QueueType::kQuorum ? kQuorum : kClassic;
   return key == nullptr || (key->where & (kQueues | kStream)) == 0 ||  // Only for exchanges.
-         (key->where & (type == QueueType::kQuorum ? kQuorum : kClassic)) != 0;
+         (key->where & (type == QueueType::kStream ? kStream : of_queue)) != 0;
 }
 
 }  // namespace warren::cluster

@@ -6,8 +6,10 @@
 
 #include "cluster/catalog/applying.h"
 #include "cluster/catalog/arguments.h"
+#include "cluster/catalog/effective_config.h"
 #include "cluster/catalog/policies.h"
 #include "cluster/catalog/removing.h"
+#include "replication/transport/hello.h"
 
 namespace warren::cluster {
 namespace {
@@ -61,7 +63,7 @@ Refusal CheckLimits(const DeclareQueue& command, const VhostContent& vhost, cons
   return std::nullopt;
 }
 
-// Refuses properties that quorum queues do not support.
+// Refuses properties that quorum queues and streams do not support.
 Refusal CheckAlwaysDurable(const DeclareQueue& command) {
   const char* property = nullptr;
   if (!command.durable) property = "non-durable";
@@ -97,6 +99,10 @@ Refusal CheckNew(const DeclareQueue& command, const VhostContent& vhost, const S
   stored.Set("x-queue-type", QueueTypeName(QueueType::kClassic));
   if (Refusal refusal = CheckTable(ToText(subject), stored)) return refusal;
   if (Refusal refusal = ResolveQueueType(command, *vhost.vhost, subject, type)) return refusal;
+  if (*type == QueueType::kStream && state.settings().protocol < replication::kProtocolStreams) {
+    return PreconditionFailed(absl::StrCat("cannot declare stream ", ToText(subject),
+                                           ": first upgrade all nodes of the cluster"));
+  }
   if (Refusal refusal = CheckQueueArguments(*type, command.arguments, subject)) return refusal;
   if (TraitsOf(*type).is_always_durable) {
     if (Refusal refusal = CheckAlwaysDurable(command)) return refusal;
@@ -105,6 +111,18 @@ Refusal CheckNew(const DeclareQueue& command, const VhostContent& vhost, const S
     return amqp::Refuse(ReplyCode::kInternalError, absl::StrCat("no node for ", ToText(subject)));
   }
   return CheckGroup(command, state);
+}
+
+// Unlike other keys of policies, this one has an effect only when a stream is declared.
+void ApplyInitialSize(const VhostContent& vhost, Queue* queue) {
+  const Policy* const policy = MatchQueue(vhost, PolicyKind::kUser, queue->name, queue->type);
+  const amqp::Value* const size =
+      policy == nullptr ? nullptr : policy->definition.Find("initial-cluster-size");
+  if (size == nullptr) return;
+  amqp::Table arguments;
+  arguments.Set("x-initial-cluster-size", *size);
+  queue->chosen_group_size = GroupSizeOf(arguments, {});
+  queue->members.resize(std::min<size_t>(queue->members.size(), queue->chosen_group_size));
 }
 
 Queue Make(const DeclareQueue& command, QueueType type, GroupId group) {
@@ -143,6 +161,7 @@ Refusal Apply(const DeclareQueue& command, Work& work) {
 
   const GroupId group = command.group.IsNone() ? work.state.TakeGroup() : command.group;
   Queue queue = Make(command, type, group);
+  if (type == QueueType::kStream) ApplyInitialSize(*vhost, &queue);
   Resolve(*vhost, work.state.settings(), &queue);
   const auto made = std::make_shared<const Queue>(std::move(queue));
   work.state.PutQueue(made);

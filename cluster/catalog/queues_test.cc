@@ -3,6 +3,7 @@
 #include "gmock/gmock.h"
 
 #include "cluster/catalog/testing/catalog_fixture.h"
+#include "replication/transport/hello.h"
 
 namespace warren::cluster::testing {
 namespace {
@@ -138,10 +139,27 @@ TEST_F(CatalogQueueTest, ADefaultTypeIsIgnoredForUnsuitableQueues) {
   }
 }
 
+TEST_F(CatalogQueueTest, StreamsNeedUpgradedNodes) {
+  const DeclareQueue stream = QueueOf("s", {{"x-queue-type", "stream"}});
+  EXPECT_THAT(Refused(stream), ::testing::HasSubstr("first upgrade all nodes"));
+  Do(SetClusterSettings{{.protocol = replication::kProtocolStreams}});
+  EXPECT_EQ(Do(stream).queue->type, QueueType::kStream);
+}
+
+TEST_F(CatalogQueueTest, PolicyWinsOverArgumentsOfStream) {
+  Do(SetClusterSettings{{.protocol = replication::kProtocolStreams}});
+  Do(PolicyOf("p", "s", {{"max-length-bytes", 2000}, {"initial-cluster-size", 1}}));
+  DeclareQueue stream =
+      QueueOf("s", {{"x-queue-type", "stream"}, {"x-max-length-bytes", 1000}, {"x-max-age", "2m"}});
+  stream.members = {NodeId(1), NodeId(2), NodeId(3)};
+  const auto made = Do(stream).queue;
+  EXPECT_EQ(made->config.max_length_bytes, 2000u);
+  EXPECT_EQ(made->config.stream->max_age, 120 * queue::kSecond);
+  EXPECT_EQ(made->members.size(), 1u);
+  EXPECT_EQ(made->target_group_size, 1u);
+}
+
 TEST_F(CatalogQueueTest, UnsupportedTypesAreRefused) {
-  EXPECT_EQ(Refused(QueueOf("s", {{"x-queue-type", "stream"}, {"x-max-age", "7D"}})),
-            "PRECONDITION_FAILED - invalid arg 'x-queue-type' for queue 's' in vhost '/': "
-            "\"unsupported queue type 'stream'\"");
   EXPECT_EQ(Refused(QueueOf("s", {{"x-queue-type", "odd"}})),
             "PRECONDITION_FAILED - invalid arg 'x-queue-type' for queue 's' in vhost '/': "
             "\"unsupported queue type 'odd'\"");

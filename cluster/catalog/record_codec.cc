@@ -138,6 +138,13 @@ void ToWire(const ClusterSettings& from, wire::ClusterSettings* to) {
   if (from.protocol > 1) to->set_protocol(from.protocol);
 }
 
+void ToWire(const StreamAddresses& from, wire::StreamAddresses* to) {
+  to->set_host(from.plain.host);
+  to->set_port(from.plain.port);
+  to->set_tls_host(from.tls.host);
+  to->set_tls_port(from.tls.port);
+}
+
 void ToWire(const MemberRecord& from, wire::Member* to) {
   to->set_node(from.node.value());
   to->set_name(from.name);
@@ -146,6 +153,9 @@ void ToWire(const MemberRecord& from, wire::Member* to) {
   to->set_drained(from.drained);
   to->set_low_on_memory(from.low_on_memory);
   to->set_low_on_disk(from.low_on_disk);
+  if (from.stream_addresses != StreamAddresses()) {
+    ToWire(from.stream_addresses, to->mutable_stream_addresses());
+  }
 }
 
 void ToWire(const Tombstone& from, wire::Tombstone* to) {
@@ -169,6 +179,7 @@ amqp::Table WireReader::Table(const std::string& bytes) {
 
 QueueType WireReader::Type(wire::QueueType type) {
   if (type == wire::QUEUE_TYPE_CLASSIC) return QueueType::kClassic;
+  if (type == wire::QUEUE_TYPE_STREAM) return QueueType::kStream;
   if (type != wire::QUEUE_TYPE_QUORUM) {
     Fail(absl::UnimplementedError(absl::StrCat("queue type ", int{type})));
   }
@@ -323,6 +334,11 @@ ClusterSettings WireReader::Read(const wire::ClusterSettings& from) {
   return settings;
 }
 
+StreamAddresses WireReader::Read(const wire::StreamAddresses& from) {
+  return {.plain = {.host = from.host(), .port = static_cast<uint16_t>(from.port())},
+          .tls = {.host = from.tls_host(), .port = static_cast<uint16_t>(from.tls_port())}};
+}
+
 MemberRecord WireReader::Read(const wire::Member& from) {
   return {.node = NodeId(from.node()),
           .name = from.name(),
@@ -330,7 +346,8 @@ MemberRecord WireReader::Read(const wire::Member& from) {
           .zone = from.zone(),
           .drained = from.drained(),
           .low_on_memory = from.low_on_memory(),
-          .low_on_disk = from.low_on_disk()};
+          .low_on_disk = from.low_on_disk(),
+          .stream_addresses = Read(from.stream_addresses())};
 }
 
 Tombstone WireReader::Read(const wire::Tombstone& from) {

@@ -30,6 +30,7 @@ void ToWire(const Policy& from, wire::Policy* to);
 void ToWire(const Parameter& from, wire::Parameter* to);
 void ToWire(const GlobalParameter& from, wire::GlobalParameter* to);
 void ToWire(const ClusterSettings& from, wire::ClusterSettings* to);
+void ToWire(const StreamAddresses& from, wire::StreamAddresses* to);
 void ToWire(const MemberRecord& from, wire::Member* to);
 void ToWire(const Tombstone& from, wire::Tombstone* to);
 wire::PolicyKind ToWire(PolicyKind kind);
@@ -57,6 +58,7 @@ class WireReader {
   Parameter Read(const wire::Parameter& from);
   GlobalParameter Read(const wire::GlobalParameter& from);
   ClusterSettings Read(const wire::ClusterSettings& from);
+  static StreamAddresses Read(const wire::StreamAddresses& from);
   static MemberRecord Read(const wire::Member& from);
   Tombstone Read(const wire::Tombstone& from);
 

@@ -19,7 +19,7 @@ constexpr std::array<std::pair<ApplyTo, std::string_view>, 6> kApplyToNames = {{
 }  // namespace
 
 std::optional<QueueType> FindQueueType(std::string_view name) {
-  for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum}) {
+  for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum, QueueType::kStream}) {
     if (name == QueueTypeName(type)) return type;
   }
   return std::nullopt;

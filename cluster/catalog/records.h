@@ -36,7 +36,7 @@ constexpr GroupId ProvisionalGroup(NodeId node, uint64_t made) {
                  (made & ((uint64_t{1} << kMadeBits) - 1)));
 }
 
-enum class QueueType : uint8_t { kClassic = 1, kQuorum = 2 };
+enum class QueueType : uint8_t { kClassic = 1, kQuorum = 2, kStream = 3 };
 
 // What a type of queue can do. Code outside the catalog's tables of arguments and policies asks for
 // these traits, and does not compare types.
@@ -51,6 +51,8 @@ struct QueueTraits {
   bool has_exclusive_consumers = false;  // Otherwise the flag of a consumer is ignored.
   bool has_channel_prefetch = false;     // Works with a prefetch limit for a whole channel.
   bool declaring_renews_expiry = false;  // See x-expires.
+  // Keeps messages after they were delivered. Each consumer has its own position.
+  bool is_stream = false;
 };
 inline constexpr QueueTraits kClassicTraits = {.name = "classic",
                                                .has_exclusive_consumers = true,
@@ -58,11 +60,14 @@ inline constexpr QueueTraits kClassicTraits = {.name = "classic",
                                                .declaring_renews_expiry = true};
 inline constexpr QueueTraits kQuorumTraits = {
     .name = "quorum", .is_replicated = true, .is_always_durable = true, .counts_deliveries = true};
+inline constexpr QueueTraits kStreamTraits = {
+    .name = "stream", .is_replicated = true, .is_always_durable = true, .is_stream = true};
 constexpr const QueueTraits& TraitsOf(QueueType type) {
+  if (type == QueueType::kStream) return kStreamTraits;
   return type == QueueType::kQuorum ? kQuorumTraits : kClassicTraits;
 }
 constexpr std::string_view QueueTypeName(QueueType type) { return TraitsOf(type).name; }
-// Returns nullopt for unsupported types, such as "stream".
+// Returns nullopt for unknown types.
 std::optional<QueueType> FindQueueType(std::string_view name);
 
 // Identifies a connection of a node's incarnation.
@@ -264,11 +269,23 @@ struct GlobalParameter {
 struct ClusterSettings {
   std::optional<queue::Span> consumer_timeout = 1800 * queue::kSecond;
   queue::Span consumer_disconnected_timeout = 60 * queue::kSecond;
-  std::optional<uint64_t> queues_max;  // Of all vhosts together. Unset: no limit.
-  std::optional<uint64_t> exchanges_max;
+  std::optional<uint64_t> queues_max = {};  // Of all vhosts together. Unset: no limit.
+  std::optional<uint64_t> exchanges_max = {};
   // Version of the protocol between nodes that all of them use. Never decreases.
   uint32_t protocol = 1;
   friend bool operator==(const ClusterSettings&, const ClusterSettings&) = default;
+};
+
+// The addresses that a node advertises to clients of the stream protocol.
+struct StreamAddresses {
+  struct Address {
+    std::string host = {};
+    uint16_t port = 0;  // 0: the node has no such listener.
+    friend bool operator==(const Address&, const Address&) = default;
+  };
+  Address plain = {};
+  Address tls = {};
+  friend bool operator==(const StreamAddresses&, const StreamAddresses&) = default;
 };
 
 // A node of the cluster.
@@ -281,6 +298,7 @@ struct MemberRecord {
   bool drained = false;
   bool low_on_memory = false;
   bool low_on_disk = false;
+  StreamAddresses stream_addresses = {};
   friend bool operator==(const MemberRecord&, const MemberRecord&) = default;
 };
 

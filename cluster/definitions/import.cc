@@ -102,6 +102,8 @@ bool HasFault(const std::string& path, const std::vector<DefinitionFault>& fault
 void CheckSteps(const ImportOptions& options, Import* import) {
   Catalog scratch;
   std::vector<Change> changes;
+  // Only the real catalog knows whether all nodes support streams.
+  scratch.Apply(SetClusterSettings{{.protocol = replication::kProtocolStreams}}, &changes);
   if (!options.vhost.empty()) {
     PutVhost vhost;
     vhost.name = options.vhost;

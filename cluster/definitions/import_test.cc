@@ -154,7 +154,7 @@ TEST(ImportTest, ReportsAllErrorsWithTheirPaths) {
                  {"vhost": "/", "name": "p", "pattern": "^q", "definition": {"max-length": 1},
                   "apply-to": "nothing"}],
     "queues": [{"name": "q", "vhost": "/", "arguments": {"x-expires": 0}},
-               {"name": "s", "vhost": "/", "arguments": {"x-queue-type": "stream"}},
+               {"name": "s", "vhost": "/", "arguments": {"x-queue-type": "odd"}},
                {"name": "n"}],
     "exchanges": [{"name": "x", "vhost": "/", "type": "odd"}, {"vhost": "/", "type": "topic"}],
     "bindings": [{"source": "x", "vhost": "/", "destination": "q", "destination_type": "odd",
@@ -175,10 +175,10 @@ TEST(ImportTest, UnsupportedObjectsCanBeSkippedWithTheirBindings) {
   ImportOptions options = Options();
   options.unsupported = Unsupported::kLeaveOut;
   const Import import = ParseDefinitions(R"({
-    "vhosts": [{"name": "/", "default_queue_type": "stream"}],
+    "vhosts": [{"name": "/", "default_queue_type": "odd"}],
     "exchanges": [{"name": "odd", "vhost": "/", "type": "x-odd"},
                   {"name": "x", "vhost": "/", "type": "fanout"}],
-    "queues": [{"name": "s", "vhost": "/", "type": "stream"},
+    "queues": [{"name": "s", "vhost": "/", "type": "odd"},
                {"name": "m", "vhost": "/", "type": "rabbit_mqtt_qos0_queue"},
                {"name": "q", "vhost": "/", "type": "classic"}],
     "bindings": [
@@ -194,7 +194,18 @@ TEST(ImportTest, UnsupportedObjectsCanBeSkippedWithTheirBindings) {
               ElementsAre("vhosts[0]", "exchanges[0]", "queues[0]", "queues[1]", "bindings[1]",
                           "bindings[2]", "bindings[3]"));
   EXPECT_THAT(ToText(import.left_out),
-              HasSubstr("queues[0]: queue 's' in vhost '/' is of the type 'stream'"));
+              HasSubstr("queues[0]: queue 's' in vhost '/' is of the type 'odd'"));
+}
+
+TEST(ImportTest, StreamsAreImported) {
+  const Import import = ParseDefinitions(R"({
+    "vhosts": [{"name": "/", "metadata": {"default_queue_type": "stream"}}],
+    "queues": [{"name": "s", "vhost": "/", "type": "stream", "durable": true,
+                "arguments": {"x-max-age": "7D", "x-queue-type": "stream"}}]
+  })",
+                                         Options());
+  EXPECT_THAT(import.faults, IsEmpty()) << ToText(import.faults);
+  EXPECT_THAT(import.paths, ElementsAre("vhosts[0]", "queues[0]"));
 }
 
 TEST(ImportTest, BindingsOfFederationAreSkippedWithoutTheirExchange) {

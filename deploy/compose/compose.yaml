@@ -4,6 +4,7 @@
 #   docker compose up --detach --wait       (or: podman compose)
 #
 # AMQP       amqp://admin:$WARREN_PASSWORD@localhost:5672
+# Streams    rabbitmq-stream://admin:$WARREN_PASSWORD@localhost:5552
 # Web UI     http://localhost:15672  user admin, $WARREN_PASSWORD
 # Grafana    http://localhost:3000   user admin, $GRAFANA_PASSWORD
 # Prometheus http://localhost:9090
@@ -43,7 +44,7 @@ services:
   haproxy:
     image: docker.io/library/haproxy:3.0-alpine
     restart: unless-stopped
-    ports: ["127.0.0.1:5672:5672", "127.0.0.1:15672:15672", "127.0.0.1:8404:8404"]
+    ports: ["127.0.0.1:5672:5672", "127.0.0.1:5552:5552", "127.0.0.1:15672:15672", "127.0.0.1:8404:8404"]
     volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
 
   prometheus:

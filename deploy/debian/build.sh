@@ -84,14 +84,14 @@ for script in postinst prerm postrm; do put 755 "$here/warren.$script" "/DEBIAN/
 echo /etc/warren/warren.conf >"$work/$package/DEBIAN/conffiles"
 finish net "$(library_packages), adduser, ca-certificates, init-system-helpers, warren-tools (= $version)" \
   'clustered message broker that speaks AMQP 0-9-1' <<'TEXT'
-Warren serves the clients of RabbitMQ, with classic and quorum queues, policies, TLS and metrics. Several
-nodes form a cluster. This package holds the server.
+Warren serves the clients of RabbitMQ, with classic and quorum queues, streams, policies, TLS and metrics.
+Several nodes form a cluster. This package holds the server.
 TEXT
 
 package=warren-tools
 put_program warrenctl
 put_program warren-inspect
-put_names warrenctl rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues rabbitmq-upgrade
+put_names warrenctl rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues rabbitmq-streams rabbitmq-upgrade
 put 755 "$source_root/cli/rabbitmqadmin/rabbitmqadmin" /usr/lib/warren/rabbitmq/rabbitmqadmin
 "$build/bin/warrenctl" help --man >"$work/warrenctl.1"
 put_compressed "$work/warrenctl.1" /usr/share/man/man1/warrenctl.1

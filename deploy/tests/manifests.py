@@ -20,6 +20,8 @@ HELM_VALUES = {
                    "auth.tls.existingSecret=warren-tls", "auth.tls.peerSecret=warren-peer-tls"],
     "tls": ["auth.tls.enabled=true", "auth.tls.only=true", "auth.tls.failIfNoPeerCert=true",
             "auth.tls.existingSecret=warren-tls", "auth.tls.peerSecret=warren-peer-tls"],
+    "no streams": ["stream.enabled=false"],
+    "streams behind a load balancer": ["stream.advertisedHost=streams.example", "service.ports.stream=6552"],
     "stomp": ["stomp.enabled=true"],
     "stomp over websocket with tls": ["webStomp.enabled=true", "auth.tls.enabled=true", "auth.tls.only=true",
                                       "auth.tls.failIfNoPeerCert=true", "auth.tls.existingSecret=warren-tls"],
@@ -99,6 +101,20 @@ def check_stomp(sets):
                            (pods.one("NetworkPolicy")["spec"]["ingress"][0]["ports"], "port")):
             assert [each[key] for each in ports if "stomp" in each[key]] == wanted, (name, ports)
         assert ("warren.plugins.rabbitmq_stomp = true" in pods.settings) == bool(wanted), name
+
+
+def check_streams(sets):
+    """Checks the ports of the stream protocol, and the hosts that the nodes advertise."""
+    own = "$(WARREN_NODE_NAME).warren-nodes.$(POD_NAMESPACE).svc"
+    cases = {"helm, default": (["stream"], {own}), "helm, tls": (["streams"], {own}), "helm, no streams": ([], set()),
+             "helm, streams behind a load balancer": (["stream"], {"streams.example"}), "overlay tls": (["streams"], {own})}
+    for name, (wanted, hosts) in cases.items():
+        pods = Manifests(sets[name])
+        for ports, key in ((pods.node["ports"], "name"), (pods.one("Service", "warren")["spec"]["ports"], "targetPort"),
+                           (pods.one("NetworkPolicy")["spec"]["ingress"][0]["ports"], "port")):
+            assert [each[key] for each in ports if "stream" in each[key]] == wanted, (name, ports)
+        assert {each["value"] for each in pods.node["env"] if "ADVERTISED" in each["name"]} == hosts, name
+    assert "stream.advertised_port = 6552" in Manifests(sets["helm, streams behind a load balancer"]).settings
 
 
 def check_base(helm, folder):

@@ -31,6 +31,7 @@ def test_manifests(options):
     manifests.check_values(helm)
     manifests.check_size_hints(sets)
     manifests.check_stomp(sets)
+    manifests.check_streams(sets)
     passed = {}
     for source in ("overlay tls", "helm, production"):
         passed[source] = 0

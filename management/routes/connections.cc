@@ -9,6 +9,7 @@
 #include "management/route.h"
 #include "management/routes/row_json.h"
 #include "operations/clients.h"
+#include "operations/stream_clients.h"
 
 namespace warren::management {
 namespace {
@@ -84,6 +85,17 @@ Clients<reports::Connection> Connections(const Context& context, const Request& 
       *context.AskAll(Question::CONNECTIONS, request.sample_ranges).all.mutable_connections());
 }
 
+// The path may name a vhost.
+Clients<reports::Connection> StreamConnections(const Context& context, const Request& request) {
+  Clients<reports::Connection> rows;
+  for (reports::Connection& each : Connections(context, request)) {
+    if (each.row().protocol() != operations::kStreamProtocol) continue;
+    if (request.arguments.empty() || each.row().vhost() == request.Argument("vhost"))
+      rows.Add(std::move(each));
+  }
+  return rows;
+}
+
 Clients<reports::Channel> Channels(const Context& context, const Request& request) {
   return std::move(
       *context.AskAll(Question::CHANNELS, request.sample_ranges).all.mutable_channels());
@@ -116,8 +128,9 @@ Rows LazyRows(const std::vector<const Row*>& rows) {
           }};
 }
 
+template <auto kFetch>
 HttpResponse ListConnections(const Context& context, const Request& request) {
-  return AnswerPages(request, LazyRows(VisibleClients(request, Connections(context, request))));
+  return AnswerPages(request, LazyRows(VisibleClients(request, kFetch(context, request))));
 }
 
 HttpResponse ListChannels(const Context& context, const Request& request) {
@@ -138,9 +151,10 @@ HttpResponse WithClient(const Request& request, const Clients<Row>& all, bool ma
 }
 
 // Like RabbitMQ, ignores the parameter `columns`.
+template <auto kFetch>
 HttpResponse GetConnection(const Context& context, const Request& request) {
   return WithClient(
-      request, Connections(context, request), request.MayMonitor(),
+      request, kFetch(context, request), request.MayMonitor(),
       [](const reports::Connection& found) { return Json(200, json::value(ClientToJson(found))); });
 }
 
@@ -154,8 +168,9 @@ HttpResponse Close(const Context& context, const Request& request,
   return Empty(204);
 }
 
+template <auto kFetch>
 HttpResponse DeleteConnection(const Context& context, const Request& request) {
-  return WithClient(request, Connections(context, request), request.IsAdministrator(),
+  return WithClient(request, kFetch(context, request), request.IsAdministrator(),
                     [&](const reports::Connection& found) {
                       return Close(context, request, [&found](const reports::Connection& each) {
                         return each.row().pid() == found.row().pid();
@@ -238,22 +253,30 @@ void AddConnectionRoutes(Routes* routes) {
   constexpr Access kUsers = Access::kManagement;
   routes->insert(
       routes->end(),
-      {{"GET", "/api/connections", kUsers, ListConnections,
+      {{"GET", "/api/connections", kUsers, ListConnections<Connections>,
         "Connections. Only monitoring users see the connections of other users"},
-       {"GET", "/api/vhosts/{vhost}/connections", Access::kVhostVisible, ListConnections,
-        "Connections to a virtual host"},
+       {"GET", "/api/vhosts/{vhost}/connections", Access::kVhostVisible,
+        ListConnections<Connections>, "Connections to a virtual host"},
        {"GET", "/api/connections/username/{user}", kUsers, ListUserConnections,
         "Connections of a user"},
        {"DELETE", "/api/connections/username/{user}", kUsers, DeleteUserConnections,
         "Closes all connections of a user. The clients receive the text in the request header "
         "X-Reason"},
-       {"GET", "/api/connections/{name}", kUsers, GetConnection, "One connection"},
-       {"DELETE", "/api/connections/{name}", kUsers, DeleteConnection,
+       {"GET", "/api/connections/{name}", kUsers, GetConnection<Connections>, "One connection"},
+       {"DELETE", "/api/connections/{name}", kUsers, DeleteConnection<Connections>,
         "Closes a connection. The client receives the text in the request header X-Reason"},
        {"GET", "/api/connections/{name}/channels", kUsers, ListConnectionChannels,
         "Channels of a connection"},
        {"GET", "/api/connections/{name}/sessions", kUsers, ListConnectionSessions,
         "Always an error, because connections do not use AMQP 1.0"},
+       {"GET", "/api/stream/connections", kUsers, ListConnections<StreamConnections>,
+        "Connections of the stream protocol. Only monitoring users see those of other users"},
+       {"GET", "/api/stream/connections/{vhost}", Access::kVhostVisible,
+        ListConnections<StreamConnections>, "Stream connections to a virtual host"},
+       {"GET", "/api/stream/connections/{vhost}/{name}", Access::kVhostVisible,
+        GetConnection<StreamConnections>, "One stream connection"},
+       {"DELETE", "/api/stream/connections/{vhost}/{name}", Access::kVhostVisible,
+        DeleteConnection<StreamConnections>, "Closes a stream connection"},
        {"GET", "/api/channels", kUsers, ListChannels,
         "Channels. Only monitoring users see the channels of other users"},
        {"GET", "/api/vhosts/{vhost}/channels", Access::kVhostVisible, ListChannels,

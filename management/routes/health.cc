@@ -126,7 +126,7 @@ HttpResponse CheckCritical(const Context& context, const Request& request) {
       {{"queues", std::move(queues)}});
 }
 
-// Fails if a quorum queue with a matching name has no leader. `vhost` empty: all vhosts.
+// Fails if a replicated queue with a matching name has no leader. `vhost` empty: all vhosts.
 HttpResponse CheckLeaders(const Context& context, const Request& request, std::string_view vhost,
                           const std::string& pattern) {
   const auto compiled = cluster::Pattern::Compile(pattern);
@@ -152,7 +152,7 @@ HttpResponse CheckLeaders(const Context& context, const Request& request, std::s
           {"readable_name",
            Text(absl::StrCat("queue '", queue->name, "' in vhost '", queue->vhost, "'"))},
           {"virtual_host", Text(queue->vhost)},
-          {"type", "quorum"}});
+          {"type", Text(queue->traits().name)}});
     });
   });
   if (refusal) return *std::move(refusal);
@@ -265,19 +265,20 @@ void AddHealthRoutes(Routes* routes) {
   add("/api/health/checks/virtual-hosts", kUsers, CheckIsInService,
       "The node serves all virtual hosts");
   add("/api/health/checks/node-is-quorum-critical", kUsers, CheckCritical,
-      "The catalog and all quorum queues keep a majority without this node");
+      "The catalog and all quorum queues and streams keep a majority without this node");
   add("/api/health/checks/node-is-mirror-sync-critical", kUsers, AlwaysSucceed,
       "Always succeeds: there are no mirrored queues");
   add("/api/health/checks/quorum-queues-without-elected-leaders/all-vhosts", kUsers,
-      CheckAllLeaders, "All quorum queues that the user may see have a leader");
+      CheckAllLeaders, "All quorum queues and streams that the user may see have a leader");
   add("/api/health/checks/quorum-queues-without-elected-leaders/all-vhosts/pattern/{pattern}",
-      kUsers, CheckAllLeadersLike, "All quorum queues with a matching name have a leader");
+      kUsers, CheckAllLeadersLike,
+      "All quorum queues and streams with a matching name have a leader");
   add("/api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}",
       Access::kVhostVisible, CheckVhostLeaders,
-      "All quorum queues of a virtual host have a leader");
+      "All quorum queues and streams of a virtual host have a leader");
   add("/api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}/pattern/{pattern}",
       Access::kVhostVisible, CheckVhostLeadersLike,
-      "All quorum queues of a virtual host with a matching name have a leader");
+      "All quorum queues and streams of a virtual host with a matching name have a leader");
   add("/api/health/checks/metadata-store/initialized", kUsers, CheckMetadataStore,
       "The catalog is available");
   add("/api/health/checks/metadata-store/initialized/with-data", kUsers, CheckMetadata,

@@ -150,10 +150,11 @@ HttpResponse PutClusterName(const Context& context, const Request& request) {
 
 // Returns the names of scripts in RabbitMQ's web UI. Tools use them to detect plugins.
 HttpResponse GetExtensions(const Context& context, const Request&) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kScripts = {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kScripts = {
       {{"rabbitmq_management", "dispatcher.js"},
        {"rabbitmq_federation_management", "federation.js"},
        {"rabbitmq_shovel_management", "shovel.js"},
+       {"rabbitmq_stream_management", "stream.js"},
        {"rabbitmq_tracing", "tracing.js"}}};
   json::array extensions;
   for (const auto& [plugin, script] : kScripts) {
@@ -202,7 +203,7 @@ void AddOverviewRoutes(Routes* routes) {
        {"DELETE", "/api/reset/{node}", Access::kAdministrator, ResetStatistics,
         "Has no effect: the statistics cannot be reset"},
        {"POST", "/api/rebalance/queues", Access::kAdministrator, Rebalance,
-        "Distributes the leaders of quorum queues evenly over the nodes"}});
+        "Distributes the leaders of quorum queues and streams evenly over the nodes"}});
 }
 
 }  // namespace warren::management

@@ -6,6 +6,7 @@
 
 #include "cluster/definitions/table_json.h"
 #include "management/route.h"
+#include "operations/stream_lag.h"
 
 namespace warren::management {
 namespace {
@@ -44,6 +45,16 @@ void PutLengths(const reports::QueueState& state, cluster::Durability durability
   const double capacity = state.consumers() > 0 ? 1.0 : 0.0;
   fields->Put("consumer_capacity", capacity);
   fields->Put("consumer_utilisation", capacity);
+}
+
+void PutOffsets(const reports::StreamState& stream, Fields* fields) {
+  fields->Put("segments", static_cast<int64_t>(stream.segments()));
+  fields->Put("first_offset", static_cast<int64_t>(stream.first_offset()));
+  fields->Put("committed_offset", operations::OffsetBefore(stream.next_offset()));
+  if (stream.first_offset() == stream.next_offset()) return;
+  fields->Put("committed_chunk_id", static_cast<int64_t>(stream.last_chunk()));
+  fields->Put("first_timestamp", stream.first_time());
+  fields->Put("last_timestamp", stream.last_time());
 }
 
 }  // namespace
@@ -108,12 +119,16 @@ void QueueRows::PutMembers(const cluster::Queue& queue, const reports::QueueStat
     return sorted(std::move(names));
   });
   fields->Put("online", [&] { return sorted(operations::OnlineMembers(queue, state, nodes_)); });
+  if (state != nullptr) fields->Put("leader", state->node());
+  if (queue.traits().is_stream) {
+    if (state != nullptr) PutOffsets(state->stream(), fields);
+    return;
+  }
   fields->Put("open_files", json::object());
   const std::optional<uint32_t> limit = queue.config.delivery_limit;
   fields->Put("delivery_limit",
               [limit] { return limit ? json::value(*limit) : json::value("unlimited"); });
   if (state == nullptr) return;
-  fields->Put("leader", state->node());
   fields->Put("messages_dlx", static_cast<int64_t>(state->dead_letters()));
   fields->Put("message_bytes_dlx", static_cast<int64_t>(state->dead_letter_bytes()));
 }
@@ -133,7 +148,7 @@ json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns
     if (state != nullptr) return Text(state->node());
     return Text(queue.members.empty() ? std::string() : nodes_.NameOf(queue.members.front()));
   });
-  fields.Put("state", state == nullptr ? "down" : "running");
+  fields.Put("state", operations::StateName(queue, state, nodes_));
   fields.Put("policy", [&] { return TextOrNull(queue.policy); });
   fields.Put("operator_policy", [&] { return TextOrNull(queue.operator_policy); });
   fields.Put("effective_policy_definition", [&] {

@@ -57,6 +57,7 @@ class QueueRows {
         figures_(FiguresFor(context, request, only)) {}
 
   json::object Make(const cluster::Queue& queue, const Columns& columns) const;
+  const operations::QueueFigures& figures() const { return figures_; }
 
  private:
   void PutMembers(const cluster::Queue& queue, const reports::QueueState* state,

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +13,7 @@
 #include "management/list.h"
 #include "management/route.h"
 #include "management/routes/queue_rows.h"
+#include "operations/stream_lag.h"
 
 namespace warren::management {
 namespace {
@@ -71,21 +73,37 @@ json::object OwnerOf(const Context& context, const cluster::Queue& queue) {
   return {};
 }
 
+// Adds the position of a stream's consumer. `state` may be null.
+json::object WithOffset(const reports::Consumer& consumer, const reports::QueueState* state) {
+  json::object row = ToJson(consumer);
+  if (!consumer.has_next_offset()) return row;
+  row["offset"] = operations::OffsetBefore(consumer.next_offset());
+  if (state != nullptr)
+    row["offset_lag"] =
+        operations::OffsetLag(state->stream().next_offset(), consumer.next_offset());
+  return row;
+}
+
 HttpResponse GetQueue(const Context& context, const Request& request) {
   const broker::QueuePointer queue = FindQueue(context, request);
   if (queue == nullptr) return NotFound();
   const Columns columns = request.columns();
-  json::object row = QueueRows(context, request, queue.get()).Make(*queue, columns);
-  if (columns.Has("consumer_details")) {
+  const QueueRows rows(context, request, queue.get());
+  json::object row = rows.Make(*queue, columns);
+  if (columns.Has("consumer_details") || columns.Has("readers")) {
     json::array consumers;
+    std::map<std::string, uint64_t> readers;  // By node.
     Question question;
     question.set_topic(Question::CONSUMERS);
     question.set_vhost(queue->vhost);
     const operations::ClusterReport report = context.AskAll(question);
     for (const reports::Consumer& each : report.all.consumers()) {
-      if (each.row().queue_name() == queue->name) consumers.push_back(ToJson(each));
+      if (each.row().queue_name() != queue->name) continue;
+      consumers.push_back(WithOffset(each, rows.figures().StateOf(*queue)));
+      ++readers[each.channel().node()];
     }
     row["consumer_details"] = std::move(consumers);
+    if (queue->traits().is_stream) row["readers"] = json::object(readers.begin(), readers.end());
   }
   row["incoming"] = json::array();
   row["deliveries"] = json::array();
@@ -95,14 +113,18 @@ HttpResponse GetQueue(const Context& context, const Request& request) {
   return AnswerObject(request, row);
 }
 
-// Returns whether a queue that is declared without a type becomes a quorum queue.
-bool IsQuorumByDefault(const Context& context, const std::string& vhost) {
+bool IsAlwaysDurable(std::string_view type_name) {
+  const std::optional<cluster::QueueType> type = cluster::FindQueueType(type_name);
+  return type && cluster::TraitsOf(*type).is_always_durable;
+}
+
+// Returns the type of queues that are declared without one.
+std::string DefaultTypeIn(const Context& context, const std::string& vhost) {
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   const broker::VhostView* const view = topology->FindVhost(vhost);
-  const std::string type = view == nullptr ? "" : view->record().default_queue_type;
-  const auto quorum = cluster::QueueType::kQuorum;
-  return type.empty() ? context.broker.config().clients.default_queue_type == quorum
-                      : type == cluster::QueueTypeName(quorum);
+  if (view != nullptr && !view->record().default_queue_type.empty())
+    return view->record().default_queue_type;
+  return std::string(cluster::QueueTypeName(context.broker.config().clients.default_queue_type));
 }
 
 HttpResponse PutQueue(const Context& context, const Request& request) {
@@ -121,17 +143,18 @@ HttpResponse PutQueue(const Context& context, const Request& request) {
     body.Fail(Text(absl::StrCat("Node ", node, " is not a cluster member")));
   }
   if (auto refusal = body.Refusal()) return *std::move(refusal);
-  // If the request does not contain `durable`, quorum queues are durable, and other queues are
-  // transient.
+  // If the request does not contain `durable`, quorum queues and streams are durable, and other
+  // queues are transient.
   const amqp::Value* const type = arguments.Find("x-queue-type");
-  const bool is_quorum = type == nullptr ? IsQuorumByDefault(context, vhost) && !auto_delete
-                                         : *type == amqp::Value("quorum");
+  const bool is_durable = type == nullptr
+                              ? IsAlwaysDurable(DefaultTypeIn(context, vhost)) && !auto_delete
+                              : type->AsString() != nullptr && IsAlwaysDurable(*type->AsString());
   const bool is_new = FindQueue(context, request) == nullptr;
   const broker::Refusal refusal =
       context.ClientOf(request, vhost)
           .Call(&broker::Declarer::DeclareQueue,
                 broker::QueueDeclaration{.name = name,
-                                         .durable = durable.value_or(is_quorum),
+                                         .durable = durable.value_or(is_durable),
                                          .auto_delete = auto_delete,
                                          .arguments = arguments});
   return refusal ? Refused(*refusal) : Empty(is_new ? 201 : 204);

@@ -1,4 +1,4 @@
-// Routes that show how far the replicas of quorum queues are behind their leaders.
+// Routes that show how far the replicas of queues are behind their leaders.
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
@@ -67,12 +67,12 @@ net::HttpResponse ListRaftGroups(const Context& context, const Request& request)
 }  // namespace
 
 void AddRaftGroupRoutes(Routes* routes) {
-  routes->insert(
-      routes->end(),
-      {{"GET", "/api/raft-groups", Access::kManagement, ListRaftGroups,
-        "Quorum queues, with the number of log entries that each replica lacks. Not in RabbitMQ"},
-       {"GET", "/api/raft-groups/{vhost}", Access::kVhostVisible, ListRaftGroups,
-        "Quorum queues of a virtual host. Not in RabbitMQ"}});
+  routes->insert(routes->end(),
+                 {{"GET", "/api/raft-groups", Access::kManagement, ListRaftGroups,
+                   "Quorum queues and streams, with the number of log entries that each replica "
+                   "lacks. Not in RabbitMQ"},
+                  {"GET", "/api/raft-groups/{vhost}", Access::kVhostVisible, ListRaftGroups,
+                   "Quorum queues and streams of a virtual host. Not in RabbitMQ"}});
 }
 
 }  // namespace warren::management

@@ -1,4 +1,4 @@
-// Routes for replicas of quorum queues.
+// Routes for replicas of quorum queues and streams.
 #include "operations/replicas.h"
 
 #include <boost/json/array.hpp>
@@ -106,16 +106,17 @@ void AddReplicaRoutes(Routes* routes) {
   routes->insert(
       routes->end(),
       {{"POST", "/api/queues/quorum/replicas/on/{node}/grow", Access::kAdministrator, Grow,
-        "Adds a replica of each matching quorum queue on a node: strategy (all or even), "
+        "Adds a replica of each matching quorum queue and stream on a node: strategy (all or "
+        "even), "
         "vhost_pattern, queue_pattern"},
        {"DELETE", "/api/queues/quorum/replicas/on/{node}/shrink", Access::kAdministrator, Shrink,
-        "Deletes the replicas of all quorum queues on a node"},
+        "Deletes the replicas of all quorum queues and streams on a node"},
        {"GET", "/api/queues/quorum/{vhost}/{name}/status", Access::kVhostVisible, GetStatus,
-        "Replicas of a quorum queue, with their log positions"},
+        "Replicas of a quorum queue or a stream, with their log positions"},
        {"POST", "/api/queues/quorum/{vhost}/{name}/replicas/add", Access::kAdministrator,
-        AddReplica, "Adds a replica of a quorum queue: node"},
+        AddReplica, "Adds a replica of a quorum queue or a stream: node"},
        {"DELETE", "/api/queues/quorum/{vhost}/{name}/replicas/delete", Access::kAdministrator,
-        DeleteReplica, "Deletes a replica of a quorum queue: node"}});
+        DeleteReplica, "Deletes a replica of a quorum queue or a stream: node"}});
 }
 
 }  // namespace warren::management

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-#include "amqp/sasl.h"
 #include "base/text.h"
 #include "broker/ports/link_extensions.h"
 #include "protocols/amqp091/channel.h"
@@ -71,12 +70,9 @@ void Connection::OnHandshakeMethod(const amqp::Method& method) {
   OnUnexpected(method);
 }
 
-// EXTERNAL is offered only to clients with a certificate that contains a user name.
 std::vector<std::string> Connection::Mechanisms() const {
   if (acts_for_ != nullptr) return {"PLAIN"};
-  std::vector<std::string> mechanisms = config().mechanisms;
-  if (peer().certificate_name.empty()) std::erase(mechanisms, "EXTERNAL");
-  return mechanisms;
+  return OfferedMechanisms();
 }
 
 void Connection::OnStartOk(const amqp::ConnectionStartOk& start) {
@@ -110,19 +106,8 @@ void Connection::OnStartOk(const amqp::ConnectionStartOk& start) {
 }
 
 std::optional<Credentials> Connection::ReadCredentials(const amqp::ConnectionStartOk& start) const {
-  using Kind = Credentials::Kind;
   if (acts_for_ != nullptr) return OwnerCredentials(*acts_for_);
-  if (start.mechanism == "EXTERNAL") {
-    return Credentials{.kind = Kind::kCertificate, .user = peer().certificate_name};
-  }
-  if (start.mechanism == "ANONYMOUS") {
-    return Credentials{.user = config().anonymous_user, .secret = config().anonymous_password};
-  }
-  absl::StatusOr<amqp::Credentials> parsed = start.mechanism == "PLAIN"
-                                                 ? amqp::ParsePlain(start.response)
-                                                 : amqp::ParseAmqplain(start.response);
-  if (!parsed.ok()) return std::nullopt;
-  return Credentials{.user = std::move(parsed->username), .secret = std::move(parsed->password)};
+  return ReadSasl(start.mechanism, start.response);
 }
 
 // Clients with the required capability get the refusal; for others the connection is closed, as the

@@ -13,6 +13,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 
 #include "base/text.h"
 
@@ -147,6 +148,34 @@ absl::StatusOr<QueueDeclaration> QueueFor(const Address& destination, const Fram
     if (value != nullptr) queue.arguments.Set(name, number);
   }
   return queue;
+}
+
+absl::StatusOr<amqp::Table> StreamArgumentsOf(const Frame& subscribe) {
+  amqp::Table arguments;
+  if (const std::string* const start = subscribe.Find("x-stream-offset")) {
+    absl::string_view rest = *start;
+    const bool is_time = absl::ConsumePrefix(&rest, "timestamp=");
+    int64_t number = 0;
+    if (!is_time && !absl::ConsumePrefix(&rest, "offset=")) {
+      arguments.Set("x-stream-offset", *start);
+    } else if (!absl::SimpleAtoi(rest, &number) || number < 0) {
+      return BadHeader("x-stream-offset", "first, last, next, offset=NUMBER or timestamp=SECONDS");
+    } else if (is_time) {
+      arguments.Set("x-stream-offset", amqp::Timestamp{static_cast<uint64_t>(number)});
+    } else {
+      arguments.Set("x-stream-offset", number);
+    }
+  }
+  if (const std::string* const filter = subscribe.Find("x-stream-filter")) {
+    amqp::Array values;
+    for (const absl::string_view each : absl::StrSplit(*filter, ',')) {
+      values.emplace_back(std::string(each));
+    }
+    arguments.Set("x-stream-filter", std::move(values));
+  }
+  if (subscribe.IsTrue("x-stream-match-unfiltered"))
+    arguments.Set("x-stream-match-unfiltered", true);
+  return arguments;
 }
 
 std::string DurableQueueName(std::string_view key, std::string_view id) {

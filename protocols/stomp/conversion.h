@@ -44,4 +44,7 @@ std::string DurableQueueName(std::string_view key, std::string_view id);
 absl::StatusOr<amqp::Properties> PropertiesOf(const Frame& send);
 void AppendHeaders(const amqp::Properties& properties, std::string* head);
 
+// Returns the consumer arguments for the headers of SUBSCRIBE that concern streams.
+absl::StatusOr<amqp::Table> StreamArgumentsOf(const Frame& subscribe);
+
 }  // namespace warren::broker::stomp

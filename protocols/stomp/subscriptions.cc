@@ -39,7 +39,10 @@ void Session::Subscribe() {
                   "ack must be auto, client or client-individual; prefetch-count and x-priority "
                   "must be numbers");
   }
-  if (frame_.Find("x-priority") != nullptr) options.arguments = {{"x-priority", priority}};
+  absl::StatusOr<amqp::Table> arguments = StreamArgumentsOf(frame_);
+  if (!arguments.ok()) return Reject("Processing error", std::string(arguments.status().message()));
+  if (frame_.Find("x-priority") != nullptr) arguments->Set("x-priority", priority);
+  options.arguments = *arguments;
   if (subscriptions_.contains(options.tag)) {
     return connection_.Fail(
         "Duplicated subscription identifier",

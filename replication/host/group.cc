@@ -151,11 +151,12 @@ absl::Status Group::StartCore(raft::Recovered recovered) {
   return absl::OkStatus();
 }
 
-// The author of a change to the catalog gets an answer when all members have applied it, so
-// followers must learn quickly what is committed. For queues nothing waits for that. A replica that
-// was created by a message learns its kind later.
+// The author of a change to the catalog gets an answer when all members have applied it, and
+// consumers read streams on followers. So these followers must learn quickly what is committed. For
+// queues nothing waits for that. A replica that was created by a message learns its kind later.
 void Group::SendCommitIfAwaited() {
-  if (core_.has_value() && kind_ == GroupKind::kCatalog) core_->SendCommitsAtOnce();
+  const bool is_awaited = kind_ == GroupKind::kCatalog || kind_ == GroupKind::kStream;
+  if (core_.has_value() && is_awaited) core_->SendCommitsAtOnce();
 }
 
 // Starts a replica whose log is complete.
@@ -282,7 +283,7 @@ void Group::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
   if (leading_) machine_->OnNode(node, news, incarnation);
 }
 
-void Group::OnRetirementNear() {
+void Group::WantSnapshot() {
   wants_snapshot_ = true;
   ports_->Touch(id_);
 }
@@ -482,8 +483,18 @@ raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
 
 void Group::Read(uint64_t tag, std::vector<raft::Index> indexes) {
   const uint64_t number = next_read_++;
-  ports_->ReadSparse(id_, {.purpose = ReadTag::Purpose::kMachine, .number = number}, indexes);
-  machine_reads_.emplace(number, MachineRead{.tag = tag, .indexes = std::move(indexes)});
+  StartMachineRead(number, machine_reads_[number] = {tag, std::move(indexes), std::nullopt});
+}
+
+void Group::ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max) {
+  const uint64_t number = next_read_++;
+  StartMachineRead(number, machine_reads_[number] = {tag, {first, last}, bytes_max});
+}
+
+void Group::StartMachineRead(uint64_t number, const MachineRead& read) {
+  const ReadTag tag = {.purpose = ReadTag::Purpose::kMachine, .number = number};
+  if (!read.bytes_max) return ports_->ReadSparse(id_, tag, read.indexes);
+  ports_->Read(id_, tag, read.indexes.front(), read.indexes.back(), *read.bytes_max);
 }
 
 void Group::Send(NodeId to, ShardNo shard, SessionMessage message) {

@@ -94,7 +94,7 @@ class Group final : public GroupHandle {
   void OnCompleted();
   void OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries);
   void OnNode(NodeId node, NodeNews news, Incarnation incarnation);
-  void OnRetirementNear();
+  void WantSnapshot();  // The log can then free the entries that the machine no longer needs.
   void Tick();
   void OnDeadline();
 
@@ -168,6 +168,8 @@ class Group final : public GroupHandle {
   size_t waiting_bytes() const { return writes_.waiting_bytes(); }
   bool IsStuck() const { return writes_.IsStuck(); }
   bool IsRunning() const { return core_.has_value() && fault_.ok(); }
+  // Returns false while this replica waits for entries that other members must send.
+  bool IsComplete() const { return fetcher_ == nullptr && installs_under_way_ == 0; }
   bool IsRemoved() const { return removed_; }
   GroupView View() const;
   const raft::Core* core() const { return core_.has_value() ? &*core_ : nullptr; }
@@ -180,6 +182,8 @@ class Group final : public GroupHandle {
   bool TakesMessages() const override { return ports_->TakesMessages(); }
   raft::StepResult Propose(std::span<const SealedPayload> payloads) override;
   void Read(uint64_t tag, std::vector<raft::Index> indexes) override;
+  // Like Read(), for consecutive entries: at least one, and about `bytes_max` bytes at most.
+  void ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max);
   void Send(NodeId to, ShardNo shard, SessionMessage message) override;
   void Removed() override { removed_ = true; }
 
@@ -279,8 +283,10 @@ class Group final : public GroupHandle {
   std::map<uint64_t, raft::LoadRequest> loads_;
   struct MachineRead {
     uint64_t tag = 0;
-    std::vector<raft::Index> indexes;
+    std::vector<raft::Index> indexes;  // For a range: its first and last entry.
+    std::optional<size_t> bytes_max;   // Set for a range.
   };
+  void StartMachineRead(uint64_t number, const MachineRead& read);
   std::map<uint64_t, MachineRead> machine_reads_;
   // Reads of both kinds that failed; repeated when nothing is missing.
   std::vector<uint64_t> after_repair_;

@@ -50,9 +50,14 @@ RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Qu
   return id;
 }
 
+void GroupRequestClient::AskAgainAt(Asked& asked, base::MonotonicTime at) {
+  asked.again_at = at;
+  asked_due_ = std::min({at, asked.until, asked_due_.value_or(at)});
+}
+
 void GroupRequestClient::SendTo(RequestId id, Asked& asked, NodeId to) {
   asked.asks = to;
-  asked.again_at = host_->Now() + kAskAgain * (1 << std::min(asked.timeouts, kAskDoublingsMax));
+  AskAgainAt(asked, host_->Now() + kAskAgain * (1 << std::min(asked.timeouts, kAskDoublingsMax)));
   asked.timeout_at = asked.again_at;
   host_->Send(to, asked.group, Request{.id = id, .shard = host_->shard(), .what = asked.question});
 }
@@ -63,7 +68,7 @@ void GroupRequestClient::AskNext(RequestId id, Asked& asked) {
     if (node == host_->self() || host_->Trusts(node)) return SendTo(id, asked, node);
   }
   asked.asks = NodeId();
-  asked.again_at = host_->Now() + AskSoon(asked.next_member);
+  AskAgainAt(asked, host_->Now() + AskSoon(asked.next_member));
 }
 
 void GroupRequestClient::OnReply(NodeId from, Reply reply) {
@@ -81,7 +86,7 @@ void GroupRequestClient::OnReply(NodeId from, Reply reply) {
   }
   if (elsewhere || reply.code == absl::StatusCode::kResourceExhausted) {
     asked.asks = NodeId();
-    asked.again_at = host_->Now() + AskSoon(asked.next_member);
+    AskAgainAt(asked, host_->Now() + AskSoon(asked.next_member));
     return;
   }
   AnswerFn answer = std::move(asked.answer);
@@ -137,7 +142,7 @@ void GroupRequestClient::OnNode(NodeId node, NodeNews news) {
   const base::MonotonicTime now = host_->Now();
   for (auto& [id, asked] : asked_) {
     if (news != NodeNews::kTrusted) {
-      if (asked.asks == node) asked.again_at = now;
+      if (asked.asks == node) AskAgainAt(asked, now);
     } else if (std::ranges::count(asked.members, kLaterNodes) > 0 &&
                std::ranges::count(asked.members, node) == 0) {
       asked.members.push_back(node);
@@ -154,6 +159,8 @@ void GroupRequestClient::Advance() {
 // end.
 void GroupRequestClient::AdvanceAsked() {
   const base::MonotonicTime now = host_->Now();
+  if (!asked_due_ || now < *asked_due_) return;
+  asked_due_.reset();
   std::vector<std::pair<AnswerFn, Reply>> ended;
   for (auto at = asked_.begin(); at != asked_.end();) {
     Asked& asked = at->second;
@@ -169,7 +176,7 @@ void GroupRequestClient::AdvanceAsked() {
       continue;
     }
     if (!asked.asks.IsNone() && asked.timeout_at <= now) ++asked.timeouts;
-    if (asked.again_at <= now) AskNext(at->first, asked);
+    asked.again_at <= now ? AskNext(at->first, asked) : AskAgainAt(asked, asked.again_at);
     ++at;
   }
   for (auto& [answer, reply] : ended) answer(std::move(reply));
@@ -206,9 +213,7 @@ std::optional<base::MonotonicTime> GroupRequestClient::NextDeadline() const {
   const auto consider = [&first](base::MonotonicTime at) {
     if (!first.has_value() || at < *first) first = at;
   };
-  for (const auto& [id, asked] : asked_) {
-    consider(std::min(asked.again_at, asked.until));
-  }
+  if (!asked_.empty()) first = asked_due_;
   for (const auto& [group, creating] : creating_) {
     consider(std::min(creating.again_at, creating.until));
   }

@@ -71,6 +71,7 @@ class GroupRequestClient {
     base::MonotonicTime until;
   };
   void SendTo(RequestId id, Asked& asked, NodeId to);
+  void AskAgainAt(Asked& asked, base::MonotonicTime at);
   void AskNext(RequestId id, Asked& asked);
   void SendCreates(const Creating& creating);
   void AdvanceAsked();
@@ -82,6 +83,8 @@ class GroupRequestClient {
   SendCreateFn send_create_;
   uint64_t last_id_ = 0;
   absl::btree_map<RequestId, Asked> asked_;
+  // No request is due before this time. Thousands of them may wait, for the readers of streams.
+  std::optional<base::MonotonicTime> asked_due_;
   absl::btree_map<GroupId, Creating> creating_;
 };
 

@@ -112,6 +112,10 @@ GroupKind KindOfState(const base::Bytes& state) {
   return state.size() < 2 ? GroupKind() : static_cast<GroupKind>(state.view()[1]);
 }
 
+bool IsOfStream(const raft::Snapshot& snapshot) {
+  return KindOfState(snapshot.state) == GroupKind::kStream;
+}
+
 absl::Status UnknownKindError(GroupId group, GroupKind kind, NodeId node) {
   return absl::UnimplementedError(absl::StrCat(
       "group ", group.value(), ": node ", node.value(), " has no state machine of kind ",

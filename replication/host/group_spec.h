@@ -47,6 +47,7 @@ struct KindAndState {
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state);
 // Returns the kind without decompressing the state; 0 if the state is truncated.
 GroupKind KindOfState(const base::Bytes& state);
+bool IsOfStream(const raft::Snapshot& snapshot);  // For log::LogPlatform::is_stream.
 absl::Status UnknownKindError(GroupId group, GroupKind kind, NodeId node);
 
 // Returns the initial Recovered of a member: a snapshot at index 1 of term 1.

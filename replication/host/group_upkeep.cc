@@ -23,6 +23,25 @@ bool IsOnlyMember(const log::RecoveredGroup& found) {
   return found.snapshot != nullptr && found.snapshot->membership.AllMembers().size() <= 1;
 }
 
+// Learners of a stream get their entries from its voters, so they cannot repair the only one.
+bool IsOnlyVoterOfStream(GroupKind kind, const raft::Membership& members, NodeId self) {
+  return kind == GroupKind::kStream && members.AllVoters() == raft::NodeSet{self};
+}
+
+// Returns entries without content for the missing ones. Consumers of a stream skip them.
+std::vector<raft::Entry> EmptyEntriesFor(const log::RecoveredGroup& found) {
+  std::vector<raft::Entry> entries;
+  for (const base::IntervalSet::Run& run : found.missing.Runs()) {
+    for (raft::Index at(run.first); at.value() <= run.last; at = at + 1) {
+      entries.push_back({.id = {.index = at, .term = *found.terms.TermAt(at)},
+                         .time = {},
+                         .type = raft::EntryType::kNormal,
+                         .payload = {}});
+    }
+  }
+  return entries;
+}
+
 }  // namespace
 
 // ---- Snapshots
@@ -135,7 +154,8 @@ void Group::PollFetches() {
   const base::MonotonicTime now = ports_->clock().Now();
   ChangeFetcher([this, now](Fetcher& fetcher) {
     const bool can_ask = fetcher.Poll(now, [this](NodeId node) { return ports_->Trusts(node); });
-    if (can_ask) ports_->fetch_budget().Wait(id_);
+    // If the disk is slower than the network, the fetched entries would pile up in memory.
+    if (can_ask && !writes_.IsStuck()) ports_->fetch_budget().Wait(id_);
   });
   if (now >= report_fetch_at_) {
     report_fetch_at_ = now + kReportFetchEvery;
@@ -190,8 +210,7 @@ void Group::OnNothingMissing() {
       ports_->Read(id_, {.purpose = ReadTag::Purpose::kCatchUp, .number = number},
                    load->second.first, load->second.last, load->second.bytes_max);
     } else if (const auto read = machine_reads_.find(number); read != machine_reads_.end()) {
-      ports_->ReadSparse(id_, {.purpose = ReadTag::Purpose::kMachine, .number = number},
-                         read->second.indexes);
+      StartMachineRead(number, read->second);
     }
   }
 }
@@ -201,6 +220,15 @@ void Group::OnNothingMissing() {
 // member continues without the lost entries.
 void Group::MaybeAcceptLoss() {
   if (core_.has_value() || fetcher_ == nullptr) return;
+  // Such a stream has its state, and OnRead() deals with lost chunks when they are needed.
+  if (kind_ == GroupKind::kStream && machine_ != nullptr) {
+    const auto found = ports_->log().Describe(id_);
+    if (found.ok() && IsOnlyVoterOfStream(kind_, found->snapshot->membership, self())) {
+      StopFetching();
+      if (const absl::Status status = StartWithCompleteLog(); !status.ok()) Fail(status);
+      return;
+    }
+  }
   const base::IntervalSet lost = fetcher_->Unobtainable();
   if (lost.empty()) return;
   const auto found = ports_->log().Describe(id_);
@@ -323,6 +351,24 @@ void Group::AnswerFetch(uint64_t number) {
 void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries) {
   if (!fault_.ok()) return;
   ports_->Touch(id_);
+  // Without replacements, no new replica could ever copy the stream. The reader tries again.
+  if (absl::IsDataLoss(entries.status()) && IsRunning() &&
+      IsOnlyVoterOfStream(kind_, core_->membership(), self())) {
+    const auto found = ports_->log().Describe(id_);
+    if (found.ok() && !found->missing.empty() && !writes_.IsStuck()) {
+      Log().Error("group.entries_lost", {{"entries", found->missing.size()},
+                                         {"first", *found->missing.First()},
+                                         {"last", *found->missing.Last()}});
+      for (std::vector<raft::Entry>& piece : CutToSize(EmptyEntriesFor(*found))) {
+        PendingWrite pending;
+        pending.write.group = id_;
+        pending.write.bodies = std::move(piece);
+        writes_.Push(std::move(pending));
+      }
+      Submit();
+    }
+    entries = absl::UnavailableError(entries.status().message());
+  }
   switch (tag.purpose) {
     case ReadTag::Purpose::kCatchUp:
       return OnLoaded(tag.number, entries);

@@ -279,8 +279,8 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
   // the group is in fact new, the other members can elect a leader without this replica.
   const bool may_be_lost = platform_.removed_groups->MayHaveLost(spec.group);
   const bool may_be_old = may_be_lost && spec.voters.size() > 1;
-  // The broker decides itself whether a lost queue or catalog starts again.
-  if (may_be_lost && !may_be_old && spec.kind > GroupKind::kCatalog) {
+  // The broker decides itself whether a lost queue, stream or catalog starts again.
+  if (may_be_lost && !may_be_old && spec.kind > GroupKind::kStream) {
     return absl::FailedPreconditionError(absl::StrCat(
         "group ", spec.group.value(), " may have existed before: node ", self().value(),
         " has left it, or has lost its log. Use another number or another node"));

@@ -272,7 +272,7 @@ void Shard::On(const WritesCompleted& item) {
 
 void Shard::On(const RetirementNear& item) {
   for (const GroupId id : item.groups) {
-    if (Group* const group = Find(id)) group->OnRetirementNear();
+    if (Group* const group = Find(id)) group->WantSnapshot();
   }
 }
 

@@ -12,6 +12,7 @@ warren_library(
     engine_open.cc
     engine_read.cc
     engine_rounds.cc
+    engine_streams.cc
     engine_submit.cc
     group_state.cc
     group_table.cc
@@ -27,6 +28,8 @@ warren_library(
     segment_writer.cc
     disk_space_monitor.cc
     split_log.cc
+    stream_directory.cc
+    stream_file_set.cc
     threaded_log.cc
     write_check.cc
   DEPS
@@ -47,6 +50,7 @@ warren_test(
     engine_recovery_test.cc
     engine_faults_test.cc
     engine_retirement_test.cc
+    engine_streams_test.cc
     engine_test.cc
     group_state_test.cc
     group_table_test.cc

@@ -12,7 +12,8 @@
 namespace warren::log {
 
 struct LogConfig {
-  // Contains `log/` (segments and the watermark) and `store/` (RocksDB). Created if missing.
+  // Contains `log/` (segments and the watermark), `store/` (RocksDB) and `streams/` (stream files).
+  // Created if missing.
   std::string directory;
 
   // Each segment file is allocated completely. Larger segments retire later, so more of their
@@ -32,7 +33,8 @@ struct LogConfig {
   // written. Further writes are refused.
   size_t queued_bytes_max = 8 * 1024 * 1024;
 
-  // Cache for recent entries. Payloads that are also referenced elsewhere count fully.
+  // Cache for recent entries. Payloads that are also referenced elsewhere count fully. The
+  // entries of streams have a separate cache of a quarter of this size.
   size_t memory_bytes = 32 * 1024 * 1024;
   size_t store_cache_bytes = 8 * 1024 * 1024;
 

@@ -25,6 +25,7 @@
 #include "replication/log/round.h"
 #include "replication/log/segment_writer.h"
 #include "replication/log/store/store.h"
+#include "replication/log/stream_directory.h"
 #include "replication/log/wal/segment_files.h"
 #include "replication/log/wal/watermark_file.h"
 
@@ -37,8 +38,8 @@ namespace warren::log {
 //   files_mutex_   protects the pool of segment files and the next segment. Held while a file is
 //                  created.
 //   writer         the thread of WriteRound() and Seal() owns writer_ and the round that it took.
-//   maintenance    the thread of Maintain() owns retirement_, space_, watermark_ and the store's
-//                  changes.
+//   maintenance    the thread of Maintain() owns retirement_, space_, watermark_, new_files_, and
+//                  the changes of the store and of stream_directory_.
 //
 // Do not lock files_mutex_ while holding mutex_.
 class LogEngine::Impl {
@@ -97,6 +98,9 @@ class LogEngine::Impl {
   void Told(GroupState& group, const Round& round);
   absl::Status CheckSize(const Write& write) const;
   size_t RecordBytesMax() const { return config_.segment_bytes / 4; }
+  RecentEntries& RecentOf(const GroupState& group) {
+    return group.is_stream ? recent_of_streams_ : recent_;
+  }
 
   // engine_read.cc
   absl::Status PlanRead(raft::GroupId group, raft::Index first, raft::Index last, size_t bytes_max,
@@ -107,6 +111,8 @@ class LogEngine::Impl {
                            std::vector<raft::Entry>* out) const;
   absl::Status ReadStore(const ReadPlan& plan, const ReadStretch& stretch, size_t bytes_max,
                          std::vector<raft::Entry>* out) const;
+  absl::Status ReadStreamFile(const ReadPlan& plan, const ReadStretch& stretch, size_t bytes_max,
+                              std::vector<raft::Entry>* out) const;
   bool LosesEntry(const ReadPlan& plan, raft::Index index, std::vector<raft::Entry>* alone);
 
   // engine_rounds.cc. For the writer's thread only.
@@ -128,6 +134,7 @@ class LogEngine::Impl {
   bool BeginRetirement();
   bool CaptureSlice(Retirement& retirement);
   bool FinishRetirement();
+  absl::Status MoveEntries();
   void SettleRetirement();
   void PutBackRetirement();
   void Recycle(SegmentNo segment);
@@ -135,6 +142,14 @@ class LogEngine::Impl {
   bool WriteWatermark();
   bool WatchSpace();
   void ReportDiskSpace();
+
+  // engine_streams.cc. Files that are not needed are removed when `frame` is durable.
+  bool IsStream(const GroupState& group) const;
+  absl::Status OpenStreamFiles();
+  void AddStreamFile(const StreamFile& file, FrameNo frame);   // Requires mutex_.
+  void DropDeadStreamFiles(GroupState& group, FrameNo frame);  // Requires mutex_.
+  absl::Status WriteStreamFiles(Retirement& retirement);
+  bool RemoveDeadStreamFiles();
 
   void At(LogStep step, Moment moment) const {
     if (platform_.at) platform_.at(step, moment);
@@ -147,6 +162,7 @@ class LogEngine::Impl {
   const LogConfig config_;
   const LogPlatform platform_;
   std::unique_ptr<Store> store_;
+  StreamDirectory stream_directory_;
   uint64_t log_id_ = 0;
   bool opened_ = false;
   SegmentNo retired_;               // While opening: segments up to this one had retired before.
@@ -167,6 +183,13 @@ class LogEngine::Impl {
   std::atomic<bool> wants_maintenance_ = false;
   LiveSegments segments_;
   RecentEntries recent_;
+  // A stream's entries stay needed after they were read, and would displace those of queues.
+  RecentEntries recent_of_streams_;
+  struct DeadFile {
+    StreamFile file;
+    FrameNo frame;  // Contains the snapshot or the deletion that has made the file unnecessary.
+  };
+  std::deque<DeadFile> dead_files_;
   LogStats stats_;
   std::atomic<bool> short_of_space_ = false;
   // The next round waits for a segment because the disk is full.
@@ -192,6 +215,7 @@ class LogEngine::Impl {
   std::optional<Relief> relief_;  // The last relief.
 
   std::optional<Retirement> retirement_;
+  std::vector<StreamFile> new_files_;  // Written for the oldest segment, which has not retired yet.
   // The earliest time of the next retirement, after the store had no room.
   base::MonotonicTime retires_from_;
   SegmentNo hinted_;  // The last segment for which groups were notified.

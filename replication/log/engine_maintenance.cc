@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/status_macros.h"
 #include "replication/log/engine_impl.h"
 
 namespace warren::log {
@@ -23,8 +24,9 @@ constexpr size_t kCaptureSlice = 4096;
 bool LogEngine::Impl::Maintain() {
   if (HasFailed()) return false;
   if (WatchSpace() || PrepareNext() || WriteWatermark()) return true;
-  if (retirement_.has_value()) return FinishRetirement();
-  if (BeginFreeingSpace() || HintRetirement() || BeginRetirement()) return true;
+  const bool removed = RemoveDeadStreamFiles();
+  if (retirement_.has_value()) return FinishRetirement() || removed;
+  if (BeginFreeingSpace() || HintRetirement() || BeginRetirement() || removed) return true;
   return !platform_.compacts_by_itself && CompactStore();
 }
 
@@ -172,21 +174,8 @@ bool LogEngine::Impl::FinishRetirement() {
       return false;
     }
   }
-  ReadWanted(*retirement_);
   const SegmentNo segment = retirement_->segment->life.number;
-  if (Has<PlantedBug::kRecycleBeforeMoveSynced>()) Recycle(segment);
-  const absl::Status moved = store_->Apply(retirement_->move, [this](StorePoint point) {
-    switch (point) {
-      case StorePoint::kBeforeFlush:
-        return At(LogStep::kFlush, Moment::kBefore);
-      case StorePoint::kAfterFlush:
-        return At(LogStep::kFlush, Moment::kAfter);
-      case StorePoint::kBeforeIngest:
-        return At(LogStep::kIngest, Moment::kBefore);
-      case StorePoint::kAfterIngest:
-        return At(LogStep::kIngest, Moment::kAfter);
-    }
-  });
+  const absl::Status moved = MoveEntries();
   if (!moved.ok()) {
     PutBackRetirement();
     if (!absl::IsResourceExhausted(moved)) {
@@ -205,6 +194,24 @@ bool LogEngine::Impl::FinishRetirement() {
   return true;
 }
 
+absl::Status LogEngine::Impl::MoveEntries() {
+  WARREN_RETURN_IF_ERROR(WriteStreamFiles(*retirement_));
+  ReadWanted(*retirement_);
+  if (Has<PlantedBug::kRecycleBeforeMoveSynced>()) Recycle(retirement_->segment->life.number);
+  return store_->Apply(retirement_->move, [this](StorePoint point) {
+    switch (point) {
+      case StorePoint::kBeforeFlush:
+        return At(LogStep::kFlush, Moment::kBefore);
+      case StorePoint::kAfterFlush:
+        return At(LogStep::kFlush, Moment::kAfter);
+      case StorePoint::kBeforeIngest:
+        return At(LogStep::kIngest, Moment::kBefore);
+      case StorePoint::kAfterIngest:
+        return At(LogStep::kIngest, Moment::kAfter);
+    }
+  });
+}
+
 void LogEngine::Impl::Recycle(SegmentNo segment) {
   const std::lock_guard lock(files_mutex_);
   took_space_ = true;  // By the store.
@@ -217,12 +224,16 @@ void LogEngine::Impl::SettleRetirement() {
   const absl::MutexLock lock(&mutex_);
   const Retirement& done = *retirement_;
   stats_.user_bytes_moved += done.user_bytes_moved;
+  const FrameNo latest = next_frame_ - 1;
+  for (const StreamFile& file : std::exchange(new_files_, {})) AddStreamFile(file, latest);
   for (const GroupRecord& record : done.move.groups) {
     GroupState* const group = groups_.Find(record.no);
     // Destroyed meanwhile; its keys are deleted by the next retirement.
     if (group == nullptr) continue;
     group->stored_last = record.last;
     if (record.snapshot != nullptr) group->snapshot_in_store = record.snapshot->last.id;
+    group->stream_files.SetIndexes(record.in_stream_files);
+    DropDeadStreamFiles(*group, latest);
   }
   for (const Retirement::Lost& lost : done.lost) {
     GroupState* const group = groups_.Find(lost.group);

@@ -27,7 +27,11 @@ uint64_t UserBytes(const FoundFrame& frame) {
 }  // namespace
 
 LogEngine::Impl::Impl(const LogConfig& config, LogPlatform platform)
-    : config_(config), platform_(std::move(platform)), recent_(config.memory_bytes) {}
+    : config_(config),
+      platform_(std::move(platform)),
+      stream_directory_(platform_.files, config.directory, platform_.bug),
+      recent_(config.memory_bytes),
+      recent_of_streams_(config.memory_bytes / 4) {}
 
 absl::Status LogEngine::Impl::Open(Recovery* recovery) {
   if (const std::vector<std::string> faults = config_.Faults(); !faults.empty()) {
@@ -64,6 +68,7 @@ absl::Status LogEngine::Impl::Open(Recovery* recovery) {
     }
   }
   store_->dead_map().Load();
+  WARREN_RETURN_IF_ERROR(OpenStreamFiles());
   WARREN_RETURN_IF_ERROR(AddLiveSegments(scan));
   WARREN_RETURN_IF_ERROR(BeginNewSegment(scan));
   opened_ = true;

@@ -57,36 +57,56 @@ const raft::Entry* FindRecent(const GroupState& group, raft::Index index) {
   return body == group.unwritten_bodies.end() ? nullptr : &body->second;
 }
 
+ReadStretch& AddStretch(ReadPlan& plan, ReadStretch::From from, raft::Index first) {
+  ReadStretch& stretch = plan.stretches.emplace_back();
+  stretch.from = from;
+  stretch.first = first;
+  return stretch;
+}
+
 // Returns the last stretch if `index` continues it, otherwise a new one.
 ReadStretch& StretchFor(ReadPlan& plan, ReadStretch::From from, raft::Index index) {
-  if (plan.stretches.empty() || plan.stretches.back().from != from) {
-    ReadStretch& stretch = plan.stretches.emplace_back();
-    stretch.from = from;
-    stretch.first = index;
-  }
+  if (plan.stretches.empty() || plan.stretches.back().from != from) AddStretch(plan, from, index);
   plan.stretches.back().last = index;
   return plan.stretches.back();
 }
 
 void AddPlace(const EntryLocation& place, const LiveSegments::FramePlace& frame, raft::Index index,
               ReadPlan& plan) {
-  if (!plan.stretches.empty() && plan.stretches.back().from == ReadStretch::From::kSegment) {
-    ReadStretch& before = plan.stretches.back();
-    uint32_t end = before.offset;
-    for (const uint32_t size : before.sizes) end += size;
-    if (before.frame_no == place.frame && end == place.offset) {
-      before.sizes.push_back(place.bytes);
-      before.last = index;
-      return;
-    }
+  const SegmentPiece piece = SegmentPiece::InFrame(frame.block, place.offset, place.bytes);
+  const ReadStretch* const before = plan.stretches.empty() ? nullptr : &plan.stretches.back();
+  if (before == nullptr || before->segment != frame.segment ||
+      !IsReadTogether(before->pieces.front(), before->pieces.back(), piece)) {
+    ReadStretch& stretch = AddStretch(plan, ReadStretch::From::kSegment, index);
+    stretch.segment = frame.segment;
+    stretch.frame_no = place.frame;
   }
-  ReadStretch& stretch = plan.stretches.emplace_back();
-  stretch.from = ReadStretch::From::kSegment;
-  stretch.first = stretch.last = index;
-  stretch.frame = frame;
-  stretch.frame_no = place.frame;
-  stretch.offset = place.offset;
-  stretch.sizes.push_back(place.bytes);
+  plan.stretches.back().pieces.push_back(piece);
+  plan.stretches.back().last = index;
+}
+
+void AddInFile(const StreamFile& file, raft::Index index, ReadPlan& plan) {
+  if (plan.stretches.empty() || plan.stretches.back().file != file) {
+    AddStretch(plan, ReadStretch::From::kStreamFile, index).file = file;
+  }
+  plan.stretches.back().last = index;
+}
+
+absl::StatusOr<base::Bytes> ReadCached(FileSystem* files, const ReadStretch& stretch) {
+  Segment cached = {.life = stretch.segment->life, .file = nullptr};
+  WARREN_ASSIGN_OR_RETURN(
+      cached.file, files->Open(stretch.segment->file->path(), OpenMode::kRead, Caching::kBuffered));
+  return ReadFromSegment(cached, stretch.pieces);
+}
+
+// Returns whether the entry is no longer where the first entry of `stretch` was.
+bool HasMoved(const GroupState& group, const ReadStretch& stretch) {
+  const std::optional<EntryLocation> place = group.places().Find(stretch.first);
+  if (stretch.from == ReadStretch::From::kSegment) {
+    return !place.has_value() || place->frame != stretch.frame_no;
+  }
+  const std::optional<StreamFileSet::Place> in_file = group.stream_files.Find(stretch.first);
+  return place.has_value() || (in_file.has_value() ? in_file->file : StreamFile()) != stretch.file;
 }
 
 }  // namespace
@@ -100,10 +120,11 @@ absl::Status LogEngine::Impl::PlanRead(raft::GroupId id, raft::Index first, raft
   }
   plan->group = id;
   plan->no = group->no();
+  if (group->is_stream && segments_.size() > 0) plan->cached_below = segments_.newest();
   size_t bytes = 0;
   const raft::Index end = std::min({last, group->Last().index, first + (kPlanEntriesMax - 1)});
-  for (raft::Index index = first; index <= end && (bytes == 0 || bytes < bytes_max);
-       index = index + 1) {
+  std::optional<StreamFileSet::Place> in_file;
+  for (raft::Index index = first; index <= end; index = index + 1) {
     const bool needed = group->IsNeeded(index);
     if (needed && group->missing().Contains(index.value())) {
       return index == first ? Lost(id, index) : absl::OkStatus();
@@ -112,15 +133,24 @@ absl::Status LogEngine::Impl::PlanRead(raft::GroupId id, raft::Index first, raft
     const std::optional<EntryLocation> place = group->places().Find(index);
     if (!needed && ((recent == nullptr && !place.has_value()) || index < group->history_from))
       break;
+    if (recent != nullptr) {
+      bytes += raft::AccountedBytes(*recent);
+    } else if (place.has_value()) {
+      bytes += place->bytes;
+    } else {
+      if (!in_file.has_value() || index > in_file->last) in_file = group->stream_files.Find(index);
+      if (in_file.has_value()) bytes += in_file->file.bytes / in_file->file.count();  // On average.
+    }
+    if (index > first && bytes > bytes_max) break;
     plan->terms.push_back(group->TermAt(index));
     if (recent != nullptr) {
       StretchFor(*plan, ReadStretch::From::kMemory, index).entries.push_back(*recent);
-      bytes += raft::AccountedBytes(*recent);
     } else if (place.has_value()) {
       const std::optional<LiveSegments::FramePlace> frame = segments_.Find(place->frame);
       WARREN_CHECK_MSG(frame.has_value(), "entries that are not in memory are on the disk");
       AddPlace(*place, *frame, index, *plan);
-      bytes += place->bytes;
+    } else if (in_file.has_value()) {
+      AddInFile(in_file->file, index, *plan);
     } else {
       StretchFor(*plan, ReadStretch::From::kStore, index);
     }
@@ -134,21 +164,21 @@ absl::Status LogEngine::Impl::PlanRead(raft::GroupId id, raft::Index first, raft
 
 absl::Status LogEngine::Impl::ReadSegment(const ReadPlan& plan, const ReadStretch& stretch,
                                           std::vector<raft::Entry>* out) const {
-  uint32_t bytes = 0;
-  for (const uint32_t size : stretch.sizes) bytes += size;
   const absl::StatusOr<base::Bytes> together =
-      ReadFromSegment(*stretch.frame.segment, stretch.frame.block, stretch.offset, bytes);
-  uint32_t offset = 0;
-  for (size_t i = 0; i < stretch.sizes.size(); ++i) {
-    const raft::Index index = stretch.first + i;
-    absl::StatusOr<base::Bytes> encoded =
-        together.ok() ? together->Slice(offset, stretch.sizes[i])
-                      : ReadFromSegment(*stretch.frame.segment, stretch.frame.block,
-                                        stretch.offset + offset, stretch.sizes[i]);
+      stretch.segment->life.number < plan.cached_below
+          ? ReadCached(platform_.files, stretch)
+          : ReadFromSegment(*stretch.segment, stretch.pieces);
+  size_t offset = 0;
+  raft::Index index = stretch.first;
+  for (const SegmentPiece& piece : stretch.pieces) {
+    const absl::StatusOr<base::Bytes> encoded =
+        together.ok() ? together->Slice(offset, piece.bytes)
+                      : ReadFromSegment(*stretch.segment, std::span(&piece, 1));
     if (!encoded.ok()) return encoded.status();
     WARREN_ASSIGN_OR_RETURN(raft::Entry entry, Decode(plan, index, *encoded));
     out->push_back(std::move(entry));
-    offset += stretch.sizes[i];
+    offset += piece.bytes;
+    index = index + 1;
   }
   return absl::OkStatus();
 }
@@ -180,6 +210,20 @@ absl::Status LogEngine::Impl::ReadStore(const ReadPlan& plan, const ReadStretch&
   return absl::OkStatus();
 }
 
+absl::Status LogEngine::Impl::ReadStreamFile(const ReadPlan& plan, const ReadStretch& stretch,
+                                             size_t bytes_max,
+                                             std::vector<raft::Entry>* out) const {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<base::Bytes> encoded,
+                          stream_directory_.Read(stretch.file, stretch.first, stretch.last,
+                                                 bytes_max - AccountedBytes(*out)));
+  for (size_t i = 0; i < encoded.size(); ++i) {
+    WARREN_ASSIGN_OR_RETURN(raft::Entry entry, Decode(plan, stretch.first + i, encoded[i]),
+                            stream_directory_.PathOf(stretch.file));
+    out->push_back(std::move(entry));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status LogEngine::Impl::CarryOut(const ReadPlan& plan, const ReadStretch& stretch,
                                        size_t bytes_max, std::vector<raft::Entry>* out) const {
   switch (stretch.from) {
@@ -190,6 +234,8 @@ absl::Status LogEngine::Impl::CarryOut(const ReadPlan& plan, const ReadStretch& 
       return ReadSegment(plan, stretch, out);
     case ReadStretch::From::kStore:
       return ReadStore(plan, stretch, bytes_max, out);
+    case ReadStretch::From::kStreamFile:
+      return ReadStreamFile(plan, stretch, bytes_max, out);
   }
   return absl::OkStatus();
 }
@@ -201,28 +247,33 @@ bool LogEngine::Impl::LosesEntry(const ReadPlan& plan, raft::Index index,
                                  std::vector<raft::Entry>* alone) {
   ReadPlan again;
   if (!PlanRead(plan.group, index, index, 1, &again).ok()) return false;
+  again.cached_below = SegmentNo();  // Only the disk can show a loss.
   const ReadStretch& stretch = again.stretches.front();
   const absl::Status status = CarryOut(again, stretch, 1, alone);
   if (!absl::IsDataLoss(status) && !absl::IsInvalidArgument(status)) return false;
+  // All losses of a file are recorded at once, so that one repair restores them.
+  base::IntervalSet damaged;
+  if (stretch.from == ReadStretch::From::kStreamFile) {
+    damaged = stream_directory_.FindDamage(stretch.file, plan.group).value_or(base::IntervalSet());
+  }
   const absl::MutexLock lock(&mutex_);
   GroupState* const group = groups_.Find(plan.group);
   if (group == nullptr || group->no() != plan.no) return false;
-  const std::optional<EntryLocation> place = group->places().Find(index);
-  const bool moved = stretch.from == ReadStretch::From::kSegment
-                         ? !place.has_value() || place->frame != stretch.frame_no
-                         : place.has_value();
-  if (moved || !group->IsNeeded(index)) return false;
+  if (HasMoved(*group, stretch) || !group->IsNeeded(index)) return false;
   group->Lose(index);
-  platform_.logger.Error(
-      "log.entry_lost",
-      {{"group", plan.group.value()}, {"index", index.value()}, {"error", status.ToString()}});
+  damaged.IntersectWith(group->stream_files.IndexesIn(stretch.file));
+  const uint64_t others = group->LoseInFiles(std::move(damaged));
+  platform_.logger.Error("log.entry_lost", {{"group", plan.group.value()},
+                                            {"index", index.value()},
+                                            {"entries", others + 1},
+                                            {"error", status.ToString()}});
   return true;
 }
 
 absl::StatusOr<std::vector<raft::Entry>> LogEngine::Impl::Read(raft::GroupId group,
                                                                raft::Index first, raft::Index last,
                                                                size_t bytes_max) {
-  // Entries may move from a segment to the store during a read; then the read is repeated. They
+  // Entries may move out of a segment during a read; then the read is repeated. They
   // move only once.
   constexpr int kAttempts = 3;
   for (int attempt = 1;; ++attempt) {
@@ -233,7 +284,7 @@ absl::StatusOr<std::vector<raft::Entry>> LogEngine::Impl::Read(raft::GroupId gro
     for (const ReadStretch& stretch : plan.stretches) {
       if (!entries.empty() && AccountedBytes(entries) >= bytes_max) break;
       status = CarryOut(plan, stretch, bytes_max, &entries);
-      if (!status.ok()) break;
+      if (!status.ok() || entries.back().id.index < stretch.last) break;
     }
     TrimTo(bytes_max, &entries);
     if (!entries.empty()) return entries;
@@ -291,8 +342,8 @@ LogStats LogEngine::Impl::GetStats() {
   stats.store_bytes_compacted = stored.bytes_compacted;
   stats.segments = segments_.size();
   stats.segments_free = files_free;
-  stats.bytes_on_disk = files_bytes + stored.bytes_on_disk;
-  stats.cache_bytes = recent_.bytes();
+  stats.bytes_on_disk = files_bytes + stored.bytes_on_disk + stats.stream_bytes_on_disk;
+  stats.cache_bytes = recent_.bytes() + recent_of_streams_.bytes();
   stats.groups = groups_.size();
   stats.short_of_space = short_of_space_;
   return stats;

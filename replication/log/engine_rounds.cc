@@ -187,7 +187,9 @@ std::vector<Completion> LogEngine::Impl::Written(std::unique_ptr<Round> round, u
       });
     }
   }
-  recent_.Evict(synced_, [this](GroupNo no) { return groups_.Find(no); });
+  for (RecentEntries* const recent : {&recent_, &recent_of_streams_}) {
+    recent->Evict(synced_, [this](GroupNo no) { return groups_.Find(no); });
+  }
   constexpr size_t kSpareRounds = 2;
   if (spare_rounds_.size() < kSpareRounds) {
     round->Reset(2 * config_.round_bytes_max);

@@ -129,7 +129,10 @@ absl::Status LogEngine::Impl::Destroy(raft::GroupId id, raft::WriteTicket ticket
   round.completions.push_back({.group = id, .ticket = ticket});
   round.must_sync = true;
   queued_bytes_ += round.bytes() - before;
-  recent_.Forget(*group);
+  RecentOf(*group).Forget(*group);
+  for (const StreamFile& file : group->stream_files.files()) {
+    dead_files_.push_back({.file = file, .frame = round.number});
+  }
   groups_.Destroy(*group, round.number);
   At(LogStep::kDestroy, Moment::kAfter);
   return absl::OkStatus();
@@ -203,7 +206,9 @@ void LogEngine::Impl::CarryInstall(GroupState& group, raft::SnapshotRef snapshot
     if (!kept.Contains(entry.id.index.value())) continue;
     group.unwritten_bodies.try_emplace(entry.id.index, entry);
   }
-  recent_.Forget(group);
+  RecentOf(group).Forget(group);
+  group.is_stream = IsStream(group);
+  DropDeadStreamFiles(group, round.number);
   round.with_bodies.push_back(group.no());
   Told(group, round);
   At(LogStep::kSnapshot, Moment::kAfter);
@@ -240,7 +245,7 @@ void LogEngine::Impl::CarryTruncate(GroupState& group, raft::Index first, Round&
   item.group = group.no();
   item.first = first;
   round.frame.Add(item);
-  recent_.Truncate(group, first, round.number);
+  RecentOf(group).Truncate(group, first, round.number);
   group.places().TruncateFrom(first);
   group.TruncateFrom(first);
   Told(group, round);
@@ -254,7 +259,7 @@ void LogEngine::Impl::CarryEntries(GroupState& group, std::vector<raft::Entry> e
   const bool replaces = first <= group.Last().index;
   if (replaces) {
     At(LogStep::kTruncate, Moment::kBefore);
-    recent_.Truncate(group, first, round.number);
+    RecentOf(group).Truncate(group, first, round.number);
     Told(group, round);
   }
   offsets_.clear();
@@ -265,7 +270,7 @@ void LogEngine::Impl::CarryEntries(GroupState& group, std::vector<raft::Entry> e
     group.Append(entry.id.index, 1, entry.id.term);
     round.user_bytes += entry.payload.size();
   }
-  recent_.Add(group, std::move(entries), round.number);
+  RecentOf(group).Add(group, std::move(entries), round.number);
   if (replaces) At(LogStep::kTruncate, Moment::kAfter);
   At(LogStep::kAppend, Moment::kAfter);
 }
@@ -278,6 +283,7 @@ void LogEngine::Impl::CarrySnapshot(GroupState& group, raft::SnapshotRef snapsho
     store_->dead_map().SetSnapshot(group.no(), snapshot);
   }
   group.TakeSnapshot(std::move(snapshot));
+  DropDeadStreamFiles(group, round.number);
   Told(group, round);
   At(LogStep::kSnapshot, Moment::kAfter);
 }

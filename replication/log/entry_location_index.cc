@@ -1,7 +1,6 @@
 #include "replication/log/entry_location_index.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/check.h"
@@ -12,6 +11,12 @@ EntryLocation EntryLocationIndex::Run::At(size_t i) const {
   const uint32_t begin = i == 0 ? offset : more[i - 1];
   const uint32_t behind = i + 1 == count ? end : more[i];
   return {.frame = frame, .offset = begin, .bytes = behind - begin};
+}
+
+EntryLocationIndex::Run EntryLocationIndex::Run::Part(raft::Index from, raft::Index to) const {
+  std::vector<uint32_t> offsets;
+  for (size_t i = from - first; i <= to - first; ++i) offsets.push_back(At(i).offset);
+  return MakeRun(from, frame, offsets, offsets.back() + At(to - first).bytes);
 }
 
 EntryLocationIndex::Run EntryLocationIndex::MakeRun(raft::Index first, FrameNo frame,
@@ -41,9 +46,23 @@ void EntryLocationIndex::Append(raft::Index first, FrameNo frame, std::span<cons
 
 void EntryLocationIndex::AddBodies(raft::Index first, FrameNo frame,
                                    std::span<const uint32_t> offsets, uint32_t end) {
-  for (size_t i = 0; i < offsets.size(); ++i) {
-    const uint32_t behind = i + 1 == offsets.size() ? end : offsets[i + 1];
-    bodies_.insert_or_assign(first + i, MakeRun(first + i, frame, offsets.subspan(i, 1), behind));
+  AddBodies(MakeRun(first, frame, offsets, end));
+}
+
+void EntryLocationIndex::AddBodies(Run run) {
+  const raft::Index first = run.first;
+  EraseBodies(first, run.last());
+  bodies_.emplace(first, std::move(run));
+}
+
+void EntryLocationIndex::EraseBodies(raft::Index first, raft::Index last) {
+  auto next = bodies_.upper_bound(first);
+  if (next != bodies_.begin() && std::prev(next)->second.last() >= first) --next;
+  while (next != bodies_.end() && next->first <= last) {
+    const Run run = std::move(next->second);
+    next = bodies_.erase(next);
+    if (run.first < first) bodies_.emplace(run.first, run.Part(run.first, first - 1));
+    if (run.last() > last) bodies_.emplace(last + 1, run.Part(last + 1, run.last()));
   }
 }
 
@@ -57,27 +76,21 @@ void EntryLocationIndex::TruncateFrom(raft::Index first) {
       last.count = static_cast<uint32_t>(keep);
     }
   }
-  bodies_.erase(bodies_.lower_bound(first), bodies_.end());
+  EraseBodies(first, raft::Index(base::IntervalSet::kPositionMax));
 }
 
 void EntryLocationIndex::KeepOnly(const base::IntervalSet& kept) {
-  std::map<raft::Index, Run> bodies;
-  for (size_t r = start_; r < runs_.size(); ++r) {
-    for (uint32_t i = 0; i < runs_[r].count; ++i) {
-      const raft::Index index = runs_[r].first + i;
-      if (!kept.Contains(index.value())) continue;
-      const EntryLocation place = runs_[r].At(i);
-      const std::array<uint32_t, 1> offset = {place.offset};
-      bodies.insert_or_assign(index,
-                              MakeRun(index, place.frame, offset, place.offset + place.bytes));
+  EntryLocationIndex rest;
+  const auto keep = [&kept, &rest](const Run& run) {
+    const uint64_t last = run.last().value();
+    for (auto part = kept.NextRun(run.first.value()); part.has_value() && part->first <= last;
+         part = kept.NextRun(part->last + 1)) {
+      rest.AddBodies(run.Part(raft::Index(part->first), raft::Index(std::min(part->last, last))));
     }
-  }
-  for (auto& [index, body] : bodies_) {
-    if (kept.Contains(index.value())) bodies.insert_or_assign(index, std::move(body));
-  }
-  runs_.clear();
-  start_ = 0;
-  bodies_ = std::move(bodies);
+  };
+  for (size_t r = start_; r < runs_.size(); ++r) keep(runs_[r]);
+  for (const auto& [first, run] : bodies_) keep(run);
+  *this = std::move(rest);
 }
 
 void EntryLocationIndex::DropFrames(FrameNo last) {
@@ -95,8 +108,13 @@ std::optional<EntryLocation> EntryLocationIndex::FindIn(const Run& run, raft::In
   return run.At(index - run.first);
 }
 
+std::optional<EntryLocation> EntryLocationIndex::FindBody(raft::Index index) const {
+  const auto after = bodies_.upper_bound(index);
+  return after == bodies_.begin() ? std::nullopt : FindIn(std::prev(after)->second, index);
+}
+
 std::optional<EntryLocation> EntryLocationIndex::Find(raft::Index index) const {
-  if (const auto body = bodies_.find(index); body != bodies_.end()) return body->second.At(0);
+  if (const std::optional<EntryLocation> body = FindBody(index)) return body;
   const auto after =
       std::upper_bound(runs_.begin() + static_cast<std::ptrdiff_t>(start_), runs_.end(), index,
                        [](raft::Index wanted, const Run& run) { return wanted < run.first; });

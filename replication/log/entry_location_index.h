@@ -27,7 +27,7 @@ struct EntryLocation {
 // number of segments.
 //
 //   log      |--run in frame 7--|---run in frame 9---|-run in 12-|     indexes and frames increase
-//   bodies    . .  .                                                   restored single entries
+//   bodies    . .  .                                                   restored entries
 //
 // Does not know which entries are needed: entries below a snapshot remain until their segment
 // retires. Thread safety: a plain value.
@@ -66,17 +66,21 @@ class EntryLocationIndex {
     uint32_t end = 0;                  // End of the last entry.
     std::unique_ptr<uint32_t[]> more;  // Offsets of the other entries.
 
+    raft::Index last() const { return first + (count - 1); }
     EntryLocation At(size_t i) const;
+    Run Part(raft::Index from, raft::Index to) const;
   };
   static Run MakeRun(raft::Index first, FrameNo frame, std::span<const uint32_t> offsets,
                      uint32_t end);
   static std::optional<EntryLocation> FindIn(const Run& run, raft::Index index);
+  std::optional<EntryLocation> FindBody(raft::Index index) const;
+  void AddBodies(Run run);
+  void EraseBodies(raft::Index first, raft::Index last);
 
   // A queue: runs before start_ are removed. Sorted by index and by frame.
   std::vector<Run> runs_;
   size_t start_ = 0;
-  std::map<raft::Index, Run>
-      bodies_;  // By first index. Each run has one entry, so runs never overlap.
+  std::map<raft::Index, Run> bodies_;  // By first index. They do not overlap.
 };
 
 template <typename Visit>
@@ -84,11 +88,11 @@ void EntryLocationIndex::ForEachUpTo(FrameNo frame, Visit&& visit) const {
   for (size_t r = start_; r < runs_.size() && runs_[r].frame <= frame; ++r) {
     for (uint32_t i = 0; i < runs_[r].count; ++i) {
       const raft::Index index = runs_[r].first + i;
-      if (bodies_.empty() || !bodies_.contains(index)) visit(index, runs_[r].At(i));
+      if (bodies_.empty() || !FindBody(index).has_value()) visit(index, runs_[r].At(i));
     }
   }
-  for (const auto& [index, body] : bodies_) {
-    if (body.frame <= frame) visit(index, body.At(0));
+  for (const auto& [first, run] : bodies_) {
+    for (uint32_t i = 0; i < run.count && run.frame <= frame; ++i) visit(first + i, run.At(i));
   }
 }
 

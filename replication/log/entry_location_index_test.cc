@@ -65,6 +65,16 @@ TEST(EntryLocationIndexTest, NewerPositionOfAnEntryIsUsed) {
   EXPECT_THAT(UpTo(places, 5), ElementsAre(7, 9, 8));
 }
 
+TEST(EntryLocationIndexTest, EntryThatIsRestoredAgainSplitsItsRun) {
+  EntryLocationIndex places;
+  places.AddBodies(raft::Index(7), FrameNo(3), kOffsets, 300);
+  places.AddBodies(raft::Index(8), FrameNo(5), std::array<uint32_t, 1>{160}, 170);
+  EXPECT_THAT(places.Find(raft::Index(7)), Optional(EntryLocation{FrameNo(3), 112, 88}));
+  EXPECT_THAT(places.Find(raft::Index(8)), Optional(EntryLocation{FrameNo(5), 160, 10}));
+  EXPECT_THAT(places.Find(raft::Index(9)), Optional(EntryLocation{FrameNo(3), 250, 50}));
+  EXPECT_THAT(UpTo(places, 3), ElementsAre(7, 9));
+}
+
 TEST(EntryLocationIndexTest, FramesAreDroppedFromTheFront) {
   EntryLocationIndex places;
   for (uint64_t i = 0; i < 100; ++i) {

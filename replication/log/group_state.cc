@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "raft/codec.h"
 
 namespace warren::log {
 namespace {
@@ -42,6 +43,7 @@ GroupState::GroupState(GroupNo no, raft::GroupId id) : no_(no), id_(id) {}
 GroupState::GroupState(GroupRecord record)
     : snapshot_in_store(record.snapshot == nullptr ? raft::EntryId() : record.snapshot->last.id),
       stored_last(record.stored_last),
+      stream_files(std::move(record.in_stream_files)),
       no_(record.no),
       id_(record.id),
       as_of_(record.as_of),
@@ -70,6 +72,16 @@ void GroupState::TruncateFrom(raft::Index first) {
 
 void GroupState::BringBack(raft::Index first, uint64_t count) {
   if (!missing_.empty()) missing_.EraseRange(first.value(), first.value() + count - 1);
+}
+
+uint64_t GroupState::LoseInFiles(IntervalSet indexes) {
+  if (indexes.empty() || snapshot_ == nullptr) return 0;
+  indexes.IntersectWith(snapshot_->live);
+  indexes.Subtract(missing_);
+  places_.ForEachUpTo(FrameNo(raft::kOrdinalMax),
+                      [&indexes](raft::Index index, const auto&) { indexes.Erase(index.value()); });
+  missing_.UnionWith(indexes);
+  return indexes.size();
 }
 
 bool GroupState::CanCover(raft::EntryId end) const {
@@ -116,8 +128,10 @@ void GroupState::DropDead() {
   const uint64_t base = base_.id.index.value();
   const std::optional<uint64_t> first_live = snapshot_->live.First();
   const raft::Index keep = raft::Index(std::min(first_live.value_or(base), base));
-  // The snapshot contains the terms of its live entries, even if they were unknown here.
-  if (keep < terms_.first()) {
+  // The snapshot contains the terms of its live entries, even if they were unknown here. The terms
+  // of missing entries may be guesses of the replay, with which no fetched entry would match.
+  const bool corrects = !missing_.empty() && TermsOf(*snapshot_).first() <= keep;
+  if (corrects || keep < terms_.first()) {
     const raft::Index last = Last().index;
     std::vector<raft::TermRuns::Run> runs = TermsOf(*snapshot_).runs();
     for (const raft::TermRuns::Run& run : terms_.runs()) {
@@ -242,6 +256,7 @@ GroupRecord GroupState::RecordUpTo(FrameNo retired, FrameNo as_of) const {
   record.terms = terms_;
   record.terms.TruncateAfter(record.last);
   record.missing = missing_;
+  record.in_stream_files = stream_files.indexes();
   record.stored_last = record.last;
   record.snapshot = snapshot_;
   return record;

@@ -13,6 +13,7 @@
 #include "replication/log/entry_location_index.h"
 #include "replication/log/log_store.h"
 #include "replication/log/store/group_record.h"
+#include "replication/log/stream_file_set.h"
 #include "replication/log/wal/types.h"
 
 namespace warren::log {
@@ -52,6 +53,9 @@ class GroupState {
   // identical in both histories. Forgets the locations of all others below it.
   base::IntervalSet Install(raft::SnapshotRef snapshot);
   void Lose(raft::Index index) { missing_.Insert(index.value()); }
+  // Records that stream files lack these entries. Ignores those that are dead or have a newer copy
+  // in a segment. Returns the number of new losses.
+  uint64_t LoseInFiles(base::IntervalSet indexes);
 
   // Returns whether a snapshot that ends at `end` matches this log.
   bool CanCover(raft::EntryId end) const;
@@ -104,6 +108,8 @@ class GroupState {
   raft::Index history_from;
   // Restored entries that are not written yet.
   std::map<raft::Index, raft::Entry> unwritten_bodies;
+  bool is_stream = false;  // See LogPlatform::is_stream. Changes only while recent() is empty.
+  StreamFileSet stream_files;
 
  private:
   raft::Index Floor(FrameNo frame) const;

@@ -106,6 +106,19 @@ TEST_F(GroupStateTest, ReplayAppliesUnrecordedChanges) {
   EXPECT_THAT(Positions(again.missing()), IsEmpty());
 }
 
+TEST_F(GroupStateTest, SnapshotCorrectsTheGuessedTermsOfLostEntries) {
+  group_.ReplayEntries(FrameNo(5), raft::Index(13), 2, raft::Term(3));  // 11 and 12 are lost.
+  raft::Snapshot snapshot;
+  snapshot.last = {.id = {.index = raft::Index(14), .term = raft::Term(3)}, .time = {}};
+  snapshot.terms = *raft::TermRuns::FromRuns({{.first = raft::Index(1), .term = raft::Term(1)},
+                                              {.first = raft::Index(12), .term = raft::Term(3)}},
+                                             raft::Index(14));
+  snapshot.live.InsertRange(1, 14);
+  group_.TakeSnapshot(std::make_shared<raft::Snapshot>(snapshot));
+  EXPECT_THAT(Positions(group_.missing()), ElementsAre(11, 12));
+  EXPECT_EQ(group_.terms(), snapshot.terms);
+}
+
 TEST_F(GroupStateTest, UnreadableInstallLeavesNoGap) {
   group_.ReplayInstall(FrameNo(5), {.index = raft::Index(12), .term = raft::Term(2)}, nullptr,
                        false);

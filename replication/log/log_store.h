@@ -105,6 +105,8 @@ struct LogStats {
   uint64_t user_bytes_moved = 0;       // The part of them that was moved to the store.
   uint64_t store_bytes_moved = 0;      // Written to the store by retirements.
   uint64_t store_bytes_compacted = 0;  // Written to the store by compactions.
+  uint64_t stream_bytes_written = 0;   // Written to stream files.
+  uint64_t stream_bytes_on_disk = 0;   // In stream files; a part of `bytes_on_disk`.
   uint64_t segments = 0;               // Full or being written.
   uint64_t segments_free = 0;
   uint64_t bytes_on_disk = 0;

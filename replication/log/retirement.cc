@@ -3,32 +3,25 @@
 #include <algorithm>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 
 #include "base/bytes.h"
 #include "raft/codec.h"
-#include "replication/log/wal/sectors.h"
 
 namespace warren::log {
 namespace {
 
 using Wanted = Retirement::Wanted;
 
-// Entries close to each other are read together. Larger reads cost less per byte, but read the gaps
-// in between.
-constexpr uint32_t kReadBytesMax = 1024 * 1024;
-constexpr uint32_t kGapBytesMax = 16 * 1024;
-
-// Returns the next entries of `rest`, which is ordered by offset, that are read together.
+// Returns the next entries of `rest` that are read together.
 std::span<const Wanted> NextBatch(std::span<const Wanted> rest) {
   size_t count = 1;
-  while (count < rest.size()) {
-    const Wanted& next = rest[count];
-    const uint32_t end = rest[count - 1].offset + rest[count - 1].bytes;
-    if (next.offset > end + kGapBytesMax) break;
-    if (next.offset + next.bytes - rest[0].offset > kReadBytesMax) break;
+  while (count < rest.size() &&
+         IsReadTogether(rest[0].piece, rest[count - 1].piece, rest[count].piece)) {
     ++count;
   }
   return rest.first(count);
@@ -40,40 +33,48 @@ bool IsIntact(const Wanted& wanted, const base::Bytes& encoded) {
   return entry.ok() && entry->id.term == wanted.term;
 }
 
-void Keep(const Wanted& wanted, base::Bytes encoded, Retirement& retirement) {
-  if (!IsIntact(wanted, encoded)) {
-    retirement.lost.push_back({.group = wanted.group, .index = wanted.index});
-    return;
-  }
-  retirement.user_bytes_moved += encoded.size() - raft::kEntryHeaderBytes;
-  retirement.move.entries.push_back(
-      {.group = wanted.group, .index = wanted.index, .encoded = std::move(encoded)});
-}
-
-void ReadBatch(std::span<const Wanted> batch, Retirement& retirement) {
-  const uint32_t begin = batch.front().offset;
-  const uint32_t end = batch.back().offset + batch.back().bytes;
-  const absl::StatusOr<base::Bytes> together =
-      ReadFromSegment(*retirement.segment, 0, begin, end - begin);
+// Calls `keep` for each entry, in order; with no bytes if the entry is lost.
+void ReadBatch(std::span<const Wanted> batch, Retirement& retirement,
+               absl::FunctionRef<void(const Wanted&, base::Bytes)> keep) {
+  std::vector<SegmentPiece> pieces;
+  for (const Wanted& wanted : batch) pieces.push_back(wanted.piece);
+  const absl::StatusOr<base::Bytes> together = ReadFromSegment(*retirement.segment, pieces);
+  size_t offset = 0;
   for (const Wanted& wanted : batch) {
-    if (together.ok()) {
-      Keep(wanted, together->Slice(wanted.offset - begin, wanted.bytes), retirement);
-      continue;
+    // After an error, some entry in this range is damaged, but perhaps not this one.
+    base::Bytes encoded = together.ok()
+                              ? together->Slice(offset, wanted.piece.bytes)
+                              : ReadFromSegment(*retirement.segment, std::span(&wanted.piece, 1))
+                                    .value_or(base::Bytes());
+    offset += wanted.piece.bytes;
+    if (!IsIntact(wanted, encoded)) {
+      retirement.lost.push_back({.group = wanted.group, .index = wanted.index});
+      encoded = {};
     }
-    // Some entry in this range is damaged, but perhaps not this one.
-    absl::StatusOr<base::Bytes> alone =
-        ReadFromSegment(*retirement.segment, 0, wanted.offset, wanted.bytes);
-    Keep(wanted, alone.ok() ? *std::move(alone) : base::Bytes(), retirement);
+    keep(wanted, std::move(encoded));
   }
 }
 
-void NameLost(Retirement& retirement) {
-  for (const Retirement::Lost& lost : retirement.lost) {
-    const auto record =
-        std::find_if(retirement.move.groups.begin(), retirement.move.groups.end(),
-                     [&lost](const GroupRecord& candidate) { return candidate.no == lost.group; });
-    if (record != retirement.move.groups.end()) record->missing.Insert(lost.index.value());
+// Requires: the group was captured. The records are ordered by number.
+GroupRecord& CapturedRecord(Retirement& retirement, GroupNo group) {
+  return *std::lower_bound(retirement.move.groups.begin(), retirement.move.groups.end(), group,
+                           [](const GroupRecord& record, GroupNo no) { return record.no < no; });
+}
+
+// Returns the consecutive entries of one group at the start of `rest`.
+StreamRun NextStreamRun(std::span<const Wanted> rest, SegmentNo segment) {
+  size_t count = 0;
+  size_t bytes = 0;
+  while (count < rest.size() && rest[count].group == rest[0].group &&
+         rest[count].index == rest[0].index + count) {
+    bytes += rest[count++].piece.bytes;
   }
+  return {.file = {.group = rest[0].group,
+                   .segment = segment,
+                   .first = rest[0].index,
+                   .last = rest[count - 1].index,
+                   .bytes = static_cast<uint32_t>(StreamDirectory::TableBytes(count) + bytes)},
+          .entries = rest.first(count)};
 }
 
 }  // namespace
@@ -103,29 +104,76 @@ void CaptureRecord(GroupState& group, Retirement& retirement, PlantedBug bug) {
 void CaptureEntry(const GroupState& group, raft::Index index, const EntryLocation& place,
                   uint32_t block, Retirement& retirement) {
   if (!group.IsNeeded(index) || group.missing().Contains(index.value())) return;
-  retirement.wanted.push_back(
-      {.group = group.no(),
-       .id = group.id(),
-       .index = index,
-       .term = group.TermAt(index).value_or(raft::Term()),
-       .offset = block * static_cast<uint32_t>(kBlockContentBytes) + place.offset,
-       .bytes = place.bytes});
+  // This copy replaces one in a damaged file.
+  retirement.move.groups.back().in_stream_files.Erase(index.value());
+  const bool may_get_file = group.is_stream && index <= group.base().id.index;
+  (may_get_file ? retirement.wanted_of_streams : retirement.wanted)
+      .push_back({.group = group.no(),
+                  .id = group.id(),
+                  .index = index,
+                  .term = group.TermAt(index).value_or(raft::Term()),
+                  .piece = SegmentPiece::InFrame(block, place.offset, place.bytes)});
+}
+
+std::vector<StreamRun> SelectStreamRuns(Retirement& retirement, size_t bytes_min) {
+  std::vector<Wanted>& all = retirement.wanted_of_streams;
+  std::sort(all.begin(), all.end(), [](const Wanted& a, const Wanted& b) {
+    return a.group != b.group ? a.group < b.group : a.index < b.index;
+  });
+  std::vector<StreamRun> runs;
+  for (std::span<const Wanted> rest = all; !rest.empty();) {
+    const StreamRun run = NextStreamRun(rest, retirement.segment->life.number);
+    rest = rest.subspan(run.entries.size());
+    if (run.file.bytes < bytes_min) {
+      retirement.wanted.insert(retirement.wanted.end(), run.entries.begin(), run.entries.end());
+      continue;
+    }
+    CapturedRecord(retirement, run.file.group)
+        .in_stream_files.InsertRange(run.file.first.value(), run.file.last.value());
+    runs.push_back(run);
+  }
+  return runs;
+}
+
+absl::Status WriteStreamRun(const StreamRun& run, StreamDirectory& directory,
+                            Retirement& retirement) {
+  std::vector<uint32_t> sizes;
+  for (const Wanted& wanted : run.entries) sizes.push_back(wanted.piece.bytes);
+  std::span<const Wanted> rest = run.entries;
+  std::string bytes;
+  return directory.Write(run.file, sizes, [&]() -> std::string_view {
+    const std::span<const Wanted> batch = NextBatch(rest);
+    rest = rest.subspan(batch.size());
+    bytes.clear();
+    ReadBatch(batch, retirement, [&bytes](const Wanted& wanted, const base::Bytes& encoded) {
+      bytes.append(encoded.view());
+      bytes.append(wanted.piece.bytes - encoded.size(), '\0');  // Instead of a lost entry.
+    });
+    return bytes;
+  });
 }
 
 void ReadWanted(Retirement& retirement) {
-  std::vector<Wanted>& wanted = retirement.wanted;
-  std::sort(wanted.begin(), wanted.end(),
-            [](const Wanted& a, const Wanted& b) { return a.offset < b.offset; });
-  for (std::span<const Wanted> rest = wanted; !rest.empty();) {
+  std::vector<Wanted>& all = retirement.wanted;
+  std::sort(all.begin(), all.end(),
+            [](const Wanted& a, const Wanted& b) { return a.piece.offset < b.piece.offset; });
+  for (std::span<const Wanted> rest = all; !rest.empty();) {
     const std::span<const Wanted> batch = NextBatch(rest);
-    ReadBatch(batch, retirement);
+    ReadBatch(batch, retirement, [&retirement](const Wanted& wanted, base::Bytes encoded) {
+      if (encoded.empty()) return;
+      retirement.user_bytes_moved += encoded.size() - raft::kEntryHeaderBytes;
+      retirement.move.entries.push_back(
+          {.group = wanted.group, .index = wanted.index, .encoded = std::move(encoded)});
+    });
     rest = rest.subspan(batch.size());
   }
   std::sort(retirement.move.entries.begin(), retirement.move.entries.end(),
             [](const Move::Entry& a, const Move::Entry& b) {
               return a.group != b.group ? a.group < b.group : a.index < b.index;
             });
-  NameLost(retirement);
+  for (const Retirement::Lost& lost : retirement.lost) {
+    CapturedRecord(retirement, lost.group).missing.Insert(lost.index.value());
+  }
 }
 
 }  // namespace warren::log

@@ -1,14 +1,18 @@
-// Retirement: moves needed entries from the oldest segment to the store.
+// Retirement: moves needed entries from the oldest segment to the store and to stream files.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
+
+#include "absl/status/status.h"
 
 #include "raft/types.h"
 #include "replication/log/entry_location_index.h"
 #include "replication/log/group_state.h"
 #include "replication/log/store/store.h"
+#include "replication/log/stream_directory.h"
 #include "replication/log/wal/planted_bug.h"
 #include "replication/log/wal/segment_files.h"
 #include "replication/log/wal/types.h"
@@ -20,8 +24,8 @@ namespace warren::log {
 //   1. capture  record the state of each group, its needed entries in the segment, and what must be
 //               deleted from the store; a few groups at a time. `as_of` is the last frame included.
 //   2. wait     until `as_of` is durable: the store must not be ahead of the log.
-//   3. read     the needed entries and check them.
-//   4. move     everything into the store, atomically and durably.
+//   3. read     the needed entries and check them. Those of streams go to new files at once.
+//   4. move     everything else into the store, atomically and durably.
 //   5. settle   update the groups' positions; snapshots in the store now determine what is dead.
 //   6. recycle  the segment file.
 //
@@ -38,10 +42,12 @@ struct Retirement {
     raft::GroupId id;
     raft::Index index;
     raft::Term term;
-    uint32_t offset = 0;  // Of the entry's content, relative to the start of the file.
-    uint32_t bytes = 0;
+    SegmentPiece piece;
   };
   std::vector<Wanted> wanted;
+  // Entries of streams at or below their snapshots. They are committed, so a file with them never
+  // has to change.
+  std::vector<Wanted> wanted_of_streams;
 
   // Entries that step 3 found damaged; also in `missing` of their records.
   struct Lost {
@@ -64,11 +70,24 @@ struct Retirement {
 bool MustCapture(const GroupState& group, FrameNo through);
 // Captures the group's record and tombstones.
 void CaptureRecord(GroupState& group, Retirement& retirement, PlantedBug bug);
-// Captures an entry that is stored in the segment. Ignores entries that are not needed.
+// Captures an entry that is stored in the segment. Ignores entries that are not needed. Requires:
+// the last captured record is that of the group.
 void CaptureEntry(const GroupState& group, raft::Index index, const EntryLocation& place,
                   uint32_t block, Retirement& retirement);
 
-// Step 3. Fills `move.entries`; unreadable entries go to `lost`.
+// Consecutive entries of `wanted_of_streams`, and their file.
+struct StreamRun {
+  StreamFile file;
+  std::span<const Retirement::Wanted> entries;
+};
+// Step 3, first part. Returns the runs of at least `bytes_min`, and adds them to the records of
+// their groups. Adds the entries of shorter runs to `wanted`.
+std::vector<StreamRun> SelectStreamRuns(Retirement& retirement, size_t bytes_min);
+// Copies a run to its file, a megabyte at a time. Unreadable entries go to `lost`.
+absl::Status WriteStreamRun(const StreamRun& run, StreamDirectory& directory,
+                            Retirement& retirement);
+
+// Step 3, last part. Fills `move.entries`; unreadable entries go to `lost`.
 void ReadWanted(Retirement& retirement);
 
 }  // namespace warren::log

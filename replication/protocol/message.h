@@ -213,6 +213,11 @@ struct MachineAnswer {  // The answer to a MachineCall.
   base::Bytes bytes;
   friend bool operator==(const MachineAnswer&, const MachineAnswer&) = default;
 };
+// An answer to a MachineCall that shares the memory of log entries. Requires kProtocolStreams.
+struct MachineParts {
+  std::vector<base::Bytes> parts;
+  friend bool operator==(const MachineParts&, const MachineParts&) = default;
+};
 struct GroupMembers {
   std::vector<NodeId> nodes;  // Voters and learners.
   // See raft::Core::MembershipIsSettled().
@@ -224,7 +229,7 @@ struct GroupMembers {
 };
 using Answer = std::variant<std::monostate, Counted, QueueStats, PeekedMessage,
                             std::vector<queue::MessageView>, std::vector<queue::DelayedView>,
-                            MachineAnswer, GroupMembers>;
+                            MachineAnswer, GroupMembers, MachineParts>;
 struct Reply {
   RequestId id;
   // OK; UNAVAILABLE: not the leader, or no longer; RESOURCE_EXHAUSTED: busy; FAILED_PRECONDITION:

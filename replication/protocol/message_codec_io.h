@@ -1,4 +1,4 @@
-// Reads and writes the fields of session messages. Only for message_codec*.cc.
+// Reads and writes the fields of session messages. Also for the calls of state machines.
 #pragma once
 
 #include <cstddef>

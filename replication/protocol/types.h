@@ -21,6 +21,7 @@ using ShardNo = uint16_t;
 enum class GroupKind : uint8_t {
   kQueue = 1,
   kCatalog = 2,
+  kStream = 3,
 };
 
 // Where the log of a group is stored. Fixed when the group is created.

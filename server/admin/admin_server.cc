@@ -22,7 +22,8 @@ std::vector<std::unique_ptr<grpc::Service>> MakeServices(const AdminContext* adm
        {MakeNodeAdmin, MakeControlAdmin, MakeUserAdmin, MakePermissionAdmin, MakeVhostAdmin,
         MakePolicyAdmin, MakeParameterAdmin, MakeQueueAdmin, MakeReplicaAdmin, MakeRoutingAdmin,
         MakeConnectionAdmin, MakeDefinitionsAdmin, MakeBackupAdmin, MakeRecoveryAdmin,
-        MakeMembershipAdmin, MakeReportAdmin, MakeShovelAdmin, MakeFederationAdmin}) {
+        MakeMembershipAdmin, MakeReportAdmin, MakeShovelAdmin, MakeFederationAdmin,
+        MakeStreamAdmin}) {
     services.push_back(make(admin));
   }
   return services;

@@ -12,6 +12,7 @@
 #include "broker/local_client.h"
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
+#include "operations/stream_access.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
 
@@ -26,13 +27,12 @@ constexpr uint64_t kUnconfirmedMax = 1000;
 constexpr size_t kUnconfirmedBytesMax = size_t{8} << 20;
 
 // Returns false if the client has gone.
-bool WriteParts(const cluster::Queue& queue, const broker::Message& message,
+bool WriteParts(const cluster::Queue& queue, std::string_view properties, std::string_view body,
                 grpc::ServerWriter<api::MessagePart>* writer) {
   api::MessagePart part;
   part.set_vhost(queue.vhost);
   part.set_queue(queue.name);
-  part.set_properties(std::string(message.properties()));
-  std::string_view body = message.body().view();
+  part.set_properties(std::string(properties));
   do {
     part.set_body(std::string(body.substr(0, kPartBytesMax)));
     body.remove_prefix(part.body().size());
@@ -118,9 +118,9 @@ class BackupAdmin final : public api::BackupAdmin::Service {
     grpc::Status found =
         ToGrpc(admin_.context().FindQueue(request->vhost(), request->queue(), &queue));
     if (!found.ok()) return found;
-    return admin_.Done(*call,
-                       {.event = "messages.exported", .vhost = queue->vhost, .name = queue->name},
-                       Export(*queue, writer));
+    return admin_.Done(
+        *call, {.event = "messages.exported", .vhost = queue->vhost, .name = queue->name},
+        queue->traits().is_stream ? ExportStream(queue, writer) : Export(*queue, writer));
   }
 
   grpc::Status ImportMessages(ServerContext* call, grpc::ServerReader<api::MessagePart>* reader,
@@ -147,9 +147,33 @@ class BackupAdmin final : public api::BackupAdmin::Service {
       if (last && !IsAt(queue, place - 1, *last)) return Changed(queue);
       last = peeked->message.key;
       WARREN_ASSIGN_OR_RETURN(const auto message, broker::Message::Parse(peeked->content));
-      if (!WriteParts(queue, message, writer)) return absl::CancelledError("the client has gone");
+      if (!WriteParts(queue, message.properties(), message.body().view(), writer))
+        return absl::CancelledError("the client has gone");
     }
     return !last || IsAt(queue, place - 1, *last) ? absl::OkStatus() : Changed(queue);
+  }
+
+  absl::Status ExportStream(const broker::QueuePointer& queue,
+                            grpc::ServerWriter<api::MessagePart>* writer) const {
+    absl::Status status;
+    std::optional<stream::Offset> next;
+    const auto write = [&](const operations::StreamMessage& message) {
+      if (message.unreadable > 0 || next.value_or(message.offset) != message.offset) {
+        status = absl::FailedPreconditionError(absl::StrCat(
+            "stream '", queue->name, "' in vhost '", queue->vhost, "': the message at offset ",
+            next.value_or(message.offset).value(),
+            message.unreadable > 0 ? " is compressed; copy the stream with a stream client"
+                                   : " was deleted during the export; try again"));
+      } else if (!WriteParts(*queue, message.content.properties, message.content.body.view(),
+                             writer)) {
+        status = absl::CancelledError("the client has gone");
+      }
+      next = message.offset + 1;
+      return status.ok();
+    };
+    WARREN_RETURN_IF_ERROR(
+        operations::StreamAccess(&admin_.broker(), queue).Read(stream::NamedOffset::kFirst, write));
+    return status;
   }
 
   bool IsAt(const cluster::Queue& queue, uint64_t place, queue::OrderKey key) const {

@@ -290,7 +290,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     return admin_.Done(call, {.event = "node.drained"}, is_serving ? drained : absl::OkStatus());
   }
 
-  // Returns FAILED_PRECONDITION if a quorum queue has no member on another node.
+  // Returns FAILED_PRECONDITION if a replicated queue has no member on another node.
   grpc::Status CheckOtherMembers(const MemberList::Node& node) const {
     std::string first;
     size_t lost = 0;
@@ -306,7 +306,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     if (lost == 0) return grpc::Status::OK;
     return {grpc::StatusCode::FAILED_PRECONDITION,
             absl::StrCat("only ", node.name, " has the messages of ", lost,
-                         lost == 1 ? " quorum queue: " : " quorum queues, such as ", first,
+                         lost == 1 ? " replicated queue: " : " replicated queues, such as ", first,
                          ". Start the node to keep them, or add --for-good to delete them")};
   }
 

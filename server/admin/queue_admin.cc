@@ -3,10 +3,12 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
+#include "base/status_macros.h"
 #include "broker/messages/message.h"
 #include "cluster/definitions/table_json.h"
 #include "operations/queues.h"
 #include "operations/replicas.h"
+#include "operations/stream_access.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/json.h"
 #include "server/admin/services.h"
@@ -74,11 +76,9 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     if (request->position() == 0) {
       return {grpc::StatusCode::INVALID_ARGUMENT, "the position must be at least 1"};
     }
+    if (queue->traits().is_stream) return ToGrpc(PeekStream(queue, request->position(), reply));
     const auto peeked = admin_.broker().PeekQueue(*queue, request->position() - 1);
-    if (peeked.status().code() == absl::StatusCode::kNotFound) {
-      return {grpc::StatusCode::NOT_FOUND,
-              absl::StrCat("no message at position ", request->position())};
-    }
+    if (absl::IsNotFound(peeked.status())) return ToGrpc(NoMessageAt(request->position()));
     if (!peeked.ok()) return ToGrpc(peeked.status());
     return ToGrpc(Describe(*peeked, reply));
   }
@@ -96,21 +96,48 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     return admin_.Done(call, entry, gone.status());
   }
 
+  static absl::Status NoMessageAt(uint64_t position) {
+    return absl::NotFoundError(absl::StrCat("no message at position ", position));
+  }
+
+  // Position 1 is the oldest message.
+  absl::Status PeekStream(const broker::QueuePointer& queue, uint64_t position,
+                          api::PeekedMessage* reply) const {
+    operations::StreamAccess access(&admin_.broker(), queue);
+    WARREN_ASSIGN_OR_RETURN(const broker::StreamStatus status, access.GetStatus());
+    absl::Status found = NoMessageAt(position);
+    if (position > status.messages()) return found;
+    const auto describe = [&](const operations::StreamMessage& message) {
+      found = absl::OkStatus();
+      const char* const kind = message.unreadable > 0 ? "compressed, at offset " : "at offset ";
+      reply->set_state(absl::StrCat(kind, message.offset.value()));
+      PutContent(message.content, reply);
+      return false;
+    };
+    WARREN_RETURN_IF_ERROR(access.Read(status.first + (position - 1), describe));
+    return found;
+  }
+
+  static void PutContent(const amqp10::Amqp091Message& content, api::PeekedMessage* reply) {
+    reply->set_exchange(std::string(content.exchange));
+    reply->set_routing_key(std::string(content.routing_key));
+    reply->set_size(content.body.size());
+    reply->set_payload(std::string(content.body.view().substr(0, kPayloadShownMax)));
+    // If the publisher has sent malformed headers, the rest is shown without them.
+    const auto properties = amqp::Properties::Decode(content.properties);
+    if (properties.ok())
+      WriteJson(cluster::PropertiesToJson(*properties), reply->mutable_properties());
+  }
+
   static absl::Status Describe(const replication::PeekedMessage& peeked,
                                api::PeekedMessage* reply) {
     const absl::StatusOr<broker::Message> stored = broker::Message::Parse(peeked.content);
     if (!stored.ok()) return stored.status();
-    reply->set_exchange(std::string(stored->exchange()));
-    reply->set_routing_key(std::string(stored->routing_key()));
     reply->set_state(std::string(StateName(peeked.message.state)));
     reply->set_priority(peeked.message.priority);
     reply->set_delivery_count(peeked.message.failed);
-    reply->set_size(stored->body().size());
-    reply->set_payload(std::string(stored->body().view().substr(0, kPayloadShownMax)));
-    // If the publisher has sent malformed headers, the rest is shown without them.
-    const auto properties = amqp::Properties::Decode(stored->properties());
-    if (properties.ok())
-      WriteJson(cluster::PropertiesToJson(*properties), reply->mutable_properties());
+    PutContent({stored->exchange(), stored->routing_key(), stored->properties(), stored->body()},
+               reply);
     return absl::OkStatus();
   }
 

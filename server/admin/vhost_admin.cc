@@ -26,14 +26,6 @@ cluster::PutVhost ToCommand(const api::PutVhostRequest& request) {
   return put;
 }
 
-// The catalog accepts "stream", because existing records may contain it. But no queue could be
-// declared with it.
-grpc::Status CheckDefaultType(const api::PutVhostRequest& request) {
-  if (request.default_queue_type() != "stream") return grpc::Status::OK;
-  return {grpc::StatusCode::INVALID_ARGUMENT,
-          "queues of type 'stream' are not supported; use classic or quorum"};
-}
-
 class VhostAdmin final : public api::VhostAdmin::Service {
  public:
   explicit VhostAdmin(const AdminContext* admin) : admin_(*admin) {}
@@ -54,13 +46,11 @@ class VhostAdmin final : public api::VhostAdmin::Service {
 
   grpc::Status AddVhost(ServerContext* call, const api::PutVhostRequest* request,
                         api::Done*) override {
-    if (grpc::Status refused = CheckDefaultType(*request); !refused.ok()) return refused;
     return admin_.Change(*call, {.event = "vhost.added", .vhost = request->name()},
                          ToCommand(*request));
   }
   grpc::Status ChangeVhost(ServerContext* call, const api::PutVhostRequest* request,
                            api::Done*) override {
-    if (grpc::Status refused = CheckDefaultType(*request); !refused.ok()) return refused;
     cluster::PutVhost put = ToCommand(*request);
     put.must_exist = true;
     return admin_.Change(*call, {.event = "vhost.changed", .vhost = request->name()},

@@ -25,6 +25,7 @@ warren_library(
     keys_shovels.cc
     keys_statsd.cc
     keys_stomp.cc
+    keys_stream.cc
     protocols.cc
     keys_tls.cc
     keys_without_effect.cc
@@ -38,7 +39,7 @@ warren_library(
     text_file.cc
     value.cc
   APART keys_without_effect.cc
-  DEPS warren::amqp091 warren::auth warren::broker warren::net_http warren::stomp
+  DEPS warren::amqp091 warren::auth warren::broker warren::net_http warren::stomp warren::stream_protocol
     warren::net warren::partitions warren::base warren::base_encryption warren::base_logging warren::catalog absl::status absl::statusor absl::strings
     absl::synchronization absl::time fmt::fmt)
 

@@ -28,6 +28,7 @@
 #include "net/network.h"
 #include "net/settings.h"
 #include "protocols/stomp/config.h"
+#include "protocols/stream/config.h"
 #include "replication/transport/hello.h"
 #include "replication/transport/tls_mode.h"
 
@@ -154,7 +155,7 @@ struct ShovelSettings {
   std::vector<net::Network> http_networks;
 };
 
-enum class QueueKind : uint8_t { kClassic, kQuorum };
+enum class QueueKind : uint8_t { kClassic, kQuorum, kStream };
 
 struct QueueSettings {
   QueueKind default_kind = QueueKind::kClassic;
@@ -412,6 +413,8 @@ struct Config {
   net::WebSocketSettings web_stomp;
   ProtocolListeners web_stomp_listeners;
   net::TlsSettings web_stomp_tls = TlsSettingsOf("web_stomp.ssl");
+  broker::stream_protocol::Config stream;
+  ProtocolListeners stream_listeners;
 };
 
 }  // namespace warren::server

@@ -106,6 +106,7 @@ const std::vector<Key>& AllKeys() {
     AddTlsKeys(all);
     AddPluginKeys(all);
     AddStompKeys(all);
+    AddStreamKeys(all);
     AddAccessKeys(all);
     AddBackendKeys(all);
     AddLdapKeys(all);

@@ -303,6 +303,7 @@ void AddHttpKeys(Keys* keys);
 void AddStatsdKeys(Keys* keys);
 void AddPluginKeys(Keys* keys);
 void AddStompKeys(Keys* keys);
+void AddStreamKeys(Keys* keys);
 // Adds the keys of the listeners of the protocol with this name in protocols.h.
 void AddProtocolListenerKeys(Keys* keys, const std::string& section, std::string_view name);
 // Adds the keys of a TLS server. They begin with `prefix`, such as "ssl_options.".

@@ -42,7 +42,8 @@ void AddStorageKeys(Keys* keys) {
                 place(&StorageSettings::segments_max), {.min = 4, .max = 4096}));
   keys->push_back(SizeKey(
       {"warren.storage.memory", kStorage,
-       "Memory for recent messages. Consumers that keep up with publishers need no disk reads."},
+       "Memory for recent messages. Consumers that keep up with publishers need no disk reads. "
+       "Streams use up to a quarter of this size in addition."},
       place(&StorageSettings::memory_bytes), {.min = 0, .max = 1024 * 1024 * kMebi}));
   keys->push_back(SizeKey({"warren.storage.store_cache", kStorage,
                            "Memory for the cache of the store, which holds older messages."},

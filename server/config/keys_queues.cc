@@ -115,8 +115,10 @@ void AddQueueKeys(Keys* keys) {
       place(&QueueSettings::default_kind),
       {{"classic", QueueKind::kClassic},
        {"quorum", QueueKind::kQuorum},
+       {"stream", QueueKind::kStream},
        {"rabbit_classic_queue", QueueKind::kClassic},
-       {"rabbit_quorum_queue", QueueKind::kQuorum}}));
+       {"rabbit_quorum_queue", QueueKind::kQuorum},
+       {"rabbit_stream_queue", QueueKind::kStream}}));
   keys->push_back(
       DurationKey({"consumer_timeout", kQueues,
                    "Acknowledgement timeout: a consumer that does not acknowledge a "
@@ -157,7 +159,7 @@ void AddDefinitionKeys(Keys* keys) {
                "Definitions to import at every start: a JSON file in RabbitMQ's format, or a "
                "directory of such files, which are imported in the order of their names. Each file "
                "is imported completely or not at all; definitions that Warren does not support, "
-               "such as streams, are skipped with a warning."},
+               "such as those of MQTT, are skipped with a warning."},
               place(&DefinitionSettings::load_file), "a file or a directory"));
   keys->push_back(AliasKey("definitions.local.path", "load_definitions"));
   keys->push_back(AliasKey("management.load_definitions", "load_definitions"));

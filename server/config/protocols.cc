@@ -8,6 +8,7 @@
 #include "broker/shard_broker.h"
 #include "protocols/amqp091/connection.h"
 #include "protocols/stomp/connection.h"
+#include "protocols/stream/connection.h"
 
 namespace warren::server {
 namespace {
@@ -41,6 +42,13 @@ ConversationPointer BeginWebStomp(const Config& config, broker::ShardBroker& sha
                               .begin = begin});
 }
 
+ConversationPointer BeginStream(const Config& config, broker::ShardBroker& shard,
+                                const net::Peer& peer, net::ConversationPort* port,
+                                const std::atomic<bool>&) {
+  return shard.NewClient<broker::stream_protocol::Connection>(peer, &config.stream,
+                                                              [port] { port->WantsAttention(); });
+}
+
 constexpr auto kProtocols = std::to_array<ProtocolEntry>({
     {.name = "AMQP",
      .title = "AMQP 0-9-1",
@@ -72,6 +80,16 @@ constexpr auto kProtocols = std::to_array<ProtocolEntry>({
      .listeners = &Config::web_stomp_listeners,
      .tls = &Config::web_stomp_tls,
      .begin = BeginWebStomp},
+    {.name = broker::stream_protocol::kProtocolName,
+     .title = "RabbitMQ's stream protocol",
+     .listener = "stream",
+     .tls_listener = "stream/ssl",
+     .plugin = "rabbitmq_stream",
+     .key_prefix = "stream.listeners.",
+     .default_port = 5552,
+     .listeners = &Config::stream_listeners,
+     .tls = &Config::tls,
+     .begin = BeginStream},
 });
 
 }  // namespace

@@ -15,16 +15,18 @@
 #include "base/descriptor_limit.h"
 #include "server/monitoring/link_metrics.h"
 #include "server/monitoring/metrics_text.h"
+#include "server/monitoring/stream_metrics.h"
 
 namespace warren::server {
 namespace {
 
 using Type = MetricsText::Type;
 
-// The counters of AMQP 0-9-1 are there before its first client.
+// The counters that dashboards need are there before the first client.
 broker::ProtocolCounters ByProtocol(const NodeSnapshot& node) {
   broker::ProtocolCounters all = node.totals.by_protocol;
   all.try_emplace("amqp091");
+  all.try_emplace("stream");
   return all;
 }
 
@@ -322,6 +324,10 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
   AddDurations("warren_log_sync_seconds", "Duration of syncs of the log.", log.sync_nanoseconds,
                page);
   page->Gauge("warren_log_bytes_on_disk", "Disk space used by the log.", log.bytes_on_disk);
+  page->Gauge("warren_stream_files_bytes", "The part of that space that stream files use.",
+              log.stream_bytes_on_disk);
+  page->Counter("warren_stream_files_written_bytes_total", "Bytes written to stream files.",
+                log.stream_bytes_written);
   page->Gauge("warren_log_segments", "Segment files in use by the log.", log.segments);
   page->Counter("warren_log_refused_total", "Writes refused by the log.", log.refused);
   page->Gauge("warren_groups", "Groups with a member on this node.", node.totals.groups);
@@ -329,7 +335,7 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
               "Groups with a member on this node that are unknown to the catalog.",
               node.totals.groups_quarantined);
   page->Gauge("warren_queues_short_of_members",
-              "Quorum queues led by this node that have fewer members than their target size. "
+              "Replicated queues led by this node that have fewer members than their target size. "
               "A member that does not catch up is not counted.",
               node.totals.of_queues.short_of_members);
   page->Gauge("warren_thread_silence_seconds",
@@ -449,6 +455,7 @@ void AddNodeMetrics(const NodeSnapshot& node, MetricsText* page) {
   AddObjects(node, page);
   AddMessageSizes(node, page);
   AddGlobalCounters(node, page);
+  AddStreamErrors(node, page);
   AddResources(node, page);
   AddStorage(node, page);
   AddLatencies(node, page);
@@ -467,6 +474,7 @@ std::string NodeMetrics(const NodeSnapshot& node) {
   MetricsText page;
   AddNodeMetrics(node, &page);
   AddQueueSums(node, &page);
+  AddStreamSums(node, &page);
   AddChannelSums(node, &page);
   AddRaftSums(node, &page);
   page.Counter("connection_incoming_bytes_total", "Bytes received from clients.",

@@ -77,7 +77,8 @@ struct NodeSnapshot {
   broker::Latencies latencies{};
   // The ages of each queue's oldest message at regular times, in nanoseconds.
   base::Histogram message_ages{};
-  absl::Duration loop_silence{};  // See LoopHeartbeats.
+  std::optional<uint64_t> max_offset_lag{};  // Of the consumers of streams, in the last sample.
+  absl::Duration loop_silence{};             // See LoopHeartbeats.
   uint64_t audit_lines_written = 0;
   uint64_t audit_lines_dropped = 0;
 };

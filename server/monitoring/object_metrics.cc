@@ -30,13 +30,14 @@ constexpr std::string_view kChannelPublishing = "channel_exchange_metrics";
 constexpr std::string_view kChannelDelivery = "channel_queue_metrics";
 constexpr std::string_view kConnectionCoarse = "connection_coarse_metrics";
 constexpr std::string_view kConnections = "connection_metrics";
+constexpr std::string_view kStreamConsumers = "stream_consumer_metrics";
 constexpr std::string_view kVhostStatus = "vhost_status";
 constexpr std::string_view kExchangeNames = "exchange_names";
 constexpr std::string_view kExchangeBindings = "exchange_bindings";
 constexpr std::array kFamilies = {
-    kQueueCoarse, kQueueConsumers, kQueueMetrics,      kQueueDelivery,   kRaft,
-    kExchanges,   kChannels,       kChannelPublishing, kChannelDelivery, kConnectionCoarse,
-    kConnections, kVhostStatus,    kExchangeNames,     kExchangeBindings};
+    kQueueCoarse, kQueueConsumers, kQueueMetrics,      kQueueDelivery,    kRaft,
+    kExchanges,   kChannels,       kChannelPublishing, kChannelDelivery,  kConnectionCoarse,
+    kConnections, kVhostStatus,    kExchangeNames,     kExchangeBindings, kStreamConsumers};
 
 // Figure: a metric of an object, such as a queue.
 template <typename Row>
@@ -131,6 +132,20 @@ constexpr std::array<Figure<QueueRow>, 10> kRaftFigures = {{
      [](const QueueRow& row) { return absl::ToDoubleSeconds(row.log.commit_time); }},
 }};
 
+constexpr std::array<Figure<QueueRow>, 2> kStreamFigures = {{
+    {kQueueMetrics, "stream_segments", Type::kCounter, "Segments of the stream.",
+     [](const QueueRow& row) { return Number(row.stream->segments); }},
+    {kQueueCoarse, "warren_stream_messages", Type::kGauge, "Messages that the stream keeps.",
+     [](const QueueRow& row) { return Number(row.stream->messages()); }},
+}};
+
+using operations::StreamLag;
+constexpr std::array<Figure<StreamLag>, 1> kLagFigures = {{
+    {kStreamConsumers, "stream_consumer_max_offset_lag", Type::kGauge,
+     "Most messages that a consumer on this node has not received yet.",
+     [](const StreamLag& row) { return Number(row.messages); }},
+}};
+
 using TrafficRow = broker::QueueTrafficRow;
 constexpr std::array<Figure<TrafficRow>, 8> kTrafficFigures = {{
     {kQueueDelivery, "queue_messages_published_total", Type::kCounter, "Messages received.",
@@ -178,6 +193,9 @@ void AddQueues(const ObjectSelection& selection, const ObjectSnapshot& objects, 
   std::copy_if(objects.queues.begin(), objects.queues.end(), std::back_inserter(led),
                [](const QueueRow& row) { return row.serves; });
   AddFigures(selection, kQueueFigures, led, page, put);
+  std::erase_if(led, [](const QueueRow& row) { return !row.stream; });
+  AddFigures(selection, kStreamFigures, led, page, put);
+  AddFigures(selection, kLagFigures, objects.stream_lags, page, put);
   AddFigures(selection, kTrafficFigures, objects.traffic, page, put);
   std::vector<QueueRow> replicated;
   std::copy_if(objects.queues.begin(), objects.queues.end(), std::back_inserter(replicated),
@@ -399,6 +417,11 @@ ObjectSnapshot CollectObjects(const ObjectSelection& selection, broker::Broker* 
         [](TrafficRow* sum, const TrafficRow& row) { sum->traffic += row.traffic; });
     std::erase_if(objects.traffic,
                   [&](const TrafficRow& row) { return !selection.HasQueue(*row.queue); });
+  }
+  if (wants(kStreamConsumers)) {
+    objects.stream_lags = operations::OwnStreamLags(broker);
+    std::erase_if(objects.stream_lags,
+                  [&](const StreamLag& row) { return !selection.HasQueue(*row.queue); });
   }
   if (wants(kExchanges)) {
     objects.exchanges = Combine(

@@ -11,6 +11,7 @@
 
 #include "broker/broker.h"
 #include "net/http/query.h"
+#include "operations/stream_lag.h"
 #include "server/monitoring/node_metrics.h"
 
 namespace warren::server {
@@ -49,6 +50,7 @@ struct ObjectSnapshot {
   std::vector<broker::ChannelRow> channels;
   std::vector<broker::ChannelCountersRow> channel_counters;
   std::shared_ptr<const broker::Topology> topology;
+  std::vector<operations::StreamLag> stream_lags{};
 };
 // Asks the broker only for the lists that the selection needs. Waits for the shards.
 ObjectSnapshot CollectObjects(const ObjectSelection& selection, broker::Broker* broker);

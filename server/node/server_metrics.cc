@@ -86,6 +86,8 @@ NodeSnapshot RunningServer::TakeSnapshot() {
   snapshot.log = broker_->node().LogStatistics();
   snapshot.latencies = broker_->CollectLatencies();
   snapshot.message_ages = reporter_->statistics().message_ages();
+  if (const auto samples = reporter_->statistics().node_samples(); !samples->empty())
+    snapshot.max_offset_lag = samples->back()->max_offset_lag;
   const broker::MemberList nodes(broker_->node().identity().node, FullNodeName(config_),
                                  broker_->ListMembers());
   for (const broker::MemberList::Node& node : nodes.nodes()) {

@@ -1,4 +1,5 @@
 // Server: its services for operators, and its links to other clusters.
+#include <algorithm>
 #include <filesystem>
 #include <random>
 #include <set>
@@ -19,6 +20,21 @@ std::vector<std::string> LogFilesOf(const Config& config) {
   if (config.log.file.enabled) files.push_back(config.log.FilePath(config.node.data_dir));
   if (config.log.console.enabled) files.emplace_back("<stdout>");  // As RabbitMQ calls it.
   return files;
+}
+
+// A listener on the loopback interface cannot be reached by the node's name.
+cluster::StreamAddresses::Address StreamAddressOf(const Config& config,
+                                                  const std::vector<PortFacts>& ports, bool tls) {
+  const auto listener =
+      std::ranges::find(ports, tls ? "stream/ssl" : "stream", &PortFacts::protocol);
+  if (listener == ports.end()) return {};
+  const broker::stream_protocol::Config& stream = config.stream;
+  std::string host = tls ? stream.advertised_tls_host : "";
+  if (host.empty()) host = stream.advertised_host;
+  if (host.empty() && listener->interface.starts_with("127.")) host = listener->interface;
+  if (host.empty()) host = config.node.name;
+  const uint16_t port = tls ? stream.advertised_tls_port : stream.advertised_port;
+  return {.host = std::move(host), .port = port == 0 ? listener->port : port};
 }
 
 }  // namespace
@@ -140,6 +156,8 @@ void RunningServer::SetFeatures() {
       features.disabled_exchange_types.emplace(plugin.exchange_type);
     if (!plugin.link_component.empty()) link_components.emplace(plugin.link_component);
   }
+  features.stream_addresses = {.plain = StreamAddressOf(config_, ports_.ports(), /*tls=*/false),
+                               .tls = StreamAddressOf(config_, ports_.ports(), /*tls=*/true)};
   broker_->SetFeatures(features);
   links_->SetDisabledComponents(std::move(link_components));
 }
@@ -150,6 +168,7 @@ absl::Status RunningServer::ApplyPlugins() {
   SwitchStatsd();
   if (!plugins_.IsEnabled(base::kTracingPlugin)) reporter_->tracers().StopAll();
   WARREN_RETURN_IF_ERROR(ports_.FollowPlugins());
+  SetFeatures();  // Again, for the ports that have opened or closed.
   if (plugins_.IsEnabled(base::kManagementPlugin)) return management_->Open();
   management_->Close();
   return absl::OkStatus();

@@ -172,6 +172,7 @@ void SetLimits(const Config& config, broker::BrokerConfig* to) {
   to->clients.first_frame_bytes_max = config.protocol.initial_frame_bytes_max;
   to->clients.channels_max = config.protocol.channels_per_connection_max;
   to->clients.consumers_per_channel_max = config.protocol.consumers_per_channel_max;
+  to->clients.super_stream_partitions_max = config.stream.partitions_max;
   to->clients.message_bytes_max = config.protocol.message_bytes_max;
   to->limits.connections_max = config.limits.connections_max;
   to->limits.channels_max = config.limits.channels_max;
@@ -230,9 +231,10 @@ absl::StatusOr<broker::BrokerConfig> BrokerConfigOf(const Config& config,
                             ? cluster::HashAlgorithm::kSha512
                             : cluster::HashAlgorithm::kSha256;
   WARREN_ASSIGN_OR_RETURN(to.password_rule, PasswordRuleOf(config.access));
-  to.clients.default_queue_type = config.queues.default_kind == QueueKind::kQuorum
-                                      ? cluster::QueueType::kQuorum
-                                      : cluster::QueueType::kClassic;
+  if (config.queues.default_kind == QueueKind::kQuorum)
+    to.clients.default_queue_type = cluster::QueueType::kQuorum;
+  if (config.queues.default_kind == QueueKind::kStream)
+    to.clients.default_queue_type = cluster::QueueType::kStream;
   to.clients.permits_global_qos = Permits(config.queues, "global_qos");
   to.clients.permits_transient_queues = Permits(config.queues, "transient_nonexcl_queues");
   to.clients.delivery_limit_counts_nacks = config.queues.delivery_limit_counts_nacks;

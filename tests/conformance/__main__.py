@@ -32,6 +32,7 @@ COMMANDS = {
     "stomp_py": ["/usr/bin/python3", "-P", "-m", "tests.conformance.stomp_py.test"],
     "stompjs": ["/usr/bin/python3", "-P", "-m", "tests.conformance.stompjs.test"],
     "amqplib": ["node", "amqplib/test.js"],
+    "stream_js": ["node", "stream_js/test.js"],
     "amqp_tools": ["bash", "amqp_tools/test.sh"],
     "go": ["bash", "go/run.sh"],
     "bunny": ["ruby", "bunny/test.rb"],

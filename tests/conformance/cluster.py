@@ -12,6 +12,7 @@ NODES = ("a", "b", "c")
 # The environment variable for each port of clients, and the key that configures it.
 _LISTENERS = {"AMQP_TLS_PORT": "listeners.ssl.default",
               "STOMP_PORT": "stomp.listeners.tcp.1", "STOMP_TLS_PORT": "stomp.listeners.ssl.1",
+              "STREAM_PORT": "stream.listeners.tcp.1", "STREAM_TLS_PORT": "stream.listeners.ssl.1",
               "WEB_STOMP_PORT": "web_stomp.tcp.listener", "WEB_STOMP_TLS_PORT": "web_stomp.ssl.listener"}
 
 
@@ -21,7 +22,7 @@ def started(first, tls):
     variables for its ports. Each port for clients serves all nodes: the first connection goes to node
     number `first`, and every other one to the following node. `tls` contains the nodes' settings for
     TLS. In a cluster, queues are quorum queues where possible."""
-    settings = {"warren.plugins.rabbitmq_web_stomp": "true", **tls}
+    settings = {"warren.plugins.rabbitmq_web_stomp": "true", "warren.plugins.rabbitmq_stream": "true", **tls}
     if first is None:
         server = Node(settings=settings, management=True, metrics=True)
         nodes = [server]

@@ -278,3 +278,19 @@ def metrics():
     with connect() as client:
         client.ask("SEND", {"destination": "/topic/none"})
         await_that(lambda: received() == before + 1, "the message is counted")
+
+
+@check
+def reads_a_stream_from_an_offset_and_with_a_filter():
+    name = unique()
+    common = {"destination": f"/queue/{name}", "x-queue-type": "stream"}
+    with connect() as client, amqp_queue() as (channel, _):
+        for value in "abc":
+            client.ask("SEND", {**common, "x-stream-filter-value": value}, value.encode())
+        for number, (headers, body) in enumerate([
+                ({"x-stream-offset": "first"}, b"a"), ({"x-stream-offset": "offset=1"}, b"b"),
+                ({"x-stream-offset": "timestamp=1", "x-stream-filter": "c,d"}, b"c")]):
+            early = client.ask("SUBSCRIBE", {**common, **headers, "id": str(number), "ack": "client",
+                                             "prefetch-count": "1"})
+            expect((early[0] if early else client.expect("MESSAGE")).body, body)
+        channel.queue_delete(name)

@@ -30,5 +30,6 @@ warren_fuzz(NAME fuzz_raft_codec SOURCES raft_codec_fuzz.cc DEPS warren::raft CO
 warren_fuzz(NAME fuzz_session_message SOURCES session_message_fuzz.cc DEPS warren::session CORPUS tests/fuzz/corpus/session_message)
 warren_fuzz(NAME fuzz_stomp_session SOURCES stomp_session_fuzz.cc DEPS warren::stomp warren::broker_testing CORPUS tests/fuzz/corpus/stomp_session)
 warren_fuzz(NAME fuzz_stored_catalog SOURCES stored_catalog_fuzz.cc DEPS warren::catalog warren::fuzz_clients CORPUS tests/fuzz/corpus/stored_catalog)
+warren_fuzz(NAME fuzz_stream_session SOURCES stream_session_fuzz.cc DEPS warren::stream_protocol warren::broker_testing CORPUS tests/fuzz/corpus/stream_session)
 warren_fuzz(NAME fuzz_stream_frame SOURCES stream_frame_fuzz.cc DEPS warren::stream_codec CORPUS tests/fuzz/corpus/stream_frame)
 warren_fuzz(NAME fuzz_token SOURCES token_fuzz.cc DEPS warren::auth_oauth CORPUS tests/fuzz/corpus/token)

@@ -84,6 +84,9 @@ class GuideTest(unittest.TestCase):
         # Each call of the guide's consume() returns the messages that it has prefetched.
         reader.follow([Block("", "", "python", _ONE_BY_ONE, "24\n")])
 
+    def test_first_example_of_streams(self):
+        self.reader_after_dev_up().follow(blocks_of("docs/streams.md")[:1])
+
     def test_first_message_of_the_readme(self):
         (block,) = (block for block in blocks_of("README.md") if block.language == "python")
         block.output = block.output or "b'it works'\n"

@@ -36,6 +36,10 @@ def _create_one_of_each(node):
     for queue in ("source", "target"):
         client.ask("queue.declare", {"queue": queue, "durable": True, "arguments": quorum})
     client.publish_confirmed("source", [b"a message"])
+    client.ask("queue.declare", {"queue": "stream", "durable": True, "arguments": {"x-queue-type": wire.Value("S", "stream")}})
+    client.ask("basic.qos", {"prefetch-count": 1})
+    client.ask("basic.consume", {"queue": "stream"})
+    node.client().publish_confirmed("stream", [b"a message"])
     node.ctl("set_parameter", "shovel", "dynamic", json.dumps(
         {"src-uri": "amqp://", "src-queue": "source", "dest-uri": "amqp://", "dest-queue": "target"}))
     node.ctl("add_vhost", "upstream")
@@ -54,9 +58,9 @@ def _pages():
         """Reads the names in the source too, to notice a metric of an object that this cluster lacks."""
         written = {name for file in _SOURCES.glob("*_metrics.cc")
                    for name in re.findall(r'"([a-z_]+)",\s*(?:Type::k|"[^"]*[ .])', file.read_text())}
-        served = {name: metric for page in pages.values() for name, metric in page.items()}
-        return ([name for name, metric in served.items() if metric.labels is None] +
-                sorted(written - {re.sub("^(rabbitmq_(cluster_)?|erlang_vm_)", "", name) for name in served}))
+        served = [each for page in pages.values() for each in page.items()]
+        return ([name for name, metric in served if metric.labels is None] +
+                sorted(written - {re.sub("^(rabbitmq_(cluster_)?|erlang_vm_)", "", name) for name, _ in served}))
 
     def are_complete():
         pages.update({path: _scrape(nodes, f"/metrics{path}") for path in paths})

@@ -21,20 +21,24 @@ class Broker:
 
     `settings` are the lines of its configuration file, which each launch writes again; None omits a line.
     `definitions` are objects by section, which it loads together with the user ADMIN.
-    `management` enables the HTTP API.
+    `management` enables the HTTP API, and `streams` the stream protocol on `stream_port`.
     `as_installed` is for benchmarks: the server keeps its default settings, and its user is guest."""
 
-    def __init__(self, name, settings=None, definitions=None, *, management=False, as_installed=False):
+    def __init__(self, name, settings=None, definitions=None, *, management=False, streams=False, as_installed=False):
         self.name = name
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="warren-test-"))
         self.data = str(self.folder / "data")
         self.port = free_port()
         self.management_port = free_port() if management else None
+        self.stream_port = free_port() if streams else None
         self.login = ("guest", "guest") if as_installed else ADMIN
         self.group = None  # The processes, from launch() until stop() or kill().
         self.settings = {"listeners.tcp.default": f"127.0.0.1:{self.port}"}
         if management:
             self.settings |= {"management.tcp.ip": "127.0.0.1", "management.tcp.port": self.management_port}
+        if streams:
+            self.settings |= {"stream.listeners.tcp.default": f"127.0.0.1:{self.stream_port}",
+                              "stream.advertised_host": "127.0.0.1", "stream.advertised_port": self.stream_port}
         if not as_installed:
             self.settings |= {"load_definitions": self.folder / "definitions.json", "disk_free_limit.absolute": "1MB"}
             self.define(definitions or {})

@@ -78,6 +78,8 @@ class RabbitMq(Broker):
             "HOME": str((beside or self).folder),  # It contains the Erlang cookie.
         }
         plugins = [*plugins, "rabbitmq_management"] if self.management_port else plugins
+        if self.stream_port:
+            plugins = [*plugins, "rabbitmq_stream_management" if self.management_port else "rabbitmq_stream"]
         (self.folder / "plugins").write_text(f"[{','.join(plugins)}].\n")
 
     def _run(self, configuration):

@@ -27,6 +27,9 @@ class Node(Broker):
                     "warren.management.enabled": str(self.management_port is not None).lower()}
         if metrics:
             own |= {"prometheus.tcp.ip": "127.0.0.1", "prometheus.tcp.port": self.metrics_port}
+        if self.stream_port:
+            own |= {"warren.plugins.rabbitmq_stream": "true", "warren.plugins.rabbitmq_stream_management":
+                    "true" if self.management_port else None}
         if peers:
             own |= {"warren.cluster.listener": self.peer_address, "warren.cluster.secret": "test"}
         self.settings = own | self.settings

@@ -169,7 +169,7 @@ class AuditTest(unittest.TestCase):
     def test_every_changing_route_is_written(self):
         node = self.enterContext(Node(management=True))
         node.ctl("enable", "rabbitmq_tracing", "rabbitmq_shovel_management", "rabbitmq_federation_management",
-                 program="rabbitmq-plugins")
+                 "rabbitmq_stream_management", program="rabbitmq-plugins")
         audit = Audit(node)
         routes = re.findall(r"\| (PUT|POST|DELETE) \| `/api(/[^`]*)", (ROOT / "docs/http-api.md").read_text())
         routes = [(method, path) for method, path in routes if not re.search("/login$|/publish$|/route$|/oauth/", path)]

@@ -176,6 +176,16 @@ class WarrenTest(MigrationTest):
     def test_abort_returns_all_messages(self):
         self.check_abort()
 
+    def test_streams_are_created_empty_and_never_moved(self):
+        self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
+        self.fill(self.old, "log", [b"old"])
+        self.assertIn(("differs", "queue 'log' in vhost '/'"), self.findings(code=0))
+        self.migrate("start")
+        self.assertEqual((self.status()["log"]["link"], self.status()["log"]["messages"]), ("none", 0))
+        await_that(lambda: "is a stream" in self.migrate("finish", code=69).stderr, "only the stream is an obstacle")
+        self.fill(self.new, "log", [b"new"])
+        self.assertIn("stream 'log' in vhost '/' keeps its messages here", self.migrate("abort").stderr)
+
     def test_links_are_imported_as_paused(self):
         upstream = {"vhost": "/", "component": "federation-upstream", "name": "up", "value": {"uri": "amqp://far"}}
         definitions = {"parameters": [SHOVEL, upstream]}
@@ -213,8 +223,8 @@ class RabbitMqTest(MigrationTest):
         self.new = self.start_node("new")
         self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
         self.addCleanup(self.api, "DELETE", "queues/%2F/log")
-        findings = self.findings(code=69)
-        self.assertEqual([subject for result, subject in findings if result == "fails"], ["queues: 'log'"])
+        findings = self.findings(code=0)
+        self.assertIn(("differs", "queue 'log' in vhost '/'"), findings)
         self.assertIn(("works", "plugin rabbitmq_shovel"), findings)
 
     def test_nothing_is_lost_under_load_with_a_killed_node_on_each_side(self):

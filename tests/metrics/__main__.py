@@ -51,7 +51,7 @@ class MetricsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         # Without a common name, each node reports its own one, and a dashboard shows one node only.
-        nodes = cls.enterClassContext(Cluster("abc", {"cluster_name": "metrics"}, metrics=True))
+        nodes = cls.enterClassContext(Cluster("abc", {"cluster_name": "metrics"}, metrics=True, streams=True))
         ports = [node.metrics_port for node in nodes.values()]
         jobs = {"warren": ("/metrics", ports),
                 "detailed": ("/metrics/detailed?family=queue_coarse_metrics&family=queue_consumer_count", ports)}

@@ -40,7 +40,8 @@ def expressions(dashboard, chosen):
     """Yields the title and the expression of each query of each panel."""
     for panel in _panels(dashboard["panels"]):
         for target in panel.get("targets", []):
-            yield panel.get("title", ""), _insert(target["expr"], {**_INTERVALS, **chosen})
+            if "expr" in target:
+                yield panel.get("title", ""), _insert(target["expr"], {**_INTERVALS, **chosen})
 
 
 def load():

@@ -133,7 +133,9 @@ class ControlTest(unittest.TestCase):
     def test_feature_flags_are_enabled(self):
         self.assertIn({"name": "quorum_queue", "state": "enabled"}, self.rows("list_feature_flags"))
         self.ctl("enable_feature_flag", "all")
-        self.ctl("enable_feature_flag", "stream_queue", code=65)
+        for flag in ("stream_queue", "message_containers"):
+            self.ctl("enable_feature_flag", flag)
+        self.ctl("enable_feature_flag", "mqtt_v5", code=65)
 
     def test_the_cluster_has_a_name(self):
         self.ctl("set_cluster_name", 'the "main" one')

@@ -87,7 +87,7 @@ class NodeTest(WithNode):
         self.assertEqual(os.stat(os.path.join(_node.data, "admin.sock")).st_mode & 0o777, 0o600)
 
     def test_it_answers_to_rabbitmqs_names(self):
-        for name in ("rabbitmqctl", "rabbitmq-queues", "rabbitmq-diagnostics", "rabbitmq-upgrade"):
+        for name in ("rabbitmqctl", "rabbitmq-queues", "rabbitmq-streams", "rabbitmq-diagnostics", "rabbitmq-upgrade"):
             self.assertIn("answers", ctl("ping", program=name))
 
 
@@ -156,7 +156,7 @@ class VhostTest(WithNode):
         ctl("set_vhost_tags", "v", "c")
         self.assertIn({"name": "v", "description": "for tests", "tags": ["c"]},
                       rows("list_vhosts", "name", "description", "tags"))
-        self.assertIn("'stream'", ctl("add_vhost", "w", "--default-queue-type", "stream", code=65))
+        self.assertIn("'odd'", ctl("add_vhost", "w", "--default-queue-type", "odd", code=69))
         ctl("enable_vhost_deletion_protection", "v")
         self.assertIn("protected", ctl("delete_vhost", "v", code=69))
         ctl("disable_vhost_deletion_protection", "v")

@@ -101,6 +101,8 @@ PURE = [
     "broker/consuming",
     "broker/publishing",
     "broker/messages",
+    "broker/streams/machine.h",
+    "broker/streams/machine.cc",
     "protocols",
 ]
 

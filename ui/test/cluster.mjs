@@ -45,6 +45,7 @@ export class Node {
         if (!ready) return;
         this.url = `http://${ready.match(/\bmanagement=(\S+)/)[1]}`;
         this.amqp = ready.match(/\bamqp=(\S+)/)[1];
+        this.stream = ready.match(/\bstream=(\S+)/)?.[1];
         done();
       });
     });
@@ -93,6 +94,9 @@ warren.cluster.listener = 127.0.0.1:${port}
 warren.cluster.secret = a-secret-of-the-stories
 default_user = admin
 default_pass = ${PASSWORD}
+warren.plugins.rabbitmq_stream = true
+warren.plugins.rabbitmq_stream_management = true
+stream.listeners.tcp.default = 127.0.0.1:0
 disk_free_limit.absolute = 1MB
 log.console.level = warning
 ${peers.join("\n")}

@@ -1,6 +1,7 @@
 """Messages that came again although their queue had certainly applied the acknowledgement.
 
-`ledger.py` explains how a client can know that. With links, counts the messages that a link has stored twice."""
+`ledger.py` explains how a client can know that. With links, counts the messages that a link has stored twice. With
+streams, counts the messages that have a second offset."""
 
 from chaos.hosts.bounds import AtMost
 

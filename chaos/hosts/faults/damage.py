@@ -14,7 +14,8 @@ OPTIONS = {
     "how": Choice("flip", "what is done to the files", {
         "flip": "single bits are inverted", "truncate": "files lose their last tenth"}),
     "files": Choice("log", "which files", {
-        "log": "the write-ahead log", "store": "the database behind it", "all": "both"}),
+        "log": "the write-ahead log", "store": "the database behind it", "streams": "the files of streams",
+        "all": "all of them"}),
     "times": Count(10, "bits, or files, per node", at_least=1),
     "timeout": Duration(60, "limit until all queues have all their replicas again"),
 }

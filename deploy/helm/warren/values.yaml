@@ -50,6 +50,13 @@ clustering:
   # For slow networks: multiplies the times of the failure detector and of the leases. A failover takes as much longer.
   timeoutFactor: 1
 
+# The stream protocol. auth.tls applies to it. AMQP clients can use streams without it.
+stream:
+  enabled: true
+  # The host that clients are told to connect to. Empty: each pod's own name, which works within Kubernetes. For
+  # clients outside, give the name of the service's load balancer; the ports are then those of the service.
+  advertisedHost: ""
+
 # STOMP, and STOMP over WebSocket, which also enables STOMP. auth.tls applies to both.
 stomp:
   enabled: false
@@ -96,6 +103,8 @@ service:
     amqpTls: 5671
     manager: 15672
     managerTls: 15671
+    stream: 5552
+    streamTls: 5551
     stomp: 61613
     stompTls: 61614
     webStomp: 15674
@@ -148,7 +157,7 @@ livenessProbe: {enabled: true, periodSeconds: 10, timeoutSeconds: 5, failureThre
 
 networkPolicy:
   enabled: true
-  # The peers that can connect, as lists in the format of a NetworkPolicy: clients to AMQP, operators to the web UI
+  # The peers that can connect, as lists in the format of a NetworkPolicy: clients to their ports, operators to the UI
   # and the HTTP API, monitoring to the metrics. Empty: all peers. Only nodes can connect to the port for nodes.
   clients: []
   operators: []

@@ -14,7 +14,7 @@ spec:
       app.kubernetes.io/instance: warren
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: amqp}, {port: amqps}]
+    - ports: [{port: amqp}, {port: amqps}, {port: stream}]
     - ports: [{port: management}]
     - ports: [{port: prometheus}]
     # Only nodes can connect to this port.
@@ -80,6 +80,7 @@ spec:
     app.kubernetes.io/instance: warren
   ports:
     - {name: amqp, port: 5672, targetPort: amqp, appProtocol: amqp}
+    - {name: stream, port: 5552, targetPort: stream}
     - {name: management, port: 15672, targetPort: management, appProtocol: http}
 ---
 # For Prometheus, and for clients that need a certain pod: warren-0.warren-nodes.
@@ -256,10 +257,16 @@ spec:
             # Pods have this label since Kubernetes 1.35. With older versions the value is empty.
             - name: WARREN_WARREN__CLUSTER__ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            # Stream clients connect to the host that a node tells them.
+            - name: WARREN_STREAM__ADVERTISED_HOST
+              value: $(WARREN_NODE_NAME).warren-nodes.$(POD_NAMESPACE).svc
+            - name: WARREN_STREAM__ADVERTISED_TLS_HOST
+              value: $(WARREN_NODE_NAME).warren-nodes.$(POD_NAMESPACE).svc
             - name: WARREN_CLUSTER_FORMATION__TARGET_CLUSTER_SIZE_HINT
               valueFrom: {configMapKeyRef: {name: warren-size, key: nodes}}
           ports:
             - {name: amqp, containerPort: 5672}
+            - {name: stream, containerPort: 5552}
             - {name: management, containerPort: 15672}
             - {name: prometheus, containerPort: 15692}
             - {name: cluster, containerPort: 25672}

@@ -84,14 +84,15 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} receives {{ $value | humanize }} messages a second that match no binding"
+        # Streams keep their messages, so the next two rules subtract them.
         - alert: WarrenMessagesWithoutConsumers
-          expr: sum by (job) (rabbitmq_queue_messages_ready) > 0 and sum by (job) (rabbitmq_consumers) == 0
+          expr: (sum by (job) (rabbitmq_queue_messages_ready) - sum by (job) (rabbitmq_warren_stream_messages) or sum by (job) (rabbitmq_queue_messages_ready)) > 0 and sum by (job) (rabbitmq_consumers) == 0
           for: 30m
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} messages wait in queues of {{ $labels.job }}, but there is no consumer"
         - alert: WarrenBacklogGrows
-          expr: sum by (job) (deriv(rabbitmq_queue_messages_ready[30m])) > 1
+          expr: (sum by (job) (deriv(rabbitmq_queue_messages_ready[30m])) - sum by (job) (deriv(rabbitmq_warren_stream_messages[30m])) or sum by (job) (deriv(rabbitmq_queue_messages_ready[30m]))) > 1
           for: 1h
           labels: {severity: warning}
           annotations:
@@ -113,7 +114,7 @@ spec:
           for: 30m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $value }} quorum queues have replicas that are missing or make no progress"
+            summary: "{{ $value }} quorum queues or streams have replicas that are missing or make no progress"
         - alert: WarrenQueuesQuarantined
           expr: rabbitmq_warren_groups_quarantined > 0
           labels: {severity: critical}

@@ -13,6 +13,7 @@
 #include "replication/log/group_table.h"
 #include "replication/log/store/store.h"
 #include "replication/log/store/store_key.h"
+#include "replication/log/stream_directory.h"
 #include "replication/log/wal/log_scan.h"
 #include "replication/log/wal/segment_files.h"
 #include "replication/log/wal/watermark_file.h"
@@ -23,7 +24,7 @@ namespace {
 class Inspector {
  public:
   Inspector(FileSystem* files, const InspectOptions& options, std::ostream& out)
-      : files_(files), options_(options), out_(out) {}
+      : files_(files), options_(options), out_(out), streams_(files, options.directory) {}
 
   absl::StatusOr<Inspection> Run() {
     StoreConfig config;
@@ -36,8 +37,10 @@ class Inspector {
     if (options_.frames) PrintFrames();
     groups_.TakeRecords(contents_);
     if (!groups_.Replay(scan_)) Report("the segments contain data of an unknown group");
+    WARREN_RETURN_IF_ERROR(FindStreamFiles());
     PrintGroups();
     if (options_.verify) WARREN_RETURN_IF_ERROR(VerifyStore());
+    if (options_.verify) WARREN_RETURN_IF_ERROR(VerifyStreamFiles());
     out_ << (found_.damage == 0 ? "no damage found\n"
                                 : absl::StrCat("faults: ", found_.damage, "\n"));
     return found_;
@@ -129,6 +132,36 @@ class Inspector {
     }
   }
 
+  absl::Status FindStreamFiles() {
+    WARREN_ASSIGN_OR_RETURN(const std::vector<StreamFile> files, streams_.List());
+    uint64_t bytes = 0;
+    for (const StreamFile& file : files) {
+      bytes += file.bytes;
+      GroupState* const group = groups_.Find(file.group);
+      if (group != nullptr && file.segment <= contents_.log.retired) group->stream_files.Add(file);
+    }
+    if (!files.empty()) out_ << "streams: " << files.size() << " files, " << bytes << " bytes\n";
+    for (const auto& [no, group] : groups_.groups()) {
+      group->LoseInFiles(group->stream_files.IndexesWithoutFile());
+    }
+    return absl::OkStatus();
+  }
+
+  // Reports only damage of entries that are needed and have no newer copy.
+  absl::Status VerifyStreamFiles() {
+    for (const auto& [no, group] : groups_.groups()) {
+      if (options_.group.has_value() && *options_.group != group->id()) continue;
+      for (const StreamFile& file : group->stream_files.files()) {
+        if (options_.group.has_value()) out_ << "  " << streams_.PathOf(file) << "\n";
+        WARREN_ASSIGN_OR_RETURN(base::IntervalSet damaged, streams_.FindDamage(file, group->id()));
+        if (!damaged.empty()) damaged.IntersectWith(group->stream_files.IndexesIn(file));
+        const uint64_t lost = group->LoseInFiles(std::move(damaged));
+        if (lost > 0) Report(absl::StrCat(streams_.PathOf(file), ": damaged entries: ", lost));
+      }
+    }
+    return absl::OkStatus();
+  }
+
   void PrintGroups() {
     for (const auto& [no, group] : groups_.groups()) {
       if (options_.group.has_value() && *options_.group != group->id()) continue;
@@ -176,7 +209,8 @@ class Inspector {
   }
 
   void VerifyEntry(const GroupState& group, raft::Index index, std::string_view value) {
-    // Entries in segments take precedence.
+    // Entries in segments and in stream files take precedence.
+    if (group.stream_files.indexes().Contains(index.value())) return;
     if (group.places().Find(index).has_value() || group.missing().Contains(index.value())) return;
     const absl::StatusOr<raft::Entry> entry =
         raft::DecodeEntry(group.id(), index, base::Bytes::Copy(value));
@@ -194,6 +228,7 @@ class Inspector {
   FileSystem* const files_;
   const InspectOptions& options_;
   std::ostream& out_;
+  const StreamDirectory streams_;
   std::unique_ptr<Store> store_;
   Store::Contents contents_;
   LogScan scan_;

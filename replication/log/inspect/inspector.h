@@ -17,7 +17,7 @@ struct InspectOptions {
   std::string directory;
   bool frames = false;                 // Show every frame with its items.
   std::optional<raft::GroupId> group;  // Show only this group, with its entries.
-  bool verify = true;                  // Read and check every entry of the store.
+  bool verify = true;                  // Read and check every entry that has left its segment.
 };
 
 struct Inspection {

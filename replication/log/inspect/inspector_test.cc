@@ -75,6 +75,23 @@ TEST_F(InspectTest, ReportsDamage) {
   EXPECT_THAT(out_.str(), HasSubstr("FAULT segment"));
 }
 
+TEST_F(InspectTest, ReportsDamagedAndMissingStreamFiles) {
+  EXPECT_THAT(log_.CreateStream(8), IsOk());
+  EXPECT_THAT(log_.Append(8, MakeEntries(2, 4, 1, 500)), IsOk());
+  EXPECT_THAT(log_.Snapshot(8, MakeSnapshot(4, 1, {2, 3, 4})), IsOk());
+  log_.FillSegments(4);
+  log_.MaintainAll();
+  log_.Close();
+  EXPECT_EQ(Faults(), 0) << out_.str();
+  const auto file = std::filesystem::directory_iterator(options_.directory + "/streams")->path();
+  std::filesystem::resize_file(file, 700);
+  EXPECT_EQ(Faults(), 1);
+  EXPECT_THAT(out_.str(), HasSubstr(".v1: damaged entries: 2"));
+  std::filesystem::remove(file);
+  EXPECT_EQ(Faults(), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("group 8: entries 2 to 4 are missing"));
+}
+
 TEST_F(InspectTest, ChangesNothing) {
   log_.Close();
   const auto times = [this] {

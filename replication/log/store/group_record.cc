@@ -45,10 +45,11 @@ absl::StatusOr<std::string_view> Unseal(GroupNo group, std::string_view bytes) {
     return Damaged(group, "the checksum is wrong");
   const uint8_t version = static_cast<uint8_t>(body[0]);
   if (version == 0) return Damaged(group, "version 0");
-  if (version > kRecordVersion) {
+  const uint8_t version_max = group.IsNone() ? kRecordVersion : kRecordVersionWithFiles;
+  if (version > version_max) {
     return absl::UnimplementedError(absl::StrCat("record of group no ", group.value(),
                                                  " has version ", version,
-                                                 ", this program supports up to ", kRecordVersion));
+                                                 ", this program supports up to ", version_max));
   }
   return body.substr(1);
 }
@@ -111,6 +112,13 @@ std::optional<raft::TermRuns> GetTerms(Decoder* decoder) {
   return raft::TermRuns::FromRuns(std::move(runs), last);
 }
 
+absl::StatusOr<base::IntervalSet> DecodeIndexes(GroupNo group, std::string_view bytes) {
+  WARREN_ASSIGN_OR_RETURN(base::IntervalSet set, base::IntervalSet::Deserialize(bytes),
+                          absl::StrCat("group no ", group.value()));
+  if (set.empty()) return Damaged(group, "an empty set of entries must be encoded as no bytes");
+  return set;
+}
+
 // Returns whether index and term are both 0 or both set.
 bool IsWhole(const raft::EntryId& id) {
   return (id.index == raft::Index()) == (id.term == raft::Term());
@@ -121,8 +129,9 @@ bool IsWhole(const raft::EntryId& id) {
 std::string EncodeGroupRecord(const GroupRecord& record) {
   const raft::EntryId snapshot =
       record.snapshot != nullptr ? record.snapshot->last.id : raft::EntryId{};
+  const bool has_files = !record.in_stream_files.empty();
   std::string out;
-  base::PutFixed8(&out, kRecordVersion);
+  base::PutFixed8(&out, has_files ? kRecordVersionWithFiles : kRecordVersion);
   base::PutFixed8(&out, record.hard_state.amnesiac ? kAmnesiac : 0);
   base::PutFixed64(&out, record.id.value());
   Put(&out, record.as_of);
@@ -138,6 +147,7 @@ std::string EncodeGroupRecord(const GroupRecord& record) {
   Put(&out, snapshot.term);
   PutTerms(record.terms, &out);
   base::PutLengthPrefixed(&out, record.missing.empty() ? "" : record.missing.Serialize());
+  if (has_files) base::PutLengthPrefixed(&out, record.in_stream_files.Serialize());
   return Seal(record.no, std::move(out));
 }
 
@@ -163,16 +173,17 @@ absl::StatusOr<DecodedGroupRecord> DecodeGroupRecord(GroupNo no, std::string_vie
   decoded.snapshot.term = decoder.Get<raft::Term>();
   std::optional<raft::TermRuns> terms = GetTerms(&decoder);
   const std::string_view missing = decoder.LengthPrefixed();
+  const bool has_files = static_cast<uint8_t>(bytes[0]) == kRecordVersionWithFiles;
+  const std::string_view in_files = has_files ? decoder.LengthPrefixed() : "";
   if (!terms || !decoder.AtEnd() || flags > kAmnesiac) return Damaged(no, "is invalid");
   if (!IsWhole(decoded.snapshot))
     return Damaged(no, "the snapshot has an index without a term, or a term without an index");
   record.terms = *std::move(terms);
   if (!missing.empty()) {
-    absl::StatusOr<base::IntervalSet> set = base::IntervalSet::Deserialize(missing);
-    if (!set.ok()) return base::Annotate(set.status(), absl::StrCat("group no ", no.value()));
-    if (set->empty())
-      return Damaged(no, "an empty set of missing entries must be encoded as no bytes");
-    record.missing = *std::move(set);
+    WARREN_ASSIGN_OR_RETURN(record.missing, DecodeIndexes(no, missing));
+  }
+  if (has_files) {
+    WARREN_ASSIGN_OR_RETURN(record.in_stream_files, DecodeIndexes(no, in_files));
   }
   record.snapshot_is_new = false;
   return decoded;

@@ -94,11 +94,22 @@ TEST(GroupRecordTest, RecordOfAnotherGroupIsDamage) {
               StatusIs(absl::StatusCode::kDataLoss, HasSubstr("group no 8")));
 }
 
+TEST(GroupRecordTest, OnlyARecordWithStreamFilesHasVersionTwo) {
+  GroupRecord record = FullRecord();
+  EXPECT_EQ(EncodeGroupRecord(record)[0], 1);
+  record.in_stream_files.InsertRange(2, 4);
+  const std::string bytes = EncodeGroupRecord(record);
+  EXPECT_EQ(bytes[0], 2);
+  const auto decoded = DecodeGroupRecord(GroupNo(7), bytes);
+  ASSERT_TRUE(decoded.ok()) << decoded.status();
+  EXPECT_EQ(decoded->record.in_stream_files, record.in_stream_files);
+}
+
 TEST(GroupRecordTest, LaterVersionIsReportedAsSuch) {
   std::string bytes = EncodeGroupRecord(FullRecord());
-  bytes[0] = 2;
+  bytes[0] = 3;
   EXPECT_THAT(DecodeGroupRecord(GroupNo(7), Resealed(GroupNo(7), bytes)),
-              StatusIs(absl::StatusCode::kUnimplemented, HasSubstr("version 2")));
+              StatusIs(absl::StatusCode::kUnimplemented, HasSubstr("version 3")));
 }
 
 TEST(GroupRecordTest, TrailingBytesAreDamage) {

@@ -68,6 +68,7 @@ absl::Status LogFixture::Open() {
   platform.listener = &listener;
   platform.random = [this] { return rng_.Next(); };
   platform.compacts_by_itself = false;
+  platform.is_stream = [this](const raft::Snapshot&) { return has_streams; };
   platform.bug = bug;
   absl::StatusOr<std::unique_ptr<LogEngine>> engine =
       LogEngine::Open(config, std::move(platform), &recovery);
@@ -86,6 +87,15 @@ Write LogFixture::MakeWrite(uint64_t group) {
 absl::Status LogFixture::Create(uint64_t group) {
   raft::Recovered first;
   first.hard_state.term = raft::Term(1);
+  return engine_->Create(raft::GroupId(group), first, MakeWrite(group).ticket);
+}
+
+absl::Status LogFixture::CreateStream(uint64_t group) {
+  has_streams = true;
+  raft::Recovered first;
+  first.hard_state.term = raft::Term(1);
+  first.snapshot = MakeSnapshot(1, 1);
+  first.base = first.snapshot->last;
   return engine_->Create(raft::GroupId(group), first, MakeWrite(group).ticket);
 }
 

@@ -51,6 +51,7 @@ class LogFixture {
 
   LogConfig config;
   PlantedBug bug = PlantedBug::kNone;
+  bool has_streams = false;  // Groups that are created or recovered with a snapshot are streams.
   RecordingListener listener;
   base::ManualClock clock;
   Recovery recovery;
@@ -64,6 +65,7 @@ class LogFixture {
   // Returns a write for `group` with a ticket that contains its number.
   Write MakeWrite(uint64_t group);
   absl::Status Create(uint64_t group);
+  absl::Status CreateStream(uint64_t group);  // Its first entry will have index 2.
   absl::Status Append(uint64_t group, std::vector<raft::Entry> entries);
   absl::Status Snapshot(uint64_t group, raft::SnapshotRef snapshot);
   void WriteAll();     // Writes everything that was submitted.

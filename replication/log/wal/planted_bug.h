@@ -23,8 +23,10 @@ enum class PlantedBug : uint8_t {
   kDirectoryNotSynced,      // The name of a new segment file may be lost in a power failure.
   kDamageTakenForTornTail,  // Recovery stops at the first damage without reporting it.
   kHardStateLeftBehind,     // Retiring a segment deletes the last copy of a hard state.
+  kStreamFileNotSynced,     // A segment retires before its stream files are durable.
+  kStreamFileRemovedEarly,  // A stream file is removed before the snapshot is durable.
 };
-inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 13> kPlantedBugNames = {
     "none",
     "recycle-before-move-synced",
     "life-not-checked",
@@ -36,6 +38,8 @@ inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {
     "directory-not-synced",
     "damage-taken-for-torn-tail",
     "hard-state-left-behind",
+    "stream-file-not-synced",
+    "stream-file-removed-early",
 };
 
 }  // namespace warren::log

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "replication/log/disk/aligned_buffer.h"
 #include "replication/log/disk/file_system.h"
 #include "replication/log/wal/planted_bug.h"
+#include "replication/log/wal/sectors.h"
 #include "replication/log/wal/segment_header.h"
 #include "replication/log/wal/types.h"
 
@@ -30,10 +32,24 @@ struct Segment {
   std::unique_ptr<File> file;
 };
 
-// Reads `bytes` of content at content offset `offset` of the frame that starts at `block`. Returns
+// Content of a segment, such as one entry.
+struct SegmentPiece {
+  uint32_t offset = 0;  // The content offset, relative to the start of the file.
+  uint32_t bytes = 0;
+
+  // `offset` is relative to the frame that starts at `block`.
+  static SegmentPiece InFrame(uint32_t block, uint32_t offset, uint32_t bytes) {
+    return {.offset = block * static_cast<uint32_t>(kBlockContentBytes) + offset, .bytes = bytes};
+  }
+  uint64_t end() const { return uint64_t{offset} + bytes; }
+};
+// Returns whether a read of the pieces from `first` to `last` should include `next`.
+bool IsReadTogether(SegmentPiece first, SegmentPiece last, SegmentPiece next);
+// Reads the pieces with one access, and returns them without the gaps between them. Returns
 // DATA_LOSS if a sector does not have the tag of this life. Works with direct and buffered files.
-absl::StatusOr<base::Bytes> ReadFromSegment(const Segment& segment, uint32_t block, uint32_t offset,
-                                            uint32_t bytes);
+// Requires: there is a piece, none is empty, and they are in ascending order.
+absl::StatusOr<base::Bytes> ReadFromSegment(const Segment& segment,
+                                            std::span<const SegmentPiece> pieces);
 
 struct SegmentFilesConfig {
   std::string directory;

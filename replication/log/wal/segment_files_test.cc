@@ -23,6 +23,11 @@ using warren::testing::StatusIs;
 
 constexpr uint32_t kBlocks = 16;
 
+absl::StatusOr<base::Bytes> ReadPiece(const Segment& segment, uint32_t block, uint32_t offset,
+                                      uint32_t bytes) {
+  return ReadFromSegment(segment, std::vector{SegmentPiece::InFrame(block, offset, bytes)});
+}
+
 class SegmentFilesTest : public ::testing::Test {
  protected:
   SegmentFilesConfig Config() {
@@ -251,10 +256,10 @@ TEST_F(SegmentFilesTest, ReadsContentAcrossBlocks) {
   WARREN_ASSERT_OK(segment->file->Write(2 * kBlockBytes, {buffer.data(), buffer.size()}));
   for (int round = 0; round < 300; ++round) {
     const size_t offset = rng_.Below(content.size());
-    const size_t bytes = rng_.Below(content.size() - offset);
+    const size_t bytes = 1 + rng_.Below(content.size() - offset);
     WARREN_ASSERT_OK_AND_ASSIGN(
         const base::Bytes read,
-        ReadFromSegment(*segment, 2, static_cast<uint32_t>(offset), static_cast<uint32_t>(bytes)));
+        ReadPiece(*segment, 2, static_cast<uint32_t>(offset), static_cast<uint32_t>(bytes)));
     ASSERT_EQ(read, std::string_view(content).substr(offset, bytes));
   }
 }
@@ -264,21 +269,21 @@ TEST_F(SegmentFilesTest, IgnoresDataOfEarlierUses) {
   WARREN_ASSERT_OK_AND_ASSIGN(const auto first, files->Prepare());
   WriteBlock(*first, 1, 'x');
   WriteBlock(*first, 2, 'y');
-  WARREN_EXPECT_OK(ReadFromSegment(*first, 1, 0, 8000));
+  WARREN_EXPECT_OK(ReadPiece(*first, 1, 0, 8000));
   files->Release(SegmentNo(1));
   WARREN_ASSERT_OK_AND_ASSIGN(const auto second, files->Prepare());
   WriteBlock(*second, 1, 'z');
   // The first life has ended, and the second one does not cover all blocks yet.
-  EXPECT_THAT(ReadFromSegment(*first, 1, 0, 10), StatusIs(absl::StatusCode::kDataLoss));
-  WARREN_EXPECT_OK(ReadFromSegment(*second, 1, 0, kBlockContentBytes));
-  EXPECT_THAT(ReadFromSegment(*second, 1, 0, kBlockContentBytes + 1),
+  EXPECT_THAT(ReadPiece(*first, 1, 0, 10), StatusIs(absl::StatusCode::kDataLoss));
+  WARREN_EXPECT_OK(ReadPiece(*second, 1, 0, kBlockContentBytes));
+  EXPECT_THAT(ReadPiece(*second, 1, 0, kBlockContentBytes + 1),
               StatusIs(absl::StatusCode::kDataLoss));
 }
 
 TEST_F(SegmentFilesTest, DoesNotReadBeyondTheFrames) {
   WARREN_ASSERT_OK_AND_ASSIGN(const auto segment, Open()->Prepare());
-  EXPECT_THAT(ReadFromSegment(*segment, kBlocks - 1, 0, 1), StatusIs(absl::StatusCode::kDataLoss));
-  EXPECT_THAT(ReadFromSegment(*segment, 1, UINT32_MAX, 1), StatusIs(absl::StatusCode::kDataLoss));
+  EXPECT_THAT(ReadPiece(*segment, kBlocks - 1, 0, 1), StatusIs(absl::StatusCode::kDataLoss));
+  EXPECT_THAT(ReadPiece(*segment, 0, UINT32_MAX, 1), StatusIs(absl::StatusCode::kDataLoss));
 }
 
 // ---- Old tags ---------------------------------------------------------------------------------

@@ -8,11 +8,18 @@
 
 namespace warren::log {
 
-absl::StatusOr<base::Bytes> ReadFromSegment(const Segment& segment, uint32_t block, uint32_t offset,
-                                            uint32_t bytes) {
-  if (bytes == 0) return base::Bytes();
-  const uint64_t first = block + offset / kBlockContentBytes;
-  const uint64_t last = block + (uint64_t{offset} + bytes - 1) / kBlockContentBytes;
+// Larger reads cost less per byte, but read the gaps in between.
+bool IsReadTogether(SegmentPiece first, SegmentPiece last, SegmentPiece next) {
+  constexpr uint32_t kReadBytesMax = 1024 * 1024;
+  constexpr uint32_t kGapBytesMax = 16 * 1024;
+  return next.offset >= last.end() && next.offset - last.end() <= kGapBytesMax &&
+         next.end() - first.offset <= kReadBytesMax;
+}
+
+absl::StatusOr<base::Bytes> ReadFromSegment(const Segment& segment,
+                                            std::span<const SegmentPiece> pieces) {
+  const uint64_t first = pieces.front().offset / kBlockContentBytes;
+  const uint64_t last = (pieces.back().end() - 1) / kBlockContentBytes;
   if (last + 1 >= segment.life.blocks) {
     return absl::DataLossError(
         absl::StrCat(segment.file->path(), ": block ", last, " is outside of the frames"));
@@ -23,17 +30,21 @@ absl::StatusOr<base::Bytes> ReadFromSegment(const Segment& segment, uint32_t blo
   if (read != raw.size()) {
     return absl::DataLossError(absl::StrCat(segment.file->path(), ": ends within block ", last));
   }
-  const size_t begin = offset % kBlockContentBytes;
-  const size_t sector_last = (begin + bytes - 1) / kSectorContentBytes;
-  for (size_t sector = begin / kSectorContentBytes; sector <= sector_last; ++sector) {
-    if (TagOf(raw.data(), sector) != segment.life.tag) {
-      return absl::DataLossError(
-          absl::StrCat(segment.file->path(), ": sector ", first * kSectorsPerBlock + sector,
-                       " does not belong to segment ", segment.life.number.value()));
-    }
-  }
+  size_t bytes = 0;
+  for (const SegmentPiece& piece : pieces) bytes += piece.bytes;
   base::BytesBuilder content(bytes);
-  ReadContent(raw.data(), begin, bytes, content.Extend(bytes));
+  for (const SegmentPiece& piece : pieces) {
+    const size_t begin = piece.offset - first * kBlockContentBytes;
+    const size_t sector_last = (begin + piece.bytes - 1) / kSectorContentBytes;
+    for (size_t sector = begin / kSectorContentBytes; sector <= sector_last; ++sector) {
+      if (TagOf(raw.data(), sector) != segment.life.tag) {
+        return absl::DataLossError(
+            absl::StrCat(segment.file->path(), ": sector ", first * kSectorsPerBlock + sector,
+                         " does not belong to segment ", segment.life.number.value()));
+      }
+    }
+    ReadContent(raw.data(), begin, piece.bytes, content.Extend(piece.bytes));
+  }
   return content.Freeze();
 }
 

@@ -262,6 +262,29 @@ checks['lives on heartbeats alone'] = () => session(async (connection) => {
 checks['changes its secret'] = () => session(
   (connection) => connection.updateSecret(Buffer.from(AMQP_PASSWORD), 'rotation'));
 
+checks['reads a stream twice, from an offset and from a time'] = () => session(async (connection) => {
+  const channel = await connection.createConfirmChannel();
+  const name = `conformance-js-${randomUUID()}`;
+  await channel.assertQueue(name, {arguments: {'x-queue-type': 'stream'}});
+  const bodies = Array.from({length: 5000}, (_, i) => `${i}`);
+  for (const body of bodies) channel.sendToQueue(name, Buffer.from(body));
+  await channel.waitForConfirms();
+  await channel.prefetch(100);
+  const read = (start) => new Promise((resolve) => {
+    const got = [];
+    channel.consume(name, (message) => {
+      if (!message) return;
+      channel.ack(message);
+      got.push(message.content.toString());
+      if (got.at(-1) === bodies.at(-1)) resolve(got);
+    }, {arguments: {'x-stream-offset': start}});
+  });
+  const [rest, all] = await Promise.all([read(1234), read({'!': 'timestamp', value: 1})]);
+  assert.deepStrictEqual(rest, bodies.slice(1234));
+  assert.deepStrictEqual(all, bodies);
+  await channel.deleteQueue(name);
+});
+
 checks['speaks TLS'] = async () => {
   if (!AMQP_TLS_PORT) return 'no TLS port was given';
   const tls = {protocol: 'amqps', hostname: 'localhost', port: Number(AMQP_TLS_PORT)};

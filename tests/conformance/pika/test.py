@@ -9,6 +9,7 @@ from datetime import datetime
 import pika
 import pika.exceptions
 
+import tests.conformance.pika.streams  # noqa: F401 (it registers its checks)
 from tests.conformance import checks
 from tests.conformance.checks import Skip, check, expect
 

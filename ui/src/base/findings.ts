@@ -92,8 +92,12 @@ function ofNode(node: Row): Finding[] {
   return found;
 }
 
+// A stream keeps its messages, so they are no backlog.
+const isQueue = (queue: Row) => queue.type !== "stream";
+
 function ofQueues({ queues, idle }: Figures): Finding[] {
   const growing = queues
+    .filter(isQueue)
     .filter((queue) => (field(queue, "messages_details.rate") ?? 0) >= 1 && queue.messages >= GROWN)
     .slice(0, 5)
     .map((queue) => ({
@@ -107,6 +111,7 @@ function ofQueues({ queues, idle }: Figures): Finding[] {
     }));
   const named = new Set(growing.map((each) => each.to.join("/")));
   const forgotten = idle
+    .filter(isQueue)
     .filter((queue) => queue.consumers === 0 && queue.messages_ready > 0)
     .filter((queue) => !named.has(["queues", queue.vhost, queue.name].join("/")))
     .slice(0, 5)

@@ -69,18 +69,27 @@ function StopCheck({ node }: { node: string }) {
 function Leaders({ names }: { names: string[] }) {
   const { data } = useLive<Row[]>("/api/queues?columns=node,type", 30);
   if (!data) return null;
-  const quorum = data.filter((queue) => queue.type === "quorum");
-  const counts = names.map((name) => quorum.filter((queue) => queue.node === name).length);
-  const changes = balance(names, counts);
-  const moves = movesOf(changes);
-  const most = Math.max(1, ...counts);
+  // Each type is balanced by itself.
+  const changesOf = (type: string) =>
+    balance(
+      names,
+      names.map((name) => data.filter((queue) => queue.type === type && queue.node === name).length),
+    );
+  const [quorum, streams] = [changesOf("quorum"), changesOf("stream")];
+  const changes = quorum.map(({ name, now, then }, i) => ({
+    name,
+    now: now + streams[i]!.now,
+    then: then + streams[i]!.then,
+  }));
+  const moves = movesOf(quorum) + movesOf(streams);
+  const most = Math.max(1, ...changes.map(({ now }) => now));
   const call = (): Call => ({
     method: "POST",
     path: "/api/rebalance/queues",
     command: command("warrenctl", "rebalance", "all"),
   });
   return (
-    <Panel title="Leaders of quorum queues">
+    <Panel title="Leaders of quorum queues and streams">
       <ul class="bars">
         {changes.map(({ name, now, then }) => (
           <li key={name}>

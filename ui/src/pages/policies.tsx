@@ -17,6 +17,7 @@ const TARGETS: [string, string][] = [
   ["queues", "queues"],
   ["classic_queues", "classic queues"],
   ["quorum_queues", "quorum queues"],
+  ["streams", "streams"],
   ["exchanges", "exchanges"],
 ];
 

@@ -13,6 +13,7 @@ import { Browse } from "./browse";
 import { GetMessages, MoveMessages, Publish } from "./messages";
 import { Replication } from "./replicas";
 import { lengthLines, trafficLines } from "./overview";
+import { BrowseStream, POSITION_COLUMNS, StreamClients, StreamFacts } from "./stream";
 
 export const CONSUMER_COLUMNS: Column[] = [
   {
@@ -95,9 +96,11 @@ function Danger({ queue }: { queue: Row }) {
     });
   return (
     <div class="buttons">
-      <button type="button" onClick={purge}>
-        Purge…
-      </button>
+      {queue.type !== "stream" && (
+        <button type="button" onClick={purge}>
+          Purge…
+        </button>
+      )}
       <button type="button" class="danger" onClick={remove}>
         Delete…
       </button>
@@ -110,6 +113,7 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
   const { data: queue, error } = useLive<Row>(`${path}?${samplesOf(OBJECT_RANGES)}`);
   if (!queue) return <NotLoaded name={name} error={error} />;
   const stats = queue.message_stats ?? {};
+  const isStream = queue.type === "stream";
   return (
     <>
       <header class="title">
@@ -123,7 +127,11 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
       <Problem error={error} />
       <div class="columns">
         <Panel>
-          <Chart title="Queued messages" lines={lengthLines(queue)} format={short} />
+          <Chart
+            title={isStream ? "Stored messages" : "Queued messages"}
+            lines={lengthLines(queue)}
+            format={short}
+          />
         </Panel>
         <Panel>
           <Chart title="Messages per second" lines={trafficLines(queue)} format={short} />
@@ -131,17 +139,21 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
       </div>
       <div class="columns">
         <Panel title="Messages">
-          <Facts
-            rows={[
-              ["Ready", count(queue.messages_ready)],
-              ["Unacked", count(queue.messages_unacknowledged)],
-              ["Total", `${count(queue.messages)} (${bytes(queue.message_bytes)})`],
-              ["Delayed", count(queue.messages_delayed)],
-              ["Arriving", rate(stats.publish_details?.rate ?? 0)],
-              ["Delivered", rate(stats.deliver_get_details?.rate ?? 0)],
-              ["Acknowledged", rate(stats.ack_details?.rate ?? 0)],
-            ]}
-          />
+          {isStream ? (
+            <StreamFacts queue={queue} />
+          ) : (
+            <Facts
+              rows={[
+                ["Ready", count(queue.messages_ready)],
+                ["Unacked", count(queue.messages_unacknowledged)],
+                ["Total", `${count(queue.messages)} (${bytes(queue.message_bytes)})`],
+                ["Delayed", count(queue.messages_delayed)],
+                ["Arriving", rate(stats.publish_details?.rate ?? 0)],
+                ["Delivered", rate(stats.deliver_get_details?.rate ?? 0)],
+                ["Acknowledged", rate(stats.ack_details?.rate ?? 0)],
+              ]}
+            />
+          )}
         </Panel>
         <Panel title="Queue">
           <Facts
@@ -157,21 +169,22 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
           />
         </Panel>
       </div>
-      <Panel title="Consumers">
+      <Panel title={isStream ? "Consumers with AMQP or STOMP" : "Consumers"}>
         <LocalTable
           name="consumers"
-          rows={queue.consumer_details ?? []}
-          columns={CONSUMER_COLUMNS}
+          rows={(queue.consumer_details ?? []).filter((each: Row) => !isStream || each.channel_details?.name)}
+          columns={isStream ? [...CONSUMER_COLUMNS, ...POSITION_COLUMNS] : CONSUMER_COLUMNS}
           rowKey={(each) => `${each.channel_details?.name} ${each.consumer_tag}`}
-          empty={<p>No client consumes from this queue.</p>}
+          empty={<p>{isStream ? "There are none." : "No client consumes from this queue."}</p>}
         />
       </Panel>
+      {isStream && <StreamClients queue={queue} />}
       <Bindings vhost={vhost} queue={name} />
-      {queue.type === "quorum" && <Replication vhost={vhost} name={name} />}
-      <Browse vhost={vhost} queue={name} />
+      {queue.members && <Replication vhost={vhost} name={name} />}
+      {isStream ? <BrowseStream queue={queue} /> : <Browse vhost={vhost} queue={name} />}
       <Publish vhost={vhost} exchange="" routingKey={name} />
-      <GetMessages vhost={vhost} queue={name} />
-      <MoveMessages vhost={vhost} queue={name} />
+      {!isStream && <GetMessages vhost={vhost} queue={name} />}
+      {!isStream && <MoveMessages vhost={vhost} queue={name} />}
     </>
   );
 }

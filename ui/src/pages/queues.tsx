@@ -3,7 +3,7 @@ import { bytes, count, rate } from "../base/format";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { go, to, vhost } from "../base/route";
-import { Arguments, QUEUE_ARGUMENTS, toObject, type Entry } from "../parts/arguments";
+import { Arguments, QUEUE_ARGUMENTS, STREAM_ARGUMENTS, toObject, type Entry } from "../parts/arguments";
 import { Badge, Empty, Fold, QueueLink, State } from "../parts/bits";
 import { Action, Check, Choice, Text, useForm, type Form } from "../parts/form";
 import { ServerTable, type Column } from "../parts/table";
@@ -14,6 +14,7 @@ const FEATURES: [argument: string, short: string, title: string][] = [
   ["x-expires", "Exp", "the queue expires when it is not used"],
   ["x-max-length", "Lim", "limited number of messages"],
   ["x-max-length-bytes", "Lim B", "limited size"],
+  ["x-max-age", "Age", "old messages are deleted"],
   ["x-dead-letter-exchange", "DLX", "has a dead letter exchange"],
   ["x-max-priority", "Pri", "has priorities"],
   ["x-single-active-consumer", "SAC", "one active consumer at a time"],
@@ -120,7 +121,7 @@ function AddQueue() {
   const host = values.vhost || firstVhost(vhosts);
   const call = (): Call => {
     const given = { ...toObject(values.entries), "x-queue-type": values.type };
-    const durable = values.type === "quorum" || values.durable;
+    const durable = values.type !== "classic" || values.durable;
     return {
       method: "PUT",
       path: api("queues", host, values.name),
@@ -154,6 +155,7 @@ function AddQueue() {
           options={[
             ["quorum", "quorum: replicated"],
             ["classic", "classic: on one node"],
+            ["stream", "stream: replicated, keeps its messages"],
           ]}
         />
         {values.type === "classic" && <Check form={form} name="durable" label="Durable" />}
@@ -161,7 +163,7 @@ function AddQueue() {
           label="Arguments"
           entries={values.entries}
           onChange={(entries) => form.set("entries", entries)}
-          suggestions={QUEUE_ARGUMENTS}
+          suggestions={values.type === "stream" ? STREAM_ARGUMENTS : QUEUE_ARGUMENTS}
         />
       </Action>
     </Fold>

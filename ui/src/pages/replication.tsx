@@ -1,4 +1,4 @@
-// Shows how many log entries the replicas of quorum queues lack.
+// Shows how many log entries the replicas of quorum queues and streams lack.
 import { api } from "../base/call";
 import { count } from "../base/format";
 import type { Row } from "../base/json";
@@ -61,15 +61,15 @@ export const Replication = () => (
   <>
     <h1>Replication</h1>
     <p class="lead">
-      Quorum queues are stored on several nodes. A follower that is far behind cannot become the leader
-      immediately.
+      Quorum queues and streams are stored on several nodes. A follower that is far behind cannot become the
+      leader immediately.
     </p>
     <ServerTable
-      name="quorum queues"
+      name="replicated queues"
       path={(vhost) => (vhost ? api("raft-groups", vhost) : "/api/raft-groups")}
       columns={COLUMNS}
       rowKey={(group) => `${group.vhost} ${group.name}`}
-      empty={<Empty title="There are no quorum queues." />}
+      empty={<Empty title="There are no quorum queues or streams." />}
     />
   </>
 );

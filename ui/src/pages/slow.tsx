@@ -13,7 +13,7 @@ interface Page {
 const top = (path: string, sort: string, columns: string) =>
   `${path}?page=1&page_size=50&sort=${sort}&sort_reverse=true&columns=${columns}`;
 
-const QUEUE = "name,vhost,messages,messages_ready,messages_details.rate,consumers";
+const QUEUE = "name,vhost,type,messages,messages_ready,messages_details.rate,consumers";
 
 const WEEK = 7 * 24 * 3_600_000;
 const lasts = (time: number) =>

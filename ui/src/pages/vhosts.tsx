@@ -67,7 +67,7 @@ function PutVhost({ old }: { old?: Row }) {
       {!old && <Text form={form} name="name" label="Name" required />}
       <Text form={form} name="description" label="Description" />
       <Text form={form} name="tags" label="Tags" hint="Separated by commas" />
-      <Choice form={form} name="type" label="Default queue type" options={["quorum", "classic"]} />
+      <Choice form={form} name="type" label="Default queue type" options={["quorum", "classic", "stream"]} />
       <Check form={form} name="tracing" label="Tracing" hint="Copies each message to amq.rabbitmq.trace" />
     </Action>
   );

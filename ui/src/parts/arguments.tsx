@@ -131,11 +131,30 @@ export const QUEUE_ARGUMENTS: Suggestion[] = [
   },
 ];
 
+const MAX_AGE: Suggestion = {
+  name: "x-max-age",
+  kind: "text",
+  hint: "how long a stream keeps messages: 7D, 12h",
+};
+
+export const STREAM_ARGUMENTS: Suggestion[] = [
+  MAX_AGE,
+  { name: "x-max-length-bytes", kind: "number", hint: "maximum size of all messages, in bytes" },
+  {
+    name: "x-stream-max-segment-size-bytes",
+    kind: "number",
+    hint: "size of the parts in which old messages are deleted",
+  },
+  { name: "x-stream-filter-size-bytes", kind: "number", hint: "size of the filter of a chunk: 16 to 255" },
+  { name: "x-initial-cluster-size", kind: "number", hint: "number of replicas" },
+];
+
 // Policy keys are queue arguments without "x-". Policies cannot set the arguments that are excluded here.
 export const POLICY_KEYS: Suggestion[] = QUEUE_ARGUMENTS.filter(
   (each) =>
     !["x-single-active-consumer", "x-max-priority", "x-quorum-initial-group-size"].includes(each.name),
 )
+  .concat(MAX_AGE)
   .map((each) => ({ ...each, name: each.name.slice(2) }))
   .concat([
     { name: "alternate-exchange", kind: "text", hint: "where an exchange sends unroutable messages" },

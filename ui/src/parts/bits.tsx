@@ -196,6 +196,7 @@ const STATES: Record<string, Tone> = {
   blocked: "bad",
   blocking: "warn",
   down: "bad",
+  minority: "bad",
   terminated: "bad",
   starting: "warn",
   idle: "plain",

@@ -34,6 +34,20 @@ management.ssl.certfile = /etc/warren/tls/tls.crt
 management.ssl.keyfile = /etc/warren/tls/tls.key
 {{- end }}
 {{- end }}
+{{- if .Values.stream.enabled }}
+warren.plugins.rabbitmq_stream = true
+warren.plugins.rabbitmq_stream_management = true
+{{- if .Values.auth.tls.enabled }}
+stream.listeners.ssl.default = 5551
+{{- end }}
+{{- if .Values.auth.tls.only }}
+stream.listeners.tcp = none
+{{- end }}
+{{- if .Values.stream.advertisedHost }}
+stream.advertised_port = {{ .Values.service.ports.stream }}
+stream.advertised_tls_port = {{ .Values.service.ports.streamTls }}
+{{- end }}
+{{- end }}
 {{- if or .Values.stomp.enabled .Values.webStomp.enabled }}
 warren.plugins.rabbitmq_stomp = true
 {{- if .Values.auth.tls.enabled }}
@@ -75,9 +89,13 @@ load_definitions = /etc/warren/definitions/load_definition.json
 {{- end }}
 {{- end -}}
 
-{{- /* The open ports of STOMP, as a list in YAML. `value` is the key in service.ports. */ -}}
-{{- define "warren.stompPorts" -}}
+{{- /* The open ports of the stream protocol and STOMP, as a list in YAML. `value` is the key in service.ports. */ -}}
+{{- define "warren.pluginPorts" -}}
 {{- $tls := .Values.auth.tls }}
+{{- if .Values.stream.enabled }}
+{{ if not $tls.only }}- {name: stream, port: 5552, value: stream}{{ end }}
+{{ if $tls.enabled }}- {name: streams, port: 5551, value: streamTls}{{ end }}
+{{- end }}
 {{- if or .Values.stomp.enabled .Values.webStomp.enabled }}
 {{ if not $tls.only }}- {name: stomp, port: 61613, value: stomp}{{ end }}
 {{ if $tls.enabled }}- {name: stomps, port: 61614, value: stompTls}{{ end }}

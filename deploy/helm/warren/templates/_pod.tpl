@@ -32,6 +32,14 @@ tolerations: {{- toYaml . | nindent 2 }}
 # Pods have this label since Kubernetes 1.35. With older versions the value is empty.
 - name: WARREN_WARREN__CLUSTER__ZONE
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+{{- if .Values.stream.enabled }}
+{{- $pod := printf "$(WARREN_NODE_NAME).%s-nodes.$(POD_NAMESPACE).svc" (include "warren.fullname" .) }}
+# Stream clients connect to the host that a node tells them.
+{{- range list "HOST" "TLS_HOST" }}
+- name: WARREN_STREAM__ADVERTISED_{{ . }}
+  value: {{ default $pod $.Values.stream.advertisedHost }}
+{{- end }}
+{{- end }}
 {{- with .Values.extraEnvVars }}
 {{- toYaml . | nindent 0 }}
 {{- end }}

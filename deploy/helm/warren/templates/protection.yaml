@@ -23,7 +23,7 @@ spec:
     matchLabels: {{- include "warren.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: amqp}, {port: amqps}{{- range include "warren.stompPorts" . | fromYamlArray }}, {port: {{ .name }}}{{ end }}]
+    - ports: [{port: amqp}, {port: amqps}{{- range include "warren.pluginPorts" . | fromYamlArray }}, {port: {{ .name }}}{{ end }}]
       {{- with .Values.networkPolicy.clients }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}

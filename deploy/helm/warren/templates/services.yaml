@@ -19,7 +19,7 @@ spec:
     {{- if .Values.auth.tls.enabled }}
     - {name: amqps, port: {{ $ports.amqpTls }}, targetPort: amqps, appProtocol: amqps}
     {{- end }}
-    {{- range include "warren.stompPorts" . | fromYamlArray }}
+    {{- range include "warren.pluginPorts" . | fromYamlArray }}
     - {name: {{ .name }}, port: {{ get $ports .value }}, targetPort: {{ .name }}}
     {{- end }}
     {{- if .Values.auth.tls.only }}

@@ -85,7 +85,7 @@ spec:
             {{- if .Values.auth.tls.enabled }}
             - {name: amqps, containerPort: 5671}
             {{- end }}
-            {{- range include "warren.stompPorts" . | fromYamlArray }}
+            {{- range include "warren.pluginPorts" . | fromYamlArray }}
             - {name: {{ .name }}, containerPort: {{ .port }}}
             {{- end }}
             - {name: management, containerPort: {{ ternary 15671 15672 .Values.auth.tls.only }}}

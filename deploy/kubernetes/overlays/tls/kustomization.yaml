@@ -1,5 +1,5 @@
-# The overlay production with TLS: clients use port 5671, browsers use port 15671, and nodes authenticate each other by
-# certificates. Only metrics and health checks are not encrypted.
+# The overlay production with TLS: clients use the ports 5671 and 5551, browsers use port 15671, and nodes authenticate
+# each other by certificates. Only metrics and health checks are not encrypted.
 # The secrets warren-tls and warren-peer-tls hold tls.crt, tls.key and ca.crt: docs/kubernetes.md
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -17,4 +17,10 @@ patches:
         value: {name: amqps, port: 5671, targetPort: amqps, appProtocol: amqps}
       - op: replace
         path: /spec/ports/1
+        value: {name: streams, port: 5551, targetPort: streams}
+      - op: replace
+        path: /spec/ports/2
         value: {name: management, port: 15671, targetPort: management, appProtocol: https}
+  - target: {kind: NetworkPolicy, name: warren}
+    patch: |
+      - {op: replace, path: /spec/ingress/0/ports/2, value: {port: streams}}

@@ -10,6 +10,8 @@ spec:
           ports:
             - {name: amqp, containerPort: 5672, $patch: delete}
             - {name: amqps, containerPort: 5671}
+            - {name: stream, containerPort: 5552, $patch: delete}
+            - {name: streams, containerPort: 5551}
             - {name: management, containerPort: 15672, $patch: delete}
             - {name: management, containerPort: 15671}
           volumeMounts:

@@ -1,0 +1,57 @@
+#include "broker/clients/stream_selection.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/ports/stream_handle.h"
+#include "cluster/access/fingerprint.h"
+
+namespace warren::broker {
+
+cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table& arguments,
+                                  const ClientPlatform& platform, Consumer::Options* options) {
+  using amqp::Refuse;
+  using amqp::ReplyCode;
+  const std::string name =
+      absl::StrCat("stream queue '", queue.name, "' in vhost '", queue.vhost, "'");
+  if (options->prefetch == 0) {
+    return Refuse(ReplyCode::kPreconditionFailed, "consumer prefetch count is not set for " + name);
+  }
+  if (options->no_ack) {
+    return Refuse(ReplyCode::kNotImplemented, "automatic acknowledgement not supported by " + name);
+  }
+  const amqp::Value* const offset = arguments.Find("x-stream-offset");
+  const auto start = stream::OffsetSpecOf(offset, {absl::ToUnixMillis(platform.wall_now())});
+  if (!start) {
+    return Refuse(
+        ReplyCode::kPreconditionFailed,
+        absl::StrCat("failed consuming from ", name, ": invalid_max_age; x-stream-offset ",
+                     "must be first, last, next, a number, a timestamp or an age"));
+  }
+  StreamSelection selection = {.start = *start};
+  if (const amqp::Value* const filter = arguments.Find("x-stream-filter")) {
+    for (const amqp::Value& each : filter->AsArray() ? *filter->AsArray() : amqp::Array{*filter}) {
+      selection.filter_values.push_back(*each.AsString());
+    }
+  }
+  if (selection.filter_values.size() > kFilterValuesMax) {
+    return Refuse(ReplyCode::kPreconditionFailed,
+                  absl::StrCat("x-stream-filter has more than ", kFilterValuesMax, " values"));
+  }
+  const amqp::Value* const unfiltered = arguments.Find("x-stream-match-unfiltered");
+  selection.matches_unfiltered = unfiltered != nullptr && *unfiltered->AsBool();
+  // The rest of the frame is for its own fields, and for the headers of links.
+  selection.properties_bytes_max = platform.config->frame_bytes_max - 1024;
+  if (options->link) {  // It starts again if an operator gives it another offset.
+    const uint64_t id = cluster::Fingerprint(absl::StrCat(options->link->id.value()),
+                                             offset == nullptr ? "" : offset->ToText());
+    selection.resume_as = absl::StrCat("warren-link-", absl::Hex(id));
+  }
+  options->selection = std::make_shared<StreamSelection>(std::move(selection));
+  return std::nullopt;
+}
+
+}  // namespace warren::broker

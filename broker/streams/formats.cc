@@ -1,0 +1,232 @@
+#include "broker/streams/formats.h"
+
+#include <type_traits>
+#include <utility>
+
+#include "queue/command_codec.h"
+#include "replication/protocol/message_codec_io.h"
+
+namespace warren::broker::streams {
+namespace {
+
+using replication::codec_internal::For;
+using replication::codec_internal::MessageParser;
+using replication::codec_internal::MessageWriter;
+
+constexpr uint8_t kFormatVersion = 1;
+
+// Each function describes a type for both directions; see message_codec_io.h. They are members, so
+// that their order does not matter.
+template <typename Io>
+class Fields {
+ public:
+  explicit Fields(Io* io) : io_(*io) {}
+
+  template <typename T>
+  using Ref = For<Io, T>&;
+
+  template <typename... Values>
+  void All(Values&... values) {
+    (Of(values), ...);
+  }
+
+  // ---- Basic types
+
+  void Of(Ref<bool> value) { io_.Flags(value); }
+  void Of(Ref<uint16_t> value) { io_.Small(value); }
+  void Of(Ref<uint32_t> value) { io_.Small(value); }
+  void Of(Ref<uint64_t> value) { io_.Number(value); }
+  void Of(Ref<std::string> value) { io_.Text(value, UINT32_MAX); }
+  void Of(Ref<base::Bytes> value) { io_.Content(value); }
+  void Of(Ref<GroupRole> value) { io_.Choice(value, GroupRole::kRefused); }
+  void Of(Ref<stream::NamedOffset> value) { io_.Choice(value, stream::NamedOffset::kNext); }
+  void Of(Ref<stream::Timestamp> value) {
+    auto ms = static_cast<uint64_t>(value.ms);
+    io_.Number(ms);
+    if constexpr (Io::kReads) value.ms = static_cast<int64_t>(ms);
+  }
+
+  // Ids and ordinals. Clients choose some of them, so all values are valid.
+  template <typename T>
+  requires std::is_same_v<decltype(T().value()), uint64_t>
+  void Of(T& id) {
+    uint64_t number = id.value();
+    io_.Number(number);
+    if constexpr (Io::kReads) id = T(number);
+  }
+
+  template <typename T>
+  requires requires(T optional) { optional.has_value(); }
+  void Of(T& optional) {
+    io_.Optional(optional, [this](Io&, auto& value) { this->Of(value); });
+  }
+
+  template <typename T>
+  requires std::is_same_v<std::remove_const_t<T>, std::vector<typename T::value_type>>
+  void Of(T& list) {
+    io_.List(list, 1, [this](Io&, auto& element) { this->Of(element); });
+  }
+
+  template <typename T>
+  requires requires(T variant) { variant.valueless_by_exception(); }
+  void Of(T& variant) {
+    auto index = static_cast<uint8_t>(variant.index());
+    io_.Byte(index);
+    if constexpr (Io::kReads) Select<0>(index, variant);
+    std::visit([this](auto& alternative) { this->Of(alternative); }, variant);
+  }
+
+  // ---- Parts
+
+  void Of(Ref<TrackedValue> v) { All(v.reference, v.value); }
+  void Of(Ref<ConsumerGroupName> v) { All(v.name, v.partition); }
+  void Of(Ref<Attendance::Member> v) { All(v.id, v.group, v.released); }
+  void Of(Ref<Attendance> v) { All(v.consumers, v.members); }
+  void Of(Ref<queue::ProducerStamp> v) { All(v.producer, v.epoch, v.sequence, v.floor); }
+  void Of(Ref<Position> v) { All(v.index, v.offset); }
+  void Of(Ref<Content> v) {
+    All(v.entries, v.records);
+    io_.Fixed32(v.crc);
+    All(v.filter, v.data);
+  }
+
+  // ---- Calls and their results
+
+  void Of(Ref<AppendCall::Named> v) { All(v.reference, v.first, v.ids); }
+  void Of(Ref<AppendCall::Stamped> v) { All(v.entry, v.stamp); }
+  void Of(Ref<AppendCall> v) {
+    All(v.writer, v.incarnation, v.number, v.previous, v.named, v.stamped, v.offsets, v.attendance,
+        v.content);
+  }
+  void Of(Ref<queue::RefusedMessage> v) {
+    Of(v.slot);
+    io_.Choice(v.reason, queue::Refusal::kRemoved);
+  }
+  void Of(Ref<AppendResult> v) { All(v.is_unknown, v.refused); }
+  void Of(Ref<StatusCall>) {}
+  void Of(Ref<StreamStatus> v) {
+    All(v.leader, v.first, v.next, v.last_chunk, v.first_time, v.last_time, v.bytes, v.segments,
+        v.consumers);
+  }
+  void Of(Ref<TrackingCall>) {}
+  void Of(Ref<StreamGroupMember> v) { All(v.group, v.node, v.role); }
+  void Of(Ref<StreamTracking> v) { All(v.publishers, v.offsets, v.members); }
+  void Of(Ref<TrackedCall> v) {
+    io_.Choice(v.what, StreamHandle::Tracked::kOffset);
+    Of(v.reference);
+  }
+  void Of(Ref<TrackedResult> v) { Of(v.value); }
+  void Of(Ref<LocateCall> v) { Of(v.start); }
+  void Of(Ref<LocateResult> v) { All(v.chunk, v.message); }
+  void Of(Ref<WatchCall> v) { All(v.writer, v.version); }
+  void Of(Ref<WatchResult::Role> v) { All(v.id, v.role, v.turn); }
+  void Of(Ref<WatchResult> v) { All(v.version, v.is_attending, v.roles); }
+  void Of(Ref<ReadCall> v) { All(v.from, v.bytes_max, v.filter_values, v.matches_unfiltered); }
+  void Of(Ref<StreamChunk> v) {  // Without the data.
+    auto& header = v.header;
+    All(header.entries, header.records, header.timestamp, header.epoch, header.first_offset);
+    io_.Fixed32(header.crc);
+  }
+  void Of(Ref<ReadResult> v) { All(v.next, v.last_chunk, v.chunks); }
+
+  // ---- Log entries and snapshots
+
+  void Of(Ref<queue::Tick>) {}
+  void Of(Ref<queue::Remove>) {}
+  void Of(Ref<queue::Configure> v) {
+    std::string bytes;
+    if constexpr (!Io::kReads) queue::EncodeCommand(v, &bytes);
+    Of(bytes);
+    if constexpr (Io::kReads) {
+      const queue::Command command = queue::DecodeCommand(bytes).value_or(queue::Tick());
+      if (const auto* const found = std::get_if<queue::Configure>(&command)) v = *found;
+      if (!v.config.stream || !v.config.Validate().ok()) io_.Fail("invalid settings");
+    }
+  }
+  void Of(Ref<Appended> v) {
+    All(v.writer, v.node, v.incarnation, v.number, v.has_refusals, v.publishers, v.stamps,
+        v.offsets, v.attendance);
+  }
+  void Of(Ref<Expelled> v) { All(v.node, v.incarnation); }
+  void Of(Ref<RecordHead> v) { All(v.offset, v.content); }
+  void Of(Ref<Record> v) { All(v.head, v.change); }
+  void Of(Ref<Segment> v) { All(v.first, v.first_time, v.last_time, v.bytes, v.gap); }
+  void Of(Ref<Attendant> v) { All(v.writer, v.node, v.incarnation, v.consumers); }
+  void Of(Ref<GroupMember> v) { All(v.writer, v.group, v.role); }
+  void Of(Ref<Image> v) {
+    All(v.config, v.now, v.end, v.last_chunk, v.segments, v.bytes_after_last_chunk, v.batches,
+        v.refused_batches, v.publishers, v.offsets, v.producers, v.groups_version, v.attendants,
+        v.members);
+  }
+
+ private:
+  template <size_t kIndex, typename Variant>
+  void Select(size_t index, Variant& variant) {
+    if constexpr (kIndex == std::variant_size_v<Variant>) {
+      io_.Fail("unknown kind");
+    } else if (index == kIndex) {
+      variant.template emplace<kIndex>();
+    } else {
+      Select<kIndex + 1>(index, variant);
+    }
+  }
+
+  Io& io_;
+};
+
+}  // namespace
+
+template <typename T>
+base::Bytes Encode(const T& value) {
+  MessageWriter out;
+  out.Byte(kFormatVersion);
+  Fields(&out).Of(value);
+  return out.Finish().Flatten();
+}
+
+template <typename T>
+std::optional<T> Decode(const base::Bytes& bytes) {
+  MessageParser in(bytes);
+  if (in.Byte() != kFormatVersion) return std::nullopt;
+  T value{};
+  Fields(&in).Of(value);
+  if (!std::is_same_v<T, RecordHead>) in.ExpectEnd();
+  return in.ok() ? std::optional(std::move(value)) : std::nullopt;
+}
+
+#define WARREN_STREAM_FORMAT(T)          \
+  template base::Bytes Encode(const T&); \
+  template std::optional<T> Decode(const base::Bytes&)
+WARREN_STREAM_FORMAT(Call);
+WARREN_STREAM_FORMAT(AppendResult);
+WARREN_STREAM_FORMAT(StreamStatus);
+WARREN_STREAM_FORMAT(StreamTracking);
+WARREN_STREAM_FORMAT(TrackedResult);
+WARREN_STREAM_FORMAT(LocateResult);
+WARREN_STREAM_FORMAT(WatchResult);
+WARREN_STREAM_FORMAT(RecordHead);
+WARREN_STREAM_FORMAT(Record);
+WARREN_STREAM_FORMAT(Image);
+#undef WARREN_STREAM_FORMAT
+
+replication::MachineParts EncodeChunks(ReadResult result) {
+  replication::MachineParts answer;
+  answer.parts.reserve(result.chunks.size() + 1);
+  answer.parts.push_back(Encode(result));
+  for (StreamChunk& chunk : result.chunks) answer.parts.push_back(std::move(chunk.data));
+  return answer;
+}
+
+std::optional<ReadResult> DecodeChunks(replication::MachineParts answer) {
+  if (answer.parts.empty()) return std::nullopt;
+  std::optional<ReadResult> result = Decode<ReadResult>(answer.parts.front());
+  if (!result || result->chunks.size() + 1 != answer.parts.size()) return std::nullopt;
+  for (size_t i = 0; i < result->chunks.size(); ++i) {
+    StreamChunk& chunk = result->chunks[i];
+    chunk.data = std::move(answer.parts[i + 1]);
+    chunk.header.data_bytes = static_cast<uint32_t>(chunk.data.size());
+  }
+  return result;
+}
+
+}  // namespace warren::broker::streams

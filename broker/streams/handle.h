@@ -1,0 +1,15 @@
+// The handle of a shard to a stream.
+
+#pragma once
+
+#include <cstdint>
+
+#include "broker/queues/session_handles.h"
+
+namespace warren::broker::streams {
+
+// Returns the function with which a shard creates its handles; they also implement StreamHandle.
+// `random` must differ for each shard of each process.
+SessionHandles::MakeHandleFn HandleMaker(uint64_t random);
+
+}  // namespace warren::broker::streams

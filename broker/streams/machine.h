@@ -1,0 +1,50 @@
+// Machine: the replicated state of a stream.
+
+#pragma once
+
+#include "absl/status/statusor.h"
+
+#include "broker/streams/consumer_groups.h"
+#include "broker/streams/duplicates.h"
+#include "broker/streams/formats.h"
+#include "broker/streams/segments.h"
+#include "queue/inspection.h"
+
+namespace warren::broker::streams {
+
+// Has nothing for each message, and no position of a consumer: the messages are in the log, and the
+// leader has decided their offsets before it proposed them.
+//
+// Deterministic. Thread safety: a plain value.
+class Machine {
+ public:
+  // Requires: config.Validate().ok(), and config.stream is set.
+  explicit Machine(const queue::QueueConfig& config) : config_(config) {}
+  static absl::StatusOr<Machine> Restore(const base::Bytes& snapshot);
+  base::Bytes TakeSnapshot() const;
+
+  // `record` is the payload of `entry`. Returns whether retention has deleted entries.
+  bool Apply(const raft::Entry& entry, const Record& record, PlantedBug bug = PlantedBug::kNone);
+
+  const queue::QueueConfig& config() const { return config_; }
+  raft::LogTime now() const { return now_; }
+  const Segments& segments() const { return segments_; }
+  const Duplicates& duplicates() const { return duplicates_; }
+  const ConsumerGroups& groups() const { return groups_; }
+  std::optional<uint64_t> FindTracked(const TrackedCall& call) const;
+
+  StreamStatus GetStatus() const;  // Without the leader.
+  StreamTracking GetTracking() const;
+  queue::Counts GetCounts() const;
+  size_t MemoryBytes() const;
+
+ private:
+  queue::QueueConfig config_;
+  raft::LogTime now_;
+  Segments segments_;
+  Duplicates duplicates_;
+  RecentValues<kReferencesMax> offsets_;
+  ConsumerGroups groups_;
+};
+
+}  // namespace warren::broker::streams

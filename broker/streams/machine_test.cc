@@ -1,0 +1,164 @@
+#include "broker/streams/machine.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+namespace warren::broker::streams {
+namespace {
+
+using queue::kSecond;
+using ::testing::ElementsAre;
+using Role = GroupRole;
+
+queue::QueueConfig ConfigOf(queue::StreamConfig stream, std::optional<uint64_t> bytes_max = {}) {
+  queue::QueueConfig config;
+  config.stream = stream;
+  config.max_length_bytes = bytes_max;
+  return config;
+}
+
+class StreamMachineTest : public ::testing::Test {
+ protected:
+  // Each test also shows that a snapshot has the whole state.
+  void Apply(Change change, Content content = {}) {
+    const base::Bytes payload =
+        Encode(Record{{machine_.segments().end().offset, std::move(content)}, std::move(change)});
+    index_ = index_ + 1;
+    const raft::Entry entry = {.id = {index_, raft::Term(1)},
+                               .time = now_,
+                               .type = raft::EntryType::kNormal,
+                               .payload = payload};
+    Machine restored = Machine::Restore(machine_.TakeSnapshot()).value();
+    restored.Apply(entry, Decode<Record>(payload).value());
+    machine_.Apply(entry, Decode<Record>(payload).value());
+    EXPECT_EQ(restored.TakeSnapshot(), machine_.TakeSnapshot());
+  }
+  // Appends a chunk of ten messages and slightly more than 1,000 bytes.
+  void AppendChunk() {
+    Apply(Appended(),
+          {.entries = 10, .records = 10, .data = base::Bytes::Adopt(std::string(1000, 'x'))});
+  }
+  void Attend(uint64_t shard, std::vector<Attendance::Member> members) {
+    const uint64_t count = members.size();
+    Apply(Appended{.writer = WriterId(shard),
+                   .node = NodeId(shard),
+                   .incarnation = Incarnation(1),
+                   .number = {},
+                   .attendance = Attendance{count, std::move(members)}});
+  }
+  static Attendance::Member Member(std::optional<uint32_t> partition, raft::Index released = {}) {
+    return {MemberId(1), {"group", partition}, released};
+  }
+  std::vector<Role> Roles() const {
+    std::vector<Role> roles;
+    for (const StreamGroupMember& each : machine_.GetTracking().members) roles.push_back(each.role);
+    return roles;
+  }
+
+  Machine machine_{ConfigOf({})};
+  raft::Index index_{1};
+  raft::LogTime now_{1000 * kSecond};
+};
+
+TEST_F(StreamMachineTest, KeepsAtLeastTheLimitInBytes) {
+  machine_ = Machine(ConfigOf({.max_age = {}, .segment_bytes = 2000}, 3000));
+  for (unsigned chunks = 1; chunks <= 20; ++chunks) {
+    AppendChunk();
+    EXPECT_GE(machine_.GetStatus().messages(), std::min(chunks, 3u) * 10);
+    EXPECT_LE(machine_.GetStatus().messages(), 40u);
+  }
+  EXPECT_EQ(machine_.GetStatus().next, stream::Offset(200));
+}
+
+TEST_F(StreamMachineTest, AgeEmptiesAnIdleStreamAndOffsetsContinue) {
+  machine_ = Machine(ConfigOf({.max_age = 10 * kSecond}));
+  AppendChunk();
+  const raft::LogTime due = machine_.segments().NextDeadline(machine_.config()).value();
+  now_ = due - 1;
+  Apply(queue::Tick());
+  EXPECT_EQ(machine_.GetStatus().messages(), 10u);
+  now_ = due;
+  Apply(queue::Tick());
+  EXPECT_EQ(machine_.GetStatus().messages(), 0u);
+  EXPECT_EQ(machine_.segments().NextDeadline(machine_.config()), std::nullopt);
+  AppendChunk();
+  EXPECT_EQ(machine_.GetStatus().first, stream::Offset(10));
+}
+
+TEST_F(StreamMachineTest, ASlowStreamDoesNotKeepOldMessagesUntilASegmentIsFull) {
+  machine_ = Machine(ConfigOf({.max_age = 40 * kSecond}));
+  for (int i = 0; i < 200; ++i, now_ = now_ + kSecond) AppendChunk();
+  EXPECT_GE(machine_.GetStatus().messages(), 400u);
+  EXPECT_LE(machine_.GetStatus().messages(), 520u);
+}
+
+TEST_F(StreamMachineTest, ALowerLimitTakesEffectAtOnce) {
+  machine_ = Machine(ConfigOf({.max_age = {}, .segment_bytes = 1}));
+  for (int i = 0; i < 10; ++i) AppendChunk();
+  Apply(queue::Configure{ConfigOf({.max_age = {}, .segment_bytes = 1}, 2000)});
+  EXPECT_EQ(machine_.GetStatus().first, stream::Offset(80));
+}
+
+TEST_F(StreamMachineTest, ALimitOfZeroKeepsTheLastChunk) {
+  machine_ = Machine(ConfigOf({.max_age = {}, .segment_bytes = 1}, 0));
+  AppendChunk();
+  AppendChunk();
+  Apply(queue::Tick());
+  EXPECT_EQ(machine_.GetStatus().messages(), 10u);
+}
+
+TEST_F(StreamMachineTest, ConsumersNeitherDisplaceMessagesNorFillTheDisk) {
+  machine_ = Machine(ConfigOf({.max_age = {}, .segment_bytes = 1}, 3000));
+  AppendChunk();
+  const raft::Index first = index_;
+  Appended batch;
+  batch.offsets.push_back({std::string(200, 'x'), 1});
+  for (int i = 0; i < 100; ++i) Apply(batch);
+  AppendChunk();
+  EXPECT_EQ(machine_.GetStatus().messages(), 20u);
+  EXPECT_EQ(machine_.segments().KeptUpTo(index_).size(), 2u);
+  EXPECT_EQ(machine_.segments().FirstKeptFrom(first + 1), index_);
+}
+
+TEST_F(StreamMachineTest, StoredOffsetsTakeNoOffsetsAndTheOldestAreForgotten) {
+  Appended batch;
+  for (size_t i = 0; i <= kReferencesMax; ++i) batch.offsets.push_back({std::to_string(i), i});
+  Apply(batch);
+  EXPECT_EQ(machine_.FindTracked({.reference = "0"}), std::nullopt);
+  EXPECT_EQ(machine_.FindTracked({.reference = "1"}), 1u);
+  EXPECT_EQ(machine_.GetStatus().next, stream::Offset(0));
+}
+
+TEST_F(StreamMachineTest, TheNextMemberWaitsUntilTheActiveOneHasReleasedItsTurn) {
+  Attend(1, {Member(1)});
+  const raft::Index turn = index_;
+  Attend(2, {Member(1)});
+  EXPECT_THAT(Roles(), ElementsAre(Role::kReleasing, Role::kWaiting));
+  Attend(1, {Member(1, turn)});
+  EXPECT_THAT(Roles(), ElementsAre(Role::kWaiting, Role::kActive));
+}
+
+TEST_F(StreamMachineTest, TheNextMemberFollowsAnExpelledOne) {
+  Attend(1, {Member({})});
+  Attend(2, {Member({})});
+  Attend(3, {Member(0)});
+  EXPECT_THAT(Roles(), ElementsAre(Role::kActive, Role::kWaiting, Role::kRefused));
+  Apply(Expelled{NodeId(1), Incarnation(1)});
+  EXPECT_THAT(Roles(), ElementsAre(Role::kActive, Role::kRefused));
+  EXPECT_EQ(machine_.GetStatus().consumers, 2u);
+}
+
+TEST_F(StreamMachineTest, NoPrefixOfASnapshotIsAccepted) {
+  AppendChunk();
+  Attend(1, {Member(1)});
+  const base::Bytes snapshot = machine_.TakeSnapshot();
+  for (size_t size = 0; size < snapshot.size(); ++size) {
+    EXPECT_FALSE(Machine::Restore(snapshot.Slice(0, size)).ok()) << size;
+  }
+}
+
+}  // namespace
+}  // namespace warren::broker::streams

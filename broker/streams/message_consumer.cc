@@ -1,0 +1,143 @@
+#include "broker/streams/message_consumer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/messages/message.h"
+
+namespace warren::broker::streams {
+namespace {
+
+constexpr size_t kBytesPerTurn = size_t{256} << 10;
+
+}  // namespace
+
+MessageConsumer::MessageConsumer(Platform platform, QueueConsumer* consumer)
+    : platform_(std::move(platform)),
+      consumer_(consumer),
+      selection_(consumer->selection() == nullptr ? StreamSelection() : *consumer->selection()),
+      subscription_(std::make_unique<Subscription>(platform_.subscriptions,
+                                                   static_cast<Listener*>(this), std::nullopt)) {
+  if (selection_.resume_as.empty()) {
+    StartAt(selection_.start);
+    return;
+  }
+  auto on_found = [this](const absl::StatusOr<std::optional<uint64_t>>& stored) {
+    if (subscription_ == nullptr) return;
+    if (stored.ok()) return StartAt(*stored ? stream::Offset(**stored) : selection_.start);
+    OnEnd(absl::IsNotFound(stored.status()) ? StreamSubscription::End::kDeleted
+                                            : StreamSubscription::End::kUnavailable);
+  };
+  platform_.handle->AsStream()->FindTracked(StreamHandle::Tracked::kOffset, selection_.resume_as,
+                                            lifetime_.Guard(on_found));
+}
+
+void MessageConsumer::StartAt(const stream::OffsetSpec& start) {
+  selection_.start = start;
+  records_of_ = {};
+  subscription_->Start(selection_);
+}
+
+void MessageConsumer::OnStarted(stream::Offset first) {
+  next_ = first;
+  StorePosition();
+  DeliverLater();
+  if (!std::exchange(is_attached_, true)) consumer_->OnAttached(*platform_.handle);
+}
+
+void MessageConsumer::OnEnd(StreamSubscription::End why) {
+  const auto end = platform_.end;  // It destroys this object.
+  const bool has_no_leader = why == StreamSubscription::End::kUnavailable && !is_attached_;
+  end(has_no_leader ? ConsumerEnd::kNoLeader : ConsumerEnd::kQueueGone);
+}
+
+void MessageConsumer::Cancel() {
+  subscription_.reset();
+  platform_.caller->Defer(lifetime_.Guard([end = platform_.end] { end(ConsumerEnd::kCancelled); }));
+}
+
+void MessageConsumer::Grant(uint32_t credit) {
+  credit_ += credit;
+  bytes_since_grant_ = 0;
+  DeliverLater();
+}
+
+void MessageConsumer::Drain(uint32_t credit) {
+  is_draining_ = true;
+  Grant(credit);
+}
+
+void MessageConsumer::Settle(queue::Verdict verdict, queue::KeyRange keys) {
+  const stream::Offset first(keys.first.value() - 1);
+  if (verdict == queue::Verdict::kUndelivered && subscription_ != nullptr && first < next_) {
+    next_ = first;  // The messages exceeded the prefetch limit of the channel.
+    return StartAt(first);
+  }
+  if (verdict != queue::Verdict::kSettle && verdict != queue::Verdict::kDeadLetter) return;
+  if (unacknowledged_.EraseRange(first.value(), keys.last.value() - 1) > 0) StorePosition();
+}
+
+void MessageConsumer::StorePosition() {
+  if (selection_.resume_as.empty()) return;
+  platform_.handle->AsStream()->StoreOffset(
+      selection_.resume_as, stream::Offset(unacknowledged_.First().value_or(next_.value())));
+}
+
+std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message) {
+  while (const StreamChunk* const chunk = subscription_->Peek()) {
+    const std::pair place(chunk->header.first_offset, chunk->data.data());
+    if (std::exchange(records_of_, place) != place) records_ = {place.first, chunk->data.view()};
+    const std::optional<stream::Record> record = records_.Next();
+    if (!record) {
+      subscription_->Next();
+    } else if (record->offset >= next_) {
+      *message = chunk->data.Slice(static_cast<size_t>(record->message.data() - place.second),
+                                   record->message.size());
+      return record;
+    }
+  }
+  return std::nullopt;
+}
+
+void MessageConsumer::DeliverLater() {
+  if (std::exchange(is_delivery_due_, true)) return;
+  platform_.caller->Defer(lifetime_.Guard([this] {
+    is_delivery_due_ = false;
+    Deliver();
+  }));
+}
+
+// The consumer is called last, because it may destroy this object.
+void MessageConsumer::Deliver() {
+  if (subscription_ == nullptr) return;
+  std::vector<replication::DeliveredMessage> messages;
+  size_t bytes = 0;
+  while (credit_ > 0 && bytes < kBytesPerTurn && bytes_since_grant_ < queue::kBytesPerGrantMax) {
+    base::Bytes stored;
+    const std::optional<stream::Record> record = NextRecord(&stored);
+    if (!record) break;
+    const amqp10::Amqp091Message message = platform_.shard->to_amqp091.Convert(
+        stored, {.default_routing_key = platform_.handle->queue()->name,
+                 .stream_offset = record->offset.value(),
+                 .properties_bytes_max = selection_.properties_bytes_max});
+    next_ = record->offset + 1;
+    messages.push_back(
+        {.key = queue::OrderKey(next_.value()),
+         .content = EncodeMessage({message.exchange, message.routing_key, message.properties},
+                                  base::BytesChain(message.body))});
+    if (!selection_.resume_as.empty()) unacknowledged_.Insert(record->offset.value());
+    --credit_;
+    bytes += messages.back().content.size();
+    bytes_since_grant_ += messages.back().content.size();
+  }
+  if (!messages.empty()) {
+    if (bytes >= kBytesPerTurn || is_draining_) DeliverLater();
+    platform_.traffic->delivered += messages.size();
+    consumer_->OnDelivered(*platform_.handle, messages);
+  } else if (std::exchange(is_draining_, false)) {
+    credit_ = 0;
+    consumer_->OnDrained(*platform_.handle);
+  }
+}
+
+}  // namespace warren::broker::streams

@@ -1,0 +1,68 @@
+// MessageConsumer: a subscription whose consumer gets single messages, like that of a queue.
+
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/interval_set.h"
+#include "broker/queues/queue_traffic.h"
+#include "broker/streams/subscriptions.h"
+#include "stream/chunk.h"
+
+namespace warren::broker::streams {
+
+// Unpacks chunks, and converts as many messages as the consumer has credit for.
+//
+// Thread safety: owned by one shard. The consumer is never called during its own calls.
+class MessageConsumer final : private StreamSubscription::Listener {
+ public:
+  struct Platform {
+    Caller* caller = nullptr;
+    Subscriptions* subscriptions = nullptr;
+    ShardState* shard = nullptr;
+    QueueHandle* handle = nullptr;
+    QueueTraffic* traffic = nullptr;
+    std::function<void(ConsumerEnd)> end;  // Destroys this object, and tells the consumer.
+  };
+  MessageConsumer(Platform platform, QueueConsumer* consumer);
+
+  // See QueueHandle.
+  void Cancel();
+  void Grant(uint32_t credit);
+  void Drain(uint32_t credit);
+  void Settle(queue::Verdict verdict, queue::KeyRange keys);
+
+  QueueConsumer* consumer() const { return consumer_; }
+
+ private:
+  void OnStarted(stream::Offset first) override;
+  void OnChunks() override { Deliver(); }
+  void OnEnd(StreamSubscription::End why) override;
+
+  void StartAt(const stream::OffsetSpec& start);
+  // Returns the next message, and sets `message` to its bytes.
+  std::optional<stream::Record> NextRecord(base::Bytes* message);
+  void DeliverLater();
+  void Deliver();
+  void StorePosition();
+
+  const Platform platform_;
+  QueueConsumer* const consumer_;
+  StreamSelection selection_;
+  std::unique_ptr<Subscription> subscription_;  // Null after Cancel().
+  bool is_attached_ = false;
+  // The chunk stays in the subscription, which may drop it and read it again at another address.
+  std::pair<stream::Offset, const char*> records_of_;
+  stream::RecordReader records_{stream::Offset(), ""};
+  stream::Offset next_;  // Earlier messages of a chunk are skipped.
+  uint64_t credit_ = 0;
+  uint64_t bytes_since_grant_ = 0;
+  bool is_draining_ = false;
+  bool is_delivery_due_ = false;
+  base::IntervalSet unacknowledged_;  // Offsets; only for a consumer that resumes.
+  Lifetime lifetime_;
+};
+
+}  // namespace warren::broker::streams

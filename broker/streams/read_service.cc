@@ -1,0 +1,180 @@
+#include "broker/streams/read_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted_bug.h"
+#include "stream/filter.h"
+
+namespace warren::broker::streams {
+namespace {
+
+// A consumer repeats its call more often than this, unless it has ended.
+constexpr absl::Duration kWaitMax = absl::Minutes(2);
+// Ended consumers leave their calls behind, each with its filter. Beyond this size, all waiting
+// calls must be repeated, at most once in kSweepInterval.
+constexpr size_t kWaitingBytesMax = size_t{16} << 20;
+constexpr absl::Duration kSweepInterval = absl::Milliseconds(500);
+constexpr uint32_t kAnswerBytesMax = 1 << 20;
+
+StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record) {
+  return {.header = {.entries = record.content.entries,
+                     .records = record.content.records,
+                     .timestamp = TimestampOf(entry.time),
+                     .epoch = entry.id.term.value(),
+                     .first_offset = record.offset,
+                     .crc = record.content.crc},
+          .data = std::move(record.content.data)};
+}
+
+// Entries of Raft itself are in the log as well.
+std::optional<RecordHead> HeadOf(const raft::Entry& entry) {
+  return entry.type == raft::EntryType::kNormal ? Decode<RecordHead>(entry.payload) : std::nullopt;
+}
+
+}  // namespace
+
+// ---- Reading ------------------------------------------------------------------------------------
+
+void ReadService::Read(const Asker& asker, ReadCall call) {
+  if (!group_->IsComplete()) {
+    return asker.Refuse(group_, absl::StatusCode::kUnavailable, "this replica is being repaired",
+                        group_->leader());
+  }
+  call.bytes_max = std::min(call.bytes_max, kAnswerBytesMax);
+  if (!HasChunksFrom(call.from)) return Wait(asker, std::move(call));
+  call.from = segments_.FirstKeptFrom(call.from);
+  group_->ReadRange(++last_tag_, call.from, segments_.last_chunk().index, call.bytes_max);
+  readings_.emplace(last_tag_, Reading{asker, std::move(call)});
+}
+
+void ReadService::Wait(const Asker& asker, ReadCall call) {
+  const base::MonotonicTime now = clock_.Now();
+  SweepWaiting(now);
+  size_t bytes = sizeof(Waiting);
+  for (const std::string& value : call.filter_values) bytes += sizeof(std::string) + value.size();
+  Waiting& waiting = waiting_[asker];
+  waiting_bytes_ += bytes - waiting.bytes;
+  waiting = {.call = std::move(call), .since = now, .bytes = bytes};
+}
+
+void ReadService::SweepWaiting(base::MonotonicTime now) {
+  const bool is_full = waiting_bytes_ > kWaitingBytesMax;
+  if (now - swept_at_ < (is_full ? kSweepInterval : kWaitMax)) return;
+  swept_at_ = now;
+  std::erase_if(waiting_, [&](const auto& each) {
+    if (!is_full && now - each.second.since <= kWaitMax) return false;
+    each.first.Refuse(group_, absl::StatusCode::kResourceExhausted, "the call must be repeated");
+    waiting_bytes_ -= each.second.bytes;
+    return true;
+  });
+}
+
+void ReadService::OnApplied(const raft::Entry& entry) {
+  if (!waiting_.empty()) fresh_.push_back(entry);
+}
+
+// A call waits only if there was no chunk for it, so all its chunks are fresh.
+void ReadService::Flush() {
+  const bool has_all = std::exchange(has_all_fresh_, true);
+  if (fresh_.empty() && has_all) return;
+  const std::vector<raft::Entry> fresh = std::exchange(fresh_, {});
+  for (auto at = waiting_.begin(); at != waiting_.end();) {
+    if (!HasChunksFrom(at->second.call.from)) {
+      ++at;
+      continue;
+    }
+    Reading reading = {.asker = at->first, .call = std::move(at->second.call)};
+    waiting_bytes_ -= at->second.bytes;
+    at = waiting_.erase(at);
+    auto first = std::ranges::partition_point(
+        fresh, [&](const raft::Entry& entry) { return entry.id.index < reading.call.from; });
+    if (base::IsPlanted<PlantedBug::kStreamChunkSkipped>(bug_) && fresh.end() - first > 1) ++first;
+    if (has_all && first != fresh.end()) {
+      Answer(reading, {first, fresh.end()});
+    } else {
+      Read(reading.asker, std::move(reading.call));
+    }
+  }
+}
+
+void ReadService::Answer(const Reading& reading, std::span<const raft::Entry> entries) {
+  const ReadCall& call = reading.call;
+  stream::FilterMatcher matcher(call.matches_unfiltered ? stream::FilterMatcher::Unfiltered::kMatch
+                                                        : stream::FilterMatcher::Unfiltered::kSkip);
+  for (const std::string& value : call.filter_values) matcher.Add(value);
+  ReadResult result = {.next = call.from, .last_chunk = segments_.last_chunk().offset};
+  result.chunks.reserve(entries.size());
+  size_t bytes = 0;
+  for (const raft::Entry& entry : entries) {
+    bytes += entry.payload.size();
+    if (bytes > call.bytes_max && &entry != entries.data()) break;
+    result.next = entry.id.index + 1;
+    std::optional<RecordHead> record = HeadOf(entry);
+    if (!record || record->content.records == 0) continue;
+    if (!call.filter_values.empty() && !matcher.MayMatch(record->content.filter.view())) continue;
+    result.chunks.push_back(ChunkOf(entry, *std::move(record)));
+  }
+  reading.asker.Answer(group_, EncodeChunks(std::move(result)), group_->leader());
+}
+
+void ReadService::OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::Entry>>& entries) {
+  if (auto search = searches_.extract(tag)) return OnProbed(search.mapped(), entries);
+  auto reading = readings_.extract(tag);
+  if (reading.empty()) return;
+  if (entries.ok()) return Answer(reading.mapped(), *entries);
+  OnUnreadable(std::move(reading.mapped()), entries.status());
+}
+
+void ReadService::OnUnreadable(Reading reading, const absl::Status& why) {
+  const bool was_deleted = !segments_.Keeps(reading.call.from);
+  if (was_deleted) return Read(reading.asker, std::move(reading.call));
+  reading.asker.Refuse(group_, absl::StatusCode::kUnavailable, std::string(why.message()));
+}
+
+// ---- Searching ----------------------------------------------------------------------------------
+
+void ReadService::Locate(const Asker& asker, const stream::OffsetSpec& start) {
+  const auto* const offset = std::get_if<stream::Offset>(&start);
+  Bisect(
+      {.asker = asker,
+       .start = start,
+       .wanted = offset == nullptr ? stream::Offset() : std::min(*offset, segments_.end().offset),
+       .range = segments_.Find(start)});
+}
+
+void ReadService::Bisect(Search search) {
+  const Segments::Range& range = search.range;
+  if (range.from >= range.to.index) {
+    const LocateResult result = {range.to, std::max(range.to.offset, search.wanted)};
+    return search.asker.Answer(group_, AnswerOf(result), group_->leader());
+  }
+  search.probe = search.middle = range.from + (range.to.index - range.from) / 2;
+  Probe(search);
+}
+
+void ReadService::Probe(const Search& search) {
+  group_->ReadRange(++last_tag_, search.probe, search.probe, /*bytes_max=*/1);
+  searches_.emplace(last_tag_, search);
+}
+
+void ReadService::OnProbed(Search search, const absl::StatusOr<std::vector<raft::Entry>>& entries) {
+  if (!segments_.Keeps(search.probe)) return Locate(search.asker, search.start);
+  if (!entries.ok()) {
+    return search.asker.Refuse(group_, absl::StatusCode::kUnavailable,
+                               std::string(entries.status().message()));
+  }
+  const std::optional<RecordHead> record = HeadOf(entries->front());
+  if (!record) {
+    search.probe = search.probe + 1;
+    if (search.probe < search.range.to.index) return Probe(search);
+    search.range.to.index = search.middle;
+  } else if (IsAtOrAfter(entries->front(), *record, search.start)) {
+    search.range.to = {.index = search.middle, .offset = record->offset};
+  } else {
+    search.range.from = search.probe + 1;
+  }
+  Bisect(search);
+}
+
+}  // namespace warren::broker::streams

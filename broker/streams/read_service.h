@@ -1,0 +1,84 @@
+// ReadService: reads the chunks of one replica for consumers on any node.
+
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+#include "base/clock.h"
+#include "broker/streams/asker.h"
+#include "broker/streams/segments.h"
+#include "replication/host/group.h"
+
+namespace warren::broker::streams {
+
+// Knows no consumer, only pending calls: each call states its position. So a consumer can continue
+// on another replica at any time. A call at the end of the stream waits, and gets the next chunks
+// without a read of the log.
+//
+// Thread safety: owned by the group's shard.
+class ReadService {
+ public:
+  // All pointers must outlive it.
+  ReadService(replication::Group* group, const Segments* segments, const base::Clock* clock,
+              PlantedBug bug)
+      : group_(group), segments_(*segments), clock_(*clock), bug_(bug) {}
+
+  void Read(const Asker& asker, ReadCall call);
+  // Searches by bisection, which takes one read for each bit of the number of entries in a segment.
+  void Locate(const Asker& asker, const stream::OffsetSpec& start);
+
+  void OnApplied(const raft::Entry& entry);
+  void OnRestored() { has_all_fresh_ = false; }
+  void OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::Entry>>& entries);
+  void Flush();
+
+  size_t waiting_bytes() const { return waiting_bytes_; }  // Approximate.
+
+ private:
+  struct Reading {
+    Asker asker;
+    ReadCall call;
+  };
+  struct Search {
+    Asker asker;
+    stream::OffsetSpec start;
+    stream::Offset wanted;  // If `start` is an offset: at most the end of the stream.
+    Segments::Range range;
+    raft::Index middle = {};
+    raft::Index probe = {};  // Behind `middle` if the entries before it were not the stream's.
+  };
+  struct Waiting {
+    ReadCall call;
+    base::MonotonicTime since;
+    size_t bytes = 0;
+  };
+
+  bool HasChunksFrom(raft::Index index) const {
+    return segments_.has_chunks() && index <= segments_.last_chunk().index;
+  }
+  void Wait(const Asker& asker, ReadCall call);
+  void SweepWaiting(base::MonotonicTime now);
+  void Answer(const Reading& reading, std::span<const raft::Entry> entries);
+  void OnUnreadable(Reading reading, const absl::Status& why);
+  void Bisect(Search search);
+  void Probe(const Search& search);
+  void OnProbed(Search search, const absl::StatusOr<std::vector<raft::Entry>>& entries);
+
+  replication::Group* const group_;
+  const Segments& segments_;
+  const base::Clock& clock_;
+  const PlantedBug bug_;
+  uint64_t last_tag_ = 0;
+  std::map<uint64_t, Reading> readings_;
+  std::map<uint64_t, Search> searches_;
+  std::map<Asker, Waiting> waiting_;
+  size_t waiting_bytes_ = 0;
+  base::MonotonicTime swept_at_;
+  std::vector<raft::Entry> fresh_;  // Applied during this pass, while calls were waiting.
+  bool has_all_fresh_ = true;
+};
+
+}  // namespace warren::broker::streams

@@ -1,0 +1,151 @@
+#include "broker/streams/segments.h"
+
+#include <algorithm>
+
+#include "base/planted_bug.h"
+
+namespace warren::broker::streams {
+namespace {
+
+// Segments grow with the stream, so that a small segment size cannot make the snapshots large.
+constexpr uint64_t kSegmentsPerSize = 1024;
+// A segment covers at most this part of max_age. Otherwise a slow stream would keep old messages
+// until a segment is full.
+constexpr uint64_t kSegmentsPerAge = 4;
+// A gap begins after this many bytes without a chunk, times the number of segments, because each
+// gap adds a segment.
+constexpr uint64_t kBytesBeforeGap = 4096;
+
+}  // namespace
+
+Segments::Segments(const Image& image)
+    : list_(image.segments),
+      bytes_after_last_chunk_(image.bytes_after_last_chunk),
+      last_chunk_(image.last_chunk),
+      end_(image.end) {
+  for (const Segment& segment : list_) bytes_ += segment.bytes;
+}
+
+void Segments::Add(const raft::Entry& entry, const RecordHead& record,
+                   const queue::QueueConfig& config) {
+  const Position here = {.index = entry.id.index, .offset = record.offset};
+  end_ = {.index = here.index + 1, .offset = here.offset + record.content.records};
+  if (record.content.records == 0) {
+    if (list_.empty() || list_.back().gap) return;
+    bytes_after_last_chunk_ += entry.payload.size();
+    if (bytes_after_last_chunk_ > kBytesBeforeGap * list_.size()) {
+      list_.back().gap = last_chunk_.index + 1;
+    }
+    return;
+  }
+  if (list_.empty() || IsFull(list_.back(), entry.time, *config.stream)) {
+    list_.push_back({.first = here, .first_time = entry.time, .last_time = entry.time});
+  }
+  const uint64_t bytes = stream::kChunkHeaderBytes + record.content.data.size();
+  list_.back().bytes += bytes;
+  list_.back().last_time = entry.time;
+  bytes_ += bytes;
+  bytes_after_last_chunk_ = 0;
+  last_chunk_ = here;
+}
+
+bool Segments::IsFull(const Segment& last, raft::LogTime now,
+                      const queue::StreamConfig& config) const {
+  return last.gap || last.bytes >= std::max(config.segment_bytes, bytes_ / kSegmentsPerSize) ||
+         (config.max_age && now > last.first_time + *config.max_age / kSegmentsPerAge);
+}
+
+std::vector<Segment>::const_iterator Segments::After(raft::Index index) const {
+  return std::ranges::partition_point(
+      list_, [index](const Segment& each) { return each.first.index <= index; });
+}
+
+bool Segments::Keeps(raft::Index index) const {
+  const auto next = After(index);
+  if (next == list_.begin()) return false;
+  const std::optional<raft::Index> gap = std::prev(next)->gap;
+  return !gap || index < *gap;
+}
+
+raft::Index Segments::FirstKeptFrom(raft::Index index) const {
+  return Keeps(index) ? index : After(index)->first.index;
+}
+
+// Raft's own entries after the last one of the stream stay too, because the next chunk may belong
+// to the same segment.
+base::IntervalSet Segments::KeptUpTo(raft::Index last) const {
+  base::IntervalSet kept;
+  for (size_t i = 0; i < list_.size(); ++i) {
+    const raft::Index next = i + 1 < list_.size() ? list_[i + 1].first.index : last + 1;
+    kept.InsertRange(list_[i].first.index.value(), list_[i].gap.value_or(next).value() - 1);
+  }
+  return kept;
+}
+
+bool Segments::Retain(raft::LogTime now, const queue::QueueConfig& config, PlantedBug bug) {
+  const bool is_early = base::IsPlanted<PlantedBug::kStreamRetentionEarly>(bug);
+  const std::optional<queue::Span> age = config.stream->max_age;
+  auto kept = list_.begin();
+  for (; kept != list_.end(); ++kept) {
+    const bool is_old = age && now > (is_early ? kept->first_time : kept->last_time) + *age;
+    // A limit of 0 would otherwise delete each chunk before consumers can read it.
+    const bool is_surplus = config.max_length_bytes && kept + 1 != list_.end() &&
+                            bytes_ - (is_early ? 0 : kept->bytes) >= *config.max_length_bytes;
+    if (!is_old && !is_surplus) break;
+    bytes_ -= kept->bytes;
+  }
+  if (kept == list_.begin()) return false;
+  list_.erase(list_.begin(), kept);
+  return true;
+}
+
+std::optional<raft::LogTime> Segments::NextDeadline(const queue::QueueConfig& config) const {
+  if (list_.empty() || !config.stream->max_age) return std::nullopt;
+  return list_.front().last_time + *config.stream->max_age + 1;
+}
+
+Segments::Range Segments::Find(const stream::OffsetSpec& start) const {
+  if (const auto* const named = std::get_if<stream::NamedOffset>(&start)) {
+    Position at = end_;
+    if (*named == stream::NamedOffset::kFirst) at = first();
+    if (*named == stream::NamedOffset::kLast) at = last_chunk();
+    return {.from = at.index, .to = at};
+  }
+  const auto* const offset = std::get_if<stream::Offset>(&start);
+  for (size_t i = 0; i < list_.size(); ++i) {
+    Position to = i + 1 < list_.size() ? list_[i + 1].first : end_;
+    to.index = list_[i].gap.value_or(to.index);
+    const bool is_here =
+        offset != nullptr ? *offset < to.offset
+                          : std::get<stream::Timestamp>(start) <= TimestampOf(list_[i].last_time);
+    if (is_here) return {.from = list_[i].first.index, .to = to};
+  }
+  return {.from = end_.index, .to = end_};
+}
+
+bool IsAtOrAfter(const raft::Entry& entry, const RecordHead& record,
+                 const stream::OffsetSpec& start) {
+  const auto* const offset = std::get_if<stream::Offset>(&start);
+  if (offset != nullptr) return *offset < record.offset + record.content.records;
+  return std::get<stream::Timestamp>(start) <= TimestampOf(entry.time);
+}
+
+void Segments::AddTo(StreamStatus* status) const {
+  status->first = first().offset;
+  status->next = end_.offset;
+  status->last_chunk = last_chunk().offset;
+  status->bytes = bytes_;
+  status->segments = list_.size();
+  if (!has_chunks()) return;
+  status->first_time = TimestampOf(list_.front().first_time);
+  status->last_time = TimestampOf(list_.back().last_time);
+}
+
+void Segments::AddTo(Image* image) const {
+  image->segments = list_;
+  image->bytes_after_last_chunk = bytes_after_last_chunk_;
+  image->last_chunk = last_chunk_;
+  image->end = end_;
+}
+
+}  // namespace warren::broker::streams

@@ -1,0 +1,248 @@
+#include "broker/streams/subscriptions.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace warren::broker::streams {
+namespace {
+
+// Reads begin small, so that a subscription starts quickly and an idle one needs little memory.
+constexpr uint32_t kReadBytesMin = 64 << 10;
+constexpr uint32_t kReadBytesMax = 1 << 20;
+constexpr size_t kHeldBytesMax = size_t{32} << 20;  // Of one shard.
+// How long a call may wait at a replica before it is renewed.
+constexpr absl::Duration kRenewAfter = absl::Seconds(30);
+constexpr size_t kMembersMax = 1024;  // Of one shard. They are part of the stream's snapshots.
+
+size_t MemoryOf(const StreamChunk& chunk) { return sizeof(chunk) + chunk.data.size(); }
+
+}  // namespace
+
+// ---- One subscription ---------------------------------------------------------------------------
+
+Subscription::Subscription(Subscriptions* owner, Listener* listener,
+                           std::optional<ConsumerGroupName> group)
+    : owner_(*owner),
+      listener_(listener),
+      id_(++owner->shard_.last_member),
+      group_(std::move(group)) {
+  owner_.Add(this);
+}
+
+Subscription::~Subscription() {
+  StopReading();
+  owner_.Remove(this);
+}
+
+void Subscription::Start(const StreamSelection& selection) {
+  StopReading();
+  if (is_ended_) return;
+  ReadCall read = {.from = {},
+                   .bytes_max = kReadBytesMin,
+                   .filter_values = selection.filter_values,
+                   .matches_unfiltered = selection.matches_unfiltered};
+  auto on_found = [this,
+                   read = std::move(read)](const absl::StatusOr<LocateResult>& found) mutable {
+    if (!found.ok()) {
+      return EndWith(absl::IsNotFound(found.status()) ? End::kDeleted : End::kUnavailable);
+    }
+    read.from = found->chunk.index;
+    next_read_ = std::move(read);
+    listener_->OnStarted(found->message);
+  };
+  owner_.writer_.AskInOrder<LocateResult>(LocateCall{selection.start},
+                                          start_.Guard(std::move(on_found)));
+}
+
+void Subscription::Stop() {
+  StopReading();
+  if (turn_ <= released_) return;
+  released_ = turn_;
+  owner_.writer_.OnAttendanceChanged();
+}
+
+void Subscription::StopReading() {
+  start_.End();
+  DropChunks();
+  owner_.caller_.GiveUp(std::exchange(reading_, {}));
+  next_read_.reset();
+  unread_ = {};
+}
+
+const StreamChunk* Subscription::Peek() {
+  if (!chunks_.empty()) return &chunks_.front().chunk;
+  Read();
+  return nullptr;
+}
+
+std::optional<StreamChunk> Subscription::Next() {
+  if (Peek() == nullptr) return std::nullopt;
+  StreamChunk chunk = std::move(chunks_.front().chunk);
+  chunks_.PopFront();
+  Release(MemoryOf(chunk));
+  unread_ = chunk.header.next_offset();
+  Read();
+  return chunk;
+}
+
+void Subscription::Hold(std::vector<StreamChunk> chunks) {
+  std::erase_if(chunks, [this](const auto& each) { return each.header.first_offset < unread_; });
+  if (chunks.empty()) return;
+  ShardState& shard = owner_.shard_;
+  if (!chunks_.empty()) shard.holders.erase(holder_);
+  holder_ = shard.holders.insert(shard.holders.end(), this);
+  for (StreamChunk& chunk : chunks) {
+    chunks_bytes_ += MemoryOf(chunk);
+    shard.held_bytes += MemoryOf(chunk);
+    chunks_.PushBack({std::move(chunk), next_read_->from});
+  }
+  while (shard.held_bytes > kHeldBytesMax && shard.holders.front() != this) {
+    shard.holders.front()->DropChunks();
+  }
+}
+
+// Its listener knows that there were chunks, so it will call Next() or Peek() again.
+void Subscription::DropChunks() {
+  if (chunks_.empty()) return;
+  owner_.caller_.GiveUp(std::exchange(reading_, {}));
+  next_read_->from = chunks_.front().read_from;
+  next_read_->bytes_max = kReadBytesMin;
+  chunks_ = {};
+  Release(chunks_bytes_);
+}
+
+void Subscription::Release(size_t bytes) {
+  chunks_bytes_ -= bytes;
+  owner_.shard_.held_bytes -= bytes;
+  if (chunks_.empty()) owner_.shard_.holders.erase(holder_);
+}
+
+void Subscription::Read() {
+  if (!next_read_ || !reading_.IsNone() || chunks_bytes_ > next_read_->bytes_max) return;
+  const absl::Duration timeout = kRenewAfter * owner_.caller_.context().shard->timeout_factor();
+  reading_ = owner_.caller_.Ask<ReadResult>(
+      *next_read_, timeout,
+      start_.Guard([this](absl::StatusOr<ReadResult> result) { OnRead(std::move(result)); }));
+}
+
+void Subscription::OnRead(absl::StatusOr<ReadResult> result) {
+  reading_ = {};
+  if (absl::IsUnavailable(result.status())) {  // Usually there was no new chunk.
+    next_read_->bytes_max = kReadBytesMin;
+    return Read();
+  }
+  if (!result.ok()) {
+    return EndWith(absl::IsNotFound(result.status()) ? End::kDeleted : End::kUnavailable);
+  }
+  const bool was_empty = chunks_.empty();
+  Hold(std::move(result->chunks));
+  next_read_->from = result->next;
+  next_read_->bytes_max = std::min(2 * next_read_->bytes_max, kReadBytesMax);
+  last_chunk_ = std::max(last_chunk_, result->last_chunk);
+  if (chunks_.empty()) return Read();
+  if (was_empty) listener_->OnChunks();
+}
+
+void Subscription::OnRole(const WatchResult::Role* role) {
+  if (role == nullptr && !is_active_) return;  // It has not been added yet.
+  if (role != nullptr && role->role == GroupRole::kRefused) return EndWith(End::kRefused);
+  const bool has_turn =
+      role != nullptr && role->role != GroupRole::kWaiting && role->turn > released_;
+  const bool is_new = has_turn && std::exchange(turn_, role->turn) != role->turn;
+  const bool is_active = has_turn && role->role == GroupRole::kActive;
+  // A turn that ends before the listener has heard of it is given up at once.
+  if (is_new && !is_active && is_active_ != true) Stop();
+  if (std::exchange(is_active_, is_active) != is_active || (is_new && is_active)) {
+    listener_->OnTurn(is_active);
+  }
+}
+
+void Subscription::EndWith(End why) {
+  if (std::exchange(is_ended_, true)) return;
+  StopReading();
+  owner_.Remove(this);
+  listener_->OnEnd(why);
+}
+
+// ---- All subscriptions --------------------------------------------------------------------------
+
+void Subscriptions::Add(Subscription* subscription) {
+  if (is_ended_) return EndLater(subscription, StreamSubscription::End::kDeleted);
+  if (subscription->group_ && members_ == kMembersMax) {
+    return EndLater(subscription, StreamSubscription::End::kRefused);
+  }
+  members_ += subscription->group_ ? 1 : 0;
+  all_.emplace(subscription->id_, subscription);
+  writer_.OnAttendanceChanged();
+  Watch();
+  if (!subscription->group_) return;
+  writer_.CatchUp(subscription->lifetime_.Guard([this, subscription](CaughtUp result) {
+    if (result == CaughtUp::kLeaderless) {
+      EndLater(subscription, StreamSubscription::End::kUnavailable);
+    }
+  }));
+}
+
+void Subscriptions::Remove(Subscription* subscription) {
+  if (all_.erase(subscription->id_) == 0) return;
+  members_ -= subscription->group_ ? 1 : 0;
+  writer_.OnAttendanceChanged();
+  if (!all_.empty()) return;
+  watch_.End();
+  caller_.GiveUp(watching_);
+  is_watching_ = false;
+}
+
+void Subscriptions::EndLater(Subscription* subscription, StreamSubscription::End why) {
+  caller_.Defer(subscription->lifetime_.Guard([subscription, why] { subscription->EndWith(why); }));
+}
+
+void Subscriptions::End() {
+  is_ended_ = true;
+  for (const auto& [id, each] : all_) EndLater(each, StreamSubscription::End::kDeleted);
+}
+
+void Subscriptions::OnMoved() {
+  for (const auto& [id, each] : all_) {
+    if (each->reading_.IsNone()) continue;
+    caller_.GiveUp(std::exchange(each->reading_, {}));
+    each->Read();
+  }
+}
+
+Attendance Subscriptions::GetAttendance() const {
+  Attendance attendance = {.consumers = all_.size()};
+  for (const auto& [id, each] : all_) {
+    if (each->group_) attendance.members.push_back({id, *each->group_, each->released_});
+  }
+  return attendance;
+}
+
+// Waits for the latest attendance first, so that the answer shows whether the stream has it.
+void Subscriptions::Watch() {
+  if (all_.empty() || is_ended_ || std::exchange(is_watching_, true)) return;
+  writer_.CatchUp(watch_.Guard([this](CaughtUp) {
+    auto on_answer = [this](const absl::StatusOr<WatchResult>& result) {
+      is_watching_ = false;
+      if (result.ok()) OnWatched(*result);
+      Watch();
+    };
+    watching_ = caller_.Ask<WatchResult>(WatchCall{shard_.writer, version_}, kRenewAfter,
+                                         watch_.Guard(on_answer));
+  }));
+}
+
+void Subscriptions::OnWatched(const WatchResult& result) {
+  version_ = result.version;
+  if (!result.is_attending) writer_.OnAttendanceChanged();
+  absl::btree_map<MemberId, const WatchResult::Role*> roles;
+  for (const auto& [id, each] : all_) {
+    if (each->group_) roles.emplace(id, nullptr);
+  }
+  for (const WatchResult::Role& role : result.roles) roles[role.id] = &role;
+  for (const auto& [id, role] : roles) {  // A listener may destroy other subscriptions.
+    if (const auto found = all_.find(id); found != all_.end()) found->second->OnRole(role);
+  }
+}
+
+}  // namespace warren::broker::streams

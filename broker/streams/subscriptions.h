@@ -1,0 +1,107 @@
+// The subscriptions of one shard to a stream.
+
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "absl/container/btree_map.h"
+
+#include "base/ring.h"
+#include "broker/streams/caller.h"
+#include "broker/streams/writer.h"
+
+namespace warren::broker::streams {
+
+class Subscriptions;
+
+// Asks the leader where to start, and then reads from the local replica or any other one. At most
+// one read is pending. If the subscriptions of a shard hold too many chunks, the one that has
+// waited longest drops its chunks, and reads them again when it needs them.
+class Subscription final : public StreamSubscription {
+ public:
+  Subscription(Subscriptions* owner, Listener* listener, std::optional<ConsumerGroupName> group);
+  ~Subscription() override;
+
+  void Start(const StreamSelection& selection) override;
+  void Stop() override;
+  std::optional<StreamChunk> Next() override;
+  stream::Offset last_chunk() const override { return last_chunk_; }
+  // Returns the chunk that Next() would return, or null. Valid until the end of this turn.
+  const StreamChunk* Peek();
+
+ private:
+  friend class Subscriptions;
+
+  struct Held {
+    StreamChunk chunk;
+    raft::Index read_from;
+  };
+
+  void StopReading();
+  void Hold(std::vector<StreamChunk> chunks);
+  void DropChunks();
+  void Release(size_t bytes);
+  void Read();
+  void OnRead(absl::StatusOr<ReadResult> result);
+  void OnRole(const WatchResult::Role* role);  // Null: the stream does not know the member.
+  void EndWith(End why);
+
+  Subscriptions& owner_;
+  Listener* const listener_;
+  const MemberId id_;
+  const std::optional<ConsumerGroupName> group_;
+  bool is_ended_ = false;
+
+  std::optional<ReadCall> next_read_;  // Set while it has started.
+  replication::RequestId reading_;
+  base::Ring<Held> chunks_;
+  size_t chunks_bytes_ = 0;
+  std::list<Subscription*>::iterator holder_;  // Valid while it holds chunks.
+  stream::Offset unread_;                      // Earlier chunks were returned before.
+  stream::Offset last_chunk_;
+  Lifetime start_;  // Of the latest Start().
+
+  raft::Index turn_;               // The latest one that the listener has had.
+  raft::Index released_;           // See Attendance::Member.
+  std::optional<bool> is_active_;  // As last told to the listener.
+  Lifetime lifetime_;
+};
+
+// Tells the stream about the shard's consumers, and watches for the turns of those in groups. The
+// stream removes the consumers of an unreachable node; they are added again when it is back.
+//
+// Thread safety: owned by one shard.
+class Subscriptions {
+ public:
+  // All pointers must outlive it.
+  Subscriptions(Caller* caller, Writer* writer, ShardState* shard)
+      : caller_(*caller), writer_(*writer), shard_(*shard) {}
+
+  Attendance GetAttendance() const;
+  void End();      // The stream was deleted.
+  void OnMoved();  // A replica at which reads wait may have been removed.
+  bool empty() const { return all_.empty(); }
+
+ private:
+  friend class Subscription;
+
+  void Add(Subscription* subscription);
+  void Remove(Subscription* subscription);
+  void EndLater(Subscription* subscription, StreamSubscription::End why);
+  void Watch();
+  void OnWatched(const WatchResult& result);
+
+  Caller& caller_;
+  Writer& writer_;
+  ShardState& shard_;
+  absl::btree_map<MemberId, Subscription*> all_;
+  size_t members_ = 0;
+  bool is_ended_ = false;
+  uint64_t version_ = 0;
+  Lifetime watch_;
+  replication::RequestId watching_;
+  bool is_watching_ = false;  // Also while it waits for the batch with the attendance.
+};
+
+}  // namespace warren::broker::streams

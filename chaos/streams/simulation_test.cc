@@ -1,0 +1,166 @@
+#include "chaos/streams/simulation.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "gtest/gtest.h"
+
+#include "broker/streams/replica.h"
+
+namespace warren::stream_sim {
+namespace {
+
+using node_sim::FaultKind;
+
+std::string ViolationOf(const seed_runs::SeedResult& result) {
+  return result.violation ? result.violation->rule + ": " + result.violation->details : "";
+}
+
+RunSetup WithoutFaults(uint64_t seed) {
+  RunSetup setup = DrawSetup(seed);
+  setup.cluster.every = {};
+  setup.cluster.move_every = Duration(0);
+  setup.cluster.partitions = {};
+  setup.cluster.network = {};
+  setup.cluster.chaos = Seconds(4);
+  setup.isolates = false;
+  return setup;
+}
+
+TEST(StreamSimTest, FixedSeedsHaveNoViolations) {
+  seed_runs::Tally tally;
+  for (uint64_t seed = 1; seed <= 5; ++seed) {
+    const seed_runs::SeedResult result = Simulate(DrawSetup(seed));
+    EXPECT_EQ(ViolationOf(result), "") << "seed " << seed;
+    tally.Add(result.tally);
+  }
+  // The runs contain enough events to find faults.
+  EXPECT_GT(tally.Of("confirmed"), 3000u);
+  EXPECT_GT(tally.Of("read"), 20'000u);
+  EXPECT_GT(tally.Of("deleted"), 1000u);
+  EXPECT_GT(tally.Of("turns"), 10u);
+}
+
+TEST(StreamSimTest, SeedDeterminesTheRun) {
+  EXPECT_EQ(Simulate(DrawSetup(2)).hash, Simulate(DrawSetup(2)).hash);
+}
+
+TEST(StreamSimTest, StreamsWorkInASlowNetwork) {
+  RunSetup setup = WithoutFaults(1);
+  setup.cluster.network.delay_min = setup.cluster.network.delay_max = Milliseconds(400);
+  EXPECT_EQ(ViolationOf(Simulate(setup)), "");
+}
+
+TEST(StreamSimTest, FindsEachPlantedBug) {
+  const std::pair<broker::PlantedBug, std::string> bugs[] = {
+      {broker::PlantedBug::kStreamConfirmedEarly, ""},
+      {broker::PlantedBug::kStreamRetryStoredTwice, "StoredOnce"},
+      {broker::PlantedBug::kStreamOffsetsReused, ""},
+      {broker::PlantedBug::kStreamChunkSkipped, "NoOffsetIsSkipped"},
+      {broker::PlantedBug::kStreamRetentionEarly, "RetentionKeeps"}};
+  for (const auto& [bug, rule] : bugs) {
+    bool is_found = false;
+    for (uint64_t seed = 1; seed <= 10 && !is_found; ++seed) {
+      RunSetup setup = WithoutFaults(seed);
+      setup.cluster.every[static_cast<size_t>(FaultKind::kPowerLoss)] = Seconds(1);
+      setup.cluster.broker.planted_bug = bug;
+      const std::string violation = ViolationOf(Simulate(setup));
+      if (violation.empty() || !violation.starts_with(rule)) continue;
+      setup.cluster.broker.planted_bug = broker::PlantedBug::kNone;
+      is_found = ViolationOf(Simulate(setup)).empty();
+    }
+    EXPECT_TRUE(is_found) << broker::kPlantedBugNames[static_cast<size_t>(bug)];
+  }
+}
+
+// Three nodes with one stream, which the first node leads.
+class SimulatedStreamTest : public testing::Test {
+ protected:
+  void Declare(const StreamSetup& stream) {
+    ASSERT_TRUE(world_.Prepare());
+    ASSERT_TRUE(DeclareStreams(world_, {stream}));
+    queue_ = world_.CatalogOf(first()).FindVhost("/")->queues.at(stream.name);
+    ASSERT_TRUE(Await([this] { return Leads(first()); }));
+  }
+  bool Await(const node_sim::Timeline::Condition& holds) {
+    return world_.timeline().Run(Seconds(30), holds);
+  }
+  Node& first() { return *world_.nodes().front(); }
+  bool Leads(Node& node) {
+    const replication::Group* const group = node.Find(queue_->group);
+    return group != nullptr && group->leads();
+  }
+  const broker::streams::Replica& replica() {
+    return static_cast<const broker::streams::Replica&>(*first().Find(queue_->group)->machine());
+  }
+  // Calls use(StreamHandle&) on the node's shard.
+  template <typename UseFn>
+  void On(Node& node, UseFn use) {
+    node.Do(0, [this, &node, use](replication::Shard&) {
+      use(*world_.ProcessOn(node.id())->core().on(0).handles().Open(queue_)->AsStream());
+    });
+  }
+
+  static broker_sim::BrokerSetup ThreeNodes() {
+    broker_sim::BrokerSetup setup = WithoutFaults(1).cluster;
+    setup.nodes = 3;
+    setup.shards = 1;
+    return setup;
+  }
+  World world_{ThreeNodes(), nullptr};
+  std::shared_ptr<const cluster::Queue> queue_;
+};
+
+TEST_F(SimulatedStreamTest, ReplacedLeaderDoesNotReturnAnOldPublishingId) {
+  ASSERT_NO_FATAL_FAILURE(Declare({.name = "s", .segment_bytes = 1000}));
+  std::optional<absl::StatusOr<std::optional<uint64_t>>> answer;
+  const auto ask = [&answer](broker::StreamHandle& stream) {
+    stream.FindTracked(
+        broker::StreamHandle::Tracked::kPublishingId, "p",
+        [&answer](absl::StatusOr<std::optional<uint64_t>> id) { answer = std::move(id); });
+  };
+  Node& second = *world_.nodes()[1];
+  first().Pause();
+  ASSERT_TRUE(Await([&] { return Leads(second) || Leads(*world_.nodes()[2]); }));
+  On(second, [ask](broker::StreamHandle& stream) {
+    stream.Append(nullptr, {}, {.entry = {"m"}, .reference = "p", .id = stream::PublishingId(7)});
+    ask(stream);
+  });
+  ASSERT_TRUE(Await([&] { return answer.has_value(); }));
+  ASSERT_EQ(answer->value_or(0), 7u);
+
+  answer.reset();
+  On(first(), ask);
+  first().Resume();
+  ASSERT_TRUE(Await([&] { return answer.has_value(); }));
+  EXPECT_EQ(answer->value_or(0), 7u);
+}
+
+TEST_F(SimulatedStreamTest, StreamWritesNothingAfterItsLastMessageHasExpired) {
+  ASSERT_NO_FATAL_FAILURE(Declare({.name = "s", .max_age = Seconds(1), .segment_bytes = 1000}));
+  On(first(), [](broker::StreamHandle& stream) { stream.Append(nullptr, {}, {.entry = {"m"}}); });
+  ASSERT_TRUE(Await([this] { return replica().machine().GetStatus().first == Offset(1); }));
+  const uint64_t digest = replica().Digest();
+  world_.timeline().Run(Seconds(5));
+  EXPECT_EQ(replica().Digest(), digest);
+  EXPECT_EQ(replica().machine().GetStatus().bytes, 0u);
+}
+
+// A client that subscribes and unsubscribes leaves a waiting read behind each time.
+TEST_F(SimulatedStreamTest, AbandonedReadsTakeLimitedMemory) {
+  ASSERT_NO_FATAL_FAILURE(Declare({.name = "s", .segment_bytes = 1000}));
+  const broker::streams::ReadCall read = {.from = {}, .filter_values = {std::string(1 << 20, 'v')}};
+  const replication::MachineCall call = {broker::streams::Encode(broker::streams::Call(read))};
+  for (int i = 0; i < 60; ++i) {
+    first().Do(0, [&](replication::Shard& shard) {
+      shard.GiveUp(shard.Ask(queue_->group, {first().id()}, call, absl::Seconds(1), [](auto) {}));
+    });
+    world_.timeline().Run(Milliseconds(200));
+    ASSERT_LT(replica().waiting_bytes(), size_t{20} << 20);
+  }
+  EXPECT_GT(replica().waiting_bytes(), 0u);
+}
+
+}  // namespace
+}  // namespace warren::stream_sim

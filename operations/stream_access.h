@@ -1,0 +1,74 @@
+// StreamAccess: a broker::StreamHandle for threads that may wait.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+
+#include "amqp10/conversion/to_amqp091.h"
+#include "broker/broker.h"
+#include "broker/ports/stream_handle.h"
+
+namespace warren::operations {
+
+// A message as a client of AMQP 0-9-1 gets it, but without the header x-stream-offset.
+struct StreamMessage {
+  stream::Offset offset = {};
+  stream::Timestamp time = {};  // Of its chunk.
+  // If not 0, this many messages from `offset` on are in compressed or malformed sub-batches, and
+  // `content` is empty.
+  uint64_t unreadable = 0;
+  amqp10::Amqp091Message content = {};
+};
+
+// Functions return NOT_FOUND if the stream was deleted, and UNAVAILABLE if it does not answer
+// within ten seconds.
+//
+// Thread safety: one thread, but not a shard's. Must be destroyed before the broker.
+class StreamAccess {
+ public:
+  // Requires: the queue is a stream.
+  StreamAccess(broker::Broker* broker, broker::QueuePointer queue);
+  ~StreamAccess();
+  StreamAccess(const StreamAccess&) = delete;
+  StreamAccess& operator=(const StreamAccess&) = delete;
+
+  absl::StatusOr<broker::StreamStatus> GetStatus();
+  // Asks the leaders of all streams at the same time. The results have the order of the streams.
+  static std::vector<absl::StatusOr<broker::StreamStatus>> GetStatuses(
+      broker::Broker* broker, const std::vector<broker::QueuePointer>& streams,
+      absl::Duration timeout);
+
+  absl::StatusOr<broker::StreamTracking> ListTracked();
+  absl::StatusOr<std::optional<uint64_t>> FindOffset(const std::string& reference);
+  // Returns when the stream has stored it. Requires: see StreamHandle::StoreOffset().
+  absl::Status StoreOffset(const std::string& reference, stream::Offset offset);
+
+  // Visits the messages from `start` on that the stream has now, until `visit` returns false. Holds
+  // one chunk at a time. Meanwhile, the stream counts one more consumer.
+  absl::Status Read(const stream::OffsetSpec& start,
+                    absl::FunctionRef<bool(const StreamMessage&)> visit);
+
+ private:
+  template <typename T>
+  struct Awaited;
+  class Reader;
+  template <typename T, typename Ask>
+  std::shared_ptr<Awaited<T>> Begin(Ask ask);
+  template <typename T>
+  absl::StatusOr<T> Await(const std::shared_ptr<Awaited<T>>& answer, absl::Duration timeout) const;
+  void OnShard(absl::FunctionRef<void(broker::StreamHandle&)> task);
+  absl::Status NoAnswer() const;
+
+  broker::Broker& broker_;
+  const broker::QueuePointer queue_;
+  const replication::ShardNo shard_;
+  std::shared_ptr<broker::QueueHandle> handle_;  // Belongs to the shard.
+};
+
+}  // namespace warren::operations

@@ -1,0 +1,212 @@
+#include "protocols/stream/connection.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "protocols/stream/session.h"
+
+namespace warren::broker::stream_protocol {
+namespace {
+
+constexpr auto kErrorCounters = std::to_array<std::pair<Code, uint64_t Counters::*>>({
+    {Code::kStreamDoesNotExist, &Counters::error_stream_does_not_exist},
+    {Code::kSubscriptionIdInUse, &Counters::error_subscription_id_already_exists},
+    {Code::kSubscriptionIdUnknown, &Counters::error_subscription_id_does_not_exist},
+    {Code::kStreamExists, &Counters::error_stream_already_exists},
+    {Code::kStreamNotAvailable, &Counters::error_stream_not_available},
+    {Code::kSaslMechanismNotSupported, &Counters::error_sasl_mechanism_not_supported},
+    {Code::kAuthenticationFailure, &Counters::error_authentication_failure},
+    {Code::kSaslError, &Counters::error_sasl_error},
+    {Code::kVhostAccessRefused, &Counters::error_vhost_access_failure},
+    {Code::kUnknownFrame, &Counters::error_unknown_frame},
+    {Code::kFrameTooLarge, &Counters::error_frame_too_large},
+    {Code::kInternalError, &Counters::error_internal_error},
+    {Code::kAccessRefused, &Counters::error_access_refused},
+    {Code::kPreconditionFailed, &Counters::error_precondition_failed},
+    {Code::kPublisherDoesNotExist, &Counters::error_publisher_does_not_exist},
+});
+
+// Without a configured limit, a frame may hold one message of the maximum size.
+uint32_t FrameLimitOf(const Config& config, const ClientConfig& clients) {
+  constexpr uint64_t kOverheadBytes = 64 << 10;
+  if (config.frame_bytes_max != 0) return config.frame_bytes_max;
+  return static_cast<uint32_t>(
+      std::min<uint64_t>(clients.message_bytes_max + kOverheadBytes, INT32_MAX));
+}
+
+}  // namespace
+
+amqp::PackedTable ToTable(const StringMap& map) {
+  amqp::Table table;
+  for (const auto& [key, value] : map) {
+    if (key.size() <= UINT8_MAX) table.Set(key, std::string(value));
+  }
+  return table;
+}
+
+// The memory of publishers is limited by flow control, and their messages go to the disk.
+Connection::Connection(const ClientPlatform* platform, uint64_t id, Peer peer, const Config* config,
+                       absl::AnyInvocable<void()> wake)
+    : SocketClient(
+          platform, id, std::move(peer),
+          {.name = kProtocolName, .version = "", .label = "stream", .is_blocked_by_memory = false},
+          std::move(wake)),
+      config_(*config),
+      frame_bytes_max_(FrameLimitOf(*config, *platform->config)) {}
+
+Connection::~Connection() = default;
+
+// ---- Input --------------------------------------------------------------------------------------
+
+bool Connection::WantsToRead() const {
+  return !is_over_ && !refusal_ && !IsPaused() && !OutputIsFull() && waiting_frame_.empty() &&
+         (session_ == nullptr || !session_->IsBusy());
+}
+
+Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
+  Taken taken = {.consumed = 0, .wanted = 0};
+  while (taken.consumed < bytes.size() && WantsToRead()) {
+    const std::string_view rest = bytes.view().substr(taken.consumed);
+    const uint32_t limit = session_ == nullptr ? config_.first_frame_bytes_max : frame_bytes_max_;
+    const FrameResult parsed = ParseFrame(rest, limit);
+    if (parsed.status == FrameStatus::kNeedMore) {
+      // A client that sends a large frame slowly must still be heard.
+      taken.wanted = std::min(parsed.size - rest.size(), std::max<size_t>(rest.size(), 64 << 10));
+      break;
+    }
+    if (parsed.status == FrameStatus::kTooLarge) {
+      Fail(Code::kFrameTooLarge, absl::StrCat("frame too large: ", parsed.size - kSizeFieldBytes,
+                                              " bytes, but the limit is ", limit));
+    } else if (parsed.status == FrameStatus::kTooSmall) {
+      Fail(Code::kUnknownFrame, "unknown frame: it has no key");
+    } else {
+      if (parsed.frame.id.key == Key::kPublish && session_ != nullptr) NotePublisher();
+      if (is_blocked()) break;
+      if (!ExecuteOrFail(parsed.frame)) waiting_frame_ = bytes.Slice(taken.consumed, parsed.size);
+      taken.consumed += parsed.size;
+    }
+  }
+  NoteInput(taken.consumed);
+  return is_over_ || taken.consumed == bytes.size() ? Taken{.consumed = bytes.size()} : taken;
+}
+
+Execution Connection::Execute(const Frame& frame) {
+  const Execution result =
+      session_ == nullptr ? Execution::kUnknownCommand : session_->Execute(frame);
+  return result == Execution::kUnknownCommand ? ExecuteOwn(frame) : result;
+}
+
+bool Connection::ExecuteOrFail(const Frame& frame) {
+  const Execution result = Execute(frame);
+  if (result == Execution::kUnknownCommand || result == Execution::kMalformed) {
+    Fail(Code::kUnknownFrame,
+         absl::StrCat(result == Execution::kMalformed ? "malformed" : "unknown or unexpected",
+                      " frame with key ", static_cast<uint16_t>(frame.id.key), " and version ",
+                      frame.id.version));
+  }
+  return result != Execution::kMustWait;
+}
+
+void Connection::Retry() {
+  if (is_over_ || waiting_frame_.empty()) return;
+  if (!ExecuteOrFail(ParseFrame(waiting_frame_.view(), 0).frame)) return;
+  waiting_frame_ = {};
+  Wake();
+}
+
+void Connection::RetryLater() {
+  is_retry_due_ = true;
+  Dirty();
+}
+
+// ---- Events -------------------------------------------------------------------------------------
+
+void Connection::Flush() {
+  BeginFlush();
+  if (std::exchange(is_retry_due_, false)) Retry();
+  if (is_over_ || refusal_) session_.reset();
+  if (session_ != nullptr) session_->Flush();
+  EndTurn();
+}
+
+void Connection::OnTimer(base::MonotonicTime now) {
+  if (session_ != nullptr) session_->OnTimer(now);
+  if (!refusal_) return;
+  if (now < refusal_->at) return SetTimer(refusal_->at);
+  amqp::PutBytes(output().Extend(refusal_->frame.size()), refusal_->frame);
+  End(close_reason_);
+}
+
+void Connection::OnStreamsDeleted() {
+  if (session_ != nullptr) session_->CheckStreamsLater();
+}
+
+void Connection::CheckPermissions() {
+  if (session_ != nullptr) session_->CheckPermissions();
+}
+
+// ---- Closing ------------------------------------------------------------------------------------
+
+void Connection::Fail(Code code, const std::string& reason) {
+  if (is_over_) return;
+  platform().registry->OnConnectionError(*this, amqp::Refuse(amqp::ReplyCode::kFrameError, reason));
+  if (session_ == nullptr) {
+    CountCode(code);  // The peer may not be a client of this protocol.
+  } else {
+    Send(Close{.correlation_id = CorrelationId{1}, .code = code, .reason = reason});
+  }
+  End(reason);
+}
+
+void Connection::Disconnect(std::string_view reason) { End(std::string(reason)); }
+
+// The session may be the caller, so Flush() destroys it.
+void Connection::End(std::string reason) {
+  if (std::exchange(is_over_, true)) return;
+  close_reason_ = std::move(reason);
+  BeginClosing();
+  Dirty();
+}
+
+void Connection::OnClosed(const std::string& reason) {
+  const bool was_over = std::exchange(is_over_, true);
+  session_.reset();
+  ClientContext::End(was_over ? close_reason_ : reason);
+}
+
+// ---- For operators ------------------------------------------------------------------------------
+
+void Connection::CountCode(Code code) const {
+  if (code == Code::kOk) return;
+  for (const auto& [each, counter] : kErrorCounters) {
+    if (each == code) ++(counters()->*counter);
+  }
+}
+
+ConnectionRow Connection::Describe() const {
+  ConnectionRow row = SocketClient::Describe();
+  row.protocol = kProtocolName;
+  row.client = client_properties_.FindText("connection_name").value_or("");
+  row.client_properties = client_properties_;
+  row.frame_bytes_max = frame_bytes_max_;
+  if (session_ != nullptr) session_->AddTo(&row);
+  return row;
+}
+
+void Connection::AddTo(std::vector<ConsumerRow>* rows) const {
+  for (const StreamSubscriptionRow& each : Describe().stream_subscriptions) {
+    rows->push_back({.connection = id(),
+                     .vhost = vhost(),
+                     .queue = each.stream,
+                     .tag = absl::StrCat("stream.subid-", int{each.id}),
+                     .active = each.active,
+                     .is_single = each.group.has_value(),
+                     .arguments = each.properties,
+                     .next_offset = each.next_offset});
+  }
+}
+
+}  // namespace warren::broker::stream_protocol

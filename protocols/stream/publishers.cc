@@ -1,0 +1,250 @@
+#include "protocols/stream/publishers.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "protocols/stream/session.h"
+
+namespace warren::broker::stream_protocol {
+
+class Publishers::Publisher final : public QueuePublisher {
+ public:
+  Publisher(Publishers* owner, std::shared_ptr<QueueHandle> opened, std::string_view name)
+      : handle(std::move(opened)), stream(*handle->AsStream()), reference(name), owner_(*owner) {}
+  ~Publisher() override { handle->Forget(this); }
+  Publisher(const Publisher&) = delete;
+  Publisher& operator=(const Publisher&) = delete;
+
+  uint64_t unconfirmed() const { return published - confirmed - errored; }
+  void Record(const Run& run) {
+    (run.code == Code::kOk ? confirmed : errored) += run.count;
+    outcomes.push_back(run);
+    owner_.OnOutcomes(run.count);
+  }
+
+  void OnOutcome(QueueHandle& /*handle*/, PublishTicket first, PublishTicket last,
+                 replication::PublishOutcome::Kind kind, queue::Refusal reason) override {
+    Code code = Code::kOk;
+    if (kind != replication::PublishOutcome::Kind::kConfirmed) {
+      code = reason == queue::Refusal::kRemoved ? Code::kStreamDoesNotExist
+                                                : Code::kStreamNotAvailable;
+      owner_.session_.EndStreamLater(handle->queue()->name);
+    }
+    Record({.first = stream::PublishingId(first.value()), .count = last - first + 1, .code = code});
+  }
+  void OnRoom(QueueHandle& /*handle*/) override { owner_.connection_.RetryLater(); }
+
+  const std::shared_ptr<QueueHandle> handle;
+  StreamHandle& stream;
+  const std::string reference;
+  std::vector<Run> outcomes;              // Not sent yet.
+  std::optional<CorrelationId> deletion;  // Of a DeletePublisher that waits.
+  uint64_t published = 0;
+  uint64_t confirmed = 0;
+  uint64_t errored = 0;
+
+ private:
+  Publishers& owner_;
+};
+
+Publishers::Publishers(Connection* connection, Session* session)
+    : connection_(*connection), session_(*session), counters_(*connection->counters()) {}
+
+Publishers::~Publishers() { counters_.publishers_ended += publishers_.size(); }
+
+// ---- Declaring and deleting ---------------------------------------------------------------------
+
+Code Publishers::Declare(const DeclarePublisher& request, std::shared_ptr<QueueHandle> handle) {
+  for (auto at = publishers_.begin(); at != publishers_.end();) {
+    const Publisher& other = *at->second;
+    const bool conflicts = at->first == request.publisher_id ||
+                           (!other.reference.empty() && other.reference == request.reference &&
+                            other.handle == handle);
+    if (conflicts && !other.deletion) return Code::kPreconditionFailed;
+    at = conflicts ? Remove(at) : std::next(at);
+  }
+  publishers_.emplace(request.publisher_id,
+                      std::make_unique<Publisher>(this, std::move(handle), request.reference));
+  ++counters_.publishers_begun;
+  return Code::kOk;
+}
+
+void Publishers::Delete(const DeletePublisher& request) {
+  const auto found = publishers_.find(request.publisher_id);
+  if (found == publishers_.end() || found->second->deletion) {
+    return connection_.Send(
+        DeletePublisherResponse{request.correlation_id, Code::kPublisherDoesNotExist});
+  }
+  found->second->deletion = request.correlation_id;
+  if (found->second->unconfirmed() == 0) Remove(found);
+}
+
+Publishers::Map::iterator Publishers::Remove(Map::iterator at) {
+  const Publisher& publisher = *at->second;
+  Report(at->first, publisher.outcomes);
+  if (publisher.deletion) connection_.Send(DeletePublisherResponse{*publisher.deletion, Code::kOk});
+  OnOutcomes(publisher.unconfirmed());
+  connection_.RetryLater();  // A frame may be waiting for this publisher's room.
+  ++counters_.publishers_ended;
+  return publishers_.erase(at);
+}
+
+bool Publishers::EndAllOf(std::string_view stream) {
+  const size_t before = publishers_.size();
+  for (auto at = publishers_.begin(); at != publishers_.end();) {
+    at = at->second->handle->queue()->name == stream ? Remove(at) : std::next(at);
+  }
+  return publishers_.size() != before;
+}
+
+// ---- Publishing ---------------------------------------------------------------------------------
+
+// Calls visit(StreamHandle::NewEntry&) for each entry. Unlike Decode(), needs no memory. Returns
+// false if the frame is malformed.
+template <typename Visit>
+bool Publishers::ReadEntries(const Frame& frame, Visit visit) {
+  amqp::WireReader reader(frame.fields.substr(sizeof(PublisherId)));
+  const bool has_filters = frame.id == PublishV2::kId;
+  StreamHandle::NewEntry entry = {.entry = {}};
+  for (uint32_t count = reader.Long(); count > 0; --count) {
+    entry.id = stream::PublishingId(reader.LongLong());
+    if (has_filters) {
+      const auto size = static_cast<int16_t>(reader.Short());
+      entry.filter_value.reset();
+      if (size >= 0) entry.filter_value = reader.View(static_cast<size_t>(size));
+    }
+    entry.entry = stream::ReadEntry(&reader);
+    if (!reader.ok()) return false;
+    visit(entry);
+  }
+  return reader.AtEnd();
+}
+
+Execution Publishers::Publish(const Frame& frame) {
+  if (frame.fields.empty()) return Execution::kMalformed;
+  const auto id = static_cast<PublisherId>(frame.fields.front());
+  const auto found = publishers_.find(id);
+  if (found != publishers_.end() && !found->second->deletion) {
+    return HasRoom(*found->second) ? Append(frame, *found->second) : Execution::kMustWait;
+  }
+  std::vector<Run> refused;
+  const bool is_valid = ReadEntries(frame, [&refused](const StreamHandle::NewEntry& entry) {
+    refused.push_back({.first = entry.id, .count = 1, .code = Code::kPublisherDoesNotExist});
+  });
+  if (!is_valid) return Execution::kMalformed;
+  Report(id, refused);
+  connection_.Dirty();
+  return Execution::kDone;
+}
+
+bool Publishers::HasRoom(Publisher& publisher) {
+  if (unconfirmed_ >= connection_.stream_config().unconfirmed_max) is_throttled_ = true;
+  return !is_throttled_ && publisher.stream.HasRoomFor(&publisher);
+}
+
+// Like RabbitMQ, refuses an invalid entry together with the rest of its frame.
+Execution Publishers::Append(const Frame& frame, Publisher& publisher) {
+  const uint64_t bytes_max = connection_.config().message_bytes_max;
+  uint64_t accepted = 0;
+  uint64_t bytes = 0;
+  std::vector<Run> refused;
+  const bool is_valid = ReadEntries(frame, [&](StreamHandle::NewEntry& entry) {
+    const size_t size = entry.entry.data.size();
+    if (!refused.empty() || size > bytes_max ||
+        (entry.entry.sub_batch && !stream::IsAcceptable(entry.entry))) {
+      return refused.push_back({.first = entry.id, .count = 1, .code = Code::kPreconditionFailed});
+    }
+    entry.reference = publisher.reference;
+    publisher.stream.Append(&publisher, PublishTicket(entry.id.value()), entry);
+    ++accepted;
+    bytes += size;
+    CountSize(&counters_, size);
+  });
+  publisher.published += accepted + refused.size();
+  unconfirmed_ += accepted + refused.size();
+  counters_.published += accepted;
+  counters_.published_confirm += accepted;
+  counters_.routed += accepted;
+  counters_.published_bytes += bytes;
+  for (const Run& run : refused) publisher.Record(run);
+  return is_valid ? Execution::kDone : Execution::kMalformed;
+}
+
+// ---- Outcomes -----------------------------------------------------------------------------------
+
+void Publishers::OnOutcomes(uint64_t entries) {
+  unconfirmed_ -= entries;
+  is_flush_due_ = true;
+  connection_.Dirty();
+  const Config& config = connection_.stream_config();
+  const bool has_room =
+      unconfirmed_ == 0 || unconfirmed_ + config.unconfirmed_room_min < config.unconfirmed_max;
+  if (has_room && std::exchange(is_throttled_, false)) connection_.RetryLater();
+}
+
+void Publishers::Flush() {
+  if (!std::exchange(is_flush_due_, false)) return;
+  for (auto at = publishers_.begin(); at != publishers_.end();) {
+    Publisher& publisher = *at->second;
+    Report(at->first, std::exchange(publisher.outcomes, {}));
+    at = publisher.deletion && publisher.unconfirmed() == 0 ? Remove(at) : std::next(at);
+  }
+}
+
+// Writes PublishConfirm and PublishError without a list of all ids. No frame exceeds the negotiated
+// size, unless it has only one id.
+void Publishers::Report(PublisherId id, const std::vector<Run>& runs) {
+  constexpr size_t kHeadBytes = kFrameHeaderBytes + sizeof(PublisherId) + sizeof(uint32_t);
+  for (const bool confirms : {true, false}) {
+    const size_t item_bytes = sizeof(uint64_t) + (confirms ? 0 : sizeof(Code));
+    const uint64_t items_max =
+        (std::max<size_t>(connection_.frame_bytes_max(), kHeadBytes + item_bytes) - kHeadBytes) /
+        item_bytes;
+    const auto is_wanted = [confirms](const Run& run) {
+      return (run.code == Code::kOk) == confirms;
+    };
+    uint64_t left = 0;
+    for (const Run& run : runs) left += is_wanted(run) ? run.count : 0;
+    (confirms ? counters_.confirmed : counters_.refused) += left;
+    uint64_t room = 0;  // In the current frame.
+    char* out = nullptr;
+    for (const Run& run : runs) {
+      for (uint64_t i = 0; i < run.count && is_wanted(run); ++i, --room, --left) {
+        if (room == 0) {
+          room = std::min(left, items_max);
+          const size_t size = kHeadBytes + room * item_bytes;
+          out = PutFrameHeader(connection_.output().Extend(size),
+                               confirms ? PublishConfirm::kId : PublishError::kId,
+                               size - kFrameHeaderBytes);
+          out = amqp::PutInteger(out, static_cast<uint8_t>(id));
+          out = amqp::PutInteger(out, static_cast<uint32_t>(room));
+          connection_.CountCode(run.code);
+        }
+        out = amqp::PutInteger(out, (run.first + i).value());
+        if (!confirms) out = amqp::PutInteger(out, static_cast<uint16_t>(run.code));
+      }
+    }
+  }
+}
+
+// ---- For the session ----------------------------------------------------------------------------
+
+void Publishers::AddUsedStreams(std::vector<StreamUse>* uses) const {
+  for (const auto& [id, publisher] : publishers_) {
+    uses->push_back({.stream = publisher->handle->queue().get(), .right = Right::kWrite});
+  }
+}
+
+void Publishers::AddTo(std::vector<StreamPublisherRow>* rows) const {
+  for (const auto& [id, publisher] : publishers_) {
+    rows->push_back({.id = static_cast<uint8_t>(id),
+                     .stream = publisher->handle->queue()->name,
+                     .reference = publisher->reference,
+                     .published = publisher->published,
+                     .confirmed = publisher->confirmed,
+                     .errored = publisher->errored});
+  }
+}
+
+}  // namespace warren::broker::stream_protocol

@@ -1,0 +1,154 @@
+// Damages the stream files of real nodes, and checks that other members restore the entries.
+#include <filesystem>
+#include <fstream>
+#include <optional>
+
+#include "gtest/gtest.h"
+
+#include "base/crc32c.h"
+#include "base/notification.h"
+#include "replication/testing/test_cluster.h"
+#include "tests/support/status_matchers.h"
+
+namespace warren::replication {
+namespace {
+
+// The smallest stream: all entries stay live. The state is the index of the last one.
+class KeepsAll final : public StateMachine {
+ public:
+  static constexpr uint64_t kFirst = 2;  // The first snapshot of a group ends at index 1.
+
+  void Apply(const raft::Entry& entry) override { last_ = entry.id.index.value(); }
+  Image TakeImage() override {
+    Image image = {.live = {}, .state = std::to_string(last_)};
+    if (last_ >= kFirst) image.live.InsertRange(kFirst, last_);
+    return image;
+  }
+  bool IsLive(raft::Index index) const override { return index.value() <= last_; }
+  absl::Status Restore(std::string_view state) override {
+    last_ = std::stoull(std::string(state));
+    return absl::OkStatus();
+  }
+  uint64_t Digest() const override { return last_; }
+  void OnRead(uint64_t, absl::StatusOr<std::vector<raft::Entry>> entries) override {
+    read = std::move(entries);
+  }
+  void StartLeading(raft::Term) override {}
+  void StopLeading(NodeId) override {}
+  void OnMessage(NodeId, NodeId, SessionMessage) override {}
+  void OnNode(NodeId, NodeNews, Incarnation) override {}
+  std::optional<raft::LogTime> NextDeadline() const override { return std::nullopt; }
+  void OnDeadline() override {}
+  void Flush() override {}
+
+  std::optional<absl::StatusOr<std::vector<raft::Entry>>> read;
+
+ private:
+  uint64_t last_ = 0;
+};
+
+class StreamRepairTest : public ::testing::Test {
+ protected:
+  static constexpr GroupId kStream{7};
+  static constexpr uint64_t kLast = 200;
+  static constexpr uint64_t kVictim = 3;
+
+  static TestClusterOptions Options() {
+    TestClusterOptions options;
+    options.configure = [](NodeConfig& config) {
+      config.log.segment_bytes = 512 << 10;
+      config.log.segments_kept = 1;
+      config.log.round_bytes_max = 64 << 10;
+      config.log.reserve_bytes = 0;
+      config.log.memory_bytes = 0;
+      config.host.group.write_bytes_max = 64 << 10;
+      config.host.group.snapshot_bytes = 64 << 10;
+    };
+    options.platform = [](NodePlatform& platform) {
+      platform.machines[GroupKind::kStream] = [](Group*) { return std::make_unique<KeepsAll>(); };
+    };
+    return options;
+  }
+
+  void SetUp() override {
+    GroupSpec spec = {.group = kStream, .kind = GroupKind::kStream, .voters = {}, .state = "0"};
+    for (const NodeId node : cluster_.All()) spec.voters.Insert(node);
+    base::Notification created;
+    cluster_[1].Post(cluster_[1].ShardOfGroup(kStream), [&](Shard& shard) {
+      shard.CreateOnAll(spec, absl::Minutes(1), [&](const absl::Status&) { created.Notify(); });
+    });
+    WARREN_CHECK(created.WaitFor(absl::Minutes(2)));
+    const base::Bytes payload = base::Bytes::Adopt(std::string(16'000, 's'));
+    const SealedPayload sealed = {.bytes = payload, .crc = base::Crc32c(payload.view())};
+    uint64_t applied = 0;
+    ASSERT_TRUE(TestCluster::Await([&] {
+      for (uint64_t node = 1; node <= 3; ++node) {
+        WithGroup(node, [&](Group& group) {
+          if (node == kVictim) applied = group.machine()->Digest();
+          if (group.core()->last().index != group.core()->applied()) return;
+          for (int i = 0; i < 4; ++i) group.Propose(std::span(&sealed, 1));
+        });
+      }
+      return applied >= kLast && cluster_[kVictim].LogStatistics().stream_bytes_written > 1'000'000;
+    }));
+    ASSERT_TRUE(cluster_.WaitUntilAlike(kStream.value()));
+  }
+
+  void WithGroup(uint64_t node, absl::FunctionRef<void(Group&)> use) {
+    cluster_[node].Do(cluster_[node].ShardOfGroup(kStream), [use](Shard& shard) {
+      Group* const group = shard.Find(kStream);
+      if (group != nullptr && group->IsRunning() && group->machine() != nullptr) use(*group);
+    });
+  }
+
+  // Returns the file of the victim's earliest segment. Later ones may be unfinished.
+  std::filesystem::path OldestFile() const {
+    const auto segment_of = [](const std::filesystem::path& path) {
+      const std::string name = path.filename();
+      return std::stoull(name.substr(name.find('-') + 1));
+    };
+    const std::filesystem::directory_iterator files(cluster_.DirectoryOf(kVictim) + "/streams");
+    return std::ranges::min(std::vector<std::filesystem::path>(begin(files), end(files)), {},
+                            segment_of);
+  }
+
+  // The log checks the entries, so it is enough that they can be read.
+  void ExpectVictimReadsAll() {
+    std::vector<raft::Index> indexes;
+    for (uint64_t index = KeepsAll::kFirst; index <= kLast; ++index) indexes.emplace_back(index);
+    bool has_asked = false;
+    std::optional<absl::StatusOr<std::vector<raft::Entry>>> read;
+    ASSERT_TRUE(TestCluster::Await([&] {
+      WithGroup(kVictim, [&](Group& group) {
+        if (!std::exchange(has_asked, true)) group.Read(1, indexes);
+        read = static_cast<const KeepsAll*>(group.machine())->read;
+      });
+      return read.has_value();
+    })) << cluster_.Describe(kStream.value());
+    WARREN_ASSERT_OK(*read);
+    EXPECT_EQ((*read)->size(), indexes.size());
+  }
+
+  TestCluster cluster_{3, Options()};
+};
+
+TEST_F(StreamRepairTest, DamagedFileIsRepairedWhenItIsRead) {
+  std::fstream file(OldestFile(), std::ios::in | std::ios::out | std::ios::binary);
+  file.seekp(1000).write("damage", 6).flush();
+  const uint64_t before = cluster_[kVictim].LogStatistics().user_bytes;
+  ExpectVictimReadsAll();
+  EXPECT_GT(cluster_[kVictim].LogStatistics().user_bytes, before) << "an entry was fetched";
+}
+
+TEST_F(StreamRepairTest, MissingFileIsRepairedAtTheStart) {
+  cluster_.Stop(kVictim);
+  std::filesystem::remove(OldestFile());
+  cluster_.Start(kVictim);
+  ASSERT_TRUE(cluster_.WaitUntilAlike(kStream.value()));
+  cluster_.Stop(1);
+  cluster_.Stop(2);
+  ExpectVictimReadsAll();
+}
+
+}  // namespace
+}  // namespace warren::replication

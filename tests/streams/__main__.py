@@ -1,0 +1,141 @@
+"""Streams over AMQP 0-9-1 on real nodes: failures, retention and links."""
+
+import json
+import pathlib
+import unittest
+
+from tests.harness import runner
+from tests.harness.amqp.wire import Value
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster, Node
+
+
+def table(fields):
+    return {name: Value("S" if isinstance(value, str) else "l", value) for name, value in fields.items()}
+
+
+def declare(node, name, **more):
+    arguments = table({"x-queue-type": "stream", **more})
+    answer = node.client().ask("queue.declare", {"queue": name, "durable": True, "arguments": arguments})
+    assert answer.name == "queue.declare-ok", answer
+
+
+def counts(node, name):
+    fields = node.client().ask("queue.declare", {"queue": name, "passive": True}).fields
+    return fields["message-count"], fields["consumer-count"]
+
+
+def bodies(first, end):
+    return [b"%d" % number for number in range(first, end)]
+
+
+def subscribe(node, name, start="first", prefetch=10_000):
+    client = node.client()
+    client.ask("basic.qos", {"prefetch-count": prefetch})
+    answer = client.ask("basic.consume", {"queue": name, "arguments": table({"x-stream-offset": start})})
+    assert answer.name == "basic.consume-ok", answer
+    return client
+
+
+def take(client, count):
+    return [client.next().body for _ in range(count)]
+
+
+class StreamTest(unittest.TestCase):
+    def test_consumers_continue_when_the_leader_is_killed(self):
+        nodes = self.enterContext(Cluster("abcd"))
+        declare(nodes["a"], "s")
+        nodes["a"].client().publish_confirmed("s", bodies(0, 500))
+        nodes.await_votes()
+        readers = [subscribe(nodes[name], "s") for name in "bcd"]  # One of them has no replica.
+        subscribe(nodes["a"], "s")
+        self.assertEqual(counts(nodes["b"], "s"), (500, 4))
+        nodes["a"].kill()
+        nodes["d"].client().publish_confirmed("s", bodies(500, 1000))
+        for reader in readers:
+            self.assertEqual(take(reader, 1000), bodies(0, 1000))
+        nodes["a"].start()
+        self.assertEqual(take(subscribe(nodes["a"], "s", 777), 223), bodies(777, 1000))
+        await_that(lambda: counts(nodes["b"], "s") == (1000, 4), "the killed consumer is not counted")
+
+    def test_age_empties_an_idle_stream_during_a_disk_alarm(self):
+        node = self.enterContext(Node())
+        declare(node, "s")
+        node.client().publish_confirmed("s", bodies(0, 10))
+        node.ctl("set_disk_free_limit", "1000000GB")
+        node.ctl("set_policy", "short", "^s$", '{"max-age": "1s"}', "--apply-to", "streams")
+        await_that(lambda: counts(node, "s")[0] == 0, "the stream is empty")
+        node.ctl("clear_policy", "short")
+        node.restart()
+        node.client().publish_confirmed("s", [b"new"])
+        self.assertEqual(subscribe(node, "s").next().properties["headers"], table({"x-stream-offset": 10}))
+
+    def test_a_stream_that_has_lost_a_file_gets_a_second_replica(self):
+        small_log = {"warren.storage.segment_size": "5MiB", "warren.storage.segments_kept": 1, "max_message_size": "100KB"}
+        nodes = self.enterContext(Cluster("abc", small_log))
+        declare(nodes["a"], "s", **{"x-initial-cluster-size": 1})
+        nodes["a"].client().publish_confirmed("s", [bytes(80_000)] * 250 + [b"last"])
+        folder = pathlib.Path(nodes["a"].data, "streams")
+        await_that(lambda: len(list(folder.glob("*"))) >= 2, "the stream has two files")
+        nodes["a"].stop()
+        min(folder.iterdir()).unlink()
+        nodes["a"].start()
+        nodes["a"].ctl("add_replica", "s", nodes["b"].member)
+        reader, count = subscribe(nodes["b"], "s"), 0
+        while reader.next().body != b"last":
+            count += 1
+        self.assertTrue(0 < count < 250, count)
+        self.assertIn("group.entries_lost", nodes["a"].log())
+
+    def test_consumers_that_exceed_the_memory_for_chunks_get_all_messages(self):
+        node = self.enterContext(Node())
+        declare(node, "s")
+        sent = [b"first", bytes(9 << 20), b"last"]
+        node.client().publish_confirmed("s", sent)
+        readers = [subscribe(node, "s", prefetch=1) for _ in range(12)]
+        for number, body in enumerate(sent, 1):
+            for reader in readers:
+                self.assertTrue(reader.next().body == body)
+                reader.say("basic.ack", {"delivery-tag": number})
+
+    def test_a_producer_sequence_is_stored_once(self):
+        node = self.enterContext(Node())
+        declare(node, "s")
+        for sequence in (1, 2, 1, 2, 3):
+            headers = {"x-warren-producer-id": "p", "x-warren-producer-sequence": sequence}
+            node.client().publish_confirmed("s", [b"%d" % sequence], headers=table(headers))
+            if sequence == 2:
+                node.restart()
+        self.assertEqual((take(subscribe(node, "s"), 3), counts(node, "s")[0]), (bodies(1, 4), 3))
+
+    def test_a_shovel_between_streams_continues_after_a_crash_of_each_side(self):
+        source, target = self.enterContext(Node("source")), self.enterContext(Node("target"))
+        declare(source, "s")
+        declare(target, "t")
+        target.ctl("set_parameter", "shovel", "copy", json.dumps({
+            "src-uri": source.uri, "src-queue": "s", "src-consumer-args": {"x-stream-offset": "first"},
+            "dest-uri": "amqp://", "dest-queue": "t", "reconnect-delay": 1}))
+        for part, node in enumerate((source, target, source)):
+            source.client().publish_confirmed("s", bodies(part * 300, part * 300 + 300))
+            await_that(lambda: counts(target, "t")[0] > part * 300, "the shovel moves messages")
+            node.restart()
+        source.client().publish_confirmed("s", bodies(900, 901))
+        self.assertEqual(take(subscribe(target, "t"), 901), bodies(0, 901))
+
+    def test_a_federated_exchange_fills_a_stream(self):
+        upstream, downstream = self.enterContext(Node("up")), self.enterContext(Node("down"))
+        declare(downstream, "s")
+        downstream.client().ask("queue.bind", {"queue": "s", "exchange": "amq.fanout"})
+        downstream.ctl("set_parameter", "federation-upstream", "up", json.dumps({"uri": upstream.uri}))
+        downstream.ctl("set_policy", "federate", "^amq.fanout$", '{"federation-upstream": "up"}')
+        await_that(lambda: any(row["source_name"] == "amq.fanout" for row in upstream.rows("list_bindings")),
+                   "the link has bound its exchange")
+        publisher = upstream.client()
+        await_that(lambda: publisher.publish("amq.fanout", "", b"event") or counts(downstream, "s")[0] > 0,
+                   "a message arrives", every=0.1)
+        message = subscribe(downstream, "s").next()
+        self.assertEqual((message.body, len(message.properties["headers"]["x-received-from"].data)), (b"event", 1))
+
+
+if __name__ == "__main__":
+    runner.main()
