@@ -31,6 +31,7 @@ constexpr QueueMachineType kStreamType = {
     },
     .stream_status =
         [](const StateMachine& machine) { return std::optional(StreamOf(machine).GetStatus()); },
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): queues take it by value.
     .confirm_dead_letters = [](StateMachine&, queue::ConfirmDeadLetters) {}};
 
 constexpr QueueMachineType kQueueType = {

@@ -43,14 +43,12 @@ CommandGroup ReplicaCommands() {
                    .done = "queue '{queue}' has no replica on {member}",
                    .is_harmful = true},
                   &Replicas::DeleteMember),
-          Changes(
-              {.name = "transfer_leadership",
-               .help =
-                   "Transfer the leadership of a quorum queue or a stream to another node, which "
-                   "stays its preferred leader.",
-               .arguments = {queue, member},
-               .done = "the leader of queue '{queue}' is {member}"},
-              &Replicas::TransferLeadership),
+          Changes({.name = "transfer_leadership",
+                   .help = "Make another node the leader, and the preferred leader, of a quorum "
+                           "queue or a stream.",
+                   .arguments = {queue, member},
+                   .done = "the leader of queue '{queue}' is {member}"},
+                  &Replicas::TransferLeadership),
           Lists(
               {.name = "grow",
                .help = "Add replicas of quorum queues and streams on a node.",
@@ -82,9 +80,7 @@ CommandGroup ReplicaCommands() {
                .options = patterns},
               &Replicas::Rebalance),
           Lists({.name = "post_upgrade",
-                 .help = "Distribute the leaders of all quorum queues and streams evenly, after "
-                         "all nodes "
-                         "were upgraded."},
+                 .help = "Distribute all leaders evenly, after all nodes were upgraded."},
                 &Replicas::Rebalance),
       }};
 }

@@ -10,6 +10,7 @@
 #include "cluster/catalog/catalog.h"
 #include "cluster/definitions/sections.h"
 #include "cluster/parameters/json_text.h"
+#include "replication/transport/hello.h"
 
 namespace warren::cluster {
 namespace {

@@ -15,6 +15,7 @@
 #include "cluster/catalog/pattern.h"
 #include "management/route.h"
 #include "management/routes/queue_rows.h"
+#include "operations/reporter.h"
 
 namespace warren::management {
 namespace {

@@ -196,7 +196,7 @@ void Publishers::Flush() {
 // size, unless it has only one id.
 void Publishers::Report(PublisherId id, const std::vector<Run>& runs) {
   constexpr size_t kHeadBytes = kFrameHeaderBytes + sizeof(PublisherId) + sizeof(uint32_t);
-  for (const bool confirms : {true, false}) {
+  const auto report = [&](bool confirms) {
     const size_t item_bytes = sizeof(uint64_t) + (confirms ? 0 : sizeof(Code));
     const uint64_t items_max =
         (std::max<size_t>(connection_.frame_bytes_max(), kHeadBytes + item_bytes) - kHeadBytes) /
@@ -209,23 +209,26 @@ void Publishers::Report(PublisherId id, const std::vector<Run>& runs) {
     (confirms ? counters_.confirmed : counters_.refused) += left;
     uint64_t room = 0;  // In the current frame.
     char* out = nullptr;
-    for (const Run& run : runs) {
-      for (uint64_t i = 0; i < run.count && is_wanted(run); ++i, --room, --left) {
-        if (room == 0) {
-          room = std::min(left, items_max);
-          const size_t size = kHeadBytes + room * item_bytes;
-          out = PutFrameHeader(connection_.output().Extend(size),
-                               confirms ? PublishConfirm::kId : PublishError::kId,
-                               size - kFrameHeaderBytes);
-          out = amqp::PutInteger(out, static_cast<uint8_t>(id));
-          out = amqp::PutInteger(out, static_cast<uint32_t>(room));
-          connection_.CountCode(run.code);
-        }
-        out = amqp::PutInteger(out, (run.first + i).value());
-        if (!confirms) out = amqp::PutInteger(out, static_cast<uint16_t>(run.code));
+    const auto put = [&](const Run& run, uint64_t i) {
+      if (room == 0) {
+        room = std::min(left, items_max);
+        const size_t size = kHeadBytes + room * item_bytes;
+        out = PutFrameHeader(connection_.output().Extend(size),
+                             confirms ? PublishConfirm::kId : PublishError::kId,
+                             size - kFrameHeaderBytes);
+        out = amqp::PutInteger(out, static_cast<uint8_t>(id));
+        out = amqp::PutInteger(out, static_cast<uint32_t>(room));
+        connection_.CountCode(run.code);
       }
+      out = amqp::PutInteger(out, (run.first + i).value());
+      if (!confirms) out = amqp::PutInteger(out, static_cast<uint16_t>(run.code));
+    };
+    for (const Run& run : runs) {
+      for (uint64_t i = 0; i < run.count && is_wanted(run); ++i, --room, --left) put(run, i);
     }
-  }
+  };
+  report(true);
+  report(false);
 }
 
 // ---- For the session ----------------------------------------------------------------------------

@@ -22,10 +22,9 @@ bool LogEngine::Impl::IsStream(const GroupState& group) const {
 absl::Status LogEngine::Impl::OpenStreamFiles() {
   WARREN_ASSIGN_OR_RETURN(const std::vector<StreamFile> files, stream_directory_.List());
   for (const StreamFile& file : files) {
-    if (file.segment > retired_) {  // Its retirement was interrupted, so it may be incomplete.
-      WARREN_RETURN_IF_ERROR(stream_directory_.Remove(file));
-      continue;
-    }
+    const bool is_incomplete = file.segment > retired_;  // Its retirement was interrupted.
+    WARREN_RETURN_IF_ERROR(is_incomplete ? stream_directory_.Remove(file) : absl::OkStatus());
+    if (is_incomplete) continue;
     stats_.stream_bytes_on_disk += file.bytes;
     AddStreamFile(file, FrameNo());
   }

@@ -107,10 +107,9 @@ absl::Status StreamDirectory::Fill(const StreamFile& file, std::span<const uint3
   for (const uint32_t size : sizes) base::PutFixed32(&table, offset += size);
   WARREN_RETURN_IF_ERROR(out->Write(0, table));
   for (uint64_t written = table.size(), synced = 0; written < file.bytes;) {
-    if (written - synced >= kUnsyncedBytesMax) {
-      WARREN_RETURN_IF_ERROR(out->Sync());
-      synced = written;
-    }
+    const bool is_sync_due = written - synced >= kUnsyncedBytesMax;
+    WARREN_RETURN_IF_ERROR(is_sync_due ? out->Sync() : absl::OkStatus());
+    if (is_sync_due) synced = written;
     const std::string_view entries = next();
     WARREN_RETURN_IF_ERROR(out->Write(written, entries));
     written += entries.size();
