@@ -53,7 +53,7 @@ enum class ConsumerEnd : uint8_t {
 class QueueConsumer {
  public:
   virtual ~QueueConsumer() = default;
-  // What the consumer wants from a stream; null: the messages that are published from now on. The
+  // Returns the start and the filter for a stream. If null, the consumer gets all new messages. The
   // key of a stream's message is its offset plus 1.
   virtual const StreamSelection* selection() const { return nullptr; }
   virtual void OnAttached(QueueHandle& handle) = 0;  // Called before the first message.

@@ -1,4 +1,4 @@
-// What a stream reports about itself to clients and operators.
+// The offsets, sizes, publishers and consumers of a stream, for clients and operators.
 
 #pragma once
 

@@ -15,8 +15,8 @@
 namespace warren::broker::streams {
 
 // A batch has messages, stored offsets and the shard's consumers, and becomes one log entry. A full
-// batch is sent at once. Others are sent at the end of the turn, or when the earlier batches are
-// answered. So chunks grow with the load, and a single message does not wait.
+// batch is sent at once. A smaller batch is sent at the end of the turn, or when the earlier
+// batches are answered. So chunks grow with the load, and a single message does not wait.
 //
 // If the stream has no leader for too long, pending messages get an unknown outcome, and new ones
 // are refused until it has one again.
