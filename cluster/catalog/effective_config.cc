@@ -232,8 +232,11 @@ Value StricterSetting(std::string_view key, const Value& operators, const Value&
 EffectiveConfig MakeConfig(QueueType type, const Table& arguments, const Table& policy,
                            const ClusterSettings& settings) {
   const Settings from(arguments, policy);
-  if (type == QueueType::kStream) return {.config = StreamConfigOf(from), .dead_letter = {}};
   EffectiveConfig effective;
+  if (type == QueueType::kStream) {
+    effective.config = StreamConfigOf(from);
+    return effective;
+  }
   queue::QueueConfig& config = effective.config;
   SetLimits(from, &config);
   config.overflow = OverflowOf(type, from);
