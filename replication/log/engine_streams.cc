@@ -65,7 +65,7 @@ absl::Status LogEngine::Impl::WriteStreamFiles(Retirement& retirement) {
              file.last >= run.file.last;
     };
     if (std::any_of(new_files_.begin(), new_files_.end(), contains_run)) continue;
-    WARREN_RETURN_IF_ERROR(WriteStreamRun(run, stream_directory_, retirement));
+    WARREN_RETURN_IF_ERROR(WriteStreamRun(run, stream_directory_, files_->caching(), retirement));
     new_files_.push_back(run.file);
     const absl::MutexLock lock(&mutex_);
     stats_.stream_bytes_written += run.file.bytes;

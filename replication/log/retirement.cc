@@ -135,22 +135,20 @@ std::vector<StreamRun> SelectStreamRuns(Retirement& retirement, size_t bytes_min
   return runs;
 }
 
-absl::Status WriteStreamRun(const StreamRun& run, StreamDirectory& directory,
+absl::Status WriteStreamRun(const StreamRun& run, StreamDirectory& directory, Caching caching,
                             Retirement& retirement) {
   std::vector<uint32_t> sizes;
   for (const Wanted& wanted : run.entries) sizes.push_back(wanted.piece.bytes);
   std::span<const Wanted> rest = run.entries;
-  std::string bytes;
-  return directory.Write(run.file, sizes, [&]() -> std::string_view {
+  const auto source = [&](absl::FunctionRef<void(std::string_view)> append) {
     const std::span<const Wanted> batch = NextBatch(rest);
     rest = rest.subspan(batch.size());
-    bytes.clear();
-    ReadBatch(batch, retirement, [&bytes](const Wanted& wanted, const base::Bytes& encoded) {
-      bytes.append(encoded.view());
-      bytes.append(wanted.piece.bytes - encoded.size(), '\0');  // Instead of a lost entry.
+    ReadBatch(batch, retirement, [&append](const Wanted& wanted, const base::Bytes& encoded) {
+      append(encoded.view());
+      if (encoded.empty()) append(std::string(wanted.piece.bytes, '\0'));  // The entry is lost.
     });
-    return bytes;
-  });
+  };
+  return directory.Write(run.file, caching, sizes, source);
 }
 
 void ReadWanted(Retirement& retirement) {

@@ -84,7 +84,7 @@ struct StreamRun {
 // their groups. Adds the entries of shorter runs to `wanted`.
 std::vector<StreamRun> SelectStreamRuns(Retirement& retirement, size_t bytes_min);
 // Copies a run to its file, a megabyte at a time. Unreadable entries go to `lost`.
-absl::Status WriteStreamRun(const StreamRun& run, StreamDirectory& directory,
+absl::Status WriteStreamRun(const StreamRun& run, StreamDirectory& directory, Caching caching,
                             Retirement& retirement);
 
 // Step 3, last part. Fills `move.entries`; unreadable entries go to `lost`.

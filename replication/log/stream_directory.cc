@@ -4,6 +4,7 @@
 #include <array>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -12,10 +13,14 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "raft/codec.h"
+#include "replication/log/disk/aligned_buffer.h"
 
 namespace warren::log {
 namespace {
 
+// With smaller writes, retirements fall behind a busy write-ahead log on the same disk. Larger ones
+// would delay its writes for longer.
+constexpr size_t kWriteBytes = size_t{2} << 20;
 // A large file is synced in parts. One long sync would delay the syncs of the write-ahead log.
 constexpr uint64_t kUnsyncedBytesMax = uint64_t{8} << 20;
 // The size of each read that searches for damage.
@@ -68,6 +73,38 @@ std::vector<uint32_t> OffsetsToRead(std::string_view table, const StreamFile& fi
   return offsets;
 }
 
+// Appends to a new file with aligned writes. Does nothing after the first error.
+class BlockWriter {
+ public:
+  explicit BlockWriter(File* file) : file_(file) {}
+
+  void Append(std::string_view bytes) {
+    while (!bytes.empty()) {
+      const size_t taken = bytes.copy(buffer_.data() + buffered_, kWriteBytes - buffered_);
+      bytes.remove_prefix(taken);
+      buffered_ += taken;
+      if (buffered_ == kWriteBytes) Flush();
+    }
+  }
+  // Requires: size() is a multiple of kBlockBytes.
+  void Flush() {
+    if (status_.ok() && buffered_ > 0)
+      status_ = file_->Write(written_, {buffer_.data(), buffered_});
+    written_ += std::exchange(buffered_, 0);
+    if (status_.ok() && written_ % kUnsyncedBytesMax == 0) status_ = file_->Sync();
+  }
+
+  uint64_t size() const { return written_ + buffered_; }
+  const absl::Status& status() const { return status_; }
+
+ private:
+  File* const file_;
+  AlignedBuffer buffer_{kWriteBytes};
+  size_t buffered_ = 0;
+  uint64_t written_ = 0;
+  absl::Status status_;
+};
+
 }  // namespace
 
 std::string StreamDirectory::PathOf(const StreamFile& file) const {
@@ -87,33 +124,33 @@ absl::StatusOr<std::vector<StreamFile>> StreamDirectory::List() const {
   return found;
 }
 
-absl::Status StreamDirectory::Write(const StreamFile& file, std::span<const uint32_t> sizes,
-                                    absl::FunctionRef<std::string_view()> next) {
+absl::Status StreamDirectory::Write(const StreamFile& file, Caching caching,
+                                    std::span<const uint32_t> sizes, Source source) {
   WARREN_RETURN_IF_ERROR(files_->CreateDirectories(directory_));
   is_synced_ = false;
-  absl::Status filled = Fill(file, sizes, next);
+  absl::Status filled = Fill(file, caching, sizes, source);
   if (!filled.ok()) WARREN_RETURN_IF_ERROR(Remove(file), filled.ToString());
   return filled;
 }
 
-absl::Status StreamDirectory::Fill(const StreamFile& file, std::span<const uint32_t> sizes,
-                                   absl::FunctionRef<std::string_view()> next) {
+absl::Status StreamDirectory::Fill(const StreamFile& file, Caching caching,
+                                   std::span<const uint32_t> sizes, Source source) {
   WARREN_ASSIGN_OR_RETURN(const std::unique_ptr<File> out,
-                          files_->Open(PathOf(file), OpenMode::kCreate, Caching::kBuffered));
-  WARREN_RETURN_IF_ERROR(out->Allocate(file.bytes));
+                          files_->Open(PathOf(file), OpenMode::kCreate, caching));
+  const size_t padding = (kBlockBytes - file.bytes % kBlockBytes) % kBlockBytes;
+  WARREN_RETURN_IF_ERROR(out->Allocate(file.bytes + padding));
   std::string table;
   auto offset = static_cast<uint32_t>(TableBytes(sizes.size()));
   base::PutFixed32(&table, offset);
   for (const uint32_t size : sizes) base::PutFixed32(&table, offset += size);
-  WARREN_RETURN_IF_ERROR(out->Write(0, table));
-  for (uint64_t written = table.size(), synced = 0; written < file.bytes;) {
-    const bool is_sync_due = written - synced >= kUnsyncedBytesMax;
-    WARREN_RETURN_IF_ERROR(is_sync_due ? out->Sync() : absl::OkStatus());
-    if (is_sync_due) synced = written;
-    const std::string_view entries = next();
-    WARREN_RETURN_IF_ERROR(out->Write(written, entries));
-    written += entries.size();
+  BlockWriter writer(out.get());
+  writer.Append(table);
+  while (writer.status().ok() && writer.size() < file.bytes) {
+    source([&writer](std::string_view bytes) { writer.Append(bytes); });
   }
+  writer.Append(std::string(padding, '\0'));
+  writer.Flush();
+  WARREN_RETURN_IF_ERROR(writer.status());
   return base::IsPlanted<PlantedBug::kStreamFileNotSynced>(bug_) ? absl::OkStatus() : out->Sync();
 }
 

@@ -22,7 +22,7 @@ namespace warren::log {
 
 // A file consists of a table of offsets and the entries, which have their own checksums:
 //
-//   | offset of each entry, and of the end | entry | entry | ... |
+//   | offset of each entry, and of the end | entry | entry | ... | zeros up to a whole block |
 //
 // No file stays open between calls, so their number costs neither descriptors nor memory, and a
 // removed file frees its space at once. The directory is created with the first file.
@@ -42,10 +42,11 @@ class StreamDirectory {
   // Returns the files, the oldest first. Ignores other names.
   absl::StatusOr<std::vector<StreamFile>> List() const;
 
-  // Writes and syncs a file with entries of these sizes. Each call of `next` returns the bytes of
-  // one or more of them. After an error the file does not exist.
-  absl::Status Write(const StreamFile& file, std::span<const uint32_t> sizes,
-                     absl::FunctionRef<std::string_view()> next);
+  // Each call appends the bytes of the next entries, at least one.
+  using Source = absl::FunctionRef<void(absl::FunctionRef<void(std::string_view)> append)>;
+  // Writes and syncs a file with entries of these sizes. After an error the file does not exist.
+  absl::Status Write(const StreamFile& file, Caching caching, std::span<const uint32_t> sizes,
+                     Source source);
   absl::Status Remove(const StreamFile& file);  // Succeeds if the file does not exist.
   // Makes all creations and removals durable.
   absl::Status Sync();
@@ -58,8 +59,8 @@ class StreamDirectory {
   absl::StatusOr<base::IntervalSet> FindDamage(const StreamFile& file, raft::GroupId group) const;
 
  private:
-  absl::Status Fill(const StreamFile& file, std::span<const uint32_t> sizes,
-                    absl::FunctionRef<std::string_view()> next);
+  absl::Status Fill(const StreamFile& file, Caching caching, std::span<const uint32_t> sizes,
+                    Source source);
 
   FileSystem* const files_;
   const std::string directory_;
