@@ -42,6 +42,10 @@ std::string ParentOf(const std::string& path) {
   return parent.empty() ? "." : parent;
 }
 
+// Many disks execute no other request while they release blocks. Releasing 64 MiB at once delayed
+// the syncs of the log by 200 ms.
+constexpr off_t kReleaseStepBytes = off_t{4} << 20;
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<File>> PosixFileSystem::Open(const std::string& path, OpenMode mode,
@@ -57,8 +61,21 @@ absl::StatusOr<std::unique_ptr<File>> PosixFileSystem::Open(const std::string& p
       fmt::format("{} (direct I/O)", std::string(status.message())));
 }
 
+// Shrinks a large file in steps, once no name of it can come back in a crash. After an error in a
+// step, closing the file releases the rest.
 absl::Status PosixFileSystem::Remove(const std::string& path) {
+  const int file = open(path.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+  const absl::Cleanup closes = [file] {
+    if (file >= 0) close(file);
+  };
   if (unlink(path.c_str()) != 0) return PosixError(errno, "remove", path);
+  struct stat about {};
+  const bool shrinks = fstat(file, &about) == 0 && about.st_nlink == 0 &&
+                       about.st_size > kReleaseStepBytes && SyncDirectory(ParentOf(path)).ok();
+  for (off_t size = about.st_size - kReleaseStepBytes; shrinks && size > 0;
+       size -= kReleaseStepBytes) {
+    if (ftruncate(file, size) != 0 || fdatasync(file) != 0) break;
+  }
   return absl::OkStatus();
 }
 

@@ -47,6 +47,18 @@ TEST_F(PosixFileSystemTest, ShortReadsOccurOnlyAtTheEnd) {
   EXPECT_THAT(file->Read(6, 10, bytes.data()), IsOkAndHolds(0));
 }
 
+TEST_F(PosixFileSystemTest, LargeFileShrinksWhenItsLastNameIsRemoved) {
+  constexpr uint64_t kBytes = 20 << 20;
+  WARREN_ASSERT_OK_AND_ASSIGN(
+      auto file, files_.Open(directory_.File("a"), OpenMode::kCreate, Caching::kBuffered));
+  WARREN_ASSERT_OK(file->Write(kBytes - 1, "w"));
+  std::filesystem::create_hard_link(directory_.File("a"), directory_.File("backup"));
+  WARREN_ASSERT_OK(files_.Remove(directory_.File("a")));
+  EXPECT_THAT(file->Size(), IsOkAndHolds(kBytes));
+  WARREN_ASSERT_OK(files_.Remove(directory_.File("backup")));
+  EXPECT_THAT(file->Size(), IsOkAndHolds(::testing::Le(4u << 20)));
+}
+
 TEST_F(PosixFileSystemTest, CreatesOnlyNewFiles) {
   const std::string path = directory_.File("a");
   EXPECT_THAT(files_.Open(path, OpenMode::kReadWrite, Caching::kBuffered),
