@@ -1,4 +1,8 @@
-// Damages the stream files of real nodes, and checks that other members restore the entries.
+// Streams on real nodes, one of which has damaged files or a slow disk.
+#include <pthread.h>
+
+#include <array>
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <optional>
@@ -21,6 +25,7 @@ class KeepsAll final : public StateMachine {
   void Apply(const raft::Entry& entry) override { last_ = entry.id.index.value(); }
   Image TakeImage() override {
     Image image = {.live = {}, .state = std::to_string(last_)};
+    imaged = last_;
     if (last_ >= kFirst) image.live.InsertRange(kFirst, last_);
     return image;
   }
@@ -42,9 +47,30 @@ class KeepsAll final : public StateMachine {
   void Flush() override {}
 
   std::optional<absl::StatusOr<std::vector<raft::Entry>>> read;
+  uint64_t imaged = 0;  // The last entry in the latest snapshot.
 
  private:
   uint64_t last_ = 0;
+};
+
+// Stops a node's disk: the thread that writes the log reads the clock before each sync.
+class ClockThatStopsTheDisk final : public base::Clock {
+ public:
+  base::MonotonicTime Now() const override {
+    std::array<char, 16> thread{};
+    pthread_getname_np(pthread_self(), thread.data(), thread.size());
+    if (std::string_view(thread.data()) == "log writer") is_stopped_.wait(true);
+    return system_.Now();
+  }
+  absl::Time WallNow() const override { return system_.WallNow(); }
+  void SetStopped(bool is_stopped) {
+    is_stopped_ = is_stopped;
+    is_stopped_.notify_all();
+  }
+
+ private:
+  base::SystemClock system_;
+  std::atomic<bool> is_stopped_ = false;
 };
 
 class StreamRepairTest : public ::testing::Test {
@@ -53,9 +79,10 @@ class StreamRepairTest : public ::testing::Test {
   static constexpr uint64_t kLast = 200;
   static constexpr uint64_t kVictim = 3;
 
-  static TestClusterOptions Options() {
+  TestClusterOptions Options() {
     TestClusterOptions options;
-    options.configure = [](NodeConfig& config) {
+    options.configure = [this](NodeConfig& config) {
+      starting_ = config.node.value();
       config.log.segment_bytes = 512 << 10;
       config.log.segments_kept = 1;
       config.log.round_bytes_max = 64 << 10;
@@ -64,7 +91,8 @@ class StreamRepairTest : public ::testing::Test {
       config.host.group.write_bytes_max = 64 << 10;
       config.host.group.snapshot_bytes = 64 << 10;
     };
-    options.platform = [](NodePlatform& platform) {
+    options.platform = [this](NodePlatform& platform) {
+      if (starting_ == kVictim) platform.clock = &victims_clock_;
       platform.machines[GroupKind::kStream] = [](Group*) { return std::make_unique<KeepsAll>(); };
     };
     return options;
@@ -129,8 +157,32 @@ class StreamRepairTest : public ::testing::Test {
     EXPECT_EQ((*read)->size(), indexes.size());
   }
 
+  uint64_t starting_ = 0;
+  ClockThatStopsTheDisk victims_clock_;
   TestCluster cluster_{3, Options()};
 };
+
+// Without snapshots, the entries of a stream would be moved to the store instead of to its files.
+TEST_F(StreamRepairTest, LeaderWithALaggingDiskTakesSnapshots) {
+  ASSERT_TRUE(cluster_.MakeLeader(kVictim, kStream.value()));
+  ASSERT_TRUE(cluster_.WaitUntilAlike(kStream.value()));
+  victims_clock_.SetStopped(true);
+  const base::Bytes payload = base::Bytes::Adopt(std::string(40'000, 's'));
+  const SealedPayload sealed = {.bytes = payload, .crc = base::Crc32c(payload.view())};
+  WithGroup(kVictim, [&](Group& group) { group.Propose(std::vector(4, sealed)); });
+  EXPECT_TRUE(TestCluster::Await([&] {
+    bool is_ahead = false;
+    WithGroup(kVictim, [&](Group& group) {
+      const uint64_t imaged = static_cast<const KeepsAll*>(group.machine())->imaged;
+      is_ahead = imaged > group.core()->durable().value();
+    });
+    return is_ahead;
+  }));
+  victims_clock_.SetStopped(false);
+  cluster_.Stop(kVictim);
+  cluster_.Start(kVictim);
+  EXPECT_TRUE(cluster_.WaitUntilAlike(kStream.value()));
+}
 
 TEST_F(StreamRepairTest, DamagedFileIsRepairedWhenItIsRead) {
   std::fstream file(OldestFile(), std::ios::in | std::ios::out | std::ios::binary);

@@ -153,15 +153,8 @@ raft::SnapshotRef Driver::MakeSnapshot(const std::vector<raft::Term>& terms, Int
   return std::make_shared<const raft::Snapshot>(std::move(snapshot));
 }
 
-// The snapshot must not cover entries that are not durable or were replaced since.
 void Driver::TakeSnapshot(const GroupModel& now, log::Write& write) {
-  const GroupModel& acknowledged = oracle_.Acknowledged(write.group);
-  if (!acknowledged.exists || acknowledged.life != now.life) return;
-  uint64_t end = std::min(acknowledged.Last().index, now.Last().index).value();
-  while (end > now.base.id.index.value() &&
-         acknowledged.TermAt(raft::Index(end)) != now.TermAt(raft::Index(end))) {
-    --end;
-  }
+  uint64_t end = now.Last().index.value();
   if (end <= now.base.id.index.value()) return;
   if (rng_.OneIn(2)) end = rng_.Between(now.base.id.index.value() + 1, end);
   IntervalSet needed = now.Needed();

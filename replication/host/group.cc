@@ -481,22 +481,6 @@ raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
   return result;
 }
 
-void Group::Read(uint64_t tag, std::vector<raft::Index> indexes) {
-  const uint64_t number = next_read_++;
-  StartMachineRead(number, machine_reads_[number] = {tag, std::move(indexes), std::nullopt});
-}
-
-void Group::ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max) {
-  const uint64_t number = next_read_++;
-  StartMachineRead(number, machine_reads_[number] = {tag, {first, last}, bytes_max});
-}
-
-void Group::StartMachineRead(uint64_t number, const MachineRead& read) {
-  const ReadTag tag = {.purpose = ReadTag::Purpose::kMachine, .number = number};
-  if (!read.bytes_max) return ports_->ReadSparse(id_, tag, read.indexes);
-  ports_->Read(id_, tag, read.indexes.front(), read.indexes.back(), *read.bytes_max);
-}
-
 void Group::Send(NodeId to, ShardNo shard, SessionMessage message) {
   ports_->SendToSession(to, shard, id_, std::move(message));
 }

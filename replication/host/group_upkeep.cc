@@ -1,4 +1,4 @@
-// Group: snapshots, memory, and missing entries.
+// Group: snapshots, memory, missing entries, and reads of the log.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -54,8 +54,9 @@ void Group::MaybeSnapshot() {
   const size_t enough = std::max(config_.snapshot_bytes, state_bytes_);
   const bool due = wants_snapshot_ || bytes_since_snapshot_ >= enough ||
                    now - snapshot_at_ >= config_.snapshot_entries || HoldsMuchDead();
-  // The snapshot replaces entries, so these must be durable first.
-  if (due && core_->durable() >= now) TakeSnapshot();
+  // The snapshot is written after its entries. It does not wait until they are durable: under load,
+  // the member with the slowest disk always has applied more than it has stored.
+  if (due) TakeSnapshot();
 }
 
 // The memory of a group in memory is that of its log. A snapshot must free at least as many bytes
@@ -346,7 +347,23 @@ void Group::AnswerFetch(uint64_t number) {
   ports_->SendFetched(pending.from, id_, pending.answer);
 }
 
-// ---- Results of reads
+// ---- Reads
+
+void Group::Read(uint64_t tag, std::vector<raft::Index> indexes) {
+  const uint64_t number = next_read_++;
+  StartMachineRead(number, machine_reads_[number] = {tag, std::move(indexes), std::nullopt});
+}
+
+void Group::ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max) {
+  const uint64_t number = next_read_++;
+  StartMachineRead(number, machine_reads_[number] = {tag, {first, last}, bytes_max});
+}
+
+void Group::StartMachineRead(uint64_t number, const MachineRead& read) {
+  const ReadTag tag = {.purpose = ReadTag::Purpose::kMachine, .number = number};
+  if (!read.bytes_max) return ports_->ReadSparse(id_, tag, read.indexes);
+  ports_->Read(id_, tag, read.indexes.front(), read.indexes.back(), *read.bytes_max);
+}
 
 void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries) {
   if (!fault_.ok()) return;

@@ -35,7 +35,8 @@ struct Write {
   // Contiguous. They replace all entries from the first of them on.
   std::vector<raft::Entry> entries;
   // The host's own snapshot. Entries at or below it are dead unless they are live in the snapshot.
-  // Must end at a durable entry. Such a write has no `install`, `truncate_from` or `entries`.
+  // Must end at an entry that was submitted before; that entry need not be durable yet. Such a
+  // write has no `install`, `truncate_from` or `entries`.
   raft::SnapshotRef snapshot;
 
   raft::WriteTicket ticket;  // Returned with the completion.
