@@ -12,6 +12,8 @@ constexpr uint32_t kReadBytesMax = 1 << 20;
 constexpr size_t kHeldBytesMax = size_t{32} << 20;  // Of one shard.
 // How long a call may wait at a replica before it is renewed.
 constexpr absl::Duration kRenewAfter = absl::Seconds(30);
+// A lost call is repeated less and less often until its timeout, which delays the next chunk.
+constexpr std::chrono::minutes kReadTimeoutMax(8);
 constexpr size_t kMembersMax = 1024;  // Of one shard. They are part of the stream's snapshots.
 
 size_t MemoryOf(const StreamChunk& chunk) { return sizeof(chunk) + chunk.data.size(); }
@@ -25,7 +27,8 @@ Subscription::Subscription(Subscriptions* owner, Listener* listener,
     : owner_(*owner),
       listener_(listener),
       id_(++owner->shard_.last_member),
-      group_(std::move(group)) {
+      group_(std::move(group)),
+      read_timeout_(absl::ToChronoNanoseconds(kRenewAfter), kReadTimeoutMax) {
   owner_.Add(this);
 }
 
@@ -119,7 +122,8 @@ void Subscription::Release(size_t bytes) {
 
 void Subscription::Read() {
   if (!next_read_ || !reading_.IsNone() || chunks_bytes_ > next_read_->bytes_max) return;
-  const absl::Duration timeout = kRenewAfter * owner_.caller_.context().shard->timeout_factor();
+  const absl::Duration timeout =
+      absl::FromChrono(read_timeout_.limit()) * owner_.caller_.context().shard->timeout_factor();
   reading_ = owner_.caller_.Ask<ReadResult>(
       *next_read_, timeout,
       start_.Guard([this](absl::StatusOr<ReadResult> result) { OnRead(std::move(result)); }));
@@ -129,11 +133,13 @@ void Subscription::OnRead(absl::StatusOr<ReadResult> result) {
   reading_ = {};
   if (absl::IsUnavailable(result.status())) {  // Usually there was no new chunk.
     next_read_->bytes_max = kReadBytesMin;
+    read_timeout_.OnTimeout();
     return Read();
   }
   if (!result.ok()) {
     return EndWith(absl::IsNotFound(result.status()) ? End::kDeleted : End::kUnavailable);
   }
+  read_timeout_.Reset();  // The duration of a read that has waited for a chunk tells nothing.
   const bool was_empty = chunks_.empty();
   Hold(std::move(result->chunks));
   next_read_->from = result->next;

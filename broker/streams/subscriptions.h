@@ -7,6 +7,7 @@
 
 #include "absl/container/btree_map.h"
 
+#include "base/growing_timeout.h"
 #include "base/ring.h"
 #include "broker/streams/caller.h"
 #include "broker/streams/writer.h"
@@ -55,6 +56,7 @@ class Subscription final : public StreamSubscription {
 
   std::optional<ReadCall> next_read_;  // Set while it has started.
   replication::RequestId reading_;
+  base::GrowingTimeout read_timeout_;
   base::Ring<Held> chunks_;
   size_t chunks_bytes_ = 0;
   std::list<Subscription*>::iterator holder_;  // Valid while it holds chunks.

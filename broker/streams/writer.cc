@@ -18,6 +18,8 @@ using Kind = replication::PublishOutcome::Kind;
 constexpr size_t kChunkSizeFactor = 4;
 constexpr size_t kWindowFactor = 8;
 constexpr size_t kBatchesMax = 64;
+// With so many batches in flight, the network and the disks work at the same time.
+constexpr size_t kPipelinedBatches = 3;
 constexpr size_t kBytesPerItem = 16;  // Counted for each entry and offset, beside its own bytes.
 constexpr absl::Duration kProbeTimeout = absl::Seconds(5);
 
@@ -171,7 +173,8 @@ void Writer::Flush() {
     sent_.PopFront();
     Report(batch);
   }
-  if (sent_.empty()) Seal();
+  const bool is_large = open_.bytes >= caller_.context().session.batch_bytes_max;
+  if (sent_.size() < (is_large ? kPipelinedBatches : 1)) Seal();
   for (size_t left = no_room_.size(); left > 0 && HasRoom(); --left) {
     QueuePublisher* const publisher = no_room_.front();
     no_room_.PopFront();
@@ -217,7 +220,10 @@ void Writer::Send(size_t position) {
 }
 
 void Writer::OnResult(BatchNumber number, absl::StatusOr<AppendResult> result) {
-  if (absl::IsUnavailable(result.status())) return Probe();
+  if (absl::IsUnavailable(result.status())) {
+    const absl::Duration first = kProbeTimeout * caller_.context().shard->timeout_factor();
+    return Probe(base::GrowingTimeout(absl::ToChronoNanoseconds(first)));
+  }
   const bool is_stored = result.ok();
   for (Batch& batch : sent_) {
     if (batch.call.number != number) continue;
@@ -233,24 +239,24 @@ void Writer::OnResult(BatchNumber number, absl::StatusOr<AppendResult> result) {
 
 // A batch without an answer does not prove that there is no leader: the stream may be slow, or its
 // disk full.
-void Writer::Probe() {
+void Writer::Probe(base::GrowingTimeout timeout) {
   if (!probe_.IsNone() || state_ == State::kEnded) return;
-  const absl::Duration timeout = kProbeTimeout * caller_.context().shard->timeout_factor();
-  probe_ = caller_.Ask<StreamStatus>(StatusCall(), timeout,
-                                     [this](const absl::StatusOr<StreamStatus>& status) {
-                                       probe_ = {};
-                                       if (state_ == State::kEnded) return;
-                                       if (status.ok()) {
-                                         state_ = State::kWorking;
-                                         for (size_t i = 0; i < sent_.size(); ++i) {
-                                           if (!sent_[i].result) Send(i);
-                                         }
-                                         return Flush();
-                                       }
-                                       FailAll();
-                                       state_ = State::kLeaderless;
-                                       Probe();
-                                     });
+  auto on_status = [this, timeout](const absl::StatusOr<StreamStatus>& status) mutable {
+    probe_ = {};
+    if (state_ == State::kEnded) return;
+    if (!status.ok()) {
+      FailAll();
+      state_ = State::kLeaderless;
+      timeout.OnTimeout();
+      return Probe(timeout);
+    }
+    state_ = State::kWorking;
+    for (size_t i = 0; i < sent_.size(); ++i) {
+      if (!sent_[i].result) Send(i);
+    }
+    Flush();
+  };
+  probe_ = caller_.Ask<StreamStatus>(StatusCall(), absl::FromChrono(timeout.limit()), on_status);
 }
 
 void Writer::End() {

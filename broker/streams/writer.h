@@ -7,6 +7,7 @@
 
 #include "absl/container/btree_map.h"
 
+#include "base/growing_timeout.h"
 #include "broker/queues/publish_runs.h"
 #include "broker/queues/queue_traffic.h"
 #include "broker/streams/caller.h"
@@ -16,7 +17,8 @@ namespace warren::broker::streams {
 
 // A batch has messages, stored offsets and the shard's consumers, and becomes one log entry. A full
 // batch is sent at once. A smaller batch is sent at the end of the turn, or when the earlier
-// batches are answered. So chunks grow with the load, and a single message does not wait.
+// batches are answered; from a quarter of the full size, when at most two are left. So chunks grow
+// with the load, and a single message does not wait.
 //
 // If the stream has no leader for too long, pending messages get an unknown outcome, and new ones
 // are refused until it has one again.
@@ -89,7 +91,7 @@ class Writer {
   void Flush();
   void Send(size_t position);
   void OnResult(BatchNumber number, absl::StatusOr<AppendResult> result);
-  void Probe();
+  void Probe(base::GrowingTimeout timeout);
   void FailAll();
   void Report(Batch& batch);
   void Tell(replication::PublishId first, replication::PublishId end,
