@@ -25,14 +25,23 @@ def bytes_per_second(writers, seconds):
         return sum(pool.map(write, files)) / (time.monotonic() - begun)
 
 
-def written_bytes(cluster):
-    """Returns the bytes that the running nodes have written to the disk, or to the page cache for it. Returns 0 if
-    Linux does not count them, as for a file system in memory."""
+def _counted_bytes(cluster, *counters):
     total = 0
     for pid in (pid for node in cluster.nodes for pid in node.group.pids()):
         with contextlib.suppress(OSError), open(f"/proc/{pid}/io", encoding="ascii") as file:
-            total += int(dict(line.split(":") for line in file)["write_bytes"])
+            total += sum(int(value) for name, value in (line.split(":") for line in file) if name in counters)
     return total
+
+
+def written_bytes(cluster):
+    """Returns the bytes that the running nodes have written to the disk, or to the page cache for it. Returns 0 if
+    Linux does not count them, as for a file system in memory."""
+    return _counted_bytes(cluster, "write_bytes")
+
+
+def moved_bytes(cluster):
+    """Also counts the bytes that were read from the disk."""
+    return _counted_bytes(cluster, "write_bytes", "read_bytes")
 
 
 def _open_files(cluster):

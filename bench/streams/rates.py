@@ -39,16 +39,16 @@ class Publish:
 
     def __call__(self, cluster, tool, scale):
         publisher = cluster.streams["published"].publisher(self.protocol, self.size)
-        cpu, written = cluster.cpu_seconds(), disk.written_bytes(cluster)
+        cpu, moved = cluster.cpu_seconds(), disk.moved_bytes(cluster)
         summary = tool.run([*publisher, "-z", scale.seconds], timeout=scale.seconds + 60)
-        cpu, written = cluster.cpu_seconds() - cpu, disk.written_bytes(cluster) - written
+        cpu, moved = cluster.cpu_seconds() - cpu, disk.moved_bytes(cluster) - moved
         disk.sync(cluster)
         if summary["nacked"]["total"]:
             raise Failed(f"{summary['nacked']['total']} messages were refused")
         # All sent messages are confirmed, some of them after the measured time.
         sent = summary["sent"]["total"]
         figures = _figures(sent, summary["seconds"] + summary["drain_seconds"], cpu, summary["cpu_seconds"])
-        figures["disk_limit"] = (scale.disk_speed / max(written / sent, self.size * len(cluster.nodes)), "msg/s")
+        figures["disk_limit"] = (scale.disk_speed / max(moved / sent, self.size * len(cluster.nodes)), "msg/s")
         return figures
 
 
