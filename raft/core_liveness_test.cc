@@ -69,6 +69,36 @@ TEST(RaftLivenessTest, LastCommitIsSentByATick) {
   EXPECT_EQ(cluster.core(3).commit(), Index(2));
 }
 
+TEST(RaftLivenessTest, CommitTravelsWithTheNextEntriesWhileTheyFollowSoon) {
+  Config config = NodeConfig();
+  config.heartbeat_ticks = 4;
+  RaftCluster cluster = IdleCluster(config);
+  for (int i = 0; i < 10; ++i) {
+    cluster.Propose(1, "a");
+    cluster.Deliver();
+    cluster.Tick(1, 3);
+    ASSERT_TRUE(cluster.network().empty()) << i;
+  }
+  cluster.Tick(1);
+  cluster.Deliver();
+  EXPECT_EQ(cluster.core(2).commit(), cluster.core(1).commit());
+}
+
+TEST(RaftLivenessTest, NewEntriesDoNotPostponeTheRetryOfALostAppend) {
+  Config config = NodeConfig();
+  config.heartbeat_ticks = 4;
+  RaftCluster cluster = IdleCluster(config);
+  size_t retries = 0;
+  cluster.Cut(1, 2);
+  for (int i = 0; i < 8; ++i) {
+    cluster.Propose(1, "a");
+    cluster.Deliver();
+    cluster.Tick(1);
+    retries += cluster.network().empty() ? 0 : 1;
+  }
+  EXPECT_EQ(retries, 2u);
+}
+
 TEST(RaftLivenessTest, LostAppendsAreDetectedByTicks) {
   RaftCluster cluster = IdleCluster();
   cluster.Cut(1, 2);

@@ -47,6 +47,8 @@ StepResult Leader::Propose(const raft::Propose& event) {
     NoteRefusal(outcome);
     return {.outcome = outcome, .first = {}};
   }
+  // The new entries carry the commit index, so the retry that would announce it is not needed.
+  if (member_.config.liveness == Liveness::kNode && !HasRetries()) since_heartbeat_ = 0;
   for (size_t i = 0; i < payloads.size(); ++i) member_.TraceState(TraceName::kReplicate);
   const EntryId first{.index = member_.log.Last().index + 1, .term = member_.term};
   for (size_t i = 0; i < payloads.size(); ++i) {

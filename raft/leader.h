@@ -77,7 +77,9 @@ class Leader {
   void SendTimeoutNow(NodeId to);
   void BroadcastHeartbeat();
   void SendHeartbeat(Peer& peer, uint64_t context);
+  bool OwesAnswer(const Peer& peer) const;
   bool IsBehind(const Peer& peer) const;
+  bool HasRetries() const;
   void RetryPeer(Peer& peer);
   void SendProbe(Peer& peer);
 

@@ -166,13 +166,24 @@ void Leader::SendHeartbeat(Peer& peer, uint64_t context) {
   peer.progress.SentCommit(commit);
 }
 
-// True if the member has not acknowledged all entries and the commit index, or was amnesiac. A
-// member does not announce that its amnesia has ended, so the leader must ask again.
-bool Leader::IsBehind(const Peer& peer) const {
-  if (member_.IsSelf(peer.id)) return false;
+// True if the member has not acknowledged all entries, or was amnesiac. A member does not announce
+// that its amnesia has ended, so the leader must ask again.
+bool Leader::OwesAnswer(const Peer& peer) const {
   const Progress& progress = peer.progress;
-  return progress.state() == ProgressState::kProbe || progress.match() < member_.log.Last().index ||
-         progress.known_commit < member_.log.CommitIndex() || progress.amnesiac;
+  return !member_.IsSelf(peer.id) &&
+         (progress.state() == ProgressState::kProbe ||
+          progress.match() < member_.log.Last().index || progress.amnesiac);
+}
+
+bool Leader::IsBehind(const Peer& peer) const {
+  return OwesAnswer(peer) ||
+         (!member_.IsSelf(peer.id) && peer.progress.known_commit < member_.log.CommitIndex());
+}
+
+// True if the next retry would do more than announce the commit index.
+bool Leader::HasRetries() const {
+  return !reads_.empty() || std::any_of(peers_.begin(), peers_.end(),
+                                        [this](const Peer& peer) { return OwesAnswer(peer); });
 }
 
 // Without group heartbeats, this finds lost messages and announces the last commit: it sends a
