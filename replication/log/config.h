@@ -38,8 +38,9 @@ struct LogConfig {
   size_t memory_bytes = 32 * 1024 * 1024;
   size_t store_cache_bytes = 8 * 1024 * 1024;
 
-  // An idle log seals its last frame after this time.
-  absl::Duration seal_after = absl::Milliseconds(5);
+  // An idle log seals its last frame after this time. Shorter times cost a sync after each lone
+  // write; longer ones lengthen the gap that decision 0012 describes.
+  absl::Duration seal_after = absl::Milliseconds(200);
   // How often the watermark is written while the log is busy. Damage to frames above the watermark
   // can look as if they had never been written; a shorter interval reduces the number of such
   // frames.

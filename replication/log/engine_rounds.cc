@@ -192,7 +192,7 @@ std::vector<Completion> LogEngine::Impl::Written(std::unique_ptr<Round> round, u
   }
   constexpr size_t kSpareRounds = 2;
   if (spare_rounds_.size() < kSpareRounds) {
-    round->Reset(2 * config_.round_bytes_max);
+    round->Reset();
     spare_rounds_.push_back(std::move(round));
   }
   return completions;

@@ -22,9 +22,9 @@ struct Round {
   // Groups whose restored entries can be read from disk afterwards.
   std::vector<GroupNo> with_bodies;
 
-  // Prepares the round for reuse. Keeps the frame's memory up to `keep_bytes`.
-  void Reset(size_t keep_bytes) {
-    frame.Clear(keep_bytes);
+  // Prepares the round for reuse.
+  void Reset() {
+    frame.Clear();
     completions.clear();
     with_bodies.clear();
     closed = must_sync = false;

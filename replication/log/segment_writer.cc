@@ -6,6 +6,11 @@
 #include "base/status_macros.h"
 
 namespace warren::log {
+namespace {
+
+constexpr size_t kIdleBufferBytesMax = size_t{2} << 20;
+
+}  // namespace
 
 void SegmentWriter::Switch(std::shared_ptr<Segment> segment) {
   WARREN_CHECK_MSG(!unsynced_, "a segment is synced before the next one is begun");
@@ -19,7 +24,8 @@ bool SegmentWriter::Fits(const FrameBuilder& frame) const {
   return next_block_ + frame.Blocks(predecessor_.directory.size()) < segment_->life.blocks;
 }
 
-absl::StatusOr<uint32_t> SegmentWriter::Write(FrameNo number, FrameNo synced, FrameBuilder& frame) {
+absl::StatusOr<uint32_t> SegmentWriter::Write(FrameNo number, FrameNo synced,
+                                              const FrameBuilder& frame) {
   WARREN_CHECK(Fits(frame));
   WARREN_CHECK_MSG(!unsynced_, "a frame is synced before the next one is written");
   FrameHeader header;
@@ -30,13 +36,16 @@ absl::StatusOr<uint32_t> SegmentWriter::Write(FrameNo number, FrameNo synced, Fr
   header.predecessor_segment = predecessor_.segment;
   header.predecessor_block = predecessor_.block;
   header.predecessor_blocks = predecessor_.blocks;
-  const std::string_view bytes = frame.Close(&header, segment_->life, predecessor_.directory);
+  const std::string_view bytes =
+      frame.Close(&header, segment_->life, predecessor_.directory, &buffer_);
   const uint32_t block = next_block_;
   WARREN_RETURN_IF_ERROR(segment_->file->Write(uint64_t{block} * kBlockBytes, bytes));
   unsynced_ = true;
   bytes_written_ += bytes.size();
   next_block_ += header.blocks;
   sealed_ = frame.empty();
+  // A busy log keeps its buffer, because new pages cost more than the copy into them.
+  if (sealed_ && buffer_.size() > kIdleBufferBytesMax) buffer_ = AlignedBuffer();
   predecessor_.number = number;
   predecessor_.segment = header.segment;
   predecessor_.block = block;

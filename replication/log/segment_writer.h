@@ -34,7 +34,7 @@ class SegmentWriter {
   bool Fits(const FrameBuilder& frame) const;
   // Writes a frame at the end. Returns its first block. Call Sync() before the next Write().
   // Requires: it fits, and the previous frame is synced.
-  absl::StatusOr<uint32_t> Write(FrameNo number, FrameNo synced, FrameBuilder& frame);
+  absl::StatusOr<uint32_t> Write(FrameNo number, FrameNo synced, const FrameBuilder& frame);
   absl::Status Sync();
 
   // True if the last frame is a seal, or if there is no frame to repeat.
@@ -45,6 +45,7 @@ class SegmentWriter {
   std::shared_ptr<Segment> segment_;
   uint32_t next_block_ = 0;
   Predecessor predecessor_;
+  AlignedBuffer buffer_;
   bool unsynced_ = false;
   bool sealed_ = true;
   uint64_t bytes_written_ = 0;

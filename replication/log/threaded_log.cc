@@ -1,8 +1,10 @@
 #include "replication/log/threaded_log.h"
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -10,32 +12,41 @@
 
 #include "base/status_macros.h"
 #include "base/thread_name.h"
+#include "base/timed_wait.h"
 
 namespace warren::log {
 namespace {
 
-// Maximum sleep of a thread without work. Only relevant for work that depends on time, such as
-// checking the free disk space.
-constexpr std::chrono::milliseconds kIdleWait(100);
+// An idle log does maintenance at this interval, to check the free disk space.
+constexpr absl::Duration kIdleInterval = absl::Seconds(1);
+constexpr absl::Duration kBusyIntervalMin = absl::Milliseconds(10);
+// After a write, the log counts as busy for this many intervals. Then its watermark is written.
+constexpr int kBusyIntervals = 2;
 
 }  // namespace
 
 class ThreadedLog::Threads {
  public:
-  Threads(LogEngine* engine, std::chrono::nanoseconds seal_after)
+  Threads(LogEngine* engine, const LogConfig& config)
       : engine_(engine),
-        seal_after_(seal_after),
+        seal_after_(config.seal_after),
+        busy_interval_(std::clamp(config.watermark_interval, kBusyIntervalMin, kIdleInterval)),
         writer_([this] { WriteRounds(); }),
         maintenance_([this] { Maintain(); }) {}
   ~Threads() { Stop(); }
 
-  // Call when something was submitted.
-  void Wake() {
+  void OnSubmitted() {
+    std::unique_lock lock(mutex_);
+    BecomeBusy();
+    WakeWriter(std::move(lock));
+  }
+
+  void WakeMaintenance() {
     {
       const std::lock_guard lock(mutex_);
-      if (std::exchange(work_, true)) return;
+      maintenance_due_ = true;
     }
-    writer_wakes_.notify_one();
+    maintenance_wakes_.notify_one();
   }
 
   void Stop() {
@@ -50,37 +61,50 @@ class ThreadedLog::Threads {
   }
 
  private:
-  // Waits for work, at most for this time. Returns false if there was none.
-  bool AwaitWork(std::chrono::nanoseconds at_most) {
-    std::unique_lock lock(mutex_);
-    writer_wakes_.wait_for(lock, at_most, [this] { return work_ || stop_; });
-    return std::exchange(work_, false);
+  // Requires mutex_.
+  void BecomeBusy() {
+    if (std::exchange(busy_intervals_left_, kBusyIntervals) > 0) return;
+    maintenance_due_ = true;
+    maintenance_wakes_.notify_one();
+  }
+  void WakeWriter(std::unique_lock<std::mutex> lock) {
+    if (std::exchange(work_, true)) return;
+    lock.unlock();
+    writer_wakes_.notify_one();
   }
   bool Stopping() {
     const std::lock_guard lock(mutex_);
     return stop_;
   }
-  void WakeMaintenance() {
-    {
-      const std::lock_guard lock(mutex_);
-      maintenance_due_ = true;
+
+  // Returns false if `deadline` has passed without work.
+  bool AwaitWork(std::optional<std::chrono::steady_clock::time_point> deadline) {
+    std::unique_lock lock(mutex_);
+    const auto has_work = [this] { return work_ || stop_; };
+    if (deadline.has_value()) {
+      writer_wakes_.wait_until(lock, *deadline, has_work);
+    } else {
+      writer_wakes_.wait(lock, has_work);
     }
-    maintenance_wakes_.notify_one();
+    return std::exchange(work_, false);
   }
 
   void WriteRounds() {
     base::NameThisThread("log writer");
-    bool seal_due = false;
+    std::optional<std::chrono::steady_clock::time_point> seal_at;
     for (;;) {
       const bool wrote = engine_->WriteRound();
       if (engine_->TakeMaintenanceRequest()) WakeMaintenance();
-      seal_due = seal_due || wrote;
-      if (wrote) continue;
+      if (wrote) {
+        seal_at = std::chrono::steady_clock::now() + absl::ToChronoNanoseconds(seal_after_);
+        continue;
+      }
       if (Stopping()) break;
-      if (AwaitWork(seal_due ? seal_after_ : kIdleWait)) continue;
-      if (!seal_due) continue;
-      engine_->Seal();
-      seal_due = false;
+      if (AwaitWork(seal_at)) continue;
+      seal_at.reset();
+      if (!engine_->Seal()) continue;
+      const std::lock_guard lock(mutex_);
+      BecomeBusy();
     }
     engine_->Seal();
   }
@@ -88,25 +112,31 @@ class ThreadedLog::Threads {
   void Maintain() {
     base::NameThisThread("log upkeep");
     for (;;) {
-      while (!Stopping() && engine_->Maintain()) {
-        Wake();  // There may be room now for a round that had to wait.
-      }
-      Wake();  // A retirement may wait for a sync that no write requests.
+      // There may be room now for a round that had to wait.
+      while (!Stopping() && engine_->Maintain()) WakeWriter(std::unique_lock(mutex_));
+      // A retirement may wait for a sync that no write requests.
+      WakeWriter(std::unique_lock(mutex_));
       std::unique_lock lock(mutex_);
-      maintenance_wakes_.wait_for(lock, kIdleWait, [this] { return maintenance_due_ || stop_; });
-      maintenance_due_ = false;
+      const bool is_busy = busy_intervals_left_ > 0;
+      const bool woken =
+          base::WaitFor(maintenance_wakes_, lock, is_busy ? busy_interval_ : kIdleInterval,
+                        [this] { return maintenance_due_ || stop_; });
       if (stop_) return;
+      if (is_busy && !woken) --busy_intervals_left_;
+      maintenance_due_ = false;
     }
   }
 
   LogEngine* const engine_;
-  const std::chrono::nanoseconds seal_after_;
+  const absl::Duration seal_after_;
+  const absl::Duration busy_interval_;
 
   std::mutex mutex_;
   std::condition_variable writer_wakes_;
   std::condition_variable maintenance_wakes_;
   bool work_ = false;
   bool maintenance_due_ = false;
+  int busy_intervals_left_ = 0;
   bool stop_ = false;
 
   std::thread writer_;
@@ -125,8 +155,7 @@ absl::StatusOr<std::unique_ptr<ThreadedLog>> ThreadedLog::Open(const LogConfig& 
 ThreadedLog::ThreadedLog(DataLock lock, std::unique_ptr<LogEngine> engine, const LogConfig& config)
     : lock_(std::move(lock)),
       engine_(std::move(engine)),
-      threads_(
-          std::make_unique<Threads>(engine_.get(), absl::ToChronoNanoseconds(config.seal_after))) {}
+      threads_(std::make_unique<Threads>(engine_.get(), config)) {}
 
 ThreadedLog::~ThreadedLog() { Stop(); }
 
@@ -135,19 +164,19 @@ void ThreadedLog::Stop() { threads_->Stop(); }
 absl::Status ThreadedLog::Create(raft::GroupId group, const raft::Recovered& first,
                                  raft::WriteTicket ticket) {
   absl::Status status = engine_->Create(group, first, ticket);
-  if (status.ok()) threads_->Wake();
+  if (status.ok()) threads_->OnSubmitted();
   return status;
 }
 
 absl::Status ThreadedLog::Destroy(raft::GroupId group, raft::WriteTicket ticket) {
   absl::Status status = engine_->Destroy(group, ticket);
-  if (status.ok()) threads_->Wake();
+  if (status.ok()) threads_->OnSubmitted();
   return status;
 }
 
 absl::Status ThreadedLog::Submit(Write&& write) {
   absl::Status status = engine_->Submit(std::move(write));
-  if (status.ok()) threads_->Wake();
+  if (status.ok()) threads_->OnSubmitted();
   return status;
 }
 
@@ -163,5 +192,10 @@ absl::StatusOr<RecoveredGroup> ThreadedLog::Describe(raft::GroupId group) {
   return engine_->Describe(group);
 }
 LogStats ThreadedLog::GetStats() { return engine_->GetStats(); }
+
+void ThreadedLog::WantDiskSpace(bool wanted) {
+  engine_->WantDiskSpace(wanted);
+  if (wanted) threads_->WakeMaintenance();
+}
 
 }  // namespace warren::log

@@ -36,7 +36,7 @@ class ThreadedLog final : public LogStore {
   absl::StatusOr<RecoveredGroup> Describe(raft::GroupId group) override;
   LogStats GetStats() override;
   DiskSpace GetDiskSpace() const override { return engine_->GetDiskSpace(); }
-  void WantDiskSpace(bool wanted) override { engine_->WantDiskSpace(wanted); }
+  void WantDiskSpace(bool wanted) override;
 
   // Writes everything that was submitted, seals the log, and ends the threads. Nothing may be
   // submitted afterwards.

@@ -161,5 +161,20 @@ TEST_F(ThreadedLogTest, StoppingWritesSubmittedData) {
   EXPECT_EQ(recovery_.groups.size(), 1);
 }
 
+TEST_F(ThreadedLogTest, IdleLogSealsItsLastFrame) {
+  Open();
+  const raft::GroupId group(1);
+  raft::WriteTicket ticket;
+  ticket.epoch = raft::WriteEpoch(1);
+  ASSERT_THAT(log_->Create(group, {}, ticket), IsOk());
+  listener_.AwaitTicket(group, 1);
+  const uint64_t seals = log_->GetStats().seals;
+  Drive(*log_, group, 1);
+  for (int i = 0; i < 6000 && log_->GetStats().seals == seals; ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  EXPECT_GT(log_->GetStats().seals, seals);
+}
+
 }  // namespace
 }  // namespace warren::log

@@ -1,8 +1,6 @@
 #include "replication/log/wal/frame_builder.h"
 
 #include <algorithm>
-#include <cstring>
-#include <utility>
 
 #include "base/check.h"
 #include "base/crc32c.h"
@@ -11,27 +9,38 @@
 namespace warren::log {
 namespace {
 
-constexpr size_t kFirstBytes = 64 * 1024;
+// From this size on, sharing a payload costs less than copying it twice.
+constexpr size_t kSharedBytesMin = 512;
 // Keeps sizes far below the limits of the header; a frame must fit into a segment anyway.
 constexpr size_t kContentBytesMax = size_t{1} << 31;
 
 }  // namespace
 
-FrameBuilder::FrameBuilder() : raw_(kFirstBytes) {}
-
-void FrameBuilder::Reserve(size_t content_bytes) {
-  const size_t needed = BlocksFor(content_bytes) * kBlockBytes;
-  if (needed <= raw_.size()) return;
-  WARREN_CHECK_MSG(content_bytes <= kContentBytesMax, "a frame fits into a segment");
-  AlignedBuffer larger(std::max(needed, 2 * raw_.size()));
-  const size_t used = BlocksFor(kFrameHeaderBytes + body_bytes_) * kBlockBytes;
-  std::memcpy(larger.data(), raw_.data(), std::min(used, raw_.size()));
-  raw_ = std::move(larger);
+void FrameBuilder::AppendCopy(std::string_view bytes) {
+  copied_.append(bytes);
+  body_bytes_ += bytes.size();
 }
 
-void FrameBuilder::AppendBody(std::string_view bytes) {
-  WriteContent(raw_.data(), kFrameHeaderBytes + body_bytes_, bytes);
+void FrameBuilder::AppendBody(const base::Bytes& bytes) {
+  if (bytes.size() < kSharedBytesMin) return AppendCopy(bytes.view());
+  shared_.push_back({.after = copied_.size(), .bytes = bytes});
   body_bytes_ += bytes.size();
+}
+
+void FrameBuilder::WriteBody(char* raw) const {
+  size_t at = kFrameHeaderBytes;
+  const auto write = [raw, &at](std::string_view bytes) {
+    WriteContent(raw, at, bytes);
+    at += bytes.size();
+  };
+  const std::string_view copied = copied_;
+  size_t taken = 0;
+  for (const Shared& shared : shared_) {
+    write(copied.substr(taken, shared.after - taken));
+    write(shared.bytes.view());
+    taken = shared.after;
+  }
+  write(copied.substr(taken));
 }
 
 void FrameBuilder::AddEntries(ItemKind kind, GroupNo no, raft::GroupId group,
@@ -39,10 +48,6 @@ void FrameBuilder::AddEntries(ItemKind kind, GroupNo no, raft::GroupId group,
                               std::vector<uint32_t>* offsets) {
   WARREN_CHECK(!entries.empty());
   WARREN_CHECK(kind == ItemKind::kEntries || kind == ItemKind::kBodies);
-  size_t bytes = 0;
-  for (const raft::Entry& entry : entries) bytes += raft::kEntryHeaderBytes + entry.payload.size();
-  Reserve(kFrameHeaderBytes + body_bytes_ + bytes);
-
   for (size_t i = 0; i < entries.size();) {
     Item item;
     item.kind = kind;
@@ -58,8 +63,8 @@ void FrameBuilder::AddEntries(ItemKind kind, GroupNo no, raft::GroupId group,
           raft::EncodeEntryHeader(group, entry, entry.PayloadCrc());
       const std::string_view header_bytes(header.data(), header.size());
       item.crc = base::Crc32cExtend(item.crc, header_bytes.substr(raft::kEntryHeaderCrcAt));
-      AppendBody(header_bytes);
-      AppendBody(entry.payload.view());
+      AppendCopy(header_bytes);
+      AppendBody(entry.payload);
     }
     item.body_bytes = static_cast<uint32_t>(body_bytes_ - begin);
     AppendItem(item, &directory_);
@@ -69,7 +74,6 @@ void FrameBuilder::AddEntries(ItemKind kind, GroupNo no, raft::GroupId group,
 uint32_t FrameBuilder::AddSnapshot(ItemKind kind, GroupNo no, raft::EntryId last,
                                    const base::BytesChain& encoded) {
   WARREN_CHECK(kind == ItemKind::kSnapshot || kind == ItemKind::kInstall);
-  Reserve(kFrameHeaderBytes + body_bytes_ + encoded.size());
   const auto offset = static_cast<uint32_t>(kFrameHeaderBytes + body_bytes_);
   Item item;
   item.kind = kind;
@@ -77,7 +81,7 @@ uint32_t FrameBuilder::AddSnapshot(ItemKind kind, GroupNo no, raft::EntryId last
   item.last = last;
   for (const base::Bytes& piece : encoded.pieces()) {
     item.crc = base::Crc32cExtend(item.crc, piece.view());
-    AppendBody(piece.view());
+    AppendBody(piece);
   }
   char header_crc[sizeof(uint32_t)];
   encoded.Slice(kSnapshotHeaderBytes - sizeof(header_crc), sizeof(header_crc)).CopyTo(header_crc);
@@ -97,11 +101,11 @@ size_t FrameBuilder::Blocks(size_t table_bytes) const {
 }
 
 std::string_view FrameBuilder::Close(FrameHeader* header, const SegmentHeader& life,
-                                     std::string_view table) {
+                                     std::string_view table, AlignedBuffer* buffer) const {
   const size_t directory_at = kFrameHeaderBytes + body_bytes_;
   const size_t table_at = directory_at + directory_.size();
   const size_t end = table_at + table.size();
-  Reserve(end);
+  WARREN_CHECK_MSG(end <= kContentBytesMax, "a frame fits into a segment");
   header->blocks = static_cast<uint32_t>(BlocksFor(end));
   header->body_bytes = static_cast<uint32_t>(body_bytes_);
   header->directory_bytes = static_cast<uint32_t>(directory_.size());
@@ -109,19 +113,23 @@ std::string_view FrameBuilder::Close(FrameHeader* header, const SegmentHeader& l
   header->directory_crc = SeededCrc(life.nonce, directory_);
   header->table_crc = SeededCrc(life.nonce, table);
 
-  char* const raw = raw_.data();
+  const size_t bytes = header->blocks * kBlockBytes;
+  if (bytes > buffer->size()) *buffer = AlignedBuffer(std::max(bytes, 2 * buffer->size()));
+  char* const raw = buffer->data();
   EncodeFrameHeader(*header, life.nonce, raw);  // The header fits into the first sector.
+  WriteBody(raw);
   WriteContent(raw, directory_at, directory_);
   WriteContent(raw, table_at, table);
   ClearContent(raw, end, header->blocks * kBlockContentBytes - end);
   SetTags(raw, header->blocks * kSectorsPerBlock, life.tag);
-  return {raw, header->blocks * kBlockBytes};
+  return {raw, bytes};
 }
 
-void FrameBuilder::Clear(size_t keep_bytes) {
+void FrameBuilder::Clear() {
+  copied_.clear();
+  shared_.clear();
   body_bytes_ = 0;
   directory_.clear();
-  if (raw_.size() > std::max(keep_bytes, kFirstBytes)) raw_ = AlignedBuffer(kFirstBytes);
 }
 
 }  // namespace warren::log

@@ -16,14 +16,13 @@
 
 namespace warren::log {
 
-// Copies payloads once, into the buffer that is written to disk. Only Close() needs to know the
-// segment of the frame.
+// Shares large payloads until Close() copies them into the buffer that is written to disk. So
+// adding an entry takes little time whatever its size, and all frames can use the same buffer. Only
+// Close() needs to know the segment of the frame.
 //
 // Thread safety: a plain value.
 class FrameBuilder {
  public:
-  FrameBuilder();
-
   // Adds contiguous entries, as one item per term. `kind` is kEntries or kBodies. Appends the
   // position of each entry to `offsets`, in content bytes from the start of the frame. Requires:
   // `entries` is not empty.
@@ -44,20 +43,26 @@ class FrameBuilder {
   size_t Blocks(size_t table_bytes) const;
   const std::string& directory() const { return directory_; }
 
-  // Completes the frame and returns the bytes to write. They are valid until the next Clear() and
-  // aligned for direct I/O. In `header`, the caller sets segment, number, synced and the fields
-  // about the predecessor; Close() sets the others. `life` is the header of the segment. `table` is
-  // the predecessor's directory.
-  std::string_view Close(FrameHeader* header, const SegmentHeader& life, std::string_view table);
-  // Prepares for the next frame. Keeps the memory unless a large frame has extended it beyond
-  // `keep_bytes`.
-  void Clear(size_t keep_bytes);
+  // Writes the frame to `buffer`, which it replaces if it is too small, and returns the used part.
+  // In `header`, the caller sets segment, number, synced and the fields about the predecessor;
+  // Close() sets the others. `life` is the header of the segment. `table` is the predecessor's
+  // directory.
+  std::string_view Close(FrameHeader* header, const SegmentHeader& life, std::string_view table,
+                         AlignedBuffer* buffer) const;
+  void Clear();  // Prepares for the next frame.
 
  private:
-  void Reserve(size_t content_bytes);
-  void AppendBody(std::string_view bytes);
+  struct Shared {
+    size_t after = 0;  // The number of bytes of copied_ that precede it.
+    base::Bytes bytes;
+  };
 
-  AlignedBuffer raw_;
+  void AppendCopy(std::string_view bytes);
+  void AppendBody(const base::Bytes& bytes);
+  void WriteBody(char* raw) const;
+
+  std::string copied_;  // The small parts of the body.
+  std::vector<Shared> shared_;
   size_t body_bytes_ = 0;
   std::string directory_;
 };

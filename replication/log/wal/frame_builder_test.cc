@@ -52,6 +52,7 @@ std::string Content(std::string_view raw, size_t offset, size_t bytes) {
 
 TEST(FrameBuilderTest, ClosedFrameContainsAllItems) {
   FrameBuilder builder;
+  AlignedBuffer buffer;
   std::vector<raft::Entry> entries;
   base::Rng rng(1);
   for (uint64_t i = 1; i <= 200; ++i) {
@@ -69,7 +70,7 @@ TEST(FrameBuilderTest, ClosedFrameContainsAllItems) {
   const std::string table = "the directory of the frame before";
   FrameHeader header = Header();
   const size_t blocks = builder.Blocks(table.size());
-  const std::string_view raw = builder.Close(&header, Life(), table);
+  const std::string_view raw = builder.Close(&header, Life(), table, &buffer);
   EXPECT_EQ(raw.size(), blocks * kBlockBytes);
   EXPECT_EQ(reinterpret_cast<uintptr_t>(raw.data()) % kBlockBytes, 0u);
   EXPECT_THAT(DecodeFrameHeader(Content(raw, 0, kFrameHeaderBytes), Life()), IsOkAndHolds(header));
@@ -153,6 +154,7 @@ TEST(FrameBuilderTest, ChecksumDistinguishesSnapshots) {
 
 TEST(FrameBuilderTest, SnapshotsMayBeInPieces) {
   FrameBuilder builder;
+  AlignedBuffer buffer;
   base::BytesChain encoded(base::Bytes::Copy("first"));
   encoded.Append(base::Bytes::Adopt(std::string(5000, 's')));
   const raft::EntryId last = {.index = raft::Index(9), .term = raft::Term(2)};
@@ -164,27 +166,29 @@ TEST(FrameBuilderTest, SnapshotsMayBeInPieces) {
   const std::string again(encoded.Flatten().view().substr(68, 4));
   EXPECT_EQ(items[0].crc, base::Crc32c(std::string(encoded.Flatten().view()) + again));
   FrameHeader header = Header();
-  const std::string_view raw = builder.Close(&header, Life(), "");
+  const std::string_view raw = builder.Close(&header, Life(), "", &buffer);
   EXPECT_EQ(Content(raw, kFrameHeaderBytes, 5005), encoded.Flatten().view());
 }
 
 TEST(FrameBuilderTest, SealNeedsOneBlock) {
   FrameBuilder builder;
+  AlignedBuffer buffer;
   EXPECT_TRUE(builder.empty());
   FrameHeader header = Header();
-  EXPECT_EQ(builder.Close(&header, Life(), "table").size(), kBlockBytes);
+  EXPECT_EQ(builder.Close(&header, Life(), "table", &buffer).size(), kBlockBytes);
   EXPECT_EQ(header.directory_bytes, 0u);
   EXPECT_EQ(header.body_bytes, 0u);
 }
 
 TEST(FrameBuilderTest, BuilderIsReusable) {
   FrameBuilder builder;
+  AlignedBuffer buffer;
   std::vector<uint32_t> offsets;
   const std::vector<raft::Entry> large = {MakeEntry(1, 1, 500000)};
   builder.AddEntries(ItemKind::kEntries, kNo, kGroup, large, &offsets);
   FrameHeader header = Header();
-  builder.Close(&header, Life(), "table");
-  builder.Clear(100000);
+  builder.Close(&header, Life(), "table", &buffer);
+  builder.Clear();
   EXPECT_TRUE(builder.empty());
   EXPECT_EQ(builder.body_bytes(), 0u);
 
@@ -194,7 +198,7 @@ TEST(FrameBuilderTest, BuilderIsReusable) {
   for (FrameBuilder* each : {&builder, &fresh}) {
     each->AddEntries(ItemKind::kEntries, kNo, kGroup, small, &offsets);
     FrameHeader again = Header();
-    const std::string raw(each->Close(&again, Life(), "t"));
+    const std::string raw(each->Close(&again, Life(), "t", &buffer));
     if (each == &builder) first = raw;
     EXPECT_EQ(raw, first);
   }

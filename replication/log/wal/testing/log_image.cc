@@ -75,7 +75,8 @@ bool LogImage::AddBuilt(FrameBuilder& builder, uint64_t entries) {
     frame.header.predecessor_blocks = before.header.blocks;
     frame.header.synced = before.header.number;
   }
-  const std::string_view raw = builder.Close(&frame.header, segment.life, table);
+  AlignedBuffer buffer;
+  const std::string_view raw = builder.Close(&frame.header, segment.life, table, &buffer);
   std::memcpy(segment.raw.data() + size_t{next_block_} * kBlockBytes, raw.data(), raw.size());
   frame.segment = segments_.size() - 1;
   frame.block = next_block_;
