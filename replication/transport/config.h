@@ -41,10 +41,12 @@ struct TransportConfig {
   // Both grow if the peer is slow (connect_schedule.h), up to connect_timeout_max.
   absl::Duration connect_timeout = absl::Milliseconds(500);
   absl::Duration connect_timeout_max = kHandshakeTimeMax;
-  // An idle connection is checked after this interval. A connection is closed if the peer's kernel
-  // acknowledges nothing within the timeout, which grows if the network is slow. For hosts that
-  // vanish without closing their connections; heartbeats usually detect them earlier.
-  absl::Duration keepalive_interval = absl::Milliseconds(500);
+  // The peer's process is pinged when a connection has been idle for this interval. That detects a
+  // failure behind a proxy.
+  absl::Duration keepalive_interval = absl::Seconds(10);
+  // A connection is closed if the peer's kernel acknowledges neither data nor probes within this
+  // timeout, which grows if the network is slow. For hosts that vanish without closing their
+  // connections; heartbeats usually detect them earlier.
   absl::Duration keepalive_timeout = absl::Seconds(1);
 
   size_t QueuedBytesMax(StreamClass stream) const;

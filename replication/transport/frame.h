@@ -17,6 +17,9 @@ namespace warren::replication {
 inline constexpr uint8_t kFrameVersion = 1;
 // Maximum number of messages in a frame, because the receiver allocates memory for each.
 inline constexpr size_t kFrameMessagesMax = 16 * 1024;
+// From kProtocolAnnouncingFrames on, an empty gRPC message precedes each frame whose messages are
+// larger than this; see grpc/reply_holder.h.
+inline constexpr size_t kUnannouncedBytesMax = 512 * 1024;
 
 // Encodes messages as one frame. Large pieces share the memory of their message; small ones are
 // copied together. Requires: 1 to kFrameMessagesMax messages, none of them empty.

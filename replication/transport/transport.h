@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -105,6 +106,11 @@ class Transport {
   // Returns false, and drops the message, if there is no stream, if the stream's queue is full, or
   // if the message is empty or too large (see TransportConfig).
   virtual bool Send(NodeId to, StreamClass stream, base::BytesChain message) = 0;
+  // Like Send(), but the message may wait for Flush(), so that several messages share one frame.
+  virtual bool Queue(NodeId to, StreamClass stream, base::BytesChain message) {
+    return Send(to, stream, std::move(message));
+  }
+  virtual void Flush(NodeId /*to*/, StreamClass /*stream*/) {}
   // Returns the size of the largest message that Send() accepts.
   virtual size_t message_bytes_max() const = 0;
 

@@ -12,9 +12,11 @@ warren_library(
     incoming_stream.cc
     name_resolver.cc
     outgoing_stream.cc
+    outgoing_stream_write.cc
     over_grpc.cc
     peer_authenticator.cc
     proven_call.cc
+    reply_holder.cc
     tls.cc
     unauthenticated_connections.cc
   DEPS
@@ -46,6 +48,7 @@ warren_test(
     name_resolver_test.cc
     peer_authenticator_test.cc
     peer_secret_test.cc
+    reply_holder_test.cc
     slow_peer_test.cc
     tls_test.cc
     unauthenticated_connections_test.cc

@@ -137,14 +137,25 @@ void GrpcTransport::SetPeers(std::vector<PeerAddress> peers) {
 }
 
 std::shared_ptr<OutgoingStream> GrpcTransport::Find(NodeId to, StreamClass stream) const {
-  const std::lock_guard lock(mutex_);
+  const std::shared_lock lock(mutex_);
   const auto it = peers_.find(to);
   return it == peers_.end() ? nullptr : it->second->outgoing[static_cast<size_t>(stream)];
 }
 
 bool GrpcTransport::Send(NodeId to, StreamClass stream, base::BytesChain message) {
   const auto outgoing = Find(to, stream);
-  return outgoing != nullptr && outgoing->Send(std::move(message));
+  if (outgoing == nullptr || !outgoing->Queue(std::move(message))) return false;
+  outgoing->Flush();
+  return true;
+}
+
+bool GrpcTransport::Queue(NodeId to, StreamClass stream, base::BytesChain message) {
+  const auto outgoing = Find(to, stream);
+  return outgoing != nullptr && outgoing->Queue(std::move(message));
+}
+
+void GrpcTransport::Flush(NodeId to, StreamClass stream) {
+  if (const auto outgoing = Find(to, stream)) outgoing->Flush();
 }
 
 size_t GrpcTransport::message_bytes_max() const { return context_.config.message_bytes_max; }

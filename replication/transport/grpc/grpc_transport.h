@@ -10,6 +10,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,6 +44,8 @@ class GrpcTransport final : public Transport, private Reception {
 
   void SetPeers(std::vector<PeerAddress> peers) override;
   bool Send(NodeId to, StreamClass stream, base::BytesChain message) override;
+  bool Queue(NodeId to, StreamClass stream, base::BytesChain message) override;
+  void Flush(NodeId to, StreamClass stream) override;
   size_t message_bytes_max() const override;
   size_t QueuedBytes(NodeId to, StreamClass stream) const override;
   std::vector<StreamStats> GetStats() const override;
@@ -81,9 +84,9 @@ class GrpcTransport final : public Transport, private Reception {
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<EventLoop> loop_;
 
-  mutable std::mutex mutex_;
-  Peers peers_;           // Guarded by mutex_.
-  bool stopped_ = false;  // Guarded by mutex_.
+  mutable std::shared_mutex mutex_;  // Threads that send do not wait for each other.
+  Peers peers_;                      // Guarded by mutex_.
+  bool stopped_ = false;             // Guarded by mutex_.
 };
 
 }  // namespace warren::replication

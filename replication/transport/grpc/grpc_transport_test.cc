@@ -138,5 +138,47 @@ TEST(GrpcTransportTest, InvalidFrameEndsTheStream) {
   EXPECT_TRUE(b.log().AwaitLine({"peer.frame_malformed", "peer=a"}));
 }
 
+TEST(GrpcTransportTest, QueuedMessagesShareOneFrame) {
+  TestNode a('a');
+  TestNode b('b');
+  b.Start({a.Address(), b.Address()});
+  a.Start({a.Address(), b.Address()});
+  ASSERT_TRUE(a.listener().AwaitConnects(kB, kControl, 1));
+  // The hello may still count as being written; then it would flush the first message.
+  ASSERT_TRUE(a.transport().Send(kB, kControl, base::BytesChain(base::Bytes::Copy("first"))));
+  ASSERT_TRUE(b.listener().AwaitMessages(kA, kControl, 1));
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_TRUE(a.transport().Queue(kB, kControl, base::BytesChain(base::Bytes::Copy("more"))));
+  }
+  a.transport().Flush(kB, kControl);
+  ASSERT_TRUE(b.listener().AwaitMessages(kA, kControl, 101));
+  // The completion of the first write may take some of them along.
+  EXPECT_LE(b.listener().Get(kA, kControl).frames.size(), 3u);
+}
+
+// Large frames are announced only if both nodes know that.
+TEST(GrpcTransportTest, LargeFramesArriveBetweenAllVersions) {
+  constexpr uint32_t kEarlier = kProtocolAnnouncingFrames - 1;
+  const std::string large(8 << 20, 'x');
+  for (const auto& [sender, receiver] : {std::pair(kProtocolMax, kProtocolMax),
+                                         {kProtocolMax, kEarlier},
+                                         {kEarlier, kProtocolMax}}) {
+    TestNode a('a');
+    TestNode b('b');
+    a.options().self.protocol_max = sender;
+    b.options().self.protocol_max = receiver;
+    b.Start({a.Address(), b.Address()});
+    a.Start({a.Address(), b.Address()});
+    ASSERT_TRUE(a.listener().AwaitConnects(kB, StreamClass::kData, 1));
+    const std::vector<std::string> sent = {"small", large, large, "small"};
+    for (const std::string& text : sent) {
+      ASSERT_TRUE(
+          a.transport().Send(kB, StreamClass::kData, base::BytesChain(base::Bytes::Copy(text))));
+    }
+    ASSERT_TRUE(b.listener().AwaitMessages(kA, StreamClass::kData, sent.size()));
+    EXPECT_TRUE(b.listener().Get(kA, StreamClass::kData).messages == sent);
+  }
+}
+
 }  // namespace
 }  // namespace warren::replication

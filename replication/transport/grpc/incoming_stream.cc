@@ -1,5 +1,6 @@
 #include "replication/transport/grpc/incoming_stream.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -28,6 +29,7 @@ void IncomingStream::OnOpened(bool ok) {
     SendLast(context_.authenticator->NewChallenge(server_context_.peer()));
     return;
   }
+  replies_.emplace(context_.authenticator->connections().Duplicate(server_context_.peer()));
   auto seal = AdmitCall(server_context_, server_context_.method(), context_.authenticator.get());
   if (!seal.ok()) {
     End(ToGrpcStatus(seal.status()));
@@ -89,6 +91,9 @@ void IncomingStream::OnHello(const base::Bytes& bytes) {
     return;
   }
   hello_ = *std::move(hello);
+  if (std::min(hello_.from.protocol_max, context_.self.protocol_max) < kProtocolAnnouncingFrames) {
+    replies_.reset();
+  }
   const auto refusal = reception_->Receive(shared_from_this(), hello_, Certificate());
   if (refusal.has_value()) LogRefusal(*refusal, &hello_);
   Reply(refusal);
@@ -137,6 +142,10 @@ void IncomingStream::OnFrame(const base::Bytes& bytes) {
     End(grpc::Status::OK);
     return;
   }
+  if (replies_.has_value()) {
+    if (bytes.empty()) return replies_->OnLargeFrameAnnounced();
+    replies_->OnFrame(bytes.size());
+  }
   const absl::Status status = DecodeFrame(bytes, context_.config.message_bytes_max, &messages_);
   if (!status.ok()) {
     context_.log.Error(
@@ -174,6 +183,7 @@ void IncomingStream::OnReplied(bool /*ok*/) {
 void IncomingStream::End(const grpc::Status& status) {
   if (phase_ == Phase::kOpen && counts_ != nullptr) reception_->Leave(this);
   counts_.reset();
+  replies_.reset();
   phase_ = Phase::kEnding;
   status_ = status;
   context_.loop->Cancel(&timeout_);

@@ -15,6 +15,7 @@
 
 #include "replication/transport/grpc/call_cipher.h"
 #include "replication/transport/grpc/event_loop.h"
+#include "replication/transport/grpc/reply_holder.h"
 #include "replication/transport/grpc/stream_context.h"
 #include "replication/transport/hello.h"
 
@@ -99,6 +100,7 @@ class IncomingStream : public std::enable_shared_from_this<IncomingStream> {
   // The cipher of the handshake. Set when the client has proven that it knows the secret.
   std::optional<CallCipher> seal_;
   Hello hello_;
+  std::optional<ReplyHolder> replies_;  // Only if the peer announces its large frames.
   // Null if the stream is not accepted, or after Silence().
   std::shared_ptr<ReceivedCounts> counts_;
   // Whether a frame has arrived. Only the first message can be a refusal instead of a frame.

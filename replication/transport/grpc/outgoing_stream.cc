@@ -12,7 +12,6 @@
 #include "absl/time/time.h"
 
 #include "base/check.h"
-#include "replication/transport/frame.h"
 #include "replication/transport/grpc/byte_buffer.h"
 #include "replication/transport/grpc/channel_arguments.h"
 #include "replication/transport/grpc/proven_call.h"
@@ -26,7 +25,6 @@ constexpr absl::Duration kReportInterval = absl::Minutes(1);
 // A peer whose kernel acknowledges data may be starved, and a new connection would not help it. So
 // its process has this many attempt limits to answer a ping. That detects a failure behind a proxy.
 constexpr int kAttemptsPerPing = 5;
-constexpr int kFramesAtOnceMax = 8;
 
 // gRPC's messages start with details of the connection attempt before the actual error.
 absl::string_view WithoutPreamble(absl::string_view error) {
@@ -84,72 +82,6 @@ void OutgoingStream::Close() {
 void OutgoingStream::CancelTry() {
   try_->asking_context.TryCancel();
   try_->context.TryCancel();
-}
-
-bool OutgoingStream::Send(base::BytesChain message) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (!open_ || !outbox_.Push(std::move(message))) {
-      ++stats_.dropped;
-      return false;
-    }
-    if (writing_) return true;
-    writing_ = true;
-    outbox_.TakeFrame(&frame_);
-  }
-  WriteFrames();
-  return true;
-}
-
-// Limits the number of frames of other threads that the calling thread writes.
-void OutgoingStream::WriteFrames() {
-  for (int left = kFramesAtOnceMax; left > 0; --left) {
-    const auto written = context_.loop->DoNow(&written_, [this] { WriteFrame(frame_); });
-    if (!written.has_value()) return;
-    const std::shared_ptr<OutgoingStream> self = written_.Disarm();
-    const std::lock_guard lock(mutex_);
-    if (!*written || !open_ || left == 1) {
-      context_.loop->Post(written_.Arm(), *written);
-      return;
-    }
-    if (!TakeNextFrame()) return;
-  }
-}
-
-bool OutgoingStream::TakeNextFrame() {
-  if (outbox_.empty()) {
-    frame_.clear();
-    writing_ = false;
-    return false;
-  }
-  outbox_.TakeFrame(&frame_);
-  return true;
-}
-
-size_t OutgoingStream::QueuedBytes() const {
-  const std::lock_guard lock(mutex_);
-  return outbox_.queued_bytes();
-}
-
-StreamStats OutgoingStream::Stats() const {
-  const std::lock_guard lock(mutex_);
-  StreamStats stats = stats_;
-  stats.connected = open_;
-  stats.queued_bytes = outbox_.queued_bytes();
-  return stats;
-}
-
-void OutgoingStream::WriteFrame(const std::vector<base::BytesChain>& messages) {
-  size_t bytes = 0;
-  for (const base::BytesChain& message : messages) bytes += message.size();
-  const grpc::ByteBuffer frame = ToByteBuffer(EncodeFrame(messages));
-  {
-    const std::lock_guard lock(mutex_);
-    ++stats_.frames_sent;
-    stats_.messages_sent += messages.size();
-    stats_.bytes_sent += bytes;
-  }
-  try_->call->Write(frame, written_.Arm());
 }
 
 // ---- The loop: opening ------------------------------------------------------------------------
@@ -325,6 +257,8 @@ void OutgoingStream::Accepted(const HelloReply& reply) {
     if (closed_) return;
     open_ = true;
     stats_.protocol_max = reply.from.protocol_max;
+    announces_ =
+        std::min(reply.from.protocol_max, context_.self.protocol_max) >= kProtocolAnnouncingFrames;
     context_.loop->Cancel(&timeout_);
   }
   failure_.reset();
@@ -345,7 +279,10 @@ void OutgoingStream::OnWritten(bool ok) {
   bool more = false;
   {
     const std::lock_guard lock(mutex_);
-    if (!ok || !open_) outbox_.Clear();
+    if (!ok || !open_) {
+      outbox_.Clear();
+      is_announced_ = false;
+    }
     more = TakeNextFrame();
   }
   if (more) {

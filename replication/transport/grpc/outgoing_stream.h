@@ -39,7 +39,7 @@ namespace warren::replication {
 // no information that it could read without the cluster's secret, and its reply is ignored unless
 // it proves that the peer knows the secret too.
 //
-// A thread that finds the stream open and idle writes immediately, and usually gRPC completes the
+// A thread that flushes an open and idle stream writes immediately, and usually gRPC completes the
 // write at once. Messages that arrive meanwhile are packed into the next frame. The loop handles
 // frames that gRPC cannot write immediately, and those that follow them.
 //
@@ -54,7 +54,9 @@ class OutgoingStream : public std::enable_shared_from_this<OutgoingStream> {
   // Ends the delay before the next attempt. Call when the peer has connected to this node.
   void RetryNow() { context_.loop->Cancel(&retry_); }
 
-  bool Send(base::BytesChain message);
+  // Adds a message. It is written at the next Flush(), or as soon as a frame is full.
+  bool Queue(base::BytesChain message);
+  void Flush();
   size_t QueuedBytes() const;
   StreamStats Stats() const;  // Counters of what was sent.
 
@@ -109,7 +111,7 @@ class OutgoingStream : public std::enable_shared_from_this<OutgoingStream> {
   void ReportFailure(const absl::Status& why);
   void Note(base::LogName event, base::Logger::Fields fields) const;
   // These run on the thread that has set writing_.
-  void WriteFrame(const std::vector<base::BytesChain>& messages);
+  void WriteFrame();   // Writes frame_, or its announcement.
   void WriteFrames();  // Writes frame_ and all that follow.
   // Requires mutex_. Returns false if there is no frame; then writing_ is no longer set.
   bool TakeNextFrame();
@@ -142,6 +144,8 @@ class OutgoingStream : public std::enable_shared_from_this<OutgoingStream> {
   bool writing_ = false;  // A write is in progress or about to start.
   // For the thread that has set writing_; a member to reuse its memory.
   std::vector<base::BytesChain> frame_;
+  bool is_announced_ = false;  // The last write announced frame_. For the same thread.
+  bool announces_ = false;     // The peer expects that large frames are announced.
   StreamStats stats_;
 };
 

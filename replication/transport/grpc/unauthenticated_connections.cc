@@ -65,6 +65,13 @@ void UnauthenticatedConnections::CountCall(std::string_view client) {
   if (found != connections_.end() && ++found->calls > kCallsMax) End(found);
 }
 
+int UnauthenticatedConnections::Duplicate(std::string_view client) const {
+  const std::string name = Normalized(client);
+  const std::lock_guard lock(mutex_);
+  const auto found = std::ranges::find(connections_, name, &Connection::client);
+  return found == connections_.end() ? -1 : fcntl(found->fd, F_DUPFD_CLOEXEC, 0);
+}
+
 void UnauthenticatedConnections::Release(std::string_view client) {
   const std::string name = Normalized(client);
   const std::lock_guard lock(mutex_);

@@ -42,6 +42,9 @@ class UnauthenticatedConnections {
   bool Add(int fd, std::string_view client, base::MonotonicTime now);
   // Call when the client makes a call. Has no effect after Release().
   void CountCall(std::string_view client);
+  // Returns a new descriptor of the client's connection, which the caller must close; -1 if there
+  // is none, as after Release().
+  int Duplicate(std::string_view client) const;
   // Call when the client has proven that it knows the secret: the connection remains open.
   void Release(std::string_view client);
   // Returns the clients that were released since the last call, as they were passed to Add().
