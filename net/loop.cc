@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -25,6 +26,25 @@ constexpr DescriptorSlot SlotOf(uint32_t index, uint32_t generation) {
   return (uint64_t{generation} << 32) | index;
 }
 
+int WaitForEvents(int epoll, std::span<epoll_event> events, absl::Duration at_most) {
+  // Kernels before 5.11 and some seccomp profiles only have timeouts in milliseconds.
+  static const bool is_precise = [] {
+    const timespec now = {};
+    epoll_event event = {};
+    return epoll_pwait2(-1, &event, 1, &now, nullptr) < 0 && errno == EBADF;
+  }();
+  const auto size = static_cast<int>(events.size());
+  if (at_most <= absl::ZeroDuration()) return epoll_wait(epoll, events.data(), size, 0);
+  at_most = std::min(at_most, absl::Minutes(1));
+  if (is_precise) {
+    const timespec timeout = absl::ToTimespec(at_most);
+    return epoll_pwait2(epoll, events.data(), size, &timeout, nullptr);
+  }
+  // Rounded up, because waking too early would need a second wait.
+  return epoll_wait(epoll, events.data(), size,
+                    static_cast<int>(absl::ToInt64Milliseconds(at_most)) + 1);
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Loop>> Loop::Make(const base::Clock* clock) {
@@ -35,7 +55,8 @@ absl::StatusOr<std::unique_ptr<Loop>> Loop::Make(const base::Clock* clock) {
   }
   std::unique_ptr<Loop> loop(new Loop(clock, std::move(epoll)));
   loop->wake_ = Descriptor(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
-  if (!loop->wake_.is_open() || loop->Add(loop->wake_.number(), EPOLLIN, loop.get()) == kNoSlot) {
+  if (!loop->wake_.is_open() ||
+      loop->Add(loop->wake_.number(), EPOLLIN | EPOLLET, loop.get()) == kNoSlot) {
     return absl::ResourceExhaustedError(absl::StrCat("eventfd: ", std::strerror(errno)));
   }
   return loop;
@@ -60,22 +81,13 @@ void Loop::Wait(absl::Duration at_most) {
 void Loop::Wake() {
   if (woken_.exchange(true) || !asleep_) return;
   const uint64_t one = 1;
-  // The counter cannot overflow, because it is read at each wake-up.
+  // Each write is an edge, so the counter need not be read. It would overflow after 2^64 writes.
   [[maybe_unused]] const ssize_t written = write(wake_.number(), &one, sizeof(one));
-}
-
-void Loop::OnReady(uint32_t /*events*/) {
-  uint64_t count = 0;
-  [[maybe_unused]] const ssize_t got = read(wake_.number(), &count, sizeof(count));
 }
 
 void Loop::Serve(absl::Duration at_most) {
   std::array<epoll_event, kEventsMax> events;  // NOLINT: filled by the kernel.
-  // Rounded up, because waking too early would need a second wait.
-  const int64_t milliseconds =
-      at_most <= absl::ZeroDuration() ? 0 : absl::ToInt64Milliseconds(at_most) + 1;
-  const int count = epoll_wait(epoll_.number(), events.data(), kEventsMax,
-                               static_cast<int>(std::min<int64_t>(milliseconds, 60'000)));
+  const int count = WaitForEvents(epoll_.number(), events, at_most);
   asleep_ = false;
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<size_t>(i)];

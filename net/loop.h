@@ -78,7 +78,7 @@ class Loop final : public base::LoopWaiter, private DescriptorListener {
 
   Loop(const base::Clock* clock, Descriptor epoll);
   Slot* Find(DescriptorSlot slot);
-  void OnReady(uint32_t events) override;  // For wake_.
+  void OnReady(uint32_t /*events*/) override {}  // For wake_.
   // Handles ready descriptors; waits for one if there are none.
   void Serve(absl::Duration at_most);
   void FireTimers();
