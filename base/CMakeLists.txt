@@ -67,6 +67,7 @@ warren_test(
     ring_test.cc
     rng_test.cc
     secret_test.cc
+    signal_test.cc
     status_macros_test.cc
     thread_name_test.cc
     timed_wait_test.cc

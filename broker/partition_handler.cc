@@ -17,7 +17,7 @@ PartitionHandler::PartitionHandler(cluster::PartitionPolicy policy, Platform pla
       guard_(std::move(policy), core_.shared().node->identity().node,
              core_.shared().node->identity().incarnation, platform_.planted_bug) {}
 
-void PartitionHandler::Look() {
+absl::Duration PartitionHandler::Look() {
   const SharedState& shared = core_.shared();
   const base::MonotonicTime now = shared.clock->Now();
   if (now >= members_again_) {
@@ -45,6 +45,10 @@ void PartitionHandler::Look() {
     seen.caught_up = from_catalog_->caught_up;
   }
   for (const cluster::Order& order : guard_.Observe(seen)) Execute(order);
+  const bool is_calm = guard_.service_state() == cluster::ServiceState::kServing &&
+                       std::holds_alternative<cluster::Healing::Idle>(healing->phase()) &&
+                       own.size == 0 && guard_.NextDeadline() > now + kMembersInterval;
+  return is_calm ? kMembersInterval : kLookInterval;
 }
 
 std::vector<cluster::Member> PartitionHandler::members() const {

@@ -30,10 +30,11 @@ class PartitionHandler {
   // Create it when the broker serves clients.
   PartitionHandler(cluster::PartitionPolicy policy, Platform platform);
 
-  // Clients should be disconnected within a second after a cut, and most of that time passes before
-  // the lease ends. So call Look() at this interval. It takes microseconds.
+  // The interval of Look() while the node lacks a majority, or a partition is being healed.
   static constexpr absl::Duration kLookInterval = absl::Milliseconds(50);
-  void Look();
+  // Returns when to call it again. Also call it as soon as the node's lease or the reachability of
+  // any node has changed. It takes microseconds.
+  absl::Duration Look();
 
   // Returns the members of the cluster, as of a second ago.
   std::vector<cluster::Member> members() const;

@@ -30,6 +30,7 @@ namespace {
 
 namespace asio = boost::asio;
 
+// The least time between two readings of the definitions that nobody waits for.
 constexpr absl::Duration kWatchInterval = absl::Milliseconds(100);
 constexpr absl::Duration kUpdateTimeout = absl::Seconds(1);
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
@@ -77,6 +78,8 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     });
     watcher_thread_ = std::thread([this] {
       base::NameThisThread("links watcher");
+      const base::Signal::Subscription subscription =
+          platform_.broker->core().publisher().published().Subscribe([this] { WakeWatcher(); });
       do {
         HandleFinished();
         ReadDefinitions();
@@ -192,6 +195,11 @@ class LinkSupervisorImpl final : public LinkSupervisor {
                   [&] { return stops_ || requests_done_ >= request; });
   }
 
+  void WakeWatcher() {
+    const std::lock_guard lock(watch_mutex_);
+    if (!std::exchange(has_news_, true)) watch_changed_.notify_all();
+  }
+
   // ---- The watcher's thread
 
   // Returns false if the supervisor stops.
@@ -199,8 +207,10 @@ class LinkSupervisorImpl final : public LinkSupervisor {
     std::unique_lock lock(watch_mutex_);
     requests_done_ = requests_taken_;
     watch_changed_.notify_all();
-    base::WaitFor(watch_changed_, lock, kWatchInterval,
-                  [this] { return stops_ || requests_ > requests_taken_; });
+    const auto is_urgent = [this] { return stops_ || requests_ > requests_taken_; };
+    base::WaitFor(watch_changed_, lock, kWatchInterval, is_urgent);
+    watch_changed_.wait(lock, [&] { return has_news_ || is_urgent(); });
+    has_news_ = false;
     requests_taken_ = requests_;
     return !stops_;
   }
@@ -236,8 +246,11 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   }
 
   void AddFinished(const LinkSpec& finished) {  // On both threads.
-    const absl::MutexLock lock(&mutex_);
-    finished_.push_back(finished);
+    {
+      const absl::MutexLock lock(&mutex_);
+      finished_.push_back(finished);
+    }
+    WakeWatcher();
   }
 
   // ---- The links' thread
@@ -301,6 +314,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   std::mutex watch_mutex_;  // Guards the members below, up to the threads.
   std::condition_variable watch_changed_;
   bool stops_ = false;
+  bool has_news_ = false;  // The topology has changed, or a link has finished.
   // Calls of AwaitDefinitions(): all, those before the current update of the links began, and those
   // before the last completed one.
   uint64_t requests_ = 0;

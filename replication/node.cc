@@ -16,6 +16,9 @@
 namespace warren::replication {
 namespace {
 
+// Maximum number of threads that read old entries. Further shards share them.
+constexpr size_t kReadersMax = 4;
+
 uint64_t Random() {
   static thread_local std::random_device device;
   return (uint64_t{device()} << 32) | device();
@@ -68,31 +71,37 @@ std::vector<std::string> NodeConfig::Faults() const {
   return faults;
 }
 
-// The services of the node for its shards.
+// The services of the node for one shard.
 class Node::Ports final : public ShardPorts {
  public:
-  explicit Ports(Node* node) : node_(node) {}
+  Ports(Node* node, EntryReader* reader) : node_(node), reader_(reader) {}
 
   bool SendToPeer(NodeId to, StreamClass stream, base::BytesChain message) override {
-    Transport* const transport = transport_.load(std::memory_order_acquire);
-    return transport != nullptr && transport->Send(to, stream, std::move(message));
+    Transport* const transport = node_->open_transport_.load(std::memory_order_acquire);
+    if (transport == nullptr || !transport->Queue(to, stream, std::move(message))) return false;
+    const std::pair used(to, stream);
+    if (std::ranges::find(unflushed_, used) == unflushed_.end()) unflushed_.push_back(used);
+    return true;
+  }
+  void FlushPeers() override {
+    if (Transport* const transport = node_->open_transport_.load(std::memory_order_acquire)) {
+      for (const auto& [to, stream] : unflushed_) transport->Flush(to, stream);
+    }
+    unflushed_.clear();
   }
   size_t message_bytes_max() const override {
-    const Transport* const transport = transport_.load(std::memory_order_acquire);
+    const Transport* const transport = node_->open_transport_.load(std::memory_order_acquire);
     return transport == nullptr ? SIZE_MAX : transport->message_bytes_max();
   }
   void SendToShard(ShardNo shard, ShardItem item) override {
     node_->shards_[shard % node_->shards_.size()]->Post(std::move(item));
   }
-  void Read(ReadJob job) override { node_->reader_->Read(std::move(job)); }
-
-  void SetTransport(Transport* transport) {
-    transport_.store(transport, std::memory_order_release);
-  }
+  void Read(ReadJob job) override { reader_->Read(std::move(job)); }
 
  private:
   Node* const node_;
-  std::atomic<Transport*> transport_ = nullptr;
+  EntryReader* const reader_;
+  std::vector<std::pair<NodeId, StreamClass>> unflushed_;
 };
 
 Node::Node(NodeConfig config, NodePlatform platform)
@@ -159,7 +168,7 @@ absl::Status Node::Start() {
   WARREN_RETURN_IF_ERROR(RecoverGroups());
   WARREN_ASSIGN_OR_RETURN(transport_, platform_.transport(identity_, dispatcher_.get()));
   WARREN_RETURN_IF_ERROR(CheckMessageSize(config_, transport_->message_bytes_max()));
-  ports_->SetTransport(transport_.get());
+  open_transport_ = transport_.get();
   transport_->SetPeers(config_.peers);
   watch_->Start(transport_.get());
   watch_->SetPeers(config_.peers, {});
@@ -171,21 +180,23 @@ absl::Status Node::Start() {
 }
 
 absl::Status Node::StartShards() {
-  ports_ = std::make_unique<Ports>(this);
-  reader_ = std::make_unique<EntryReader>(
-      split_log_.get(),
-      [this](ShardNo shard, EntriesRead read) { shards_[shard]->Post(std::move(read)); });
+  while (readers_.size() < std::min<size_t>(config_.shards, kReadersMax)) {
+    readers_.push_back(std::make_unique<EntryReader>(
+        split_log_.get(),
+        [this](ShardNo shard, EntriesRead read) { shards_[shard]->Post(std::move(read)); }));
+  }
   ShardPlatform shard_platform;
   shard_platform.shards = config_.shards;
   shard_platform.self = identity_.node;
   shard_platform.incarnation = identity_.incarnation;
   shard_platform.clock = platform_.clock;
   shard_platform.log = split_log_.get();
-  shard_platform.ports = ports_.get();
   shard_platform.removed_groups = &removed_groups_;
   shard_platform.logger = platform_.logger;
   for (ShardNo shard = 0; shard < config_.shards; ++shard) {
     shard_platform.shard = shard;
+    ports_.push_back(std::make_unique<Ports>(this, readers_[shard % readers_.size()].get()));
+    shard_platform.ports = ports_.back().get();
     const auto machines = WithQueues(config_.queues, platform_);
     shard_platform.has_kind = [machines](GroupKind kind) { return machines.contains(kind); };
     shard_platform.machines = [machines](GroupKind kind, Group* group) {
@@ -252,11 +263,11 @@ absl::Status Node::RecoverGroups() {
 void Node::Stop() {
   // Stop the components that send before those that receive.
   if (watch_ != nullptr) watch_->Stop();
-  if (ports_ != nullptr) ports_->SetTransport(nullptr);
+  open_transport_ = nullptr;
   if (transport_ != nullptr) transport_->Stop();
   for (const auto& shard : shards_) shard->Stop();
   if (log_ != nullptr) log_->Stop();
-  if (reader_ != nullptr) reader_->Stop();
+  for (const auto& reader : readers_) reader->Stop();
 }
 
 void Node::SetPeers(std::vector<PeerAddress> peers, std::vector<NodeId> voters) {

@@ -138,6 +138,8 @@ class Node final : public ShardedNode {
 
   std::vector<GroupView> ListGroups();
   bool HoldsLease() const { return watch_->HoldsLease(); }
+  // Emitted when the result of Reachability() or HoldsLease() has changed.
+  base::Signal& reachability_changed() { return watch_->changed(); }
   log::LogStats LogStatistics() { return split_log_->GetStats(); }
   const Transport& transport() const { return *transport_; }
   const log::Recovery& recovery() const { return recovery_; }
@@ -162,8 +164,9 @@ class Node final : public ShardedNode {
   std::unique_ptr<log::MemoryLog> memory_log_;
   std::unique_ptr<log::SplitLog> split_log_;  // Combines log_ and memory_log_.
   RemovedGroups removed_groups_{HostBug::kNone};
-  std::unique_ptr<EntryReader> reader_;
-  std::unique_ptr<Ports> ports_;
+  std::vector<std::unique_ptr<EntryReader>> readers_;
+  std::atomic<Transport*> open_transport_ = nullptr;  // transport_, while shards may use it.
+  std::vector<std::unique_ptr<Ports>> ports_;         // One for each shard.
   std::vector<std::unique_ptr<ShardThread>> shards_;
   std::unique_ptr<LivenessMonitor> watch_;
   std::unique_ptr<Transport> transport_;

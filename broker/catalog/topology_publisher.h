@@ -9,6 +9,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 
+#include "base/signal.h"
 #include "broker/topology/topology.h"
 
 namespace warren::broker {
@@ -26,7 +27,9 @@ class TopologyPublisher {
       old = std::exchange(topology_, std::move(topology));
     }
     version_.fetch_add(1, std::memory_order_release);
+    published_.Emit();
   }
+  base::Signal& published() const { return published_; }
   // Number of published topologies. Not Topology::version(), which begins again when the catalog is
   // restored.
   uint64_t version() const { return version_.load(std::memory_order_acquire); }
@@ -37,6 +40,7 @@ class TopologyPublisher {
 
  private:
   std::atomic<uint64_t> version_ = 0;
+  mutable base::Signal published_;
   mutable absl::Mutex mutex_;
   std::shared_ptr<const Topology> topology_ ABSL_GUARDED_BY(mutex_);
 };

@@ -32,7 +32,7 @@ void EntryReader::Loop() {
   base::NameThisThread("log reader");
   std::vector<ReadJob> jobs;
   while (!stopping_) {
-    jobs_.Wait(absl::Seconds(1));
+    jobs_.Wait(absl::InfiniteDuration());
     jobs_.Drain(&jobs);
     for (ReadJob& job : jobs) {
       if (stopping_) return;

@@ -11,8 +11,8 @@
 
 namespace warren::replication {
 
-// Reads entries for all shards, since a read may wait for the disk. Thread safety: Read() may be
-// called on any thread.
+// Reads entries for some shards, one read at a time, since a read may wait for the disk. Thread
+// safety: Read() may be called on any thread.
 class EntryReader {
  public:
   using DeliverFn = std::function<void(ShardNo, EntriesRead)>;

@@ -39,6 +39,11 @@ void LivenessMonitor::Stop() {
 
 // ---- From other threads
 
+void LivenessMonitor::Post(Item item) {
+  ++unhandled_;
+  mailbox_.Post(std::move(item));
+}
+
 void LivenessMonitor::SetPeers(const std::vector<PeerAddress>& peers, std::vector<NodeId> voters) {
   std::vector<NodeId> nodes = {platform_.self};
   {
@@ -49,7 +54,7 @@ void LivenessMonitor::SetPeers(const std::vector<PeerAddress>& peers, std::vecto
     }
   }
   if (voters.empty()) voters = nodes;
-  mailbox_.Post(Peers{.nodes = std::move(nodes), .voters = std::move(voters)});
+  Post(Peers{.nodes = std::move(nodes), .voters = std::move(voters)});
 }
 
 std::string LivenessMonitor::NameOf(NodeId node) const {
@@ -65,26 +70,34 @@ void LivenessMonitor::OnBeat(NodeId from, const base::Bytes& body) {
                              {{"peer", NameOf(from)}, {"why", beat.status().ToString()}});
     return;
   }
-  mailbox_.TryPost(*std::move(beat));
+  // The heartbeat must not overtake the news that an earlier stream was lost.
+  if (const size_t waiting = unhandled_; waiting > 0) {
+    if (waiting < kItemsMax) Post(*std::move(beat));
+    return;
+  }
+  // Most heartbeats change nothing that cannot wait until the thread sends its own.
+  const absl::MutexLock lock(&mutex_);
+  liveness_.OnBeat(*beat, platform_.clock->Now());
+  if (liveness_.NextDeadline() < wakes_at_) Post(WakeUp());
 }
 
 void LivenessMonitor::OnConnected(NodeId peer, StreamClass stream) {
-  if (stream == StreamClass::kControl) mailbox_.Post(Opened{.peer = peer});
+  if (stream == StreamClass::kControl) Post(Opened{.peer = peer});
   // Messages that were sent while the stream was closed are lost, and their senders have not been
   // told.
-  if (stream == StreamClass::kData) mailbox_.Post(Lost{.peer = peer, .stream = stream});
+  if (stream == StreamClass::kData) Post(Lost{.peer = peer, .stream = stream});
 }
 
 void LivenessMonitor::OnStreamLost(NodeId peer, StreamClass stream) {
-  mailbox_.Post(Lost{.peer = peer, .stream = stream});
+  Post(Lost{.peer = peer, .stream = stream});
 }
 
 void LivenessMonitor::OnDisconnected(NodeId peer, StreamClass stream, const absl::Status& why) {
   std::string text(why.message());
   if (absl::IsAborted(why)) {
-    mailbox_.Post(Lost{.peer = peer, .stream = stream, .why = std::move(text)});
+    Post(Lost{.peer = peer, .stream = stream, .why = std::move(text)});
   } else if (stream == StreamClass::kControl && absl::IsUnavailable(why)) {
-    mailbox_.Post(Unreachable{.peer = peer, .why = std::move(text)});
+    Post(Unreachable{.peer = peer, .why = std::move(text)});
   }
 }
 
@@ -108,12 +121,13 @@ void LivenessMonitor::Loop() {
     for (const Item& item : items) {
       std::visit([this](const auto& each) { On(each); }, item);
     }
+    unhandled_ -= items.size();
     items.clear();
     NotifyChanges();
     base::MonotonicTime next;
     {
       const absl::MutexLock lock(&mutex_);
-      next = liveness_.NextDeadline();
+      next = wakes_at_ = liveness_.NextDeadline();
     }
     mailbox_.Wait(std::min(next - platform_.clock->Now(), absl::Seconds(1)));
   }
@@ -190,6 +204,7 @@ void LivenessMonitor::NotifyChanges() {
     platform_.reach({.connectivity = std::move(connectivity)});
   }
   if (changes.lease.has_value()) platform_.lease(*changes.lease);
+  if (changes.matrix || changes.reach) changed_.Emit();
   for (auto& [peer, beat] : beats) {
     transport_->Send(
         peer, StreamClass::kControl,

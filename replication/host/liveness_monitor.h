@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "base/mailbox.h"
+#include "base/signal.h"
 #include "replication/host/shard_item.h"
 #include "replication/liveness/liveness.h"
 #include "replication/transport/transport.h"
@@ -57,6 +58,7 @@ class LivenessMonitor {
   // Returns the reachability of all nodes as of the last change.
   Matrix view() const;
   bool HoldsLease() const;
+  base::Signal& changed() { return changed_; }  // For changes of view() and HoldsLease().
 
  private:
   struct Peers {
@@ -76,14 +78,17 @@ class LivenessMonitor {
     NodeId peer;
     std::string why;
   };
-  using Item = std::variant<Peers, Heartbeat, Lost, Opened, Unreachable>;
+  struct WakeUp {};
+  using Item = std::variant<Peers, Heartbeat, Lost, Opened, Unreachable, WakeUp>;
 
+  void Post(Item item);
   void Loop();
   void On(const Peers& item);
   void On(const Heartbeat& beat);
   void On(const Lost& item);
   void On(const Opened& item);
   void On(const Unreachable& item);
+  void On(const WakeUp&) {}
   void NotifyChanges();
   void Log(const Connectivity& now);
   void Log(const NodeChanged& change);
@@ -91,6 +96,8 @@ class LivenessMonitor {
   const Platform platform_;
   Transport* transport_ = nullptr;
   base::Mailbox<Item> mailbox_;
+  std::atomic<size_t> unhandled_ = 0;  // Items that were posted and are not handled yet.
+  base::Signal changed_;
   Connectivity logged_;        // Used by the thread only.
   std::vector<NodeId> peers_;  // Used by the thread only.
   // Used by the thread only. Errors of the control streams.
@@ -98,6 +105,7 @@ class LivenessMonitor {
   std::atomic<bool> stopping_ = false;
   mutable absl::Mutex mutex_;
   Liveness liveness_ ABSL_GUARDED_BY(mutex_);
+  base::MonotonicTime wakes_at_ ABSL_GUARDED_BY(mutex_);  // When the thread wakes by itself.
   // Includes former peers.
   absl::flat_hash_map<NodeId, std::string> names_ ABSL_GUARDED_BY(mutex_);
   std::thread thread_;

@@ -37,8 +37,10 @@ namespace warren::replication {
 class ShardPorts {
  public:
   virtual ~ShardPorts() = default;
-  // Returns false if the message was dropped.
+  // Returns false if the message was dropped. It may wait for FlushPeers().
   virtual bool SendToPeer(NodeId to, StreamClass stream, base::BytesChain message) = 0;
+  // The shard's owner calls this before it waits, so that the messages of a pass share one frame.
+  virtual void FlushPeers() {}
   // Returns the size of the largest message that SendToPeer() can ever accept.
   virtual size_t message_bytes_max() const = 0;
   // `shard` is another shard of this node.

@@ -21,6 +21,7 @@ thread_local bool is_shard_thread = false;
 
 ShardThread::ShardThread(const HostConfig& config, ShardPlatform platform, base::LoopWaiter* waiter)
     : waiter_(waiter),
+      ports_(platform.ports),
       mailbox_(config.mailbox_items_max,
                [waiter] {
                  if (waiter != nullptr) waiter->Wake();
@@ -53,9 +54,11 @@ void ShardThread::Loop() {
     for (ShardItem& item : items) shard_.Handle(std::move(item));
     items.clear();
     shard_.Pass();
+    ports_->FlushPeers();
     progress_.fetch_add(1, std::memory_order_relaxed);
     if (last) return;
     if (waiter_ != nullptr) waiter_->BeforeWait();
+    ports_->FlushPeers();
     const std::optional<base::MonotonicTime> wakeup = shard_.NextWakeup();
     absl::Duration wait = kIdleMax;
     if (wakeup.has_value()) wait = std::min(wait, *wakeup - shard_.Now());

@@ -35,6 +35,7 @@ class ShardThread {
   void Loop();
 
   base::LoopWaiter* const waiter_;
+  ShardPorts* const ports_;
   base::Mailbox<ShardItem> mailbox_;
   Shard shard_;
   std::atomic<uint64_t> progress_ = 0;

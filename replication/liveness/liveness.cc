@@ -77,9 +77,15 @@ std::vector<std::pair<NodeId, Heartbeat>> Liveness::TakeBeats(
     MonotonicTime now, std::span<const uint64_t> shard_progress) {
   Notice(now);
   std::vector<std::pair<NodeId, Heartbeat>> beats;
+  if (std::ranges::none_of(peers_,
+                           [this](const auto& each) { return each.second.next_beat_at <= now_; })) {
+    return beats;
+  }
+  // Heartbeats that are due soon go along. So after a while, all peers need only one wake-up.
+  const MonotonicTime soon = now_ + config_.beat_interval / 2;
   Heartbeat beat;
   for (auto& [node, peer] : peers_) {
-    if (now_ < peer.next_beat_at) continue;
+    if (soon < peer.next_beat_at) continue;
     if (beats.empty()) {  // Common fields are filled once.
       const auto shards = shard_progress.first(std::min(shard_progress.size(), kBeatShardsMax));
       beat.from = self_;

@@ -35,16 +35,22 @@ void PartitionController::Start() {
 
 void PartitionController::Stop() {
   if (!thread_.joinable()) return;
-  stops_.Notify();
+  stops_ = true;
+  changes_.Interrupt();
   thread_.join();
 }
 
 void PartitionController::Run() {
   base::NameThisThread("fence");
+  const base::Signal::Subscription subscription =
+      platform_.broker->node().reachability_changed().Subscribe([this] { changes_.TryPost({}); });
   do {
-    handler_.Look();
+    std::vector<std::monostate> seen;
+    changes_.Drain(&seen);
+    const absl::Duration pause = handler_.Look();
     Record();
-  } while (!stops_.WaitFor(broker::PartitionHandler::kLookInterval));
+    changes_.Wait(pause);
+  } while (!stops_);
 }
 
 void PartitionController::Record() {

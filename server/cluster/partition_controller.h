@@ -1,12 +1,14 @@
 // PartitionController: applies partition handling to this node.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <thread>
+#include <variant>
 
 #include "base/clock.h"
 #include "base/logging.h"
-#include "base/notification.h"
+#include "base/mailbox.h"
 #include "broker/broker.h"
 #include "broker/partition_handler.h"
 #include "server/cluster/partition_log.h"
@@ -42,7 +44,8 @@ class PartitionController {
   const Platform platform_;
   broker::PartitionHandler handler_;
   const base::MonotonicTime records_from_;
-  base::Notification stops_;
+  base::Mailbox<std::monostate> changes_{1};
+  std::atomic<bool> stops_ = false;
   std::thread thread_;
 };
 
