@@ -10,5 +10,5 @@ warren_library(
 
 warren_test(
   NAME publishing_tests
-  SOURCES confirms_test.cc exchange_traffic_test.cc publisher_test.cc
+  SOURCES confirms_test.cc exchange_traffic_test.cc publish_pace_test.cc publisher_test.cc
   DEPS warren::publishing warren::broker_test_client warren::test_support)

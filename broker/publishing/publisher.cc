@@ -255,8 +255,12 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
   PublishTicket ticket;
   if (message.wants_confirm) {
     ticket = PublishTicket(confirms_.Begin(static_cast<uint32_t>(queues), exchange_.traffic));
-    if (queues == 0) listener_->FlushLater();
-    if (queues > 0) confirm_time_.Begin(ticket.value(), platform.now, &platform.latencies->confirm);
+    if (queues == 0) {
+      listener_->FlushLater();
+    } else {
+      confirm_time_.Begin(ticket.value(), platform.now, &platform.latencies->confirm);
+      pace_.OnPublished(platform.now);
+    }
   }
   for (RoutedMessage& copy : routed.copies) SendCopy(std::move(copy), ticket);
   return std::nullopt;

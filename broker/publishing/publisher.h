@@ -21,6 +21,7 @@
 #include "broker/publishing/message_headers.h"
 #include "broker/publishing/message_router.h"
 #include "broker/publishing/publish_handles.h"
+#include "broker/publishing/publish_pace.h"
 
 namespace warren::broker {
 
@@ -157,6 +158,7 @@ class Publisher final : public QueuePublisher {
   PublishHandles handles_;
   std::vector<Waiting> waiting_;  // The copies of one message, in order.
   Confirms confirms_;
+  PublishPace pace_;
   base::DurationSampler confirm_time_;  // For Latencies, by number in confirms_.
   std::unique_ptr<PendingCommit> commit_;
   std::unique_ptr<ReplyAddress> reply_address_;

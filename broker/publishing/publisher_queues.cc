@@ -55,6 +55,7 @@ bool Publisher::SendTo(const QueuePointer& queue, PublishTicket ticket, queue::N
   // NOLINTNEXTLINE(bugprone-use-after-move)
   if (!to.handle->Publish(this, ticket, std::move(message), std::move(content))) return false;
   ++to.unresolved;
+  if (wants_outcome && pace_.IsSteady()) to.handle->LetWait();
   return true;
 }
 
@@ -169,6 +170,7 @@ void Publisher::SendConfirms(Confirms::SendFn ack, Confirms::SendFn nack) {
     };
   };
   const Confirms::Sent sent = confirms_.SendResults(timed(ack), timed(nack));
+  if (sent.acknowledged + sent.refused > 0) pace_.OnConfirmed();
   sender_.counters->confirmed += sent.acknowledged;
   sender_.counters->refused += sent.refused;
 }

@@ -156,6 +156,12 @@ bool SessionHandle::Publish(QueuePublisher* publisher, PublishTicket ticket,
   return true;
 }
 
+// A queue in memory has no writes to save.
+void SessionHandle::LetWait() {
+  const bool is_on_disk = queue_->durability() == replication::Durability::kOnDisk;
+  if (session_ != nullptr && is_on_disk) session_->LetWait();
+}
+
 void SessionHandle::NoRoomFor(QueuePublisher* publisher) {
   if (publisher == nullptr) return;
   const bool is_known = std::find(no_room_.begin(), no_room_.end(), publisher) != no_room_.end();

@@ -21,10 +21,10 @@ namespace warren::broker {
 
 struct QueueHandleConfig {
   // unresolved_bytes_max: acknowledgements wait behind published messages. 512 KiB of messages keep
-  // the disks busy; more would only delay consumers. settle_delay: acknowledgements wait briefly
-  // to be combined, which saves half of the writes of a busy queue.
+  // the disks busy; more would only delay consumers. settle_delay: acknowledgements wait for
+  // the session's next command, or to be combined. That saves half of the writes of a queue.
   replication::SessionConfig session = {.unresolved_bytes_max = size_t{512} << 10,
-                                        .settle_delay = absl::Milliseconds(5)};
+                                        .settle_delay = absl::Milliseconds(100)};
   // How long an unused handle is kept, for clients that open a new channel for each message.
   absl::Duration idle_max = absl::Seconds(10);
   // How long a node may be unavailable before requests to its classic queues are refused. Should

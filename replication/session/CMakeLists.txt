@@ -34,6 +34,7 @@ warren_library(
 warren_test(
   NAME session_tests
   SOURCES
+    session_batch_test.cc
     session_consumers_test.cc
     content_reader_test.cc
     leader_search_test.cc

@@ -62,6 +62,19 @@ PublishId Session::Impl::Publish(queue::NewMessage&& message, base::BytesChain&&
   return last_publish_;
 }
 
+void Session::Impl::LetWait() {
+  const absl::Duration interval = config_.batch_interval;
+  if (interval <= absl::ZeroDuration() || patient_messages_ >= contents_.size()) return;
+  if (patient_messages_++ > 0) return;
+  const base::MonotonicTime now = host_->Now();
+  batch_due_ = now + (interval - now.SinceZero() % interval);
+}
+
+bool Session::Impl::BatchWaits() const {
+  return batch_due_ && patient_messages_ == contents_.size() &&
+         contents_.size() < config_.waiting_messages_max && host_->Now() < *batch_due_;
+}
+
 bool Session::Impl::BeginBatch() {
   if (!TakesCommands()) return true;
   if (!CanPublish()) {
@@ -93,6 +106,8 @@ void Session::Impl::SealBatch() {
   batch.messages.clear();
   contents_.clear();
   batch_bytes_ = 0;
+  patient_messages_ = 0;
+  batch_due_.reset();
 }
 
 // ---- Other commands -----------------------------------------------------------------------------
@@ -185,10 +200,12 @@ bool Session::Impl::Settle(const queue::Settlement& wanted) {
   if (settles_.size() >= config_.settlements_max) SealSettles();
   if (settles_.empty()) return held_all;
   // Returned messages may go to other consumers, which wait for them, and a consumer with a
-  // prefetch limit waits for its next messages.
+  // prefetch limit waits for its next messages. The next single active consumer waits for the
+  // settlements of a cancelled one.
   const BookedConsumer* const consumer = consumers_.Find(wanted.consumer);
   const bool is_urgent =
-      wanted.verdict != queue::Verdict::kSettle || (consumer != nullptr && consumer->prefetch > 0);
+      wanted.verdict != queue::Verdict::kSettle ||
+      (consumer != nullptr && (consumer->prefetch > 0 || consumer->cancel != SessionNumber()));
   if (is_urgent) {
     settle_by_.reset();
   } else if (was_empty && config_.settle_delay > absl::ZeroDuration()) {
@@ -244,7 +261,7 @@ void Session::Impl::Close() {
 void Session::Impl::Flush() {
   if (state_ == State::kEnded) return;
   const bool is_full = batch_bytes_ >= config_.batch_bytes_max;
-  if (commands_.open_publishes() == 0 || is_full) SealBatch();
+  if ((commands_.open_publishes() == 0 && !BatchWaits()) || is_full) SealBatch();
   if (!settles_.empty() && commands_.open_settles() == 0 && AreSettlesDue()) SealSettles();
   if (closing_) {
     SealBatch();
@@ -340,6 +357,7 @@ PublishId Session::Publish(queue::NewMessage&& message, base::BytesChain&& conte
   Touch();
   return impl_->Publish(std::move(message), std::move(content));
 }
+void Session::LetWait() { impl_->LetWait(); }
 bool Session::BeginBatch() {
   Touch();
   return impl_->BeginBatch();

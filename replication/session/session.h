@@ -34,6 +34,11 @@ struct SessionConfig {
   // How long settlements may wait for further settlements or other commands. Each command costs a
   // write on all members, and no client waits for the outcome of a settlement.
   absl::Duration settle_delay;
+  // Messages for which LetWait() was called are sent at the next multiple of this interval on the
+  // node's clock, so that all sessions of the node share one round. Zero: they do not wait.
+  absl::Duration batch_interval;
+  // A batch with this many messages does not wait: its round costs little for each of them.
+  uint32_t waiting_messages_max = 32;
   // Timeout for an answer of the leader. Doubles with each consecutive leader that does not answer,
   // at most ten times.
   absl::Duration answer_timeout = absl::Seconds(2);
@@ -127,7 +132,7 @@ struct ConsumerOptions {  // See queue::AttachConsumer.
 //
 // A full batch is sent immediately. Other commands wait for Flush(), and then for the outcomes of
 // pending batches. So batches grow under load, and without load there is no delay (except
-// settle_delay).
+// settle_delay and batch_interval).
 //
 // Each publish gets exactly one outcome. Commands are numbered, and the queue knows the number of
 // the last one that it has executed, so a new leader can tell which commands its predecessor has
@@ -169,6 +174,9 @@ class Session {
   // because it is too large, or because the session has ended. Moves the contents out of the
   // arguments only if it accepts them.
   PublishId Publish(queue::NewMessage&& message, base::BytesChain&& content);
+  // Call after Publish() if the message may wait for further ones; see batch_interval. A batch
+  // waits only if all of its messages may.
+  void LetWait();
   // Combines all messages until EndBatch() into one log entry, if they are at most
   // batch_messages_max messages and 8 MiB. Within a batch, only messages that are too large are
   // refused. Returns false if the limits for new messages are reached: wait for OnRoom().

@@ -126,8 +126,9 @@ std::optional<base::MonotonicTime> Session::Impl::NextDeadline() const {
     case State::kAttaching:
       return deadline_;
     case State::kAttached:
-      return Earliest(
-          {hold_until_, owed_until_, commands_.open_settles() == 0 ? settle_by_ : std::nullopt});
+      return Earliest({hold_until_, owed_until_,
+                       commands_.open_settles() == 0 ? settle_by_ : std::nullopt,
+                       commands_.open_publishes() == 0 ? batch_due_ : std::nullopt});
     case State::kEnded:
       return std::nullopt;
   }

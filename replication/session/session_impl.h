@@ -35,6 +35,7 @@ class Session::Impl {
   // session.cc
   bool CanPublish() const;
   PublishId Publish(queue::NewMessage&& message, base::BytesChain&& content);
+  void LetWait();
   bool BeginBatch();
   void EndBatch();
   void AttachConsumer(ConsumerNumber consumer, const ConsumerOptions& options);
@@ -80,6 +81,7 @@ class Session::Impl {
   bool TakesCommands() const { return state_ != State::kEnded && !closing_; }
   queue::Stamp NextStamp() const;
   SessionNumber AddCommand(queue::Command command, UnresolvedCommand unresolved = {});
+  bool BatchWaits() const;
   void SealBatch();
   void SealSettles();
   bool AreSettlesDue() const;
@@ -152,7 +154,9 @@ class Session::Impl {
   queue::Command batch_ = queue::Publish();
   std::vector<base::BytesChain> contents_;  // The contents of batch_.
   size_t batch_bytes_ = 0;
-  bool together_ = false;  // Between BeginBatch() and EndBatch().
+  size_t patient_messages_ = 0;  // The messages in batch_ for which LetWait() was called.
+  std::optional<base::MonotonicTime> batch_due_;  // Set if there are any.
+  bool together_ = false;                         // Between BeginBatch() and EndBatch().
   std::vector<queue::Settlement> settles_;
   // When to send settles_. Not set if there are none, or if they are urgent.
   std::optional<base::MonotonicTime> settle_by_;

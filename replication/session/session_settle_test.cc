@@ -113,5 +113,16 @@ TEST_F(SessionSettleTest, NextSettlementHasNoDeadlineWhileOneIsPending) {
   EXPECT_EQ(host_.sent.size(), 2u);
 }
 
+TEST_F(SessionSettleTest, SettlementOfACancelledConsumerIsSentImmediately) {
+  Open(ConfigWithLongTimeouts());
+  AttachWithConsumer(0);
+  session_->CancelConsumer(kConsumer);
+  session_->Flush();
+  host_.Take();
+  session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(6)});
+  session_->Flush();
+  EXPECT_EQ(host_.sent.size(), 1u);
+}
+
 }  // namespace
 }  // namespace warren::replication

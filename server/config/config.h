@@ -173,6 +173,7 @@ struct StorageSettings {
   uint64_t memory_bytes = uint64_t{32} << 20;
   uint64_t store_cache_bytes = uint64_t{8} << 20;
   uint64_t reserve_bytes = 2 * kDefaultSegmentBytes;
+  absl::Duration batch_interval = absl::Milliseconds(2);
 };
 
 enum class LogFormat : uint8_t { kText, kJson };

@@ -56,6 +56,12 @@ void AddStorageKeys(Keys* keys) {
                           place(&StorageSettings::reserve_bytes),
                           {.min = 0, .max = 65'536 * kMebi}));
   keys->back().default_text = "twice warren.storage.segment_size";
+  keys->push_back(DurationKey(
+      {"warren.storage.batch_interval", kStorage,
+       "Messages of steady publishers are collected for up to this time, and then written "
+       "together. A longer time saves CPU and adds latency; 0 disables it. A publisher that waits "
+       "for each confirm is never delayed."},
+      place(&StorageSettings::batch_interval), {.max = absl::Milliseconds(100)}));
 }
 
 void AddResourceKeys(Keys* keys) {

@@ -174,6 +174,7 @@ void SetLimits(const Config& config, broker::BrokerConfig* to) {
   to->clients.consumers_per_channel_max = config.protocol.consumers_per_channel_max;
   to->clients.super_stream_partitions_max = config.stream.partitions_max;
   to->clients.message_bytes_max = config.protocol.message_bytes_max;
+  to->handles.session.batch_interval = config.storage.batch_interval;
   to->limits.connections_max = config.limits.connections_max;
   to->limits.channels_max = config.limits.channels_max;
   to->alarms.memory_relative = config.resources.memory_relative;

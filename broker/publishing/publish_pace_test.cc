@@ -1,0 +1,54 @@
+#include "broker/publishing/publish_pace.h"
+
+#include "gtest/gtest.h"
+
+namespace warren::broker {
+namespace {
+
+class PublishPaceTest : public ::testing::Test {
+ protected:
+  void PublishAfter(absl::Duration pause) {
+    now_ = now_ + pause;
+    pace_.OnPublished([this] { return now_; });
+  }
+
+  base::MonotonicTime now_;
+  PublishPace pace_;
+};
+
+TEST_F(PublishPaceTest, ChannelThatWaitsForEachConfirmIsNeverSteady) {
+  for (int i = 0; i < 100; ++i) {
+    PublishAfter(absl::Milliseconds(i));
+    ASSERT_FALSE(pace_.IsSteady());
+    pace_.OnConfirmed();
+  }
+}
+
+TEST_F(PublishPaceTest, ChannelThatRefillsItsWindowAfterEachConfirmIsNotSteady) {
+  for (int burst = 0; burst < 10; ++burst) {
+    PublishAfter(absl::Milliseconds(3));
+    for (int i = 0; i < 1000; ++i) PublishAfter(absl::Microseconds(10));
+    ASSERT_FALSE(pace_.IsSteady());
+    pace_.OnConfirmed();
+  }
+}
+
+TEST_F(PublishPaceTest, ChannelThatPublishesAgainLaterWithoutAConfirmIsSteady) {
+  PublishAfter(absl::Seconds(1));
+  PublishAfter(PublishPace::kBurstMax);
+  EXPECT_TRUE(pace_.IsSteady());
+}
+
+TEST_F(PublishPaceTest, ChannelStopsBeingSteadyWhenItWaitsAgain) {
+  PublishAfter(absl::Seconds(1));
+  PublishAfter(absl::Seconds(1));
+  for (int i = 0; i < PublishPace::kConfirms; ++i) {
+    ASSERT_TRUE(pace_.IsSteady());
+    pace_.OnConfirmed();
+    PublishAfter(absl::Seconds(1));
+  }
+  EXPECT_FALSE(pace_.IsSteady());
+}
+
+}  // namespace
+}  // namespace warren::broker
