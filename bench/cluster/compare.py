@@ -1,9 +1,9 @@
 """Compares clusters of three nodes of warrend and RabbitMQ: ./dev bench cluster --against rabbitmq.
 
-With --against FOLDER, the second cluster is another build of warrend, named baseline.
+With --against FOLDER, the second cluster is another build of warrend, named baseline. Both may be given.
 
-The load tool runs on the same machine. While one cluster is measured, the other is stopped with
-SIGSTOP. Each row runs several times with both clusters in turn. Prints the medians as lines `figure
+The load tool runs on the same machine. While one cluster is measured, the others are stopped with
+SIGSTOP. Each row runs several times with all clusters in turn. Prints the medians as lines `figure
 NAME VALUE UNIT`, and then as a table. Progress goes to stderr.
 """
 
@@ -34,7 +34,7 @@ TINY = Scale(seconds=0.5, rounds=1, queues=10, backlog=2000, kills=1, stops=1, r
 
 
 def parse(arguments):
-    parser = new_parser("cluster", __doc__, compares_builds=True)
+    parser = new_parser("cluster", __doc__, compares_builds=True, action="append")
     parser.add_argument("--only", action="extend", nargs="+", choices=list(rows.ALL), metavar="ROW",
                         help="measure only these rows. Choices: " + ", ".join(rows.ALL))
     parser.add_argument("--skip", action="extend", nargs="+", choices=list(rows.ALL), metavar="ROW", default=[],
@@ -47,7 +47,11 @@ def parse(arguments):
                         help="number of rolling restarts (default: 3)")
     parser.add_argument("--tiny", action="store_true",
                         help="only check that the comparison works, with short runs")
-    return parser.parse_args(arguments)
+    options = parser.parse_args(arguments)
+    rivals = [rival == "rabbitmq" for rival in options.against or ()]
+    if len(set(rivals)) < len(rivals):
+        parser.error("--against takes rabbitmq and one folder, each at most once")
+    return options
 
 
 def measure_once(name, row, cluster, others, tool, scale):
@@ -96,20 +100,23 @@ def _cell(values):
 def report(names, rounds, failures):
     """Prints the figures of the clusters with these names. If any round of a row failed with a cluster, that cluster
     has no figures in the row."""
-    table = [("figure", *names, "ratio", "")]
+    own, *rivals = names
+    ratio_names = [f"ratio.{rival}" for rival in rivals] if len(rivals) > 1 else ["ratio"]
+    table = [("figure", *names, *ratio_names, "")]
     for (row, key, unit), values in rounds.items():
         medians = {name: statistics.median(values[name]) for name in names if (name, row) not in failures}
         for name, median in medians.items():
             print_figure(f"{name}.{row}.{key}", median, unit)
-        ratio = ""
-        if len(medians) == 2 and medians[names[1]]:
-            times = medians[names[0]] / medians[names[1]]
-            print_figure(f"{names[0]}.{row}.{key}.ratio", times, "times")
-            ratio = _number(times)
+        ratios = dict.fromkeys(ratio_names, "")
+        for rival, ratio in zip(rivals, ratio_names):
+            if own in medians and medians.get(rival):
+                times = medians[own] / medians[rival]
+                print_figure(f"{own}.{row}.{key}.{ratio}", times, "times")
+                ratios[ratio] = _number(times)
         cells = [_cell(values[name]) if name in medians else "failed" for name in names]
-        table.append((f"{row}.{key}", *cells, ratio, unit))
+        table.append((f"{row}.{key}", *cells, *ratios.values(), unit))
     for row in sorted({row for _, row in failures} - {row for row, *_ in rounds}):
-        table.append((row, *["failed"] * len(names), "", ""))
+        table.append((row, *["failed"] * len(names), *[""] * len(ratio_names), ""))
     widths = [max(len(line[column]) for line in table) for column in range(len(table[0]))]
     for line in table:
         print("  ".join(cell.ljust(width) for cell, width in zip(line, widths)).rstrip())
@@ -120,10 +127,8 @@ def run(options, stack):
                                             stops=options.stops, rolling_restarts=options.restarts)
     tool = LoadTool()
     clusters = [stack.enter_context(WarrenCluster())]
-    if options.against == "rabbitmq":
-        clusters.append(stack.enter_context(RabbitMqCluster()))
-    elif options.against:
-        clusters.append(stack.enter_context(BaselineCluster(options.against)))
+    for rival in options.against or ():
+        clusters.append(stack.enter_context(RabbitMqCluster() if rival == "rabbitmq" else BaselineCluster(rival)))
     for cluster in clusters:
         say(f"three nodes of {cluster.name} are running")
     chosen = {name: row for name, row in rows.ALL.items()

@@ -1,11 +1,14 @@
 """The rows of the comparison of clusters. Each returns the figures of one round."""
 
 import dataclasses
+import functools
+import os
 import statistics
 import threading
 import time
 
 from bench.broker.load import Failed
+from bench.cluster import disk
 
 _DRAIN = 60
 
@@ -58,30 +61,54 @@ def quorum_1k_w256_librabbitmq(cluster, tool, scale):
     return {**figures, "cpu_per_100k": (cpu / sent * 1e5, "s")}
 
 
+def work_queue(consumers, cluster, tool, scale):
+    """Consumers with a prefetch of 1 take messages from a queue that does not become empty."""
+    queue = ["-h", cluster.uris[0], "-u", f"work-{time.monotonic_ns()}", "--quorum-queue", "-f", "persistent",
+             "--auto-delete", "false"]
+    backlog = int(scale.seconds * 2_000 * consumers ** 0.75) + 1_000
+    tool.run([*queue, "-s", 100, "-c", 2000, "-x", 1, "-y", 0, "-C", backlog], timeout=300)
+    # The end of the run leaves gaps: one consumer may get a message while an earlier one is on its way to another.
+    summary = tool.run([*queue, "-x", 0, "-y", consumers, "-q", 1, "-z", scale.seconds, "--allow-loss"],
+                       timeout=scale.seconds + 120)
+    if summary["received"]["total"] >= backlog:
+        raise Failed(f"the consumers have emptied the queue of {backlog} messages; the row needs more")
+    return {"rate": (summary["received"]["median"], "msg/s")}
+
+
 def _idle_cpu(cluster, seconds):
     before = cluster.cpu_seconds()
     time.sleep(seconds)
     return (cluster.cpu_seconds() - before) / seconds / len(cluster.nodes) * 100, "% of a core"
 
 
+def disk_alone(cluster, _tool, scale):
+    """The disk without a broker: the limits for the latency of small messages and for the rate of large ones."""
+    syncs = disk.sync_seconds(int(2000 * scale.pace))
+    nodes = len(cluster.nodes)
+    return {"sync_p50": (statistics.median(syncs) * 1e3, "ms"), "sync_p99": (syncs[len(syncs) * 99 // 100] * 1e3, "ms"),
+            "mib_per_node": (disk.bytes_per_second(nodes, scale.pace) / nodes / (1 << 20), "MiB/s")}
+
+
 def idle(cluster, _tool, scale):
     time.sleep(scale.pace)
-    cpu = _idle_cpu(cluster, 3 * scale.pace)
-    return {"rss": (cluster.resident_bytes() / (1 << 20), "MiB"), "cpu": cpu}
+    cpu = _idle_cpu(cluster, 8 * scale.pace)
+    threads = sum(len(os.listdir(f"/proc/{pid}/task")) for pid in cluster.nodes[0].group.pids())
+    return {"rss": (cluster.resident_bytes() / (1 << 20), "MiB"), "cpu": cpu, "threads": (threads, "threads")}
 
 
-def queues_1k(cluster, tool, scale):
+def many_queues(factor, cluster, tool, scale):
     """Declares quorum queues one after another. Measures the memory and CPU time that each of them
     needs."""
+    queues = factor * scale.queues
     before = cluster.resident_bytes()
     begun = time.monotonic()
-    tool.run(["-h", cluster.uris[0], "--quorum-queue", "--queue-pattern", "many-%d",
-              "--queue-pattern-from", 1, "--queue-pattern-to", scale.queues, "-x", 1, "-y", 0, "-C",
-              1, "-f", "persistent", "--auto-delete", "false"], timeout=600)
+    tool.run(["-h", cluster.uris[0], "--quorum-queue", "--queue-pattern", f"many-{factor}-%d",
+              "--queue-pattern-from", 1, "--queue-pattern-to", queues, "-x", 1, "-y", 0, "-C",
+              1, "-f", "persistent", "--auto-delete", "false"], timeout=600 * factor)
     declared = time.monotonic() - begun
     time.sleep(2 * scale.pace)
-    cpu = _idle_cpu(cluster, 3 * scale.pace)
-    kib = (cluster.resident_bytes() - before) / scale.queues / 1024
+    cpu = _idle_cpu(cluster, 8 * scale.pace)
+    kib = (cluster.resident_bytes() - before) / queues / 1024
     return {"declare_s": (declared, "s"), "kib_each": (kib, "KiB"), "idle_cpu": cpu}
 
 
@@ -194,10 +221,15 @@ _QUEUES = "--queue-pattern bench-%d --queue-pattern-from 1 --queue-pattern-to {0
 
 # In the order of execution. Rows with little load come first, because brokers clean up for a while after a high load.
 ALL = {
+    "disk": disk_alone,
     "idle": idle,
+    "steady_50": Load("-s 1024 -c 2000 -r 50 -q 500", "rate cpu p50 p99", "end_to_end_ms"),
     "steady_1k": Load("-s 1024 -c 2000 -r 1000 -q 500", "rate cpu p50 p99 p999", "end_to_end_ms"),
     "steady_5k": Load("-s 1024 -c 2000 -r 5000 -q 500", "rate cpu p50 p99 p999", "end_to_end_ms"),
+    "steady_5k_100q": Load(f"-s 1024 -c 2000 -r 50 -q 500 {_QUEUES.format(100)}", "rate cpu p50 p99", "end_to_end_ms"),
     "sync_confirm": Load("-s 1024 -c 1 -q 10", "rate p50 p99"),
+    "prefetch_1": functools.partial(work_queue, 1),
+    "prefetch_1_20c": functools.partial(work_queue, 20),
     "sync_100p_prefetch_1": Load("-s 1024 -c 1 -x 100 -y 20 -q 1", "confirm_rate rate p50 p99"),
     "quorum_1k_w256": Load(f"-s 1024 -c 256 {_FAST_CONSUMER}"),
     "quorum_1k_w256.librabbitmq": quorum_1k_w256_librabbitmq,
@@ -214,8 +246,9 @@ ALL = {
     # These rows leave queues behind: first one with many messages, then many queues, which nodes
     # would have to load at every start.
     "backlog_1m": backlog_1m,
-    "queues_1k": queues_1k,
+    "queues_1k": functools.partial(many_queues, 1),
+    "queues_10k": functools.partial(many_queues, 10),
 }
 
 # These rows run only once, because they take long or depend on their own earlier results.
-ONCE = {"queues_1k", "backlog_1m", "failover_gap", "stop_gap", "rolling_gap"}
+ONCE = {"queues_1k", "queues_10k", "backlog_1m", "failover_gap", "stop_gap", "rolling_gap"}

@@ -12,9 +12,10 @@ import sys
 
 from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
 from bench.broker.load import Failed, LoadTool
+from bench.cluster import disk
 from bench.cluster.clusters import NODES, BaselineCluster, RabbitMqCluster, WarrenCluster
 from bench.cluster.compare import measure, report
-from bench.streams import disk, rates, sizes
+from bench.streams import rates, sizes
 
 _WARREN = "streams"  # The first part of the names of Warren's figures.
 _NEAR = 0.75  # A row that reaches this share of a limit counts as limited by it.

@@ -3,7 +3,7 @@
 import dataclasses
 
 from bench.broker.load import Failed
-from bench.streams import disk
+from bench.cluster import disk
 from bench.streams.streams import PROTOCOLS, Stream
 
 _KIB = 1024

@@ -7,7 +7,7 @@ import statistics
 import time
 
 from bench.broker.load import Failed
-from bench.streams import disk
+from bench.cluster import disk
 from bench.streams.streams import PROTOCOLS, Stream, on_connection
 from tests.harness.waiting import await_that
 

@@ -102,3 +102,14 @@ def a_node_catches_up_on_the_largest_message(stage):
 
     On a busy machine, such a message delays heartbeats for longer than a lease; see docs/timeouts.md."""
     _catch_up(stage, [_LARGEST, 1000])
+
+
+@case(nodes=3, settings={"max_message_size": 64 << 20})
+def very_large_messages_stop_nobody(stage):
+    """While a client publishes and receives messages of 64 MiB, other clients are served and no node loses its lease."""
+    cluster = stage.cluster
+    with stage.others_are_served():
+        sent = _publish(cluster[0], "large", [64 << 20] * 4)
+        if _receive(cluster[1], "large") != sent:
+            raise Failed("the received messages differ from those that were published")
+    stage.expect_never_fenced(0, 1, 2)

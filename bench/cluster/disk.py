@@ -25,6 +25,20 @@ def bytes_per_second(writers, seconds):
         return sum(pool.map(write, files)) / (time.monotonic() - begun)
 
 
+def sync_seconds(times):
+    """Returns the sorted durations of writing and syncing one block of an existing file, as the log does."""
+    block, durations = os.urandom(4096), []
+    with tempfile.TemporaryFile(buffering=0) as file:
+        file.write(bytes(times * len(block)))
+        os.fsync(file.fileno())
+        for number in range(times):
+            begun = time.monotonic()
+            os.pwrite(file.fileno(), block, number * len(block))
+            os.fdatasync(file.fileno())
+            durations.append(time.monotonic() - begun)
+    return sorted(durations)
+
+
 def _counted_bytes(cluster, *counters):
     total = 0
     for pid in (pid for node in cluster.nodes for pid in node.group.pids()):
