@@ -14,9 +14,7 @@ BlockingHttpHandler::BlockingHttpHandler(const base::Clock* clock, size_t thread
       threads_max_(threads_max),
       waiting_max_(waiting_max),
       answer_(std::move(answer)),
-      refuse_(std::move(refuse)) {
-  threads_.emplace_back([this] { Work(); });
-}
+      refuse_(std::move(refuse)) {}
 
 BlockingHttpHandler::~BlockingHttpHandler() {
   {
@@ -34,7 +32,10 @@ void BlockingHttpHandler::Handle(HttpRequest request, std::unique_ptr<HttpReplie
     if (jobs_.size() < waiting_max_) {
       jobs_.push_back(
           {.request = std::move(request), .replier = std::move(replier), .since = clock_.Now()});
-      return AddThreadIfNeeded();
+      AddThreadIfNeeded();
+      if (!threads_.empty()) return;
+      replier = std::move(jobs_.back().replier);
+      jobs_.pop_back();
     }
   }
   replier->Reply(refuse_(503, "too many requests are waiting"));
@@ -45,7 +46,7 @@ void BlockingHttpHandler::AddThreadIfNeeded() {
   try {
     threads_.emplace_back([this] { Work(); });
   } catch (const std::system_error&) {
-    return;  // The process may have no more threads. The request waits for one of the others.
+    return;  // The process may have no more threads. The request waits for another one, if any.
   }
 }
 
