@@ -65,7 +65,7 @@ def work_queue(consumers, cluster, tool, scale):
     """Consumers with a prefetch of 1 take messages from a queue that does not become empty."""
     queue = ["-h", cluster.uris[0], "-u", f"work-{time.monotonic_ns()}", "--quorum-queue", "-f", "persistent",
              "--auto-delete", "false"]
-    backlog = int(scale.seconds * 2_000 * consumers ** 0.75) + 1_000
+    backlog = int(scale.seconds * 25_000 * consumers ** 0.4)
     tool.run([*queue, "-s", 100, "-c", 2000, "-x", 1, "-y", 0, "-C", backlog], timeout=300)
     # The end of the run leaves gaps: one consumer may get a message while an earlier one is on its way to another.
     summary = tool.run([*queue, "-x", 0, "-y", consumers, "-q", 1, "-z", scale.seconds, "--allow-loss"],

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/container/inlined_vector.h"
+
 namespace warren::broker {
 
 // ---- Consumers ----------------------------------------------------------------------------------
@@ -19,6 +21,7 @@ void Subscriber::Add(std::shared_ptr<QueueHandle> handle, Consumer::Options opti
 }
 
 void Subscriber::Revoke(Consumer& consumer) {
+  consumer.StopReadingAhead();
   consumer.handle()->Abandon(consumer.holder()->number);
   OnEnded(consumer, ConsumerEnd::kQueueGone);
 }
@@ -47,18 +50,45 @@ void Subscriber::OnEnded(Consumer& consumer, ConsumerEnd why) {
 // ---- Credit -------------------------------------------------------------------------------------
 
 void Subscriber::SetLimit(uint32_t messages) {
+  StopReadingAhead();
   prefetch_.SetLimit(messages);
   listener_->FlushLater();
 }
 
 void Subscriber::GrantCredit() {
-  if (listener_->TakesMessages()) prefetch_.GrantCredit();
+  if (!listener_->TakesMessages()) return;
+  // A delivery may close the channel, which removes the consumers from the map.
+  absl::InlinedVector<Consumer*, 4> waiting;
+  for (const auto& [tag, consumer] : consumers_) {
+    if (consumer->MayContinue()) waiting.push_back(consumer.get());
+  }
+  for (Consumer* const consumer : waiting) consumer->Continue();
+  prefetch_.GrantCredit();
+}
+
+void Subscriber::ReturnOverdue() {
+  for (const auto& [tag, consumer] : consumers_) {
+    const std::optional<base::MonotonicTime> deadline = consumer->read_ahead().deadline();
+    if (!deadline) continue;
+    if (*deadline <= Now()) {
+      consumer->StopReadingAhead();
+      FlushLater();  // It may need new credit.
+    } else {
+      CheckAt(*deadline);
+    }
+  }
+}
+
+void Subscriber::StopReadingAhead() {
+  for (const auto& [tag, consumer] : consumers_) consumer->StopReadingAhead();
 }
 
 uint32_t Subscriber::CreditFor(const Consumer& consumer, uint32_t wanted) const {
   if (consumer.options().no_ack) return wanted;
-  if (const uint32_t limit = consumer.options().prefetch; limit > 0) {
-    const uint64_t taken = consumer.holder()->held + consumer.outstanding();
+  if (consumer.options().prefetch > 0) {
+    const ReadAhead& ahead = consumer.read_ahead();
+    const uint64_t limit = uint64_t{consumer.options().prefetch} + ahead.credit();
+    const uint64_t taken = consumer.holder()->held + consumer.outstanding() + ahead.size();
     wanted =
         static_cast<uint32_t>(std::min<uint64_t>(wanted, limit - std::min<uint64_t>(limit, taken)));
   }
@@ -112,6 +142,8 @@ std::optional<base::MonotonicTime> Subscriber::NextDeadline() const {
 void Subscriber::Settle(const UnsettledRun& run, queue::Verdict verdict) {
   (verdict == queue::Verdict::kSettle ? counters_->acknowledged : counters_->rejected) +=
       run.keys.size();
+  // Later messages must not overtake one that is delivered again.
+  if (verdict == queue::Verdict::kReturn || verdict == queue::Verdict::kFail) StopReadingAhead();
   NoLongerHeld(run);
   if (settled_.holder == run.holder && settled_as_ == verdict &&
       settled_.keys.last + 1 == run.keys.first) {
@@ -146,6 +178,7 @@ void Subscriber::SendSettlement() {
 }
 
 void Subscriber::Recover() {
+  StopReadingAhead();
   SendSettlement();
   unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [this](const UnsettledRun& run) {
     run.holder->handle->Settle(run.holder->number, queue::Verdict::kReturn, run.keys);
@@ -156,6 +189,7 @@ void Subscriber::Recover() {
 
 void Subscriber::Stop() {
   SendSettlement();
+  StopReadingAhead();
   for (auto& [tag, consumer] : consumers_) {
     consumer->handle()->Abandon(consumer->holder()->number);
   }

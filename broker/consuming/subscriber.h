@@ -46,6 +46,9 @@ class Subscriber {
     // The client must call ForgetEnded(), SendSettlement() and GrantCredit() at the end of this
     // turn.
     virtual void FlushLater() = 0;
+    virtual base::MonotonicTime Now() const = 0;
+    // The client must call ReturnOverdue() at this time.
+    virtual void CheckAt(base::MonotonicTime at) = 0;
   };
 
   // Both pointers must outlive it.
@@ -66,6 +69,8 @@ class Subscriber {
   uint32_t limit() const { return prefetch_.limit(); }
   void SetLimit(uint32_t messages);
   void GrantCredit();
+  // Returns messages that were read ahead and have waited too long.
+  void ReturnOverdue();
   void ForgetEnded() { ended_.clear(); }
 
   // ---- Messages
@@ -105,10 +110,13 @@ class Subscriber {
   void OnDelivered(Consumer& consumer, std::span<const replication::DeliveredMessage> messages);
   void OnEnded(Consumer& consumer, ConsumerEnd why);
   void FlushLater() { listener_->FlushLater(); }
+  base::MonotonicTime Now() const { return listener_->Now(); }
+  void CheckAt(base::MonotonicTime at) { listener_->CheckAt(at); }
   // Returns how many of `wanted` further messages the prefetch limits permit for the consumer.
   uint32_t CreditFor(const Consumer& consumer, uint32_t wanted) const;
 
  private:
+  void StopReadingAhead();
   void NoLongerHeld(const UnsettledRun& run);
   void DropDeadlines(const UnsettledRun& run);
 
