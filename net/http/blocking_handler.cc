@@ -32,8 +32,8 @@ void BlockingHttpHandler::Handle(HttpRequest request, std::unique_ptr<HttpReplie
     if (jobs_.size() < waiting_max_) {
       jobs_.push_back(
           {.request = std::move(request), .replier = std::move(replier), .since = clock_.Now()});
-      AddThreadIfNeeded();
-      if (!threads_.empty()) return;
+      const bool is_needed = threads_.size() < std::min(running_jobs_ + jobs_.size(), threads_max_);
+      if (stops_ || !is_needed || TryAddThread() || !threads_.empty()) return;
       replier = std::move(jobs_.back().replier);
       jobs_.pop_back();
     }
@@ -41,12 +41,12 @@ void BlockingHttpHandler::Handle(HttpRequest request, std::unique_ptr<HttpReplie
   replier->Reply(refuse_(503, "too many requests are waiting"));
 }
 
-void BlockingHttpHandler::AddThreadIfNeeded() {
-  if (stops_ || threads_.size() >= std::min(running_jobs_ + jobs_.size(), threads_max_)) return;
+bool BlockingHttpHandler::TryAddThread() {
   try {
     threads_.emplace_back([this] { Work(); });
+    return true;
   } catch (const std::system_error&) {
-    return;  // The process may have no more threads. The request waits for another one, if any.
+    return false;  // The process may have no more threads.
   }
 }
 

@@ -43,7 +43,7 @@ class BlockingHttpHandler final : public HttpHandler {
     std::unique_ptr<HttpReplier> replier;
     base::MonotonicTime since;
   };
-  void AddThreadIfNeeded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool TryAddThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Work();
   bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stops_ || !jobs_.empty(); }
 
