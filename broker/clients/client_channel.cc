@@ -415,8 +415,6 @@ void ClientChannel::OnNoLeader(QueueHandle& handle) {
   std::exchange(fetched_, nullptr)(Leaderless(*handle.queue()));
 }
 
-base::MonotonicTime ClientChannel::Now() const { return platform_.now(); }
-
 void ClientChannel::CheckAt(base::MonotonicTime at) { client_.CheckChannelsAt(at); }
 
 std::optional<base::MonotonicTime> ClientChannel::CheckDeadlines(base::MonotonicTime now) {

@@ -148,7 +148,7 @@ class ClientChannel : public Publisher::Listener,
 
   // Subscriber::Listener, QueueGetter
   bool TakesMessages() const final { return client_.TakesMessages(); }
-  base::MonotonicTime Now() const final;
+  base::MonotonicTime Now() const final { return platform_.now(); }
   void CheckAt(base::MonotonicTime at) final;
   void OnStarted(const Consumer& consumer) final;
   void OnDelivered(const Consumer& consumer, amqp::DeliveryTag first,

@@ -18,15 +18,22 @@ constexpr uint32_t kCreditMax = 8192;
 // Larger messages are not read ahead: they take longer than a commit anyway.
 constexpr size_t kReadAheadBytesMax = 32 * 1024;
 
-// Streams need no commit for credit. Messages that were read ahead would overtake those with a
-// higher priority, and returned ones would wait for a delayed retry.
 uint32_t ReadAheadMax(const Consumer::Options& options, const cluster::Queue& queue) {
-  const bool is_limited = !options.no_ack && options.prefetch > 0;
-  const bool may_read_ahead = is_limited && options.prefetch <= ReadAhead::kPrefetchMax &&
-                              !options.link && !queue.traits().is_stream &&
-                              queue.config.max_priority.value_or(0) == 0 &&
-                              queue.config.delayed_retry == queue::DelayedRetry::kDisabled;
-  return may_read_ahead ? options.read_ahead_max : 0;
+  constexpr uint32_t kDeliveryLimitMin = 10;
+  constexpr queue::Span kTimeoutMin = 10 * queue::kSecond;
+  const queue::QueueConfig& config = queue.config;
+  if (options.no_ack || options.prefetch == 0 || options.prefetch > ReadAhead::kPrefetchMax)
+    return 0;
+  // Streams need no commit for credit. Links rely on the positions of their messages.
+  if (queue.traits().is_stream || options.link) return 0;
+  // The messages would overtake those with a higher priority, or wait for a retry if they return.
+  if (config.max_priority.value_or(0) > 0 || config.delayed_retry != queue::DelayedRetry::kDisabled)
+    return 0;
+  // If this node fails, they count as failed deliveries.
+  if (config.delivery_limit.value_or(kDeliveryLimitMin) < kDeliveryLimitMin) return 0;
+  // Their time on this node counts towards the consumer's timeout.
+  const queue::Span timeout = options.timeout.value_or(config.consumer_timeout.value_or(0));
+  return timeout > 0 && timeout < kTimeoutMin ? 0 : options.read_ahead_max;
 }
 
 }  // namespace

@@ -21,9 +21,10 @@ void ReadAhead::OnClientHasRoom(base::MonotonicTime now) {
 void ReadAhead::OnReceived(std::span<const replication::DeliveredMessage> messages) {
   if (!IsEnabled()) return;
   for (const replication::DeliveredMessage& message : messages) {
-    if (highest_key_ && message.key <= *highest_key_) continue;
-    has_seen_gap_ = has_seen_gap_ || (highest_key_ && message.key != *highest_key_ + 1);
-    highest_key_ = message.key;
+    if (message.acquired > 0) continue;
+    const bool is_after_gap = last_key_ && message.key > *last_key_ + 1;
+    since_gap_ = is_after_gap ? 0 : std::min(since_gap_ + 1, kGapMemory);
+    last_key_ = message.key;
   }
 }
 

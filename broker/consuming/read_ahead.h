@@ -53,9 +53,10 @@ class ReadAhead {
   // Call for all messages that the queue sends.
   void OnReceived(std::span<const replication::DeliveredMessage> messages);
   // Returns how messages go back to the queue. Other consumers may have received later ones, and
-  // only redelivered messages may come out of order. A gap in the keys reveals such consumers.
+  // only redelivered messages may come out of order. A recent gap in the keys reveals such
+  // consumers.
   queue::Verdict verdict() const {
-    return has_seen_gap_ ? queue::Verdict::kReturn : queue::Verdict::kUndelivered;
+    return since_gap_ < kGapMemory ? queue::Verdict::kReturn : queue::Verdict::kUndelivered;
   }
 
   void Keep(std::span<const replication::DeliveredMessage> messages, base::MonotonicTime now);
@@ -67,6 +68,9 @@ class ReadAhead {
   std::vector<replication::DeliveredMessage> Reset();
 
  private:
+  // Purges, priorities and expired messages leave gaps too, so these are forgotten.
+  static constexpr uint32_t kGapMemory = 64;
+
   struct Kept {
     replication::DeliveredMessage message;
     base::MonotonicTime since;
@@ -78,8 +82,8 @@ class ReadAhead {
   uint32_t quick_times_ = 0;
   std::optional<base::MonotonicTime> full_since_;
   std::vector<Kept> messages_;
-  std::optional<queue::OrderKey> highest_key_;
-  bool has_seen_gap_ = false;
+  std::optional<queue::OrderKey> last_key_;  // Of the last first delivery.
+  uint32_t since_gap_ = kGapMemory;          // Messages since the last gap, up to kGapMemory.
 };
 
 }  // namespace warren::broker

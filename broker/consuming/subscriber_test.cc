@@ -56,6 +56,7 @@ class SubscriberTest : public ::testing::Test, public Subscriber::Listener {
     options.tag = "q";
     options.prefetch = prefetch;
     options.read_ahead_max = read_ahead_max_;
+    options.timeout = timeout_;
     subscriber_.Add(Handle(), std::move(options));
   }
   void Settle(uint64_t tag, bool multiple, queue::Verdict verdict) {
@@ -80,6 +81,7 @@ class SubscriberTest : public ::testing::Test, public Subscriber::Listener {
   testing::InMemoryBroker broker_;
   Subscriber subscriber_{this, &broker_.counters};
   uint32_t read_ahead_max_ = 0;
+  std::optional<queue::Span> timeout_;
   std::optional<base::MonotonicTime> check_at_;
   bool takes_messages_ = true;
   bool wants_flush_ = false;
@@ -216,6 +218,29 @@ TEST_F(ReadAheadTest, ReturnedMessagesAreMarkedIfAnotherConsumerHasLaterOnes) {
   Settle(others_tag, /*multiple=*/false, queue::Verdict::kSettle);
   ASSERT_EQ(Hear().size(), 1u);
   EXPECT_EQ(broker_.counters.redelivered, 1u);
+}
+
+TEST_F(ReadAheadTest, NothingIsReadAheadWithAShortTimeout) {
+  timeout_ = queue::kSecond;
+  Start(8);
+  Acknowledge(50);
+  EXPECT_EQ(Kept(), 0u);
+}
+
+TEST(ReadAheadVerdictTest, OnlyARecentGapInTheKeysMarksReturnedMessages) {
+  ReadAhead ahead(8);
+  const auto receive = [&ahead](uint64_t first, uint64_t last) {
+    for (uint64_t key = first; key <= last; ++key) {
+      replication::DeliveredMessage message;
+      message.key = queue::OrderKey(key);
+      ahead.OnReceived({&message, 1});
+    }
+    return ahead.verdict();
+  };
+  EXPECT_EQ(receive(1, 5), queue::Verdict::kUndelivered);
+  EXPECT_EQ(receive(9000, 9000), queue::Verdict::kReturn);  // It has a higher priority.
+  EXPECT_EQ(receive(6, 100), queue::Verdict::kUndelivered);
+  EXPECT_EQ(receive(102, 110), queue::Verdict::kReturn);
 }
 
 TEST_F(ReadAheadTest, OrderIsKeptWhenTheClientBecomesSlowAndQuickAgain) {

@@ -1,7 +1,9 @@
 // PublishPace: recognises a steady publisher.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
@@ -15,7 +17,8 @@ namespace warren::broker {
 // window, directly after a confirm, and then nothing until the next one.
 //
 // So a channel is steady if it has sent two messages at least kBurstMax apart without getting a
-// confirm between them. It stays steady for the next kConfirms confirms.
+// confirm between them. It stays steady for the next kConfirms confirms, or until it has waited
+// twice for a single message.
 //
 // Thread safety: a plain value.
 class PublishPace {
@@ -33,10 +36,10 @@ class PublishPace {
       messages_ = kTimedMessagesMax;
     }
   }
-  // Call when one or more confirms are sent to the client.
-  void OnConfirmed() {
-    messages_ = 0;
-    if (confirms_left_ > 0) --confirms_left_;
+  // Call when one or more confirms are sent to the client. `unconfirmed` messages remain.
+  void OnConfirmed(uint64_t unconfirmed) {
+    const bool has_waited = std::exchange(messages_, 0) == 1 && unconfirmed == 0;
+    confirms_left_ -= std::min<uint8_t>(confirms_left_, has_waited ? kConfirms / 2 : 1);
   }
 
   bool IsSteady() const { return confirms_left_ > 0; }

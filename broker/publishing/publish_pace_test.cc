@@ -20,7 +20,7 @@ TEST_F(PublishPaceTest, ChannelThatWaitsForEachConfirmIsNeverSteady) {
   for (int i = 0; i < 100; ++i) {
     PublishAfter(absl::Milliseconds(i));
     ASSERT_FALSE(pace_.IsSteady());
-    pace_.OnConfirmed();
+    pace_.OnConfirmed(0);
   }
 }
 
@@ -29,7 +29,7 @@ TEST_F(PublishPaceTest, ChannelThatRefillsItsWindowAfterEachConfirmIsNotSteady) 
     PublishAfter(absl::Milliseconds(3));
     for (int i = 0; i < 1000; ++i) PublishAfter(absl::Microseconds(10));
     ASSERT_FALSE(pace_.IsSteady());
-    pace_.OnConfirmed();
+    pace_.OnConfirmed(0);
   }
 }
 
@@ -39,12 +39,24 @@ TEST_F(PublishPaceTest, ChannelThatPublishesAgainLaterWithoutAConfirmIsSteady) {
   EXPECT_TRUE(pace_.IsSteady());
 }
 
-TEST_F(PublishPaceTest, ChannelStopsBeingSteadyWhenItWaitsAgain) {
+TEST_F(PublishPaceTest, ChannelStopsBeingSteadyWhenItHasWaitedTwice) {
+  PublishAfter(absl::Seconds(1));
+  PublishAfter(absl::Seconds(1));
+  pace_.OnConfirmed(0);
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(pace_.IsSteady());
+    PublishAfter(absl::Seconds(1));
+    pace_.OnConfirmed(0);
+  }
+  EXPECT_FALSE(pace_.IsSteady());
+}
+
+TEST_F(PublishPaceTest, ChannelStopsBeingSteadyWhenItOnlyRefillsItsWindow) {
   PublishAfter(absl::Seconds(1));
   PublishAfter(absl::Seconds(1));
   for (int i = 0; i < PublishPace::kConfirms; ++i) {
     ASSERT_TRUE(pace_.IsSteady());
-    pace_.OnConfirmed();
+    pace_.OnConfirmed(5);
     PublishAfter(absl::Seconds(1));
   }
   EXPECT_FALSE(pace_.IsSteady());

@@ -170,7 +170,7 @@ void Publisher::SendConfirms(Confirms::SendFn ack, Confirms::SendFn nack) {
     };
   };
   const Confirms::Sent sent = confirms_.SendResults(timed(ack), timed(nack));
-  if (sent.acknowledged + sent.refused > 0) pace_.OnConfirmed();
+  if (sent.acknowledged + sent.refused > 0) pace_.OnConfirmed(confirms_.undecided());
   sender_.counters->confirmed += sent.acknowledged;
   sender_.counters->refused += sent.refused;
 }

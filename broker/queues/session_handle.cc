@@ -27,8 +27,12 @@ bool SessionHandle::HasSession() {
   if (gone_ || closed_) return false;
   if (session_ == nullptr) {
     if (IsAway()) return false;
-    session_ =
-        context_->shard->OpenSession(context_->session, queue_->group, queue_->members, this);
+    // A delayed acknowledgement must not exceed the queue's consumer timeout noticeably.
+    replication::SessionConfig config = context_->session;
+    if (const queue::Span timeout = queue_->config.consumer_timeout.value_or(0); timeout > 0) {
+      config.settle_delay = std::min(config.settle_delay, absl::Microseconds(timeout) / 100);
+    }
+    session_ = context_->shard->OpenSession(config, queue_->group, queue_->members, this);
   }
   if (leaderless_) leaderless_ = IsLeaderless();
   return !leaderless_;

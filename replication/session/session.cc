@@ -14,6 +14,8 @@ namespace {
 constexpr size_t kBatchBytesMax = size_t{8} << 20;
 // Maximum number of doublings of the timeout for silent leaders.
 constexpr uint32_t kSilenceDoublings = 10;
+// A settlement is delayed by at most this part of its consumer's timeout.
+constexpr int kDelaysPerTimeoutMin = 100;
 
 queue::Publish& Batch(queue::Command& command) { return std::get<queue::Publish>(command); }
 
@@ -137,6 +139,9 @@ void Session::Impl::AttachConsumer(ConsumerNumber consumer, const ConsumerOption
   BookedConsumer& booked = consumers_.Add(consumer);
   booked.auto_settle = options.auto_settle;
   booked.prefetch = options.prefetch;
+  const queue::Span timeout = options.timeout.value_or(0);
+  booked.has_short_timeout =
+      timeout > 0 && absl::Microseconds(timeout) < kDelaysPerTimeoutMin * config_.settle_delay;
   booked.attached = false;
   booked.cancelled = false;
   booked.active = false;
@@ -205,7 +210,8 @@ bool Session::Impl::Settle(const queue::Settlement& wanted) {
   const BookedConsumer* const consumer = consumers_.Find(wanted.consumer);
   const bool is_urgent =
       wanted.verdict != queue::Verdict::kSettle ||
-      (consumer != nullptr && (consumer->prefetch > 0 || consumer->cancel != SessionNumber()));
+      (consumer != nullptr && (consumer->prefetch > 0 || consumer->has_short_timeout ||
+                               consumer->cancel != SessionNumber()));
   if (is_urgent) {
     settle_by_.reset();
   } else if (was_empty && config_.settle_delay > absl::ZeroDuration()) {

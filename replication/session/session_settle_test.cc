@@ -113,6 +113,14 @@ TEST_F(SessionSettleTest, NextSettlementHasNoDeadlineWhileOneIsPending) {
   EXPECT_EQ(host_.sent.size(), 2u);
 }
 
+TEST_F(SessionSettleTest, SettlementOfAConsumerWithAShortTimeoutIsSentImmediately) {
+  Open(ConfigWithLongTimeouts());
+  AttachWithConsumer(0, /*timeout=*/100 * queue::kMillisecond);
+  session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
+  session_->Flush();
+  EXPECT_EQ(host_.sent.size(), 1u);
+}
+
 TEST_F(SessionSettleTest, SettlementOfACancelledConsumerIsSentImmediately) {
   Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);

@@ -59,7 +59,8 @@ void AddStorageKeys(Keys* keys) {
   keys->push_back(DurationKey(
       {"warren.storage.batch_interval", kStorage,
        "Messages of steady publishers are collected for up to this time, and then written "
-       "together. A longer time saves CPU and adds latency; 0 disables it. A publisher that waits "
+       "together. A longer time saves CPU and adds latency; 0 disables it. A publisher that always "
+       "waits "
        "for each confirm is never delayed."},
       place(&StorageSettings::batch_interval), {.max = absl::Milliseconds(100)}));
 }

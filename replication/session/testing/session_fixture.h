@@ -64,9 +64,9 @@ class SessionFixture : public ::testing::Test {
     session_->Advance();
     session_->Flush();
   }
-  void AttachWithConsumer(uint32_t prefetch = 10) {
+  void AttachWithConsumer(uint32_t prefetch = 10, std::optional<queue::Span> timeout = {}) {
     Attached(NodeId(1), 1, 0);
-    session_->AttachConsumer(kConsumer, {.prefetch = prefetch});
+    session_->AttachConsumer(kConsumer, {.prefetch = prefetch, .timeout = timeout});
     session_->Flush();
     Outcome outcome = Next(1, 2);
     outcome.applied = SessionNumber(1);
