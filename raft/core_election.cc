@@ -187,10 +187,13 @@ bool Core::HearsLeader() const {
 
 // True if the leader must contact this member soon, so that its silence counts even if its node is
 // alive. The leader may have stepped down, or been removed by an entry that this member holds and
-// does not know to be committed. A leader would report the commit at each of its ticks.
+// does not know to be committed. A leader would report the commit at each of its ticks. A leader
+// whose removal this member has already applied steps down as soon as it applies it too.
 bool Core::ExpectsLeaderContact() const {
   const auto* following = std::get_if<Following>(&role_);
-  const bool doubted = following != nullptr && following->doubted;
+  const bool doubted = following != nullptr &&
+                       (following->doubted ||
+                        (member_->IsVoter() && !member_->membership.IsVoter(following->leader)));
   return doubted || member_->log.CommitIndex() < member_->log.Last().index;
 }
 

@@ -180,5 +180,26 @@ TEST(RaftSuspicionTest, GroupOfARemovedLeaderElectsANewOne) {
   EXPECT_GE(cluster.Leader(), 2u);
 }
 
+// A member that has not learned of its removal can win an election, and then steps down silently.
+TEST(RaftSuspicionTest, MemberDoesNotRelyOnALeaderThatWasRemovedBeforeItsElection) {
+  RaftCluster cluster = IdleCluster();
+  cluster.ProposeChange(1, MakeChange({Remove(2)}));
+  cluster.TickWhereWanted({1, 3}, 10);
+  cluster.Isolate(2);
+  for (const uint64_t id : {1u, 3u}) {
+    Message append;
+    append.type = MessageType::kAppend;
+    append.from = NodeId(2);
+    append.to = NodeId(id);
+    append.term = cluster.core(id).term() + 1;
+    append.index = append.commit = cluster.core(id).last().index;
+    append.log_term = cluster.core(id).last().term;
+    cluster.Step(id, Received{append});
+    ASSERT_EQ(cluster.core(id).leader(), NodeId(2));
+  }
+  cluster.TickWhereWanted({1, 3}, 100);
+  EXPECT_THAT(cluster.Leader(), ::testing::AnyOf(1u, 3u));
+}
+
 }  // namespace
 }  // namespace warren::raft
