@@ -113,7 +113,11 @@ bool Placement::IsSomewhere(GroupId group) const {
   for (const auto& node : world_->nodes()) {
     if (node->IsGone()) continue;
     if (!world_->watch().WasMember(group, node->id())) continue;
-    if (!node->IsUp() || node->Find(group) != nullptr) return true;
+    if (!node->IsUp()) return true;
+    // A late append can create an empty replica, which knows no member that it could ask. Only the
+    // application can delete it (Shard::DeleteEmptyReplica()).
+    const replication::Group* const replica = node->Find(group);
+    if (replica != nullptr && !replica->Members().empty()) return true;
   }
   return false;
 }
