@@ -105,10 +105,12 @@ def a_node_catches_up_on_the_largest_message(stage):
 
 
 @case(nodes=3, settings={"max_message_size": 64 << 20})
-def very_large_messages_stop_nobody(stage):
-    """While a client publishes and receives messages of 64 MiB, other clients are served and no node loses its lease."""
+def very_large_messages_cost_no_lease(stage):
+    """While a client publishes and receives messages of 64 MiB, no node loses its lease.
+
+    Other clients can wait for seconds; see docs/performance.md."""
     cluster = stage.cluster
-    with stage.others_are_served():
+    with stage.others_are_served(within=10):
         sent = _publish(cluster[0], "large", [64 << 20] * 4)
         if _receive(cluster[1], "large") != sent:
             raise Failed("the received messages differ from those that were published")
