@@ -91,4 +91,23 @@ std::optional<double> CpuLimit(const ControlGroups& groups) {
   return lowest;
 }
 
+std::optional<CpuThrottling> ReadCpuThrottling(const ControlGroups& groups) {
+  std::optional<double> lowest;
+  std::filesystem::path file;
+  ForEachGroup(groups, "cpu", [&](const std::filesystem::path& group, Version version) {
+    const std::optional<double> limit = CpuLimitOf(group, version);
+    if (!limit || (lowest && *lowest <= *limit)) return;
+    lowest = limit;
+    file = group / "cpu.stat";
+  });
+  std::ifstream lines(file);
+  std::optional<CpuThrottling> counts;
+  std::string name;
+  for (uint64_t value = 0; lines >> name >> value;) {
+    if (name == "nr_periods") counts = {.periods = value};
+    if (name == "nr_throttled" && counts) counts->throttled = value;
+  }
+  return counts;
+}
+
 }  // namespace warren::base

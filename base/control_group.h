@@ -20,4 +20,12 @@ std::optional<uint64_t> MemoryLimit(const ControlGroups& groups = {});
 // Returns the lowest CPU limit as a number of cores, such as 1.5; nullopt if there is none.
 std::optional<double> CpuLimit(const ControlGroups& groups = {});
 
+// Counts since the start of a control group with a CPU limit.
+struct CpuThrottling {
+  uint64_t periods = 0;    // In which the group has run. A period is usually 100 ms.
+  uint64_t throttled = 0;  // Those in which it has reached the limit.
+};
+// Returns the counts of the group with the lowest CPU limit; nullopt if there is none.
+std::optional<CpuThrottling> ReadCpuThrottling(const ControlGroups& groups = {});
+
 }  // namespace warren::base

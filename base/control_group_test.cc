@@ -46,6 +46,18 @@ TEST_F(CpuLimitTest, LowestCpuLimitApplies) {
   EXPECT_EQ(CpuLimit(Groups()), 2);
 }
 
+TEST_F(CpuLimitTest, ThrottlingIsThatOfTheGroupWithTheLowestLimit) {
+  Write("membership", "0::/kubepods/pod1");
+  Write("groups/kubepods/cpu.stat", "usage_usec 9\nnr_periods 900\nnr_throttled 1");
+  Write("groups/kubepods/pod1/cpu.stat", "usage_usec 5\nnr_periods 70\nnr_throttled 30");
+  EXPECT_FALSE(ReadCpuThrottling(Groups()).has_value());
+  Write("groups/kubepods/cpu.max", "800000 100000");
+  Write("groups/kubepods/pod1/cpu.max", "200000 100000");
+  const CpuThrottling counts = ReadCpuThrottling(Groups()).value_or(CpuThrottling());
+  EXPECT_EQ(counts.periods, 70u);
+  EXPECT_EQ(counts.throttled, 30u);
+}
+
 TEST_F(CpuLimitTest, GroupsOfVersion1AreRead) {
   Write("membership", "3:cpu,cpuacct:/a\n2:memory:/a");
   Write("groups/memory/a/memory.limit_in_bytes", "500");

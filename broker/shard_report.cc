@@ -10,11 +10,11 @@ namespace warren::broker {
 
 namespace {
 
-// Returns the age of the oldest message that is ready for delivery. Requires: the group leads.
-absl::Duration OldestAge(const replication::Group& group, const queue::Counts& counts) {
-  if (!counts.oldest_ready) return absl::ZeroDuration();
+// Returns zero if there is no time. Requires: the group leads.
+absl::Duration AgeOf(const replication::Group& group, std::optional<queue::Time> time) {
+  if (!time) return absl::ZeroDuration();
   const uint64_t now = group.Clock().value();
-  const uint64_t then = counts.oldest_ready->value();
+  const uint64_t then = time->value();
   return absl::Microseconds(static_cast<int64_t>(now - std::min(now, then)));
 }
 
@@ -53,6 +53,7 @@ void ShardBroker::AddTo(Totals* totals) const {
   totals->connections += clients_.size();
   totals->handles += handles_->handles();
   totals->groups += shard_->groups();
+  totals->elections += shard_->elections();
   totals->timeout_factor = shard_->timeout_factor();
 }
 
@@ -94,7 +95,7 @@ void ShardBroker::AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const {
       sums->stream_messages += counts.ready;
       sums->stream_segments += stream->segments;
     }
-    sums->oldest_age = std::max(sums->oldest_age, OldestAge(group, counts));
+    sums->oldest_age = std::max(sums->oldest_age, AgeOf(group, counts.oldest_ready));
     return 0;
   });
 }
@@ -144,7 +145,10 @@ void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
     if (queue->durability() == cluster::Durability::kInMemory) {
       row.memory_bytes += row.counts.total_bytes() + row.counts.delayed_bytes;
     }
-    if (row.serves) row.oldest_age = OldestAge(*group, row.counts);
+    if (row.serves) {
+      row.oldest_age = AgeOf(*group, row.counts.oldest_ready);
+      row.oldest_unacknowledged_age = AgeOf(*group, row.counts.oldest_leased);
+    }
     row.log = PositionsOf(*group);
     return 1;
   });

@@ -62,6 +62,7 @@ struct Totals {
   QueueSums of_queues;
 
   uint64_t timeout_factor = 1;  // See replication::LivenessConfig::timeout_factor.
+  uint64_t elections = 0;       // Won since the start; see replication::GroupPorts::OnElected().
   uint64_t nodes = 1;           // Number of nodes in the cluster.
 
   uint64_t connections = 0;
@@ -95,6 +96,7 @@ struct QueueRow {
   bool serves = false;
   uint64_t memory_bytes = 0;  // The state of the queue; with its messages if it is in memory.
   absl::Duration oldest_age;  // Of the oldest ready message; zero if there is none.
+  absl::Duration oldest_unacknowledged_age;  // Since its delivery; zero if there is none.
   LogPositions log;
   std::optional<StreamStatus> stream;  // Set if this node has a replica of a stream.
 };

@@ -155,6 +155,25 @@ TEST(NodeTest, StoppedLeaderIsReplacedWithoutLosses) {
   EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
 }
 
+TEST(NodeTest, OnlyAnElectionAfterALostLeaderIsCounted) {
+  TestCluster cluster(3);
+  const auto elections = [&cluster](uint64_t node) {
+    uint64_t count = 0;
+    cluster[node].Do(cluster[node].ShardOfGroup(GroupId(kGroup)),
+                     [&](Shard& shard) { count = shard.elections(); });
+    return count;
+  };
+  ASSERT_THAT(cluster.Declare(kGroup), IsOk());
+  ASSERT_TRUE(cluster.MakeLeader(2, kGroup));
+  ASSERT_TRUE(cluster.MakeLeader(1, kGroup));
+  ASSERT_EQ(cluster.Publish(1, kGroup, 1).confirmed, 1u);
+  ASSERT_TRUE(cluster.WaitUntilAlike(kGroup));
+  EXPECT_EQ(elections(1) + elections(2) + elections(3), 0u);
+  cluster.Stop(1);
+  EXPECT_THAT(cluster.Ready(2, kGroup), ::warren::testing::IsOkAndHolds(1u));
+  EXPECT_GE(elections(2) + elections(3), 1u);
+}
+
 TEST(NodeTest, ReturningNodeCatchesUp) {
   TestCluster cluster(3);
   ASSERT_THAT(cluster.Declare(kGroup), IsOk());

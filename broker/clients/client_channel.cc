@@ -478,6 +478,8 @@ ChannelRow ClientChannel::Describe() const {
 }
 
 void ClientChannel::AddTo(std::vector<ConsumerRow>* rows) const {
+  const std::vector<ConsumerProgress> all_progress = subscriber_.Progress();
+  auto progress = all_progress.begin();
   for (const auto& [tag, consumer] : subscriber_.consumers()) {
     const Consumer::Options& options = consumer->options();
     const cluster::Queue& queue = *consumer->handle()->queue();
@@ -492,7 +494,8 @@ void ClientChannel::AddTo(std::vector<ConsumerRow>* rows) const {
                      .is_single = queue.config.single_active_consumer,
                      .prefetch = options.prefetch,
                      .arguments = options.arguments,
-                     .next_offset = consumer->next_offset()});
+                     .next_offset = consumer->next_offset(),
+                     .progress = *progress++});
   }
 }
 

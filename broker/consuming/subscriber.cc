@@ -47,6 +47,26 @@ void Subscriber::OnEnded(Consumer& consumer, ConsumerEnd why) {
   listener_->OnEnded(consumer, why);
 }
 
+std::vector<ConsumerProgress> Subscriber::Progress() const {
+  std::vector<ConsumerProgress> all;
+  if (consumers_.empty()) return all;
+  const base::MonotonicTime now = Now();
+  const auto oldest = unacked_.OldestDeliveries();
+  for (const auto& [tag, consumer] : consumers_) {
+    const Holder& holder = *consumer->holder();
+    ConsumerProgress progress{.delivered = holder.delivered,
+                              .acknowledged = holder.acknowledged,
+                              .unacknowledged = holder.held,
+                              .longest_silence = holder.longest_silence};
+    if (const auto found = oldest.find(&holder); found != oldest.end())
+      progress.oldest_age = now - found->second;
+    if (holder.acknowledged_at) progress.since_acknowledgement = now - *holder.acknowledged_at;
+    if (holder.held > 0) progress.silence = now - holder.silent_since;
+    all.push_back(progress);
+  }
+  return all;
+}
+
 // ---- Credit -------------------------------------------------------------------------------------
 
 void Subscriber::SetLimit(uint32_t messages) {
@@ -109,15 +129,19 @@ void Subscriber::OnDelivered(Consumer& consumer,
   last_tag_ += messages.size();
   const bool no_ack = consumer.options().no_ack;
   (no_ack ? counters_->delivered_auto : counters_->delivered) += messages.size();
+  Holder& holder = *consumer.holder();
+  holder.delivered += messages.size();
+  const base::MonotonicTime now = no_ack ? base::MonotonicTime() : Now();
   if (!no_ack) {
-    consumer.holder()->held += messages.size();
+    if (holder.held == 0) holder.silent_since = now;
+    holder.held += messages.size();
     prefetch_.OnSent(messages.size());
   }
   amqp::DeliveryTag tag = first;
   for (const replication::DeliveredMessage& message : messages) {
     counters_->delivered_bytes += message.content.size();
     if (message.acquired > 0) ++counters_->redelivered;
-    if (!no_ack) unacked_.Add(tag, consumer.holder(), message.key);
+    if (!no_ack) unacked_.Add(tag, consumer.holder(), message.key, now);
     tag = tag + 1;
   }
   if (!messages.empty()) listener_->OnDelivered(consumer, first, messages);
@@ -126,7 +150,7 @@ void Subscriber::OnDelivered(Consumer& consumer,
 
 void Subscriber::Hold(amqp::DeliveryTag tag, const std::shared_ptr<Holder>& holder,
                       queue::OrderKey key, std::optional<base::MonotonicTime> deadline) {
-  unacked_.Add(tag, holder, key);
+  unacked_.Add(tag, holder, key, Now());
   if (deadline) deadlines_.emplace_hint(deadlines_.end(), tag.value(), *deadline);
 }
 
@@ -142,6 +166,7 @@ std::optional<base::MonotonicTime> Subscriber::NextDeadline() const {
 void Subscriber::Settle(const UnsettledRun& run, queue::Verdict verdict) {
   (verdict == queue::Verdict::kSettle ? counters_->acknowledged : counters_->rejected) +=
       run.keys.size();
+  if (verdict == queue::Verdict::kSettle) run.holder->acknowledged += run.keys.size();
   // Later messages must not overtake one that is delivered again.
   if (verdict == queue::Verdict::kReturn || verdict == queue::Verdict::kFail) StopReadingAhead();
   NoLongerHeld(run);
@@ -173,6 +198,10 @@ void Subscriber::NoLongerHeld(const UnsettledRun& run) {
 void Subscriber::SendSettlement() {
   if (settled_.holder == nullptr) return;
   const std::shared_ptr<Holder> holder = std::exchange(settled_.holder, nullptr);
+  const base::MonotonicTime now = Now();
+  holder->longest_silence = std::max(holder->longest_silence, now - holder->silent_since);
+  holder->silent_since = now;
+  if (settled_as_ == queue::Verdict::kSettle) holder->acknowledged_at = now;
   const bool held_all = holder->handle->Settle(holder->number, settled_as_, settled_.keys);
   if (!held_all) listener_->OnSettledTooLate(*holder->handle->queue());
 }

@@ -18,6 +18,7 @@
 #include "broker/consuming/unacked_deliveries.h"
 #include "broker/ports/metrics.h"
 #include "broker/ports/queue_handle.h"
+#include "broker/ports/rows.h"
 
 namespace warren::broker {
 
@@ -59,7 +60,8 @@ class Subscriber {
   // ---- Consumers
 
   const Consumers& consumers() const { return consumers_; }
-  Consumer* Find(std::string_view tag) const;  // Returns null if there is none.
+  Consumer* Find(std::string_view tag) const;      // Returns null if there is none.
+  std::vector<ConsumerProgress> Progress() const;  // In the order of consumers().
   // Listener::OnStarted() or OnEnded() follows. Requires: no consumer has this tag.
   void Add(std::shared_ptr<QueueHandle> handle, Consumer::Options options);
   // Ends a consumer on behalf of the broker. The client can still settle its messages.

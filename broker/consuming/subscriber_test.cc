@@ -117,6 +117,33 @@ TEST_F(SubscriberTest, AcknowledgementsAllowMoreMessages) {
   EXPECT_EQ(broker_.counters.acknowledged, 3u);
 }
 
+TEST_F(SubscriberTest, ProgressHasTheAgeOfTheOldestMessageThatIsStillHeld) {
+  Consume();
+  Hear();
+  broker_.now = broker_.now + absl::Seconds(100);  // Without messages, this is no silence.
+  for (const char* content : {"a", "b", "c"}) {
+    Publish(content);
+    Hear();
+    broker_.now = broker_.now + absl::Seconds(10);
+  }
+  ConsumerProgress progress = subscriber_.Progress().at(0);
+  EXPECT_EQ(progress.oldest_age, absl::Seconds(30));
+  EXPECT_EQ(progress.silence, absl::Seconds(30));
+  EXPECT_EQ(progress.since_acknowledgement, std::nullopt);
+
+  Settle(1, /*multiple=*/false, queue::Verdict::kSettle);
+  Hear();
+  broker_.now = broker_.now + absl::Seconds(1);
+  progress = subscriber_.Progress().at(0);
+  EXPECT_EQ(progress.delivered, 3u);
+  EXPECT_EQ(progress.acknowledged, 1u);
+  EXPECT_EQ(progress.unacknowledged, 2u);
+  EXPECT_EQ(progress.oldest_age, absl::Seconds(21));
+  EXPECT_EQ(progress.since_acknowledgement, absl::Seconds(1));
+  EXPECT_EQ(progress.silence, absl::Seconds(1));
+  EXPECT_EQ(progress.longest_silence, absl::Seconds(30));
+}
+
 TEST_F(SubscriberTest, RecoveredMessagesAreRedelivered) {
   Publish("a");
   Consume();

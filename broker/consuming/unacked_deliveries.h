@@ -5,10 +5,13 @@
 #include <cstdint>
 #include <iterator>
 #include <memory>
+#include <optional>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 
 #include "amqp/types.h"
+#include "base/monotonic_time.h"
 #include "broker/ports/queue_handle.h"
 
 namespace warren::broker {
@@ -22,6 +25,13 @@ struct Holder {
   // Number of messages that were sent to the client and not settled; the prefetch limit applies to
   // it.
   uint64_t held = 0;
+
+  // For operators; see ConsumerProgress.
+  uint64_t delivered = 0;
+  uint64_t acknowledged = 0;
+  std::optional<base::MonotonicTime> acknowledged_at;
+  base::MonotonicTime silent_since;  // Its last settlement, or a later delivery while it held none.
+  absl::Duration longest_silence;
 };
 
 // Messages with consecutive tags and consecutive keys.
@@ -29,11 +39,12 @@ struct UnsettledRun {
   uint64_t first_tag = 0;
   queue::KeyRange keys;
   std::shared_ptr<Holder> holder;
+  base::MonotonicTime delivered_at{};  // Of the first message.
 };
 
 // The unacknowledged messages of a channel by delivery tag. Stored as runs, so that a thousand
-// messages of one consumer take one entry. Messages that arrive alternately from two queues take
-// one entry each.
+// messages that one consumer gets within a second take one entry. Messages that arrive alternately
+// from two queues take one entry each.
 //
 // Each operation takes logarithmic time, because a client may settle a million messages in any
 // order.
@@ -42,7 +53,8 @@ struct UnsettledRun {
 class UnackedDeliveries {
  public:
   // Requires: `tag` is higher than all earlier ones.
-  void Add(amqp::DeliveryTag tag, const std::shared_ptr<Holder>& holder, queue::OrderKey key);
+  void Add(amqp::DeliveryTag tag, const std::shared_ptr<Holder>& holder, queue::OrderKey key,
+           base::MonotonicTime now);
 
   // Removes one message, or all up to `tag` (0: all), and calls take(const UnsettledRun&) for each
   // run of them, in order. Returns false, without removing anything, if there is no message with
@@ -51,6 +63,10 @@ class UnackedDeliveries {
   bool Settle(amqp::DeliveryTag tag, bool multiple, Take take);
   // Reverts the removal.
   void PutBack(const UnsettledRun& run);
+
+  // Returns when each holder got its oldest message. Looks at a limited number of runs, so holders
+  // can be missing.
+  absl::flat_hash_map<const Holder*, base::MonotonicTime> OldestDeliveries() const;
 
   uint64_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
@@ -61,6 +77,7 @@ class UnackedDeliveries {
     uint64_t last_tag = 0;
     queue::OrderKey first_key;
     std::shared_ptr<Holder> holder;
+    base::MonotonicTime delivered_at;
     uint64_t size() const { return last_tag - first_tag + 1; }
   };
   // Ordered by the first tag with which a run was added. The key does not change when the front of

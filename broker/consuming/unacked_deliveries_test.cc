@@ -26,7 +26,7 @@ std::shared_ptr<Holder> MakeHolder(uint64_t number) {
 class UnackedDeliveriesTest : public ::testing::Test {
  protected:
   void Add(uint64_t tag, const std::shared_ptr<Holder>& holder, uint64_t key) {
-    unacked_.Add(amqp::DeliveryTag(tag), holder, queue::OrderKey(key));
+    unacked_.Add(amqp::DeliveryTag(tag), holder, queue::OrderKey(key), base::MonotonicTime());
   }
   // "1:5-7" means holder 1, keys 5 to 7. Returns {"unknown"} if the tag was refused.
   std::vector<std::string> Settle(uint64_t tag, bool multiple) {

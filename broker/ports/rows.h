@@ -85,6 +85,19 @@ struct ChannelCountersRow {
   Counters counters{};
 };
 
+// What a consumer has done with its messages.
+struct ConsumerProgress {
+  uint64_t delivered = 0;
+  uint64_t acknowledged = 0;
+  uint64_t unacknowledged = 0;
+  // Since the delivery of the oldest unacknowledged message; up to a second more.
+  std::optional<absl::Duration> oldest_age{};
+  std::optional<absl::Duration> since_acknowledgement{};
+  // For how long it has held messages without settling one: at present, and at most before.
+  absl::Duration silence{};
+  absl::Duration longest_silence{};
+};
+
 struct ConsumerRow {
   uint64_t connection = 0;
   uint16_t channel = 0;
@@ -99,6 +112,7 @@ struct ConsumerRow {
   amqp::PackedTable arguments{};
   // For a stream: the offset after the last delivered message, if there was one.
   std::optional<uint64_t> next_offset{};
+  std::optional<ConsumerProgress> progress{};  // Not for the stream protocol.
 };
 
 }  // namespace warren::broker

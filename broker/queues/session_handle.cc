@@ -198,6 +198,7 @@ void SessionHandle::OnPublished(std::span<const PublishOutcome> outcomes) {
     const uint64_t count = outcome.last - outcome.first + 1;
     unresolved_ -= std::min(unresolved_, count);
     if (outcome.kind == PublishOutcome::Kind::kConfirmed) traffic_->published += count;
+    if (outcome.reason == queue::Refusal::kLength) traffic_->refused_as_full += count;
     PublishId next = outcome.first;
     while (const auto told = runs_.Take(next, outcome.last)) {
       told->publisher->OnOutcome(*this, told->first, told->last, outcome.kind, outcome.reason);
@@ -277,7 +278,10 @@ void SessionHandle::OnDelivered(ConsumerNumber consumer,
   const auto found = consumers_.find(consumer);
   if (found != consumers_.end() && found->second.user != nullptr) {
     (found->second.auto_settle ? traffic_->delivered_auto : traffic_->delivered) += messages.size();
-    for (const DeliveredMessage& message : messages) traffic_->redelivered += message.acquired > 0;
+    for (const DeliveredMessage& message : messages) {
+      traffic_->redelivered += message.acquired > 0;
+      traffic_->looping += message.acquired >= QueueTraffic::kManyDeliveries;
+    }
     found->second.user->OnDelivered(*this, messages);
   } else if (found == consumers_.end() || !found->second.auto_settle) {
     GiveBack(consumer, messages);
@@ -386,6 +390,7 @@ void SessionHandle::OnGet(const replication::GetOutcome& outcome) {
     return get.user->OnGot(*this, nullptr, 0, gone_ || ends);
   }
   ++(get.auto_settle ? traffic_->got_auto : traffic_->got);
+  traffic_->looping += outcome.message.acquired >= QueueTraffic::kManyDeliveries;
   const queue::OrderKey key = outcome.message.key;
   if (get.auto_settle) {
     session_->Settle(ConsumerNumber(), queue::Verdict::kSettle, {.first = key, .last = key});

@@ -305,6 +305,8 @@ class Group final : public GroupHandle {
   raft::Term lead_term_;    // The last term in which this replica led.
   raft::Index lead_from_;   // The machine serves clients when it has applied this entry.
   bool suspected_ = false;  // The leader is suspected.
+  bool has_known_leader_ = false;
+  bool has_lost_leader_ = false;  // It campaigns, and not because a leader has asked it to.
   // Remaining ticks with a short election timeout, if this replica is first in line to lead.
   uint32_t eager_ticks_ = 0;
   ElectionBackOff back_off_;

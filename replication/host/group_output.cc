@@ -68,6 +68,8 @@ void Group::Perform() {
   if (output_.role.has_value()) {
     role_ = *output_.role;
     suspected_ = false;
+    // A transfer of the leadership has no pre-vote.
+    if (role_.role == raft::Role::kPreCandidate) has_lost_leader_ = has_known_leader_;
     if (role_.role == raft::Role::kCandidate) back_off_.OnCandidacy(ports_->clock().Now());
     if (role_.role != raft::Role::kLeader) {
       stall_watch_.Clear();
@@ -76,6 +78,9 @@ void Group::Perform() {
     if (!role_.leader.IsNone()) {
       eager_ticks_ = 0;
       back_off_.OnLeaderKnown();
+      if (has_lost_leader_ && role_.role == raft::Role::kLeader) ports_->OnElected();
+      has_known_leader_ = true;
+      has_lost_leader_ = false;
     }
     // The new leader may already be suspected; then the core must be told immediately.
     const NodeId leader = role_.leader;

@@ -76,6 +76,8 @@ class GroupPorts {
   virtual void Touch(GroupId group) = 0;
   // The group was removed permanently. The shard destroys it and records its number.
   virtual void OnRemoved(GroupId group) = 0;
+  // A replica has won an election after its group had lost its leader. Transfers do not count.
+  virtual void OnElected() = 0;
 };
 
 }  // namespace warren::replication

@@ -165,6 +165,7 @@ class Shard final : public GroupPorts, public SessionHost {
   const HostConfig& config() const { return config_; }
   // Returns how long other nodes take to store entries of this shard, in nanoseconds.
   const base::Histogram& append_times() const { return append_timer_.times(); }
+  uint64_t elections() const { return elections_; }  // See GroupPorts::OnElected().
 
   // ---- SessionHost, GroupPorts
 
@@ -197,6 +198,7 @@ class Shard final : public GroupPorts, public SessionHost {
   raft::Output& output() override { return output_; }
   void Touch(GroupId group) override;
   void OnRemoved(GroupId group) override { removed_.push_back(group); }
+  void OnElected() override { ++elections_; }
 
  private:
   struct Slot {
@@ -286,6 +288,7 @@ class Shard final : public GroupPorts, public SessionHost {
   raft::Message received_;  // Reused for decoding.
   raft::Output output_;     // Reused for the outputs of cores.
   AppendTimer append_timer_;
+  uint64_t elections_ = 0;
 
   SessionIds session_ids_;
   struct SessionSlot {
