@@ -28,6 +28,7 @@ warren_library(
     commands/user_commands.cc
     commands/vhost_commands.cc
     definitions_upload.cc
+    doctor.cc
     erlang_term.cc
     exit_code.cc
     help.cc
@@ -69,6 +70,6 @@ endforeach()
 
 warren_test(
   NAME cli_tests
-  SOURCES columns_test.cc line_test.cc manual_test.cc node_test.cc output_test.cc run_test.cc
+  SOURCES columns_test.cc doctor_test.cc line_test.cc manual_test.cc node_test.cc output_test.cc run_test.cc
     status_json_test.cc
   DEPS warren::cli warren::test_support Boost::json)

@@ -48,6 +48,10 @@ class Call {
   // Prints Command::done, with "{name}" replaced by arguments and fields of `reply`.
   void PrintResult(const google::protobuf::Message& reply) const;
 
+  // The exit code of a command that succeeds, and whose result is a judgement.
+  int exit_code() const { return exit_code_; }
+  void set_exit_code(int code) { exit_code_ = code; }
+
   const Line& line() const { return line_; }
   const Command& command() const { return *line_.command; }
   std::span<const CommandGroup> table() const { return table_; }
@@ -66,6 +70,7 @@ class Call {
   Node& node_;
   Output& output_;
   base::Secret password_;
+  int exit_code_ = 0;
 };
 
 }  // namespace warren::cli

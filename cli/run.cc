@@ -110,7 +110,8 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
   if (status.ok()) output.Finish();
   output.Flush();
   for (const std::string& warning : output.warnings()) *err << "warning: " << warning << "\n";
-  if (!status.ok()) *err << "error: " << status.message() << "\n";
+  if (status.ok()) return call.exit_code();
+  *err << "error: " << status.message() << "\n";
   const bool is_refused = status.code() == absl::StatusCode::kNotFound ||
                           status.code() == absl::StatusCode::kFailedPrecondition;
   return is_refused && line.command->refused != 0 ? line.command->refused : ExitCodeOf(status);

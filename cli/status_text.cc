@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 
@@ -69,6 +70,24 @@ std::string MemoryText(const NodeStatus::Memory& memory, const MemoryUnit& unit)
                       "\nMemory high watermark setting: ", limit, "\n");
 }
 
+std::string LoadText(const NodeStatus::Load& load) {
+  std::string text;
+  const auto add = [&text](const char* name, bool is_known, double value, const char* unit) {
+    if (is_known) absl::StrAppendFormat(&text, "%s: %.2f %s\n", name, value, unit);
+  };
+  add("CPU use", load.has_cpu_use(), load.cpu_use(), "cores");
+  add("CPU limit", load.has_cpu_limit(), load.cpu_limit(), "cores");
+  add("Throttled by that limit", load.has_cpu_throttled(), 100 * load.cpu_throttled(),
+      "% of periods");
+  add("Waiting for a core", load.has_cpu_waiting(), 100 * load.cpu_waiting(), "% of the time");
+  add("Longest delay of an event loop", load.has_loop_delay_ms(), load.loop_delay_ms(), "ms");
+  add("Mean time of a sync", load.has_io_sync_avg_time(), load.io_sync_avg_time(), "ms");
+  add("Time to confirm, p99", load.has_confirm_latency_ms(), load.confirm_latency_ms(), "ms");
+  if (load.has_elections())
+    absl::StrAppend(&text, "Elections won since the start: ", load.elections(), "\n");
+  return text.empty() ? "(not measured)\n" : text;
+}
+
 std::string ListenersText(const NodeStatus& status) {
   std::string text;
   for (const admin::v1::Listener& listener : status.listeners()) {
@@ -119,6 +138,7 @@ std::string StatusText(const NodeStatus& status, const MemoryUnit& unit) {
       absl::StrCat("Low free disk space watermark: ", unit.ToText(status.disk().limit_bytes()),
                    "\nFree disk space: ", unit.ToText(status.disk().free_bytes()), "\n"),
       &text);
+  AddSection("Load of the last 30 seconds", LoadText(status.load()), &text);
   AddSection("Totals", TotalsText(status.totals()), &text);
   AddSection("Listeners", ListenersText(status), &text);
   return text;

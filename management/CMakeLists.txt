@@ -35,6 +35,7 @@ warren_library(
     routes/exchanges.cc
     routes/features.cc
     routes/federation_links.cc
+    routes/findings.cc
     routes/health.cc
     routes/limits.cc
     routes/logins.cc
@@ -84,7 +85,7 @@ warren_test(
     login_test.cc
     routes/accounts_test.cc
     routes/binding_hash_test.cc
-    routes/resources_test.cc
+    routes/findings_test.cc routes/resources_test.cc
     routes/shovel_routes_test.cc
     routes/statistics_test.cc
     routes/traces_test.cc

@@ -37,13 +37,13 @@ bool Matches(const std::vector<std::string_view>& pattern,
 
 RouteTable::RouteTable() {
   for (auto* const add :
-       {AddOverviewRoutes,   AddLoginRoutes,      AddNodeRoutes,     AddHealthRoutes,
-        AddVhostRoutes,      AddQueueRoutes,      AddReplicaRoutes,  AddMessageRoutes,
-        AddPeekRoutes,       AddExchangeRoutes,   AddBindingRoutes,  AddUserRoutes,
-        AddPermissionRoutes, AddPolicyRoutes,     AddLimitRoutes,    AddParameterRoutes,
-        AddConnectionRoutes, AddDefinitionRoutes, AddShovelRoutes,   AddFederationRoutes,
-        AddTraceRoutes,      AddFeatureRoutes,    AddStreamRoutes,   AddEventRoutes,
-        AddLiveRoutes,       AddRaftGroupRoutes,  AddSelectionRoutes}) {
+       {AddOverviewRoutes,   AddLoginRoutes,      AddNodeRoutes,      AddHealthRoutes,
+        AddVhostRoutes,      AddQueueRoutes,      AddReplicaRoutes,   AddMessageRoutes,
+        AddPeekRoutes,       AddExchangeRoutes,   AddBindingRoutes,   AddUserRoutes,
+        AddPermissionRoutes, AddPolicyRoutes,     AddLimitRoutes,     AddParameterRoutes,
+        AddConnectionRoutes, AddDefinitionRoutes, AddShovelRoutes,    AddFederationRoutes,
+        AddTraceRoutes,      AddFeatureRoutes,    AddStreamRoutes,    AddEventRoutes,
+        AddFindingRoutes,    AddLiveRoutes,       AddRaftGroupRoutes, AddSelectionRoutes}) {
     add(&routes_);
   }
 }

@@ -93,6 +93,7 @@ void AddTraceRoutes(Routes* routes);
 void AddFeatureRoutes(Routes* routes);
 void AddStreamRoutes(Routes* routes);
 void AddEventRoutes(Routes* routes);
+void AddFindingRoutes(Routes* routes);
 void AddLiveRoutes(Routes* routes);
 void AddRaftGroupRoutes(Routes* routes);
 void AddSelectionRoutes(Routes* routes);

@@ -7,11 +7,40 @@ warren_library(
     clients.cc
     cluster_events.cc
     context.cc
+    diagnosis/diagnose.cc
+    diagnosis/observation.cc
+    diagnosis/rule.cc
+    diagnosis/rules/alarm_forecast.cc
+    diagnosis/rules/blocked_publishers.cc
+    diagnosis/rules/connection_churn.cc
+    diagnosis/rules/cpu_starvation.cc
+    diagnosis/rules/dead_link.cc
+    diagnosis/rules/expiring_certificate.cc
+    diagnosis/rules/growing_queue.cc
+    diagnosis/rules/lagging_link.cc
+    diagnosis/rules/lagging_replica.cc
+    diagnosis/rules/lost_redundancy.cc
+    diagnosis/rules/missing_data.cc
+    diagnosis/rules/no_consumer.cc
+    diagnosis/rules/no_majority.cc
+    diagnosis/rules/node_down.cc
+    diagnosis/rules/queue_churn.cc
+    diagnosis/rules/queue_unavailable.cc
+    diagnosis/rules/repeated_elections.cc
+    diagnosis/rules/requeue_loop.cc
+    diagnosis/rules/slow_disk.cc
+    diagnosis/rules/stuck_consumer.cc
+    diagnosis/rules/unroutable_messages.cc
+    diagnosis/rules/unsafe_configuration.cc
+    finding.cc
     health.cc
     links.cc
+    load_meter.cc
     node.cc
     node_evacuation.cc
+    queue_facts.cc
     queues.cc
+    recent.cc
     recovery.cc
     recovery_plan.cc
     replicas.cc
@@ -36,5 +65,6 @@ warren_library(
 
 warren_test(
   NAME operations_tests
-  SOURCES recovery_plan_test.cc samples_test.cc stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
+  SOURCES recent_test.cc diagnosis/rule_test.cc
+    recovery_plan_test.cc samples_test.cc stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
   DEPS warren::operations warren::log_disk_testing warren::test_support)

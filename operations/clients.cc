@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/client_id.h"
+#include "operations/recent.h"
 #include "operations/reporter.h"
 #include "operations/trends.h"
 
@@ -79,6 +80,36 @@ api::Consumer ToRow(const broker::ConsumerRow& consumer, const std::string& node
   row.set_activity_status(consumer.active ? up : "waiting");
   *row.mutable_arguments() = ToTable(consumer.arguments.Unpack());
   return row;
+}
+
+void PutProgress(const broker::ConsumerRow& of, const Samples& samples,
+                 reports::Consumer* consumer) {
+  if (!of.progress) return;
+  const broker::ConsumerProgress& progress = *of.progress;
+  api::Consumer& row = *consumer->mutable_row();
+  row.set_messages_unacknowledged(progress.unacknowledged);
+  if (progress.oldest_age)
+    row.set_oldest_unacknowledged_seconds(absl::ToDoubleSeconds(*progress.oldest_age));
+  if (progress.since_acknowledgement)
+    row.set_last_ack_seconds(absl::ToDoubleSeconds(*progress.since_acknowledgement));
+  consumer->set_silence_seconds(absl::ToDoubleSeconds(progress.silence));
+  consumer->set_longest_silence_seconds(absl::ToDoubleSeconds(progress.longest_silence));
+  if (samples.size() < 2) return;
+  const Sample& earlier = *samples[samples.size() - 2];
+  const Sample& later = *samples.back();
+  const auto key = std::tuple(of.connection, of.channel, of.tag);
+  const auto before = earlier.consumers.find(key);
+  const auto now = later.consumers.find(key);
+  if (before == earlier.consumers.end() || now == later.consumers.end()) return;
+  if (now->second.delivered < before->second.delivered ||
+      now->second.acknowledged < before->second.acknowledged) {
+    return;  // A new consumer has the same tag.
+  }
+  const double seconds = absl::ToDoubleSeconds(later.time - earlier.time);
+  row.set_deliver_rate(static_cast<double>(now->second.delivered - before->second.delivered) /
+                       seconds);
+  row.set_ack_rate(static_cast<double>(now->second.acknowledged - before->second.acknowledged) /
+                   seconds);
 }
 
 using ChannelKey = std::pair<uint64_t, uint16_t>;  // The connection's id, and the number.
@@ -154,7 +185,9 @@ absl::Status ReportConsumers(const Context& context, const Question& question, R
   std::vector<broker::ConsumerRow> all = context.broker.ListConsumers();
   std::erase_if(all, [&](const broker::ConsumerRow& row) {
     const bool is_sole = row.exclusive || (row.active && row.is_single);
-    return (question.has_vhost() && row.vhost != question.vhost()) ||
+    const bool is_silent = row.progress && row.progress->silence >= kRecentPeriod;
+    return (question.topic() == Question::RECENT && !is_silent) ||
+           (question.has_vhost() && row.vhost != question.vhost()) ||
            (question.topic() == Question::SOLE_CONSUMERS && !is_sole);
   });
   if (all.empty()) return absl::OkStatus();
@@ -165,10 +198,12 @@ absl::Status ReportConsumers(const Context& context, const Question& question, R
   if (std::ranges::count(all, 0, &broker::ConsumerRow::channel) > 0)
     AddChannelsOfStreamClients(context, &channels);
   const auto timeout = context.broker.topology()->settings().consumer_timeout;
+  const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
   for (const broker::ConsumerRow& each : all) {
     reports::Consumer& consumer = *report->add_consumers();
     *consumer.mutable_row() = ToRow(each, context.name());
     *consumer.mutable_channel() = channels[{each.connection, each.channel}];
+    PutProgress(each, *samples, &consumer);
     consumer.set_vhost(each.vhost);
     consumer.set_exclusive(each.exclusive);
     if (each.next_offset) consumer.set_next_offset(*each.next_offset);

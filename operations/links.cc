@@ -147,6 +147,35 @@ absl::Status ReportLinks(const Context& context, const Question& question, Repor
   return absl::OkStatus();
 }
 
+LinkSamples SampleLinks(const Host& host) {
+  LinkSamples samples;
+  links::LinkSupervisor* const supervisor = host.links();
+  if (supervisor == nullptr) return samples;
+  for (const links::LinkStatus& status :
+       supervisor->List().value_or(std::vector<links::LinkStatus>())) {
+    const links::LinkId& id = status.id;
+    LinkSample& sample = samples[{id.component, id.vhost, id.name, id.worker}];
+    sample.is_down =
+        status.state == links::LinkState::kFailed || status.state == links::LinkState::kStarting;
+    sample.is_paused = status.state == links::LinkState::kPaused;
+    sample.failures = status.failures;
+    sample.forwarded = status.counters.forwarded;
+    sample.backlog = status.backlog;
+    sample.lag = status.lag;
+    if (id.component == shovel::kComponent) {
+      const api::Shovel row = ToRow(status, "");
+      sample.title = row.name();
+      sample.source_queue = row.source_queue();
+      sample.error = row.termination_reason();
+    } else {
+      const api::FederationLink row = ToLinkRow(status, "");
+      sample.title = row.exchange() + row.queue() + " from " + row.upstream();
+      sample.error = row.error();
+    }
+  }
+  return samples;
+}
+
 absl::Status RestartOwnLink(const Context& context, const Question& question, Report* report) {
   links::LinkSupervisor* const supervisor = context.host.links();
   const links::LinkId id = {

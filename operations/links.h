@@ -8,12 +8,15 @@
 #include "absl/status/status.h"
 
 #include "operations/context.h"
+#include "operations/samples.h"
 
 namespace warren::operations {
 
 // Returns the links of a component in Report::links. Dynamic shovels that no node runs at the
 // moment are listed as starting.
 Report ListLinks(const Context& context, std::string_view component);
+// Returns the links of this node; none if their thread is stuck.
+LinkSamples SampleLinks(const Host& host);
 // Returns whether a node runs the link and has restarted it. `node`: only this one; empty: any.
 bool RestartLink(const Context& context, const links::LinkId& id, const std::string& node = "");
 // Returns the definition of a dynamic shovel, or null.

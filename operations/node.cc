@@ -129,6 +129,37 @@ api::NodeStatus::Runtime RuntimeOf(const Context& context) {
   return runtime;
 }
 
+api::NodeStatus::Load LoadOf(const Samples& samples) {
+  api::NodeStatus::Load load;
+  if (samples.empty()) return load;
+  const LoadCounters& now = samples.back()->load;
+  load.set_elections(samples.back()->totals.elections);
+  if (now.cpu_limit) load.set_cpu_limit(*now.cpu_limit);
+  if (now.confirm_p99) load.set_confirm_latency_ms(absl::ToDoubleMilliseconds(*now.confirm_p99));
+  auto first = samples.rbegin();
+  absl::Duration loop_delay = now.loop_delay;
+  while (first + 1 != samples.rend() && samples.back()->time - (*first)->time < kLoadPeriod)
+    loop_delay = std::max(loop_delay, (*first++)->load.loop_delay);
+  load.set_loop_delay_ms(absl::ToDoubleMilliseconds(loop_delay));
+  const LoadCounters& before = (*first)->load;
+  const absl::Duration period = now.time - before.time;
+  if (period <= absl::ZeroDuration()) return load;
+  load.set_cpu_use(absl::FDivDuration(now.cpu_time - before.cpu_time, period));
+  if (now.cpu_waiting && before.cpu_waiting)
+    load.set_cpu_waiting(absl::FDivDuration(*now.cpu_waiting - *before.cpu_waiting, period));
+  if (now.throttling && before.throttling && now.throttling->periods > before.throttling->periods &&
+      now.throttling->throttled >= before.throttling->throttled) {
+    load.set_cpu_throttled(
+        static_cast<double>(now.throttling->throttled - before.throttling->throttled) /
+        static_cast<double>(now.throttling->periods - before.throttling->periods));
+  }
+  if (now.syncs > before.syncs) {
+    load.set_io_sync_avg_time(absl::ToDoubleMilliseconds(now.sync_time - before.sync_time) /
+                              static_cast<double>(now.syncs - before.syncs));
+  }
+  return load;
+}
+
 absl::Status ReportNode(const Context& context, const Question& question, Report* report) {
   const broker::Totals totals = context.reporter.statistics().CurrentTotals();
   reports::Node& node = *report->add_nodes();
@@ -148,6 +179,7 @@ absl::Status ReportNode(const Context& context, const Question& question, Report
   PutCounters(kMessageCounters, totals, rates, node.mutable_messages());
   PutLengths(totals, Trends::OfNode(context, ranges.lengths()), &node);
   PutLogins(context, totals, &node);
+  *node.mutable_load() = LoadOf(*context.reporter.statistics().node_samples());
   if (!is_whole) return absl::OkStatus();
   PutResources(context, totals, rates, &node);
   PutDescription(context, &node);

@@ -2,9 +2,12 @@
 #pragma once
 
 #include "operations/context.h"
+#include "operations/samples.h"
 
 namespace warren::operations {
 
 api::NodeStatus::Runtime RuntimeOf(const Context& context);
+// `samples` are those of the node.
+api::NodeStatus::Load LoadOf(const Samples& samples);
 
 }  // namespace warren::operations

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "broker/client_id.h"
 #include "cluster/catalog/pattern.h"
+#include "operations/queue_facts.h"
 #include "operations/reporter.h"
 
 namespace warren::operations {
@@ -82,6 +83,13 @@ void PutCounts(const reports::QueueState& state, api::Queue* row) {
   row->set_message_bytes_unacknowledged(state.unacknowledged_bytes());
   row->set_message_bytes_persistent(state.persistent_bytes());
   row->set_consumers(state.consumers());
+  if (state.has_oldest_message_seconds())
+    row->set_oldest_message_seconds(state.oldest_message_seconds());
+  if (state.has_head_message_timestamp())
+    row->set_head_message_timestamp(state.head_message_timestamp());
+  if (!state.has_consumer_capacity()) return;
+  row->set_consumer_capacity(state.consumer_capacity());
+  row->set_consumer_utilisation(state.consumer_capacity());
 }
 
 api::Queue ToRow(const cluster::Queue& queue, const reports::QueueState* state,
@@ -118,16 +126,28 @@ api::Queue ToRow(const cluster::Queue& queue, const reports::QueueState* state,
 // ---- This node ----------------------------------------------------------------------------------
 
 absl::Status ReportQueues(const Context& context, const Question& question, Report* report) {
-  const std::vector<broker::QueueRow> queues = context.broker.ListQueues();
+  std::vector<broker::QueueRow> queues = context.broker.ListQueues();
   const Trends trends = Trends::OfObjects(context, question.ranges().lengths(),
                                           question.has_group() ? 1 : queues.size());
+  std::erase_if(queues, [&question](const broker::QueueRow& row) {
+    return !row.serves || !IsAsked(*row.queue, question);
+  });
+  const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
+  absl::flat_hash_map<cluster::GroupId, uint64_t> timestamps;
+  if (question.with_head_timestamps())
+    timestamps = ReadHeadTimestamps(&context.broker, context.clock, queues);
   for (const broker::QueueRow& row : queues) {
-    if (!row.serves || !IsAsked(*row.queue, question)) continue;
     reports::QueueState& state = *report->add_queues();
     state.set_group(row.queue->group.value());
     state.set_node(context.name());
     PutCounts(row.counts, &state);
     if (row.stream) PutStream(*row.stream, state.mutable_stream());
+    if (row.counts.ready > 0 && !row.stream)
+      state.set_oldest_message_seconds(absl::ToDoubleSeconds(row.oldest_age));
+    if (const auto capacity = ConsumerCapacity(row, *samples))
+      state.set_consumer_capacity(*capacity);
+    if (const auto found = timestamps.find(row.queue->group); found != timestamps.end())
+      state.set_head_message_timestamp(found->second);
     state.set_memory_bytes(row.memory_bytes);
     state.set_voters(row.voters);
     for (const cluster::NodeId member : row.stalled) state.add_stalled(member.value());
@@ -244,6 +264,13 @@ void QueueFigures::AddTraffic(const cluster::Queue& queue, Counters* sums) const
   for (const reports::Traffic* const row : found->second) Add(row->counters(), sums);
 }
 
+std::optional<double> QueueFigures::RedeliveryRate(const cluster::Queue& queue) const {
+  if (StateOf(queue) == nullptr || !context_.host.facts().has_statistics) return std::nullopt;
+  Counters traffic;
+  AddTraffic(queue, &traffic);
+  return CounterNamed("redeliver", &traffic).rate();
+}
+
 void QueueFigures::AddTraffic(const cluster::Exchange& exchange, Counters* sums) const {
   if (!reports_.contains(Question::EXCHANGE_TRAFFIC)) {
     for (const reports::Traffic& row : Fetch(Question::EXCHANGE_TRAFFIC).traffic())
@@ -295,12 +322,16 @@ absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
   if (vhost == nullptr) return rows;
   Question question;
   question.set_vhost(request.vhost());
+  question.set_with_head_timestamps(request.with_head_message_timestamp());
   const QueueFigures figures(context, question);
   const MemberList nodes = context.Nodes();
   vhost->ForEachQueue([&](const broker::QueuePointer& queue) {
     if (!pattern->Matches(queue->name)) return;
     api::Queue row = ToRow(*queue, figures.StateOf(*queue), nodes);
     *row.mutable_effective_policy_definition() = ToTable(vhost->EffectivePolicy(*queue));
+    if (request.with_redelivery_rate()) {
+      if (const auto rate = figures.RedeliveryRate(*queue)) row.set_redelivery_rate(*rate);
+    }
     if (IsAsked(row, request, context.name())) rows.push_back(std::move(row));
   });
   std::sort(rows.begin(), rows.end(),

@@ -33,6 +33,7 @@ class QueueFigures {
   void AddTraffic(const cluster::Queue& queue, Counters* sums) const;
   void AddTraffic(const cluster::Exchange& exchange, Counters* sums) const;
   void AddTraffic(const broker::VhostView& vhost, Counters* sums) const;
+  std::optional<double> RedeliveryRate(const cluster::Queue& queue) const;  // Per second.
 
  private:
   const Report& Fetch(Question::Topic topic) const;

@@ -3,6 +3,8 @@
 #include <array>
 #include <utility>
 
+#include "operations/links.h"
+
 namespace warren::operations {
 namespace {
 
@@ -33,6 +35,8 @@ constexpr auto kAnswers = std::to_array<std::pair<Question::Topic, AnswerFn*>>({
     {Question::CLEAR_AUTH_CACHE, ClearOwnAuthCache},
     {Question::STREAM_CLIENTS, ReportStreamClients},
     {Question::STREAM_REPLICA, ReportStreamReplica},
+    {Question::RECENT, ReportRecent},
+    {Question::FLOWS, ReportFlows},
 });
 
 }  // namespace
@@ -45,6 +49,7 @@ Reporter::Reporter(broker::Broker* broker, const Host* host, const base::Clock* 
       events_(broker, host->facts().name),
       statistics_(broker, clock),
       tracers_({.broker = broker, .host = host, .clock = clock, .log = std::move(log)}) {
+  statistics_.set_link_source([host] { return SampleLinks(*host); });
   statistics_.set_observer(
       [this](std::shared_ptr<const Sample> sample) { events_.Observe(std::move(sample)); });
 }

@@ -6,6 +6,8 @@
 #include "base/logging.h"
 #include "operations/cluster_events.h"
 #include "operations/context.h"
+#include "operations/finding.h"
+#include "operations/recent.h"
 #include "operations/statistics.h"
 #include "operations/tracers.h"
 
@@ -28,6 +30,8 @@ class Reporter {
   Statistics& statistics() { return statistics_; }  // Has rates after its Start().
   Tracers& tracers() { return tracers_; }
   const ClusterEvents& events() const { return events_; }
+  LastFindings& last_findings() { return last_findings_; }
+  KnownHeads& known_heads() { return known_heads_; }
 
  private:
   broker::Broker& broker_;
@@ -36,6 +40,8 @@ class Reporter {
   ClusterEvents events_;
   Statistics statistics_;  // Destroyed before events_, which its thread uses.
   Tracers tracers_;
+  LastFindings last_findings_;
+  KnownHeads known_heads_;
 };
 
 // The answers to the topics, each in the file of its resource.
@@ -44,6 +50,6 @@ AnswerFn ReportConnections, ReportChannels, ReportConsumers, CloseOwnConnections
     ReportLogs, ReportQueueTraffic, ReportExchangeTraffic, ReportMembers, TransferOwnLeadership,
     ReportCritical, ReportNode, ReportEvents, ReportLinks, RestartOwnLink, ReportTraces, StartTrace,
     StopTrace, ReportTraceFiles, ReadTraceFile, DeleteTraceFile, ClearOwnAuthCache,
-    ReportStreamClients, ReportStreamReplica;
+    ReportStreamClients, ReportStreamReplica, ReportRecent, ReportFlows;
 
 }  // namespace warren::operations

@@ -11,6 +11,12 @@ std::string ExchangeKey(const cluster::Exchange& exchange) {
   return absl::StrCat(exchange.vhost.size(), ":", exchange.vhost, exchange.name);
 }
 
+std::pair<std::string, std::string> SplitExchangeKey(const std::string& key) {
+  size_t colon = 0;
+  const size_t vhost_bytes = std::stoul(key, &colon);
+  return {key.substr(colon + 1, vhost_bytes), key.substr(colon + 1 + vhost_bytes)};
+}
+
 void AddSample(std::shared_ptr<const Sample> sample, absl::Span<const Retention> retention,
                size_t objects_max, Samples* samples) {
   const absl::Time now = sample->time;

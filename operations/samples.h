@@ -4,9 +4,11 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -15,6 +17,7 @@
 #include "absl/types/span.h"
 
 #include "broker/broker.h"
+#include "operations/load_meter.h"
 
 namespace warren::operations {
 
@@ -40,6 +43,22 @@ using ChannelCounterValues = std::array<uint64_t, kMessageCounters.size()>;
 
 // Returns a text that identifies the exchange in the cluster.
 std::string ExchangeKey(const cluster::Exchange& exchange);
+std::pair<std::string, std::string> SplitExchangeKey(const std::string& key);  // Vhost and name.
+
+struct LinkSample {
+  std::string title;         // For operators.
+  std::string source_queue;  // Empty if the link does not consume from a named queue.
+  bool is_down = false;      // Failed, or starting.
+  bool is_paused = false;
+  std::string error;
+  uint64_t failures = 0;
+  uint64_t forwarded = 0;
+  std::optional<uint64_t> backlog;
+  std::optional<absl::Duration> lag;
+};
+// By component, vhost, name and worker.
+using LinkSamples =
+    std::map<std::tuple<std::string, std::string, std::string, uint32_t>, LinkSample>;
 
 // Immutable.
 struct Sample {
@@ -47,6 +66,7 @@ struct Sample {
 
   // Counters and gauges of the whole node.
   broker::Totals totals;
+  LoadCounters load;
   std::optional<uint64_t> max_offset_lag;  // Of this node's consumers of streams.
 
   // Counters and gauges of each object.
@@ -54,6 +74,9 @@ struct Sample {
     uint64_t messages = 0;
     uint64_t ready = 0;
     uint64_t unacknowledged = 0;
+    uint64_t ready_bytes = 0;
+    uint64_t consumers = 0;
+    absl::Duration oldest_age{};  // Of the ready messages.
   };
   absl::flat_hash_map<cluster::GroupId, QueueLengths> queues;  // Queues whose leader is this node.
   absl::flat_hash_map<cluster::GroupId, broker::QueueTraffic> traffic;  // Of this node's clients.
@@ -65,9 +88,19 @@ struct Sample {
   // By connection id and channel number.
   absl::flat_hash_map<std::pair<uint64_t, uint16_t>, ChannelCounterValues> channels;
   absl::flat_hash_map<std::string, broker::ExchangeTraffic> exchanges;  // By ExchangeKey().
+  // The members that do not catch up, of the queues that have some.
+  absl::flat_hash_map<cluster::GroupId, std::vector<cluster::NodeId>> stalled;
+  struct ConsumerCounts {
+    uint64_t delivered = 0;
+    uint64_t acknowledged = 0;
+  };
+  // By connection id, channel number and tag.
+  absl::flat_hash_map<std::tuple<uint64_t, uint16_t, std::string>, ConsumerCounts> consumers;
+  LinkSamples links;
 
   size_t objects() const {
-    return queues.size() + traffic.size() + connections.size() + channels.size() + exchanges.size();
+    return queues.size() + traffic.size() + connections.size() + channels.size() +
+           exchanges.size() + consumers.size() + 3 * links.size();
   }
 };
 using Samples = std::vector<std::shared_ptr<const Sample>>;  // In the order of their times.

@@ -38,6 +38,30 @@ absl::Duration UntilNext(absl::Duration interval, absl::Time now) {
   return interval - (now - absl::UnixEpoch()) % interval;
 }
 
+void SampleClients(broker::Broker* broker, Sample* sample) {
+  for (const broker::QueueTrafficRow& row : broker->ListQueueTraffic()) {
+    sample->traffic[row.queue->group] += row.traffic;
+  }
+  for (const broker::ConnectionRow& row : broker->ListConnections()) {
+    sample->connections[row.id] = {.received_bytes = row.received_bytes,
+                                   .sent_bytes = row.sent_bytes};
+  }
+  for (const broker::ChannelCountersRow& row : broker->ListChannelCounters()) {
+    ChannelCounterValues& counters = sample->channels[{row.connection, row.channel}];
+    for (size_t i = 0; i < counters.size(); ++i) {
+      counters[i] = row.counters.*kMessageCounters[i].counter;
+    }
+  }
+  for (broker::ConsumerRow& row : broker->ListConsumers()) {
+    if (!row.progress) continue;
+    sample->consumers[{row.connection, row.channel, std::move(row.tag)}] = {
+        .delivered = row.progress->delivered, .acknowledged = row.progress->acknowledged};
+  }
+  for (const broker::ExchangeTrafficRow& row : broker->ListExchangeTraffic()) {
+    sample->exchanges[ExchangeKey(*row.exchange)] += row.traffic;
+  }
+}
+
 }  // namespace
 
 void Statistics::Start(absl::Duration interval) {
@@ -61,39 +85,31 @@ void Statistics::TakeSample() {
   Sample sample;
   const int64_t interval = absl::ToInt64Seconds(kInterval);
   sample.time = absl::FromUnixSeconds(absl::ToUnixSeconds(clock_.WallNow()) / interval * interval);
+  sample.load = load_meter_.Measure();
   sample.totals = broker_.Collect();
   std::vector<uint64_t> ages;
   for (const broker::QueueRow& row : broker_.ListQueues()) {
     if (!row.serves) continue;
     sample.queues[row.queue->group] = {.messages = row.counts.total(),
                                        .ready = row.counts.ready,
-                                       .unacknowledged = row.counts.leased};
+                                       .unacknowledged = row.counts.leased,
+                                       .ready_bytes = row.counts.ready_bytes,
+                                       .consumers = row.counts.consumers,
+                                       .oldest_age = row.oldest_age};
+    if (!row.stalled.empty()) sample.stalled[row.queue->group] = row.stalled;
     if (row.counts.ready > 0 && !row.stream) {
       ages.push_back(static_cast<uint64_t>(absl::ToInt64Nanoseconds(row.oldest_age)));
     }
   }
-  for (const broker::QueueTrafficRow& row : broker_.ListQueueTraffic()) {
-    sample.traffic[row.queue->group] += row.traffic;
-  }
-  for (const broker::ConnectionRow& row : broker_.ListConnections()) {
-    sample.connections[row.id] = {.received_bytes = row.received_bytes,
-                                  .sent_bytes = row.sent_bytes};
-  }
-  for (const broker::ChannelCountersRow& row : broker_.ListChannelCounters()) {
-    ChannelCounterValues& counters = sample.channels[{row.connection, row.channel}];
-    for (size_t i = 0; i < counters.size(); ++i) {
-      counters[i] = row.counters.*kMessageCounters[i].counter;
-    }
-  }
-  for (const broker::ExchangeTrafficRow& row : broker_.ListExchangeTraffic()) {
-    sample.exchanges[ExchangeKey(*row.exchange)] += row.traffic;
-  }
+  SampleClients(&broker_, &sample);
+  if (link_source_) sample.links = link_source_();
   for (const StreamLag& lag : OwnStreamLags(&broker_))
     sample.max_offset_lag = std::max(sample.max_offset_lag.value_or(0), lag.messages);
   Sample node_sample;
   node_sample.max_offset_lag = sample.max_offset_lag;
   node_sample.time = sample.time;
   node_sample.totals = sample.totals;
+  node_sample.load = sample.load;
   // The new lists are made before the mutex is locked, and the old ones are destroyed after it is
   // unlocked. Only one thread at a time takes samples.
   std::shared_ptr<const Samples> of_node =

@@ -42,6 +42,8 @@ class Statistics {
   void set_observer(std::function<void(std::shared_ptr<const Sample>)> observer) {
     observer_ = std::move(observer);
   }
+  // Set it before Start(). Without it, samples have no links.
+  void set_link_source(std::function<LinkSamples()> source) { link_source_ = std::move(source); }
 
   // Returns the node's totals. If the node has more than `replicas_visited_max` replicas, takes the
   // sums of the queues from the last sample, unless that sample is older than kSumsAgeMax. So a
@@ -61,6 +63,8 @@ class Statistics {
   const base::Clock& clock_;
   const uint64_t replicas_visited_max_;
   std::function<void(std::shared_ptr<const Sample>)> observer_;
+  std::function<LinkSamples()> link_source_;
+  LoadMeter load_meter_{&broker_, &clock_};
   mutable absl::Mutex mutex_;
   std::shared_ptr<const Samples> node_samples_ ABSL_GUARDED_BY(mutex_) =
       std::make_shared<const Samples>();

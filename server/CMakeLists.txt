@@ -64,6 +64,7 @@ warren_library(
     cluster/background_calls.cc
     cluster/new_node.cc
     cluster/seed_watch.cc
+    monitoring/diagnosis_metrics.cc
     monitoring/link_metrics.cc
     monitoring/metrics_text.cc
     monitoring/monitoring_server.cc

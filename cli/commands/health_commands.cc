@@ -7,6 +7,7 @@
 #include "absl/time/time.h"
 
 #include "cli/building.h"
+#include "cli/doctor.h"
 #include "cli/port_probe.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"
@@ -229,6 +230,7 @@ CommandGroup HealthCommands() {
   return {
       "Health checks",
       {
+          DoctorCommand(),
           {.name = "ping",
            .help = "Check that the node answers.",
            .aliases = {"node_health_check"},

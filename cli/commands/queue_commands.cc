@@ -13,6 +13,10 @@ void ChooseQueues(const Call& call, ListQueuesRequest* request) {
   if (call.Has("online")) request->set_which(ListQueuesRequest::WHICH_ONLINE);
   if (call.Has("offline")) request->set_which(ListQueuesRequest::WHICH_OFFLINE);
   if (call.Has("local")) request->set_which(ListQueuesRequest::WHICH_LOCAL);
+  const std::vector<std::string>& columns = call.line().columns;
+  request->set_with_head_message_timestamp(std::ranges::count(columns, "head_message_timestamp") >
+                                           0);
+  request->set_with_redelivery_rate(std::ranges::count(columns, "redelivery_rate") > 0);
 }
 
 }  // namespace
@@ -27,10 +31,9 @@ CommandGroup QueueCommands() {
                              {"offline", "", "only unavailable queues"},
                              {"local", "", "only queues whose leader is on this node"}},
                  .columns = {"name", "messages"},
-                 .blank_columns = {"consumer_capacity", "consumer_utilisation", "disk_reads",
-                                   "disk_writes", "exclusive_consumer_pid",
-                                   "exclusive_consumer_tag", "head_message_timestamp", "memory",
-                                   "message_bytes_ram", "messages_ram", "messages_ready_ram",
+                 .blank_columns = {"disk_reads", "disk_writes", "exclusive_consumer_pid",
+                                   "exclusive_consumer_tag", "memory", "message_bytes_ram",
+                                   "messages_ram", "messages_ready_ram",
                                    "messages_unacknowledged_ram", "slave_pids",
                                    "synchronised_slave_pids"}},
                 &Queues::ListQueues, ChooseQueues),

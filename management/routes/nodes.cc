@@ -19,6 +19,17 @@ namespace {
 
 using net::HttpResponse;
 
+void PutLoad(const api::NodeStatus::Load& load, json::object* row) {
+  if (load.has_cpu_use()) (*row)["cpu_use"] = load.cpu_use();
+  if (load.has_cpu_limit()) (*row)["cpu_limit"] = load.cpu_limit();
+  if (load.has_cpu_throttled()) (*row)["cpu_throttled"] = load.cpu_throttled();
+  if (load.has_cpu_waiting()) (*row)["cpu_waiting"] = load.cpu_waiting();
+  if (load.has_loop_delay_ms()) (*row)["loop_delay_ms"] = load.loop_delay_ms();
+  if (load.has_io_sync_avg_time()) (*row)["io_sync_avg_time"] = load.io_sync_avg_time();
+  if (load.has_confirm_latency_ms()) (*row)["confirm_latency_ms"] = load.confirm_latency_ms();
+  if (load.has_elections()) (*row)["elections"] = load.elections();
+}
+
 json::object NodeToJson(const reports::Node& node) {
   const api::NodeStatus::Runtime& runtime = node.runtime();
   const auto has_alarm = [&node](const char* resource) {
@@ -54,6 +65,7 @@ json::object NodeToJson(const reports::Node& node) {
                    {"enabled_plugins", Texts(node.plugins())}};
   PutCounters(node.resources(), &row);
   PutCounters(node.churn(), &row);
+  PutLoad(node.load(), &row);
   PutVersions(&row);
   json::array listeners;
   json::array contexts;

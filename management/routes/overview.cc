@@ -96,6 +96,7 @@ HttpResponse GetOverview(const Context& context, const Request& request) {
   Counters churn;
   json::array listeners;
   json::array contexts;
+  std::optional<double> confirm_ms;  // Of the slowest node.
   for (const reports::Node& node : totals.all.nodes()) {
     operations::Add(node.churn(), &churn);
     operations::Add(node.messages(), &sums.messages);
@@ -104,7 +105,10 @@ HttpResponse GetOverview(const Context& context, const Request& request) {
     sums.channels += node.channels();
     sums.consumers += node.consumers();
     PutListeners(node, &listeners, &contexts);
+    if (node.load().has_confirm_latency_ms())
+      confirm_ms = std::max(confirm_ms.value_or(0), node.load().confirm_latency_ms());
   }
+  if (confirm_ms) overview["confirm_latency_ms"] = *confirm_ms;
   if (request.MayMonitor()) {
     overview["node"] = Text(context.name());
     overview["listeners"] = std::move(listeners);

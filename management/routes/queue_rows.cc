@@ -41,10 +41,11 @@ void PutLengths(const reports::QueueState& state, cluster::Durability durability
   put("message_bytes_persistent", state.persistent_bytes());
   put("consumers", state.consumers());
   put("memory", state.memory_bytes());
-  // Not measured. In RabbitMQ, 1 means that consumers are always ready for the next message.
-  const double capacity = state.consumers() > 0 ? 1.0 : 0.0;
-  fields->Put("consumer_capacity", capacity);
-  fields->Put("consumer_utilisation", capacity);
+  if (state.has_oldest_message_seconds())
+    fields->Put("oldest_message_seconds", state.oldest_message_seconds());
+  if (!state.has_consumer_capacity()) return;
+  fields->Put("consumer_capacity", state.consumer_capacity());
+  fields->Put("consumer_utilisation", state.consumer_capacity());
 }
 
 void PutOffsets(const reports::StreamState& stream, Fields* fields) {
@@ -84,6 +85,10 @@ operations::QueueFigures FiguresFor(const Context& context, const Request& reque
   Question question;
   *question.mutable_ranges() = request.sample_ranges;
   if (only != nullptr) question.set_group(only->group.value());
+  // The leaders must read a message for that.
+  question.set_with_head_timestamps(only != nullptr ||
+                                    request.query.Get("columns").find("head_message_timestamp") !=
+                                        std::string::npos);
   return operations::QueueFigures(context, question);
 }
 
@@ -162,7 +167,14 @@ json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns
     fields.Put("exclusive_consumer_tag", [&] {
       return consumers == 1 ? SoleConsumerTag(queue, /*is_exclusive=*/true) : json::value();
     });
-    fields.Put("head_message_timestamp", json::value());
+  }
+  if (state != nullptr && state->has_head_message_timestamp()) {
+    fields.Put("head_message_timestamp", json::value(state->head_message_timestamp()));
+  } else if (!queue.traits().is_replicated) {
+    fields.Put("head_message_timestamp", json::value());  // RabbitMQ's clients expect the field.
+  }
+  if (columns.Has("redelivery_rate")) {
+    if (const auto rate = figures_.RedeliveryRate(queue)) fields.Put("redelivery_rate", *rate);
   }
   fields.Put("single_active_consumer_tag", [&] {
     const bool has_one = consumers > 0 && queue.config.single_active_consumer;

@@ -70,7 +70,7 @@ json::object ToJson(const reports::Consumer& consumer) {
                   {"node", Text(channel.node())},
                   {"number", channel.row().number()},
                   {"user", Text(channel.row().user())}});
-  return {
+  json::object object{
       {"consumer_tag", Text(row.consumer_tag())},
       {"ack_required", row.ack_required()},
       {"active", row.active()},
@@ -81,6 +81,14 @@ json::object ToJson(const reports::Consumer& consumer) {
       {"exclusive", consumer.exclusive()},
       {"arguments", ParseObject(row.arguments().text())},
       {"consumer_timeout", consumer.timeout_milliseconds()}};
+  if (row.has_messages_unacknowledged())
+    object["messages_unacknowledged"] = row.messages_unacknowledged();
+  if (row.has_oldest_unacknowledged_seconds())
+    object["oldest_unacknowledged_seconds"] = row.oldest_unacknowledged_seconds();
+  if (row.has_last_ack_seconds()) object["last_ack_seconds"] = row.last_ack_seconds();
+  if (row.has_deliver_rate()) object["deliver_rate"] = row.deliver_rate();
+  if (row.has_ack_rate()) object["ack_rate"] = row.ack_rate();
+  return object;
 }
 
 std::string AddressOf(const api::Listener& listener) {

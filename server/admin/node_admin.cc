@@ -7,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 
+#include "operations/diagnosis/diagnose.h"
 #include "operations/health.h"
 #include "operations/node.h"
+#include "operations/reporter.h"
 #include "operations/stop_advisor.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
@@ -56,6 +58,8 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     status->mutable_file_descriptors()->set_used(process.open_descriptors);
     status->mutable_file_descriptors()->set_limit(process.descriptors_max);
     PutTotals(totals, status->mutable_totals());
+    *status->mutable_load() =
+        operations::LoadOf(*admin_.context().reporter.statistics().node_samples());
     for (const api::Listener& row : host().Listeners(operations::Host::Expiry::kRead))
       *status->add_listeners() = row;
     return grpc::Status::OK;
@@ -91,6 +95,13 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     for (api::Alarm& alarm : operations::ListAlarms(admin_.For(*call)))
       status->add_alarms()->Swap(&alarm);
     return grpc::Status::OK;
+  }
+
+  grpc::Status ListFindings(ServerContext* call, const api::ListFindingsRequest* request,
+                            grpc::ServerWriter<api::Finding>* writer) override {
+    const operations::Context context = admin_.For(*call);
+    const auto findings = operations::Diagnose(context, absl::ZeroDuration());
+    return WriteAll(writer, request->all() ? ToRows(*findings) : ToMergedRows(*findings));
   }
 
   grpc::Status ListAlarms(ServerContext* call, const api::ListAlarmsRequest*,

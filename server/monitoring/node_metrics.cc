@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/descriptor_limit.h"
+#include "server/monitoring/diagnosis_metrics.h"
 #include "server/monitoring/link_metrics.h"
 #include "server/monitoring/metrics_text.h"
 #include "server/monitoring/stream_metrics.h"
@@ -460,6 +461,7 @@ void AddNodeMetrics(const NodeSnapshot& node, MetricsText* page) {
   AddStorage(node, page);
   AddLatencies(node, page);
   AddSockets(node, page);
+  AddDiagnosisMetrics(node, page);
   AddLinkMetrics(node, page);
   AddBackends(node, page);
   page->Counter("warren_audit_lines_written_total", "Lines that were written to the audit log.",

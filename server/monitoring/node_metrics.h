@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "base/histogram.h"
 #include "broker/ports/latencies.h"
 #include "broker/totals.h"
+#include "operations/finding.h"
 #include "replication/log/log_store.h"
 #include "server/monitoring/metrics_text.h"
 
@@ -81,6 +83,8 @@ struct NodeSnapshot {
   absl::Duration loop_silence{};             // See LoopHeartbeats.
   uint64_t audit_lines_written = 0;
   uint64_t audit_lines_dropped = 0;
+  operations::api::NodeStatus::Load load{};
+  std::shared_ptr<const std::vector<operations::Finding>> findings{};  // Null: not asked for.
 };
 
 // These functions use RabbitMQ's names, types and labels where they exist. All other names start

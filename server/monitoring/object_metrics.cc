@@ -12,6 +12,9 @@
 
 #include "broker/client_id.h"
 #include "cluster/catalog/records.h"
+#include "operations/queue_facts.h"
+#include "operations/reporter.h"
+#include "server/monitoring/diagnosis_metrics.h"
 
 namespace warren::server {
 namespace {
@@ -34,10 +37,12 @@ constexpr std::string_view kStreamConsumers = "stream_consumer_metrics";
 constexpr std::string_view kVhostStatus = "vhost_status";
 constexpr std::string_view kExchangeNames = "exchange_names";
 constexpr std::string_view kExchangeBindings = "exchange_bindings";
+constexpr std::string_view kConsumers = "consumer_metrics";  // Not in RabbitMQ.
 constexpr std::array kFamilies = {
     kQueueCoarse, kQueueConsumers, kQueueMetrics,      kQueueDelivery,    kRaft,
     kExchanges,   kChannels,       kChannelPublishing, kChannelDelivery,  kConnectionCoarse,
-    kConnections, kVhostStatus,    kExchangeNames,     kExchangeBindings, kStreamConsumers};
+    kConnections, kVhostStatus,    kExchangeNames,     kExchangeBindings, kStreamConsumers,
+    kConsumers};
 
 // Figure: a metric of an object, such as a queue.
 template <typename Row>
@@ -66,7 +71,7 @@ void AddFigures(const ObjectSelection& selection, const std::array<Figure<Row>, 
 double Number(uint64_t number) { return static_cast<double>(number); }
 
 using QueueRow = broker::QueueRow;
-constexpr std::array<Figure<QueueRow>, 13> kQueueFigures = {{
+constexpr std::array<Figure<QueueRow>, 12> kQueueFigures = {{
     {kQueueCoarse, "queue_messages_ready", Type::kGauge, "Messages ready for delivery.",
      [](const QueueRow& row) { return Number(row.counts.ready); }},
     {kQueueCoarse, "queue_messages_unacked", Type::kGauge,
@@ -77,12 +82,6 @@ constexpr std::array<Figure<QueueRow>, 13> kQueueFigures = {{
      [](const QueueRow& row) { return Number(row.counts.total()); }},
     {kQueueConsumers, "queue_consumers", Type::kGauge, "Consumers.",
      [](const QueueRow& row) { return Number(row.counts.consumers); }},
-    {kQueueMetrics, "queue_consumer_capacity", Type::kGauge,
-     "1 if messages are delivered immediately, 0 without a consumer.",
-     [](const QueueRow& row) { return row.counts.consumers > 0 ? 1.0 : 0.0; }},
-    {kQueueMetrics, "queue_consumer_utilisation", Type::kGauge,
-     "Same as the metric before, with an older name.",
-     [](const QueueRow& row) { return row.counts.consumers > 0 ? 1.0 : 0.0; }},
     {kQueueMetrics, "queue_messages_ready_bytes", Type::kGauge, "Bodies of ready messages.",
      [](const QueueRow& row) { return Number(row.counts.ready_bytes); }},
     {kQueueMetrics, "queue_messages_unacked_bytes", Type::kGauge,
@@ -102,6 +101,9 @@ constexpr std::array<Figure<QueueRow>, 13> kQueueFigures = {{
     {kQueueMetrics, "warren_queue_oldest_message_age_seconds", Type::kGauge,
      "Age of the oldest ready message.",
      [](const QueueRow& row) { return absl::ToDoubleSeconds(row.oldest_age); }},
+    {kQueueMetrics, "warren_queue_oldest_unacked_age_seconds", Type::kGauge,
+     "Time since the delivery of the oldest unacknowledged message.",
+     [](const QueueRow& row) { return absl::ToDoubleSeconds(row.oldest_unacknowledged_age); }},
 }};
 
 // The second name of each pair is the one from before RabbitMQ 4.2. Alerts use both.
@@ -193,6 +195,7 @@ void AddQueues(const ObjectSelection& selection, const ObjectSnapshot& objects, 
   std::copy_if(objects.queues.begin(), objects.queues.end(), std::back_inserter(led),
                [](const QueueRow& row) { return row.serves; });
   AddFigures(selection, kQueueFigures, led, page, put);
+  if (!led.empty() && selection.HasFamily(kQueueMetrics)) AddQueueFactMetrics(objects, led, page);
   std::erase_if(led, [](const QueueRow& row) { return !row.stream; });
   AddFigures(selection, kStreamFigures, led, page, put);
   AddFigures(selection, kLagFigures, objects.stream_lags, page, put);
@@ -326,7 +329,7 @@ void AddClients(const ObjectSelection& selection, const ObjectSnapshot& objects,
              [&](const ChannelRow& row, double value) {
                page->Value(value, {{"channel", channel_name(row)}});
              });
-  absl::flat_hash_map<std::pair<uint64_t, uint16_t>, std::string> names;
+  ChannelNames names;
   for (const ChannelRow& row : objects.channels) {
     names[{row.connection, row.number}] = channel_name(row);
   }
@@ -335,6 +338,7 @@ void AddClients(const ObjectSelection& selection, const ObjectSnapshot& objects,
                const auto name = names.find({row.connection, row.channel});
                if (name != names.end()) page->Value(value, {{"channel", name->second}});
              });
+  if (selection.HasFamily(kConsumers)) AddConsumerMetrics(objects.consumers, names, page);
   AddFigures(selection, kConnectionFigures, objects.connections, page,
              [&](const ConnectionRow& row, double value) {
                page->Value(value, {{"connection", broker::NameOf(row.peer)}});
@@ -400,7 +404,9 @@ bool ObjectSelection::HasQueue(const cluster::Queue& queue) const {
 
 // ---- Pages ------------------------------------------------------------------------------------
 
-ObjectSnapshot CollectObjects(const ObjectSelection& selection, broker::Broker* broker) {
+ObjectSnapshot CollectObjects(const ObjectSelection& selection,
+                              const operations::Context& context) {
+  broker::Broker* const broker = &context.broker;
   const auto wants = [&selection](auto... families) {
     return (selection.HasFamily(families) || ...);
   };
@@ -411,6 +417,11 @@ ObjectSnapshot CollectObjects(const ObjectSelection& selection, broker::Broker* 
     std::erase_if(objects.queues,
                   [&](const QueueRow& row) { return !selection.HasQueue(*row.queue); });
   }
+  if (wants(kQueueMetrics)) {
+    objects.samples = context.reporter.statistics().object_samples();
+    objects.head_timestamps = operations::ReadHeadTimestamps(broker, context.clock, objects.queues);
+  }
+  if (wants(kConsumers)) objects.consumers = broker->ListConsumers();
   if (wants(kQueueDelivery)) {
     objects.traffic = Combine(
         broker->ListQueueTraffic(), [](const TrafficRow& row) { return row.queue.get(); },
@@ -430,7 +441,7 @@ ObjectSnapshot CollectObjects(const ObjectSelection& selection, broker::Broker* 
     std::erase_if(objects.exchanges,
                   [&](const ExchangeRow& row) { return !selection.HasVhost(row.exchange->vhost); });
   }
-  if (wants(kChannels, kChannelPublishing, kChannelDelivery)) {
+  if (wants(kChannels, kChannelPublishing, kChannelDelivery, kConsumers)) {
     objects.channels = broker->ListChannels();
     std::erase_if(objects.channels,
                   [&](const ChannelRow& row) { return !selection.HasVhost(row.vhost); });

@@ -7,10 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 
 #include "broker/broker.h"
 #include "net/http/query.h"
+#include "operations/context.h"
+#include "operations/samples.h"
 #include "operations/stream_lag.h"
 #include "server/monitoring/node_metrics.h"
 
@@ -51,9 +54,13 @@ struct ObjectSnapshot {
   std::vector<broker::ChannelCountersRow> channel_counters;
   std::shared_ptr<const broker::Topology> topology;
   std::vector<operations::StreamLag> stream_lags{};
+  std::vector<broker::ConsumerRow> consumers{};
+  std::shared_ptr<const operations::Samples> samples =
+      std::make_shared<const operations::Samples>();
+  absl::flat_hash_map<cluster::GroupId, uint64_t> head_timestamps{};
 };
 // Asks the broker only for the lists that the selection needs. Waits for the shards.
-ObjectSnapshot CollectObjects(const ObjectSelection& selection, broker::Broker* broker);
+ObjectSnapshot CollectObjects(const ObjectSelection& selection, const operations::Context& context);
 
 // The page /metrics/per-object.
 std::string PerObjectMetrics(const NodeSnapshot& node, const ObjectSnapshot& objects);

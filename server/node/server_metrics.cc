@@ -7,6 +7,8 @@
 #include "broker/cluster_name.h"
 #include "broker/member_list.h"
 #include "federation/link_json.h"
+#include "operations/diagnosis/diagnose.h"
+#include "operations/node.h"
 #include "server/logging/audit_log.h"
 #include "server/monitoring/object_metrics.h"
 #include "server/node/running_server.h"
@@ -27,6 +29,11 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
                                                    const std::string& query) {
   if (phase_ == Phase::kRecovering) return absl::UnavailableError("the node is starting");
   NodeSnapshot node = TakeSnapshot();
+  operations::Context context = reporter_->context();
+  if (page != "/memory-breakdown" && page != "/detailed") {
+    context.node_timeout = absl::Seconds(2);  // A silent node must not make the scrape fail.
+    node.findings = operations::Diagnose(context, absl::Seconds(5));
+  }
   const bool is_aggregated = page.empty() && !config_.http.per_object;
   if (is_aggregated) return NodeMetrics(node);
   if (page == "/memory-breakdown") {
@@ -37,10 +44,10 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
     node.identity.endpoint = "detailed";
     WARREN_ASSIGN_OR_RETURN(const ObjectSelection selection,
                             ObjectSelection::Parse(net::Query(query)));
-    return DetailedMetrics(node, selection, CollectObjects(selection, broker_.get()));
+    return DetailedMetrics(node, selection, CollectObjects(selection, context));
   }
   node.identity.endpoint = "per-object";
-  return PerObjectMetrics(node, CollectObjects(ObjectSelection::All(), broker_.get()));
+  return PerObjectMetrics(node, CollectObjects(ObjectSelection::All(), context));
 }
 
 // Counts the queues whose preferred leader is this node, once for each topology.
@@ -85,6 +92,7 @@ NodeSnapshot RunningServer::TakeSnapshot() {
   snapshot.backends = backends_->Counters();
   snapshot.log = broker_->node().LogStatistics();
   snapshot.latencies = broker_->CollectLatencies();
+  snapshot.load = operations::LoadOf(*reporter_->statistics().node_samples());
   snapshot.message_ages = reporter_->statistics().message_ages();
   if (const auto samples = reporter_->statistics().node_samples(); !samples->empty())
     snapshot.max_offset_lag = samples->back()->max_offset_lag;

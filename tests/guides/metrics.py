@@ -13,6 +13,8 @@ from tests.harness.warren import Cluster
 PAGE = programs.ROOT / "docs/metrics.md"
 _MARK = "<!-- The rest is generated: python3 -m tests.guides.metrics -->\n"
 _SOURCES = programs.ROOT / "server/monitoring"
+# These have no labels, and a value only if the machine can measure it.
+_OF_SOME_MACHINES = {f"rabbitmq_warren_cpu_{name}" for name in ("limit_cores", "throttled_ratio", "waiting_ratio")}
 
 Metric = collections.namedtuple("Metric", "type help labels")
 
@@ -24,6 +26,8 @@ def _scrape(nodes, path):
         text = http_client.request(node.metrics_port, path).body.decode()
         for name, kind, meaning, sample in re.findall(r"^# TYPE (\S+) (\S+)\n# HELP \S+ (.*)\n(\w.*)?", text, re.MULTILINE):
             labels = tuple(label for label in re.findall(r'[{,](\w+)="', sample) if label != "le") if sample else None
+            if name in _OF_SOME_MACHINES:
+                labels = ()
             if name not in metrics or metrics[name].labels is None:
                 metrics[name] = Metric(kind, meaning, labels)
     return metrics
@@ -36,6 +40,13 @@ def _create_one_of_each(node):
     for queue in ("source", "target"):
         client.ask("queue.declare", {"queue": queue, "durable": True, "arguments": quorum})
     client.publish_confirmed("source", [b"a message"])
+    client.ask("queue.declare", {"queue": "work", "durable": True})
+    node.client().publish_confirmed("work", [b"acknowledged", b"held", b"ready"], timestamp=1)
+    worker = node.client()
+    worker.ask("basic.qos", {"prefetch-count": 1})
+    worker.ask("basic.consume", {"queue": "work"})
+    worker.next()
+    worker.say("basic.ack", {"delivery-tag": 1})
     client.ask("queue.declare", {"queue": "stream", "durable": True, "arguments": {"x-queue-type": wire.Value("S", "stream")}})
     client.ask("basic.qos", {"prefetch-count": 1})
     client.ask("basic.consume", {"queue": "stream"})

@@ -9,7 +9,8 @@ from tests.harness.waiting import await_that
 
 # Measurements that change between two requests.
 VOLATILE = {"memory", "consumer_capacity", "consumer_utilisation", "recv_oct", "send_oct", "recv_cnt", "send_cnt",
-            "send_pend"}
+            "send_pend", "oldest_message_seconds", "redelivery_rate", "oldest_unacknowledged_seconds", "last_ack_seconds",
+            "deliver_rate", "ack_rate"}
 # Columns that warrenctl accepts for the sake of RabbitMQ's scripts, and may leave blank.
 BLANK = {"messages_ram", "message_bytes_ram", "cluster_state", "metadata", "provided_by", "doc_url",
          "deprecation_phase"}

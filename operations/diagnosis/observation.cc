@@ -1,0 +1,168 @@
+#include "operations/diagnosis/observation.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/time/clock.h"
+
+#include "operations/diagnosis/rule.h"
+#include "operations/queues.h"
+#include "operations/reporter.h"
+
+namespace warren::operations {
+namespace {
+
+using QueuesByGroup = absl::flat_hash_map<uint64_t, ObservedQueue*>;
+
+// Without samples there are no events, so every absence counts as long.
+absl::Duration AbsenceOf(const std::string& node, const Context& context) {
+  const std::vector<ClusterEvent> events = context.reporter.events().List();
+  if (events.empty()) return kBriefAbsence;
+  absl::Time since = events.front().time;
+  for (const ClusterEvent& event : events) {
+    if (event.subject != node) continue;
+    if (std::string_view(event.kind) == "unreachable") since = event.time;
+    if (std::string_view(event.kind) == "reachable") since = absl::InfiniteFuture();
+  }
+  return std::max(context.clock.WallNow() - since, absl::ZeroDuration());
+}
+
+void AddRates(const reports::Flow::Rates& more, reports::Flow::Rates* sum) {
+  sum->set_published(sum->published() + more.published());
+  sum->set_consumed(sum->consumed() + more.consumed());
+}
+
+void AssignToQueues(const reports::Recent& recent, const QueuesByGroup& queues) {
+  ObservedQueue deleted;
+  const auto queue_of = [&](uint64_t group) -> ObservedQueue& {
+    const auto found = queues.find(group);
+    return found == queues.end() ? deleted : *found->second;
+  };
+  for (const uint64_t group : recent.led_groups()) queue_of(group).has_leader = true;
+  for (const reports::Recent::Queue& state : recent.queues()) queue_of(state.group()).state = state;
+  for (const reports::Recent::Traffic& more : recent.traffic()) {
+    reports::Recent::Traffic& sum = queue_of(more.group()).traffic;
+    AddTo(more.looping(), sum.mutable_looping());
+    AddTo(more.refused_as_full(), sum.mutable_refused_as_full());
+    AddTo(more.got(), sum.mutable_got());
+  }
+}
+
+void AssignByName(const Report& report, const broker::Topology& topology,
+                  const QueuesByGroup& queues) {
+  const auto find = [&](const std::string& vhost, const std::string& name) -> ObservedQueue* {
+    const broker::VhostView* const view = topology.FindVhost(vhost);
+    const broker::QueuePointer* const queue = view == nullptr ? nullptr : view->FindQueue(name);
+    return queue == nullptr ? nullptr : queues.at((*queue)->group.value());
+  };
+  for (const reports::Consumer& consumer : report.consumers()) {
+    if (ObservedQueue* const queue = find(consumer.vhost(), consumer.row().queue_name()))
+      queue->silent_consumers.push_back(consumer);
+  }
+  for (const reports::Recent& recent : report.recent()) {
+    for (const reports::Recent::Link& link : recent.links()) {
+      if (ObservedQueue* const queue = find(link.vhost(), link.source_queue()))
+        queue->is_link_source = true;
+    }
+  }
+}
+
+// The samples lack new queues and new leaders. An election or a declaration may be in progress, so
+// a queue must lack its leader twice.
+void LookForLeaders(const Context& context, std::vector<ObservedQueue>* queues) {
+  for (const absl::Duration pause : {absl::ZeroDuration(), absl::Milliseconds(500)}) {
+    if (std::ranges::all_of(*queues, &ObservedQueue::has_leader)) return;
+    absl::SleepFor(pause);
+    const QueueFigures figures(context);
+    for (ObservedQueue& queue : *queues) {
+      if (queue.has_leader) continue;
+      broker::QueuePointer now;
+      queue.has_leader = figures.StateOf(*queue.record) != nullptr ||
+                         !context.FindQueue(queue.record->vhost, queue.record->name, &now).ok() ||
+                         now->group != queue.record->group;
+    }
+  }
+}
+
+// A sum that lacks a node would mislead, so it is left out.
+void AskForFlows(const Context& context, const QueuesByGroup& queues) {
+  constexpr size_t kQueuesMax = 1000;
+  Question question;
+  question.set_topic(Question::FLOWS);
+  for (const auto& [group, queue] : queues) {
+    if (queue->state && Grows(SpanOf(queue->state->ready())) &&
+        question.growths().size() < kQueuesMax)
+      (*question.mutable_growths())[group] = queue->state->grows_since();
+  }
+  if (question.growths().empty()) return;
+  const ClusterReport report = context.AskAll(question);
+  if (!report.missing.empty()) return;
+  std::map<uint64_t, std::vector<const reports::Flow*>> parts;
+  for (const reports::Flow& flow : report.all.flows()) parts[flow.group()].push_back(&flow);
+  for (const auto& [group, flows] : parts) {
+    if (!queues.contains(group)) continue;
+    reports::Flow& sum = queues.at(group)->flow;
+    const bool has_now = std::ranges::all_of(flows, &reports::Flow::has_now);
+    const bool has_before = has_now && std::ranges::all_of(flows, &reports::Flow::has_before);
+    for (const reports::Flow* const flow : flows) {
+      if (has_now) AddRates(flow->now(), sum.mutable_now());
+      if (has_before) AddRates(flow->before(), sum.mutable_before());
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<const reports::Recent*> Observation::Reports() const {
+  std::vector<const reports::Recent*> all;
+  for (const auto& [id, node] : nodes) {
+    if (node.recent) all.push_back(&*node.recent);
+  }
+  return all;
+}
+
+bool Observation::HasMajority() const {
+  const auto is_up = [](const auto& node) { return node.second.is_up; };
+  return 2 * static_cast<size_t>(std::ranges::count_if(nodes, is_up)) > nodes.size();
+}
+
+Observation Observe(const Context& context) {
+  Observation seen{.time = context.clock.WallNow(),
+                   .cluster_name = context.ClusterName(),
+                   .self = context.Self()};
+  const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
+  const Report report = context.AskAll(Question::RECENT).all;
+  const MemberList members = context.Nodes();
+  for (const MemberList::Node& member : members.nodes()) {
+    ObservedNode& node = seen.nodes[member.record.node];
+    node.name = member.name;
+    node.is_up = member.is_up;
+    if (!node.is_up) node.away = AbsenceOf(node.name, context);
+    for (const reports::Recent& recent : report.recent()) {
+      if (recent.node() == node.name) node.recent = recent;
+    }
+  }
+  topology->ForEachVhost([&seen](const broker::VhostView& vhost) {
+    vhost.ForEachQueue([&seen](const broker::QueuePointer& queue) {
+      seen.queues.push_back({.record = queue, .has_leader = false});
+    });
+  });
+  QueuesByGroup queues;
+  for (ObservedQueue& queue : seen.queues) queues[queue.record->group.value()] = &queue;
+  for (const reports::Recent& recent : report.recent()) AssignToQueues(recent, queues);
+  AssignByName(report, *topology, queues);
+  // Further questions would wait for a silent node again.
+  const bool is_silent = std::ranges::any_of(
+      seen.nodes, [](const auto& node) { return node.second.is_up && !node.second.recent; });
+  if (is_silent || !seen.HasMajority() || !context.host.HasStarted()) {
+    for (ObservedQueue& queue : seen.queues) queue.has_leader = true;
+  } else {
+    LookForLeaders(context, &seen.queues);
+    AskForFlows(context, queues);
+  }
+  return seen;
+}
+
+}  // namespace warren::operations

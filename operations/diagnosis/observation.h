@@ -1,0 +1,61 @@
+// Observation: all that the rules know about a cluster.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+
+#include "operations/context.h"
+
+namespace warren::operations {
+
+// Restarts and elections take less. Until then, what they cause is no warning.
+inline constexpr absl::Duration kBriefAbsence = absl::Seconds(30);
+
+struct ObservedNode {
+  std::string name{};
+  bool is_up = true;
+  absl::Duration away{};                    // If it is not up: since when, at least.
+  std::optional<reports::Recent> recent{};  // Unset if it has not answered.
+
+  // Returns whether the node seems to be in the middle of a restart.
+  bool IsRestarting() const {
+    if (!is_up) return away < kBriefAbsence;
+    return recent && absl::Seconds(recent->uptime_seconds()) < kBriefAbsence;
+  }
+};
+
+struct ObservedQueue {
+  broker::QueuePointer record{};
+  bool has_leader = true;       // Also if that is unknown, which another finding reports.
+  bool is_link_source = false;  // A shovel names it as its source.
+  std::optional<reports::Recent::Queue> state{};  // Unset if there is nothing to report.
+  reports::Recent::Traffic traffic{};             // The sum of all nodes.
+  std::vector<reports::Consumer> silent_consumers{};
+  reports::Flow flow{};  // The sum of all nodes. Only for queues that grow.
+
+  uint64_t ready() const { return state && !state->ready().empty() ? *state->ready().rbegin() : 0; }
+};
+
+// The reports come from other nodes: rules must accept any values.
+struct Observation {
+  absl::Time time{};
+  std::string cluster_name{};
+  cluster::NodeId self{};
+  std::map<cluster::NodeId, ObservedNode> nodes{};
+  std::vector<ObservedQueue> queues{};
+
+  // The reports of the nodes that have answered.
+  std::vector<const reports::Recent*> Reports() const;
+  // Returns whether this node reaches a majority of the nodes.
+  bool HasMajority() const;
+};
+
+// Asks all nodes.
+Observation Observe(const Context& context);
+
+}  // namespace warren::operations

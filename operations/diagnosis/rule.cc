@@ -1,0 +1,130 @@
+#include "operations/diagnosis/rule.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+
+#include "base/text.h"
+
+namespace warren::operations {
+namespace {
+
+// Libraries such as MassTransit and Spring move failed messages without x-death.
+bool HasNameOfWaitingQueue(const std::string& name) {
+  static constexpr auto kWords = std::to_array<absl::string_view>(
+      {"dlq", "dlx", "dead", "deadletter", "deadletters", "error", "errors", "failed", "parked",
+       "parking", "parkinglot", "poison", "skipped"});
+  const std::string lower = absl::AsciiStrToLower(name);
+  const std::vector<absl::string_view> words = absl::StrSplit(lower, absl::ByAnyChar("._-:/ "));
+  return std::ranges::find_first_of(words, kWords) != words.end();
+}
+
+}  // namespace
+
+Findings Judge(const Observation& seen) {
+  Findings all;
+  for (const Rule& rule : kRules) {
+    Findings found;
+    rule.find(seen, &found);
+    std::ranges::sort(found, [](const Finding& a, const Finding& b) {
+      return std::tie(a.summary, b.weight, a.object.vhost, a.object.name) <
+             std::tie(b.summary, a.weight, b.object.vhost, b.object.name);
+    });
+    for (Finding& finding : found) all.emplace_back(std::move(finding)).kind = rule.kind;
+  }
+  std::ranges::stable_sort(all, {}, &Finding::severity);
+  return all;
+}
+
+Finding::Object ObjectOf(const ObservedQueue& queue) {
+  return {.type = "queue", .vhost = queue.record->vhost, .name = queue.record->name};
+}
+
+Finding::Object ObjectOf(const reports::Recent& node) {
+  return {.type = "node", .name = node.node()};
+}
+
+Finding::Object ObjectOf(const reports::Recent::Link& link) {
+  return {.type = "link", .vhost = link.vhost(), .name = link.name()};
+}
+
+Finding::Object ClusterOf(const Observation& seen) {
+  return {.type = "cluster", .name = seen.cluster_name};
+}
+
+std::array<uint64_t, 4> LowsOf(std::span<const uint64_t> samples) {
+  std::array<uint64_t, 4> lows = {};
+  if (samples.size() <= lows.size()) return lows;
+  samples = samples.subspan(1);  // The first sample is the end of the time before.
+  for (size_t i = 0; i < lows.size(); ++i) {
+    const size_t begin = samples.size() * i / lows.size();
+    const size_t end = samples.size() * (i + 1) / lows.size();
+    lows[i] = std::ranges::min(samples.subspan(begin, end - begin));
+  }
+  return lows;
+}
+
+// The lows ignore bursts that are consumed, and a single burst raises at most two of them.
+bool Grows(std::span<const uint64_t> samples) {
+  constexpr uint64_t kGrowthMin = 100;
+  const std::array<uint64_t, 4> lows = LowsOf(samples);
+  return lows[0] < lows[1] && lows[1] < lows[2] && lows[2] < lows[3] &&
+         samples.back() >= lows[0] + kGrowthMin;
+}
+
+bool IsMeantToWait(const ObservedQueue& queue) {
+  using State = reports::Recent::Queue;
+  const cluster::Queue& record = *queue.record;
+  if (record.traits().is_stream || record.arguments.Find("x-internal-purpose")) return true;
+  if (!queue.state || queue.state->consumers() > 0) return false;
+  if (queue.is_link_source || HasNameOfWaitingQueue(record.name)) return true;
+  // A queue for work can have a TTL and a dead-letter exchange too, but it has had consumers.
+  const bool never_had_consumer = !queue.state->has_seconds_without_consumer();
+  const bool expires = queue.state->head() == State::HEAD_EXPIRES;
+  if (expires) return never_had_consumer;
+  return queue.state->head() != State::HEAD_ORDINARY;
+}
+
+std::string TimeText(absl::Duration duration) {
+  if (duration < absl::Minutes(2)) return absl::StrCat(absl::ToInt64Seconds(duration), " s");
+  if (duration < absl::Hours(2)) return absl::StrCat(absl::ToInt64Minutes(duration), " min");
+  if (duration < absl::Hours(48)) return absl::StrCat(absl::ToInt64Hours(duration), " h");
+  return absl::StrCat(absl::ToInt64Hours(duration) / 24, " days");
+}
+
+std::string BytesText(uint64_t bytes) {
+  const auto number = static_cast<double>(bytes);
+  if (number >= 1e9) return absl::StrFormat("%.1f GB", number / 1e9);
+  return number >= 1e6 ? absl::StrFormat("%.0f MB", number / 1e6) : CountText(bytes, "byte");
+}
+
+std::string RateText(double per_second) {
+  const bool is_small = per_second > 0 && per_second < 10;
+  return absl::StrFormat("%.*f/s", is_small ? 1 : 0, per_second);
+}
+
+std::string CountText(uint64_t count, const char* noun) {
+  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
+}
+
+std::string ShellWord(std::string_view word) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+           std::string_view("._-:/@").find(c) != std::string_view::npos;
+  };
+  if (!word.empty() && std::ranges::all_of(word, is_plain)) return std::string(word);
+  return absl::StrCat("'", absl::StrReplaceAll(base::Text(word), {{"'", R"('\'')"}}), "'");
+}
+
+std::string CommandText(const std::string& vhost, const std::string& command) {
+  const bool is_default = vhost.empty() || vhost == "/";
+  return absl::StrCat("`warrenctl ", is_default ? "" : "-p " + ShellWord(vhost) + " ", command,
+                      "`");
+}
+
+}  // namespace warren::operations

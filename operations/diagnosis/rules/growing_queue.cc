@@ -1,0 +1,73 @@
+// The backlog of a queue grows steadily.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+#include "operations/diagnosis/rule.h"
+
+namespace warren::operations {
+namespace {
+
+constexpr double kWaitSecondsMin = 2;  // A busy queue can grow by thousands without a delay.
+
+// The side that has changed explains at least half of the growth.
+void NameTheCause(const reports::Flow& flow, Finding* finding) {
+  finding->summary = "A queue grows";
+  finding->next_step = "Add consumers, or find out what slows them down.";
+  if (!flow.has_now()) return;
+  const reports::Flow::Rates& now = flow.now();
+  absl::StrAppend(&finding->evidence, " Published: ", RateText(now.published()),
+                  ", consumed: ", RateText(now.consumed()), ".");
+  const reports::Flow::Rates& before = flow.before();
+  if (before.published() == 0 && before.consumed() == 0) return;
+  absl::StrAppend(&finding->evidence, " Before the growth: ", RateText(before.published()), " and ",
+                  RateText(before.consumed()), ".");
+  const double more_published = now.published() - before.published();
+  const double less_consumed = before.consumed() - now.consumed();
+  if (2 * std::max(more_published, less_consumed) < now.published() - now.consumed()) return;
+  if (more_published > less_consumed) {
+    finding->summary = "A queue grows because more is published";
+    finding->next_step =
+        "Add consumers, or find the publisher that has become faster on the page Channels of the "
+        "web UI.";
+  } else {
+    finding->summary = "A queue grows because less is consumed";
+    finding->next_step = absl::StrCat(
+        "Find the consumers that have left or become slower: ",
+        CommandText(finding->object.vhost,
+                    "list_consumers queue_name consumer_tag ack_rate last_ack_seconds"),
+        ".");
+  }
+}
+
+}  // namespace
+
+void FindGrowingQueue(const Observation& seen, Findings* found) {
+  for (const ObservedQueue& queue : seen.queues) {
+    if (!queue.state || queue.record->traits().is_stream || !Grows(SpanOf(queue.state->ready())))
+      continue;
+    const reports::Recent::Queue& state = *queue.state;
+    const uint64_t growth = queue.ready() - std::min(queue.ready(), state.ready(0));
+    Finding finding{.object = ObjectOf(queue),
+                    .evidence = absl::StrCat("It has grown from ", state.ready(0), " to ",
+                                             CountText(queue.ready(), "ready message"),
+                                             "; the oldest has waited for ",
+                                             TimeText(absl::Seconds(state.oldest_seconds())), "."),
+                    .weight = static_cast<double>(growth)};
+    const bool is_read = state.consumers() > 0 || Total(queue.traffic.got()) > 0;
+    if (!is_read && state.head() == reports::Recent::Queue::HEAD_DEAD_LETTER) {
+      finding.severity = Severity::kInfo;
+      finding.summary = "A dead-letter queue grows";
+      finding.next_step = absl::StrCat(
+          CommandText(queue.record->vhost, "list_dead_letters " + ShellWord(queue.record->name)),
+          " shows where the messages come from, and why.");
+    } else if (is_read && state.oldest_seconds() >= kWaitSecondsMin && !IsMeantToWait(queue)) {
+      NameTheCause(queue.flow, &finding);
+    } else {
+      continue;
+    }
+    found->push_back(std::move(finding));
+  }
+}
+
+}  // namespace warren::operations

@@ -1,0 +1,33 @@
+// Messages wait in a queue that no client reads.
+#include "absl/strings/str_cat.h"
+
+#include "operations/diagnosis/rule.h"
+#include "operations/recent.h"
+
+namespace warren::operations {
+
+void FindNoConsumer(const Observation& seen, Findings* found) {
+  for (const ObservedQueue& queue : seen.queues) {
+    if (queue.ready() == 0 || queue.state->consumers() > 0 || IsMeantToWait(queue)) continue;
+    if (Total(queue.traffic.got()) > 0) continue;  // A client polls it with basic.get.
+    const reports::Recent::Queue& state = *queue.state;
+    const bool had_consumer = state.has_seconds_without_consumer();
+    const absl::Duration without = absl::Seconds(state.seconds_without_consumer());
+    const absl::Duration oldest = absl::Seconds(state.oldest_seconds());
+    // With a TTL or a length limit, the oldest message can stay young.
+    const bool has_waited = oldest >= kRecentPeriod || LowsOf(SpanOf(state.ready()))[0] > 0;
+    if (!has_waited || (had_consumer && without < kBriefAbsence)) continue;
+    found->push_back(
+        {.object = ObjectOf(queue),
+         .summary = "A queue has messages, but no consumer",
+         .evidence = absl::StrCat(
+             "It has ", CountText(queue.ready(), "ready message"), "; the oldest has waited for ",
+             TimeText(oldest), ".",
+             had_consumer ? " Its last consumer was seen " + TimeText(without) + " ago." : ""),
+         .next_step = "Start the application that consumes from it. If no application needs these "
+                      "messages, remove the queue's bindings or limit its length.",
+         .weight = static_cast<double>(queue.ready())});
+  }
+}
+
+}  // namespace warren::operations

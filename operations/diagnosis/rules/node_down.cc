@@ -1,0 +1,41 @@
+// A node cannot be reached, or refuses clients.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+#include "operations/diagnosis/rule.h"
+
+namespace warren::operations {
+
+void FindNodeDown(const Observation& seen, Findings* found) {
+  const bool serves_clients = std::ranges::any_of(
+      seen.Reports(), [](const reports::Recent* node) { return node->why_not_ready().empty(); });
+  for (const auto& [id, node] : seen.nodes) {
+    Finding finding{.severity = node.IsRestarting() ? Severity::kInfo : Severity::kWarning,
+                    .object = {.type = "node", .name = node.name}};
+    if (!node.is_up) {
+      finding.summary = "A node is down, or cannot be reached";
+      finding.evidence =
+          absl::StrCat(seen.nodes.at(seen.self).name, " has not heard from it for at least ",
+                       TimeText(node.away), ".");
+      finding.next_step = absl::StrCat(
+          "Start it, or repair the network. If it is lost for good, replace it, or run ",
+          CommandText("", "forget_cluster_node " + ShellWord(node.name)), ".");
+    } else if (!node.recent || node.recent->why_not_ready().empty() || !seen.HasMajority()) {
+      continue;
+    } else if (node.recent->is_drained()) {
+      finding.severity = serves_clients ? Severity::kInfo : Severity::kCritical;
+      finding.summary = "A node is in maintenance mode";
+      finding.evidence = "It refuses clients and leads no queues.";
+      finding.next_step = "After the maintenance, run `warrenctl revive` on that node.";
+    } else {
+      if (!serves_clients) finding.severity = Severity::kCritical;
+      finding.summary = "A node does not serve clients";
+      finding.evidence = absl::StrCat("The reason: ", node.recent->why_not_ready(), ".");
+      finding.next_step = "Read the log of that node.";
+    }
+    found->push_back(std::move(finding));
+  }
+}
+
+}  // namespace warren::operations

@@ -1,0 +1,48 @@
+// Messages are published to an exchange, but match no binding.
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "operations/diagnosis/rule.h"
+
+namespace warren::operations {
+
+void FindUnroutableMessages(const Observation& seen, Findings* found) {
+  struct Counts {
+    reports::Increase dropped;
+    reports::Increase returned;
+  };
+  std::map<std::pair<std::string, std::string>, Counts> exchanges;
+  for (const reports::Recent* const node : seen.Reports()) {
+    for (const reports::Recent::Exchange& exchange : node->exchanges()) {
+      Counts& sum = exchanges[{exchange.vhost(), exchange.name()}];
+      AddTo(exchange.dropped(), &sum.dropped);
+      AddTo(exchange.returned(), &sum.returned);
+    }
+  }
+  for (const auto& [exchange, counts] : exchanges) {
+    const bool drops = IsSteady(counts.dropped);
+    if (!drops && !IsSteady(counts.returned)) continue;
+    const uint64_t messages = Total(drops ? counts.dropped : counts.returned);
+    const bool is_default = exchange.second.empty();
+    found->push_back(
+        {.severity = drops ? Severity::kWarning : Severity::kInfo,
+         .object = {.type = "exchange",
+                    .vhost = exchange.first,
+                    .name = is_default ? "amq.default" : exchange.second},
+         .summary = drops ? "An exchange drops messages that match no queue"
+                          : "An exchange returns messages that match no queue",
+         .evidence = absl::StrCat(
+             "It has recently ", drops ? "dropped " : "returned ", CountText(messages, "message"),
+             drops ? ". Their publishers are not told." : " to their publishers."),
+         .next_step =
+             is_default
+                 ? "A publisher names a queue that does not exist. A trace shows its routing key."
+                 : "Compare its bindings with the publishers' routing keys. An alternate exchange "
+                   "keeps such messages.",
+         .weight = static_cast<double>(messages)});
+  }
+}
+
+}  // namespace warren::operations
