@@ -151,9 +151,9 @@ def item_23_metrics_are_collected(pods):
 
 def item_24_alerts_are_raised(pods):
     rules = pods.one("PrometheusRule")["spec"]["groups"][0]["rules"]
-    page = (DEPLOY.parent / "docs" / "operations.md").read_text()
+    page = (DEPLOY.parent / "docs" / "troubleshooting.md").read_text()
     assert len(rules) >= 12
-    assert not [rule["alert"] for rule in rules if rule["alert"] not in page], "docs/operations.md explains each"
+    assert not [rule["alert"] for rule in rules if rule["alert"] not in page], "docs/troubleshooting.md explains each"
 
 
 def item_25_a_minority_serves_nobody(pods):

@@ -2,13 +2,14 @@
 
 import contextlib
 import os
+import re
 import subprocess
 import tempfile
 import unittest
 
 from tests.guides import metrics
 from tests.guides.reader import Block, Reader, blocks_of
-from tests.harness import programs, runner
+from tests.harness import http_client, programs, runner
 from tests.harness.ports import free_port
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
@@ -101,6 +102,16 @@ class GuideTest(unittest.TestCase):
     def test_list_of_metrics_is_current(self):
         self.maxDiff = None
         self.assertEqual(metrics.PAGE.read_text(), metrics.current_page(), "run python3 -m tests.guides.metrics")
+
+    def test_troubleshooting_explains_each_finding_and_alert(self):
+        page = (programs.ROOT / "docs" / "troubleshooting.md").read_text()
+        node = self.enterContext(Node(metrics=True))
+        kinds = await_that(lambda: set(re.findall(r'^rabbitmq_warren_findings\{kind="(\w+)"', http_client.request(
+            node.metrics_port, "/metrics").body.decode(), re.MULTILINE)), "the node reports findings")
+        sections = {heading.lower().replace(" ", "_") for heading in re.findall(r"^### (.*)", page, re.MULTILINE)}
+        self.assertEqual(sections - {"other_alerts"}, kinds)
+        rules = (programs.ROOT / "deploy" / "helm" / "warren" / "alerts.yaml").read_text()
+        self.assertEqual(set(re.findall(r"`(Warren\w+)`", page)), set(re.findall(r"alert: (\w+)", rules)))
 
     def test_a_wrong_example_fails(self):
         for wrong in (Block("", "", "python", "print(1)\n", "2\n"), Block("", "", "sh", "false | cat\ntrue\n"),

@@ -1,6 +1,7 @@
 """Tests that dashboards and alert rules find their metrics. Prometheus scrapes a cluster of three nodes."""
 
 import shutil
+import subprocess
 import unittest
 
 from tests.harness import runner
@@ -56,7 +57,8 @@ class MetricsTest(unittest.TestCase):
         jobs = {"warren": ("/metrics", ports),
                 "detailed": ("/metrics/detailed?family=queue_coarse_metrics&family=queue_consumer_count", ports)}
         cls.prometheus = cls.enterClassContext(prometheus.running(jobs, [str(ALERTS)]))
-        cls.traffic = Traffic(nodes["a"])
+        cls.node = nodes["a"]
+        cls.traffic = Traffic(cls.node)
 
     def await_all(self, wanted):
         """Waits until each check in {name: check} has returned something, while clients are active."""
@@ -92,6 +94,23 @@ class MetricsTest(unittest.TestCase):
             rule["health"] != "unknown" for rule in self.prometheus.rules() or [{"health": "unknown"}])})
         for rule in self.prometheus.rules():
             self.assertEqual((rule["health"], rule.get("lastError")), ("ok", None), rule["name"])
+
+    def test_a_finding_of_the_nodes_reaches_its_alert(self):
+        def kinds():
+            return [alert["labels"]["kind"] for rule in self.prometheus.rules() for alert in rule["alerts"]
+                    if rule["name"] == "WarrenCriticalFinding"]
+
+        self.node.ctl("set_vm_memory_high_watermark", "absolute", "1MB")
+        self.addCleanup(self.node.ctl, "set_vm_memory_high_watermark", "0.6")
+        await_that(lambda: "blocked_publishers" in kinds(), "the alert is pending")
+
+
+@unittest.skipUnless(shutil.which("promtool"), "promtool is not installed (Debian's package prometheus)")
+class AlertsTest(unittest.TestCase):
+    def test_alerts_fire_for_the_series_in_alerts_test_yaml(self):
+        ended = subprocess.run(["promtool", "test", "rules", ROOT / "tests" / "metrics" / "alerts_test.yaml"],
+                               capture_output=True, text=True, check=False)
+        self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
 
 
 if __name__ == "__main__":

@@ -166,7 +166,8 @@ networkPolicy:
 # Objects of the Prometheus operator.
 metrics:
   serviceMonitor: {enabled: false, interval: 15s, scrapeTimeout: 14s, labels: {}}
-  prometheusRule: {enabled: false, labels: {}}
+  # runbookUrl: where your operators find docs/troubleshooting.md. Each alert links to its section.
+  prometheusRule: {enabled: false, labels: {}, runbookUrl: docs/troubleshooting.md}
 
 extraEnvVars: []
 extraVolumes: []

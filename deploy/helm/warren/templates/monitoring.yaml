@@ -41,6 +41,6 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- $.Files.Get "alerts.yaml" | nindent 2 }}
+  {{- $.Files.Get "alerts.yaml" | replace "runbook_url: docs/troubleshooting.md" (print "runbook_url: " .runbookUrl) | nindent 2 }}
 {{- end }}
 {{- end }}
