@@ -2,10 +2,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "replication/protocol/peek_place.h"
 #include "replication/session/queue_entry.h"
 #include "replication/session/queue_leader.h"
 
 namespace warren::replication {
+namespace {
+
+std::optional<queue::MessageView> MessageAtPlace(const queue::Machine& machine, uint64_t place) {
+  const std::optional<queue::OrderKey> key = LeasedKeyAt(place);
+  if (!key) return machine.Peek(place);
+  const std::vector<queue::MessageView> views = machine.ListMessages(
+      {.from = *key, .state = queue::MessageState::kLeased, .priority = {}, .messages_max = 1});
+  if (views.empty() || views.front().key != *key) return std::nullopt;
+  return views.front();
+}
+
+}  // namespace
 
 void QueueLeader::Answer(const Asker& asker, Reply reply) {
   reply.id = asker.id;
@@ -36,7 +49,7 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
         QueueStats{.counts = machine_->GetCounts(), .consumers = machine_->ListConsumers()};
     Answer(asker, std::move(reply));
   } else if (const auto* peek = std::get_if<PeekMessage>(&request.what)) {
-    if (std::optional<queue::MessageView> message = machine_->Peek(peek->place)) {
+    if (std::optional<queue::MessageView> message = MessageAtPlace(*machine_, peek->place)) {
       peeks_.PushBack({.asker = asker, .message = *message});
       PumpPeeks();
       return;
