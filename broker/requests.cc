@@ -8,6 +8,7 @@
 
 #include "base/notification.h"
 #include "broker/broker.h"
+#include "broker/clients/client_context.h"
 #include "broker/ports/reply_status.h"
 
 namespace warren::broker {
@@ -129,6 +130,18 @@ uint64_t Broker::CloseConnections(absl::FunctionRef<bool(const Client&)> which,
     node_->Do(shard, [&](Shard&) { closed += on(shard).DisconnectIf(which, reason); });
   }
   return closed;
+}
+
+bool Broker::EvictConsumer(uint64_t connection, uint16_t channel, std::string_view tag) {
+  bool is_evicted = false;
+  for (ShardNo shard = 0; shard < shards() && !is_evicted; ++shard) {
+    node_->Do(shard, [&](Shard&) {
+      // ShardBroker::NewClient() creates only objects of this class.
+      auto* const client = static_cast<ClientContext*>(on(shard).FindClient(connection));
+      is_evicted = client != nullptr && client->EvictConsumer(channel, tag);
+    });
+  }
+  return is_evicted;
 }
 
 void Broker::ChangeAlarmLimits(absl::FunctionRef<void(AlarmConfig*)> change) {

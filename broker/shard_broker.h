@@ -152,6 +152,7 @@ class ShardBroker {
   uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason) {
     return clients_.DisconnectIf(which, reason);
   }
+  Client* FindClient(uint64_t id) const { return clients_.Find(id); }  // Null: not on this shard.
   Directory& directory() { return *directory_; }
   QueueHandles& handles() { return *handles_; }
 

@@ -102,6 +102,8 @@ class ClientChannel : public Publisher::Listener,
 
   void CheckConsumers();  // Ends the consumers that may no longer read their queues.
   void OnExchangeDeleted(const cluster::Exchange& exchange);  // See kLinkExchangeArgument.
+  // Cancels a running consumer, and requeues its messages. Returns false if there is none.
+  bool Evict(std::string_view tag);
   void OnReply(const ReplyAddress& address, const base::Bytes& content);
   // Calls OnHeldTooLong() if a message from Get() is overdue. Returns when to call it again.
   std::optional<base::MonotonicTime> CheckDeadlines(base::MonotonicTime now);
@@ -113,6 +115,10 @@ class ClientChannel : public Publisher::Listener,
   virtual void Deliver(const Deliveries& deliveries) = 0;
   // The broker has ended a consumer that had started.
   virtual void OnCancelledByBroker(const std::string& tag, ConsumerEnd why) = 0;
+  // An operator has ended the consumer, and its messages were requeued.
+  virtual void OnEvicted(const std::string& tag) {
+    OnCancelledByBroker(tag, ConsumerEnd::kCancelled);
+  }
   virtual void OnHeldTooLong() {}
   virtual void OnQueuesDeleted() {}
 

@@ -59,6 +59,8 @@ class ClientContext : public Client {
   void OnExclusiveQueue() final { has_exclusive_queues_ = true; }
   void OnReply(const ReplyAddress& address, const base::Bytes& content) final;
 
+  bool EvictConsumer(uint16_t channel, std::string_view tag);  // See ClientChannel::Evict().
+
   // ---- For its channels
   const ClientPlatform& platform() const { return platform_; }
   const ClientConfig& config() const { return *platform_.config; }

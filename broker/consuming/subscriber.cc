@@ -26,6 +26,17 @@ void Subscriber::Revoke(Consumer& consumer) {
   OnEnded(consumer, ConsumerEnd::kQueueGone);
 }
 
+// The handle ignores the keys that the consumer does not hold.
+void Subscriber::Evict(Consumer& consumer) {
+  SendSettlement();
+  consumer.StopReadingAhead();
+  const Holder& holder = *consumer.holder();
+  holder.handle->Abandon(holder.number);
+  holder.handle->Settle(holder.number, queue::Verdict::kReturn,
+                        {.first = queue::OrderKey(1), .last = queue::OrderKey(UINT64_MAX)});
+  Remove(consumer);
+}
+
 // The first credit is granted immediately, so that a client that cancels the consumer right away
 // still gets the first messages.
 void Subscriber::OnStarted(Consumer& consumer) {
@@ -39,12 +50,16 @@ void Subscriber::OnStarted(Consumer& consumer) {
 }
 
 void Subscriber::OnEnded(Consumer& consumer, ConsumerEnd why) {
+  if (Remove(consumer)) listener_->OnEnded(consumer, why);
+}
+
+bool Subscriber::Remove(const Consumer& consumer) {
   const auto at = consumers_.find(consumer.tag());
-  if (at == consumers_.end() || at->second.get() != &consumer) return;
+  if (at == consumers_.end() || at->second.get() != &consumer) return false;
   ended_.push_back(std::move(at->second));
   consumers_.erase(at);
   listener_->FlushLater();
-  listener_->OnEnded(consumer, why);
+  return true;
 }
 
 std::vector<ConsumerProgress> Subscriber::Progress() const {

@@ -66,6 +66,9 @@ class Subscriber {
   void Add(std::shared_ptr<QueueHandle> handle, Consumer::Options options);
   // Ends a consumer on behalf of the broker. The client can still settle its messages.
   void Revoke(Consumer& consumer);
+  // Ends a consumer and returns its messages to the queue. The client can still settle them, which
+  // has no effect. Does not call Listener::OnEnded(); the consumer is valid until ForgetEnded().
+  void Evict(Consumer& consumer);
 
   // Maximum number of unacknowledged messages of all consumers together; 0: no limit.
   uint32_t limit() const { return prefetch_.limit(); }
@@ -118,6 +121,7 @@ class Subscriber {
   uint32_t CreditFor(const Consumer& consumer, uint32_t wanted) const;
 
  private:
+  bool Remove(const Consumer& consumer);  // Returns false if it was removed before.
   void StopReadingAhead();
   void NoLongerHeld(const UnsettledRun& run);
   void DropDeadlines(const UnsettledRun& run);

@@ -55,6 +55,14 @@ void Channel::OnCancelledByBroker(const std::string& tag, ConsumerEnd why) {
   if (why == ConsumerEnd::kTimedOut) OnHeldTooLong();
 }
 
+// A client that does not know basic.cancel would wait for messages for ever.
+void Channel::OnEvicted(const std::string& tag) {
+  if (connection_.Can("consumer_cancel_notify")) return cancelled_.push_back(tag);
+  method_ = {};
+  Refuse(ReplyCode::kPreconditionFailed,
+         absl::StrCat("consumer '", tag, "' was cancelled by an operator"));
+}
+
 void Channel::OnHeldTooLong() {
   method_ = {};
   Refuse(ReplyCode::kPreconditionFailed,

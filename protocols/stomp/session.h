@@ -83,6 +83,8 @@ class Session final : public ClientChannel {
   void Acknowledge();
   void Deliver(const Deliveries& deliveries) override;
   void OnCancelledByBroker(const std::string& tag, ConsumerEnd why) override;
+  void OnEvicted(const std::string& tag) override;
+  void EndSubscription(const std::string& tag, const char* reason);
 
   Connection& connection_;
   bool is_busy_ = false;

@@ -106,16 +106,22 @@ void Session::Unsubscribe() {
 }
 
 void Session::OnCancelledByBroker(const std::string& tag, ConsumerEnd why) {
+  EndSubscription(
+      tag, why == ConsumerEnd::kTimedOut
+               ? "a message was not acknowledged in time"
+               : "the queue was deleted or is unreachable, or the user may no longer read it");
+}
+
+void Session::OnEvicted(const std::string& tag) {
+  EndSubscription(tag, "an operator has cancelled the subscription");
+}
+
+void Session::EndSubscription(const std::string& tag, const char* reason) {
   const Subscription ended = std::move(subscriptions_.extract(tag).mapped());
   for (const uint64_t each : ended.unacked) Requeue(each);
   std::string header;
   AppendHeader("subscription", ended.id, &header);
-  connection_.Report(
-      "Server cancelled subscription",
-      why == ConsumerEnd::kTimedOut
-          ? "a message was not acknowledged in time"
-          : "the queue was deleted or is unreachable, or the user may no longer read it",
-      header);
+  connection_.Report("Server cancelled subscription", reason, header);
 }
 
 // ---- Messages -----------------------------------------------------------------------------------
