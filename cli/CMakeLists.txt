@@ -14,6 +14,7 @@ warren_library(
     commands/federation_commands.cc
     commands/health_commands.cc
     commands/help_commands.cc
+    commands/message_commands.cc
     commands/migration_commands.cc
     commands/node_commands.cc
     commands/parameter_commands.cc
@@ -54,7 +55,8 @@ warren_library(
     status_text.cc
     table.cc
   DEPS
-    warren::admin_proto warren::amqp_client warren::base warren::base_encryption warren::base_terminal warren::net_http warren::net_http_client
+    warren::admin_proto warren::message_admin_proto
+    warren::amqp_client warren::base warren::base_encryption warren::base_terminal warren::net_http warren::net_http_client
     absl::status absl::statusor absl::strings absl::time Boost::json)
 target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}")
 

@@ -24,6 +24,7 @@ CommandGroup VhostCommands();
 CommandGroup PolicyCommands();
 CommandGroup ParameterCommands();
 CommandGroup QueueCommands();
+CommandGroup MessageCommands();
 CommandGroup ReplicaCommands();
 CommandGroup StreamCommands();
 CommandGroup RoutingCommands();

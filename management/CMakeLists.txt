@@ -29,6 +29,7 @@ warren_library(
     routes/binding_hash.cc
     routes/bindings.cc
     routes/connections.cc
+    routes/dead_letters.cc
     routes/definitions.cc
     routes/events.cc
     routes/exchange_types.cc
@@ -39,6 +40,7 @@ warren_library(
     routes/health.cc
     routes/limits.cc
     routes/logins.cc
+    routes/message_search.cc
     routes/messages.cc
     routes/nodes.cc
     routes/overview.cc
@@ -85,7 +87,9 @@ warren_test(
     login_test.cc
     routes/accounts_test.cc
     routes/binding_hash_test.cc
-    routes/findings_test.cc routes/resources_test.cc
+    routes/dead_letters_test.cc
+    routes/findings_test.cc
+    routes/resources_test.cc
     routes/shovel_routes_test.cc
     routes/statistics_test.cc
     routes/traces_test.cc

@@ -27,6 +27,7 @@ constexpr ForPath kNames[] = {
     {"/shovels/", "archive"},
     {"/connections/", "10.0.0.7%3A41234%20-%3E%2010.0.0.1%3A5672"},
     {"/channels/", "10.0.0.7%3A41234%20-%3E%2010.0.0.1%3A5672%20(1)"},
+    {"/consumers/", "worker-1"},
     {"/super-streams/", "payments"},
     {"/stream/", "payments-0"},
     {"/traces/", "all"},
@@ -54,6 +55,7 @@ constexpr ForPath kBodies[] = {
     {"/actions", R"({"action":"sync"})"},
     {"/get", R"({"count":1,"ackmode":"ack_requeue_true","encoding":"auto"})"},
     {"/move", R"({"destination":"parked","count":10})"},
+    {"/redrive", R"({"queue":"orders","reason":"rejected","rate":100})"},
     {"/selected", R"({"action":"delete","messages":["FINGERPRINT"]})"},
     {"/queues/", R"({"durable":true,"arguments":{"x-queue-type":"quorum"}})"},
     {"/publish",
@@ -91,27 +93,30 @@ const char* Find(const ForPath (&table)[kSize], std::string_view path) {
 
 Example ExampleOf(const Route& route) {
   Example example;
-  example.path = absl::StrReplaceAll(base::Text(route.path), {{"{name}", Find(kNames, route.path)},
-                                                              {"{vhost}", "orders"},
-                                                              {"{vhost?}", "orders"},
-                                                              {"{node}", "warren@node1"},
-                                                              {"{user}", "alice"},
-                                                              {"{password}", "s3cret"},
-                                                              {"{source}", "events"},
-                                                              {"{exchange}", "events"},
-                                                              {"{kind}", "q"},
-                                                              {"{destination}", "invoices"},
-                                                              {"{properties}", "paid"},
-                                                              {"{component}", "shovel"},
-                                                              {"{key}", "paused"},
-                                                              {"{state}", "down"},
-                                                              {"{id}", "5f0c22a1"},
-                                                              {"{port}", "5672"},
-                                                              {"{protocols}", "amqp"},
-                                                              {"{within}", "1"},
-                                                              {"{unit}", "months"},
-                                                              {"{pattern}", "%5Einvoices"}});
+  example.path =
+      absl::StrReplaceAll(base::Text(route.path), {{"{name}", Find(kNames, route.path)},
+                                                   {"{vhost}", "orders"},
+                                                   {"{vhost?}", "orders"},
+                                                   {"{node}", "warren@node1"},
+                                                   {"{user}", "alice"},
+                                                   {"{password}", "s3cret"},
+                                                   {"{source}", "events"},
+                                                   {"{exchange}", "events"},
+                                                   {"{channel}", Find(kNames, "/channels/")},
+                                                   {"{kind}", "q"},
+                                                   {"{destination}", "invoices"},
+                                                   {"{properties}", "paid"},
+                                                   {"{component}", "shovel"},
+                                                   {"{key}", "paused"},
+                                                   {"{state}", "down"},
+                                                   {"{id}", "5f0c22a1"},
+                                                   {"{port}", "5672"},
+                                                   {"{protocols}", "amqp"},
+                                                   {"{within}", "1"},
+                                                   {"{unit}", "months"},
+                                                   {"{pattern}", "%5Einvoices"}});
   if (route.path == "/api/live") example.path += "?watch=5:/api/overview";
+  if (route.path.ends_with("/find-message")) example.path += "?id=4711";
   const bool has_body =
       route.method == "PUT" || route.method == "POST" || route.path.ends_with("/replicas/delete");
   if (has_body) example.body = Find(kBodies, route.path);

@@ -41,8 +41,9 @@ class ExampleTest : public ApiTest {
 
 // The test has no AMQP clients, no links and no OAuth provider.
 bool NeedsMoreThanTheTestHas(const Route& route) {
-  for (const char* const part : {"/connections/{name}", "/connections/{vhost}/{name}",
-                                 "/channels/{name}", "/{node}/restart", "/auth/oauth/"}) {
+  for (const char* const part :
+       {"/connections/{name}", "/connections/{vhost}/{name}", "/channels/{name}",
+        "/{channel}/{name}", "/{node}/restart", "/auth/oauth/"}) {
     if (route.path.find(part) != std::string_view::npos) return true;
   }
   return false;

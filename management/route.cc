@@ -43,7 +43,8 @@ RouteTable::RouteTable() {
         AddPermissionRoutes, AddPolicyRoutes,     AddLimitRoutes,     AddParameterRoutes,
         AddConnectionRoutes, AddDefinitionRoutes, AddShovelRoutes,    AddFederationRoutes,
         AddTraceRoutes,      AddFeatureRoutes,    AddStreamRoutes,    AddEventRoutes,
-        AddFindingRoutes,    AddLiveRoutes,       AddRaftGroupRoutes, AddSelectionRoutes}) {
+        AddFindingRoutes,    AddLiveRoutes,       AddRaftGroupRoutes, AddSelectionRoutes,
+        AddDeadLetterRoutes, AddSearchRoutes}) {
     add(&routes_);
   }
 }
@@ -94,6 +95,14 @@ bool IsAllowed(const Context& context, const Request& request,
 
 bool MayEnter(const Context& context, const Request& request, std::string_view vhost) {
   return IsAllowed(context, request, {.vhost = vhost});
+}
+
+bool MayRead(const Context& context, const Request& request, const cluster::Queue& queue) {
+  return IsAllowed(context, request,
+                   {.kind = broker::AccessRequest::Kind::kQueue,
+                    .right = cluster::Right::kRead,
+                    .vhost = queue.vhost,
+                    .name = queue.name});
 }
 
 bool MaySee(const Context& context, const Request& request, std::string_view vhost) {

@@ -66,6 +66,7 @@ bool MaySee(const Context& context, const Request& request, std::string_view vho
 bool MayEnter(const Context& context, const Request& request, std::string_view vhost);
 // If the backend fails, this returns false, and the request is answered with status 503.
 bool IsAllowed(const Context& context, const Request& request, const broker::AccessRequest& access);
+bool MayRead(const Context& context, const Request& request, const cluster::Queue& queue);
 
 // Each function adds the routes of one file.
 using Routes = std::vector<Route>;
@@ -78,6 +79,8 @@ void AddQueueRoutes(Routes* routes);
 void AddReplicaRoutes(Routes* routes);
 void AddMessageRoutes(Routes* routes);
 void AddPeekRoutes(Routes* routes);
+void AddDeadLetterRoutes(Routes* routes);
+void AddSearchRoutes(Routes* routes);
 void AddExchangeRoutes(Routes* routes);
 void AddBindingRoutes(Routes* routes);
 void AddUserRoutes(Routes* routes);

@@ -6,7 +6,9 @@ warren_library(
     accounts.cc
     clients.cc
     cluster_events.cc
+    consumers.cc
     context.cc
+    dead_letters.cc
     diagnosis/diagnose.cc
     diagnosis/observation.cc
     diagnosis/rule.cc
@@ -36,13 +38,18 @@ warren_library(
     health.cc
     links.cc
     load_meter.cc
+    message_mover.cc
+    message_scan.cc
+    message_search.cc
     node.cc
     node_evacuation.cc
     queue_facts.cc
+    queue_requests.cc
     queues.cc
     recent.cc
     recovery.cc
     recovery_plan.cc
+    redrive.cc
     replicas.cc
     reporter.cc
     samples.cc
@@ -58,7 +65,7 @@ warren_library(
     traces.cc
     trends.cc
   DEPS
-    warren::access warren::amqp10_conversion warren::stream
+    warren::access warren::amqp10_conversion warren::message_admin_proto warren::stream
     warren::auth warren::base_logging warren::broker warren::catalog warren::definitions warren::federation
     warren::links warren::placement warren::reports_proto warren::shovel absl::cord absl::flat_hash_map
     absl::inlined_vector absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)

@@ -14,6 +14,7 @@ constexpr auto kAnswers = std::to_array<std::pair<Question::Topic, AnswerFn*>>({
     {Question::CONSUMERS, ReportConsumers},
     {Question::SOLE_CONSUMERS, ReportConsumers},
     {Question::CLOSE_CONNECTIONS, CloseOwnConnections},
+    {Question::CANCEL_CONSUMER, CancelOwnConsumer},
     {Question::QUEUES, ReportQueues},
     {Question::LOGS, ReportLogs},
     {Question::QUEUE_TRAFFIC, ReportQueueTraffic},

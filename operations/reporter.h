@@ -50,6 +50,6 @@ AnswerFn ReportConnections, ReportChannels, ReportConsumers, CloseOwnConnections
     ReportLogs, ReportQueueTraffic, ReportExchangeTraffic, ReportMembers, TransferOwnLeadership,
     ReportCritical, ReportNode, ReportEvents, ReportLinks, RestartOwnLink, ReportTraces, StartTrace,
     StopTrace, ReportTraceFiles, ReadTraceFile, DeleteTraceFile, ClearOwnAuthCache,
-    ReportStreamClients, ReportStreamReplica, ReportRecent, ReportFlows;
+    ReportStreamClients, ReportStreamReplica, ReportRecent, ReportFlows, CancelOwnConsumer;
 
 }  // namespace warren::operations

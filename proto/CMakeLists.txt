@@ -16,7 +16,7 @@ add_library(warren::proto ALIAS warren_proto)
 # Each .proto file that defines a gRPC service is a separate library, so that users of the catalog
 # do not link gRPC.
 set(generated_services)
-foreach(contract IN ITEMS admin peer_call)
+foreach(contract IN ITEMS admin message_admin peer_call)
   set(target warren_${contract}_proto)
   add_library(${target} STATIC ${contract}.proto)
   protobuf_generate(

@@ -19,6 +19,7 @@ warren_library(
     admin/json.cc
     admin/link_control.cc
     admin/membership_admin.cc
+    admin/message_admin.cc
     admin/node_admin.cc
     admin/parameter_admin.cc
     admin/permission_admin.cc

@@ -9,6 +9,7 @@
 #include "management/route.h"
 #include "management/routes/row_json.h"
 #include "operations/clients.h"
+#include "operations/consumers.h"
 #include "operations/stream_clients.h"
 
 namespace warren::management {
@@ -247,6 +248,17 @@ HttpResponse ListConsumers(const Context& context, const Request& request) {
   return AnswerList(request, LazyRows(rows));
 }
 
+// Permitted to the users who could close the consumer's connection.
+HttpResponse DeleteConsumer(const Context& context, const Request& request) {
+  const absl::StatusOr<reports::Consumer> consumer = operations::FindConsumer(
+      context, request.Argument("vhost"), request.Argument("channel"), request.Argument("name"));
+  if (!consumer.ok()) return Refused(consumer.status());
+  if (!request.IsAdministrator() && consumer->channel().row().user() != request.caller.user)
+    return NotOwner();
+  const absl::Status status = operations::CancelConsumer(context, *consumer);
+  return status.ok() ? Empty(204) : Refused(status);
+}
+
 }  // namespace
 
 void AddConnectionRoutes(Routes* routes) {
@@ -285,7 +297,10 @@ void AddConnectionRoutes(Routes* routes) {
        {"GET", "/api/consumers", kUsers, ListConsumers,
         "Consumers. Only monitoring users see the consumers of other users"},
        {"GET", "/api/consumers/{vhost}", Access::kVhostVisible, ListConsumers,
-        "Consumers in a virtual host"}});
+        "Consumers in a virtual host"},
+       {"DELETE", "/api/consumers/{vhost}/{channel}/{name}", Access::kVhostVisible, DeleteConsumer,
+        "Cancels the consumer with this tag, and requeues its messages. Only administrators may "
+        "cancel the consumers of other users. Not in RabbitMQ"}});
 }
 
 }  // namespace warren::management

@@ -11,7 +11,6 @@
 #include "amqp/properties.h"
 #include "base/utf8.h"
 #include "broker/messages/message.h"
-#include "cluster/access/permissions.h"
 #include "cluster/definitions/table_json.h"
 #include "management/route.h"
 #include "management/routes/queue_rows.h"
@@ -114,14 +113,6 @@ HttpResponse PeekStream(const Context& context, const Request& request,
 uint64_t NumberIn(const Request& request, const char* name, uint64_t otherwise) {
   uint64_t number = 0;
   return absl::SimpleAtoi(request.query.Get(name), &number) ? number : otherwise;
-}
-
-bool MayRead(const Context& context, const Request& request, const cluster::Queue& queue) {
-  return IsAllowed(context, request,
-                   {.kind = broker::AccessRequest::Kind::kQueue,
-                    .right = cluster::Right::kRead,
-                    .vhost = queue.vhost,
-                    .name = queue.name});
 }
 
 HttpResponse PeekMessages(const Context& context, const Request& request) {

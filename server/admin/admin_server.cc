@@ -19,11 +19,11 @@ constexpr std::chrono::seconds kShutdownTimeout(1);
 std::vector<std::unique_ptr<grpc::Service>> MakeServices(const AdminContext* admin) {
   std::vector<std::unique_ptr<grpc::Service>> services;
   for (auto* const make :
-       {MakeNodeAdmin, MakeControlAdmin, MakeUserAdmin, MakePermissionAdmin, MakeVhostAdmin,
-        MakePolicyAdmin, MakeParameterAdmin, MakeQueueAdmin, MakeReplicaAdmin, MakeRoutingAdmin,
-        MakeConnectionAdmin, MakeDefinitionsAdmin, MakeBackupAdmin, MakeRecoveryAdmin,
-        MakeMembershipAdmin, MakeReportAdmin, MakeShovelAdmin, MakeFederationAdmin,
-        MakeStreamAdmin}) {
+       {MakeNodeAdmin,    MakeControlAdmin,    MakeUserAdmin,       MakePermissionAdmin,
+        MakeVhostAdmin,   MakePolicyAdmin,     MakeParameterAdmin,  MakeQueueAdmin,
+        MakeReplicaAdmin, MakeRoutingAdmin,    MakeConnectionAdmin, MakeDefinitionsAdmin,
+        MakeBackupAdmin,  MakeRecoveryAdmin,   MakeMembershipAdmin, MakeReportAdmin,
+        MakeShovelAdmin,  MakeFederationAdmin, MakeStreamAdmin,     MakeMessageAdmin}) {
     services.push_back(make(admin));
   }
   return services;

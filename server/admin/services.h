@@ -22,6 +22,7 @@ std::unique_ptr<grpc::Service> MakeVhostAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakePolicyAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeParameterAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeQueueAdmin(const AdminContext* admin);
+std::unique_ptr<grpc::Service> MakeMessageAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeReplicaAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeStreamAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeRoutingAdmin(const AdminContext* admin);

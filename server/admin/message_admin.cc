@@ -1,0 +1,74 @@
+#include "operations/consumers.h"
+#include "operations/dead_letters.h"
+#include "operations/message_search.h"
+#include "operations/redrive.h"
+#include "proto/message_admin.grpc.pb.h"
+#include "server/admin/services.h"
+
+namespace warren::server {
+namespace {
+
+using grpc::ServerContext;
+
+constexpr absl::Duration kProgressInterval = absl::Seconds(1);
+
+class MessageAdmin final : public api::MessageAdmin::Service {
+ public:
+  explicit MessageAdmin(const AdminContext* admin) : admin_(*admin) {}
+
+  grpc::Status ListDeadLetters(ServerContext* call, const api::ListDeadLettersRequest* request,
+                               api::DeadLetters* reply) override {
+    const auto letters = operations::ListDeadLetters(admin_.For(*call), *request);
+    if (letters.ok()) *reply = *letters;
+    return ToGrpc(letters.status());
+  }
+
+  grpc::Status Redrive(ServerContext* call, const api::RedriveRequest* request,
+                       grpc::ServerWriter<api::RedriveProgress>* writer) override {
+    const operations::Context context = admin_.For(*call);
+    api::RedriveProgress progress;
+    base::MonotonicTime reported = context.clock.Now();
+    const auto report = [&] {
+      if (context.clock.Now() - reported < kProgressInterval) return true;
+      reported = context.clock.Now();
+      return writer->Write(progress);
+    };
+    const absl::Status status = operations::Redrive(context, *request, report, &progress);
+    writer->Write(progress);
+    return admin_.Done(*call, operations::AuditEntryOf(*request, progress), status);
+  }
+
+  grpc::Status FindMessage(ServerContext* call, const api::FindMessageRequest* request,
+                           api::FoundMessages* reply) override {
+    const auto found = operations::FindMessage(admin_.For(*call), *request,
+                                               [](const cluster::Queue&) { return true; });
+    if (found.ok()) *reply = *found;
+    return ToGrpc(found.status());
+  }
+
+  grpc::Status CancelConsumer(ServerContext* call, const api::CancelConsumerRequest* request,
+                              api::ConsumerCancelled* reply) override {
+    const operations::Context context = admin_.For(*call);
+    const auto consumer =
+        operations::FindConsumer(context, request->vhost(), request->channel(), request->tag());
+    if (consumer.ok()) reply->set_queue(consumer->row().queue_name());
+    return admin_.Done(
+        *call,
+        {.event = "consumer.cancelled_by_operator",
+         .vhost = request->vhost(),
+         .name = request->tag(),
+         .details = {{"channel", request->channel()}}},
+        consumer.ok() ? operations::CancelConsumer(context, *consumer) : consumer.status());
+  }
+
+ private:
+  const AdminContext& admin_;
+};
+
+}  // namespace
+
+std::unique_ptr<grpc::Service> MakeMessageAdmin(const AdminContext* admin) {
+  return std::make_unique<MessageAdmin>(admin);
+}
+
+}  // namespace warren::server
