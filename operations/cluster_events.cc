@@ -96,7 +96,20 @@ void ClusterEvents::Observe(std::shared_ptr<const Sample> sample) {
     events_.push_back({.time = now.sample->time, .kind = "started"});
   }
   while (events_.size() > kEventsMax) events_.pop_front();
+  std::map<std::string, absl::Time> since;
+  for (const auto& [name, is_reachable] : now.peers) {
+    const bool is_same = peers_since_.contains(name) && last_->peers.at(name) == is_reachable;
+    since[name] = is_same ? peers_since_[name] : now.sample->time;
+  }
+  peers_since_.swap(since);
   last_ = std::move(now);
+}
+
+absl::Time ClusterEvents::Since(const std::string& node, bool is_reachable, absl::Time now) const {
+  const absl::MutexLock lock(&mutex_);
+  if (!last_) return absl::InfinitePast();
+  const auto found = last_->peers.find(node);
+  return found != last_->peers.end() && found->second == is_reachable ? peers_since_.at(node) : now;
 }
 
 std::vector<ClusterEvent> ClusterEvents::List() const {

@@ -56,12 +56,16 @@ class ClusterEvents {
 
   void Observe(std::shared_ptr<const Sample> sample);
   std::vector<ClusterEvent> List() const;  // Oldest first.
+  // Returns since when the samples have shown the other node as reachable, or as unreachable.
+  // Returns `now` if the last sample shows otherwise, and the infinite past if there is no sample.
+  absl::Time Since(const std::string& node, bool is_reachable, absl::Time now) const;
 
  private:
   broker::Broker& broker_;
   const std::string node_name_;
   mutable absl::Mutex mutex_;
   std::optional<ClusterState> last_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, absl::Time> peers_since_ ABSL_GUARDED_BY(mutex_);  // For last_->peers.
   std::deque<ClusterEvent> events_ ABSL_GUARDED_BY(mutex_);
 };
 

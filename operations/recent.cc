@@ -51,16 +51,27 @@ typename Map::mapped_type EntryIn(const Map& map, const typename Map::key_type& 
   return found == map.end() ? typename Map::mapped_type() : found->second;
 }
 
-void PutResources(Window window, Recent* recent) {
-  for (const auto& sample : window) {
-    const broker::Resources& used = sample->totals.resources;
-    const broker::AlarmLimits& limits = window.back()->totals.limits;
-    if (limits.memory_used_max != UINT64_MAX) {
-      recent->mutable_memory()->add_room(limits.memory_used_max -
-                                         std::min(limits.memory_used_max, used.memory_used));
-    }
-    recent->mutable_disk()->add_room(used.disk_free -
-                                     std::min(used.disk_free, limits.disk_free_min));
+using Numbers = google::protobuf::RepeatedField<uint64_t>;
+
+// Adds the bytes that were left until the alarms, with the present limits.
+void AddRoom(const Sample& sample, const broker::AlarmLimits& limits, Numbers* memory,
+             Numbers* disk) {
+  const broker::Resources& used = sample.totals.resources;
+  if (limits.memory_used_max != UINT64_MAX)
+    memory->Add(limits.memory_used_max - std::min(limits.memory_used_max, used.memory_used));
+  disk->Add(used.disk_free - std::min(used.disk_free, limits.disk_free_min));
+}
+
+// The log takes disk space in large steps, so slow growth shows only over a longer time.
+void PutRoomOfTenMinutes(const Samples& of_node, Recent* recent) {
+  constexpr absl::Duration kPeriod = absl::Minutes(10);
+  if (of_node.empty() || of_node.back()->time - of_node.front()->time < kPeriod) return;
+  const Sample& now = *of_node.back();
+  for (int quarters = 4; quarters >= 0; --quarters) {
+    const auto sample =
+        std::ranges::lower_bound(of_node, now.time - kPeriod / 4 * quarters, {}, &Sample::time);
+    AddRoom(**sample, now.totals.limits, recent->mutable_memory()->mutable_room_of_ten_minutes(),
+            recent->mutable_disk()->mutable_room_of_ten_minutes());
   }
 }
 
@@ -256,7 +267,10 @@ void PutSamples(const Samples& samples, Recent* recent) {
   if (window.empty()) return;
   recent->set_seconds(
       static_cast<uint32_t>(absl::ToInt64Seconds(window.back()->time - window.front()->time)));
-  PutResources(window, recent);
+  for (const auto& sample : window) {
+    AddRoom(*sample, window.back()->totals.limits, recent->mutable_memory()->mutable_room(),
+            recent->mutable_disk()->mutable_room());
+  }
   PutCounters(window, recent);
   PutQueues(samples, window, recent);
   PutTraffic(window, recent);
@@ -322,7 +336,9 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   recent.set_is_drained(context.host.IsDrained());
   if (!context.host.HasStarted() || !why_stuck.empty()) return absl::OkStatus();
   PutPresent(context, &recent);
-  *recent.mutable_load() = LoadOf(*context.reporter.statistics().node_samples());
+  const std::shared_ptr<const Samples> of_node = context.reporter.statistics().node_samples();
+  *recent.mutable_load() = LoadOf(*of_node);
+  PutRoomOfTenMinutes(*of_node, &recent);
   const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
   PutSamples(*samples, &recent);
   if (!samples->empty()) context.reporter.known_heads().Put(context, *samples->back(), &recent);

@@ -1,7 +1,6 @@
 #include "operations/diagnosis/observation.h"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -16,17 +15,14 @@ namespace {
 
 using QueuesByGroup = absl::flat_hash_map<uint64_t, ObservedQueue*>;
 
-// Without samples there are no events, so every absence counts as long.
-absl::Duration AbsenceOf(const std::string& node, const Context& context) {
-  const std::vector<ClusterEvent> events = context.reporter.events().List();
-  if (events.empty()) return kBriefAbsence;
-  absl::Time since = events.front().time;
-  for (const ClusterEvent& event : events) {
-    if (event.subject != node) continue;
-    if (std::string_view(event.kind) == "unreachable") since = event.time;
-    if (std::string_view(event.kind) == "reachable") since = absl::InfiniteFuture();
-  }
-  return std::max(context.clock.WallNow() - since, absl::ZeroDuration());
+// A node that is stopping fails at once. A moment later it is known to be down.
+Report AskForRecent(const Context& context) {
+  const base::MonotonicTime begin = context.clock.Now();
+  ClusterReport report = context.AskAll(Question::RECENT);
+  if (report.missing.empty() || context.clock.Now() - begin > absl::Seconds(1))
+    return std::move(report.all);
+  absl::SleepFor(absl::Seconds(1));
+  return context.AskAll(Question::RECENT).all;
 }
 
 void AddRates(const reports::Flow::Rates& more, reports::Flow::Rates* sum) {
@@ -133,13 +129,14 @@ Observation Observe(const Context& context) {
                    .cluster_name = context.ClusterName(),
                    .self = context.Self()};
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
-  const Report report = context.AskAll(Question::RECENT).all;
+  const Report report = AskForRecent(context);
   const MemberList members = context.Nodes();
   for (const MemberList::Node& member : members.nodes()) {
     ObservedNode& node = seen.nodes[member.record.node];
     node.name = member.name;
     node.is_up = member.is_up;
-    if (!node.is_up) node.away = AbsenceOf(node.name, context);
+    node.unchanged_for =
+        seen.time - context.reporter.events().Since(node.name, node.is_up, seen.time);
     for (const reports::Recent& recent : report.recent()) {
       if (recent.node() == node.name) node.recent = recent;
     }

@@ -19,13 +19,13 @@ inline constexpr absl::Duration kBriefAbsence = absl::Seconds(30);
 struct ObservedNode {
   std::string name{};
   bool is_up = true;
-  absl::Duration away{};                    // If it is not up: since when, at least.
+  // For how long it has been up or down, at least. Infinite if this node takes no samples.
+  absl::Duration unchanged_for = absl::InfiniteDuration();
   std::optional<reports::Recent> recent{};  // Unset if it has not answered.
 
   // Returns whether the node seems to be in the middle of a restart.
   bool IsRestarting() const {
-    if (!is_up) return away < kBriefAbsence;
-    return recent && absl::Seconds(recent->uptime_seconds()) < kBriefAbsence;
+    return (recent ? absl::Seconds(recent->uptime_seconds()) : unchanged_for) < kBriefAbsence;
   }
 };
 

@@ -42,7 +42,7 @@ class RuleTest : public ::testing::Test {
   }
   void Report(char node, const std::string& text) { Merge(text, &*Node(node).recent); }
   void Stop(char node, absl::Duration away) {
-    Node(node) = {.name = Node(node).name, .is_up = false, .away = away};
+    Node(node) = {.name = Node(node).name, .is_up = false, .unchanged_for = away};
   }
   // Adds a quorum queue on all nodes. The reference is valid until the next call.
   ObservedQueue& Queue(const std::string& name, const std::string& state = "") {
@@ -111,6 +111,8 @@ TEST_F(RuleTest, SilenceOfARunningNodeIsNotHealth) {
   Node('b').recent.reset();
   Report('c', "seconds: 0 takes_samples: false");
   EXPECT_THAT(Found(), ElementsAre("warning missing_data b", "warning missing_data c"));
+  Node('b').unchanged_for = absl::Seconds(5);  // It is starting.
+  EXPECT_THAT(Found(), ElementsAre("warning missing_data c", "info missing_data b"));
 }
 
 TEST_F(RuleTest, QueueWithoutLeaderIsCriticalUnlessItsNodeRestarts) {
@@ -261,6 +263,9 @@ TEST_F(RuleTest, ForecastUsesTheSlowestQuarter) {
   Report('b', "memory {room: [9000, 5000, 1000, 1000, 900]}");
   EXPECT_THAT(Found(), ElementsAre("warning alarm_forecast a"));
   EXPECT_THAT(First().evidence, HasSubstr("blocked in 80 s"));
+  Report('c',
+         "disk {room: [600, 600, 600, 600, 600] room_of_ten_minutes: [1000, 900, 800, 700, 600]}");
+  EXPECT_THAT(Found(), ElementsAre("warning alarm_forecast a", "warning alarm_forecast c"));
 }
 
 TEST_F(RuleTest, CertificateBecomesCriticalOnItsLastDay) {

@@ -27,8 +27,9 @@ void FindAlarmForecast(const Observation& seen, Findings* found) {
   for (const reports::Recent* const node : seen.Reports()) {
     for (const bool is_memory : {true, false}) {
       const reports::Recent::Resource& resource = is_memory ? node->memory() : node->disk();
-      const double rate = SteadyDecrease(resource.room(), node->seconds());
-      if (rate <= 0 || resource.has_alarm()) continue;
+      const double rate = std::max(SteadyDecrease(resource.room(), node->seconds()),
+                                   SteadyDecrease(resource.room_of_ten_minutes(), 600));
+      if (rate <= 0 || resource.room().empty() || resource.has_alarm()) continue;
       const uint64_t room = *resource.room().rbegin();
       const absl::Duration left = absl::Seconds(static_cast<double>(room) / rate);
       if (left > absl::Hours(6)) continue;

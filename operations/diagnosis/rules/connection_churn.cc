@@ -1,5 +1,5 @@
 // Clients open a connection or a channel for each piece of work.
-#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 
 #include "operations/diagnosis/rule.h"
 
@@ -22,7 +22,7 @@ void FindConnectionChurn(const Observation& seen, Findings* found) {
         {.object = ObjectOf(*node),
          .summary = of_connections ? "Clients open and close many connections"
                                    : "Clients open and close many channels",
-         .evidence = absl::StrCat("The node closes ", RateText(rate), "."),
+         .evidence = absl::StrFormat("%.0f of them end on this node each second.", rate),
          .next_step = "The node's log names the clients. They should keep their connections and "
                       "channels open, and wait before they retry after an error.",
          .weight = rate});

@@ -37,7 +37,7 @@ void FindCpuStarvation(const Observation& seen, Findings* found) {
            .summary = "A node waits for CPU",
            .evidence = absl::StrFormat("Its event loops waited for a core %.0f %% of the time. %s",
                                        100 * share, effect),
-           .next_step = "Move other programs off its machine, or give it more cores.",
+           .next_step = "Move other programs off its machine, or give it more CPU.",
            .weight = share});
     }
   }

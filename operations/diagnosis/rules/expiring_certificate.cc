@@ -26,8 +26,7 @@ void FindExpiringCertificate(const Observation& seen, Findings* found) {
         finding.summary = left > absl::ZeroDuration() ? "A certificate expires soon"
                                                       : "A certificate has expired";
         finding.evidence =
-            absl::StrCat(subject, " is valid until ", certificate.expires(), " UTC",
-                         left > absl::ZeroDuration() ? ", for " + TimeText(left) : "", ".");
+            absl::StrCat(subject, " is valid until ", certificate.expires(), " UTC.");
         finding.weight = -absl::ToDoubleSeconds(left);
       }
       found->push_back(std::move(finding));

@@ -10,6 +10,7 @@ void FindMissingData(const Observation& seen, Findings* found) {
     if (!node.is_up || (node.recent && node.recent->seconds() > 0)) continue;
     Finding finding{.object = {.type = "node", .name = node.name}};
     if (!node.recent) {
+      if (node.IsRestarting()) finding.severity = Severity::kInfo;
       finding.summary = "A node did not answer, so its problems are unknown";
       finding.evidence =
           "It sends heartbeats, but no report. It is overloaded, is starting or stopping, or has "

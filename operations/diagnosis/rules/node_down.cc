@@ -15,12 +15,12 @@ void FindNodeDown(const Observation& seen, Findings* found) {
                     .object = {.type = "node", .name = node.name}};
     if (!node.is_up) {
       finding.summary = "A node is down, or cannot be reached";
-      finding.evidence =
-          absl::StrCat(seen.nodes.at(seen.self).name, " has not heard from it for at least ",
-                       TimeText(node.away), ".");
-      finding.next_step = absl::StrCat(
-          "Start it, or repair the network. If it is lost for good, replace it, or run ",
-          CommandText("", "forget_cluster_node " + ShellWord(node.name)), ".");
+      finding.evidence = absl::StrCat(seen.nodes.at(seen.self).name, " has not heard from it",
+                                      node.unchanged_for == absl::InfiniteDuration()
+                                          ? ""
+                                          : " for at least " + TimeText(node.unchanged_for),
+                                      ".");
+      finding.next_step = "Start it, or repair the network. If it is lost for good, replace it.";
     } else if (!node.recent || node.recent->why_not_ready().empty() || !seen.HasMajority()) {
       continue;
     } else if (node.recent->is_drained()) {

@@ -1,7 +1,7 @@
 // Clients create and delete many queues.
 #include <algorithm>
 
-#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 
 #include "operations/diagnosis/rule.h"
 
@@ -16,12 +16,13 @@ void FindQueueChurn(const Observation& seen, Findings* found) {
       rate = std::max(rate, static_cast<double>(Total(node->queues_deleted())) / node->seconds());
   }
   if (rate == 0) return;
-  found->push_back({.object = ClusterOf(seen),
-                    .summary = "Clients create and delete many queues",
-                    .evidence = absl::StrCat("The cluster deletes ", RateText(rate),
-                                             ". All nodes must store each change."),
-                    .next_step = "Let the clients keep their queues. For replies, they can use "
-                                 "`amq.rabbitmq.reply-to`."});
+  found->push_back(
+      {.object = ClusterOf(seen),
+       .summary = "Clients create and delete many queues",
+       .evidence = absl::StrFormat(
+           "%.0f queues are deleted each second. All nodes must store each change.", rate),
+       .next_step = "Let the clients keep their queues. For replies, they can use "
+                    "`amq.rabbitmq.reply-to`."});
 }
 
 }  // namespace warren::operations

@@ -29,9 +29,10 @@ void FindQueueUnavailable(const Observation& seen, Findings* found) {
       finding.summary = "A queue is unavailable because its nodes are down";
       finding.evidence = absl::StrCat("It has ", CountText(queue.record->members.size(), "replica"),
                                       ". Down: ", absl::StrJoin(away, ", "), ".");
-      finding.next_step =
-          "Start these nodes. If they are lost for good, `warrenctl recover_majority` shows what "
-          "can be saved.";
+      finding.next_step = away.size() == queue.record->members.size()
+                              ? "Start these nodes. No other node has its messages."
+                              : "Start these nodes. If they are lost for good, `warrenctl "
+                                "recover_majority` shows what can be saved.";
     }
     found->push_back(std::move(finding));
   }

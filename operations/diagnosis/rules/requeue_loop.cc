@@ -10,7 +10,6 @@ void FindRequeueLoop(const Observation& seen, Findings* found) {
   for (const ObservedQueue& queue : seen.queues) {
     const reports::Increase& looping = queue.traffic.looping();
     if (!IsSteady(looping, kDeliveriesMin)) continue;
-    const cluster::Queue& record = *queue.record;
     found->push_back(
         {.object = ObjectOf(queue),
          .summary = "A message is requeued in a loop",
@@ -19,11 +18,11 @@ void FindRequeueLoop(const Observation& seen, Findings* found) {
                           " recent deliveries of messages that had been delivered at least ",
                           broker::QueueTraffic::kManyDeliveries, " times before."),
          .next_step = absl::StrCat(
-             CommandText(record.vhost, "peek " + ShellWord(record.name) + " 1"),
-             " probably shows the message. Let the consumer reject it without requeueing",
-             record.dead_letter.enabled
-                 ? ", so that it is dead-lettered."
-                 : ", after you have given the queue a dead-letter exchange."),
+             "The consumer's log should show why it fails. It must reject such a message without "
+             "requeueing",
+             queue.record->dead_letter.enabled
+                 ? ", so that the message is dead-lettered."
+                 : ". Give the queue a dead-letter exchange first, or the message is deleted."),
          .weight = static_cast<double>(Total(looping))});
   }
 }
