@@ -113,6 +113,14 @@ class GuideTest(unittest.TestCase):
         rules = (programs.ROOT / "deploy" / "helm" / "warren" / "alerts.yaml").read_text()
         self.assertEqual(set(re.findall(r"`(Warren\w+)`", page)), set(re.findall(r"alert: (\w+)", rules)))
 
+    def test_commands_of_troubleshooting_are_valid(self):
+        page = (programs.ROOT / "docs" / "troubleshooting.md").read_text()
+        node = self.enterContext(Node())
+        for command in sorted(set(re.findall(r"`warrenctl ([^`]+)`", page))):
+            with self.subTest(command):
+                words = command.split()
+                node.ctl(*(["help", *words] if len(words) == 1 else [*words, "--dry-run"]))
+
     def test_a_wrong_example_fails(self):
         for wrong in (Block("", "", "python", "print(1)\n", "2\n"), Block("", "", "sh", "false | cat\ntrue\n"),
                       Block("", "", "sh", "echo 3 lost\n", "0 lost\n", figures_vary=True), Block("", "", "", "true\n")):
