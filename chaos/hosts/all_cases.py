@@ -2,6 +2,7 @@
 
 from chaos.hosts import (cases, catch_up_cases, clock_cases, formation_cases, healing_cases, hostile_cases,
                          recovery_cases, slow_cases, tenant_cases)
+from chaos.hosts.diagnosis import cases as diagnosis_cases
 
 
 def _of(module):
@@ -10,10 +11,12 @@ def _of(module):
 
 _MODULES = (cases, formation_cases, healing_cases, recovery_cases, catch_up_cases, slow_cases, clock_cases,
             hostile_cases, tenant_cases)
-ALL = {name: play for module in _MODULES for name, play in _of(module).items()}
+_GENERAL = {name: play for module in _MODULES for name, play in _of(module).items()}
+ALL = _GENERAL | _of(diagnosis_cases)
 
 SUITES = {
-    "cases": list(ALL),
+    "cases": list(_GENERAL),
+    "diagnosis": list(_of(diagnosis_cases)),
     "hostile": [*_of(hostile_cases), *_of(tenant_cases)],
     # The cases from RabbitMQ's test suite, and others about partitions.
     "partitions": [*list(ALL)[:list(ALL).index("a_stopped_leader_wakes_up")], "fenced_before_the_others_act",

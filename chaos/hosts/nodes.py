@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -206,10 +207,10 @@ class Node(Member):
         return sorted(path for folder in folders for path in self._data.glob(f"**/{folder}/**/*")
                       if path.is_file())
 
-    def fill_disk(self):
-        """Leaves no free space on the node's own disk."""
-        with open(self._data / _FILLER, "wb") as filler, contextlib.suppress(OSError):
-            while True:
+    def fill_disk(self, mebibytes=None):
+        """Occupies more of the node's own disk; by default, all free space."""
+        with open(self._data / _FILLER, "ab") as filler, contextlib.suppress(OSError):
+            for _ in itertools.islice(itertools.count(), mebibytes):
                 filler.write(bytes(1 << 20))
                 filler.flush()
 
@@ -271,6 +272,10 @@ class Node(Member):
         """Sends a request to the management API, and returns the http_client.Answer."""
         return http_client.request(15672, "/api" + path, method, body, login=login, host=self.address)
 
+    def metrics(self):
+        """Returns the page for Prometheus."""
+        return http_client.request(15692, "/metrics", host=self.address).body.decode()
+
     def is_live(self):
         """Requests the liveness check up to three times, like Kubernetes."""
         return any(self._has_health("/health/live", 5) for _ in range(3))
@@ -300,12 +305,16 @@ class Node(Member):
         """Starts the node with the programs of another folder from now on."""
         self._programs = pathlib.Path(programs).resolve()
 
-    def ctl(self, *words, timeout=20):
-        """Runs warrenctl. Returns its parsed JSON output, {} if there is none; None if the command fails."""
-        done = subprocess.run(
+    def attempt(self, *words, timeout=20):
+        """Runs warrenctl with output in JSON. Returns the ended process."""
+        return subprocess.run(
             [*self._prefix, self._programs / "warrenctl", "-n", self._data, "--timeout",
              str(timeout), "--formatter", "json", *words],
             capture_output=True, text=True, timeout=timeout + 10, check=False)
+
+    def ctl(self, *words, timeout=20):
+        """Runs warrenctl. Returns its parsed JSON output, {} if there is none; None if the command fails."""
+        done = self.attempt(*words, timeout=timeout)
         return json.loads(done.stdout or "{}") if done.returncode == 0 else None
 
     def operate(self, *words):

@@ -12,7 +12,7 @@ import tempfile
 import types
 
 from chaos.hosts import all_cases, scenario, subjects, trial
-from chaos.hosts.stage import Failed
+from chaos.hosts.stage import Failed, Outcome
 
 _SEED = 1
 
@@ -38,7 +38,7 @@ class Planted:
         if not found:
             raise Failed(f"{self.title}: expected a failure like '{self.reason}', got {failures or 'none'}")
         print(f"{self.member} has found {self.bug}: {found[0]}", flush=True)
-        return {}
+        return Outcome()
 
     def _failures_of_case(self, programs):
         try:

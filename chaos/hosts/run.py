@@ -4,6 +4,7 @@
   warren-chaos run smoke               many faults in 100 seconds
   warren-chaos run partitions hostile  suites
   warren-chaos run slow-world          recovery with a slow network, DNS, CPU and disk
+  warren-chaos run diagnosis           warrenctl doctor names planted incidents, and nothing else
   warren-chaos run my-test.toml        a scenario of your own; docs/chaos.md describes the format
   warren-chaos show smoke              what a scenario does; also: show partition, show work, show lost
 
@@ -26,7 +27,7 @@ import types
 from chaos.hosts import network, nodes, plugins, scenario, selection, subjects, trial
 from chaos.hosts.options import seconds
 from chaos.hosts.reports import comparison, junit, page, text
-from chaos.hosts.stage import Failed, NotStarted
+from chaos.hosts.stage import Failed, NotStarted, Outcome
 from tests.harness import rabbitmq
 from tests.harness.programs import Missing
 
@@ -119,16 +120,18 @@ def show_one(name):
 
 
 def run_case(case, programs):
-    began, trouble, measured, started = time.time(), None, {}, True
+    began, trouble, outcome, started = time.time(), None, Outcome(), True
     try:
-        measured = case.play(programs)
+        outcome = case.play(programs)
     except Failed as failure:
         trouble, started = str(failure), not isinstance(failure, NotStarted)
-    return {"scenario": case.name, "title": case.title, "about": "", "passed": trouble is None,
-            "started": started, "trouble": trouble, "subject": "Warren", "verdicts": [], "seconds": time.time() - began,
+    return {"scenario": case.name, "title": case.title, "about": "",
+            "passed": trouble is None and all(verdict.passed for verdict in outcome.verdicts),
+            "started": started, "trouble": trouble, "subject": "Warren", "seconds": time.time() - began,
+            "verdicts": [dataclasses.asdict(verdict) for verdict in outcome.verdicts], "totals": outcome.totals,
             "began": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(began)),
-            "figures": {f"{name}.worst": max(values) for name, values in measured.items() if values},
-            "measured": measured}
+            "figures": {f"{name}.worst": max(values) for name, values in outcome.seconds.items() if values},
+            "measured": outcome.seconds}
 
 
 def _why_no_rabbitmq(options):

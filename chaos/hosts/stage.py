@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import dataclasses
 import functools
 import shutil
 import tempfile
@@ -24,11 +25,21 @@ class NotStarted(Failed):
     """The cluster has not formed, so the case was not played."""
 
 
+@dataclasses.dataclass
+class Outcome:
+    """The results of a case that was played to its end."""
+
+    seconds: dict = dataclasses.field(default_factory=dict)  # See Stage.seconds.
+    verdicts: list = dataclasses.field(default_factory=list)  # For cases that continue after a failed expectation.
+    totals: dict = dataclasses.field(default_factory=dict)  # Figures that are summed over all cases of a run.
+
+
 class Stage:
     def __init__(self, cluster):
         self.cluster = cluster
         self.began = time.time()
         self.seconds = collections.defaultdict(list)  # For example "fence" -> measured durations.
+        self.outcome = Outcome(self.seconds)
         self.witnesses = []
 
     def witness(self, **choices):
@@ -158,7 +169,7 @@ def case(nodes, settings=None, machine=Machine()):
                 cluster.stop()
                 network.close()
                 shutil.rmtree(folder, ignore_errors=True)
-            return stage.seconds
+            return stage.outcome
 
         run.is_case = True
         return run

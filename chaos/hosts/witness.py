@@ -13,7 +13,7 @@ _WINDOW = 20  # Messages that wait for their confirms.
 _PACE = 0.002
 
 
-class _Walker(threading.Thread):
+class Walker(threading.Thread):
     """A thread with one connection. After an error, it connects to the next node."""
 
     def __init__(self, nodes):
@@ -56,7 +56,7 @@ def publish(client, queue, body, **properties):
         raise EOFError(f"no confirm of a message to '{queue}', but {frame}")
 
 
-class Publisher(_Walker):
+class Publisher(Walker):
     """Publishes numbered messages with confirms."""
 
     def __init__(self, queue, nodes, arguments):
@@ -97,7 +97,7 @@ class Publisher(_Walker):
                 self.confirmed[number] = now
 
 
-class Consumer(_Walker):
+class Consumer(Walker):
     """Consumes all messages of the queue, and acknowledges each."""
 
     def __init__(self, queue, nodes):

@@ -1,5 +1,6 @@
 """A run as text: its progress, what failed, and figures."""
 
+import collections
 import math
 
 from chaos.hosts.record import BUCKET, percentile
@@ -39,19 +40,23 @@ def verdicts(report):
     for each in report["verdicts"]:
         if not each["passed"]:
             say("\n    ".join([f"  {each['check']}: {each['measured']}, expected {each['wanted']}", *each["examples"]]))
+        elif "totals" in report:  # A case has no figures that would show its results.
+            say(f"  {each['check']}: {each['measured']}")
 
 
 def figures(reports):
     """Prints figures over all runs, for tables of results."""
     runs = [report for report in reports if "counts" in report and not report["must_fail"]]
-    played = [report for report in reports if "measured" in report and not report["scenario"].startswith("planted/")]
-    totals, worst, times = {}, {}, {}
+    played = [report for report in reports
+              if "measured" in report and not report["totals"] and not report["scenario"].startswith("planted/")]
+    totals, worst, times = collections.Counter(), {}, {}
+    for report in reports:
+        totals.update(report.get("totals", {}))
     for report in runs:
         group = "slow" if report["prefix"] == "slow" else "chaos"  # Times in a slow world are not comparable.
         for name, value in report["figures"].items():
             if isinstance(value, int):
-                name = f"{report['prefix']}.{name}"
-                totals[name] = totals.get(name, 0) + value
+                totals[f"{report['prefix']}.{name}"] += value
             elif name.endswith(".worst") or name == "start":
                 name = f"{'links' if name in _OF_LINKS else group}.{name.removesuffix('.worst')}.worst"
                 worst[name] = max(worst.get(name, 0), value)
