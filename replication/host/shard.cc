@@ -130,7 +130,7 @@ void Shard::Settle(Slot& slot) {
   if (const bool awake = group.WantsTick(); awake != slot.awake) {
     slot.awake = awake;
     if (awake) {
-      if (awake_.empty()) next_tick_ = Now() + config_.tick;
+      if (awake_.empty() && stuck_.empty()) next_tick_ = Now() + config_.tick;
       awake_.insert(id);
     } else {
       awake_.erase(id);
@@ -167,11 +167,13 @@ void Shard::SetDeadline(Slot& slot, raft::LogTime deadline) {
 
 void Shard::Tick() {
   const base::MonotonicTime now = Now();
-  if (awake_.empty() || now < next_tick_) return;
+  if ((awake_.empty() && stuck_.empty()) || now < next_tick_) return;
   // Only one tick after a pause: missed ticks say nothing about the other members.
   next_tick_ = now + config_.tick;
   const std::vector<GroupId> awake(awake_.begin(), awake_.end());
   for (const GroupId id : awake) groups_.at(id).group->Tick();
+  // The log may be full of the writes of other shards, whose completions this shard does not get.
+  for (const GroupId id : stuck_) Touch(id);
 }
 
 void Shard::MeetDeadlines() {
@@ -222,7 +224,7 @@ std::optional<base::MonotonicTime> Shard::NextWakeup() const {
   const auto consider = [&first](std::optional<base::MonotonicTime> at) {
     if (at.has_value() && (!first.has_value() || *at < *first)) first = at;
   };
-  if (!awake_.empty()) consider(next_tick_);
+  if (!awake_.empty() || !stuck_.empty()) consider(next_tick_);
   consider(deadlines_.Next());
   consider(fetch_deadlines_.Next());
   consider(fetch_budget_.NextDeadline());

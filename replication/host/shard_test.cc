@@ -252,6 +252,47 @@ TEST_F(ShardTest, ReplicaThatHasReceivedNothingCanBeDeleted) {
   EXPECT_TRUE(removed_groups_.Holds(group));
 }
 
+// The write waited until its session repeated the command, after two seconds.
+TEST_F(ShardTest, RefusedWriteIsRepeatedWhenAnotherShardHasFilledTheLog) {
+  log::LogFixture log;
+  log.config.queued_bytes_max = log.config.round_bytes_max;
+  ASSERT_TRUE(log.Open().ok());
+  Shard shard(Config(), PlatformWith(*log));
+  const GroupId group(5);
+  const auto completed = [&] {  // Writes everything. Returns the completions for the shard.
+    log.WriteAll();
+    WritesCompleted item;
+    for (const log::Completion& each : std::exchange(log.listener.completions, {})) {
+      if (each.group == group) item.groups.push_back(group);
+    }
+    return item;
+  };
+  ASSERT_TRUE(shard
+                  .CreateGroup({.group = group,
+                                .kind = GroupKind::kQueue,
+                                .voters = {NodeId(1)},
+                                .state = QueueReplica::InitialState({})})
+                  .ok());
+  Session* const session = shard.OpenSession({}, group, {NodeId(1)}, &listener_);
+  for (int pass = 0; pass < 100; ++pass) {
+    shard.Handle(completed());
+    clock_.Advance(Config().tick);
+    shard.Pass();
+  }
+  ASSERT_EQ(session->leader(), NodeId(1));
+
+  ASSERT_TRUE(log.Create(7).ok());
+  for (uint64_t index = 1; log.Append(7, log::MakeEntries(index, index, 1)).ok();) ++index;
+  session->Publish(queue::NewMessage(),
+                   base::BytesChain(base::Bytes::Copy(std::string(1000, 'x'))));
+  shard.Pass();
+  ASSERT_TRUE(completed().groups.empty());
+  ASSERT_LE(shard.NextWakeup().value(), clock_.Now() + Config().tick);
+  clock_.Advance(Config().tick);
+  shard.Pass();
+  EXPECT_FALSE(completed().groups.empty());
+}
+
 // On a full disk queues took no commands at all: nothing could be acknowledged, so that nothing
 // freed space.
 TEST_F(ShardTest, LowDiskSpaceBlocksOnlyPublishers) {
