@@ -98,6 +98,9 @@ class LogEngine::Impl {
   void Told(GroupState& group, const Round& round);
   absl::Status CheckSize(const Write& write) const;
   size_t RecordBytesMax() const { return config_.segment_bytes / 4; }
+  // One large write may be pending in addition to queued_bytes_max. If it counted as queued, it
+  // would keep all other writes out of the log, and a busy log would never have room for it.
+  bool IsLarge(size_t bytes) const { return bytes > config_.queued_bytes_max / 2; }
   RecentEntries& RecentOf(const GroupState& group) {
     return group.is_stream ? recent_of_streams_ : recent_;
   }
@@ -177,6 +180,7 @@ class LogEngine::Impl {
   std::vector<std::unique_ptr<Round>> spare_rounds_;
   std::vector<uint32_t> offsets_;  // Offsets of one write; a member to reuse its memory.
   size_t queued_bytes_ = 0;
+  FrameNo large_write_frame_;  // The frame with the last large write.
   FrameNo next_frame_;
   FrameNo synced_;                 // All frames up to this one are written and durable.
   bool retirement_waits_ = false;  // A retirement waits until a frame is synced.

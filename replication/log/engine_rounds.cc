@@ -167,7 +167,7 @@ bool LogEngine::Impl::WriteFrame(std::unique_ptr<Round> round, LogStep step) {
 std::vector<Completion> LogEngine::Impl::Written(std::unique_ptr<Round> round, uint32_t block,
                                                  absl::Duration sync_took) {
   std::vector<Completion> completions = std::move(round->completions);
-  const size_t bytes = round->bytes();
+  const size_t bytes = round->bytes() - round->large_write_bytes;
   const absl::MutexLock lock(&mutex_);
   ++stats_.rounds;
   ++stats_.syncs;

@@ -45,10 +45,13 @@ absl::Status LogEngine::Impl::CheckAdmission(size_t bytes, bool brings_load) {
                                                      " is nearly full (less than ",
                                                      config_.disk_free_min, " bytes are free)"));
   }
-  if (queued_bytes_ > 0 && queued_bytes_ + bytes > config_.queued_bytes_max) {
+  const bool is_full = IsLarge(bytes) ? large_write_frame_ > synced_
+                                      : queued_bytes_ + bytes > config_.queued_bytes_max;
+  if (is_full) {
     ++stats_.refused;
     if (!rounds_.empty())
       rounds_.back()->must_sync = true;  // It has waited long enough for more writes.
+    if (IsLarge(bytes)) return absl::ResourceExhaustedError("log: another large write is pending");
     return absl::ResourceExhaustedError(
         absl::StrCat("log: ", queued_bytes_, " bytes are waiting to be written; the maximum is ",
                      config_.queued_bytes_max));
@@ -164,6 +167,7 @@ void LogEngine::Impl::Told(GroupState& group, const Round& round) {
 
 void LogEngine::Impl::Carry(GroupState& group, Write write, Round& round) {
   const size_t before = round.bytes();
+  const bool is_large = IsLarge(BytesOf(write));
   if (write.hard_state.has_value()) CarryHardState(group, *write.hard_state, round);
   if (write.install != nullptr) CarryInstall(group, std::move(write.install), round);
   if (!write.bodies.empty()) CarryBodies(group, std::move(write.bodies), round);
@@ -172,7 +176,12 @@ void LogEngine::Impl::Carry(GroupState& group, Write write, Round& round) {
   if (write.snapshot != nullptr) CarrySnapshot(group, std::move(write.snapshot), round);
   round.completions.push_back({.group = write.group, .ticket = write.ticket});
   round.must_sync = round.must_sync || !write.may_be_lost;
-  queued_bytes_ += round.bytes() - before;
+  if (is_large) {
+    large_write_frame_ = round.number;
+    round.large_write_bytes = round.bytes() - before;
+  } else {
+    queued_bytes_ += round.bytes() - before;
+  }
 }
 
 void LogEngine::Impl::CarryHardState(GroupState& group, const raft::HardState& hard_state,

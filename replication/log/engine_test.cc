@@ -244,6 +244,22 @@ TEST_F(LogEngineTest, OptionalWritesCannotFillTheQueue) {
   EXPECT_THAT(log_.Append(7, MakeEntries(2, 2, 1, 7000)), IsOk());
 }
 
+TEST_F(LogEngineTest, OneLargeWriteIsAcceptedInAdditionToSmallOnes) {
+  log_.config.queued_bytes_max = log_.config.round_bytes_max;
+  ASSERT_THAT(log_.Open(), IsOk());
+  ASSERT_THAT(log_.Create(7), IsOk());
+  ASSERT_THAT(log_.Create(8), IsOk());
+  const auto is_refused = StatusIs(absl::StatusCode::kResourceExhausted);
+  for (uint64_t index = 1; index <= 2; ++index) {
+    EXPECT_THAT(log_.Append(8, MakeEntries(2 * index - 1, 2 * index - 1, 1, 3000)), IsOk());
+    EXPECT_THAT(log_.Append(7, MakeEntries(index, index, 1, 10'000)), IsOk());
+    EXPECT_THAT(log_.Append(7, MakeEntries(index + 1, index + 1, 1, 10'000)), is_refused);
+    EXPECT_THAT(log_.Append(8, MakeEntries(2 * index, 2 * index, 1, 3000)), IsOk());
+    EXPECT_THAT(log_.Append(8, MakeEntries(2 * index + 1, 2 * index + 1, 1, 3000)), is_refused);
+    log_.WriteAll();
+  }
+}
+
 TEST_F(LogEngineTest, RepeatedStartsNeedNoRetirement) {
   ASSERT_THAT(log_.Create(7), IsOk());
   log_.WriteAll();

@@ -19,6 +19,7 @@ struct Round {
   // Contains a write that must be durable, so the round is written without waiting for more.
   bool must_sync = false;
   uint64_t user_bytes = 0;
+  size_t large_write_bytes = 0;  // The part of bytes() that does not count as queued.
   // Groups whose restored entries can be read from disk afterwards.
   std::vector<GroupNo> with_bodies;
 
@@ -29,6 +30,7 @@ struct Round {
     with_bodies.clear();
     closed = must_sync = false;
     user_bytes = 0;
+    large_write_bytes = 0;
   }
   size_t bytes() const { return frame.body_bytes() + frame.directory().size(); }
 };
