@@ -14,6 +14,8 @@ namespace {
 constexpr size_t kBatchBytesMax = size_t{8} << 20;
 // Maximum number of doublings of the timeout for silent leaders.
 constexpr uint32_t kSilenceDoublings = 10;
+// The leader gets one more answer_timeout for each this many bytes that it must replicate.
+constexpr size_t kBytesPerAnswerTimeout = size_t{16} << 20;
 // A settlement is delayed by at most this part of its consumer's timeout.
 constexpr int kDelaysPerTimeoutMin = 100;
 
@@ -281,8 +283,9 @@ void Session::Impl::Flush() {
     owed_until_.reset();
   } else if (!owed_until_) {
     // If the leader is only busy, repeating everything would make that worse.
-    owed_until_ =
-        host_->Now() + config_.answer_timeout * (1 << std::min(silences_, kSilenceDoublings));
+    const auto timeouts = static_cast<int64_t>(1 + unresolved_bytes_ / kBytesPerAnswerTimeout);
+    owed_until_ = host_->Now() +
+                  config_.answer_timeout * (timeouts << std::min(silences_, kSilenceDoublings));
   }
 }
 

@@ -173,6 +173,18 @@ TEST_F(SessionTest, SilentLeaderIsAbandoned) {
   EXPECT_EQ(sent[0].to, NodeId(2));
 }
 
+// A message of 64 MiB was sent and written again if it took longer than two seconds.
+TEST_F(SessionTest, LeaderGetsMoreTimeForALargeMessage) {
+  Attached(NodeId(1), 1, 0);
+  Publish(std::string(SessionConfig().message_bytes_max, 'x'));
+  session_->Flush();
+  host_.Take();
+  PassTime(absl::Seconds(2));
+  EXPECT_TRUE(host_.Take().empty());
+  PassTime(absl::Seconds(2));
+  EXPECT_EQ(host_.Take().size(), 1u);
+}
+
 TEST_F(SessionTest, LeaderThatOnlyDeliversGetsMoreTimeForCommands) {
   Attached(NodeId(1), 1, 0);
   Publish("a");
