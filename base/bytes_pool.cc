@@ -1,6 +1,9 @@
 #include "base/bytes_pool.h"
 
+#include <sys/mman.h>
+
 #include <array>
+#include <memory>
 #include <new>
 
 #include "base/check.h"
@@ -62,11 +65,23 @@ struct ThreadDrain {
 };
 thread_local ThreadDrain t_drain;
 
+// The allocator takes large blocks from the kernel each time. With small pages, their page faults
+// take several times as long as copying into them.
+void* AllocateUnpooled(size_t bytes) {
+  constexpr size_t kHugePageBytes = size_t{2} << 20;
+  void* const memory = ::operator new(bytes);
+  if (bytes < 2 * kHugePageBytes) return memory;
+  void* aligned = memory;
+  std::align(kHugePageBytes, kHugePageBytes, aligned, bytes);
+  madvise(aligned, bytes - bytes % kHugePageBytes, MADV_HUGEPAGE);  // Only a hint; may fail.
+  return memory;
+}
+
 }  // namespace
 
 Allocation Allocate(size_t bytes) {
   if (!kEnabled || bytes > kPooledBytesMax) {
-    return {.memory = ::operator new(bytes), .bytes = bytes, .size_class = kUnpooled};
+    return {.memory = AllocateUnpooled(bytes), .bytes = bytes, .size_class = kUnpooled};
   }
   const SizeClass size_class = kClassOfGrain[(bytes + kGrain - 1) / kGrain];
   const size_t class_bytes = kClassBytes[size_class];
