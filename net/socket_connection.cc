@@ -22,6 +22,8 @@ constexpr size_t kKeepBlockBytes = kBlockBytes / 4;
 // A smaller tail is copied in front of the next read; a larger one is extended in place.
 constexpr size_t kFrontBytesMax = 16 * 1024;
 constexpr size_t kTailGrowthBytes = 64 * 1024;
+// A conversation that wants fewer bytes may not know where its frame ends.
+constexpr size_t kKnownRestBytesMin = 1024;
 
 // The size of output taken from a conversation at once, and the maximum written per turn.
 constexpr size_t kOutputBytes = 256 * 1024;
@@ -29,6 +31,15 @@ constexpr size_t kWriteBytesMax = 1024 * 1024;
 
 // The time for the peer to close its side after the connection's end.
 constexpr absl::Duration kEndTimeout = absl::Seconds(3);
+
+// Returns the capacity for a tail of this size. It ends with the frame if possible, because the
+// beginning of the next frame would have to be copied. A client that only announces a large frame
+// gets at most four times the memory that it has filled.
+size_t TailCapacity(size_t size, size_t wanted) {
+  if (size <= kFrontBytesMax) return size;
+  if (wanted - size < kKnownRestBytesMin) return size + std::min(size, kTailGrowthBytes);
+  return std::min(wanted, 4 * size);
+}
 
 }  // namespace
 
@@ -181,7 +192,7 @@ void SocketConnection::OnReady(uint32_t events) {
   if (is_broken && !conversation_->WantsToRead())
     return Break("the peer has closed the connection");
   const bool is_readable = is_broken || (events & EPOLLIN) != 0 || reads_by_writing_;
-  if (is_readable && tail_is_ready_) return WantsAttention();
+  if (is_readable && !ready_.empty()) return WantsAttention();
   if (is_readable && conversation_->WantsToRead()) Read();
 }
 
@@ -190,8 +201,7 @@ void SocketConnection::Read() {
   const bool behind_tail = tail_.size() > kFrontBytesMax;
   base::BytesBuilder& into = behind_tail ? tail_ : shard_->block_;
   if (behind_tail) {
-    tail_.Reserve(std::max(std::min(tail_wanted_ + kTailGrowthBytes, 2 * tail_.size()),
-                           tail_.size() + kFrontBytesMax));
+    if (tail_.size() == tail_.capacity()) tail_.Reserve(TailCapacity(tail_.size(), tail_wanted_));
   } else {
     into.Clear();
     into.Reserve(kBlockBytes);
@@ -230,10 +240,14 @@ void SocketConnection::Feed(const base::Bytes& bytes) {
   const Conversation::Taken taken = conversation_->OnBytes(bytes);
   const std::string_view rest = bytes.view().substr(taken.consumed);
   if (rest.empty()) return;
-  tail_.Reserve(rest.size());
-  tail_.Append(rest);
-  tail_is_ready_ = taken.wanted == 0;
+  if (taken.wanted == 0) {
+    const bool keeps = rest.size() >= kKeepBlockBytes;
+    ready_ = keeps ? bytes.Slice(taken.consumed) : base::Bytes::Copy(rest);
+    return;
+  }
   tail_wanted_ = rest.size() + taken.wanted;
+  tail_.Reserve(TailCapacity(rest.size(), tail_wanted_));
+  tail_.Append(rest);
 }
 
 void SocketConnection::Drain() {
@@ -256,12 +270,11 @@ void SocketConnection::Attend() {
   if (stage_ != Stage::kConversation || conversation_ == nullptr) return;
   if (conversation_->IsAborted()) return Break("closed by the server");
   // There are no events for data that was already read or decrypted.
-  if (tail_is_ready_ && conversation_->WantsToRead()) {
-    tail_is_ready_ = false;
-    Feed(tail_.Freeze());
+  if (!ready_.empty() && conversation_->WantsToRead()) {
+    Feed(std::exchange(ready_, {}));
     WantsAttention();
   }
-  if (read_more_ && !tail_is_ready_ && conversation_->WantsToRead()) Read();
+  if (read_more_ && ready_.empty() && conversation_->WantsToRead()) Read();
   if (stage_ != Stage::kConversation) return;
   conversation_->Flush();
   if (!waits_for_writing_) Write();
@@ -307,6 +320,7 @@ void SocketConnection::End() {
   ticket_.Return();
   stream_->EndWriting();
   tail_ = base::BytesBuilder();
+  ready_ = {};
   deadline_ = shard_->loop_->Now() + kEndTimeout;
   shard_->loop_->Change(slot_, EPOLLIN);
   timer_.Set(deadline_);

@@ -81,8 +81,8 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
   // The received part of an incomplete frame, and the size that the conversation needs.
   base::BytesBuilder tail_;
   size_t tail_wanted_ = 0;
-  // tail_ is large enough, but the conversation does not want to read now.
-  bool tail_is_ready_ = false;
+  // Instead of tail_: bytes that are sufficient, while the conversation does not want to read.
+  base::Bytes ready_;
   base::BytesChain out_;  // Taken from the conversation, but not written yet.
 
   base::MonotonicTime deadline_;      // For the handshake, then for closing the connection.

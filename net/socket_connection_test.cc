@@ -106,6 +106,28 @@ TEST(SocketConnectionTest, BufferedInputComesFirst) {
   EXPECT_EQ(client.Receive(13), "third\nfourth\n");
 }
 
+TEST(SocketConnectionTest, LargeInputSurvivesRepeatedPauses) {
+  TestServer server({}, std::nullopt);
+  TestClient client(server.port());
+  constexpr size_t kPauses = 12;
+  const auto part = [](size_t number) {
+    return std::string(30'000, static_cast<char>('a' + number)) + "\nhush\n";
+  };
+  std::string bytes;
+  for (size_t i = 0; i < kPauses; ++i) bytes += part(i);
+  std::thread sender([&] { client.Send(bytes); });
+  for (size_t i = 0; i < kPauses; ++i) {
+    EXPECT_EQ(client.Receive(part(i).size()), part(i));
+    std::function<void()> wake;
+    {
+      const absl::MutexLock lock(&server.world().mutex);
+      wake = server.world().wake.at(i);
+    }
+    server.thread(0).Do([&] { wake(); });
+  }
+  sender.join();
+}
+
 TEST(SocketConnectionTest, LastOutputReachesAClientThatKeepsSending) {
   TestServer server({}, std::nullopt);
   for (int i = 0; i < 20; ++i) {
