@@ -218,6 +218,11 @@ bool Session::Impl::Settle(const queue::Settlement& wanted) {
     settle_by_.reset();
   } else if (was_empty && config_.settle_delay > absl::ZeroDuration()) {
     settle_by_ = host_->Now() + config_.settle_delay;
+    // Shares the round of the node's waiting batches.
+    const absl::Duration interval = config_.batch_interval;
+    if (interval > absl::ZeroDuration() && 2 * interval <= config_.settle_delay) {
+      settle_by_ = *settle_by_ - settle_by_->SinceZero() % interval;
+    }
   }
   return held_all;
 }

@@ -48,6 +48,18 @@ TEST_F(SessionSettleTest, SettlementsWaitBrieflyForMore) {
   EXPECT_EQ(settle.settlements[0].keys, (queue::KeyRange{OrderKey(5), OrderKey(6)}));
 }
 
+TEST_F(SessionSettleTest, SettlementsAreDueTogetherWithWaitingBatches) {
+  SessionConfig config = ConfigWithLongTimeouts();
+  config.batch_interval = absl::Milliseconds(2);
+  Open(config);
+  AttachWithConsumer(0);
+  const base::MonotonicTime second = base::MonotonicTime() + absl::Hours(1000);
+  host_.now = second + absl::Microseconds(300);
+  session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
+  session_->Flush();
+  EXPECT_EQ(session_->NextDeadline(), second + absl::Milliseconds(4));
+}
+
 TEST_F(SessionSettleTest, SettlementsAreSentWithOtherCommands) {
   Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
