@@ -1,7 +1,9 @@
 """Tests of replicas that have missed large messages."""
 
 import asyncio
+import math
 import os
+import time
 import zlib
 
 from chaos.hosts import amqp
@@ -29,7 +31,7 @@ def _on_channel(node, work):
         raise Failed(f"{node.name} has failed a client: {trouble}") from None
 
 
-def _publish(node, queue, sizes):
+def _publish(node, queue, sizes, on_confirm=lambda seconds: None):
     """Declares a quorum queue, and publishes random messages with these sizes. Returns their checksums."""
     async def work(channel):
         await channel.ask("queue.declare", {"queue": queue, "durable": True,
@@ -39,7 +41,9 @@ def _publish(node, queue, sizes):
         for size in sizes:
             body = os.urandom(size)
             checksums.append(zlib.crc32(body))
+            begun = time.monotonic()
             await channel.publish(queue, body, _FRAME_MAX, _TIMEOUT)
+            on_confirm(time.monotonic() - begun)
         return checksums
 
     return _on_channel(node, work)
@@ -105,13 +109,17 @@ def a_node_catches_up_on_the_largest_message(stage):
 
 
 @case(nodes=3, settings={"max_message_size": 64 << 20})
-def very_large_messages_cost_no_lease(stage):
-    """While a client publishes and receives messages of 64 MiB, no node loses its lease.
+def very_large_messages_stop_nobody(stage):
+    """While a client publishes and receives messages of 64 MiB, other clients are served and no node loses its lease.
 
-    Other clients can wait for seconds; see docs/performance.md."""
+    Another client shares the log with such a message. So on a slow machine it may wait longer than a second, but not
+    longer than the large message waits for its confirm."""
     cluster = stage.cluster
-    with stage.others_are_served(within=10):
-        sent = _publish(cluster[0], "large", [64 << 20] * 4)
+    confirms = stage.seconds["large_confirm"]
+    with stage.others_are_served(within=math.inf):
+        sent = _publish(cluster[0], "large", [64 << 20] * 4, confirms.append)
         if _receive(cluster[1], "large") != sent:
             raise Failed("the received messages differ from those that were published")
+    if (waited := max(stage.seconds["served"])) > max(1, *confirms):
+        raise Failed(f"another client waited {waited:.2f} s; the slowest large message took {max(confirms):.2f} s")
     stage.expect_never_fenced(0, 1, 2)
