@@ -73,7 +73,7 @@ def a_consumer_gets_slower(scene):
 
 def the_last_consumer_leaves(scene):
     _, worker = scene.flow("emails", 10)
-    yield Expected("no_consumer", "emails"),
+    yield Expected("no_consumer", "emails"), Possible("growing_queue", "emails")  # Until the new one has caught up.
     worker.stop()
     yield
     scene.worker("emails")
@@ -142,7 +142,8 @@ def _shovel(scene, name):
 
 def a_shovel_loses_its_destination(scene):
     _shovel(scene, "export")
-    yield Expected("dead_link", "export"), Possible("lagging_link", "export")  # Until it has caught up.
+    # After the cure, the backlog remains for a moment.
+    yield Expected("dead_link", "export"), Possible("lagging_link", "export"), Possible("growing_queue", r"export\.in")
     scene.shovel("export", "export.in", "export.out", {"dest-uri": f"amqp://{scene.cluster[0].address}:1"})
     yield
     scene.shovel("export", "export.in", "export.out")
