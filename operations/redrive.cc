@@ -101,14 +101,7 @@ class Redriver {
     if (!request_.has_until()) WARREN_RETURN_IF_ERROR(FindNewestKey());
     fed_at_ = context_.clock.Now();
     do {
-      if (Wanted() == 0) {
-        progress_.set_is_complete(true);
-      } else if (selected_.empty()) {
-        WARREN_RETURN_IF_ERROR(TakeMore());
-      } else {
-        WARREN_RETURN_IF_ERROR(mover_.status());
-        ReturnSome();
-      }
+      WARREN_RETURN_IF_ERROR(Step());
     } while (!progress_.is_complete() && !context_.is_cancelled() && continues());
     return mover_.AwaitAcknowledgements();
   }
@@ -118,6 +111,17 @@ class Redriver {
     std::string source;
     Letter letter;
   };
+
+  absl::Status Step() {
+    if (Wanted() == 0) {
+      progress_.set_is_complete(true);
+      return absl::OkStatus();
+    }
+    if (selected_.empty()) return TakeMore();
+    WARREN_RETURN_IF_ERROR(mover_.status());
+    ReturnSome();
+    return absl::OkStatus();
+  }
 
   uint64_t Wanted() const {
     return request_.has_limit() ? request_.limit() - progress_.returned() : UINT64_MAX;
