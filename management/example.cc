@@ -27,7 +27,7 @@ constexpr ForPath kNames[] = {
     {"/shovels/", "archive"},
     {"/connections/", "10.0.0.7%3A41234%20-%3E%2010.0.0.1%3A5672"},
     {"/channels/", "10.0.0.7%3A41234%20-%3E%2010.0.0.1%3A5672%20(1)"},
-    {"/consumers/", "worker-1"},
+    {"/api/consumers/", "worker-1"},
     {"/super-streams/", "payments"},
     {"/stream/", "payments-0"},
     {"/traces/", "all"},
