@@ -343,8 +343,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   for (const cluster::Change& change : changes) {
     const auto* const put = std::get_if<cluster::QueuePut>(&change);
     const auto* const gone = std::get_if<cluster::QueueGone>(&change);
-    const bool concerns = (put != nullptr && put->queue->has_moved) ||
-                          (put != nullptr && put->config_changed && put->queue->config.stream) ||
+    const bool concerns = (put != nullptr && (put->queue->has_moved || put->config_changed)) ||
                           (gone != nullptr && gone->queue->traits().is_replicated) ||
                           (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
                           BeginsNewHistory(change) ||

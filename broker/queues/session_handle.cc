@@ -27,12 +27,9 @@ bool SessionHandle::HasSession() {
   if (gone_ || closed_) return false;
   if (session_ == nullptr) {
     if (IsAway()) return false;
-    // A delayed acknowledgement must not exceed the queue's consumer timeout noticeably.
-    replication::SessionConfig config = context_->session;
-    if (const queue::Span timeout = queue_->config.consumer_timeout.value_or(0); timeout > 0) {
-      config.settle_delay = std::min(config.settle_delay, absl::Microseconds(timeout) / 100);
-    }
-    session_ = context_->shard->OpenSession(config, queue_->group, queue_->members, this);
+    session_ =
+        context_->shard->OpenSession(context_->session, queue_->group, queue_->members, this);
+    session_->SetConsumerTimeout(queue_->config.consumer_timeout.value_or(0));
   }
   if (leaderless_) leaderless_ = IsLeaderless();
   return !leaderless_;
@@ -40,7 +37,9 @@ bool SessionHandle::HasSession() {
 
 void SessionHandle::SetQueue(std::shared_ptr<const cluster::Queue> queue) {
   queue_ = std::move(queue);
-  if (session_ != nullptr) session_->SetMembers(queue_->members);
+  if (session_ == nullptr) return;
+  session_->SetMembers(queue_->members);
+  session_->SetConsumerTimeout(queue_->config.consumer_timeout.value_or(0));
 }
 
 bool SessionHandle::IsAway() const {

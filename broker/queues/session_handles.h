@@ -55,8 +55,8 @@ class SessionHandles final : public QueueHandles {
   std::shared_ptr<QueueHandle> Open(const std::shared_ptr<const cluster::Queue>& queue) override;
   void CatchUp(cluster::GroupId group, CaughtUpFn then) override;
 
-  // Call when the queue's members have changed, with the new record. Otherwise the handle could not
-  // find the leader after all former members have left the queue.
+  // Call with the new record when the queue's members or its configuration have changed. The handle
+  // needs the members to find the leader.
   void OnMoved(const std::shared_ptr<const cluster::Queue>& queue);
   // Call when the queue's record was deleted.
   void OnDeleted(cluster::GroupId group);

@@ -141,9 +141,7 @@ void Session::Impl::AttachConsumer(ConsumerNumber consumer, const ConsumerOption
   BookedConsumer& booked = consumers_.Add(consumer);
   booked.auto_settle = options.auto_settle;
   booked.prefetch = options.prefetch;
-  const queue::Span timeout = options.timeout.value_or(0);
-  booked.has_short_timeout =
-      timeout > 0 && absl::Microseconds(timeout) < kDelaysPerTimeoutMin * config_.settle_delay;
+  booked.timeout = options.timeout;
   booked.attached = false;
   booked.cancelled = false;
   booked.active = false;
@@ -206,15 +204,7 @@ bool Session::Impl::Settle(const queue::Settlement& wanted) {
   const bool held_all = consumers_.Settle(wanted, settles_);
   if (settles_.size() >= config_.settlements_max) SealSettles();
   if (settles_.empty()) return held_all;
-  // Returned messages may go to other consumers, which wait for them, and a consumer with a
-  // prefetch limit waits for its next messages. The next single active consumer waits for the
-  // settlements of a cancelled one.
-  const BookedConsumer* const consumer = consumers_.Find(wanted.consumer);
-  const bool is_urgent =
-      wanted.verdict != queue::Verdict::kSettle ||
-      (consumer != nullptr && (consumer->prefetch > 0 || consumer->has_short_timeout ||
-                               consumer->cancel != SessionNumber()));
-  if (is_urgent) {
+  if (!MayWait(wanted)) {
     settle_by_.reset();
   } else if (was_empty && config_.settle_delay > absl::ZeroDuration()) {
     settle_by_ = host_->Now() + config_.settle_delay;
@@ -225,6 +215,19 @@ bool Session::Impl::Settle(const queue::Settlement& wanted) {
     }
   }
   return held_all;
+}
+
+// Returned messages may go to other consumers, which wait for them, and a consumer with a prefetch
+// limit waits for its next messages. The next single active consumer waits for the settlements of a
+// cancelled one.
+bool Session::Impl::MayWait(const queue::Settlement& settlement) {
+  if (settlement.verdict != queue::Verdict::kSettle) return false;
+  queue::Span timeout = consumer_timeout_;
+  if (const BookedConsumer* const consumer = consumers_.Find(settlement.consumer)) {
+    if (consumer->prefetch > 0 || consumer->cancel != SessionNumber()) return false;
+    timeout = consumer->timeout.value_or(timeout);
+  }
+  return timeout == 0 || absl::Microseconds(timeout) >= kDelaysPerTimeoutMin * config_.settle_delay;
 }
 
 bool Session::Impl::AreSettlesDue() const {
@@ -366,6 +369,7 @@ std::optional<base::MonotonicTime> Session::searching_since() const {
 }
 
 void Session::SetMembers(std::vector<NodeId> members) { impl_->SetMembers(std::move(members)); }
+void Session::SetConsumerTimeout(queue::Span timeout) { impl_->SetConsumerTimeout(timeout); }
 bool Session::CanPublish() const { return impl_->CanPublish(); }
 PublishId Session::Publish(queue::NewMessage&& message, base::BytesChain&& content) {
   Touch();

@@ -166,6 +166,9 @@ class Session {
   // then the session stays attached, since a former member may still lead. Requires: `members` is
   // not empty.
   void SetMembers(std::vector<NodeId> members);
+  // Sets the queue's current timeout for consumers without their own; 0: none. Settlements do not
+  // wait for settle_delay if that is more than a hundredth of their consumer's timeout.
+  void SetConsumerTimeout(queue::Span timeout);
 
   // ---- Commands. Ignored after Close() or the end of the session; returned ids are 0 then.
 

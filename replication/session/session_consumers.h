@@ -20,13 +20,13 @@ namespace warren::replication {
 struct BookedConsumer {
   bool auto_settle = false;
   uint32_t prefetch = 0;
-  bool has_short_timeout = false;  // A delayed settlement could arrive too late.
-  SessionNumber attach;            // Number of the command that attaches it.
-  SessionNumber cancel;            // Number of the command that cancels it; 0: none.
-  SessionNumber drain;             // Number of the last drain command without an answer; 0: none.
-  bool attached = false;           // The client knows that it is attached.
-  bool cancelled = false;          // The client knows that it is cancelled.
-  bool active = false;             // For queues with a single active consumer.
+  std::optional<queue::Span> timeout;  // Overrides the queue's timeout.
+  SessionNumber attach;                // Number of the command that attaches it.
+  SessionNumber cancel;                // Number of the command that cancels it; 0: none.
+  SessionNumber drain;     // Number of the last drain command without an answer; 0: none.
+  bool attached = false;   // The client knows that it is attached.
+  bool cancelled = false;  // The client knows that it is cancelled.
+  bool active = false;     // For queues with a single active consumer.
   // Without prefetch: credit that was granted and not used, as far as known.
   uint64_t credit_left = 0;
 

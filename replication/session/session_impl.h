@@ -27,6 +27,7 @@ class Session::Impl {
   bool IsEnded() const { return state_ == State::kEnded; }
   NodeId leader() const { return state_ == State::kAttached ? target_ : NodeId(); }
   void SetMembers(std::vector<NodeId> members) { search_.SetMembers(std::move(members)); }
+  void SetConsumerTimeout(queue::Span timeout) { consumer_timeout_ = timeout; }
   std::optional<base::MonotonicTime> searching_since() const {
     if (state_ == State::kAttached || state_ == State::kEnded) return std::nullopt;
     return searching_since_;
@@ -84,6 +85,7 @@ class Session::Impl {
   bool BatchWaits() const;
   void SealBatch();
   void SealSettles();
+  bool MayWait(const queue::Settlement& settlement);
   bool AreSettlesDue() const;
   void CompleteCatchUps();
   void Send();
@@ -175,6 +177,7 @@ class Session::Impl {
   bool detaching_ = false;
 
   SessionConsumers consumers_;
+  queue::Span consumer_timeout_ = 0;
   std::deque<PendingGet> gets_;
 };
 

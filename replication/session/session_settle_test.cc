@@ -133,6 +133,20 @@ TEST_F(SessionSettleTest, SettlementOfAConsumerWithAShortTimeoutIsSentImmediatel
   EXPECT_EQ(host_.sent.size(), 1u);
 }
 
+TEST_F(SessionSettleTest, CurrentTimeoutOfTheQueueAppliesUnlessTheConsumerHasItsOwn) {
+  const auto is_sent_at_once = [this](std::optional<queue::Span> own_timeout) {
+    Open(ConfigWithLongTimeouts());
+    AttachWithConsumer(0, own_timeout);
+    session_->SetConsumerTimeout(100 * queue::kMillisecond);
+    session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(5), OrderKey(5)});
+    session_->Flush();
+    return !host_.sent.empty();
+  };
+  EXPECT_TRUE(is_sent_at_once(std::nullopt));
+  EXPECT_FALSE(is_sent_at_once(queue::kSecond));
+  EXPECT_FALSE(is_sent_at_once(queue::Span{0}));
+}
+
 TEST_F(SessionSettleTest, SettlementOfACancelledConsumerIsSentImmediately) {
   Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0);
