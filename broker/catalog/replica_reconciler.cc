@@ -72,7 +72,13 @@ void ReplicaReconciler::Tick() {
 }
 
 void ReplicaReconciler::AddThoseInTurn() {
+  ++ticks_of_round_;
   if (in_turn_.empty()) {
+    // A new leader must continue the changes of its predecessor.
+    const bool is_idle = role_changes_ == shard_->role_changes();
+    if (is_idle && ticks_of_round_ * kInTurnWhileIdleMax < shard_->groups()) return;
+    role_changes_ = shard_->role_changes();
+    ticks_of_round_ = 0;
     in_turn_.reserve(shard_->groups());
     shard_->ForEachGroup([this](const Group& group) { in_turn_.push_back(group.group()); });
     for (auto& [home, groups] : held_) {

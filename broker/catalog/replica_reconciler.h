@@ -32,7 +32,8 @@ namespace warren::broker {
 // again.
 //
 // Groups that need a change, or whose queue has changed, are checked every second. All other groups
-// are checked in turn, up to kInTurnMax per second, to find missed changes.
+// are checked in turn: after this node's role in any group has changed, and otherwise rarely, to
+// find missed changes.
 //
 // Thread safety: its shard only.
 class ReplicaReconciler {
@@ -43,6 +44,8 @@ class ReplicaReconciler {
   static constexpr size_t kReturnedMax = 50;
   // Maximum number of groups without known changes to check per second.
   static constexpr size_t kInTurnMax = 2000;
+  // The same on average, while no role changes.
+  static constexpr size_t kInTurnWhileIdleMax = 100;
 
   // Groups are transferred after another node has reached more nodes than this one for this many
   // consecutive seconds. A shorter difference is normal when a node starts or stops, because other
@@ -86,6 +89,8 @@ class ReplicaReconciler {
   std::vector<cluster::NodeId> drained_;
   GroupIds due_;                               // To be checked at the next tick.
   std::vector<replication::GroupId> in_turn_;  // The rest of the current round, in reverse order.
+  size_t ticks_of_round_ = 0;                  // Since the last round began.
+  uint64_t role_changes_ = 0;                  // Shard::role_changes() at that time.
   // Number of nodes that each node reaches.
   absl::flat_hash_map<cluster::NodeId, int64_t> breadths_;
   // Number of ticks for which another node has reached more nodes than this one.

@@ -1,6 +1,7 @@
 #include "broker/catalog/replica_reconciler.h"
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -99,6 +100,33 @@ TEST_F(ManyGroupsTest, UnreportedChangesAreFoundInTurn) {
   Tick();
   EXPECT_TRUE(AwaitMember(ids_.front(), kSecond));
   EXPECT_TRUE(AwaitMember(ids_.back(), kSecond));
+}
+
+TEST_F(ManyGroupsTest, IdleGroupsAreCheckedRarelyUntilARoleChanges) {
+  node().Do(0, [this](Shard& shard) {
+    size_t checks = 0;
+    const auto find = [&checks](GroupId) {
+      ++checks;
+      return std::shared_ptr<const cluster::Queue>();
+    };
+    ReplicaReconciler reconciler(&shard, find, [] { return replication::Matrix(); });
+    const size_t ticks_per_round = ids_.size() / ReplicaReconciler::kInTurnWhileIdleMax + 1;
+    for (size_t tick = 0; tick < 2 * ticks_per_round; ++tick) reconciler.Tick();
+    EXPECT_EQ(std::exchange(checks, 0), 2 * ids_.size());
+    reconciler.Tick();
+    reconciler.Tick();
+    EXPECT_EQ(std::exchange(checks, 0), ids_.size());
+
+    replication::GroupSpec spec;
+    spec.group = GroupId(ids_.back().value() + 1);
+    while (node().ShardOfGroup(spec.group) != 0) spec.group = GroupId(spec.group.value() + 1);
+    spec.kind = replication::GroupKind::kQueue;
+    spec.voters.Insert(kFirst);
+    spec.state = replication::QueueReplica::InitialState({});
+    WARREN_EXPECT_OK(shard.CreateGroup(spec));
+    reconciler.Tick();
+    EXPECT_EQ(checks, ReplicaReconciler::kInTurnMax);
+  });
 }
 
 TEST_F(ManyGroupsTest, ChangedGroupsComeFirst) {

@@ -144,6 +144,7 @@ void Shard::Settle(Slot& slot) {
       stuck_.erase(id);
     }
   }
+  if (std::exchange(slot.leads, group.leads()) != group.leads()) ++role_changes_;
   waiting_bytes_ += group.waiting_bytes() - slot.waiting_bytes;
   slot.waiting_bytes = group.waiting_bytes();
   // A deadline that has moved to a later time is not updated: one early call costs less than
@@ -300,6 +301,7 @@ void Shard::Add(std::unique_ptr<Group> group) {
   const GroupId id = group->group();
   Slot& slot = groups_[id];
   slot.group = std::move(group);
+  ++role_changes_;
   slot.group->OnReach(reached_);
   slot.group->LeadIfAlone();
   Touch(id);

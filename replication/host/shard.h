@@ -162,6 +162,9 @@ class Shard final : public GroupPorts, public SessionHost {
   // Returns the factor for timeouts that the cluster uses; see LivenessConfig::timeout_factor.
   uint32_t timeout_factor() const { return connectivity_.timeout_factor; }
 
+  // Returns how often a group was added, or has begun or ceased to lead.
+  uint64_t role_changes() const { return role_changes_; }
+
   const HostConfig& config() const { return config_; }
   // Returns how long other nodes take to store entries of this shard, in nanoseconds.
   const base::Histogram& append_times() const { return append_timer_.times(); }
@@ -207,6 +210,7 @@ class Shard final : public GroupPorts, public SessionHost {
     bool flush_due = false;
     bool awake = false;
     bool stuck = false;
+    bool leads = false;
     bool is_leaving = false;  // LeaveGroup() waits for an answer.
     size_t waiting_bytes = 0;
     // The log time at which the group must be called, and the earliest time on this node's clock at
@@ -277,6 +281,7 @@ class Shard final : public GroupPorts, public SessionHost {
   absl::btree_set<GroupId> left_;
   absl::btree_set<GroupId> awake_;
   absl::btree_set<GroupId> stuck_;
+  uint64_t role_changes_ = 0;
   DeadlineQueue<GroupId> deadlines_;
   DeadlineQueue<GroupId> fetch_deadlines_;
   base::MonotonicTime next_tick_;
