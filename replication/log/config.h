@@ -30,7 +30,7 @@ struct LogConfig {
   // A round of this size accepts no more writes. Larger rounds: less CPU per byte, more latency.
   size_t round_bytes_max = 1024 * 1024;
   // Maximum size of the submitted writes that are not durable yet, including those that are being
-  // written. Further writes are refused.
+  // written. Further writes are refused. One write above half of this size does not count.
   size_t queued_bytes_max = 8 * 1024 * 1024;
 
   // Cache for recent entries. Payloads that are also referenced elsewhere count fully. The

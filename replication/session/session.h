@@ -40,7 +40,7 @@ struct SessionConfig {
   // A batch with this many messages does not wait: its round costs little for each of them.
   uint32_t waiting_messages_max = 32;
   // Timeout for an answer of the leader. Doubles with each consecutive leader that does not answer,
-  // at most ten times.
+  // at most ten times. Grows with the size of the messages without an outcome.
   absl::Duration answer_timeout = absl::Seconds(2);
   // Timeout for the answer to an attachment. Doubles with each timeout, at most ten times.
   absl::Duration attach_timeout = absl::Milliseconds(500);
