@@ -36,7 +36,7 @@ struct SessionConfig {
   absl::Duration settle_delay;
   // Messages for which LetWait() was called are sent at the next multiple of this interval on the
   // node's clock, so that all sessions of the node share one round. Zero: they do not wait.
-  absl::Duration batch_interval;
+  absl::Duration batch_interval = absl::ZeroDuration();
   // A batch with this many messages does not wait: its round costs little for each of them.
   uint32_t waiting_messages_max = 32;
   // Timeout for an answer of the leader. Doubles with each consecutive leader that does not answer,
