@@ -12,12 +12,18 @@
 
 namespace warren::server {
 
-const net::TlsSettings* TlsOf(std::string_view protocol, const Config& config) {
+CertificateFiles CertificatesOf(std::string_view protocol, const Config& config) {
+  const auto of = [](const auto& settings) {
+    return CertificateFiles{.certificate = settings.certificate_file,
+                            .authority = settings.ca_file};
+  };
   for (const ProtocolEntry& each : AllProtocols()) {
-    if (protocol == each.tls_listener) return &(config.*each.tls);
+    if (protocol == each.tls_listener) return of(config.*each.tls);
   }
-  if (protocol == "https/prometheus") return &config.http_tls;
-  return protocol == "https" ? &config.management_tls : nullptr;
+  if (protocol == "https/prometheus") return of(config.http_tls);
+  if (protocol == "https") return of(config.management_tls);
+  if (protocol == "clustering") return of(config.cluster);
+  return protocol == "admin" ? of(config.admin) : CertificateFiles();
 }
 
 std::optional<absl::Time> ExpiryOf(const std::string& path) {

@@ -11,8 +11,12 @@
 
 namespace warren::server {
 
-// Returns the TLS settings of the listeners for this protocol; null if they do not use TLS.
-const net::TlsSettings* TlsOf(std::string_view protocol, const Config& config);
+struct CertificateFiles {
+  std::string certificate{};
+  std::string authority{};
+};
+// Returns the files of the listeners for this protocol. They are empty if these do not use TLS.
+CertificateFiles CertificatesOf(std::string_view protocol, const Config& config);
 
 // Returns when a certificate in the file expires first; nullopt if the file contains none.
 std::optional<absl::Time> ExpiryOf(const std::string& path);

@@ -37,13 +37,13 @@ std::vector<api::Listener> NodeHost::Listeners(Expiry expiry) const {
     row.set_port(port.port);
     row.set_protocol(port.protocol);
     row.set_purpose(port.purpose);
-    const net::TlsSettings* const tls = TlsOf(port.protocol, *platform_.config);
-    if (tls == nullptr) continue;
-    row.set_certificate(tls->certificate_file);
-    row.set_ca_certificate(tls->ca_file);
+    const CertificateFiles files = CertificatesOf(port.protocol, *platform_.config);
+    if (files.certificate.empty()) continue;
+    row.set_certificate(files.certificate);
+    row.set_ca_certificate(files.authority);
     if (expiry == Expiry::kOmit) continue;
-    row.set_certificate_expires(ExpiryText(tls->certificate_file));
-    row.set_ca_certificate_expires(ExpiryText(tls->ca_file));
+    row.set_certificate_expires(ExpiryText(files.certificate));
+    row.set_ca_certificate_expires(ExpiryText(files.authority));
   }
   return rows;
 }
