@@ -49,13 +49,14 @@ warren_library(
     node.cc
     output.cc
     port_probe.cc
+    preview.cc
     rabbitmq_only.cc
     run.cc
     status_json.cc
     status_text.cc
     table.cc
   DEPS
-    warren::admin_proto warren::message_admin_proto
+    warren::admin_proto warren::message_admin_proto warren::preview_proto
     warren::amqp_client warren::base warren::base_encryption warren::base_terminal warren::net_http warren::net_http_client
     absl::status absl::statusor absl::strings absl::time Boost::json)
 target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}")

@@ -60,6 +60,8 @@ struct Command {
   std::string_view if_none{};  // The text for users if the list is empty.
 
   std::function<absl::Status(Call&)> run{};
+  // Runs instead with --dry-run. If it is null, that option only checks the command line.
+  std::function<absl::Status(Call&)> preview{};
 };
 
 // A group of commands with a title in the help.

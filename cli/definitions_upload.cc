@@ -5,30 +5,34 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "cli/preview.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
 namespace {
 
 using DefinitionsStub = admin::v1::DefinitionsAdmin::Stub;
-using UploadMethod = decltype(&DefinitionsStub::ImportDefinitions);
+template <typename Stub, typename Reply>
+using UploadMethod =
+    std::unique_ptr<grpc::ClientWriter<admin::v1::Piece>> (Stub::*)(grpc::ClientContext*, Reply*);
 
 constexpr size_t kPieceBytes = size_t{1} << 20;
 
-absl::StatusOr<admin::v1::Imported> Upload(Node& node, UploadMethod method, const std::string& text,
-                                           admin::v1::Piece piece) {
+template <typename Stub, typename Reply>
+absl::StatusOr<Reply> Upload(Node& node, UploadMethod<Stub, Reply> method, const std::string& text,
+                             admin::v1::Piece piece) {
   WARREN_RETURN_IF_ERROR(node.Connect());
-  DefinitionsStub stub(node.channel());
+  Stub stub(node.channel());
   const auto context = node.NewContext();
-  admin::v1::Imported imported;
-  const auto writer = (stub.*method)(context.get(), &imported);
+  Reply reply;
+  const auto writer = (stub.*method)(context.get(), &reply);
   for (size_t at = 0; at < text.size(); at += kPieceBytes) {
     piece.set_text(text.substr(at, kPieceBytes));
     if (!writer->Write(piece)) break;  // Finish() returns the reason.
   }
   writer->WritesDone();
   WARREN_RETURN_IF_ERROR(node.Explained(writer->Finish()));
-  return imported;
+  return reply;
 }
 
 }  // namespace
@@ -42,6 +46,13 @@ absl::Status ImportDefinitions(Call& call, const std::string& text, admin::v1::P
   }
   call.output().Remark(imported.left_out().empty() ? "all definitions were imported"
                                                    : "all other definitions were imported");
+  return absl::OkStatus();
+}
+
+absl::Status PreviewImport(Call& call, const std::string& text, admin::v1::Piece settings) {
+  WARREN_ASSIGN_OR_RETURN(const admin::v1::Preview preview,
+                          Upload(call.node(), &Previews::PreviewImport, text, std::move(settings)));
+  PrintPreview(preview, &call.output());
   return absl::OkStatus();
 }
 

@@ -12,6 +12,8 @@ namespace warren::cli {
 
 // Imports the definitions and prints the result. `settings` is a piece without text.
 absl::Status ImportDefinitions(Call& call, const std::string& text, admin::v1::Piece settings);
+// The same for --dry-run.
+absl::Status PreviewImport(Call& call, const std::string& text, admin::v1::Piece settings);
 
 // Returns the errors and skipped objects of an import, without changing anything.
 absl::StatusOr<admin::v1::Imported> TryImport(Call& call, const std::string& text);

@@ -102,11 +102,12 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
   if (!general.ok()) {
     return Refuse({std::string(general.status().message()), line.command}, program, err);
   }
-  if (line.Has("dry-run")) return 0;
+  const auto& run = line.Has("dry-run") ? line.command->preview : line.command->run;
+  if (run == nullptr) return 0;
   Node node(general->where, general->tls, general->timeout);
   Output output(general->output, out);
   Call call(line, table, &node, &output);
-  const absl::Status status = line.command->run(call);
+  const absl::Status status = run(call);
   if (status.ok()) output.Finish();
   output.Flush();
   for (const std::string& warning : output.warnings()) *err << "warning: " << warning << "\n";

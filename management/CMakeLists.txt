@@ -48,6 +48,7 @@ warren_library(
     routes/peek.cc
     routes/permissions.cc
     routes/policies.cc
+    routes/preview_json.cc
     routes/queue_rows.cc
     routes/queues.cc
     routes/raft_groups.cc
@@ -89,6 +90,7 @@ warren_test(
     routes/binding_hash_test.cc
     routes/dead_letters_test.cc
     routes/findings_test.cc
+    routes/preview_test.cc
     routes/resources_test.cc
     routes/shovel_routes_test.cc
     routes/statistics_test.cc

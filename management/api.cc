@@ -90,6 +90,22 @@ net::HttpResponse BackendFailed() {
   return RefuseRequest(503, "an authentication backend could not check a permission; try again");
 }
 
+// Sets Request::is_dry_run. Returns an error message if the caller may expect a dry run, and would
+// not get one.
+std::string ReadDryRun(const Route& route, Request* request) {
+  for (const char* const misspelt : {"dry-run", "dryrun", "dryRun"}) {
+    if (request->query.Find(misspelt) != nullptr)
+      return absl::StrCat("unknown parameter ", misspelt, "; use dry_run=true");
+  }
+  const std::vector<std::string> values = request->query.FindAll("dry_run");
+  if (values.empty()) return "";
+  if (!route.has_dry_run) return "this route has no dry run; nothing was changed";
+  if (values.size() > 1 || (values.front() != "true" && values.front() != "false"))
+    return "dry_run must be given once, as true or false; nothing was changed";
+  request->is_dry_run = values.front() == "true";
+  return "";
+}
+
 // Null: the path has no such argument.
 const std::string* FindArgument(const Request& request, std::string_view name) {
   for (const auto& [each, value] : request.arguments) {
@@ -112,7 +128,7 @@ net::HttpResponse Api::Answer(const net::HttpRequest& http) const {
       http,
       [this](const Route& route, Request& request) {
         net::HttpResponse served = ServeInTurn(route, request);
-        AuditRequest(route, request, served.status);
+        if (!request.is_dry_run) AuditRequest(route, request, served.status);
         return served;
       },
       &methods);
@@ -200,6 +216,8 @@ net::HttpResponse Api::ServeInTurn(const Route& route, Request& request) const {
 }
 
 net::HttpResponse Api::Serve(const Route& route, Request& request) const {
+  const std::string wrong_dry_run = ReadDryRun(route, &request);
+  if (!wrong_dry_run.empty()) return BadRequest(wrong_dry_run);
   if (!Accepts(request.http.headers.Get("accept"), route.content_type)) return Empty(406);
   const std::string* const vhost = FindArgument(request, "vhost");
   const bool must_exist = !absl::StrContains(base::Text(route.path), "{vhost?}");
@@ -218,7 +236,7 @@ net::HttpResponse Api::Serve(const Route& route, Request& request) const {
     response.headers.Add("x-warren-missing-nodes", absl::StrJoin(missing_nodes, ", "));
   }
   response.user = request.caller.user;
-  if (route.method != "GET") LogChange(request, response);
+  if (route.method != "GET" && !request.is_dry_run) LogChange(request, response);
   return response;
 }
 

@@ -28,6 +28,8 @@ Each node answers for the whole cluster. This page is generated from the routes 
   means the body `{"value":...}`.
 - A body may have 2 MiB and 100,000 values. Only definitions and published messages may be larger, up to
   `management.http.max_body_size`.
+- Routes that have a dry run accept `?dry_run=true`. They then change nothing, and return a
+  [preview](operations.md#preview-a-change). Other routes answer 400 to this parameter.
 - After many failed logins, requests from the same address wait up to two seconds.
 - While an alarm is active, only administrators can publish messages.
 - Browsers may only send changes from the web UI, and from the sites in `management.cors.allow_origins`.
@@ -44,7 +46,6 @@ Each node answers for the whole cluster. This page is generated from the routes 
   the reason.
 - While a node is down or does not answer, responses lack its connections and the counts of its queues. The response
   header `x-warren-missing-nodes` then lists such nodes.
-
 **Versions of RabbitMQ.** Where they differ, Warren follows 4.3. The exceptions keep older clients working:
 
 - Warren keeps routes that 4.x has removed: `/api/auth`, the health check `node-is-mirror-sync-critical`, and the
@@ -100,8 +101,8 @@ std::string DocumentRoutes(const RouteTable& table) {
   for (const Route& route : table.routes()) {
     const std::string path = absl::StrReplaceAll(base::Text(route.path), {{"?}", "}"}});
     absl::StrAppend(&text, "| ", base::Text(route.method), " | `", path, "` | ",
-                    NameOf(route.access), " | ", base::Text(route.summary), " | `",
-                    CommandOf(route), "` |\n");
+                    NameOf(route.access), " | ", base::Text(route.summary),
+                    route.has_dry_run ? ". Has a dry run" : "", " | `", CommandOf(route), "` |\n");
   }
   return text;
 }

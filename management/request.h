@@ -39,6 +39,7 @@ struct Request {
   std::vector<std::pair<std::string_view, std::string>> arguments{};
   std::shared_ptr<broker::Auditor> auditor{};  // Null without a login.
   mutable bool has_failed_check = false;       // A backend could not decide about a permission.
+  bool is_dry_run = false;  // The handler must change nothing, and answer with a preview.
 
   // Sets sample_ranges from pairs of parameters, such as lengths_age and lengths_incr. Ignores
   // incomplete pairs. Returns an error message; empty: success.

@@ -35,7 +35,14 @@ struct Route {
   Handler handler = nullptr;
   std::string_view summary;  // For docs/http-api.md.
   std::string_view content_type = "application/json";
+  // The handler obeys Request::is_dry_run. Other routes refuse the parameter dry_run.
+  bool has_dry_run = false;
 };
+
+inline Route WithDryRun(Route route) {
+  route.has_dry_run = true;
+  return route;
+}
 
 // RouteTable: all routes of the API. If several paths match a request, the first one is used.
 class RouteTable {

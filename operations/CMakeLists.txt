@@ -4,6 +4,7 @@ warren_library(
   SOURCES
     access.cc
     accounts.cc
+    catalog_differences.cc
     clients.cc
     cluster_events.cc
     consumers.cc
@@ -38,11 +39,14 @@ warren_library(
     health.cc
     links.cc
     load_meter.cc
+    losses.cc
     message_mover.cc
     message_scan.cc
     message_search.cc
     node.cc
     node_evacuation.cc
+    node_removal.cc
+    preview.cc
     queue_facts.cc
     queue_requests.cc
     queues.cc
@@ -65,7 +69,7 @@ warren_library(
     traces.cc
     trends.cc
   DEPS
-    warren::access warren::amqp10_conversion warren::message_admin_proto warren::stream
+    warren::access warren::amqp10_conversion warren::broker_streams warren::message_admin_proto warren::preview_proto warren::stream
     warren::auth warren::base_logging warren::broker warren::catalog warren::definitions warren::federation
     warren::links warren::placement warren::reports_proto warren::shovel absl::cord absl::flat_hash_map
     absl::inlined_vector absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)

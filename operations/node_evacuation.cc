@@ -119,6 +119,25 @@ absl::Status NodeEvacuation::Check() const {
   return CheckLoss(Spares::kTaken);
 }
 
+absl::Status NodeEvacuation::CheckWithoutLeaving() const {
+  if (context_.Nodes().nodes().size() > 1) return Check();
+  return absl::FailedPreconditionError("the cluster has no other node that could take over");
+}
+
+cluster::Batch NodeEvacuation::Plan() const {
+  cluster::Batch batch;
+  for (const Part& part : Parts(Spares::kTaken)) {
+    const cluster::Queue& queue = *part.queue;
+    if (!part.others.empty()) {
+      batch.steps.emplace_back(cluster::PlaceQueue{.group = queue.group, .members = part.others});
+    } else if (loss_ == Loss::kRefused && !IsReplicated(queue)) {
+      batch.steps.emplace_back(
+          cluster::DeleteQueue{.vhost = queue.vhost, .name = queue.name, .group = queue.group});
+    }
+  }
+  return batch;
+}
+
 absl::Status NodeEvacuation::CheckLoss(Spares spares) const {
   if (loss_ == Loss::kAccepted) return absl::OkStatus();
   std::map<cluster::GroupId, uint64_t> messages;

@@ -23,11 +23,17 @@ class NodeEvacuation {
  public:
   enum class Loss : uint8_t { kRefused, kAccepted };
 
+  static Loss LossOf(bool for_good) { return for_good ? Loss::kAccepted : Loss::kRefused; }
+
   NodeEvacuation(Context context, Loss loss) : context_(std::move(context)), loss_(loss) {}
 
   // Returns FAILED_PRECONDITION if queues would be lost, or if the other nodes would have no
   // majority.
   absl::Status Check() const;
+  // The same for a node that stays a member until it is removed. Also requires other nodes.
+  absl::Status CheckWithoutLeaving() const;
+  // Returns the changes of the catalog that AddReplicas() and RemoveReplicas() would make together.
+  cluster::Batch Plan() const;
   // Adds replicas on other nodes, so that queues keep their number of replicas. Clients are not
   // affected.
   absl::Status AddReplicas();

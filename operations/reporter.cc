@@ -16,6 +16,7 @@ constexpr auto kAnswers = std::to_array<std::pair<Question::Topic, AnswerFn*>>({
     {Question::CLOSE_CONNECTIONS, CloseOwnConnections},
     {Question::CANCEL_CONSUMER, CancelOwnConsumer},
     {Question::QUEUES, ReportQueues},
+    {Question::LOSSES, ReportLosses},
     {Question::LOGS, ReportLogs},
     {Question::QUEUE_TRAFFIC, ReportQueueTraffic},
     {Question::EXCHANGE_TRAFFIC, ReportExchangeTraffic},

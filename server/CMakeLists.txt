@@ -25,6 +25,7 @@ warren_library(
     admin/permission_admin.cc
     admin/plugin_switches.cc
     admin/policy_admin.cc
+    admin/preview_admin.cc
     admin/private_socket.cc
     admin/queue_admin.cc
     admin/recovery_admin.cc

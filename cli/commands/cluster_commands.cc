@@ -2,6 +2,7 @@
 #include <thread>
 
 #include "cli/building.h"
+#include "cli/preview.h"
 #include "cli/status_json.h"
 #include "cli/status_text.h"
 #include "cli/table.h"
@@ -106,7 +107,8 @@ Command Reset() {
                "messages, or queues of a standalone node, would be lost.",
        .options = {kForGood},
        .done = "the node is empty and standalone; add it to a cluster with join_cluster",
-       .is_harmful = true},
+       .is_harmful = true,
+       .preview = AsksForPreview(&Previews::PreviewReset)},
       &Membership::Reset);
 }
 
@@ -134,8 +136,21 @@ Command ForgetNode() {
        .options = {kForGood, {"offline", "", "accepted and ignored"}},
        .done = "node {member} is removed from the cluster",
        .timeout = kMovingTimeout,
-       .is_harmful = true},
+       .is_harmful = true,
+       .preview = AsksForPreview(&Previews::PreviewForgetMember)},
       &Nodes::ForgetMember);
+}
+
+// No command replaces a node: that happens when it starts without its data.
+Command PreviewReplacement() {
+  const auto show = AsksForPreview(&Previews::PreviewReplacement);
+  return {.name = "preview_node_replacement",
+          .help =
+              "List what would change, and which messages would be lost, if a node started "
+              "again with an empty data directory. Changes nothing.",
+          .arguments = {{"member", "the node's name"}},
+          .run = show,
+          .preview = show};
 }
 
 Command RecoverMajority() {
@@ -202,9 +217,11 @@ CommandGroup ClusterCommands() {
                    .options = {kForGood},
                    .done = "the node has no queues and no clients, and can be removed",
                    .timeout = kMovingTimeout,
-                   .is_harmful = true},
+                   .is_harmful = true,
+                   .preview = AsksForPreview(&Previews::PreviewEvacuate)},
                   &Membership::Evacuate),
           ForgetNode(),
+          PreviewReplacement(),
           RecoverMajority(),
           Changes({.name = "resume_voting",
                    .help = "Let this node's replicas vote again after it has logged "

@@ -69,13 +69,14 @@ absl::StatusOr<std::string> ReadText(const std::string& path) {
   return std::string{std::istreambuf_iterator<char>(file), {}};
 }
 
+template <auto kSend>
 absl::Status Import(Call& call) {
   WARREN_RETURN_IF_ERROR(CheckFormat(call));
   WARREN_ASSIGN_OR_RETURN(const std::string text, ReadText(call.Get("file", "-")));
   admin::v1::Piece settings;
   settings.set_vhost(call.Get("vhost"));
   settings.set_pause_links(call.Has("pause-links"));
-  return ImportDefinitions(call, text, settings);
+  return kSend(call, text, settings);
 }
 
 constexpr Option kFormat{"format", "name", "json"};
@@ -106,7 +107,8 @@ CommandGroup DefinitionsCommands() {
                            {"skip-if-unchanged", "",
                             "accepted and ignored: importing the same file again changes nothing"}},
                .timeout = absl::Minutes(10),
-               .run = Import},
+               .run = Import<ImportDefinitions>,
+               .preview = Import<PreviewImport>},
           }};
 }
 

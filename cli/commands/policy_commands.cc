@@ -1,4 +1,5 @@
 #include "cli/building.h"
+#include "cli/preview.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -44,13 +45,15 @@ CommandGroup PolicyCommands() {
                                "and exchanges whose names match.",
                        .arguments = PolicyArguments(),
                        .options = PolicyOptions(),
-                       .done = "policy '{name}' is set in virtual host '{vhost}'"},
+                       .done = "policy '{name}' is set in virtual host '{vhost}'",
+                       .preview = AsksForPreview(&Previews::PreviewSetPolicy)},
                       &Policies::SetPolicy),
               Changes({.name = "clear_policy",
                        .help = "Delete a policy.",
                        .arguments = {{"name", "the policy's name"}},
                        .done = "policy '{name}' was deleted",
-                       .is_harmful = true},
+                       .is_harmful = true,
+                       .preview = AsksForPreview(&Previews::PreviewClearPolicy)},
                       &Policies::ClearPolicy),
               Lists({.name = "list_operator_policies",
                      .help = "List the operator policies of a virtual host.",
@@ -61,13 +64,17 @@ CommandGroup PolicyCommands() {
                                "clients cannot exceed.",
                        .arguments = PolicyArguments(),
                        .options = PolicyOptions(),
-                       .done = "operator policy '{name}' is set in virtual host '{vhost}'"},
+                       .done = "operator policy '{name}' is set in virtual host '{vhost}'",
+                       .preview = AsksForPreview(&Previews::PreviewSetPolicy,
+                                                 OfOperators<admin::v1::SetPolicyRequest>)},
                       &Policies::SetPolicy, OfOperators<admin::v1::SetPolicyRequest>),
               Changes({.name = "clear_operator_policy",
                        .help = "Delete an operator policy.",
                        .arguments = {{"name", "the policy's name"}},
                        .done = "operator policy '{name}' was deleted",
-                       .is_harmful = true},
+                       .is_harmful = true,
+                       .preview = AsksForPreview(&Previews::PreviewClearPolicy,
+                                                 OfOperators<admin::v1::ClearPolicyRequest>)},
                       &Policies::ClearPolicy, OfOperators<admin::v1::ClearPolicyRequest>),
           }};
 }

@@ -15,6 +15,8 @@
 #include "cluster/parameters/json_text.h"
 #include "management/http/reply.h"
 #include "management/route.h"
+#include "management/routes/preview_json.h"
+#include "operations/preview.h"
 
 namespace warren::management {
 namespace {
@@ -75,12 +77,18 @@ HttpResponse Import(const Context& context, const Request& request, const std::s
   const std::string_view text = UploadedFile(request.http);
   std::string definitions(text.empty() ? "{}" : text);
   if (request.query.IsTrue("pause_links")) definitions = cluster::WithLinksPaused(definitions);
+  const auto refuse = [&definitions](const absl::Status& why) {
+    const bool is_object = cluster::ParseStoredJson(definitions).is_object();
+    return is_object ? Refused(why) : BadRequest("failed_to_parse_json");
+  };
+  if (request.is_dry_run) {
+    const absl::StatusOr<api::Preview> preview =
+        operations::PreviewImport(context, "definitions", definitions, vhost, request.caller.user);
+    return preview.ok() ? AnswerPreview(*preview) : refuse(preview.status());
+  }
   const auto left_out = context.broker.ImportDefinitions("definitions", definitions, vhost,
                                                          request.caller.user, context.auditor);
-  if (!left_out.ok()) {
-    const bool is_object = cluster::ParseStoredJson(definitions).is_object();
-    return is_object ? Refused(left_out.status()) : BadRequest("failed_to_parse_json");
-  }
+  if (!left_out.ok()) return refuse(left_out.status());
   if (left_out->empty()) return Empty(204);
   json::array skipped;
   for (const cluster::DefinitionFault& each : *left_out) {
@@ -107,18 +115,20 @@ void AddDefinitionRoutes(Routes* routes) {
       routes->end(),
       {{"GET", "/api/definitions", kAdministrator, GetDefinitions,
         "Definitions of the cluster, including users with their password hashes"},
-       {"POST", "/api/definitions", kAdministrator, PostDefinitions,
-        "Imports definitions. If one is invalid, nothing is changed. If unsupported objects are "
-        "skipped, the status is 200 and `skipped` lists them. With `?pause_links=true`, "
-        "shovels and upstreams are imported as paused"},
+       WithDryRun({"POST", "/api/definitions", kAdministrator, PostDefinitions,
+                   "Imports definitions. If one is invalid, nothing is changed. If unsupported "
+                   "objects are "
+                   "skipped, the status is 200 and `skipped` lists them. With `?pause_links=true`, "
+                   "shovels and upstreams are imported as paused"}),
        {"GET", "/api/all-configuration", kAdministrator, GetDefinitions,
         "Same as GET /api/definitions"},
-       {"POST", "/api/all-configuration", kAdministrator, PostDefinitions,
-        "Same as POST /api/definitions"},
+       WithDryRun({"POST", "/api/all-configuration", kAdministrator, PostDefinitions,
+                   "Same as POST /api/definitions"}),
        {"GET", "/api/definitions/{vhost?}", kAdministrator, GetVhostDefinitions,
         "Definitions of a virtual host"},
-       {"POST", "/api/definitions/{vhost?}", kAdministrator, PostVhostDefinitions,
-        "Imports definitions into a virtual host. If one is invalid, nothing is changed"}});
+       WithDryRun(
+           {"POST", "/api/definitions/{vhost?}", kAdministrator, PostVhostDefinitions,
+            "Imports definitions into a virtual host. If one is invalid, nothing is changed"})});
 }
 
 }  // namespace warren::management

@@ -9,8 +9,10 @@
 #include "management/http/body.h"
 #include "management/list.h"
 #include "management/route.h"
+#include "management/routes/preview_json.h"
 #include "management/routes/queue_rows.h"
 #include "operations/accounts.h"
+#include "operations/preview.h"
 
 namespace warren::management {
 namespace {
@@ -102,22 +104,32 @@ cluster::Policy ReadPolicy(const Request& request, Body* body) {
   return policy;
 }
 
+// `success`: the status of the response after a real change.
+HttpResponse ChangePolicies(const Context& context, const Request& request,
+                            cluster::Command command, int success) {
+  if (request.is_dry_run) {
+    const absl::StatusOr<api::Preview> preview = operations::PreviewCommand(context, command);
+    return preview.ok() ? AnswerPreview(*preview) : Refused(preview.status());
+  }
+  const absl::Status status = context.Submit(std::move(command));
+  return status.ok() ? Empty(success) : Refused(status);
+}
+
 template <PolicyKind kind>
 HttpResponse PutPolicy(const Context& context, const Request& request) {
   Body body(request.http.body);
   cluster::PutPolicy put{.kind = kind, .policy = ReadPolicy(request, &body)};
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   const bool is_new = FindPolicy(context, request, kind) == nullptr;
-  const absl::Status status = context.Submit(std::move(put));
-  return status.ok() ? Empty(is_new ? 201 : 204) : Refused(status);
+  return ChangePolicies(context, request, std::move(put), is_new ? 201 : 204);
 }
 
 template <PolicyKind kind>
 HttpResponse DeletePolicy(const Context& context, const Request& request) {
   if (FindPolicy(context, request, kind) == nullptr) return NotFound();
-  const absl::Status status = context.Submit(cluster::DeletePolicy{
-      .kind = kind, .vhost = request.Argument("vhost"), .name = request.Argument("name")});
-  return status.ok() ? Empty(204) : Refused(status);
+  cluster::DeletePolicy command{
+      .kind = kind, .vhost = request.Argument("vhost"), .name = request.Argument("name")};
+  return ChangePolicies(context, request, std::move(command), 204);
 }
 
 }  // namespace
@@ -125,27 +137,28 @@ HttpResponse DeletePolicy(const Context& context, const Request& request) {
 void AddPolicyRoutes(Routes* routes) {
   constexpr PolicyKind kUser = PolicyKind::kUser;
   constexpr PolicyKind kOperator = PolicyKind::kOperator;
-  routes->insert(routes->end(),
-                 {{"GET", "/api/policies", Access::kManagement, ListPolicies<kUser>,
-                   "Policies that the user may see"},
-                  {"GET", "/api/policies/{vhost}", Access::kVhostVisible, ListVhostPolicies<kUser>,
-                   "Policies of a virtual host"},
-                  {"GET", "/api/policies/{vhost}/{name}", Access::kPolicymaker, GetPolicy<kUser>,
-                   "One policy"},
-                  {"PUT", "/api/policies/{vhost}/{name}", Access::kPolicymaker, PutPolicy<kUser>,
-                   "Creates or replaces a policy: pattern, definition, priority, apply-to"},
-                  {"DELETE", "/api/policies/{vhost}/{name}", Access::kPolicymaker,
-                   DeletePolicy<kUser>, "Deletes a policy"},
-                  {"GET", "/api/operator-policies", Access::kManagement, ListPolicies<kOperator>,
-                   "Operator policies that the user may see"},
-                  {"GET", "/api/operator-policies/{vhost}", Access::kVhostVisible,
-                   ListVhostPolicies<kOperator>, "Operator policies of a virtual host"},
-                  {"GET", "/api/operator-policies/{vhost}/{name}", Access::kPolicymaker,
-                   GetPolicy<kOperator>, "One operator policy"},
-                  {"PUT", "/api/operator-policies/{vhost}/{name}", Access::kAdministrator,
-                   PutPolicy<kOperator>, "Creates or replaces an operator policy"},
-                  {"DELETE", "/api/operator-policies/{vhost}/{name}", Access::kAdministrator,
-                   DeletePolicy<kOperator>, "Deletes an operator policy"}});
+  routes->insert(
+      routes->end(),
+      {{"GET", "/api/policies", Access::kManagement, ListPolicies<kUser>,
+        "Policies that the user may see"},
+       {"GET", "/api/policies/{vhost}", Access::kVhostVisible, ListVhostPolicies<kUser>,
+        "Policies of a virtual host"},
+       {"GET", "/api/policies/{vhost}/{name}", Access::kPolicymaker, GetPolicy<kUser>,
+        "One policy"},
+       WithDryRun({"PUT", "/api/policies/{vhost}/{name}", Access::kPolicymaker, PutPolicy<kUser>,
+                   "Creates or replaces a policy: pattern, definition, priority, apply-to"}),
+       WithDryRun({"DELETE", "/api/policies/{vhost}/{name}", Access::kPolicymaker,
+                   DeletePolicy<kUser>, "Deletes a policy"}),
+       {"GET", "/api/operator-policies", Access::kManagement, ListPolicies<kOperator>,
+        "Operator policies that the user may see"},
+       {"GET", "/api/operator-policies/{vhost}", Access::kVhostVisible,
+        ListVhostPolicies<kOperator>, "Operator policies of a virtual host"},
+       {"GET", "/api/operator-policies/{vhost}/{name}", Access::kPolicymaker, GetPolicy<kOperator>,
+        "One operator policy"},
+       WithDryRun({"PUT", "/api/operator-policies/{vhost}/{name}", Access::kAdministrator,
+                   PutPolicy<kOperator>, "Creates or replaces an operator policy"}),
+       WithDryRun({"DELETE", "/api/operator-policies/{vhost}/{name}", Access::kAdministrator,
+                   DeletePolicy<kOperator>, "Deletes an operator policy"})});
 }
 
 }  // namespace warren::management

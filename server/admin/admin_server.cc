@@ -23,7 +23,8 @@ std::vector<std::unique_ptr<grpc::Service>> MakeServices(const AdminContext* adm
         MakeVhostAdmin,   MakePolicyAdmin,     MakeParameterAdmin,  MakeQueueAdmin,
         MakeReplicaAdmin, MakeRoutingAdmin,    MakeConnectionAdmin, MakeDefinitionsAdmin,
         MakeBackupAdmin,  MakeRecoveryAdmin,   MakeMembershipAdmin, MakeReportAdmin,
-        MakeShovelAdmin,  MakeFederationAdmin, MakeStreamAdmin,     MakeMessageAdmin}) {
+        MakeShovelAdmin,  MakeFederationAdmin, MakeStreamAdmin,     MakeMessageAdmin,
+        MakePreviewAdmin}) {
     services.push_back(make(admin));
   }
   return services;

@@ -12,6 +12,7 @@
 #include "cluster/definitions/paused_links.h"
 #include "cluster/parameters/json_text.h"
 #include "proto/admin.grpc.pb.h"
+#include "server/admin/change_requests.h"
 #include "server/admin/pieces.h"
 #include "server/admin/services.h"
 
@@ -91,16 +92,9 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
   grpc::Status ImportDefinitions(ServerContext* call, grpc::ServerReader<api::Piece>* reader,
                                  api::Imported* reply) override {
     api::Piece whole;
-    if (grpc::Status read = ReadUpload(*call, reader, &whole); !read.ok()) return read;
-    std::string& text = *whole.mutable_text();
-    if (whole.pause_links()) text = cluster::WithLinksPaused(text);
-    std::string vhost = whole.vhost();
-    // Like RabbitMQ, ignores the virtual host for definitions of a whole cluster.
-    if (!vhost.empty() && !AreOfOneVhost(text)) vhost.clear();
-    const grpc::Status known = vhost.empty() ? grpc::Status::OK : admin_.FindVhost(vhost);
-    if (!known.ok()) return known;
-    const auto left_out = admin_.broker().ImportDefinitions("definitions", text, vhost, "",
-                                                            admin_.calls().AuditorOf(*call).get());
+    if (grpc::Status read = ReadDefinitions(admin_, *call, reader, &whole); !read.ok()) return read;
+    const auto left_out = admin_.broker().ImportDefinitions(
+        "definitions", whole.text(), whole.vhost(), "", admin_.calls().AuditorOf(*call).get());
     if (left_out.ok()) AddTexts(*left_out, reply->mutable_left_out());
     return admin_.Done(*call, {.event = "definitions.imported_by_operator"}, left_out.status());
   }
@@ -125,6 +119,15 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
 };
 
 }  // namespace
+
+grpc::Status ReadDefinitions(const AdminContext& admin, const ServerContext& call,
+                             grpc::ServerReader<api::Piece>* reader, api::Piece* whole) {
+  if (grpc::Status read = ReadUpload(call, reader, whole); !read.ok()) return read;
+  if (whole->pause_links()) whole->set_text(cluster::WithLinksPaused(whole->text()));
+  // Like RabbitMQ, ignores the virtual host for definitions of a whole cluster.
+  if (!whole->vhost().empty() && !AreOfOneVhost(whole->text())) whole->clear_vhost();
+  return whole->vhost().empty() ? grpc::Status::OK : admin.FindVhost(whole->vhost());
+}
 
 std::unique_ptr<grpc::Service> MakeDefinitionsAdmin(const AdminContext* admin) {
   return std::make_unique<DefinitionsAdmin>(admin);

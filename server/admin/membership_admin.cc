@@ -47,7 +47,7 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
               absl::StrCat("'", request->member(),
                            "' is not a node address; expected host, host:port or name@host")};
     }
-    NodeEvacuation evacuation(admin_.For(*call), LossOf(request->for_good()));
+    NodeEvacuation evacuation(admin_.For(*call), NodeEvacuation::LossOf(request->for_good()));
     return Begin(*call, {.event = "node.joins", .name = *address}, reply,
                  [&](const join::v1::Node& self) { return Leave(evacuation, self, *address); });
   }
@@ -60,19 +60,15 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
                      return Save({.becomes = FoundCluster(self, Random64)});
                    });
     }
-    NodeEvacuation evacuation(admin_.For(*call), LossOf(request->for_good()));
+    NodeEvacuation evacuation(admin_.For(*call), NodeEvacuation::LossOf(request->for_good()));
     return Begin(*call, {.event = "node.reset"}, reply,
                  [&](const join::v1::Node& self) { return Leave(evacuation, self, std::nullopt); });
   }
 
   grpc::Status Evacuate(ServerContext* call, const api::EvacuateRequest* request,
                         api::Done*) override {
-    if (admin_.context().Nodes().nodes().size() == 1) {
-      return {grpc::StatusCode::FAILED_PRECONDITION,
-              "the cluster has no other node that could take over"};
-    }
-    NodeEvacuation evacuation(admin_.For(*call), LossOf(request->for_good()));
-    absl::Status moved = evacuation.Check();
+    NodeEvacuation evacuation(admin_.For(*call), NodeEvacuation::LossOf(request->for_good()));
+    absl::Status moved = evacuation.CheckWithoutLeaving();
     if (moved.ok()) moved = MoveAway(evacuation, [] { return absl::OkStatus(); });
     return admin_.Done(*call, {.event = "node.evacuated"}, moved);
   }
@@ -89,10 +85,6 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
   }
 
  private:
-  static NodeEvacuation::Loss LossOf(bool for_good) {
-    return for_good ? NodeEvacuation::Loss::kAccepted : NodeEvacuation::Loss::kRefused;
-  }
-
   // After prepare(the new node) has succeeded, the operation cannot be cancelled.
   template <typename Prepare>
   grpc::Status Begin(const ServerContext& call, const AuditEntry& entry, api::Restarting* reply,

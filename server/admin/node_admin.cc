@@ -10,6 +10,7 @@
 #include "operations/diagnosis/diagnose.h"
 #include "operations/health.h"
 #include "operations/node.h"
+#include "operations/node_removal.h"
 #include "operations/reporter.h"
 #include "operations/stop_advisor.h"
 #include "proto/admin.grpc.pb.h"
@@ -209,17 +210,11 @@ class NodeAdmin final : public api::NodeAdmin::Service {
 
   grpc::Status ForgetMember(ServerContext* call, const api::ForgetMemberRequest* request,
                             api::Done*) override {
-    MemberList::Node node;
-    if (grpc::Status found = ToGrpc(admin_.context().FindNode(request->member(), &node));
-        !found.ok())
-      return found;
-    const bool is_self = node.record.node == admin_.broker().node().identity().node;
-    if (node.is_up && (is_self || !node.record.drained)) {
-      return {grpc::StatusCode::FAILED_PRECONDITION,
-              absl::StrCat(
-                  node.name,
-                  " is running; remove it with warrenctl reset on that node, or stop it first")};
-    }
+    const absl::StatusOr<MemberList::Node> found =
+        operations::FindNodeToForget(admin_.context(), request->member(),
+                                     operations::NodeEvacuation::LossOf(request->for_good()));
+    if (!found.ok()) return ToGrpc(found.status());
+    MemberList::Node node = *found;
     const AuditEntry entry{.event = "cluster.member_forgotten", .name = node.name};
     if (node.is_up) {  // Its process runs after stop_app, and must not continue as a member.
       api::ResetRequest reset;
@@ -231,9 +226,6 @@ class NodeAdmin final : public api::NodeAdmin::Service {
       const bool has_left =
           done.ok() || !ToGrpc(admin_.context().FindNode(request->member(), &node)).ok();
       return has_left ? admin_.Done(*call, entry, absl::OkStatus()) : done;
-    }
-    if (!request->for_good()) {
-      if (grpc::Status safe = CheckOtherMembers(node); !safe.ok()) return safe;
     }
     // The command has only the node's id, so its entry would not name the node.
     const std::shared_ptr<broker::Auditor> auditor = admin_.calls().AuditorOf(*call);
@@ -299,26 +291,6 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     const absl::Status drained = admin_.platform().drain(kTimeout);
     const bool is_serving = host().WhyNotReady().empty();
     return admin_.Done(call, {.event = "node.drained"}, is_serving ? drained : absl::OkStatus());
-  }
-
-  // Returns FAILED_PRECONDITION if a replicated queue has no member on another node.
-  grpc::Status CheckOtherMembers(const MemberList::Node& node) const {
-    std::string first;
-    size_t lost = 0;
-    admin_.context().LookAtState([&](const cluster::State& state) {
-      for (const auto& [vhost_name, vhost] : state.vhosts()) {
-        for (const auto& [name, queue] : vhost.queues) {
-          if (!queue->traits().is_replicated) continue;
-          if (queue->members.size() != 1 || queue->members.front() != node.record.node) continue;
-          if (++lost == 1) first = absl::StrCat("'", name, "' in vhost '", vhost_name, "'");
-        }
-      }
-    });
-    if (lost == 0) return grpc::Status::OK;
-    return {grpc::StatusCode::FAILED_PRECONDITION,
-            absl::StrCat("only ", node.name, " has the messages of ", lost,
-                         lost == 1 ? " replicated queue: " : " replicated queues, such as ", first,
-                         ". Start the node to keep them, or add --for-good to delete them")};
   }
 
   absl::Status Heal(const ServerContext& call) const {

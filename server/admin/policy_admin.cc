@@ -2,8 +2,10 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/status_macros.h"
 #include "operations/accounts.h"
 #include "proto/admin.grpc.pb.h"
+#include "server/admin/change_requests.h"
 #include "server/admin/json.h"
 #include "server/admin/services.h"
 
@@ -40,35 +42,19 @@ class PolicyAdmin final : public api::PolicyAdmin::Service {
 
   grpc::Status SetPolicy(ServerContext* call, const api::SetPolicyRequest* request,
                          api::Done*) override {
+    absl::StatusOr<cluster::PutPolicy> put = CommandOf(*request);
+    if (!put.ok()) return ToGrpc(put.status());
     const api::Policy& asked = request->policy();
-    cluster::PutPolicy put;
-    put.kind = ToKind(request->kind());
-    put.policy.vhost = asked.vhost();
-    put.policy.name = asked.name();
-    put.policy.pattern = asked.pattern();
-    put.policy.priority = asked.priority();
-    const auto apply_to = cluster::FindApplyTo(asked.apply_to().empty() ? "all" : asked.apply_to());
-    if (!apply_to) {
-      return {grpc::StatusCode::INVALID_ARGUMENT,
-              absl::StrCat("apply-to must be all, queues, classic_queues, quorum_queues, streams "
-                           "or exchanges, not '",
-                           asked.apply_to(), "'")};
-    }
-    put.policy.apply_to = *apply_to;
-    absl::StatusOr<amqp::Table> definition = ReadTable(asked.definition());
-    if (!definition.ok()) return ToGrpc(definition.status());
-    put.policy.definition = *std::move(definition);
     return admin_.Change(*call,
                          {.event = "policy.set", .vhost = asked.vhost(), .name = asked.name()},
-                         std::move(put));
+                         *std::move(put));
   }
 
   grpc::Status ClearPolicy(ServerContext* call, const api::ClearPolicyRequest* request,
                            api::Done*) override {
     return admin_.Change(
         *call, {.event = "policy.cleared", .vhost = request->vhost(), .name = request->name()},
-        cluster::DeletePolicy{
-            .kind = ToKind(request->kind()), .vhost = request->vhost(), .name = request->name()});
+        CommandOf(*request));
   }
 
  private:
@@ -76,6 +62,30 @@ class PolicyAdmin final : public api::PolicyAdmin::Service {
 };
 
 }  // namespace
+
+absl::StatusOr<cluster::PutPolicy> CommandOf(const api::SetPolicyRequest& request) {
+  const api::Policy& asked = request.policy();
+  cluster::PutPolicy put;
+  put.kind = ToKind(request.kind());
+  put.policy.vhost = asked.vhost();
+  put.policy.name = asked.name();
+  put.policy.pattern = asked.pattern();
+  put.policy.priority = asked.priority();
+  const auto apply_to = cluster::FindApplyTo(asked.apply_to().empty() ? "all" : asked.apply_to());
+  if (!apply_to) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("apply-to must be all, queues, classic_queues, quorum_queues, streams "
+                     "or exchanges, not '",
+                     asked.apply_to(), "'"));
+  }
+  put.policy.apply_to = *apply_to;
+  WARREN_ASSIGN_OR_RETURN(put.policy.definition, ReadTable(asked.definition()));
+  return put;
+}
+
+cluster::DeletePolicy CommandOf(const api::ClearPolicyRequest& request) {
+  return {.kind = ToKind(request.kind()), .vhost = request.vhost(), .name = request.name()};
+}
 
 std::unique_ptr<grpc::Service> MakePolicyAdmin(const AdminContext* admin) {
   return std::make_unique<PolicyAdmin>(admin);

@@ -20,6 +20,7 @@ std::unique_ptr<grpc::Service> MakeUserAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakePermissionAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeVhostAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakePolicyAdmin(const AdminContext* admin);
+std::unique_ptr<grpc::Service> MakePreviewAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeParameterAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeQueueAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeMessageAdmin(const AdminContext* admin);

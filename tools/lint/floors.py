@@ -60,6 +60,7 @@ MAY_READ_PERMISSIONS = [
     # Code that lists or edits them.
     "cluster/definitions",
     "broker/events/catalog_events.cc",
+    "operations/catalog_differences.cc",
     "management/routes/permissions.cc",
     "management/routes/users.cc",
     "chaos/broker/limited_user.cc",  # Edits them, and reads them back.
