@@ -33,7 +33,7 @@ std::string TotalsText(const NodeStatus::Totals& totals) {
     absl::StrAppend(&text, TotalName(field->name()), ": ", ToText(totals, {field->name(), field}),
                     "\n");
   }
-  return text;
+  return text + "Consumers and messages are those of the queues that this node leads.\n";
 }
 
 std::string RuntimeText(const NodeStatus::Runtime& runtime) {

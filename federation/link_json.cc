@@ -74,17 +74,13 @@ std::string_view StateOf(const links::LinkStatus& status) {
 
 bool IsDown(std::string_view state) { return state != "running" && state != "starting"; }
 
-json::object LinkJson(const links::LinkStatus& status, std::string_view node) {
-  const auto& link = static_cast<const FederationLink&>(*status.data);
-  const std::string_view state = StateOf(status);
-  json::object row = {{"node", JsonText(node)},
+json::object DefinitionJson(const links::LinkId& id, const FederationLink& link) {
+  json::object row = {{"node", ""},
                       {"vhost", JsonText(link.vhost)},
-                      {"id", JsonText(ShortId(status.id))},
-                      {"name", JsonText(status.id.name)},
+                      {"id", JsonText(ShortId(id))},
+                      {"name", JsonText(id.name)},
                       {"upstream", JsonText(link.upstream.name)},
-                      {"uri", JsonText(status.source_uri)},
-                      {"status", JsonText(state)},
-                      {"timestamp", JsonText(TimeText(status.since))}};
+                      {"uri", ""}};
   if (link.kind == Kind::kExchange) {
     row["type"] = "exchange";
     row["exchange"] = JsonText(link.object);
@@ -95,6 +91,17 @@ json::object LinkJson(const links::LinkStatus& status, std::string_view node) {
     row["upstream_queue"] = JsonText(link.upstream.object);
     row["consumer_tag"] = JsonText(link.upstream.consumer_tag);
   }
+  return row;
+}
+
+json::object LinkJson(const links::LinkStatus& status, std::string_view node) {
+  const auto& link = static_cast<const FederationLink&>(*status.data);
+  const std::string_view state = StateOf(status);
+  json::object row = DefinitionJson(status.id, link);
+  row["node"] = JsonText(node);
+  row["uri"] = JsonText(status.source_uri);
+  row["status"] = JsonText(state);
+  row["timestamp"] = JsonText(TimeText(status.since));
   if (state == "running") {
     row["local_connection"] = JsonText(status.id.name);
     row["flow"] = FlowText(status.flow);

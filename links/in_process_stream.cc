@@ -167,8 +167,9 @@ class InProcessStream final : public amqp::client::Stream,
 
   void Begin(const std::optional<std::string>& acts_for) {
     broker::Peer peer;
-    peer.address = peer.local_address = kLoopback;
-    peer.port = static_cast<uint16_t>(number_ % UINT16_MAX + 1);  // Distinguishes streams in lists.
+    peer.address = kLoopback;
+    peer.port = static_cast<uint16_t>(number_ % UINT16_MAX + 1);  // Distinguishes streams in logs.
+    peer.local_address = broker_.config().node_name;              // See broker::IsInProcess().
     peer.is_loopback = true;
     connection_ =
         broker_.on(shard_).NewClient<broker::amqp091::Connection>(peer, [weak = weak_from_this()] {

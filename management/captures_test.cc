@@ -47,6 +47,9 @@ const std::set<std::string>& FieldsLeftOut() {
       "queue_slave_procs", "recoverable_slaves", "slave_nodes", "synchronised_slave_nodes",
       // Removed from newer versions of RabbitMQ.
       "release_series_support_status", "single_active_consumer_ctag",
+      // Resources of a node that are not sampled, so that their rates are unknown.
+      "fd_used_details", "sockets_used_details", "proc_used_details", "io_write_count_details",
+      "io_write_bytes_details", "io_sync_count_details",
       // Not counted for each object.
       "message_stats", "idle_since", "recv_cnt", "send_cnt", "recv_oct", "recv_oct_details",
       "send_oct", "send_oct_details"};

@@ -45,7 +45,19 @@ Each node answers for the whole cluster. This page is generated from the routes 
 - For health checks, the column *function* contains a statement. The status is 200 if it is true, and otherwise 503 with
   the reason.
 - While a node is down or does not answer, responses lack its connections and the counts of its queues. The response
-  header `x-warren-missing-nodes` then lists such nodes.
+  header `x-warren-missing-nodes` then lists such nodes, and so does `missing_nodes` in `/api/overview`.
+- `why_not_ready` in `/api/overview` is present while the answering node refuses clients, and gives the reason.
+
+**Unknown values** are absent.
+
+- A queue without a reachable leader has no counts. In `queue_totals` and in virtual hosts, `unknown_queues` is the number
+  of such queues, and the sums are those of the others. If no queue is known, the sums are absent.
+- `NAME_details` lacks a rate that is unknown, and the samples whose value is unknown or lacks a queue. Samples of
+  counters before `complete_since` lack a node that has started later.
+- A link that no reachable node runs has the state `unknown`, an empty `node`, and no counters.
+- Some fields describe RabbitMQ's runtime, and are constants for the sake of its tools: `run_queue`, `proc_total`,
+  `net_ticktime`, `partitions`, `statistics_db_event_queue`, `pending_raft_commands`, and the parts of a node's `memory`.
+
 **Versions of RabbitMQ.** Where they differ, Warren follows 4.3. The exceptions keep older clients working:
 
 - Warren keeps routes that 4.x has removed: `/api/auth`, the health check `node-is-mirror-sync-critical`, and the

@@ -47,8 +47,10 @@ warren_library(
     node_evacuation.cc
     node_removal.cc
     preview.cc
+    queue_census.cc
     queue_facts.cc
     queue_requests.cc
+    queue_totals.cc
     queues.cc
     recent.cc
     recovery.cc
@@ -76,6 +78,6 @@ warren_library(
 
 warren_test(
   NAME operations_tests
-  SOURCES recent_test.cc diagnosis/rule_test.cc
+  SOURCES recent_test.cc diagnosis/rule_test.cc queue_totals_test.cc
     recovery_plan_test.cc samples_test.cc stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
   DEPS warren::operations warren::log_disk_testing warren::test_support)

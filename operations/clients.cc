@@ -6,9 +6,8 @@
 #include <tuple>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
-
 #include "broker/client_id.h"
+#include "broker/ports/connection_name.h"
 #include "operations/recent.h"
 #include "operations/reporter.h"
 #include "operations/trends.h"
@@ -18,14 +17,16 @@ namespace warren::operations {
 api::Connection ToRow(const broker::ConnectionRow& connection, const std::string& node) {
   api::Connection row;
   row.set_pid(broker::ConnectionPid(node, connection.id));
-  row.set_name(broker::NameOf(connection.peer));
+  row.set_name(broker::ConnectionName(connection.peer, connection.id));
   row.set_state(std::string(connection.state));
   row.set_user(connection.user);
   row.set_vhost(connection.vhost);
-  row.set_peer_host(connection.peer.address);
-  row.set_peer_port(connection.peer.port);
-  row.set_host(connection.peer.local_address);
-  row.set_port(connection.peer.local_port);
+  if (!broker::IsInProcess(connection.peer)) {
+    row.set_peer_host(connection.peer.address);
+    row.set_peer_port(connection.peer.port);
+    row.set_host(connection.peer.local_address);
+    row.set_port(connection.peer.local_port);
+  }
   row.set_protocol(connection.protocol);
   row.set_auth_mechanism(connection.mechanism);
   row.set_ssl(connection.peer.tls);
@@ -52,7 +53,7 @@ api::Channel ToRow(const broker::ChannelRow& channel, const std::string& node) {
   api::Channel row;
   row.set_pid(broker::ChannelPid(node, channel.connection, channel.number));
   row.set_connection(broker::ConnectionPid(node, channel.connection));
-  row.set_name(absl::StrCat(broker::NameOf(channel.peer), " (", channel.number, ")"));
+  row.set_name(broker::ChannelName(channel.peer, channel.connection, channel.number));
   row.set_number(channel.number);
   row.set_user(channel.user);
   row.set_vhost(channel.vhost);
@@ -112,6 +113,15 @@ void PutProgress(const broker::ConsumerRow& of, const Samples& samples,
                    seconds);
 }
 
+void PutClient(const Context& context, const broker::Peer& peer, uint64_t connection,
+               reports::Channel* channel) {
+  channel->set_node(context.name());
+  channel->set_connection_name(broker::ConnectionName(peer, connection));
+  if (broker::IsInProcess(peer)) return;
+  channel->set_peer_host(peer.address);
+  channel->set_peer_port(peer.port);
+}
+
 using ChannelKey = std::pair<uint64_t, uint16_t>;  // The connection's id, and the number.
 
 std::map<ChannelKey, reports::Channel> OwnChannels(const Context& context) {
@@ -119,10 +129,7 @@ std::map<ChannelKey, reports::Channel> OwnChannels(const Context& context) {
   for (const broker::ChannelRow& each : context.broker.ListChannels()) {
     reports::Channel& channel = channels[{each.connection, each.number}];
     *channel.mutable_row() = ToRow(each, context.name());
-    channel.set_node(context.name());
-    channel.set_connection_name(broker::NameOf(each.peer));
-    channel.set_peer_host(each.peer.address);
-    channel.set_peer_port(each.peer.port);
+    PutClient(context, each.peer, each.connection, &channel);
   }
   return channels;
 }
@@ -134,10 +141,7 @@ void AddChannelsOfStreamClients(const Context& context,
     if (each.stream_subscriptions.empty()) continue;
     reports::Channel& channel = (*channels)[{each.id, 0}];
     channel.mutable_row()->set_user(each.user);
-    channel.set_node(context.name());
-    channel.set_connection_name(broker::NameOf(each.peer));
-    channel.set_peer_host(each.peer.address);
-    channel.set_peer_port(each.peer.port);
+    PutClient(context, each.peer, each.id, &channel);
   }
 }
 

@@ -3,6 +3,10 @@
 #include <boost/json/serialize.hpp>
 #include <set>
 #include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 #include "base/status_macros.h"
 #include "federation/link_data.h"
@@ -76,10 +80,9 @@ api::Shovel ToRow(const links::LinkStatus& status, const std::string& node) {
   return row;
 }
 
-api::FederationLink ToLinkRow(const links::LinkStatus& status, const std::string& node) {
-  const auto& link = static_cast<const federation::FederationLink&>(*status.data);
+api::FederationLink DefinitionRow(const links::LinkId& id, const federation::FederationLink& link) {
   api::FederationLink row;
-  row.set_id(federation::ShortId(status.id));
+  row.set_id(federation::ShortId(id));
   row.set_vhost(link.vhost);
   if (link.kind == federation::Kind::kExchange) {
     row.set_type("exchange");
@@ -91,6 +94,12 @@ api::FederationLink ToLinkRow(const links::LinkStatus& status, const std::string
     row.set_upstream_queue(link.upstream.object);
   }
   row.set_upstream(link.upstream.name);
+  return row;
+}
+
+api::FederationLink ToLinkRow(const links::LinkStatus& status, const std::string& node) {
+  api::FederationLink row =
+      DefinitionRow(status.id, static_cast<const federation::FederationLink&>(*status.data));
   row.set_uri(status.source_uri);
   row.set_status(std::string(federation::StateOf(status)));
   row.set_last_changed(federation::TimeText(status.since));
@@ -104,25 +113,75 @@ api::FederationLink ToLinkRow(const links::LinkStatus& status, const std::string
   return row;
 }
 
-void AddStartingShovels(const Context& context, Report* report) {
-  std::set<std::pair<std::string, std::string>> running;
+// The state of the links that no node has reported.
+struct Unreported {
+  std::string state = "starting";
+  std::string why{};
+};
+
+Unreported ExplainUnreported(const Context& context, std::vector<std::string> missing) {
+  const MemberList members = context.Nodes();
+  for (const MemberList::Node& node : members.nodes()) {
+    if (!node.is_up) missing.push_back(node.name);
+  }
+  const std::string why = missing.empty()
+                              ? context.host.WhyNotReady()
+                              : absl::StrCat("no answer from ", absl::StrJoin(missing, ", "));
+  if (why.empty()) return {};
+  return {.state = "unknown",
+          .why = absl::StrCat("no node that ", context.name(), " reaches runs this link: ", why)};
+}
+
+void AddUnreportedShovels(const Context& context, const Unreported& unreported, Report* report) {
+  std::set<std::pair<std::string, std::string>> reported;
   for (const reports::Link& link : report->links())
-    running.emplace(link.shovel().vhost(), link.name());
+    reported.emplace(link.shovel().vhost(), link.name());
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   topology->ForEachVhost([&](const broker::VhostView& vhost) {
     vhost.ForEachParameter(shovel::kComponent, [&](const cluster::Parameter& definition) {
-      if (running.contains({definition.vhost, definition.name})) return;
+      if (reported.contains({definition.vhost, definition.name})) return;
       reports::Link& link = *report->add_links();
       link.set_name(definition.name);
       api::Shovel& row = *link.mutable_shovel();
       row.set_name(definition.name);
       row.set_vhost(definition.vhost);
       row.set_type(shovel::kDynamic);
-      row.set_state("starting");
-      link.mutable_description()->set_text(boost::json::serialize(
-          shovel::StartingJson(definition, context.name(), context.clock.WallNow())));
+      row.set_state(unreported.state);
+      row.set_termination_reason(unreported.why);
+      boost::json::object description = shovel::DefinitionJson(definition);
+      description["state"] = unreported.state;
+      if (!unreported.why.empty()) description["reason"] = unreported.why;
+      link.mutable_description()->set_text(boost::json::serialize(description));
     });
   });
+}
+
+void AddUnreportedFederationLinks(const Context& context, const Unreported& unreported,
+                                  Report* report) {
+  std::set<std::pair<std::string, std::string>> reported;
+  for (const reports::Link& link : report->links())
+    reported.emplace(link.federation().vhost(), link.name());
+  // These links are only listed, so they need no bindings and no name of the cluster.
+  federation::FederationProvider provider(
+      {.cluster_name = [](const broker::Topology&) { return std::string(); },
+       .find_bindings =
+           [](const std::string&, const std::string&) {
+             return federation::FederationProvider::Bindings();
+           },
+       .observe_demand = nullptr});
+  for (const links::LinkSpec& spec : provider.List(context.broker.topology())) {
+    if (reported.contains({spec.id.vhost, spec.id.name})) continue;
+    const auto& definition = static_cast<const federation::FederationLink&>(*spec.data);
+    reports::Link& link = *report->add_links();
+    link.set_name(spec.id.name);
+    api::FederationLink& row = *link.mutable_federation() = DefinitionRow(spec.id, definition);
+    row.set_status(unreported.state);
+    row.set_error(unreported.why);
+    boost::json::object description = federation::DefinitionJson(spec.id, definition);
+    description["status"] = unreported.state;
+    if (!unreported.why.empty()) description["error"] = unreported.why;
+    link.mutable_description()->set_text(boost::json::serialize(description));
+  }
 }
 
 }  // namespace
@@ -188,9 +247,11 @@ Report ListLinks(const Context& context, std::string_view component) {
   Question question;
   question.set_topic(Question::LINKS);
   question.set_component(std::string(component));
-  Report report = context.AskAll(question).all;
-  if (component == shovel::kComponent) AddStartingShovels(context, &report);
-  return report;
+  ClusterReport report = context.AskAll(question);
+  const auto add =
+      component == shovel::kComponent ? AddUnreportedShovels : AddUnreportedFederationLinks;
+  add(context, ExplainUnreported(context, std::move(report.missing)), &report.all);
+  return std::move(report.all);
 }
 
 bool RestartLink(const Context& context, const links::LinkId& id, const std::string& node) {

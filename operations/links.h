@@ -12,8 +12,9 @@
 
 namespace warren::operations {
 
-// Returns the links of a component in Report::links. Dynamic shovels that no node runs at the
-// moment are listed as starting.
+// Returns the links of a component in Report::links. A link that is defined, but that no node
+// reports, has no node and no counters. Its state is "starting" if all nodes are in service, and
+// otherwise "unknown".
 Report ListLinks(const Context& context, std::string_view component);
 // Returns the links of this node; none if their thread is stuck.
 LinkSamples SampleLinks(const Host& host);

@@ -49,6 +49,27 @@ void PutLengths(const broker::Totals& totals, const Trends& trends, reports::Nod
   put("messages_unacknowledged", &broker::QueueSums::unacknowledged);
 }
 
+void PutCensus(const QueueCensus& census, const Trends& trends, reports::Node* node) {
+  const auto put = [&](const char* name, uint64_t QueueCensus::*queues) {
+    trends.Put(
+        name, census.*queues,
+        [queues](const Sample& sample) { return static_cast<double>(sample.census.*queues); },
+        node->mutable_census());
+  };
+  put("counted", &QueueCensus::counted);
+  put("expected", &QueueCensus::expected);
+}
+
+// Unlike Totals::connections, and like the lists of the HTTP API, omits clients that are still
+// logging in.
+uint64_t CountOpenConnections(const Context& context) {
+  uint64_t connections = 0;
+  for (const broker::NamedCount& each : context.broker.core().shared().counts.All()) {
+    if (each.kind == broker::NamedCount::Kind::kVhost) connections += each.connections;
+  }
+  return connections;
+}
+
 void PutLogins(const Context& context, const broker::Totals& totals, reports::Node* node) {
   std::map<std::string_view, LoginCounts> all = {{"amqp091", {}}};
   for (const auto& [protocol, counters] : totals.by_protocol)
@@ -82,7 +103,9 @@ void PutResources(const Context& context, const broker::Totals& totals, const Tr
         {"io_write_count", log.rounds},
         {"io_write_bytes", log.bytes_written},
         {"io_sync_count", log.syncs}}) {
-    CounterNamed(name, node->mutable_resources()).set_value(value);
+    Counter& counter = CounterNamed(name, node->mutable_resources());
+    counter.set_value(value);
+    counter.set_is_rate_unknown(true);  // The samples do not contain it.
   }
   node->set_descriptors_max(descriptors.limit);
   const bool has_limit = totals.limits.memory_used_max != UINT64_MAX;
@@ -169,7 +192,7 @@ absl::Status ReportNode(const Context& context, const Question& question, Report
   for (api::Alarm& alarm : OwnAlarms(context, totals.alarms)) *node.add_alarms() = std::move(alarm);
   for (api::Listener& each : context.host.Listeners(Host::Expiry::kOmit))
     *node.add_listeners() = std::move(each);
-  node.set_connections(totals.connections);
+  node.set_connections(CountOpenConnections(context));
   node.set_channels(totals.channels);
   node.set_consumers(totals.of_queues.consumers);
   const bool is_whole = question.topic() == Question::NODE;
@@ -177,7 +200,9 @@ absl::Status ReportNode(const Context& context, const Question& question, Report
   const Trends rates = Trends::OfNode(context, is_whole ? ranges.resources() : ranges.messages());
   PutCounters(kChurn, totals, rates, node.mutable_churn());
   PutCounters(kMessageCounters, totals, rates, node.mutable_messages());
-  PutLengths(totals, Trends::OfNode(context, ranges.lengths()), &node);
+  const Trends lengths = Trends::OfNode(context, ranges.lengths());
+  PutLengths(totals, lengths, &node);
+  if (!is_whole) PutCensus(context.reporter.statistics().CurrentCensus(), lengths, &node);
   PutLogins(context, totals, &node);
   *node.mutable_load() = LoadOf(*context.reporter.statistics().node_samples());
   if (!is_whole) return absl::OkStatus();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 
 #include "base/status_macros.h"
 #include "broker/client_id.h"
@@ -153,7 +154,10 @@ absl::Status ReportQueues(const Context& context, const Question& question, Repo
     for (const cluster::NodeId member : row.stalled) state.add_stalled(member.value());
     const auto put = [&](const char* name, uint64_t Sample::QueueLengths::*length) {
       const auto earlier = [&](const Sample& sample) {
-        return ValueIn(sample.queues, row.queue->group, length);
+        const cluster::GroupId group = row.queue->group;
+        const bool was_not_led = group <= sample.newest_queue && !sample.queues.contains(group);
+        return was_not_led ? std::numeric_limits<double>::quiet_NaN()
+                           : ValueIn(sample.queues, group, length);
       };
       if (!trends.IsFlat(earlier)) trends.Put(name, 0, earlier, state.mutable_trends());
     };
@@ -239,18 +243,6 @@ const reports::QueueState* QueueFigures::StateOf(const cluster::Queue& queue) co
   }
   const auto found = states_.find(queue.group.value());
   return found == states_.end() ? nullptr : found->second;
-}
-
-void QueueFigures::AddLengths(const cluster::Queue& queue, Counters* sums) const {
-  const reports::QueueState* const state = StateOf(queue);
-  if (state == nullptr) return;
-  for (const auto& [name, value] : {std::pair("messages", state->messages()),
-                                    {"messages_ready", state->ready()},
-                                    {"messages_unacknowledged", state->unacknowledged()}}) {
-    Counter& sum = CounterNamed(name, sums);
-    sum.set_value(sum.value() + value);
-  }
-  Add(state->trends(), sums);
 }
 
 void QueueFigures::AddTraffic(const cluster::Queue& queue, Counters* sums) const {

@@ -28,8 +28,7 @@ class QueueFigures {
 
   // Null: the queue has no leader, or the leader's node did not answer.
   const reports::QueueState* StateOf(const cluster::Queue& queue) const;
-  // These add to the sums. They add nothing for objects that are down, or were never used.
-  void AddLengths(const cluster::Queue& queue, Counters* sums) const;
+  // These add to the sums. They add nothing for objects that were never used.
   void AddTraffic(const cluster::Queue& queue, Counters* sums) const;
   void AddTraffic(const cluster::Exchange& exchange, Counters* sums) const;
   void AddTraffic(const broker::VhostView& vhost, Counters* sums) const;

@@ -18,6 +18,7 @@
 
 #include "broker/broker.h"
 #include "operations/load_meter.h"
+#include "operations/queue_census.h"
 
 namespace warren::operations {
 
@@ -68,6 +69,8 @@ struct Sample {
   broker::Totals totals;
   LoadCounters load;
   std::optional<uint64_t> max_offset_lag;  // Of this node's consumers of streams.
+  QueueCensus census;
+  cluster::GroupId newest_queue;  // Queues with a higher group did not exist yet.
 
   // Counters and gauges of each object.
   struct QueueLengths {

@@ -88,7 +88,11 @@ void Statistics::TakeSample() {
   sample.load = load_meter_.Measure();
   sample.totals = broker_.Collect();
   std::vector<uint64_t> ages;
-  for (const broker::QueueRow& row : broker_.ListQueues()) {
+  const std::vector<broker::QueueRow> queues = broker_.ListQueues();
+  const std::shared_ptr<const broker::Topology> topology = broker_.topology();
+  sample.census = TakeCensus(queues, *topology, CurrentlyExpected());
+  sample.newest_queue = NewestQueue(*topology, NewestSampledQueue());
+  for (const broker::QueueRow& row : queues) {
     if (!row.serves) continue;
     sample.queues[row.queue->group] = {.messages = row.counts.total(),
                                        .ready = row.counts.ready,
@@ -110,6 +114,8 @@ void Statistics::TakeSample() {
   node_sample.time = sample.time;
   node_sample.totals = sample.totals;
   node_sample.load = sample.load;
+  node_sample.census = sample.census;
+  node_sample.newest_queue = sample.newest_queue;
   // The new lists are made before the mutex is locked, and the old ones are destroyed after it is
   // unlocked. Only one thread at a time takes samples.
   std::shared_ptr<const Samples> of_node =
@@ -127,17 +133,30 @@ void Statistics::TakeSample() {
   if (observer_) observer_(newest);
 }
 
-broker::Totals Statistics::CurrentTotals() const {
-  std::optional<broker::QueueSums> sums;
-  {
-    const absl::MutexLock lock(&mutex_);
-    const bool is_recent = !node_samples_->empty() && clock_.Now() - sampled_at_ <= kSumsAgeMax;
-    if (is_recent && node_samples_->back()->totals.groups > replicas_visited_max_) {
-      sums = node_samples_->back()->totals.of_queues;
-    }
-  }
-  return sums ? broker_.Collect(*sums) : broker_.Collect();
+std::shared_ptr<const Sample> Statistics::SampleInsteadOfVisit() const {
+  const absl::MutexLock lock(&mutex_);
+  const bool is_recent = !node_samples_->empty() && clock_.Now() - sampled_at_ <= kSumsAgeMax;
+  if (!is_recent || node_samples_->back()->totals.groups <= replicas_visited_max_) return nullptr;
+  return node_samples_->back();
 }
+
+broker::Totals Statistics::CurrentTotals() const {
+  const std::shared_ptr<const Sample> sample = SampleInsteadOfVisit();
+  return sample == nullptr ? broker_.Collect() : broker_.Collect(sample->totals.of_queues);
+}
+
+QueueCensus Statistics::CurrentCensus() const {
+  if (const std::shared_ptr<const Sample> sample = SampleInsteadOfVisit()) return sample->census;
+  const std::vector<broker::QueueRow> queues = broker_.ListQueues();
+  return TakeCensus(queues, *broker_.topology(), CurrentlyExpected());
+}
+
+cluster::GroupId Statistics::NewestSampledQueue() const {
+  const absl::MutexLock lock(&mutex_);
+  return node_samples_->empty() ? cluster::GroupId() : node_samples_->back()->newest_queue;
+}
+
+ExpectedQueues Statistics::CurrentlyExpected() const { return {&broker_, NewestSampledQueue()}; }
 
 base::Histogram Statistics::message_ages() const {
   const absl::MutexLock lock(&mutex_);

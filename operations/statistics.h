@@ -49,6 +49,8 @@ class Statistics {
   // sums of the queues from the last sample, unless that sample is older than kSumsAgeMax. So a
   // request for metrics does not visit thousands of queues. All other numbers are current.
   broker::Totals CurrentTotals() const;
+  QueueCensus CurrentCensus() const;  // As old as the sums of CurrentTotals().
+  ExpectedQueues CurrentlyExpected() const;
   // Returns samples of the last day. They only contain the counters of the whole node.
   std::shared_ptr<const Samples> node_samples() const;
   // Returns samples of the last hour, which also contain the counters of each queue, connection and
@@ -59,6 +61,10 @@ class Statistics {
   base::Histogram message_ages() const;
 
  private:
+  // Returns the last sample if it replaces a visit of all queues; otherwise null.
+  std::shared_ptr<const Sample> SampleInsteadOfVisit() const;
+  cluster::GroupId NewestSampledQueue() const;
+
   broker::Broker& broker_;
   const base::Clock& clock_;
   const uint64_t replicas_visited_max_;

@@ -1,10 +1,52 @@
 #include "operations/trends.h"
 
+#include <algorithm>
+#include <cmath>
+#include <functional>
 #include <iterator>
+#include <limits>
+#include <map>
+#include <utility>
 
 #include "operations/reporter.h"
 
 namespace warren::operations {
+namespace {
+
+// The counter may come from another node.
+bool HasValidSamples(const Counter& counter) {
+  return !counter.times().empty() && counter.times_size() == counter.samples_size() &&
+         std::adjacent_find(counter.times().begin(), counter.times().end(), std::less_equal<>()) ==
+             counter.times().end();
+}
+
+// Requires: both have samples.
+void AddSamples(const Counter& counter, Counter* sum) {
+  const int64_t newest = std::min(sum->times(0), counter.times(0));
+  const int64_t begin = *sum->times().rbegin();
+  const int64_t other_begin = *counter.times().rbegin();
+  if (begin != other_begin)
+    sum->set_complete_since(std::max({sum->complete_since(), begin, other_begin}));
+  std::map<int64_t, int64_t, std::greater<>> merged;
+  for (const Counter* const part : {&std::as_const(*sum), &counter}) {
+    for (int i = 0; i < part->times_size(); ++i) {
+      if (part->times(i) > newest) continue;
+      int64_t& total = merged[part->times(i)];
+      if (total < 0 || part->samples(i) < 0 ||
+          __builtin_add_overflow(total, part->samples(i), &total)) {
+        total = kUnknownSample;
+      }
+    }
+  }
+  sum->clear_times();
+  sum->clear_samples();
+  for (const auto& [time, total] : merged) {
+    sum->add_times(time);
+    sum->add_samples(total);
+  }
+}
+
+}  // namespace
 
 bool IsValid(const reports::SampleRange& range) {
   constexpr int64_t kSamplesMax = 1000;
@@ -26,7 +68,8 @@ Trends Trends::OfObjects(const Context& context, const reports::SampleRange& ran
 }
 
 double Trends::LatestRate(ValueFn value) const {
-  if (samples_->size() < 2) return 0;
+  if (samples_->empty()) return std::numeric_limits<double>::quiet_NaN();  // Statistics are off.
+  if (samples_->size() == 1) return 0;  // The node has just started.
   const Sample& before = *(*samples_)[samples_->size() - 2];
   const Sample& now = *samples_->back();
   return (value(now) - value(before)) / absl::ToDoubleSeconds(now.time - before.time);
@@ -35,29 +78,25 @@ double Trends::LatestRate(ValueFn value) const {
 // The times are multiples of the interval. There is always one sample, also just after the start.
 void Trends::PutSamples(ValueFn value, Counter* counter) const {
   const int64_t end = absl::ToUnixSeconds(samples_->back()->time) / interval_ * interval_;
-  double sum = 0;
   auto sample = std::prev(samples_->end());
   for (int64_t back = 0; back <= age_ / interval_; ++back) {
     const int64_t time = end - back * interval_;
     while (sample != samples_->begin() && absl::ToUnixSeconds((*sample)->time) > time) --sample;
     if (back > 0 && absl::ToUnixSeconds((*sample)->time) > time) break;
     const double number = value(**sample);
-    sum += number;
     counter->add_times(time);
-    counter->add_samples(static_cast<int64_t>(number));
+    counter->add_samples(std::isnan(number) ? kUnknownSample : static_cast<int64_t>(number));
   }
-  const int last = counter->samples_size() - 1;
-  counter->set_average(sum / counter->samples_size());
-  if (last == 0) return;
-  counter->set_average_rate(static_cast<double>(counter->samples(0) - counter->samples(last)) /
-                            static_cast<double>(end - counter->times(last)));
+  UpdateAverages(counter);
 }
 
 void Trends::Put(const char* name, uint64_t value, ValueFn earlier, Counters* counters) const {
   Counter* const counter = counters->Add();
   counter->set_name(name);
   counter->set_value(value);
-  counter->set_rate(LatestRate(earlier));
+  const double rate = LatestRate(earlier);
+  counter->set_is_rate_unknown(std::isnan(rate));
+  if (!std::isnan(rate)) counter->set_rate(rate);
   if (HasSamples()) PutSamples(earlier, counter);
 }
 
@@ -70,24 +109,39 @@ Counter& CounterNamed(std::string_view name, Counters* counters) {
   return added;
 }
 
+void UpdateAverages(Counter* counter) {
+  double sum = 0;
+  int known = 0;
+  int newest = 0;
+  int oldest = 0;
+  for (int i = 0; i < counter->samples_size(); ++i) {
+    if (counter->samples(i) == kUnknownSample) continue;
+    sum += static_cast<double>(counter->samples(i));
+    if (known++ == 0) newest = i;
+    if (i == newest || counter->times(i) >= counter->complete_since()) oldest = i;
+  }
+  counter->set_average(known == 0 ? 0 : sum / known);
+  counter->clear_average_rate();
+  if (newest == oldest) return;
+  const auto growth =
+      static_cast<double>(counter->samples(newest)) - static_cast<double>(counter->samples(oldest));
+  counter->set_average_rate(growth / (static_cast<double>(counter->times(newest)) -
+                                      static_cast<double>(counter->times(oldest))));
+}
+
 void Add(const Counter& counter, Counter* sum) {
   sum->set_value(sum->value() + counter.value());
   sum->set_rate(sum->rate() + counter.rate());
-  if (counter.times_size() != counter.samples_size()) return;
-  sum->set_average(sum->average() + counter.average());
-  sum->set_average_rate(sum->average_rate() + counter.average_rate());
+  sum->set_is_rate_unknown(sum->is_rate_unknown() || counter.is_rate_unknown());
+  if (!HasValidSamples(counter)) return;
+  sum->set_complete_since(std::max(sum->complete_since(), counter.complete_since()));
   if (sum->times().empty()) {
     *sum->mutable_times() = counter.times();
     *sum->mutable_samples() = counter.samples();
-    return;
+  } else {
+    AddSamples(counter, sum);
   }
-  for (int to = 0, from = 0; to < sum->times_size() && from < counter.times_size();) {
-    const int64_t time = sum->times(to);
-    const int64_t other = counter.times(from);
-    if (time == other) sum->set_samples(to, sum->samples(to) + counter.samples(from));
-    if (time >= other) ++to;
-    if (other >= time) ++from;
-  }
+  UpdateAverages(sum);
 }
 
 void Add(const Counters& counters, Counters* sums) {

@@ -14,6 +14,8 @@ namespace warren::operations {
 using reports::Counter;
 using Counters = google::protobuf::RepeatedPtrField<Counter>;
 
+inline constexpr int64_t kUnknownSample = -1;  // In Counter::samples.
+
 // Computes rates and samples of this node. All nodes choose the same times, so they can be added.
 class Trends {
  public:
@@ -26,13 +28,14 @@ class Trends {
   static Trends OfObjects(const Context& context, const reports::SampleRange& range,
                           size_t objects);
 
-  using ValueFn = absl::FunctionRef<double(const Sample&)>;  // The value in a sample.
+  // Returns the value in a sample, or NaN if the sample does not have it.
+  using ValueFn = absl::FunctionRef<double(const Sample&)>;
   void Put(const char* name, uint64_t value, ValueFn earlier, Counters* counters) const;
   bool IsFlat(ValueFn earlier) const { return !HasSamples() && LatestRate(earlier) == 0; }
 
  private:
   bool HasSamples() const { return interval_ > 0 && !samples_->empty(); }
-  double LatestRate(ValueFn value) const;
+  double LatestRate(ValueFn value) const;  // NaN: unknown.
   void PutSamples(ValueFn value, Counter* counter) const;
 
   const std::shared_ptr<const Samples> samples_;
@@ -45,7 +48,10 @@ bool IsValid(const reports::SampleRange& range);
 
 // Returns the counter with this name; adds it if it is missing.
 Counter& CounterNamed(std::string_view name, Counters* counters);
-// Samples at times that `sum` does not have are dropped, unless it has none.
+// Sets the averages after the samples were changed.
+void UpdateAverages(Counter* counter);
+// An unknown rate or sample makes that of the sum unknown. The samples of the sum end with the part
+// that ends first, and begin with the part that begins first: see Counter::complete_since.
 void Add(const Counter& counter, Counter* sum);
 void Add(const Counters& counters, Counters* sums);
 

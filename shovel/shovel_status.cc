@@ -96,11 +96,11 @@ json::object StatusJson(const links::LinkStatus& status, std::string_view node) 
   return row;
 }
 
-json::object StartingJson(const cluster::Parameter& definition, std::string_view node,
-                          absl::Time now) {
-  return {
-      {"name", Text(definition.name)},    {"node", Text(node)}, {"state", "starting"},
-      {"timestamp", Text(TimeText(now))}, {"type", "dynamic"},  {"vhost", Text(definition.vhost)}};
+json::object DefinitionJson(const cluster::Parameter& definition) {
+  return {{"name", Text(definition.name)},
+          {"node", ""},
+          {"type", Text(kDynamic)},
+          {"vhost", Text(definition.vhost)}};
 }
 
 }  // namespace warren::shovel

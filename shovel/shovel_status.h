@@ -22,8 +22,7 @@ std::string TimeText(absl::Time time);
 
 // Returns the status of a shovel that `node` runs. URIs are without credentials.
 boost::json::object StatusJson(const links::LinkStatus& status, std::string_view node);
-// Returns the status of a shovel that is defined but that no node runs yet.
-boost::json::object StartingJson(const cluster::Parameter& definition, std::string_view node,
-                                 absl::Time now);
+// Returns the fields of a shovel that are known although no node runs it.
+boost::json::object DefinitionJson(const cluster::Parameter& definition);
 
 }  // namespace warren::shovel

@@ -4,6 +4,7 @@
 #include "absl/strings/str_replace.h"
 
 #include "base/text.h"
+#include "broker/ports/connection_name.h"
 
 namespace warren::broker {
 
@@ -54,7 +55,7 @@ void ConnectionEvents::OnLogin(const Client& client, std::string_view mechanism)
   if (!exchange_->HasListeners()) return;
   amqp::Table table = Ends(client);
   table.Set("name", client.user());
-  table.Set("connection_name", NameOf(client.peer()));
+  table.Set("connection_name", ConnectionName(client.peer(), client.id()));
   table.Set("connection_type", "network");
   table.Set("auth_mechanism", mechanism);
   Publish("user.authentication.success", std::move(table), client);
@@ -65,7 +66,7 @@ void ConnectionEvents::OnLoginRefused(const Client& client, std::string_view use
   if (!exchange_->HasListeners()) return;
   amqp::Table table = Ends(client);
   table.Set("name", user);
-  table.Set("connection_name", NameOf(client.peer()));
+  table.Set("connection_name", ConnectionName(client.peer(), client.id()));
   table.Set("connection_type", "network");
   table.Set("error", why);
   exchange_->Publish({.name = "user.authentication.failure", .properties = std::move(table)});
@@ -75,7 +76,7 @@ void ConnectionEvents::OnOpened(const Client& client, absl::Time now) {
   if (!exchange_->HasListeners()) return;
   const ConnectionRow row = client.Describe();
   amqp::Table table = Ends(client);
-  table.Set("name", NameOf(client.peer()));
+  table.Set("name", ConnectionName(client.peer(), client.id()));
   table.Set("pid", Pid(client));
   table.Set("node", node_);
   table.Set("type", "network");
@@ -92,7 +93,7 @@ void ConnectionEvents::OnOpened(const Client& client, absl::Time now) {
 void ConnectionEvents::OnClosed(const Client& client) {
   if (!exchange_->HasListeners()) return;
   Publish("connection.closed",
-          {{"name", NameOf(client.peer())},
+          {{"name", ConnectionName(client.peer(), client.id())},
            {"pid", Pid(client)},
            {"node", node_},
            {"user", client.user()},
@@ -107,7 +108,7 @@ void ConnectionEvents::PublishChannelEvent(std::string_view name, const Client& 
                                            uint16_t channel) {
   if (!exchange_->HasListeners()) return;
   Publish(std::string(name),
-          {{"name", absl::StrCat(NameOf(client.peer()), " (", channel, ")")},
+          {{"name", ChannelName(client.peer(), client.id(), channel)},
            {"pid", Pid(client, channel)},
            {"connection", Pid(client)},
            {"number", int64_t{channel}},

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "amqp/properties.h"
+#include "broker/ports/connection_name.h"
 
 namespace warren::broker {
 namespace {
@@ -94,7 +95,7 @@ amqp::Table Firehose::Describe(const TracedMessage& message) const {
           {"properties", ToTable(amqp::Properties::DecodeValid(message.properties))},
           {"node", node_},
           {"vhost", message.client->vhost()},
-          {"connection", NameOf(message.client->peer())},
+          {"connection", ConnectionName(message.client->peer(), message.client->id())},
           {"channel", int32_t{message.channel}},
           {"user", message.client->user()}};
 }

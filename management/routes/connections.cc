@@ -20,13 +20,9 @@ using net::HttpResponse;
 json::object ClientToJson(const reports::Connection& connection) {
   const api::Connection& row = connection.row();
   json::object object{{"name", Text(row.name())},
-                      {"peer_host", Text(row.peer_host())},
-                      {"peer_port", row.peer_port()},
                       {"pid", Text(row.pid())},
                       {"node", Text(row.node())},
                       {"protocol", Text(row.protocol())},
-                      {"host", Text(row.host())},
-                      {"port", row.port()},
                       {"user", Text(row.user())},
                       {"user_who_performed_action", Text(row.user())},
                       {"vhost", Text(row.vhost())},
@@ -43,8 +39,14 @@ json::object ClientToJson(const reports::Connection& connection) {
                       {"user_provided_name", Text(row.user_provided_name())},
                       {"connected_at", row.connected_at()},
                       {"send_pend", row.send_pend()},
-                      {"type", "network"},
+                      {"type", row.peer_host().empty() ? "direct" : "network"},
                       {"client_properties", ParseObject(row.client_properties().text())}};
+  if (!row.peer_host().empty()) {
+    object.insert({{"peer_host", Text(row.peer_host())},
+                   {"peer_port", row.peer_port()},
+                   {"host", Text(row.host())},
+                   {"port", row.port()}});
+  }
   for (const char* const name :
        {"ssl_hash", "ssl_key_exchange", "peer_cert_issuer", "peer_cert_validity"})
     object[name] = "";

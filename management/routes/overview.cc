@@ -15,6 +15,7 @@
 #include "management/routes/queue_rows.h"
 #include "management/routes/versions.h"
 #include "operations/replicas.h"
+#include "operations/reporter.h"
 
 namespace warren::management {
 namespace {
@@ -39,6 +40,8 @@ json::object CommonFields(const Context& context) {
   overview["product_name"] = "Warren";
   overview["product_version"] = Text(facts.version);
   overview["cluster_name"] = Text(context.ClusterName());
+  const std::string why_not_ready = context.host.WhyNotReady();
+  if (!why_not_ready.empty()) overview["why_not_ready"] = Text(why_not_ready);
   overview["rates_mode"] = "basic";
   overview["disable_stats"] = !facts.has_statistics;
   overview["enable_queue_totals"] = false;
@@ -61,26 +64,22 @@ json::object CommonFields(const Context& context) {
 
 struct Sums {
   Counters messages;
-  Counters lengths = NoLengths();
+  operations::QueueTotals queues;
   uint64_t connections = 0;
   uint64_t channels = 0;
-  uint64_t consumers = 0;
 };
 
 // Without monitoring rights, users only see the totals of their vhosts, and their own clients.
 Sums OwnSums(const Context& context, const Request& request, const VisibleVhosts& visible) {
   Sums sums;
   const operations::QueueFigures figures = FiguresFor(context, request);
-  for (const broker::VhostView* const vhost : visible.vhosts()) {
-    vhost->ForEachQueue([&](const broker::QueuePointer& queue) {
-      figures.AddLengths(*queue, &sums.lengths);
-      if (const auto* const state = figures.StateOf(*queue)) sums.consumers += state->consumers();
-    });
+  sums.queues = operations::TotalsOfVhosts(
+      figures, context.reporter.statistics().CurrentlyExpected(), visible.vhosts());
+  for (const broker::VhostView* const vhost : visible.vhosts())
     figures.AddTraffic(*vhost, &sums.messages);
-  }
   const auto count_own = [&request](const auto& rows) {
     return static_cast<uint64_t>(std::count_if(rows.begin(), rows.end(), [&](const auto& each) {
-      return each.row().user() == request.caller.user;
+      return each.row().user() == request.caller.user && !each.row().vhost().empty();
     }));
   };
   sums.connections = count_own(context.AskAll(Question::CONNECTIONS).all.connections());
@@ -93,6 +92,7 @@ HttpResponse GetOverview(const Context& context, const Request& request) {
   const VisibleVhosts visible(context, request);
   const operations::ClusterReport totals = context.AskAll(Question::TOTALS, request.sample_ranges);
   Sums sums;
+  sums.queues = operations::TotalsOfCluster(totals.all);
   Counters churn;
   json::array listeners;
   json::array contexts;
@@ -100,10 +100,8 @@ HttpResponse GetOverview(const Context& context, const Request& request) {
   for (const reports::Node& node : totals.all.nodes()) {
     operations::Add(node.churn(), &churn);
     operations::Add(node.messages(), &sums.messages);
-    operations::Add(node.lengths(), &sums.lengths);
     sums.connections += node.connections();
     sums.channels += node.channels();
-    sums.consumers += node.consumers();
     PutListeners(node, &listeners, &contexts);
     if (node.load().has_confirm_latency_ms())
       confirm_ms = std::max(confirm_ms.value_or(0), node.load().confirm_latency_ms());
@@ -124,12 +122,14 @@ HttpResponse GetOverview(const Context& context, const Request& request) {
   }
   overview["churn_rates"] = ToJson(churn);
   overview["message_stats"] = ToJson(sums.messages);
-  overview["queue_totals"] = ToJson(sums.lengths);
-  overview["object_totals"] = json::object{{"connections", sums.connections},
-                                           {"channels", sums.channels},
-                                           {"consumers", sums.consumers},
-                                           {"queues", queues},
-                                           {"exchanges", exchanges}};
+  overview["queue_totals"] = ToJson(sums.queues);
+  json::object objects{{"connections", sums.connections},
+                       {"channels", sums.channels},
+                       {"queues", queues},
+                       {"exchanges", exchanges}};
+  if (sums.queues.consumers) objects["consumers"] = *sums.queues.consumers;
+  overview["object_totals"] = std::move(objects);
+  if (!context.missing_nodes->empty()) overview["missing_nodes"] = Texts(*context.missing_nodes);
   return AnswerObject(request, overview);
 }
 

@@ -21,11 +21,12 @@ void PutLengths(const reports::QueueState& state, cluster::Durability durability
   };
   const auto put_trend = [&](std::string_view name, std::string_view details, uint64_t value) {
     put(name, value);
-    fields->Put(details, [&] {
-      const auto found = std::find_if(state.trends().begin(), state.trends().end(),
-                                      [name](const auto& each) { return each.name() == name; });
-      return DetailsOf(found == state.trends().end() ? operations::Counter() : *found);
-    });
+    const auto found = std::find_if(state.trends().begin(), state.trends().end(),
+                                    [name](const auto& each) { return each.name() == name; });
+    // The leader omits the trend of a length that has not changed.
+    const operations::Counter& trend =
+        found == state.trends().end() ? operations::Counter::default_instance() : *found;
+    if (HasDetails(trend)) fields->Put(details, [&] { return DetailsOf(trend); });
   };
   put_trend("messages", "messages_details", state.messages());
   put_trend("messages_ready", "messages_ready_details", state.ready());
@@ -90,13 +91,6 @@ operations::QueueFigures FiguresFor(const Context& context, const Request& reque
                                     request.query.Get("columns").find("head_message_timestamp") !=
                                         std::string::npos);
   return operations::QueueFigures(context, question);
-}
-
-Counters NoLengths() {
-  Counters lengths;
-  for (const char* const name : {"messages", "messages_ready", "messages_unacknowledged"})
-    operations::CounterNamed(name, &lengths);
-  return lengths;
 }
 
 json::value QueueRows::SoleConsumerTag(const cluster::Queue& queue, bool is_exclusive) const {

@@ -44,7 +44,6 @@ json::object TrafficOf(const operations::QueueFigures& figures, const Object& ob
   figures.AddTraffic(object, &sums);
   return ToJson(sums);
 }
-Counters NoLengths();  // The three lengths of queues, with the value 0.
 
 // Creates the JSON object that describes a queue in responses. Borrows the arguments of the
 // constructor. If `only` is set, Make() must not be called for other queues.

@@ -10,22 +10,28 @@
 namespace warren::management {
 
 json::object DetailsOf(const operations::Counter& counter) {
-  json::object details{{"rate", counter.rate()}};
+  json::object details;
+  if (!counter.is_rate_unknown()) details["rate"] = counter.rate();
   if (counter.times().empty() || counter.times_size() != counter.samples_size()) return details;
-  details["avg"] = counter.average();
-  details["avg_rate"] = counter.average_rate();
-  json::array& samples = details["samples"].emplace_array();
+  json::array samples;
   for (int i = 0; i < counter.times_size(); ++i) {
+    if (counter.samples(i) == operations::kUnknownSample) continue;
     samples.push_back(
         json::object{{"sample", counter.samples(i)}, {"timestamp", counter.times(i) * 1000}});
   }
+  if (!samples.empty()) {
+    details["avg"] = counter.average();
+    details["avg_rate"] = counter.average_rate();
+  }
+  if (counter.complete_since() > 0) details["complete_since"] = counter.complete_since() * 1000;
+  details["samples"] = std::move(samples);
   return details;
 }
 
 void PutCounters(const Counters& counters, json::object* row) {
   const auto put = [row](const operations::Counter& counter) {
     (*row)[counter.name()] = counter.value();
-    (*row)[counter.name() + "_details"] = DetailsOf(counter);
+    if (HasDetails(counter)) (*row)[counter.name() + "_details"] = DetailsOf(counter);
   };
   operations::Counter deliveries;
   for (const operations::Counter& each : counters) {
@@ -44,6 +50,12 @@ json::object ToJson(const Counters& counters) {
   return row;
 }
 
+json::object ToJson(const operations::QueueTotals& totals) {
+  json::object row = ToJson(totals.lengths);
+  if (totals.unknown_queues > 0) row["unknown_queues"] = totals.unknown_queues;
+  return row;
+}
+
 json::object ParseObject(const std::string& text) {
   json::value value = cluster::ParseStoredJson(base::ToValidUtf8(text));
   return value.is_object() ? std::move(value.get_object()) : json::object();
@@ -59,6 +71,7 @@ json::object ToJson(const api::CriticalQueue& row) {
 }
 
 json::object PeerToJson(const std::string& name, const std::string& host, uint32_t port) {
+  if (host.empty()) return json::object{{"name", Text(name)}};  // A link in the node's process.
   return {{"name", Text(name)}, {"peer_host", Text(host)}, {"peer_port", port}};
 }
 

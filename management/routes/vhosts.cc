@@ -9,6 +9,7 @@
 #include "management/route.h"
 #include "management/routes/queue_rows.h"
 #include "operations/accounts.h"
+#include "operations/reporter.h"
 
 namespace warren::management {
 namespace {
@@ -18,7 +19,10 @@ using net::HttpResponse;
 class VhostRows {
  public:
   VhostRows(const Context& context, const Request& request)
-      : context_(context), nodes_(context.Nodes()), figures_(FiguresFor(context, request)) {}
+      : context_(context),
+        nodes_(context.Nodes()),
+        figures_(FiguresFor(context, request)),
+        expected_(context.reporter.statistics().CurrentlyExpected()) {}
 
   json::object Make(const broker::VhostView& view, const Columns& columns) const {
     const cluster::Vhost& vhost = view.record();
@@ -44,7 +48,7 @@ class VhostRows {
       }
       return state;
     });
-    if (columns.Has("messages") || columns.Has("messages_ready") ||
+    if (columns.Has("unknown_queues") || columns.Has("messages") || columns.Has("messages_ready") ||
         columns.Has("messages_unacknowledged") || columns.Has("messages_details") ||
         columns.Has("messages_ready_details") || columns.Has("messages_unacknowledged_details")) {
       PutLengths(view, &fields);
@@ -55,10 +59,7 @@ class VhostRows {
 
  private:
   void PutLengths(const broker::VhostView& view, Fields* fields) const {
-    Counters sums = NoLengths();
-    view.ForEachQueue(
-        [&](const broker::QueuePointer& queue) { figures_.AddLengths(*queue, &sums); });
-    json::object lengths = ToJson(sums);
+    json::object lengths = ToJson(operations::TotalsOfVhosts(figures_, expected_, {&view}));
     for (auto& field : lengths) {
       fields->Put({field.key().data(), field.key().size()}, std::move(field.value()));
     }
@@ -67,6 +68,7 @@ class VhostRows {
   const Context& context_;
   const broker::MemberList nodes_;
   const operations::QueueFigures figures_;
+  const operations::ExpectedQueues expected_;
 };
 
 HttpResponse ListVhosts(const Context& context, const Request& request) {

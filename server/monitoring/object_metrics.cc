@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/client_id.h"
+#include "broker/ports/connection_name.h"
 #include "cluster/catalog/records.h"
 #include "operations/queue_facts.h"
 #include "operations/reporter.h"
@@ -323,7 +324,7 @@ constexpr std::array<Figure<ConnectionRow>, 3> kConnectionFigures = {{
 void AddClients(const ObjectSelection& selection, const ObjectSnapshot& objects,
                 MetricsText* page) {
   const auto channel_name = [](const ChannelRow& row) {
-    return absl::StrCat(broker::NameOf(row.peer), " (", row.number, ")");
+    return broker::ChannelName(row.peer, row.connection, row.number);
   };
   AddFigures(selection, kChannelFigures, objects.channels, page,
              [&](const ChannelRow& row, double value) {
@@ -341,7 +342,7 @@ void AddClients(const ObjectSelection& selection, const ObjectSnapshot& objects,
   if (selection.HasFamily(kConsumers)) AddConsumerMetrics(objects.consumers, names, page);
   AddFigures(selection, kConnectionFigures, objects.connections, page,
              [&](const ConnectionRow& row, double value) {
-               page->Value(value, {{"connection", broker::NameOf(row.peer)}});
+               page->Value(value, {{"connection", broker::ConnectionName(row.peer, row.id)}});
              });
 }
 

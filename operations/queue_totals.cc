@@ -1,0 +1,118 @@
+#include "operations/queue_totals.h"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <utility>
+
+namespace warren::operations {
+namespace {
+
+QueueTotals Zero() {
+  QueueTotals totals;
+  for (const char* const name : {"messages", "messages_ready", "messages_unacknowledged"})
+    CounterNamed(name, &totals.lengths);
+  totals.consumers = 0;
+  return totals;
+}
+
+void SetUnknown(uint64_t unknown_queues, uint64_t known_queues, QueueTotals* totals) {
+  if (unknown_queues == 0) return;
+  if (known_queues == 0) *totals = {};
+  totals->unknown_queues = unknown_queues;
+  for (Counter& each : totals->lengths) each.set_is_rate_unknown(true);
+}
+
+// The censuses of all nodes. The nodes take theirs at slightly different times, so they may
+// disagree about a queue that was just created or deleted. The lowest expectation applies.
+class ClusterCensus {
+ public:
+  void Add(const Counter& counted, const Counter& expected) {
+    operations::Add(counted, &counted_);
+    if (expected.value() < expected_) expected_rate_ = expected.rate();
+    expected_ = std::min(expected_, expected.value());
+    for (int i = 0; i < std::min(expected.times_size(), expected.samples_size()); ++i) {
+      int64_t& lowest = expected_at_.try_emplace(expected.times(i), INT64_MAX).first->second;
+      lowest = std::min(lowest, expected.samples(i));
+    }
+  }
+
+  void Mark(QueueTotals* totals) const {
+    std::map<int64_t, bool> is_complete;
+    for (int i = 0; i < counted_.times_size(); ++i) {
+      const auto expected = expected_at_.find(counted_.times(i));
+      is_complete[counted_.times(i)] =
+          expected != expected_at_.end() && counted_.samples(i) >= expected->second;
+    }
+    for (Counter& length : totals->lengths) {
+      for (int i = 0; i < length.times_size(); ++i) {
+        if (!is_complete[length.times(i)]) length.set_samples(i, kUnknownSample);
+      }
+      length.clear_complete_since();
+      UpdateAverages(&length);
+      // Queues have entered or left the sum between the last two samples, with all their messages.
+      if (std::abs(counted_.rate() - expected_rate_) > 1e-6) length.set_is_rate_unknown(true);
+    }
+    SetUnknown(expected_ - std::min(expected_, counted_.value()), counted_.value(), totals);
+  }
+
+ private:
+  Counter counted_;
+  uint64_t expected_ = UINT64_MAX;
+  double expected_rate_ = 0;
+  std::map<int64_t, int64_t> expected_at_;  // By time.
+};
+
+}  // namespace
+
+QueueTotals TotalsOfCluster(const Report& report) {
+  if (report.nodes().empty()) return {};
+  QueueTotals totals = Zero();
+  ClusterCensus census;
+  bool has_census = true;
+  for (const reports::Node& node : report.nodes()) {
+    Add(node.lengths(), &totals.lengths);
+    totals.consumers = totals.consumers.value_or(0) + node.consumers();
+    has_census = has_census && node.census_size() == 2;
+    if (has_census) census.Add(node.census(0), node.census(1));
+  }
+  if (has_census) census.Mark(&totals);
+  return totals;
+}
+
+QueueTotals TotalsOfVhosts(const QueueFigures& figures, const ExpectedQueues& expected,
+                           absl::Span<const broker::VhostView* const> vhosts) {
+  QueueTotals totals = Zero();
+  uint64_t known = 0;
+  uint64_t unknown = 0;
+  const auto add = [&](const broker::QueuePointer& queue) {
+    const reports::QueueState* const state = figures.StateOf(*queue);
+    if (state == nullptr) {
+      unknown += expected.Has(*queue) ? 1 : 0;
+      return;
+    }
+    ++known;
+    for (const auto& [name, value] : {std::pair("messages", state->messages()),
+                                      {"messages_ready", state->ready()},
+                                      {"messages_unacknowledged", state->unacknowledged()}}) {
+      Counter& sum = CounterNamed(name, &totals.lengths);
+      sum.set_value(sum.value() + value);
+    }
+    Add(state->trends(), &totals.lengths);
+    totals.consumers = totals.consumers.value_or(0) + state->consumers();
+  };
+  for (const broker::VhostView* const vhost : vhosts) vhost->ForEachQueue(add);
+  // The samples of a queue are on its leader's node.
+  for (Counter& length : totals.lengths) {
+    for (int i = 0; i < length.times_size(); ++i) {
+      if (unknown > 0 || length.times(i) < length.complete_since())
+        length.set_samples(i, kUnknownSample);
+    }
+    length.clear_complete_since();
+    UpdateAverages(&length);
+  }
+  SetUnknown(unknown, known, &totals);
+  return totals;
+}
+
+}  // namespace warren::operations
