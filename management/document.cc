@@ -38,6 +38,7 @@ Each node answers for the whole cluster. This page is generated from the routes 
 
 - Errors are `{"error":...,"reason":...}`.
 - The parameter `columns=a,b.c` selects fields. Lists also support `sort=a.b` and `sort_reverse=true`.
+  With `absent_last=true`, which RabbitMQ does not have, objects without the field come last in both directions.
 - Lists of queues, exchanges, connections, channels and virtual hosts can be split into pages and filtered: `page`,
   `page_size`, `name`, `use_regex`.
 - Responses can include past values. `lengths_age=60&lengths_incr=5` adds the lengths of queues in the last 60 seconds,
@@ -46,6 +47,7 @@ Each node answers for the whole cluster. This page is generated from the routes 
   the reason.
 - While a node is down or does not answer, responses lack its connections and the counts of its queues. The response
   header `x-warren-missing-nodes` then lists such nodes, and so does `missing_nodes` in `/api/overview`.
+  Events of `/api/live` have the header's text in `missing_nodes`.
 - `why_not_ready` in `/api/overview` is present while the answering node refuses clients, and gives the reason.
 
 **Unknown values** are absent.

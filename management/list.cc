@@ -62,14 +62,23 @@ SortKey KeyOf(const json::value* value) {
 
 void Sort(const Request& request, const Rows& rows, Order* order) {
   const std::string by = request.query.Get("sort");
+  std::vector<bool> has_value(rows.size);
   if (!by.empty()) {
     const Columns columns(by);
     std::vector<SortKey> keys(rows.size);
-    for (const size_t row : *order) keys[row] = KeyOf(FindPath(rows.make(row, columns), by));
+    for (const size_t row : *order) {
+      const json::object object = rows.make(row, columns);
+      const json::value* const value = FindPath(object, by);
+      keys[row] = KeyOf(value);
+      has_value[row] = value != nullptr && !value->is_null();
+    }
     std::stable_sort(order->begin(), order->end(),
                      [&keys](size_t a, size_t b) { return keys[a] < keys[b]; });
   }
   if (request.query.IsTrue("sort_reverse")) std::reverse(order->begin(), order->end());
+  if (request.query.IsTrue("absent_last")) {
+    std::stable_partition(order->begin(), order->end(), [&](size_t row) { return has_value[row]; });
+  }
 }
 
 // ---- Filtering ----------------------------------------------------------------------------------

@@ -78,5 +78,19 @@ TEST(ListTest, RowsCanBeSortedByAColumn) {
       "page.09");
 }
 
+TEST(ListTest, RowsWithoutTheValueCanComeLast) {
+  const auto names = [](const std::string& query) {
+    const net::HttpRequest http;
+    return AnswerList({.http = http, .query = Query("columns=name&sort=rate&" + query)},
+                      RowsOf({{{"name", "slow"}, {"rate", 1}},
+                              {{"name", "unused"}},
+                              {{"name", "fast"}, {"rate", 9}}}))
+        .body;
+  };
+  EXPECT_EQ(names("sort_reverse=true"), R"([{"name":"unused"},{"name":"fast"},{"name":"slow"}])");
+  EXPECT_EQ(names("sort_reverse=true&absent_last=true"),
+            R"([{"name":"fast"},{"name":"slow"},{"name":"unused"}])");
+}
+
 }  // namespace
 }  // namespace warren::management

@@ -93,6 +93,13 @@ std::string LineOf(const net::HttpResponse& response) {
   return line;
 }
 
+// Returns the event's field for the header x-warren-missing-nodes; empty if there is no such
+// header.
+std::string MissingNodesOf(const net::HttpResponse& response) {
+  const std::string_view nodes = response.headers.Get("x-warren-missing-nodes");
+  return nodes.empty() ? "" : absl::StrCat(",\"missing_nodes\":", json::serialize(Text(nodes)));
+}
+
 // The API executes this handler to check the login and the parameters of a new stream.
 net::HttpResponse CheckWatches(const Context&, const Request& request) {
   if (ParseWatches(request.query)) return JsonText(200, "{}");
@@ -210,7 +217,8 @@ class LiveUpdates::Hub {
   void Deliver(const std::string& key, const net::HttpResponse& response) {
     const base::MonotonicTime now = clock_.Now();
     const std::string line = LineOf(response);
-    const size_t hash = absl::HashOf(response.status, line);
+    const std::string missing = MissingNodesOf(response);
+    const size_t hash = absl::HashOf(response.status, missing, line);
     const bool is_login_refused = response.headers.Has("www-authenticate");
     const absl::MutexLock lock(&mutex_);
     const auto found = requests_.find(key);
@@ -220,7 +228,7 @@ class LiveUpdates::Hub {
       if (!listener.watch && response.status == 401) listener.stream->End();
       if (!listener.watch || std::exchange(listener.last, hash) == hash) continue;
       listener.stream->Send(absl::StrCat("data: {\"watch\":", *listener.watch, ",\"status\":",
-                                         response.status, ",\"body\":", line, "}\n\n"),
+                                         response.status, missing, ",\"body\":", line, "}\n\n"),
                             now);
       if (is_login_refused) listener.stream->End();
     }

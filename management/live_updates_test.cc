@@ -101,6 +101,17 @@ TEST_F(LiveUpdatesTest, ClientsReceiveChangedResponses) {
               ElementsAre(first, "data: {\"watch\":0,\"status\":200,\"body\":2}\n\n"));
 }
 
+TEST_F(LiveUpdatesTest, EventsNameTheNodesThatAResponseLacks) {
+  const auto client = Open("watch=5:/api/overview");
+  Pass(5);
+  api_.response.headers.Add("x-warren-missing-nodes", "warren@b, warren@c");
+  Pass(5);
+  ASSERT_EQ(client->parts.size(), 2u) << "the body is the same, but it is now incomplete";
+  EXPECT_EQ(client->parts[1],
+            R"(data: {"watch":0,"status":200,"missing_nodes":"warren@b, warren@c","body":1})"
+            "\n\n");
+}
+
 TEST_F(LiveUpdatesTest, StreamsOfOneUserShareTheirRequests) {
   const auto first = Open("watch=5:/api/overview");
   const auto second = Open("watch=5:/api/overview");
