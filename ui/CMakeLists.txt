@@ -6,6 +6,7 @@ add_custom_command(
   OUTPUT "${files}"
   COMMAND sh "${CMAKE_CURRENT_SOURCE_DIR}/tools/bundle.sh" "${files}"
   DEPENDS ${sources} package-lock.json tools/bundle.sh tools/bundle.mjs
+          "${PROJECT_SOURCE_DIR}/docs/troubleshooting.md"
   COMMENT "Bundling the web UI"
   VERBATIM)
 warren_library(NAME ui COLD SOURCES "${files}" DEPS warren::management)

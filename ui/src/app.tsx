@@ -3,7 +3,8 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
 import { UnusableName } from "./base/call";
 import { marks, marksOf } from "./base/events";
-import { INTERVALS, interval, isOffline, refresh, setInterval_, useLive } from "./base/live";
+import { listed } from "./base/format";
+import { INTERVALS, interval, isOffline, missingNodes, refresh, setInterval_, useLive } from "./base/live";
 import type { Row } from "./base/json";
 import { route, setQuery, to, vhost } from "./base/route";
 import { isAdministrator, logout, mayMonitor, user } from "./base/session";
@@ -13,9 +14,12 @@ import { choice, choose, type Choice } from "./parts/theme";
 import { Cluster, Node } from "./pages/cluster";
 import { Channel, Channels, Connection, Connections } from "./pages/connections";
 import { Definitions } from "./pages/definitions";
+import { Diagnosis } from "./pages/diagnosis";
 import { Exchange, Exchanges } from "./pages/exchanges";
 import { FeatureFlags } from "./pages/features";
 import { Federation } from "./pages/federation";
+import { FindMessage } from "./pages/find_message";
+import { Help } from "./pages/help";
 import { Limits } from "./pages/limits";
 import { Login } from "./pages/login";
 import { Overview } from "./pages/overview";
@@ -24,7 +28,7 @@ import { Queue } from "./pages/queue";
 import { Queues } from "./pages/queues";
 import { Replication } from "./pages/replication";
 import { Shovels } from "./pages/shovels";
-import { Slow } from "./pages/slow";
+import { Topology } from "./pages/topology";
 import { Tracing } from "./pages/tracing";
 import { User, Users } from "./pages/users";
 import { Vhost, Vhosts } from "./pages/vhosts";
@@ -41,6 +45,7 @@ const SECTIONS: [title: string, sections: Section[]][] = [
     "",
     [
       { path: "", label: "Overview", page: () => <Overview /> },
+      { path: "diagnosis", label: "Diagnosis", page: () => <Diagnosis /> },
       {
         path: "connections",
         label: "Connections",
@@ -61,6 +66,8 @@ const SECTIONS: [title: string, sections: Section[]][] = [
         label: "Queues",
         page: ([host, name]) => (host && name ? <Queue vhost={host} name={name} /> : <Queues />),
       },
+      { path: "topology", label: "Topology", page: () => <Topology /> },
+      { path: "find-message", label: "Find a message", page: () => <FindMessage /> },
     ],
   ],
   [
@@ -68,7 +75,6 @@ const SECTIONS: [title: string, sections: Section[]][] = [
     [
       { path: "cluster", label: "Nodes", isVisible: () => mayMonitor.value, page: () => <Cluster /> },
       { path: "replication", label: "Replication", page: () => <Replication /> },
-      { path: "slow", label: "Why is it slow?", isVisible: () => mayMonitor.value, page: () => <Slow /> },
     ],
   ],
   [
@@ -117,6 +123,7 @@ const ALIASES: Record<string, string> = {
 };
 
 const HIDDEN: Section[] = [
+  { path: "help", label: "Troubleshooting", page: ([anchor]) => <Help anchor={anchor} /> },
   {
     path: "nodes",
     label: "Nodes",
@@ -231,6 +238,28 @@ function Marks() {
   return null;
 }
 
+// Says on every page that this node does not answer or refuses clients, and which other nodes the data lacks.
+function Banner() {
+  const { error } = useLive("/api/health/checks/is-in-service");
+  if (isOffline.value) {
+    return (
+      <p class="offline" role="alert">
+        This node does not answer. The page shows old data until the node is available again.
+      </p>
+    );
+  }
+  const isRefusing = error?.status === 503;
+  const missing = missingNodes.value;
+  if (!isRefusing && missing.length === 0) return null;
+  return (
+    <p class={isRefusing ? "banner bad" : "banner"} role="alert">
+      {isRefusing && <b>This node refuses clients: {error.message}. </b>}
+      {missing.length > 0 &&
+        `No answer from ${listed(missing)}: this page lacks ${missing.length > 1 ? "their" : "its"} clients, links and traffic.`}
+    </p>
+  );
+}
+
 // Shows a page. If the page throws an error, the menu and the other pages still work.
 function Page({ section, parts }: { section: Section | undefined; parts: string[] }) {
   const [error] = useErrorBoundary();
@@ -278,13 +307,9 @@ export function App() {
         Skip to the content
       </a>
       <Bar onMenu={() => setOpen(!isOpen)} isOpen={isOpen} />
-      <Navigation current={path === "nodes" ? "cluster" : path} />
+      <Navigation current={path === "nodes" ? "cluster" : path === "help" ? "diagnosis" : path} />
       <main id="content" ref={content} tabIndex={-1}>
-        {isOffline.value && (
-          <p class="offline" role="alert">
-            This node does not answer. The page shows old data until the node is available again.
-          </p>
-        )}
+        <Banner />
         <Page key={key} section={section} parts={rest} />
       </main>
       <Marks />

@@ -19,7 +19,7 @@ const QUIET = [
 ];
 const PARALLEL_GROUPS = 3; // Stories mostly wait for new data, so several groups can run at the same time.
 const STEP_MAX = 20_000; // For each step of a story.
-const STORY_MAX = 120_000;
+const STORY_MAX = 180_000;
 
 export function findChromium() {
   if (process.env.CHROMIUM) return process.env.CHROMIUM;

@@ -17,6 +17,11 @@ export const see = (page, text, options) => page.getByText(text).first().waitFor
 export const row = (page, text) => page.getByRole("row").filter({ hasText: text }).first();
 export const table = (page, name) => page.getByRole("region", { name: `Table of ${name}` });
 
+export const figure = (page, label) =>
+  page.locator(".figure").filter({ has: page.getByText(label, { exact: true }) });
+export const finding = (page, text) =>
+  page.getByRole("list", { name: "Findings" }).getByRole("listitem").filter({ hasText: text }).first();
+
 // Opens a folded form, and returns it.
 export async function openForm(page, title) {
   await page.locator("summary", { hasText: title }).first().click();
@@ -52,13 +57,16 @@ export const payloadsIn = async (call, queue) =>
 
 export const PAGES = [
   "",
+  "#/diagnosis",
+  "#/help",
   "#/connections",
   "#/channels",
   "#/exchanges",
   "#/queues",
+  "#/topology",
+  "#/find-message",
   "#/cluster",
   "#/replication",
-  "#/slow",
   "#/users",
   "#/vhosts",
   "#/policies",

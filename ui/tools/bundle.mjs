@@ -44,6 +44,7 @@ export async function bundle({ minify = true } = {}) {
     outdir: "/",
     entryNames: "[name]-[hash]",
     format: "esm",
+    loader: { ".md": "text" },
     target: "es2022",
     jsx: "automatic",
     jsxImportSource: "preact",

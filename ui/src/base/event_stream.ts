@@ -3,6 +3,7 @@
 export interface LiveEvent {
   watch: number; // The position of the request in the URL.
   status: number;
+  missing_nodes?: string; // The value of the header x-warren-missing-nodes.
   body: unknown;
 }
 

@@ -46,4 +46,38 @@ export function marksOf(events: Row[]): Mark[] {
   return marks;
 }
 
+// Marks that a chart shows as one. All positions are in pixels.
+export interface MarkGroup {
+  x: number;
+  marks: Mark[]; // Faults first.
+  room: number; // The width that the label may have. Negative: the label is left of `x`.
+}
+
+// Groups the marks that are closer together than `gap`, and divides the chart's width among the labels, so
+// that they do not overlap. Requires: the marks are sorted by `x`.
+export function groupMarks(placed: { x: number; mark: Mark }[], width: number, gap: number): MarkGroup[] {
+  const groups: MarkGroup[] = [];
+  for (const { x, mark } of placed) {
+    const last = groups.at(-1);
+    if (!last || x - last.x >= gap) {
+      groups.push({ x, marks: [mark], room: 0 });
+      continue;
+    }
+    if (mark.isBad && !last.marks.some(({ isBad }) => isBad)) last.x = x; // The label names this mark.
+    last.marks.push(mark);
+  }
+  for (const [i, group] of groups.entries()) {
+    group.marks.sort((a, b) => Number(b.isBad) - Number(a.isBad));
+    group.room = (groups[i + 1]?.x ?? width) - group.x;
+  }
+  // The last label moves to the left of its line if there is more room. It shares this room.
+  const [last, before] = [groups.at(-1), groups.at(-2)];
+  const left = before ? before.room / 2 : (last?.x ?? 0);
+  if (last && left > last.room) {
+    last.room = -left;
+    if (before) before.room = left;
+  }
+  return groups;
+}
+
 export const marks = signal<Mark[]>([]);

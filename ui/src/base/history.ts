@@ -27,8 +27,17 @@ const chosen = computed(() => Number(route.value.query.get("range")) || latest.v
 export function chooseRange({ age }: Range) {
   latest.value = age;
   localStorage.setItem(KEY, String(age));
-  setQuery({ range: age });
+  setQuery({ range: age, zoom: undefined });
 }
+
+export type Period = [from: number, to: number]; // Milliseconds since 1970.
+
+// The part of the range that the user has selected in a chart. It applies to all charts of the page.
+export const zoom = computed((): Period | undefined => {
+  const [from = NaN, to = NaN] = (route.value.query.get("zoom") ?? "").split("-").map(Number);
+  return from < to ? [from, to] : undefined;
+});
+export const setZoom = (period?: Period) => setQuery({ zoom: period?.map(Math.round).join("-") });
 
 // Returns the range that the user has chosen, or the next longer one in the list.
 export const rangeOf = (ranges: Range[]): Range =>
@@ -42,30 +51,53 @@ export function samplesOf(ranges: Range[]): string {
     .join("&");
 }
 
-export type Points = Map<number, number>; // By time in milliseconds, in this order.
+// Values by time in milliseconds, in this order. null: the value is unknown, and charts have a gap.
+export type Points = Map<number, number | null>;
 
-// After this time, all nodes have added their part to a sample.
-const COMPLETE_MS = 10_000;
+// The history of a value, and the value at this moment.
+export interface Series {
+  points: Points;
+  now: number | undefined;
+  completeSince?: number; // Of a sum: earlier points lack a node that has restarted since.
+}
 
-// Returns the samples of a value in an API response. `path`: the value's field.
-export function pointsOf(row: unknown, path: string): Points {
+// Returns the samples of a value in an API response. `path`: the value's field. `step`: the seconds between two
+// samples. The server leaves out the samples that it does not know.
+export function pointsOf(row: unknown, path: string, step: number): Points {
   const samples: Row[] = field(row, `${path}_details.samples`) ?? []; // Newest first.
-  const isComplete = Date.now() - samples[0]?.timestamp > COMPLETE_MS;
-  const shown = isComplete ? samples : samples.slice(1);
-  return new Map(shown.map((each): [number, number] => [each.timestamp, each.sample]).reverse());
+  const points: Points = new Map();
+  let last = Infinity;
+  for (const { timestamp, sample } of [...samples].reverse()) {
+    for (let time = last + step * 1000; time < timestamp; time += step * 1000) points.set(time, null);
+    points.set(timestamp, sample);
+    last = timestamp;
+  }
+  return points;
 }
 
-// Returns the rates of a counter, per second. A counter becomes smaller when a node restarts; such intervals
-// are skipped.
+// Returns the rates of a counter, per second. A counter becomes smaller when a node restarts; the rate of such
+// an interval is unknown.
 export function perSecond(counter: Points): Points {
-  const rates: Points = new Map();
-  let last: [number, number] | undefined;
-  for (const [time, value] of counter) {
-    if (last && value >= last[1]) rates.set(time, ((value - last[1]) * 1000) / (time - last[0]));
-    last = [time, value];
-  }
-  return rates;
+  const all = [...counter];
+  return new Map(
+    all.slice(1).map(([time, value], i) => {
+      const [before, old] = all[i]!;
+      const isKnown = value !== null && old !== null && value >= old;
+      return [time, isKnown ? ((value - old) * 1000) / (time - before) : null];
+    }),
+  );
 }
+
+export const valuesOf = (row: unknown, path: string, ranges = OBJECT_RANGES): Series => ({
+  points: pointsOf(row, path, rangeOf(ranges).step),
+  now: field(row, path),
+});
+
+export const ratesOf = (row: unknown, path: string, ranges = OBJECT_RANGES): Series => ({
+  points: perSecond(pointsOf(row, path, rangeOf(ranges).step)),
+  now: field(row, `${path}_details.rate`),
+  completeSince: field(row, `${path}_details.complete_since`),
+});
 
 // Converts lines to uPlot's format: a list of times, and a list of values for each line.
 export function align(lines: Points[]): [number[], ...(number | null)[][]] {

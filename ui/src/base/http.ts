@@ -30,8 +30,8 @@ export function unwrap<Answer>(status: number, body: any): Answer {
   throw new Refusal(status, reasonOf(status, body));
 }
 
-// Returns the status and the text of the answer.
-async function exchange(call: Call, signal?: AbortSignal): Promise<[number, string]> {
+// Returns the response and its text.
+async function exchange(call: Call, signal?: AbortSignal): Promise<[Response, string]> {
   const headers: Record<string, string> = { authorization: await authorization(), ...call.headers };
   if (call.method !== "GET") headers["content-type"] = "application/json";
   try {
@@ -43,15 +43,20 @@ async function exchange(call: Call, signal?: AbortSignal): Promise<[number, stri
       cache: "no-store",
       signal,
     });
-    return [response.status, await response.text()];
+    return [response, await response.text()];
   } catch (error) {
     if (signal?.aborted) throw error;
     throw new Refusal(0, "This node does not answer. It may be stopped or restarting.");
   }
 }
 
-export async function send<Answer = any>(call: Call, signal?: AbortSignal): Promise<Answer> {
-  const [status, text] = await exchange(call, signal);
+export interface Loaded<Answer> {
+  data: Answer;
+  missingNodes?: string | null; // The nodes whose part the data lacks, separated by ", ".
+}
+
+export async function load<Answer>(call: Call, signal?: AbortSignal): Promise<Loaded<Answer>> {
+  const [{ status, headers }, text] = await exchange(call, signal);
   let body: unknown = null;
   if (text !== "") {
     try {
@@ -61,14 +66,17 @@ export async function send<Answer = any>(call: Call, signal?: AbortSignal): Prom
       body = text;
     }
   }
-  return unwrap<Answer>(status, body);
+  return { data: unwrap<Answer>(status, body), missingNodes: headers.get("x-warren-missing-nodes") };
 }
+
+export const send = async <Answer = any>(call: Call, signal?: AbortSignal): Promise<Answer> =>
+  (await load<Answer>(call, signal)).data;
 
 export const get = <Answer = any>(path: string, signal?: AbortSignal) =>
   send<Answer>({ method: "GET", path }, signal);
 
 // Returns the content of a file that is not JSON.
 export async function getText(path: string): Promise<string> {
-  const [status, text] = await exchange({ method: "GET", path });
+  const [{ status }, text] = await exchange({ method: "GET", path });
   return unwrap<string>(status, text);
 }

@@ -1,7 +1,8 @@
 // Loads the data of the visible page, and keeps it up to date.
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { get, Refusal, unwrap } from "./http";
+import type { LiveEvent } from "./event_stream";
+import { load, Refusal, unwrap, type Loaded } from "./http";
 import { isWatched, watch } from "./stream";
 
 export interface Live<Answer> {
@@ -20,10 +21,10 @@ export function setInterval_(seconds: number) {
 // Requests without a response yet. If several parts of a page need the same data, they share a request.
 const asked = new Map<string, Promise<unknown>>();
 
-function ask<Answer>(path: string): Promise<Answer> {
+function ask<Answer>(path: string): Promise<Loaded<Answer>> {
   const known = asked.get(path);
-  if (known) return known as Promise<Answer>;
-  const promise = get<Answer>(path).finally(() => {
+  if (known) return known as Promise<Loaded<Answer>>;
+  const promise = load<Answer>({ method: "GET", path }).finally(() => {
     if (asked.get(path) === promise) asked.delete(path);
   });
   asked.set(path, promise);
@@ -40,6 +41,21 @@ export function refresh() {
 // Whether the server did not answer the last request. The top of the page shows this.
 export const isOffline = signal(false);
 
+// The nodes that are missing in the last response, for each use of useLive() on the visible page.
+const missingByUse = signal(new Map<symbol, string>());
+// The nodes whose part the visible page lacks, because they do not answer.
+export const missingNodes = computed(() =>
+  [...new Set([...missingByUse.value.values()].flatMap((nodes) => nodes.split(", ")))].sort(),
+);
+
+function setMissing(use: symbol, nodes?: string | null) {
+  if ((missingByUse.peek().get(use) ?? "") === (nodes ?? "")) return;
+  const next = new Map(missingByUse.peek());
+  if (nodes) next.set(use, nodes);
+  else next.delete(use);
+  missingByUse.value = next;
+}
+
 const WATCHED_MAX = 60; // Seconds. Requests with a longer interval do not use the stream.
 
 // Loads data from the API, and repeats this at the user's refresh interval, or every `every` seconds if that
@@ -54,15 +70,18 @@ export function useLive<Answer = any>(path: string | undefined, every?: number):
   const seconds = interval.value === 0 ? 0 : Math.max(every ?? 0, interval.value);
   const last = useRef(state);
   last.current = state;
+  const [use] = useState(() => Symbol());
+  useEffect(() => () => setMissing(use), []);
 
   useEffect(() => {
     if (path === undefined) return;
     let isCurrent = true;
     let timer = 0;
-    const take = async (answer: Promise<Answer>) => {
+    const take = async (answer: Promise<Loaded<Answer>>) => {
       try {
-        const data = await answer;
+        const { data, missingNodes: missing } = await answer;
         if (!isCurrent) return;
+        if (every === undefined) setMissing(use, missing); // Rare requests would report a node for too long.
         isOffline.value = false;
         setState({ path, data });
       } catch (error) {
@@ -85,9 +104,11 @@ export function useLive<Answer = any>(path: string | undefined, every?: number):
     };
     void askNow();
     const isInStream = seconds > 0 && seconds <= WATCHED_MAX;
-    const unwatch = isInStream
-      ? watch(path, seconds, (status, body) => void take((async () => unwrap<Answer>(status, body))()))
-      : undefined;
+    const read = async ({ status, body, missing_nodes }: LiveEvent) => ({
+      data: unwrap<Answer>(status, body),
+      missingNodes: missing_nodes,
+    });
+    const unwatch = isInStream ? watch(path, seconds, (event) => void take(read(event))) : undefined;
     document.addEventListener("visibilitychange", askNow);
     return () => {
       isCurrent = false;

@@ -1,9 +1,9 @@
 // Receives changed responses from the server over one stream, for all data of the visible page.
 import { server } from "./call";
-import { readEvents } from "./event_stream";
+import { readEvents, type LiveEvent } from "./event_stream";
 import { authorization, usesOauth } from "./session";
 
-type Take = (status: number, body: any) => void;
+type Take = (event: LiveEvent) => void;
 
 interface Watch {
   name: string; // "5:/api/overview": seconds and path.
@@ -58,7 +58,7 @@ async function run(own: Stream) {
     // The stream ends with its token. Later requests get a new one.
     if ((event.body as any)?.reason === "Login failed" && usesOauth()) return;
     for (const watch of [...watches]) {
-      if (watch.name === own.names[event.watch]) watch.take(event.status, event.body);
+      if (watch.name === own.names[event.watch]) watch.take(event);
     }
   });
 }

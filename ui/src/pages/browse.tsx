@@ -1,7 +1,8 @@
 // Shows messages in a queue without delivering them. Selected messages can be moved, published again or
 // deleted.
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { api, curl, server, type Call } from "../base/call";
+import { deathsOf } from "../base/deaths";
 import { bytes, count, plural } from "../base/format";
 import { get } from "../base/http";
 import type { Json, Row } from "../base/json";
@@ -9,9 +10,10 @@ import { matcherOf } from "../base/message_filter";
 import { useLive } from "../base/live";
 import { route, setQuery } from "../base/route";
 import { user } from "../base/session";
-import { Badge, Copy, Facts, Fold, Loading, Problem, Values } from "../parts/bits";
+import { Badge, Copy, Facts, Fold, Loading, Problem } from "../parts/bits";
 import { ask, say } from "../parts/dialog";
 import { Action, Choice, Text, useForm } from "../parts/form";
+import { headerFacts } from "../parts/headers";
 import { Payload } from "../parts/payload";
 import { useNames } from "./queues";
 
@@ -39,7 +41,6 @@ interface MessageProps {
 
 function Message({ of, vhost, isSelected, onSelect }: MessageProps) {
   const [isOpen, setOpen] = useState(false);
-  const { headers, ...properties } = of.properties as Row;
   const isWhole = of.payload_encoding === "base64" || of.payload_bytes <= 65_536;
   return (
     <li>
@@ -69,8 +70,7 @@ function Message({ of, vhost, isSelected, onSelect }: MessageProps) {
               ["Routing key", of.routing_key],
               ["Failed deliveries", count(of.delivery_count)],
               ["Priority", count(of.priority)],
-              ["Properties", <Values of={properties} />],
-              ["Headers", <Values of={headers} />],
+              ...headerFacts(of.properties, vhost),
             ]}
           />
           <Payload text={of.payload} encoding={of.payload_encoding} />
@@ -99,7 +99,7 @@ interface Selected {
   origin: string | undefined; // The queue where the message became a dead letter.
 }
 
-const originOf = (message: Row): string | undefined => message.properties?.headers?.["x-death"]?.[0]?.queue;
+const originOf = (message: Row): string | undefined => deathsOf(message.properties?.headers)[0]?.queue;
 
 // Returns the queue that the selected dead letters come from.
 function commonOrigin(selected: Selected[]): string {
@@ -221,6 +221,11 @@ export function Messages({ vhost, queue, every = 3600 }: { vhost: string; queue:
   const [selected, setSelected] = useState(new Map<number, Selected>()); // By position.
   const [isSearching, setSearching] = useState(false);
   const { data, error, reload } = useLive<Row[]>(`${path}?first=${first}&count=${PAGE}`, every);
+  // A link to a message leads to this list, which is far down the page.
+  const tools = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (query.has("first")) tools.current?.scrollIntoView({ block: "center" });
+  }, [data === undefined]);
   if (!data) return error ? <Problem error={error} /> : <Loading />;
   const matches = matcherOf(filter);
   const found = filter ? data.filter(matches) : data;
@@ -249,7 +254,7 @@ export function Messages({ vhost, queue, every = 3600 }: { vhost: string; queue:
   const canBeSelected = found.filter((message) => message.fingerprint);
   return (
     <>
-      <div class="tools">
+      <div class="tools" ref={tools}>
         <input
           type="checkbox"
           aria-label="Select all messages shown"

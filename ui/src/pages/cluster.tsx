@@ -1,9 +1,10 @@
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { balance, movesOf } from "../base/balance";
 import { api, command, type Call } from "../base/call";
 import { markOf } from "../base/events";
-import { byteRate, bytes, count, plural, short, span, time } from "../base/format";
-import { pointsOf, RANGES, samplesOf } from "../base/history";
+import { bytes, count, plural, short, span, time } from "../base/format";
+import { RANGES, samplesOf, valuesOf } from "../base/history";
 import { get, Refusal } from "../base/http";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
@@ -13,8 +14,11 @@ import { Badge, Facts, NotLoaded, Panel, Problem, QueueLink, Values } from "../p
 import { Chart } from "../parts/chart";
 import { Action, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
-import { Nodes, NodeState } from "./overview";
+import { SPEED_COLUMNS } from "./diagnosis";
+import { Findings, useDiagnosis } from "./findings";
+import { CPU_COLUMN, Nodes, NodeState } from "./nodes";
 import { Reachability } from "./reachability";
+import { Timeline } from "./timeline";
 
 // Checks whether a node can be stopped, and lists the queues that would be unavailable.
 function StopCheck({ node }: { node: string }) {
@@ -67,8 +71,10 @@ function StopCheck({ node }: { node: string }) {
 
 // Shows the number of leaders on each node, now and after rebalancing.
 function Leaders({ names }: { names: string[] }) {
-  const { data } = useLive<Row[]>("/api/queues?columns=node,type", 30);
-  if (!data) return null;
+  const all = useLive<Row[]>("/api/queues?columns=node,type,state", 30).data;
+  if (!all) return null;
+  const data = all.filter((queue) => queue.state === "running");
+  const leaderless = all.filter((queue) => queue.state !== "running" && queue.type !== "classic").length;
   // Each type is balanced by itself.
   const changesOf = (type: string) =>
     balance(
@@ -109,7 +115,8 @@ function Leaders({ names }: { names: string[] }) {
           done="The leaders are distributed over the nodes."
         />
       )}
-      {moves === 0 && <p class="hint">The leaders are spread evenly.</p>}
+      {leaderless > 0 && <p class="lacking">Without a known leader: {count(leaderless)}.</p>}
+      {moves === 0 && leaderless === 0 && <p class="hint">The leaders are spread evenly.</p>}
     </Panel>
   );
 }
@@ -128,15 +135,16 @@ const EVENT_COLUMNS: Column[] = [
   },
 ];
 
-// The events that each node has observed since it started.
-function Events() {
-  const { data, error } = useLive<Row[]>("/api/cluster-events", 15);
+// The events that each node has observed since it started. `about`: only the events of and about this node.
+function Events({ about }: { about?: string }) {
+  const { data, error } = useLive<Row[]>("/api/cluster-events");
+  const isWanted = ({ node, subject }: Row) => !about || node === about || subject === about;
   return (
     <Panel title="Events">
       <Problem error={error} />
       <LocalTable
         name="events"
-        rows={data && [...data].reverse()}
+        rows={data?.filter(isWanted).reverse()}
         columns={EVENT_COLUMNS}
         rowKey={(event) => JSON.stringify(event)}
       />
@@ -172,6 +180,7 @@ export function Cluster() {
     <>
       <h1>Nodes</h1>
       <Nodes title="Resources" />
+      {data && <Timeline nodes={names} />}
       {data && data.length > 1 && <Reachability nodes={data} />}
       <div class="columns">
         <Panel title="Maintenance">
@@ -185,7 +194,9 @@ export function Cluster() {
             clients.
           </p>
         </Panel>
-        {names.length > 1 && <Leaders names={names} />}
+        {names.length > 1 && (
+          <Leaders names={data!.filter((node) => node.running).map((node) => node.name)} />
+        )}
       </div>
       <Events />
       {isAdministrator.value && <Rename />}
@@ -193,10 +204,118 @@ export function Cluster() {
   );
 }
 
+const NodeCharts = ({ node }: { node: Row }) => (
+  <div class="columns">
+    <Panel>
+      <Chart
+        title="Memory"
+        ranges={RANGES}
+        lines={[{ label: "used", color: "--line-1", ...valuesOf(node, "mem_used", RANGES) }]}
+        format={bytes}
+        isBinary
+      />
+    </Panel>
+    <Panel>
+      <Chart
+        title="Free disk space"
+        ranges={RANGES}
+        lines={[{ label: "free", color: "--line-1", ...valuesOf(node, "disk_free", RANGES) }]}
+        format={bytes}
+        isBinary
+      />
+    </Panel>
+  </div>
+);
+
+function RunningNode({ node }: { node: Row }) {
+  const speed = SPEED_COLUMNS.map(({ label, field, format, title }): [string, ComponentChildren] => [
+    label,
+    <span title={title}>{format!(node[field])}</span>,
+  ]);
+  const listeners = (node.listeners ?? []).map((each: Row) => [
+    each.protocol,
+    `${each.ip_address}:${each.port}`,
+  ]);
+  return (
+    <>
+      <NodeCharts node={node} />
+      <div class="columns">
+        <Panel title="Speed">
+          <Facts rows={[["CPU", CPU_COLUMN.show!(node)], ...speed]} />
+        </Panel>
+        <Panel title="Resources">
+          <Facts
+            rows={[
+              ["Memory", `${bytes(node.mem_used)}, alarm at ${bytes(node.mem_limit)}`],
+              ["Free disk space", `${bytes(node.disk_free)}, alarm below ${bytes(node.disk_free_limit)}`],
+              ["File descriptors", `${count(node.fd_used)} of ${short(node.fd_total)}`],
+              ["Client sockets", count(node.sockets_used)],
+              ["Processors", count(node.processors)],
+              ["Written to the log", bytes(node.io_write_bytes)],
+              ["Disk syncs", count(node.io_sync_count)],
+            ]}
+          />
+        </Panel>
+      </div>
+      <Panel title="Process">
+        <Facts
+          rows={[
+            ["Uptime", span(node.uptime)],
+            ["Process id", node.os_pid],
+            ["Version", node.applications?.[0]?.version],
+            ["Data", node.db_dir],
+            ["Configuration", (node.config_files ?? []).join(", ")],
+            ["Logs", (node.log_files ?? []).join(", ")],
+            ["Listeners", <Values of={Object.fromEntries(listeners)} />],
+          ]}
+        />
+      </Panel>
+      <Panel title="Maintenance">
+        <StopCheck node={node.name} />
+      </Panel>
+      <Panel title="Built-in plugins">
+        <span class="badges">
+          {(node.enabled_plugins ?? []).map((plugin: string) => (
+            <Badge key={plugin}>{plugin}</Badge>
+          ))}
+        </span>
+      </Panel>
+    </>
+  );
+}
+
+const StoppedNode = ({ name }: { name: string }) => (
+  <>
+    <Panel title={`${name} does not answer`}>
+      <p>
+        It is stopped, still starting, or cut off from the node that serves this page. Its memory, disk and
+        clients are unknown.
+      </p>
+      <Facts
+        rows={[
+          ["If it can return", "Start it, or repair its network. Its replicas then catch up by themselves."],
+          [
+            "If it is lost",
+            <>
+              <code>{command("warrenctl", "forget_cluster_node", name, "--dry-run")}</code> shows what its
+              removal would change.
+            </>,
+          ],
+        ]}
+      />
+    </Panel>
+    <Timeline nodes={[name]} />
+    <Events about={name} />
+  </>
+);
+
 export function Node({ name }: { name: string }) {
-  const path = api("nodes", name);
-  const { data: node, error } = useLive<Row>(`${path}?${samplesOf(RANGES)}`);
+  const { data: node, error } = useLive<Row>(`${api("nodes", name)}?${samplesOf(RANGES)}`);
+  const diagnosis = useDiagnosis();
   if (!node) return <NotLoaded name={name} error={error} />;
+  const isAboutNode = (finding: Row) =>
+    finding.object_type === "node" &&
+    [finding, ...(finding.others ?? [])].some((each) => each.name === node.name);
   return (
     <>
       <header class="title">
@@ -206,85 +325,9 @@ export function Node({ name }: { name: string }) {
         <h1 class="name">{name}</h1>
         <NodeState node={node} />
       </header>
-      <Problem error={error} />
-      {node.running && (
-        <>
-          <div class="columns">
-            <Panel>
-              <Chart
-                title="Memory"
-                ranges={RANGES}
-                lines={[{ label: "used", color: "--line-1", points: pointsOf(node, "mem_used") }]}
-                format={bytes}
-                isBinary
-              />
-            </Panel>
-            <Panel>
-              <Chart
-                title="Free disk space"
-                ranges={RANGES}
-                lines={[{ label: "free", color: "--line-1", points: pointsOf(node, "disk_free") }]}
-                format={bytes}
-                isBinary
-              />
-            </Panel>
-          </div>
-          <div class="columns">
-            <Panel title="Resources">
-              <Facts
-                rows={[
-                  ["Memory", `${bytes(node.mem_used)}, alarm at ${bytes(node.mem_limit)}`],
-                  ["Free disk space", `${bytes(node.disk_free)}, alarm below ${bytes(node.disk_free_limit)}`],
-                  ["File descriptors", `${count(node.fd_used)} of ${short(node.fd_total ?? 0)}`],
-                  ["Client sockets", count(node.sockets_used)],
-                  ["Processors", count(node.processors)],
-                  [
-                    "Written to the log",
-                    `${bytes(node.io_write_bytes)} (${byteRate(node.io_write_bytes_details?.rate ?? 0)})`,
-                  ],
-                  [
-                    "Disk syncs",
-                    `${count(node.io_sync_count)} (${(node.io_sync_avg_time ?? 0).toFixed(1)} ms on average)`,
-                  ],
-                ]}
-              />
-            </Panel>
-            <Panel title="Process">
-              <Facts
-                rows={[
-                  ["Uptime", span(node.uptime)],
-                  ["Process id", node.os_pid],
-                  ["Version", node.applications?.[0]?.version],
-                  ["Data", node.db_dir],
-                  ["Configuration", (node.config_files ?? []).join(", ")],
-                  ["Logs", (node.log_files ?? []).join(", ")],
-                  [
-                    "Listeners",
-                    <Values
-                      of={Object.fromEntries(
-                        (node.listeners ?? []).map((each: Row) => [
-                          each.protocol,
-                          `${each.ip_address}:${each.port}`,
-                        ]),
-                      )}
-                    />,
-                  ],
-                ]}
-              />
-            </Panel>
-          </div>
-          <Panel title="Maintenance">
-            <StopCheck node={name} />
-          </Panel>
-          <Panel title="Built-in plugins">
-            <span class="badges">
-              {(node.enabled_plugins ?? []).map((plugin: string) => (
-                <Badge key={plugin}>{plugin}</Badge>
-              ))}
-            </span>
-          </Panel>
-        </>
-      )}
+      <Problem error={error ?? diagnosis.error} />
+      <Findings of={diagnosis.data?.findings.filter(isAboutNode) ?? []} />
+      {node.running ? <RunningNode node={node} /> : <StoppedNode name={node.name} />}
     </>
   );
 }

@@ -1,16 +1,27 @@
 import { api, command } from "../base/call";
 import { byteRate, bytes, count, rate, short, time } from "../base/format";
-import { OBJECT_RANGES, perSecond, pointsOf, samplesOf } from "../base/history";
+import { OBJECT_RANGES, ratesOf, samplesOf } from "../base/history";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { go, to } from "../base/route";
 import { isAdministrator, user } from "../base/session";
-import { Badge, Empty, Facts, NotLoaded, Panel, PeerNames, Problem, State, Values } from "../parts/bits";
+import {
+  Badge,
+  Empty,
+  EmptyOrUnknown,
+  Facts,
+  NotLoaded,
+  Panel,
+  PeerNames,
+  Problem,
+  State,
+  Values,
+} from "../parts/bits";
 import { Chart } from "../parts/chart";
 import { ask } from "../parts/dialog";
 import { LocalTable, ServerTable, type Column } from "../parts/table";
+import { CANCEL_COLUMN, CONSUMER_COLUMNS } from "./consumers";
 import { trafficLines } from "./overview";
-import { CONSUMER_COLUMNS } from "./queue";
 
 const COLUMNS: Column[] = [
   { label: "Virtual host", isMinor: true, field: "vhost" },
@@ -49,9 +60,11 @@ export const Connections = () => (
       columns={COLUMNS}
       rowKey={(connection) => connection.name}
       empty={
-        <Empty title="No client is connected.">
-          Clients connect to one of the ports that the overview lists.
-        </Empty>
+        <EmptyOrUnknown what="connections">
+          <Empty title="No client is connected.">
+            Clients connect to one of the ports that the overview lists.
+          </Empty>
+        </EmptyOrUnknown>
       }
     />
   </>
@@ -100,7 +113,11 @@ export const Channels = () => (
       path={(vhost) => (vhost ? api("vhosts", vhost, "channels") : "/api/channels")}
       columns={CHANNEL_COLUMNS}
       rowKey={(channel) => channel.name}
-      empty={<Empty title="There are no open channels." />}
+      empty={
+        <EmptyOrUnknown what="channels">
+          <Empty title="There are no open channels." />
+        </EmptyOrUnknown>
+      }
     />
   </>
 );
@@ -157,12 +174,12 @@ export function Connection({ name }: { name: string }) {
               {
                 label: "from the client",
                 color: "--line-1",
-                points: perSecond(pointsOf(connection, "recv_oct")),
+                ...ratesOf(connection, "recv_oct"),
               },
               {
                 label: "to the client",
                 color: "--line-2",
-                points: perSecond(pointsOf(connection, "send_oct")),
+                ...ratesOf(connection, "send_oct"),
               },
             ]}
             format={byteRate}
@@ -213,7 +230,8 @@ const CONSUMED: Column[] = [
       </a>
     ),
   },
-  ...CONSUMER_COLUMNS.slice(2),
+  ...CONSUMER_COLUMNS,
+  CANCEL_COLUMN,
 ];
 
 export function Channel({ name }: { name: string }) {

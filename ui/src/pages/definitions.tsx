@@ -100,6 +100,7 @@ function Import() {
           />
           <Action<{ skipped: Skipped[] } | null>
             button={host ? `Import into ${host}` : "Import definitions"}
+            preview="Import the definitions?"
             call={() => ({
               method: "POST",
               path: pathOf(host),

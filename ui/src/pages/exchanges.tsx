@@ -1,6 +1,6 @@
 import { api, command, type Call } from "../base/call";
 import { rate, short } from "../base/format";
-import { OBJECT_RANGES, perSecond, pointsOf, samplesOf } from "../base/history";
+import { OBJECT_RANGES, ratesOf, samplesOf } from "../base/history";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { go, list, to } from "../base/route";
@@ -187,12 +187,12 @@ export function Exchange({ vhost, name: given }: { vhost: string; name: string }
               {
                 label: "published here",
                 color: "--line-1",
-                points: perSecond(pointsOf(exchange, "message_stats.publish_in")),
+                ...ratesOf(exchange, "message_stats.publish_in"),
               },
               {
                 label: "sent to queues",
                 color: "--line-2",
-                points: perSecond(pointsOf(exchange, "message_stats.publish_out")),
+                ...ratesOf(exchange, "message_stats.publish_out"),
               },
             ]}
             format={short}

@@ -7,10 +7,11 @@ import { useLive } from "../base/live";
 import { to, vhost } from "../base/route";
 import { mayMakePolicies } from "../base/session";
 import { Arguments, toObject, type Entry, type Suggestion } from "../parts/arguments";
-import { Empty, Fold, Panel, Problem, State, Values } from "../parts/bits";
+import { Empty, EmptyOrUnknown, Fold, Panel, Problem, Values } from "../parts/bits";
 import { ask } from "../parts/dialog";
 import { Action, Choice, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
+import { FLOW_COLUMNS, LinkState } from "./links";
 import { firstVhost, useVhosts, VhostChoice } from "./queues";
 
 const UPSTREAM = "federation-upstream";
@@ -62,10 +63,11 @@ const LINKS: Column[] = [
   { label: "Upstream", field: "upstream" },
   { label: "Queue", field: "queue" },
   { label: "Exchange", field: "exchange" },
-  { label: "State", field: "status", show: (link) => <State of={link.status} /> },
+  { label: "State", field: "status", show: (link) => <LinkState of={link.status} error={link.error} /> },
+  ...FLOW_COLUMNS,
   { label: "Received", field: "forwarded", number: true, format: count },
   { label: "Waiting upstream", field: "upstream_messages", number: true, format: count },
-  { label: "Last error", field: "error" },
+  { label: "Last error", field: "error", hidden: true },
   { label: "Node", field: "node" },
   { label: "Last message", field: "last_message", hidden: true },
   { label: "URI", field: "uri", hidden: true },
@@ -74,11 +76,12 @@ const LINKS: Column[] = [
 const RESTART: Column = {
   label: "Actions",
   field: "",
-  show: (link) => (
-    <button type="button" class="quiet" onClick={() => restart(link)}>
-      Restart…
-    </button>
-  ),
+  show: (link) =>
+    link.node && (
+      <button type="button" class="quiet" onClick={() => restart(link)}>
+        Restart…
+      </button>
+    ),
 };
 
 function Links() {
@@ -94,9 +97,12 @@ function Links() {
         columns={mayMakePolicies.value ? [...LINKS, RESTART] : LINKS}
         rowKey={(link) => `${link.vhost} ${link.id}`}
         empty={
-          <Empty title="There are no links to other clusters.">
-            {mayMakePolicies.value && "Add an upstream below, then federate exchanges or queues."}
-          </Empty>
+          <EmptyOrUnknown what="links">
+            {" "}
+            <Empty title="There are no links to other clusters.">
+              {mayMakePolicies.value && "Add an upstream below, then federate exchanges or queues."}
+            </Empty>
+          </EmptyOrUnknown>
         }
       />
     </Panel>
@@ -278,7 +284,12 @@ function Federate({ upstreams, sets }: { upstreams: Row[]; sets: Row[] }) {
   };
   return (
     <Fold title="Federate exchanges or queues">
-      <Action button="Save policy" call={call} done={`The policy ${values.name} was saved.`}>
+      <Action
+        button="Save policy"
+        preview="Save the policy?"
+        call={call}
+        done={`The policy ${values.name} was saved.`}
+      >
         <VhostChoice form={form} vhosts={vhosts} selected={host} />
         <Choice
           form={form}

@@ -4,9 +4,10 @@ import { api, command, type Call } from "../base/call";
 import { bytes, count, plural } from "../base/format";
 import type { Json, Row } from "../base/json";
 import { Arguments, toObject, type Entry } from "../parts/arguments";
-import { Facts, Fold, Values } from "../parts/bits";
+import { Facts, Fold } from "../parts/bits";
 import { say } from "../parts/dialog";
 import { Action, Choice, Text, useForm } from "../parts/form";
+import { headerFacts } from "../parts/headers";
 import { Payload } from "../parts/payload";
 import { useNames } from "./queues";
 
@@ -115,8 +116,7 @@ export function Publish({
   );
 }
 
-function Message({ of, place }: { of: Row; place: number }) {
-  const { headers, ...properties } = Array.isArray(of.properties) ? ({} as Row) : of.properties;
+function Message({ of, place, vhost }: { of: Row; place: number; vhost: string }) {
   return (
     <article class="message">
       <header>
@@ -127,8 +127,7 @@ function Message({ of, place }: { of: Row; place: number }) {
         rows={[
           ["Exchange", of.exchange || "(default exchange)"],
           ["Routing key", of.routing_key],
-          ["Properties", <Values of={properties} />],
-          ["Headers", <Values of={headers} />],
+          ...headerFacts(Array.isArray(of.properties) ? {} : of.properties, vhost),
         ]}
       />
       <Payload text={of.payload} encoding={of.payload_encoding} />
@@ -173,7 +172,7 @@ export function GetMessages({ vhost, queue }: { vhost: string; queue: string }) 
       )}
       {messages?.length === 0 && <p class="hint">The queue is empty.</p>}
       {messages?.map((message, i) => (
-        <Message key={i} of={message} place={i + 1} />
+        <Message key={i} of={message} place={i + 1} vhost={vhost} />
       ))}
     </Fold>
   );

@@ -1,47 +1,23 @@
 import { api, command } from "../base/call";
-import { bytes, count, rate, short } from "../base/format";
+import { bytes, count, percent, plural, rate, seconds, short, time } from "../base/format";
 import { OBJECT_RANGES, samplesOf } from "../base/history";
 import type { Row } from "../base/json";
-import { useLive } from "../base/live";
+import { missingNodes, useLive } from "../base/live";
 import { go, list, to } from "../base/route";
-import { Badge, Facts, NotLoaded, Panel, PeerNames, Problem, State, Values } from "../parts/bits";
+import { Badge, EmptyOrUnknown, Facts, NotLoaded, Panel, Problem, Values } from "../parts/bits";
 import { Chart } from "../parts/chart";
 import { ask } from "../parts/dialog";
-import { LocalTable, type Column } from "../parts/table";
+import { Figures } from "../parts/figures";
+import { LocalTable } from "../parts/table";
 import { Bindings } from "./bindings";
 import { Browse } from "./browse";
+import { CANCEL_COLUMN, CHANNEL_COLUMN, CONSUMER_COLUMNS } from "./consumers";
+import { DeadLetters } from "./dead_letters";
+import { Findings, Health, useDiagnosis } from "./findings";
 import { GetMessages, MoveMessages, Publish } from "./messages";
-import { Replication } from "./replicas";
 import { lengthLines, trafficLines } from "./overview";
+import { Replication } from "./replicas";
 import { BrowseStream, POSITION_COLUMNS, StreamClients, StreamFacts } from "./stream";
-
-export const CONSUMER_COLUMNS: Column[] = [
-  {
-    label: "Channel",
-    field: "channel_details.name",
-    show: ({ channel_details: channel }) =>
-      channel?.name ? (
-        <a class="name" href={to("channels", channel.name)}>
-          <PeerNames of={channel.name} />
-        </a>
-      ) : (
-        "–"
-      ),
-  },
-  { label: "User", isMinor: true, field: "channel_details.user" },
-  { label: "Consumer tag", field: "consumer_tag" },
-  { label: "Acknowledges", isMinor: true, field: "ack_required" },
-  { label: "Prefetch", field: "prefetch_count", number: true },
-  {
-    label: "Status",
-    field: "activity_status",
-    show: ({ activity_status: status }) => (
-      <Badge tone={status === "waiting" ? "plain" : "good"}>{status}</Badge>
-    ),
-  },
-  { label: "Exclusive", field: "exclusive", hidden: true },
-  { label: "Arguments", field: "arguments", show: (consumer) => <Values of={consumer.arguments} /> },
-];
 
 function Replicas({ queue }: { queue: Row }) {
   if (!queue.members) return <>{queue.node}</>;
@@ -70,7 +46,7 @@ function Danger({ queue }: { queue: Row }) {
   const remove = () =>
     ask({
       title: "Delete the queue?",
-      text: `Messages in the queue: ${count(queue.messages ?? 0)}. They are deleted, too, and the consumers are cancelled.`,
+      text: `Messages in the queue: ${queue.messages === undefined ? "unknown" : count(queue.messages)}. They are deleted, too, and the consumers are cancelled.`,
       button: "Delete queue",
       name,
       call: {
@@ -84,7 +60,7 @@ function Danger({ queue }: { queue: Row }) {
   const purge = () =>
     ask({
       title: "Purge the queue?",
-      text: `All ${count(queue.messages_ready ?? 0)} ready messages will be deleted. Unacked messages stay.`,
+      text: `All ${queue.messages_ready === undefined ? "" : count(queue.messages_ready)} ready messages will be deleted. Unacked messages stay.`,
       button: "Purge messages",
       name,
       call: {
@@ -108,11 +84,98 @@ function Danger({ queue }: { queue: Row }) {
   );
 }
 
+// Each node counts the traffic of its own clients.
+const lackOfNodes = () =>
+  missingNodes.value.length > 0 ? `without ${plural(missingNodes.value.length, "node")}` : undefined;
+
+function Totals({ queue }: { queue: Row }) {
+  const stats = queue.message_stats ?? {};
+  const lacks = lackOfNodes();
+  return (
+    <Figures
+      of={[
+        {
+          label: "ready",
+          value: short(queue.messages_ready),
+          title: `${count(queue.messages_ready)} messages wait for a consumer`,
+        },
+        { label: "unacked", value: short(queue.messages_unacknowledged) },
+        { label: "oldest message", value: seconds(queue.oldest_message_seconds) },
+        { label: "published", value: rate(stats.publish_details?.rate), lacks },
+        { label: "delivered", value: rate(stats.deliver_get_details?.rate), lacks },
+        { label: "redelivered", value: rate(queue.redelivery_rate), lacks },
+        { label: "consumers", value: count(queue.consumers) },
+        {
+          label: "capacity",
+          value: percent(queue.consumer_capacity),
+          title: "The share of the time in which the consumers could take a message at once",
+        },
+      ]}
+    />
+  );
+}
+
+function Consumers({ queue }: { queue: Row }) {
+  const isStream = queue.type === "stream";
+  return (
+    <Panel title={isStream ? "Consumers with AMQP or STOMP" : "Consumers"}>
+      <LocalTable
+        name="consumers"
+        rows={(queue.consumer_details ?? []).filter((each: Row) => !isStream || each.channel_details?.name)}
+        columns={[CHANNEL_COLUMN, ...CONSUMER_COLUMNS, ...(isStream ? POSITION_COLUMNS : []), CANCEL_COLUMN]}
+        rowKey={(each) => `${each.channel_details?.name} ${each.consumer_tag}`}
+        empty={
+          <EmptyOrUnknown what="consumers">
+            <p>{isStream ? "There are none." : "No client consumes from this queue."}</p>
+          </EmptyOrUnknown>
+        }
+      />
+    </Panel>
+  );
+}
+
+const Description = ({ queue }: { queue: Row }) => (
+  <div class="columns">
+    <Panel title="Content">
+      {queue.type === "stream" ? (
+        <StreamFacts queue={queue} />
+      ) : (
+        <Facts
+          rows={[
+            ["Messages", count(queue.messages)],
+            ["Ready", count(queue.messages_ready)],
+            ["Unacked", count(queue.messages_unacknowledged)],
+            ["Delayed", count(queue.messages_delayed)],
+            ["Size", bytes(queue.message_bytes)],
+            [
+              "First message's timestamp",
+              queue.head_message_timestamp && time(queue.head_message_timestamp * 1000),
+            ],
+          ]}
+        />
+      )}
+    </Panel>
+    <Panel title="Settings">
+      <Facts
+        rows={[
+          ["Type", queue.type],
+          ["Replicas", <Replicas queue={queue} />],
+          ["Durable", queue.durable ? "yes" : "no"],
+          ["Policy", queue.policy && <a href={to("policies")}>{queue.policy}</a>],
+          ["Operator policy", queue.operator_policy],
+          ["Effective policy", <Values of={queue.effective_policy_definition} />],
+          ["Arguments", <Values of={queue.arguments} />],
+        ]}
+      />
+    </Panel>
+  </div>
+);
+
 export function Queue({ vhost, name }: { vhost: string; name: string }) {
   const path = api("queues", vhost, name);
   const { data: queue, error } = useLive<Row>(`${path}?${samplesOf(OBJECT_RANGES)}`);
+  const diagnosis = useDiagnosis({ vhost, queue: name });
   if (!queue) return <NotLoaded name={name} error={error} />;
-  const stats = queue.message_stats ?? {};
   const isStream = queue.type === "stream";
   return (
     <>
@@ -121,10 +184,12 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
           <a href={to("queues")}>Queues</a> in <a href={list("queues", { vhost })}>{vhost}</a>
         </p>
         <h1 class="name">{name}</h1>
-        <State of={queue.state} />
+        <Health queue={queue} diagnosis={diagnosis.error ? undefined : diagnosis.data} />
         <Danger queue={queue} />
       </header>
-      <Problem error={error} />
+      <Problem error={error ?? diagnosis.error} />
+      <Findings of={diagnosis.data?.findings ?? []} hasObjects={false} />
+      {!isStream && <Totals queue={queue} />}
       <div class="columns">
         <Panel>
           <Chart
@@ -134,57 +199,24 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
           />
         </Panel>
         <Panel>
-          <Chart title="Messages per second" lines={trafficLines(queue)} format={short} />
-        </Panel>
-      </div>
-      <div class="columns">
-        <Panel title="Messages">
-          {isStream ? (
-            <StreamFacts queue={queue} />
-          ) : (
-            <Facts
-              rows={[
-                ["Ready", count(queue.messages_ready)],
-                ["Unacked", count(queue.messages_unacknowledged)],
-                ["Total", `${count(queue.messages)} (${bytes(queue.message_bytes)})`],
-                ["Delayed", count(queue.messages_delayed)],
-                ["Arriving", rate(stats.publish_details?.rate ?? 0)],
-                ["Delivered", rate(stats.deliver_get_details?.rate ?? 0)],
-                ["Acknowledged", rate(stats.ack_details?.rate ?? 0)],
-              ]}
-            />
-          )}
-        </Panel>
-        <Panel title="Queue">
-          <Facts
-            rows={[
-              ["Type", queue.type],
-              ["Replicas", <Replicas queue={queue} />],
-              ["Durable", queue.durable ? "yes" : "no"],
-              ["Policy", queue.policy && <a href={to("policies")}>{queue.policy}</a>],
-              ["Operator policy", queue.operator_policy],
-              ["Effective policy", <Values of={queue.effective_policy_definition} />],
-              ["Arguments", <Values of={queue.arguments} />],
-            ]}
+          <Chart
+            title="Messages per second"
+            note={lackOfNodes()}
+            lines={trafficLines(queue)}
+            format={short}
           />
         </Panel>
       </div>
-      <Panel title={isStream ? "Consumers with AMQP or STOMP" : "Consumers"}>
-        <LocalTable
-          name="consumers"
-          rows={(queue.consumer_details ?? []).filter((each: Row) => !isStream || each.channel_details?.name)}
-          columns={isStream ? [...CONSUMER_COLUMNS, ...POSITION_COLUMNS] : CONSUMER_COLUMNS}
-          rowKey={(each) => `${each.channel_details?.name} ${each.consumer_tag}`}
-          empty={<p>{isStream ? "There are none." : "No client consumes from this queue."}</p>}
-        />
-      </Panel>
+      <Consumers queue={queue} />
       {isStream && <StreamClients queue={queue} />}
-      <Bindings vhost={vhost} queue={name} />
-      {queue.members && <Replication vhost={vhost} name={name} />}
+      {!isStream && <DeadLetters vhost={vhost} queue={name} />}
       {isStream ? <BrowseStream queue={queue} /> : <Browse vhost={vhost} queue={name} />}
       <Publish vhost={vhost} exchange="" routingKey={name} />
       {!isStream && <GetMessages vhost={vhost} queue={name} />}
       {!isStream && <MoveMessages vhost={vhost} queue={name} />}
+      <Description queue={queue} />
+      <Bindings vhost={vhost} queue={name} />
+      {queue.members && <Replication vhost={vhost} name={name} />}
     </>
   );
 }

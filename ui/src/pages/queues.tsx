@@ -1,12 +1,15 @@
 import { api, command, type Call } from "../base/call";
-import { bytes, count, rate } from "../base/format";
+import { bytes, count, rate, seconds } from "../base/format";
+import { pointsOf } from "../base/history";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { go, to, vhost } from "../base/route";
 import { Arguments, QUEUE_ARGUMENTS, STREAM_ARGUMENTS, toObject, type Entry } from "../parts/arguments";
 import { Badge, Empty, Fold, QueueLink, State } from "../parts/bits";
 import { Action, Check, Choice, Text, useForm, type Form } from "../parts/form";
+import { Sparkline } from "../parts/sparkline";
 import { ServerTable, type Column } from "../parts/table";
+import { Health, useDiagnosis, type Diagnosis } from "./findings";
 
 // Abbreviations of queue arguments, as in RabbitMQ's UI.
 const FEATURES: [argument: string, short: string, title: string][] = [
@@ -39,8 +42,21 @@ export function Features({ queue }: { queue: Row }) {
   );
 }
 
-export const QUEUE_COLUMNS: Column[] = [
-  { label: "Virtual host", field: "vhost" },
+// Parameters that add the lengths of the last minute to the rows of queues, and the field with their growth.
+// The server keeps these samples for 60 seconds, and the newest one can be 5 seconds old.
+const TREND_STEP = 10;
+export const TREND_SAMPLES = `lengths_age=50&lengths_incr=${TREND_STEP}`;
+export const GROWTH = "messages_details.avg_rate";
+
+export const Trend = ({ queue }: { queue: Row }) => (
+  <Sparkline
+    points={pointsOf(queue, "messages", TREND_STEP)}
+    label={`Messages in the last minute, changing by ${rate(queue.messages_details?.avg_rate)}`}
+  />
+);
+
+const columnsOf = (diagnosis: Diagnosis | undefined): Column[] => [
+  { label: "Virtual host", isMinor: true, field: "vhost" },
   { label: "Name", field: "name", show: (queue) => <QueueLink vhost={queue.vhost} name={queue.name} /> },
   { label: "Type", isMinor: true, field: "type" },
   {
@@ -51,10 +67,34 @@ export const QUEUE_COLUMNS: Column[] = [
     show: (queue) => <Features queue={queue} />,
   },
   { label: "Policy", isMinor: true, field: "policy" },
-  { label: "State", isMinor: true, field: "state", show: (queue) => <State of={queue.state} /> },
+  {
+    label: "Health",
+    field: "state",
+    isUnsorted: true,
+    show: (queue) => <Health queue={queue} diagnosis={diagnosis} />,
+    title: "The worst finding of the diagnosis",
+  },
+  { label: "State", field: "state", show: (queue) => <State of={queue.state} />, hidden: true },
   { label: "Ready", field: "messages_ready", number: true, format: count },
   { label: "Unacked", field: "messages_unacknowledged", number: true, format: count },
-  { label: "Total", field: "messages", number: true, format: count },
+  { label: "Total", field: "messages", number: true, format: count, hidden: true },
+  {
+    label: "Trend",
+    isMinor: true,
+    field: GROWTH,
+    needs: ["messages_details.samples"],
+    query: TREND_SAMPLES,
+    number: true,
+    show: (queue) => <Trend queue={queue} />,
+    title: "Messages in the last minute. Sorts by growth",
+  },
+  {
+    label: "Oldest",
+    field: "oldest_message_seconds",
+    number: true,
+    format: seconds,
+    title: "The age of the oldest message",
+  },
   {
     label: "In",
     field: "message_stats.publish_details.rate",
@@ -70,6 +110,7 @@ export const QUEUE_COLUMNS: Column[] = [
     title: "Messages that are delivered per second",
   },
   { label: "Acks", field: "message_stats.ack_details.rate", number: true, format: rate, hidden: true },
+  { label: "Redelivered", field: "redelivery_rate", number: true, format: rate, hidden: true },
   { label: "Consumers", field: "consumers", number: true, format: count },
   { label: "Size", field: "message_bytes", number: true, format: bytes, hidden: true },
   { label: "Leader", field: "leader", hidden: true },
@@ -171,13 +212,14 @@ function AddQueue() {
 }
 
 export function Queues() {
+  const { data: diagnosis, error } = useDiagnosis();
   return (
     <>
       <h1>Queues</h1>
       <ServerTable
         name="queues"
         path={(host) => (host ? api("queues", host) : "/api/queues")}
-        columns={QUEUE_COLUMNS}
+        columns={columnsOf(error ? undefined : diagnosis)}
         rowKey={(queue) => `${queue.vhost} ${queue.name}`}
         empty={
           <Empty title="There are no queues here.">

@@ -21,7 +21,7 @@ const COLUMNS: Column[] = [
     field: "Raft State",
     show: ({ "Raft State": state }) => (
       <Badge tone={state === "leader" ? "accent" : state === "follower" ? "good" : "bad"}>
-        {state === "noproc" ? "unreachable" : state}
+        {state === "noproc" ? "unreachable" : state.replace("_", "-")}
       </Badge>
     ),
   },
@@ -84,7 +84,7 @@ function Add({ vhost, name, used }: Place & { used: string[] }) {
 
 export function Replication({ vhost, name }: Place) {
   const { data, error } = useLive<Row[]>(api("queues", "quorum", vhost, name, "status"));
-  const end = Math.max(0, ...(data ?? []).map((replica) => replica["Last Log Index"]));
+  const end = data?.find((replica) => replica["Raft State"] === "leader")?.["Last Log Index"];
   const used = (data ?? []).map((replica) => replica["Node Name"] as string);
   const buttons: Column = {
     label: "Remove",
@@ -95,7 +95,15 @@ export function Replication({ vhost, name }: Place) {
       </button>
     ),
   };
-  const rows = data?.map((replica) => ({ ...replica, behind: end - replica["Last Log Index"] }));
+  const rows = data?.map((replica) => {
+    const { "Node Name": node, "Raft State": state, Membership } = replica;
+    // The positions of an unreachable replica are unknown, and so is each lag without a leader.
+    if (state === "noproc") return { "Node Name": node, "Raft State": state, Membership };
+    return {
+      ...replica,
+      behind: end === undefined ? undefined : Math.max(0, end - replica["Last Log Index"]),
+    };
+  });
   return (
     <Panel title="Replicas">
       <Problem error={error} />

@@ -4,11 +4,12 @@ import type { Json, Row } from "../base/json";
 import { useLive } from "../base/live";
 import { vhost } from "../base/route";
 import { mayMakePolicies } from "../base/session";
-import { Empty, Fold, Problem, State } from "../parts/bits";
+import { Empty, EmptyOrUnknown, Fold, Problem } from "../parts/bits";
 import { Arguments, toObject, type Entry, type Suggestion } from "../parts/arguments";
 import { ask } from "../parts/dialog";
 import { Action, Choice, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
+import { FLOW_COLUMNS, LinkState } from "./links";
 import { firstVhost, useVhosts, VhostChoice } from "./queues";
 
 function End({ of, side }: { of: Row; side: "src" | "dest" }) {
@@ -77,17 +78,33 @@ function remove(shovel: Row) {
 }
 
 const COLUMNS: Column[] = [
-  { label: "Virtual host", field: "vhost" },
-  { label: "Name", field: "name" },
-  { label: "State", field: "state", show: (shovel) => <State of={shovel.blocked_status ?? shovel.state} /> },
-  { label: "From", field: "src_queue", show: (shovel) => <End of={shovel} side="src" /> },
-  { label: "To", field: "dest_queue", show: (shovel) => <End of={shovel} side="dest" /> },
-  { label: "Moved", field: "forwarded", number: true, format: count },
-  { label: "Refused", field: "refused", number: true, format: count, hidden: true },
+  { label: "Virtual host", field: "vhost", hidden: true },
+  {
+    label: "Name",
+    field: "name",
+    show: (shovel) => (
+      <>
+        <span class="name">{shovel.name}</span>
+        {shovel.vhost && <small class="name">in {shovel.vhost}</small>}
+      </>
+    ),
+  },
+  {
+    label: "State",
+    field: "state",
+    show: (shovel) => (
+      <LinkState of={shovel.blocked_status ?? shovel.state} error={shovel.reason ?? shovel.warning} />
+    ),
+  },
+  { label: "From", isMinor: true, field: "src_queue", show: (shovel) => <End of={shovel} side="src" /> },
+  { label: "To", isMinor: true, field: "dest_queue", show: (shovel) => <End of={shovel} side="dest" /> },
+  ...FLOW_COLUMNS,
   { label: "Waiting", field: "src_messages", number: true, format: count },
+  { label: "Moved", isMinor: true, field: "forwarded", number: true, format: count },
+  { label: "Refused", field: "refused", number: true, format: count, hidden: true },
   { label: "Isolated", field: "isolated", number: true, format: count, hidden: true },
-  { label: "Last error", field: "reason", show: (shovel) => shovel.reason ?? shovel.warning },
-  { label: "Node", field: "node" },
+  { label: "Last error", field: "reason", hidden: true },
+  { label: "Node", field: "node", hidden: true },
   { label: "Since", field: "timestamp", hidden: true },
   { label: "Type", field: "type", hidden: true },
 ];
@@ -214,8 +231,12 @@ export function Shovels() {
         name="shovels"
         rows={data}
         columns={mayMakePolicies.value ? [...COLUMNS, BUTTONS] : COLUMNS}
-        rowKey={(shovel) => `${shovel.vhost} ${shovel.name}`}
-        empty={<Empty title="There are no shovels." />}
+        rowKey={(shovel) => `${shovel.vhost} ${shovel.name} ${shovel.worker} ${shovel.node}`}
+        empty={
+          <EmptyOrUnknown what="shovels">
+            <Empty title="There are no shovels." />
+          </EmptyOrUnknown>
+        }
       />
       {mayMakePolicies.value && <AddShovel />}
     </>

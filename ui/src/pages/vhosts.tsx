@@ -1,5 +1,5 @@
 import { api, command, type Call } from "../base/call";
-import { count } from "../base/format";
+import { atLeast, count, plural } from "../base/format";
 import type { Row } from "../base/json";
 import { useLive } from "../base/live";
 import { go, list, to } from "../base/route";
@@ -9,6 +9,12 @@ import { Action, Check, Choice, Text, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
 import { SetLimit } from "./limits";
 import { Permissions } from "./users";
+
+// Formats a sum over the queues of a virtual host. It lacks the queues that no reachable node leads.
+function sumOf(vhost: Row, field: string): string {
+  if (!vhost.unknown_queues) return count(vhost[field]);
+  return `${atLeast(count(vhost[field]))} (without ${plural(vhost.unknown_queues, "queue")})`;
+}
 
 const COLUMNS: Column[] = [
   {
@@ -22,8 +28,13 @@ const COLUMNS: Column[] = [
   },
   { label: "Description", field: "description" },
   { label: "Default queue type", field: "default_queue_type" },
-  { label: "Ready", field: "messages_ready", number: true, format: count },
-  { label: "Unacked", field: "messages_unacknowledged", number: true, format: count },
+  { label: "Ready", field: "messages_ready", number: true, show: (vhost) => sumOf(vhost, "messages_ready") },
+  {
+    label: "Unacked",
+    field: "messages_unacknowledged",
+    number: true,
+    show: (vhost) => sumOf(vhost, "messages_unacknowledged"),
+  },
   { label: "Tracing", field: "tracing", hidden: true },
 ];
 
@@ -136,6 +147,9 @@ export function Vhost({ name }: { name: string }) {
           <a class="button" href={list("queues", { vhost: name })}>
             Queues
           </a>
+          <a class="button" href={list("topology", { vhost: name })}>
+            Topology
+          </a>
           <button type="button" onClick={protect}>
             {isProtected ? "Remove protection…" : "Protect…"}
           </button>
@@ -151,8 +165,8 @@ export function Vhost({ name }: { name: string }) {
             ["Tags", Array.isArray(vhost.tags) ? vhost.tags.join(", ") : ""],
             ["Default queue type", vhost.default_queue_type],
             ["Tracing", vhost.tracing ? "yes" : "no"],
-            ["Ready messages", count(vhost.messages_ready)],
-            ["Unacked messages", count(vhost.messages_unacknowledged)],
+            ["Ready messages", sumOf(vhost, "messages_ready")],
+            ["Unacked messages", sumOf(vhost, "messages_unacknowledged")],
           ]}
         />
       </Panel>

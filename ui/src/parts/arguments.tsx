@@ -33,6 +33,15 @@ export function toObject(entries: Entry[]): { [name: string]: Json } {
   return object;
 }
 
+// The reverse of toObject().
+export function toEntries(object: { [name: string]: Json }): Entry[] {
+  return Object.entries(object).map(([name, value]) => {
+    if (typeof value === "string") return { name, kind: "text", value };
+    const kind = typeof value === "number" ? "number" : typeof value === "boolean" ? "yes/no" : "JSON";
+    return { name, kind, value: JSON.stringify(value) };
+  });
+}
+
 export interface Suggestion {
   name: string;
   kind: Kind;

@@ -1,8 +1,9 @@
 // Small components that many pages use.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { listed } from "../base/format";
 import type { Refusal } from "../base/http";
-import { isOffline } from "../base/live";
+import { isOffline, missingNodes } from "../base/live";
 import { route, setQuery, to } from "../base/route";
 
 export type Tone = "good" | "bad" | "warn" | "plain" | "accent";
@@ -52,6 +53,10 @@ export const Menu = ({ label, children }: { label: string; children: ComponentCh
 
 const openFolds = () => route.value.query.getAll("open");
 
+export function openFold(title: string) {
+  if (!openFolds().includes(title)) setQuery({ open: [...openFolds(), title] });
+}
+
 // A panel that is closed until the user opens it. The URL contains the titles of the open ones.
 export function Fold({ title, children }: { title: string; children: ComponentChildren }) {
   const isOpen = openFolds().includes(title);
@@ -88,6 +93,14 @@ export const Empty = ({ title, children }: { title: string; children?: Component
   </div>
 );
 
+// Replaces the text for an empty list of objects that live on nodes. `what`: "connections".
+export const EmptyOrUnknown = ({ what, children }: { what: string; children: ComponentChildren }) =>
+  missingNodes.value.length === 0 ? (
+    <>{children}</>
+  ) : (
+    <Empty title={`No ${what} are known.`}>There may be some on {listed(missingNodes.value)}.</Empty>
+  );
+
 // Shows an error. If the node does not answer, the top of the page says so instead.
 export const Problem = ({ error }: { error: Refusal | undefined }) =>
   error && !(error.status === 0 && isOffline.value) ? (
@@ -116,11 +129,12 @@ export function Meter({
   label,
   danger = 0.8,
 }: {
-  used: number;
-  total: number;
+  used: number | undefined;
+  total: number | undefined;
   label: string;
   danger?: number;
 }) {
+  if (typeof used !== "number" || typeof total !== "number") return <>–</>;
   const share = total > 0 ? Math.min(1, used / total) : 0;
   return (
     <span class="meter" title={`${label}, ${Math.round(share * 100)} %`}>
@@ -198,6 +212,8 @@ const STATES: Record<string, Tone> = {
   down: "bad",
   minority: "bad",
   terminated: "bad",
+  error: "bad",
+  unknown: "warn",
   starting: "warn",
   idle: "plain",
   closing: "warn",

@@ -1,14 +1,23 @@
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import { marks, type Mark } from "../base/events";
-import { align, chooseRange, OBJECT_RANGES, rangeOf, type Points, type Range } from "../base/history";
+import { groupMarks, marks, type Mark, type MarkGroup } from "../base/events";
+import { atLeast, clock } from "../base/format";
+import {
+  align,
+  chooseRange,
+  OBJECT_RANGES,
+  rangeOf,
+  setZoom,
+  zoom,
+  type Range,
+  type Series,
+} from "../base/history";
 import { theme } from "./theme";
 
-export interface Line {
+export interface Line extends Series {
   label: string;
   color: string; // A variable of the style sheet: "--line-1"
-  points: Points;
 }
 
 interface Props {
@@ -17,58 +26,48 @@ interface Props {
   format: (value: number) => string;
   isBinary?: boolean; // Sizes in bytes: the scale has steps such as 16 MiB.
   ranges?: Range[]; // Periods for which the server stores these values.
+  note?: string; // What the values lack.
 }
 
-const HEIGHT = 170;
+const HEIGHT = 180;
+const LABELS_HEIGHT = 22; // The labels of events are above the curves.
+const LABEL_WIDTH = 170;
+const TIME_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 28_800];
 const POWERS_OF_TWO = Array.from({ length: 50 }, (_, i) => 2 ** i);
 
-// Groups marks that are closer together than `gap`. The chart shows each group as one line, with the text of
-// the first fault, or else of the first mark.
-function groupMarks(found: { x: number; mark: Mark }[], gap: number) {
-  const groups: { x: number; mark: Mark; more: number }[] = [];
-  for (const { x, mark } of found) {
-    const last = groups.at(-1);
-    if (!last || x - last.x > gap) {
-      groups.push({ x, mark, more: 0 });
-      continue;
-    }
-    last.more++;
-    if (mark.isBad && !last.mark.isBad) last.mark = mark;
-  }
-  return groups;
+function elementOf(kind: string, x: number, { isBad }: Mark): HTMLElement {
+  const element = document.createElement("div");
+  element.className = `mark ${kind} ${isBad ? "bad" : ""}`;
+  element.style.left = `${x}px`;
+  return element;
 }
 
-// Draws a line and a text for each event in the chart's time range.
-function drawMarks(chart: uPlot) {
-  const { left, top, width, height } = chart.bbox;
-  const { ctx } = chart;
-  const ratio = devicePixelRatio;
-  const style = getComputedStyle(chart.root);
-  const found = marks.value
-    .map((mark) => ({ x: chart.valToPos(mark.time / 1000, "x", true), mark }))
-    .filter(({ x }) => x >= left && x <= left + width);
-  ctx.save();
-  ctx.font = `${10 * ratio}px ${style.fontFamily}`;
-  ctx.setLineDash([3 * ratio, 3 * ratio]);
-  for (const [i, { x, mark, more }] of groupMarks(found, 14 * ratio).entries()) {
-    ctx.fillStyle = ctx.strokeStyle = style.getPropertyValue(mark.isBad ? "--bad" : "--muted").trim();
-    ctx.beginPath();
-    ctx.moveTo(x, top);
-    ctx.lineTo(x, top + height);
-    ctx.stroke();
-    const isLate = x > left + width / 2;
-    ctx.textAlign = isLate ? "right" : "left";
-    const text = more > 0 ? `${mark.text} +${more}` : mark.text;
-    // Neighbouring texts have different heights, so that they do not overlap.
-    const [textX, textY] = [x + (isLate ? -4 : 4) * ratio, top + (9 + 12 * (i % 3)) * ratio];
-    const textWidth = ctx.measureText(text).width;
-    const color = ctx.fillStyle;
-    ctx.fillStyle = style.getPropertyValue("--surface").trim(); // The text covers the lines of the chart.
-    ctx.fillRect(isLate ? textX - textWidth : textX, textY - 9 * ratio, textWidth, 12 * ratio);
-    ctx.fillStyle = color;
-    ctx.fillText(text, textX, textY);
-  }
-  ctx.restore();
+function labelOf({ x, marks: all, room }: MarkGroup): HTMLElement {
+  const label = elementOf(room < 0 ? "label left" : "label", x, all[0]!);
+  label.style.maxWidth = `${Math.abs(room)}px`;
+  label.title = all.map(({ time, text }) => `${clock(time)} ${text}`).join("\n");
+  label.textContent = all[0]!.text + (all.length > 1 ? ` +${all.length - 1}` : "");
+  return label;
+}
+
+// Shows a line for each event in the chart's time range. Events that are close together share a label.
+function showMarks(chart: uPlot) {
+  const width = chart.over.clientWidth;
+  const placed = marks.value
+    .map((mark) => ({ x: chart.valToPos(mark.time / 1000, "x"), mark }))
+    .filter(({ x }) => x >= 0 && x <= width);
+  for (const old of chart.over.querySelectorAll(".mark")) old.remove();
+  chart.over.append(
+    ...placed.map(({ x, mark }) => elementOf("line", x, mark)),
+    ...groupMarks(placed, width, LABEL_WIDTH).map(labelOf),
+  );
+}
+
+function zoomToSelection(chart: uPlot) {
+  const { left, width } = chart.select;
+  if (width < 8) return; // A click.
+  setZoom([chart.posToVal(left, "x") * 1000, chart.posToVal(left + width, "x") * 1000]);
+  chart.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
 }
 
 function options(props: Props, width: number, element: HTMLElement): uPlot.Options {
@@ -83,18 +82,18 @@ function options(props: Props, width: number, element: HTMLElement): uPlot.Optio
   return {
     width,
     height: HEIGHT,
-    padding: [8, 28, 0, 0],
-    cursor: { drag: { x: false, y: false }, points: { size: 6 } },
+    padding: [LABELS_HEIGHT, 28, 0, 0],
+    cursor: { y: false, drag: { x: true, y: false, setScale: false }, points: { size: 6 } },
     scales: { y: { range: (_, __, max) => [0, Math.max(max * 1.1, 1)] } },
     legend: { show: false },
-    hooks: { draw: [drawMarks] },
+    hooks: { draw: [showMarks], setSelect: [zoomToSelection] },
     axes: [
       {
         ...axis,
         size: 26,
-        values: (_, times, __, ___, gap) =>
-          times.map((t) => new Date(t * 1000).toTimeString().slice(0, gap < 60 ? 8 : 5)),
+        values: (_, times, __, ___, gap) => times.map((t) => clock(t * 1000).slice(0, gap < 60 ? 8 : 5)),
         space: 80,
+        incrs: TIME_STEPS,
       },
       {
         ...axis,
@@ -115,37 +114,75 @@ function options(props: Props, width: number, element: HTMLElement): uPlot.Optio
   };
 }
 
-// A chart with its legend, which shows the latest values, or those under the pointer.
+// Selects the period of all charts of the page, and ends a zoom.
+export function RangeChoice({ title, ranges }: { title: string; ranges: Range[] }) {
+  return (
+    <span class="range">
+      {zoom.value && (
+        <button type="button" class="quiet" onClick={() => setZoom()}>
+          Reset zoom
+        </button>
+      )}
+      <select
+        class="quiet"
+        aria-label={`Time of the chart: ${title}`}
+        value={String(rangeOf(ranges).age)}
+        onChange={(event) => chooseRange(ranges[event.currentTarget.selectedIndex]!)}
+      >
+        {ranges.map(({ label, age }) => (
+          <option key={age} value={String(age)}>
+            {label}
+          </option>
+        ))}
+      </select>
+    </span>
+  );
+}
+
+// A chart with its legend, which shows the current values, or those under the pointer. Dragging zooms in.
 export function Chart(props: Props) {
   const { ranges = OBJECT_RANGES } = props;
-  const range = rangeOf(ranges);
   const place = useRef<HTMLDivElement>(null);
   const legend = useRef<HTMLUListElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const latest = useRef(props);
   latest.current = props;
   const labels = props.lines.map((line) => line.label).join();
-  const isShort = props.lines.every((line) => line.points.size < 2);
   const recent = marks.value.slice(-5).map((mark) => mark.text);
+  const period = zoom.value?.map((time) => time / 1000);
+  const fresh = align(props.lines.map((line) => line.points));
+  // While the values are unknown, the time axis continues, so that old values do not look like current ones.
+  const isUnknown = props.note || props.lines.every((line) => line.now === undefined);
+  const now = Date.now() / 1000;
+  if (isUnknown && now - fresh[0].at(-1)! > 2 * rangeOf(ranges).step) {
+    for (const [i, values] of fresh.entries()) (values as (number | null)[]).push(i === 0 ? now : null);
+  }
+  // The samples of a zoomed period stay when they become older than the range.
+  const kept = useRef(fresh);
+  if (!period || !(fresh[0][0]! > period[0]!)) kept.current = fresh;
+  const data = kept.current as uPlot.AlignedData;
+  const isEmpty = kept.current.slice(1).every((values) => values.filter((each) => each !== null).length < 2);
+
+  const since = Math.max(...props.lines.map((line) => line.completeSince ?? 0));
+  const note = props.note ?? (since / 1000 > fresh[0][0]! && `lacks a node before ${clock(since)}`);
 
   const showValues = () => {
     const chart = plot.current;
     if (!chart || !legend.current) return;
     const at = chart.cursor.idx;
     legend.current.querySelectorAll("output").forEach((output, i) => {
-      const values = Array.from(chart.data[i + 1] ?? []);
-      const value =
-        at === null || at === undefined ? values.filter((each) => each !== null).pop() : values[at];
-      output.textContent = typeof value === "number" ? latest.current.format(value) : "–";
+      const value = typeof at === "number" ? chart.data[i + 1]?.[at] : latest.current.lines[i]?.now;
+      const text = typeof value === "number" ? latest.current.format(value) : "–";
+      output.textContent = latest.current.note && typeof at !== "number" ? atLeast(text) : text;
     });
   };
 
   useEffect(() => {
     const element = place.current!;
-    const data = align(latest.current.lines.map((line) => line.points)) as uPlot.AlignedData;
     const chart = new uPlot(options(latest.current, element.clientWidth, element), data, element);
     plot.current = chart;
     chart.over.addEventListener("mousemove", showValues);
+    chart.over.addEventListener("dblclick", () => setZoom());
     chart.over.addEventListener("mouseleave", () => requestAnimationFrame(showValues));
     showValues();
     const observer = new ResizeObserver(() => {
@@ -160,29 +197,24 @@ export function Chart(props: Props) {
   }, [labels, theme.value]);
 
   useEffect(() => {
-    plot.current?.setData(align(props.lines.map((line) => line.points)) as uPlot.AlignedData);
+    const chart = plot.current;
+    chart?.batch(() => {
+      chart.setData(data);
+      if (period) chart.setScale("x", { min: period[0]!, max: period[1]! });
+    });
     showValues();
   });
 
   return (
-    <figure class="chart">
+    <figure class={isEmpty ? "chart blank" : "chart"}>
       <figcaption>
-        {props.title}
-        <select
-          class="quiet"
-          aria-label={`Time of the chart: ${props.title}`}
-          value={String(range.age)}
-          onChange={(event) => chooseRange(ranges[event.currentTarget.selectedIndex]!)}
-        >
-          {ranges.map(({ label, age }) => (
-            <option key={age} value={String(age)}>
-              {label}
-            </option>
-          ))}
-        </select>
+        <span>
+          {props.title} {note && <small class="lacking">{note}</small>}
+        </span>
+        <RangeChoice title={props.title} ranges={ranges} />
       </figcaption>
       <div ref={place} role="img" aria-label={[`Chart: ${props.title}`, ...recent].join(". ")} />
-      {isShort && <p class="hint">No older data yet.</p>}
+      {isEmpty && <p class="hint">No values are known for this period.</p>}
       <ul ref={legend}>
         {props.lines.map((line) => (
           <li key={line.label}>

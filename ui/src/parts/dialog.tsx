@@ -4,18 +4,22 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Call } from "../base/call";
 import { send } from "../base/http";
+import type { Row } from "../base/json";
 import { refresh } from "../base/live";
+import { Loading } from "./bits";
+import { Changes, mayLoseMessages } from "./changes";
 import { Script } from "./script";
 
 interface Question {
   title: string;
-  text: ComponentChildren;
+  text?: ComponentChildren;
   button: string;
   name?: string; // The user must type this name to confirm.
   isHarmless?: boolean; // Deletes nothing, so the button is not red.
+  hasPreview?: boolean; // The dialog shows the result of a dry run of the call.
   call: Call;
-  done: string; // "The queue was deleted."
-  then?: () => void;
+  done: string | ((answer: any) => string); // "The queue was deleted."
+  then?: (answer: any) => void;
 }
 
 const question = signal<Question | null>(null);
@@ -35,16 +39,25 @@ function Asked({ of }: { of: Question }) {
   const [error, setError] = useState("");
   const [isBusy, setBusy] = useState(false);
   useEffect(() => dialog.current!.showModal(), []);
+  const [preview, setPreview] = useState<Row>();
+  useEffect(() => {
+    if (!of.hasPreview) return;
+    send<Row>({ ...of.call, path: `${of.call.path}?dry_run=true` }).then(setPreview, (refusal: Error) =>
+      setError(`There is no preview: ${refusal.message}`),
+    );
+  }, []);
+  const isLoading = Boolean(of.hasPreview && !preview && !error);
+  const isHarmless = of.isHarmless && (!of.hasPreview || (preview && !mayLoseMessages(preview)) || isLoading);
   const close = () => (question.value = null);
   const submit = async (event: Event) => {
     event.preventDefault();
     setBusy(true);
     try {
-      await send(of.call);
+      const answer = await send(of.call);
       close();
-      say(of.done);
+      say(typeof of.done === "string" ? of.done : of.done(answer));
       refresh();
-      of.then?.();
+      of.then?.(answer);
     } catch (refusal) {
       setError((refusal as Error).message);
       setBusy(false);
@@ -54,7 +67,9 @@ function Asked({ of }: { of: Question }) {
     <dialog ref={dialog} onClose={close} aria-labelledby="question">
       <form onSubmit={submit}>
         <h2 id="question">{of.title}</h2>
-        <div class="text">{of.text}</div>
+        {of.text && <div class="text">{of.text}</div>}
+        {isLoading && <Loading />}
+        {preview && <Changes of={preview} />}
         {of.name !== undefined && (
           <label>
             <span>
@@ -76,11 +91,11 @@ function Asked({ of }: { of: Question }) {
         <Script call={of.call} />
         <footer>
           <button type="button" onClick={close}>
-            Cancel
+            {of.button.startsWith("Cancel") ? "Close" : "Cancel"}
           </button>
           <button
-            class={of.isHarmless ? "primary" : "danger"}
-            disabled={isBusy || (of.name !== undefined && typed !== of.name)}
+            class={isHarmless ? "primary" : "danger"}
+            disabled={isBusy || isLoading || (of.name !== undefined && typed !== of.name)}
           >
             {of.button}
           </button>

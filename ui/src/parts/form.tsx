@@ -4,7 +4,7 @@ import { useId, useState } from "preact/hooks";
 import { UnusableName, type Call } from "../base/call";
 import { send } from "../base/http";
 import { refresh } from "../base/live";
-import { say } from "./dialog";
+import { ask, say } from "./dialog";
 import { Script } from "./script";
 
 export interface Form<Values> {
@@ -159,6 +159,8 @@ interface ActionProps<Answer> {
   call: () => Call;
   done?: string | ((answer: Answer) => string);
   then?: (answer: Answer) => void;
+  // The title of a dialog that first shows what the request would change. Requires `done`.
+  preview?: string;
   children?: ComponentChildren;
 }
 
@@ -173,7 +175,14 @@ function tryCall(make: () => Call): [Call | undefined, string] {
   }
 }
 
-export function Action<Answer = unknown>({ button, call, done, then, children }: ActionProps<Answer>) {
+export function Action<Answer = unknown>({
+  button,
+  call,
+  done,
+  then,
+  preview,
+  children,
+}: ActionProps<Answer>) {
   const [error, setError] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [made] = tryCall(call);
@@ -182,6 +191,9 @@ export function Action<Answer = unknown>({ button, call, done, then, children }:
     const [asked, fault] = tryCall(call);
     setError(fault);
     if (!asked) return;
+    if (preview && done) {
+      return ask({ title: preview, button, isHarmless: true, hasPreview: true, call: asked, done, then });
+    }
     setBusy(true);
     try {
       const answer = await send<Answer>(asked);
@@ -204,7 +216,7 @@ export function Action<Answer = unknown>({ button, call, done, then, children }:
       )}
       <footer>
         <button class="primary" disabled={isBusy}>
-          {button}
+          {preview ? `${button}…` : button}
         </button>
         {made && <Script call={made} />}
       </footer>

@@ -1,7 +1,7 @@
 // Tables that can be filtered, sorted, reduced to some columns, paged and exported.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { text } from "../base/format";
+import { plural, text } from "../base/format";
 import { get } from "../base/http";
 import { compare, field, type Row } from "../base/json";
 import { useLive } from "../base/live";
@@ -16,6 +16,8 @@ export interface Column {
   show?: (row: Row) => ComponentChildren;
   format?: (value: unknown) => string;
   needs?: string[]; // Other fields that show() reads.
+  query?: string; // Parameters that add these fields to the server's response.
+  isUnsorted?: boolean; // The order of `field` is not that of the shown values.
   number?: boolean;
   isMinor?: boolean; // Hidden on small screens, unless the user selects the columns.
   hidden?: boolean; // Only shown if the user selects the column.
@@ -75,6 +77,7 @@ interface GridProps {
   all: () => Promise<Row[]>; // Loads all rows that match the filter, for an export.
   empty?: ComponentChildren;
   isSmall?: boolean;
+  hasFailed?: boolean; // Missing rows are not being loaded.
 }
 
 const classOf = (column: Column, state: State): string =>
@@ -156,10 +159,11 @@ function Tools(props: GridProps) {
         />
         <span>Regex</span>
       </label>
-      <span class="count" aria-live="polite">
-        {state.filter ? `${text(found)} of ${text(total)}` : text(total)}
-      </span>
       <span class="space" />
+      <span class="count" aria-live="polite">
+        {props.rows &&
+          `${state.filter ? `${text(found)} of ` : ""}${plural(total, name.replace(/s$/, ""), name)}`}
+      </span>
       <Menus {...props} />
     </div>
   );
@@ -176,8 +180,15 @@ function Head({ columns, state, change }: GridProps) {
         {visible(columns, state).map((column) => {
           if (column.field === "") {
             return (
-              <th key={column.label}>
+              <th key={column.label} class="actions">
                 <span class="unseen">{column.label}</span>
+              </th>
+            );
+          }
+          if (column.isUnsorted) {
+            return (
+              <th key={column.label} class={classOf(column, state)} title={column.title}>
+                {column.label}
               </th>
             );
           }
@@ -226,7 +237,7 @@ function Grid(props: GridProps) {
         </div>
       )}
       {rows === undefined ? (
-        <Loading />
+        !props.hasFailed && <Loading />
       ) : rows.length === 0 ? (
         <div class="empty">
           {state.filter && props.total > 0 ? (
@@ -279,13 +290,15 @@ export function ServerTable({ path, ...props }: Common & { path: (vhost: string)
   if (state.sort) {
     query.set("sort", state.sort);
     query.set("sort_reverse", String(state.desc));
+    query.set("absent_last", "true");
   }
   const fields = new Set(["name", "vhost"]);
   for (const column of visible(props.columns, state)) {
     for (const each of [column.field, ...(column.needs ?? [])]) fields.add(each);
   }
+  const more = visible(props.columns, state).map((column) => (column.query ? `&${column.query}` : ""));
   const base = path(vhost.value);
-  const url = `${base}?page=${state.page}&${query}&columns=${[...fields].join()}`;
+  const url = `${base}?page=${state.page}&${query}&columns=${[...fields].join()}${more.join("")}`;
   const { data, error } = useLive<Page>(url);
   const all = async () => {
     const rows: Row[] = [];
@@ -304,7 +317,8 @@ export function ServerTable({ path, ...props }: Common & { path: (vhost: string)
         {...props}
         state={state}
         change={change}
-        rows={data?.items ?? (error ? [] : undefined)}
+        rows={data?.items}
+        hasFailed={Boolean(error)}
         total={data?.total_count ?? 0}
         found={data?.filtered_count ?? 0}
         all={all}

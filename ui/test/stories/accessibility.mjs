@@ -65,7 +65,16 @@ others("dialogs and search have no serious fault of accessibility", async ({ pag
 
 others("the dark colours have enough contrast", async ({ page, open }) => {
   await page.emulateMedia({ colorScheme: "dark" });
-  for (const hash of ["", "#/queues", "#/cluster", "#/slow", "#/policies", "#/shovels", ...OBJECTS]) {
+  for (const hash of [
+    "",
+    "#/queues",
+    "#/cluster",
+    "#/diagnosis",
+    "#/topology",
+    "#/policies",
+    "#/shovels",
+    ...OBJECTS,
+  ]) {
     await open(hash);
     await settle(page);
     await check(page, `${hash}, dark`, { runOnly: ["color-contrast"] });

@@ -60,6 +60,7 @@ story("a policy shows what it would match, and applies at once", async ({ page, 
   await form.getByLabel("Definition: name 1").fill("message-ttl");
   await form.getByLabel("Definition: value 1").fill("60000");
   await form.getByRole("button", { name: "Save policy" }).click();
+  await confirm(page);
   await row(page, "^cache$").waitFor();
   await open("#/queues/%2F/cache");
   await page.getByRole("link", { name: "short" }).waitFor();
@@ -81,6 +82,7 @@ story("definitions are exported and imported", async ({ page, open }) => {
     .getByLabel("File")
     .setInputFiles({ name: "d.json", mimeType: "application/json", buffer: Buffer.from(text) });
   await page.getByRole("button", { name: "Import definitions" }).click();
+  await confirm(page);
   await see(page, "The definitions were imported.");
   const odd = JSON.stringify({ exchanges: [{ vhost: "/", name: "odd", type: "x-odd" }] });
   await page
@@ -88,6 +90,7 @@ story("definitions are exported and imported", async ({ page, open }) => {
     .setInputFiles({ name: "odd.json", mimeType: "application/json", buffer: Buffer.from(odd) });
   await see(page, "1 object");
   await page.getByRole("button", { name: "Import definitions" }).click();
+  await confirm(page);
   await see(page, "Skipped exchanges[0]");
 });
 
@@ -143,6 +146,7 @@ story("an operator policy limits the settings of a policy", async ({ page, open,
   await form.getByLabel("Definition: name 1").fill("max-length");
   await form.getByLabel("Definition: value 1").fill("100");
   await form.getByRole("button", { name: "Save policy" }).click();
+  await confirm(page);
   await see(page, "The policy bound was saved.");
   await open("#/queues/%2F/bounded");
   await page.locator(".facts > div", { hasText: "Effective policy" }).getByText("100").waitFor();

@@ -52,6 +52,12 @@ story("a phone's menu leads to every page", async ({ page, open }) => {
   await page.setViewportSize({ width: 390, height: 844 });
   await open();
   await title(page, "Overview");
+  const name = page.locator(".bar .cluster", { hasText: "stories" });
+  assert.ok(
+    await name.evaluate((each) => each.scrollWidth <= each.clientWidth),
+    "the cluster's name is cut off",
+  );
+  assert.ok((await page.getByLabel("Virtual host").boundingBox()).width > 150);
   await page.getByRole("button", { name: "Menu" }).click();
   await page.getByRole("link", { name: "Queues", exact: true }).click();
   await title(page, "Queues");

@@ -1,14 +1,9 @@
 // Faults of nodes and of the cluster. These stories stop nodes, so they run after all others.
 import assert from "node:assert/strict";
-import { group, row, see, table, title } from "../story.mjs";
+import { figure, finding, group, PAGES, publish, row, see, table, title } from "../story.mjs";
 
 const story = group("faults", { isAlone: true });
 const SOON = { timeout: 40_000 }; // Nodes detect each other within seconds, but the machine may be busy.
-
-story("growing queues are named as the reason for slowness", async ({ page, open }) => {
-  await open("#/slow");
-  await see(page, /invoices grows by/);
-});
 
 story("the lag of each follower is shown", async ({ page, open }) => {
   await open("#/replication?filter=orders");
@@ -25,16 +20,21 @@ story("the queues that would be unavailable without a node are listed", async ({
   await page.locator(".answer").getByRole("link", { name: "cache" }).waitFor();
 });
 
-story("an alarm is shown, with the clients that it blocks", async ({ page, open, cluster }) => {
+story("an alarm is the first problem on the overview", async ({ page, open, cluster }) => {
   const [node] = cluster.nodes;
   await open();
   await title(page, "Overview");
   await node.control("set_vm_memory_high_watermark", "absolute", "1MB");
-  await see(page, `${node.name} uses too much memory: publishers are blocked.`, SOON);
-  await page.getByRole("link", { name: "What does this affect?" }).click();
-  await see(page, /cannot publish because of an alarm/);
-  await node.control("set_vm_memory_high_watermark", "0.6");
-  await page.getByText(/so all publishers are blocked/).waitFor({ state: "detached", ...SOON });
+  const first = page.getByRole("region", { name: "Problems" }).getByRole("listitem").first();
+  try {
+    await first
+      .filter({ hasText: /memory alarm/ })
+      .getByText("critical")
+      .waitFor(SOON);
+  } finally {
+    await node.control("set_vm_memory_high_watermark", "0.6");
+  }
+  await finding(page, /memory alarm/).waitFor({ state: "detached", ...SOON });
 });
 
 story("a node in maintenance gets its leaders back", async ({ page, open, cluster }) => {
@@ -70,10 +70,17 @@ story("a stopped node is reported until it is started again", async ({ page, ope
   await row(table(page, "nodes"), victim.name).getByText("not running").waitFor(SOON);
   await page.getByRole("button", { name: `Is it safe to stop ${cluster.nodes[1].name}?` }).click();
   await see(page, "The cluster would lose its majority");
+  await open(`#/nodes/${victim.name}`);
+  await page.getByRole("heading", { name: `${victim.name} does not answer` }).waitFor();
+  await page
+    .getByRole("img", { name: `${victim.name}: not reachable` })
+    .first()
+    .waitFor();
   await open("");
-  await see(page, `${victim.name} is not running`);
+  await see(page, `No answer from ${victim.name}`);
+  await see(figure(page, "connections"), "without 1 node");
   await victim.start();
-  await page.getByText(`${victim.name} is not running`).waitFor({ state: "detached", ...SOON });
+  await page.getByText(`No answer from ${victim.name}`).waitFor({ state: "detached", ...SOON });
 });
 
 story("events are listed, and marked on charts", async ({ page, open, cluster }) => {
@@ -85,6 +92,59 @@ story("events are listed, and marked on charts", async ({ page, open, cluster })
   await open("");
   await page.locator(`.chart [aria-label*="${victim}"]`).first().waitFor();
 });
+
+story(
+  "during an outage, each page says that clients are refused, and no number is invented",
+  async ({ page, open, call, cluster }) => {
+    const [survivor, ...others] = cluster.nodes;
+    await call("PUT", "/api/queues/%2F/local", {
+      durable: true,
+      arguments: { "x-queue-type": "classic", "x-queue-leader-locator": "client-local" },
+    });
+    assert.equal((await call("GET", "/api/queues/%2F/local")).node, survivor.name);
+    await publish(call, "local", "x");
+    await call("PUT", "/api/parameters/federation-upstream/%2F/far", {
+      value: { uri: "amqp://127.0.0.1:1" },
+    });
+    await call("PUT", "/api/policies/%2F/far", {
+      pattern: "^events$",
+      definition: { "federation-upstream": "far" },
+    });
+    await open("#/queues/%2F/invoices");
+    await see(figure(page, "ready"), /^[1-9]/);
+    const refusal = "This node refuses clients: the node cannot reach a majority of the cluster.";
+    try {
+      await Promise.all(others.map((node) => node.stop()));
+      await see(page, refusal, SOON); // Without a reload.
+      await see(page, `No answer from ${others[0].name} and ${others[1].name}`, SOON);
+      await see(figure(page, "ready"), "–", SOON);
+      await see(page.locator(".chart li", { hasText: "ready" }), "–");
+      await open("#/");
+      await see(figure(page, "ready"), /^≥ [1-9]/);
+      await see(figure(page, "ready"), /^without \d+ queues$/);
+      await finding(page, /majority/)
+        .getByText("critical")
+        .waitFor(SOON);
+      await open("#/federation");
+      await row(table(page, "federation links"), "far").waitFor();
+      await open("#/connections");
+      await see(page, "No connections are known.");
+      for (const hash of PAGES) {
+        await open(hash);
+        await page.reload();
+        await see(page, refusal);
+      }
+    } finally {
+      await Promise.all(others.map((node) => node.start()));
+    }
+    await page.getByText(refusal).waitFor({ state: "detached", ...SOON });
+    await open("#/cluster");
+    await page
+      .getByRole("img", { name: `${survivor.name}: no majority` })
+      .first()
+      .waitFor();
+  },
+);
 
 story("the page works again after its node has restarted", async ({ page, open, cluster }) => {
   await open("#/queues");

@@ -33,6 +33,7 @@ story("a shovel takes messages from an exchange", async ({ page, open, call }) =
   await see(page, "The shovel copier was added.");
   await row(page, "copier").getByText("exchange amq.fanout").waitFor();
   await row(page, "copier").getByText("running").waitFor();
+  await row(page, "copier").getByText("0/s").waitFor();
   await call("DELETE", "/api/parameters/shovel/%2F/copier");
 });
 
@@ -52,6 +53,12 @@ story(
       .getByText(/refused/i)
       .waitFor();
     assert.equal(await page.getByText("secret").count(), 0);
+    for (const width of [1360, 900]) {
+      await page.setViewportSize({ width, height: 850 });
+      const button = await row(page, "broken").getByRole("button", { name: "Delete…" }).boundingBox();
+      const frame = await table(page, "shovels").boundingBox();
+      assert.ok(button.x + button.width <= frame.x + frame.width, `the button is cut off at ${width} pixels`);
+    }
     await row(page, "broken").getByRole("button", { name: "Restart…" }).click();
     await confirm(page);
     await see(page, "The shovel connects again.");
@@ -81,6 +88,7 @@ story("an exchange receives messages of another virtual host", async ({ page, op
   await form.getByLabel("From").selectOption("upstream branch");
   await form.getByLabel("Name of the policy").fill("federate sales");
   await form.getByRole("button", { name: "Save policy" }).click();
+  await confirm(page);
   await table(page, "federation links").getByText("running").waitFor();
 });
 
@@ -128,6 +136,28 @@ story("a shovel is paused, and resumed", async ({ page, open, call }) => {
   await row(page, "patient").getByText("running").waitFor();
   await call("DELETE", "/api/parameters/shovel/%2F/patient");
 });
+
+story(
+  "the consumer of a shovel leads to the shovel's channel and connection",
+  async ({ page, open, call }) => {
+    await call("PUT", "/api/queues/%2F/pumped", { durable: true });
+    const value = {
+      "src-uri": "amqp://",
+      "src-queue": "pumped",
+      "dest-uri": "amqp://",
+      "dest-queue": "there",
+    };
+    await call("PUT", "/api/parameters/shovel/%2F/pump", { value });
+    await open("#/queues/%2F/pumped");
+    await table(page, "consumers")
+      .getByRole("link", { name: /^link \d+ in warren@n\d/ })
+      .click();
+    await table(page, "consumers").getByRole("link", { name: "pumped" }).waitFor();
+    await page.locator("header.title").getByRole("link", { name: /^link/ }).click();
+    await page.getByRole("heading", { name: "Shovel pump" }).waitFor();
+    await call("DELETE", "/api/parameters/shovel/%2F/pump");
+  },
+);
 
 story("a trace is written into a file, which is downloaded and deleted", async ({ page, open, call }) => {
   await call("PUT", "/api/vhosts/filed", {});

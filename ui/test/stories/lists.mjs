@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { connect } from "../content.mjs";
-import { confirm, group, row, see, table, title } from "../story.mjs";
+import { confirm, figure, group, row, see, table, title } from "../story.mjs";
 
 const story = group("lists");
 
@@ -15,6 +15,95 @@ story("the overview shows rates, and all nodes running", async ({ page, open }) 
     ),
   );
   assert.equal(await page.locator(".chart canvas").count(), 2);
+  await figure(page, "confirm latency")
+    .getByText(/\d m?s/)
+    .waitFor();
+  await page.getByRole("table", { name: "Busiest queues" }).getByRole("link", { name: "orders" }).waitFor();
+  await page
+    .getByRole("table", { name: "Fastest growing queues" })
+    .getByRole("link", { name: "invoices" })
+    .waitFor();
+});
+
+story("tiles and legends show the same numbers", async ({ page, open }) => {
+  await open();
+  await figure(page, "published").getByText(/[1-9]/).waitFor();
+  await page.waitForFunction(() => {
+    const find = (selector, label) =>
+      [...document.querySelectorAll(selector)].find((each) => each.textContent.includes(label));
+    return ["ready", "published"].every(
+      (label) =>
+        find(".figure", label).querySelector("b").textContent.replace("/s", "") ===
+        find(".chart li", label).querySelector("output").textContent,
+    );
+  });
+});
+
+story("the tiles fill their rows at any width", async ({ page, open }) => {
+  await open();
+  await figure(page, "consumers").waitFor();
+  for (const [width, rows] of [
+    [1360, 1],
+    [1200, 1],
+    [1000, 2],
+    [390, 2],
+  ]) {
+    await page.setViewportSize({ width, height: 850 });
+    const tiles = await page
+      .locator(".figure")
+      .evaluateAll((all) => all.map((each) => [each.offsetTop, each.scrollWidth - each.clientWidth]));
+    assert.equal(tiles.filter(([top]) => top === tiles[0][0]).length, tiles.length / rows, `${width} pixels`);
+    assert.ok(
+      tiles.every(([, excess]) => excess <= 0),
+      `${width} pixels`,
+    );
+  }
+});
+
+story("dragging in a chart zooms in, and the URL keeps the period", async ({ page, open }) => {
+  await open("#/queues/%2F/orders");
+  await page.locator(".chart canvas").first().waitFor();
+  await page.getByText("No values are known").first().waitFor({ state: "detached" });
+  const area = page.locator(".u-over").first();
+  await area.scrollIntoViewIfNeeded();
+  const { x, y, width, height } = await area.boundingBox();
+  await page.mouse.move(x + width * 0.25, y + height / 2);
+  await page.mouse.down();
+  await page.mouse.move(x + width * 0.5, y + height / 2, { steps: 4 });
+  await page.mouse.up();
+  await page.waitForURL(/zoom=/);
+  const [from, to] = page
+    .url()
+    .match(/zoom=(\d+)-(\d+)/)
+    .slice(1)
+    .map(Number);
+  assert.ok(to > from && to - from <= 16_000, `a quarter of at most a minute, not ${to - from} ms`);
+  await page.reload();
+  await page.getByRole("button", { name: "Reset zoom" }).first().click();
+  await page.waitForURL((url) => !url.hash.includes("zoom"));
+});
+
+story("the list of queues has their number, the age of messages and a trend", async ({ page, open }) => {
+  await open("#/queues?filter=invoices");
+  await see(page, /^1 of \d+ queues$/);
+  await row(page, "invoices")
+    .getByRole("img", { name: /^Messages in the last minute/ })
+    .waitFor();
+  await row(page, "invoices")
+    .getByRole("cell", { name: /^(\d+m )?\d+[sm]$/ })
+    .waitFor();
+});
+
+story("the topology shows the way from an exchange to a queue, with rates", async ({ page, open }) => {
+  await open("#/topology?vhost=%2F&filter=orders");
+  const picture = page.getByRole("region", { name: "Topology as a picture" });
+  await picture
+    .locator(".exchange", { hasText: "events" })
+    .locator("text", { hasText: /in [1-9]/ })
+    .waitFor();
+  await picture.locator("text", { hasText: "order.#" }).waitFor();
+  await picture.locator(".queue", { hasText: /orders.*out [1-9]/ }).click();
+  await title(page, "orders");
 });
 
 story(

@@ -1,6 +1,6 @@
 // What users may see and do.
 import assert from "node:assert/strict";
-import { group, openForm, row, see, title } from "../story.mjs";
+import { confirm, group, openForm, row, see, title } from "../story.mjs";
 
 const story = group("permissions");
 
@@ -44,6 +44,7 @@ story(
     await form.getByLabel("Definition: name 1").fill("max-length");
     await form.getByLabel("Definition: value 1").fill("1");
     await form.getByRole("button", { name: "Save policy" }).click();
+    await confirm(page);
     await see(page, "The policy mine was saved.");
     await call("DELETE", "/api/policies/shop/mine");
   },

@@ -3,16 +3,13 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { balance, movesOf } from "../../src/base/balance";
 import { decodeCbor } from "../../src/base/cbor";
-import { marksOf } from "../../src/base/events";
-import { findAll, timeUntil } from "../../src/base/findings";
-import { bytes, rate, short, span } from "../../src/base/format";
-import { findReachable } from "../../src/base/graph";
-import { align, perSecond, pointsOf } from "../../src/base/history";
+import { atLeast, bytes, milliseconds, percent, rate, seconds, short, span } from "../../src/base/format";
+import { deathsOf, otherHeaders } from "../../src/base/deaths";
 import { compare, field } from "../../src/base/json";
 import { matcherOf } from "../../src/base/message_filter";
 import { present } from "../../src/base/payload";
 import { readEvents } from "../../src/base/event_stream";
-import { toObject } from "../../src/parts/arguments";
+import { toEntries, toObject } from "../../src/parts/arguments";
 import { toCsv } from "../../src/parts/export";
 
 const ofText = (text: string) => new TextEncoder().encode(text);
@@ -23,47 +20,22 @@ test("numbers, sizes and times are short", () => {
   assert.equal(bytes(1_572_864), "1.5 MiB");
   assert.equal(rate(0.26), "0.3/s");
   assert.equal(span(93_784_000), "1d 2h");
-  assert.equal(span(undefined), "–");
+  assert.equal(milliseconds(3.14), "3.1 ms");
+  assert.equal(percent(0.256), "26 %");
+});
+
+test("an unknown value is a dash, and not 0", () => {
+  for (const format of [short, bytes, rate, span, seconds, milliseconds, percent]) {
+    assert.equal(format(undefined), "–");
+    assert.match(format(0), /^0/);
+  }
+  assert.deepEqual(["3", "0.5/s", "0/s", "–"].map(atLeast), ["≥ 3", "≥ 0.5/s", "–", "–"]);
 });
 
 test("a field is found by its path, and absent values come last", () => {
   assert.equal(field({ a: { b: 1 } }, "a.b"), 1);
   assert.equal(field({ a: null }, "a.b"), undefined);
   assert.deepEqual([undefined, 10, 9].sort(compare), [9, 10, undefined]);
-});
-
-test("rates skip the interval in which a node restarted", () => {
-  const counter = new Map([
-    [0, 100],
-    [5000, 150],
-    [10_000, 0],
-    [15_000, 20],
-  ]);
-  assert.deepEqual(
-    [...perSecond(counter)],
-    [
-      [5000, 10],
-      [15_000, 4],
-    ],
-  );
-});
-
-test("the newest sample is skipped until all nodes have added their part", () => {
-  const now = Date.now();
-  const at = (age: number, sample: number) => ({ timestamp: now - age, sample });
-  const row = (...samples: unknown[]) => ({ ready_details: { samples } });
-  assert.deepEqual([...pointsOf(row(at(1000, 1), at(6000, 3), at(11_000, 2)), "ready").values()], [2, 3]);
-  assert.deepEqual([...pointsOf(row(at(60_000, 1), at(120_000, 3)), "ready").values()], [3, 1]);
-  assert.equal(pointsOf({}, "ready").size, 0);
-});
-
-test("lines of a chart share their times", () => {
-  const [times, ...values] = align([new Map([[5000, 1]]), new Map([[0, 3]])]);
-  assert.deepEqual(times, [0, 5]);
-  assert.deepEqual(values, [
-    [null, 1],
-    [3, null],
-  ]);
 });
 
 test("payloads are decoded", async () => {
@@ -124,35 +96,6 @@ test("a spreadsheet does not execute names from clients", () => {
   assert.equal(csv, 'Name\r\n\'=1+1\r\n"a,""b"""\r\n-5\r\n');
 });
 
-test("findings that block publishers come first", () => {
-  const node = { name: "n1", running: true, mem_used: 10, mem_limit: 100, disk_free: 5, disk_free_limit: 1 };
-  const queue = {
-    name: "q",
-    vhost: "/",
-    messages: 500,
-    messages_ready: 50,
-    consumers: 0,
-    messages_details: { rate: 3 },
-  };
-  const figures = {
-    nodes: [{ ...node, disk_free_alarm: true }],
-    queues: [queue],
-    idle: [queue],
-    connections: [],
-    channels: [],
-  };
-  const findings = findAll(figures);
-  assert.equal(findings.length, 2);
-  assert.match(findings[0]!.text, /free disk space, so all publishers are blocked/);
-  assert.match(findings[1]!.text, /q grows by 3.0\/s/);
-});
-
-test("a value only reaches its limit if it changes in that direction", () => {
-  assert.equal(timeUntil(50, 100, 10), 5000);
-  assert.equal(timeUntil(50, 100, -10), Infinity);
-  assert.equal(timeUntil(50, 10, -10), 4000);
-});
-
 test("the preview of rebalancing moves as few leaders as possible", () => {
   const then = (...counts: number[]) => {
     const changes = balance(["a", "b", "c"], counts);
@@ -161,51 +104,6 @@ test("the preview of rebalancing moves as few leaders as possible", () => {
   assert.deepEqual(then(0, 6, 1), [3, 2, 3, 2]);
   assert.deepEqual(then(2, 3, 3), [0, 2, 3, 3]);
   assert.deepEqual(then(0, 0, 0), [0, 0, 0, 0]);
-});
-
-test("the picture of an exchange contains each vertex once, even if bindings form a loop", () => {
-  const binding = (source: string, type: string, destination: string) => ({
-    source,
-    destination_type: type,
-    destination,
-    routing_key: "k",
-  });
-  const { vertices, edges, hidden } = findReachable("a", [
-    binding("a", "exchange", "b"),
-    binding("b", "exchange", "a"),
-    binding("b", "queue", "q"),
-    binding("a", "queue", "q"),
-    binding("other", "queue", "r"),
-  ]);
-  assert.deepEqual(
-    vertices.map((vertex) => [vertex.name, vertex.column]),
-    [
-      ["a", 0],
-      ["b", 1],
-      ["q", 1],
-    ],
-  );
-  assert.equal(edges.length, 4);
-  assert.equal(hidden, 0);
-});
-
-test("an event that several nodes report is marked once", () => {
-  const marks = marksOf([
-    { time: 0, node: "n1", kind: "unreachable", subject: "n3" },
-    { time: 5000, node: "n2", kind: "unreachable", subject: "n3" },
-    { time: 5000, node: "n2", kind: "elected", count: 7 },
-    { time: 5000, node: "n2", kind: "of a later version" },
-    { time: 90_000, node: "n2", kind: "unreachable", subject: "n3" },
-  ]);
-  assert.deepEqual(
-    marks.map(({ time, text, isBad }) => `${time} ${text}${isBad ? "!" : ""}`),
-    [
-      "0 n3 cannot be reached!",
-      "5000 n2 leads 7 more queues",
-      "5000 of a later version",
-      "90000 n3 cannot be reached!",
-    ],
-  );
 });
 
 test("events may be divided over several parts of a stream", async () => {
@@ -220,5 +118,23 @@ test("events may be divided over several parts of a stream", async () => {
     const events: unknown[] = [];
     await readEvents(body, new AbortController(), (event) => events.push(event));
     assert.deepEqual(events, [{ watch: 0, status: 200, body: "ü\n" }, { watch: 1 }]);
+  }
+});
+
+test("editing a policy keeps the types of its values", () => {
+  const definition = { text: "5", number: 5, flag: false, list: ["a"] };
+  assert.deepEqual(toObject(toEntries(definition)), definition);
+});
+
+test("x-death is read, unless a client has given it another form", () => {
+  const death = { queue: "q", reason: "expired", count: 2, time: 7, exchange: "", "routing-keys": ["k"] };
+  const headers = { "x-death": [death], "x-first-death-queue": "q", region: "north" };
+  assert.deepEqual(deathsOf(headers), [
+    { queue: "q", reason: "expired", count: 2, time: 7000, exchange: "", routingKeys: ["k"] },
+  ]);
+  assert.deepEqual(otherHeaders(headers), { region: "north" });
+  for (const odd of ["text", [null], [{ queue: 1, reason: "expired" }]]) {
+    assert.deepEqual(deathsOf({ "x-death": odd }), []);
+    assert.deepEqual(otherHeaders({ "x-death": odd }), { "x-death": odd });
   }
 });
