@@ -9,6 +9,7 @@ import re
 _PERIOD = 100_000  # Microseconds for which a share of a core is granted; Kubernetes uses the same.
 _PREFIX = "warren-chaos-"
 _NAMES_V1 = {"cpu": "cpu", "io": "blkio"}
+_MOUNTS, _MEMBERSHIPS = "/proc/self/mounts", "/proc/self/cgroup"
 _numbers = itertools.count()
 
 
@@ -24,7 +25,7 @@ class Cgroup:
         self._children = []
 
     @classmethod
-    def create(cls, controller, mounts="/proc/self/mounts", memberships="/proc/self/cgroup"):
+    def create(cls, controller, mounts=_MOUNTS, memberships=_MEMBERSHIPS):
         """Returns a new group. Raises Unavailable."""
         parent = cls._find_parent(controller, mounts, memberships)
         try:
@@ -68,6 +69,18 @@ class Cgroup:
     def inside(self):
         """Returns the words that run a command in this group when they precede it."""
         return ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(self._folder / "cgroup.procs")]
+
+    @contextlib.contextmanager
+    def holding_this_process(self):
+        """While the block runs, this program is in the group, with all its threads."""
+        home = self._find_parent(self._controller, _MOUNTS, _MEMBERSHIPS)._folder
+        if self._version == 2:
+            home /= re.search(r"^0::/(.*)", pathlib.Path(_MEMBERSHIPS).read_text(encoding="utf-8"), re.MULTILINE)[1]
+        self._write("cgroup.procs", os.getpid())
+        try:
+            yield
+        finally:
+            (home / "cgroup.procs").write_text(str(os.getpid()), encoding="ascii")
 
     def limit_cpu(self, cores):
         """Limits all processes of the group together to this many cores. None: no limit."""

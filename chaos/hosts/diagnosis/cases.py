@@ -12,11 +12,15 @@ _SETTINGS = {**incidents.LARGE_SEGMENTS, "loopback_users": "none"}
 
 
 def _case(**machine):
-    """Makes a case of a function that takes a Scene. On a busy machine, cpu_starvation would be true. So with root, the
-    nodes get CPU time before other processes."""
+    """Makes a case of a function that takes a Scene. On a busy machine, cpu_starvation and growing_queue would be
+    true. So with root, nodes and clients get CPU time before other processes."""
     def wrap(play):
         def on_stage(stage):
             with Scene(stage) as scene:
+                if cpu := stage.cluster.cgroups.get("cpu"):
+                    for node in stage.cluster.nodes:  # Also before the clients.
+                        node.cgroups["cpu"].prefer()
+                    scene.enter_context(cpu.child("clients").holding_this_process())
                 play(scene)
 
         @functools.wraps(play)

@@ -5,7 +5,7 @@ import re
 import time
 
 from chaos.hosts.diagnosis import findings
-from chaos.hosts.diagnosis.incidents import Expected
+from chaos.hosts.diagnosis.incidents import Expected, Leftover
 from chaos.hosts.trial import Verdict
 
 LIMIT = 60  # Seconds within which a finding must appear, and disappear.
@@ -109,7 +109,7 @@ def examine(scene, incidents, known):
 
     watch(_HEALTHY, known, lambda *_: None, lambda: False)
     advance(plays)
-    watch(_PATIENCE, explained, Course.see_fault,
+    watch(_PATIENCE, [each for each in explained if not isinstance(each, Leftover)], Course.see_fault,
           lambda: all(course.shown == findings.INTERFACES for course in courses))
     for course in courses:
         course.end_fault()

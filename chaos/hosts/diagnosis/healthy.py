@@ -30,7 +30,7 @@ def _start_applications(scene):
         scene.worker(queue, nodes[::-1], **choices)
         return scene.producer(queue, rate, nodes)
 
-    flow("steady", 50)
+    flow("steady", 50, prefetch=100)
     flow("classic", 10, kind="classic")
     # Rejected messages wait in a queue without consumers, and return when they expire.
     scene.queue("jobs.retry", {"x-message-ttl": 20_000, **_dead_letters_to("jobs")})

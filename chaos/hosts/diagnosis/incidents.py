@@ -33,6 +33,10 @@ class Possible:
     name: str
 
 
+class Leftover(Possible):
+    """A finding that may appear only after the cure, because the samples still contain the backlog."""
+
+
 # ---- Applications
 
 
@@ -56,7 +60,7 @@ def a_message_is_requeued_for_ever(scene):
 
 
 def publishers_get_faster(scene):
-    producer, worker = scene.flow("clicks", 10, pause=0.04)
+    producer, worker = scene.flow("clicks", 10, pause=0.04, prefetch=50)
     yield Expected("growing_queue", "clicks", says="more is published"),
     producer.rate = 100
     yield
@@ -64,16 +68,16 @@ def publishers_get_faster(scene):
 
 
 def a_consumer_gets_slower(scene):
-    _, worker = scene.flow("thumbnails", 50)
+    _, worker = scene.flow("thumbnails", 20, prefetch=50)
     yield Expected("growing_queue", "thumbnails", says="less is consumed"),
-    worker.pause = 0.1
+    worker.pause = 0.25
     yield
     worker.pause = 0
 
 
 def the_last_consumer_leaves(scene):
     _, worker = scene.flow("emails", 10)
-    yield Expected("no_consumer", "emails"), Possible("growing_queue", "emails")  # Until the new one has caught up.
+    yield Expected("no_consumer", "emails"), Leftover("growing_queue", "emails")
     worker.stop()
     yield
     scene.worker("emails")
@@ -142,8 +146,8 @@ def _shovel(scene, name):
 
 def a_shovel_loses_its_destination(scene):
     _shovel(scene, "export")
-    # After the cure, the backlog remains for a moment.
-    yield Expected("dead_link", "export"), Possible("lagging_link", "export"), Possible("growing_queue", r"export\.in")
+    yield (Expected("dead_link", "export"), Leftover("lagging_link", "export"), Leftover("growing_queue", r"export\.in"),
+           Leftover("no_consumer", r"export\.in"))
     scene.shovel("export", "export.in", "export.out", {"dest-uri": f"amqp://{scene.cluster[0].address}:1"})
     yield
     scene.shovel("export", "export.in", "export.out")
@@ -278,7 +282,8 @@ def leaders_lose_their_network_again_and_again(scene):
             cluster.network.heal()
 
     scene.flow("trades", 20)
-    yield Expected("repeated_elections", ANY), Possible("no_majority", ANY), Possible("queue_unavailable", "trades")
+    yield (Expected("repeated_elections", ANY), Possible("no_majority", ANY), Possible("node_down", ANY),
+           Possible("queue_unavailable", "trades"))
     interruptions = scene.repeat(interrupt, every=6)
     yield
     interruptions.stop()
