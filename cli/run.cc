@@ -103,7 +103,10 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
     return Refuse({std::string(general.status().message()), line.command}, program, err);
   }
   const auto& run = line.Has("dry-run") ? line.command->preview : line.command->run;
-  if (run == nullptr) return 0;
+  if (run == nullptr) {
+    *err << "warning: this command has no preview; only its arguments were checked\n";
+    return 0;
+  }
   Node node(general->where, general->tls, general->timeout);
   Output output(general->output, out);
   Call call(line, table, &node, &output);

@@ -93,7 +93,7 @@ net::HttpResponse BackendFailed() {
 // Sets Request::is_dry_run. Returns an error message if the caller may expect a dry run, and would
 // not get one.
 std::string ReadDryRun(const Route& route, Request* request) {
-  for (const char* const misspelt : {"dry-run", "dryrun", "dryRun"}) {
+  for (const char* const misspelt : {"dry-run", "dryrun", "dryRun", "DRY_RUN"}) {
     if (request->query.Find(misspelt) != nullptr)
       return absl::StrCat("unknown parameter ", misspelt, "; use dry_run=true");
   }

@@ -6,6 +6,7 @@
 
 #include "base/status_macros.h"
 #include "broker/client_id.h"
+#include "operations/queues.h"
 #include "operations/reporter.h"
 
 namespace warren::operations {
@@ -20,6 +21,22 @@ absl::Status NoSuchConsumer(const ClusterReport& report, const std::string& chan
   return absl::UnavailableError(
       absl::StrCat("the ", consumer,
                    " may be on a node that did not answer: ", absl::StrJoin(report.missing, ", ")));
+}
+
+// The end of its last consumer deletes an auto-delete queue, with the messages.
+absl::Status CheckQueueStays(const Context& context, const reports::Consumer& consumer) {
+  broker::QueuePointer queue;
+  WARREN_RETURN_IF_ERROR(context.FindQueue(consumer.vhost(), consumer.row().queue_name(), &queue));
+  if (!queue->auto_delete) return absl::OkStatus();
+  Question question;
+  question.set_group(queue->group.value());
+  const QueueFigures figures(context, question);
+  const reports::QueueState* const state = figures.StateOf(*queue);
+  if (state != nullptr && (state->consumers() > 1 || state->messages() + state->delayed() == 0))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the auto-delete queue '", queue->name,
+      "' would be deleted with its messages; start another consumer first, or use delete_queue"));
 }
 
 }  // namespace
@@ -65,6 +82,7 @@ absl::Status CancelConsumer(const Context& context, const reports::Consumer& con
         absl::StrCat("the stream protocol cannot cancel a single consumer; close the connection '",
                      consumer.channel().connection_name(), "' instead"));
   }
+  WARREN_RETURN_IF_ERROR(CheckQueueStays(context, consumer));
   Question question;
   question.set_topic(Question::CANCEL_CONSUMER);
   question.set_node(consumer.channel().node());

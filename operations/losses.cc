@@ -110,9 +110,8 @@ void TryOnCopy(const Original& original, const queue::QueueConfig& config,
     loss.set_messages(AllMessages(before));
     return;
   }
-  // Dead letters that wait for their target are only lost if the queue has no target any more.
-  const bool has_target = config.dead_letter != queue::DeadLetterStrategy::kNone;
-  const uint64_t waiting = has_target ? 0 : before.dead_letters - after.dead_letters;
+  // Dead letters that wait for their target are lost if they stop waiting: it does not take them.
+  const uint64_t waiting = before.dead_letters - std::min(before.dead_letters, after.dead_letters);
   loss.set_messages(before.ready - std::min(before.ready, after.ready) + waiting);
   loss.set_is_lower_bound(!is_complete);
   if (config.expires && after.consumers == 0) loss.set_messages_if_unused(AllMessages(after));

@@ -76,7 +76,7 @@ void PutLoss(const Difference& difference, const reports::Loss* loss, api::Previ
   if (after == nullptr || after->group != difference.before->group) return;
   if (loss->messages() > 0 && after->dead_letter.enabled) {
     Note(absl::StrCat("the removed messages are dead-lettered to '", after->dead_letter.exchange,
-                      "'"),
+                      "', and deleted unless a queue takes them there"),
          row);
   }
   if (loss->has_messages_if_unused()) {
@@ -102,6 +102,21 @@ api::PreviewedChange ToRow(const Difference& difference, const Losses& losses) {
     PutLoss(difference, loss == losses.end() ? nullptr : &loss->second, &row);
   }
   return row;
+}
+
+// The members of a queue can only change while a majority of them runs.
+void MarkLostMajorities(cluster::NodeId lost, const MemberList& nodes,
+                        std::vector<Difference>* differences) {
+  for (Difference& each : *differences) {
+    if (each.before == nullptr || each.after == nullptr || each.after->group != each.before->group)
+      continue;
+    const std::vector<cluster::NodeId>& members = each.before->members;
+    const auto runs = [&](cluster::NodeId node) { return node != lost && nodes.IsUp(node); };
+    if (2 * static_cast<size_t>(std::ranges::count_if(members, runs)) > members.size()) continue;
+    Note("it loses its majority: it is unavailable until recover_majority, which can lose messages",
+         &each.row);
+    each.row.set_messages_lost_at_least(0);
+  }
 }
 
 bool CostsMessages(const api::PreviewedChange& row) {
@@ -165,6 +180,8 @@ absl::StatusOr<api::Preview> TryOnCatalog(
     has_expired = true;
   }
   if (has_expired) differences = ListDifferences(*before, copy.state(), changes, nodes);
+  if (const auto* const removal = std::get_if<cluster::RemoveMember>(&command))
+    MarkLostMajorities(removal->node, nodes, &differences);
   return Summarize(differences, losses);
 }
 

@@ -128,16 +128,20 @@ void PutQueues(const Samples& samples, Window window, Recent* recent) {
   const Sample& now = *window.back();
   const Sample& middle = *window[window.size() / 2];
   for (const auto& [group, lengths] : now.queues) {
-    if (lengths.ready == 0 && !now.stalled.contains(group)) continue;
+    if (lengths.messages == 0 && !now.stalled.contains(group)) continue;
     Recent::Queue& queue = *recent->add_queues();
     queue.set_group(group.value());
     queue.set_oldest_seconds(absl::ToDoubleSeconds(lengths.oldest_age));
     queue.set_consumers(lengths.consumers);
     for (const auto& sample : window) {
       const auto found = sample->queues.find(group);
-      if (found != sample->queues.end()) queue.add_ready(found->second.ready);
+      if (found == sample->queues.end()) continue;
+      queue.add_ready(found->second.ready);
+      queue.add_held(found->second.messages -
+                     std::min(found->second.messages, found->second.ready));
     }
     if (std::cmp_less(queue.ready_size(), window.size())) {
+      queue.clear_held();
       queue.clear_ready();
       queue.add_ready(lengths.ready);
     }
@@ -230,13 +234,15 @@ void PutPresent(const Context& context, Recent* recent) {
 
 Recent::Queue::Head KindOfHead(const std::optional<HeadMessage>& head,
                                const cluster::Queue& queue) {
-  if (!head) return Recent::Queue::HEAD_ORDINARY;
-  if (head->expires) return Recent::Queue::HEAD_EXPIRES;
+  if (!head) return Recent::Queue::HEAD_UNKNOWN;
+  if (head->expires && queue.dead_letter.enabled) return Recent::Queue::HEAD_EXPIRES;
   const queue::Deaths deaths = broker::ReadDeaths(head->properties.headers.value_or(amqp::Table()));
   const bool has_returned =
       std::ranges::count(deaths.entries(), queue.name, &queue::Death::queue) > 0;
-  return deaths.entries().empty() || has_returned ? Recent::Queue::HEAD_ORDINARY
-                                                  : Recent::Queue::HEAD_DEAD_LETTER;
+  if (deaths.entries().empty() || has_returned) return Recent::Queue::HEAD_ORDINARY;
+  return deaths.entries().front().reason == queue::DeathReason::kExpired
+             ? Recent::Queue::HEAD_EXPIRED
+             : Recent::Queue::HEAD_DEAD_LETTER;
 }
 
 reports::Flow::Rates RatesBetween(const Sample& from, const Sample& to, cluster::GroupId group) {

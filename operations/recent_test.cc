@@ -45,7 +45,7 @@ TEST(RecentTest, TooFewSamplesSayNothingButTheLedQueues) {
 
 TEST(RecentTest, NewLeaderDoesNotReportThatTheQueueWasEmpty) {
   const reports::Recent recent = RecentOf(SamplesUpTo(60, [](uint64_t time, Sample* sample) {
-    if (time >= 30) sample->queues[kGroup].ready = 1000 + time;
+    if (time >= 30) sample->queues[kGroup] = {.messages = 2000, .ready = 1000 + time};
   }));
   EXPECT_THAT(recent.queues().at(0).ready(), ElementsAre(1060));
 }
@@ -61,7 +61,7 @@ TEST(RecentTest, CounterThatBeginsAgainDoesNotIncrease) {
 TEST(RecentTest, FlowComparesWithTheTimeBeforeTheGrowth) {
   const Samples samples = SamplesUpTo(120, [](uint64_t time, Sample* sample) {
     const uint64_t slow_time = time - std::min<uint64_t>(time, 50);
-    sample->queues[kGroup].ready = 6 * slow_time;
+    sample->queues[kGroup] = {.messages = 6 * slow_time, .ready = 6 * slow_time};
     sample->traffic[kGroup] = {.published = 10 * time, .acknowledged = 10 * time - 6 * slow_time};
   });
   const int64_t since = RecentOf(samples).queues().at(0).grows_since();

@@ -117,8 +117,8 @@ CommandGroup MessageCommands() {
                .if_none = "no message was found",
                .run = RunFindMessage},
               Changes({.name = "cancel_consumer",
-                       .help = "Cancel a consumer and requeue its unacknowledged messages. An "
-                               "auto-delete queue is deleted with its last consumer.",
+                       .help = "Cancel a consumer and requeue its unacknowledged messages. Refuses "
+                               "the last consumer of an auto-delete queue that has messages.",
                        .arguments = {{"channel", "channel_pid, as list_consumers shows it"},
                                      {"tag", "the consumer's tag"}},
                        .done = "consumer '{tag}' of queue '{queue}' was cancelled",

@@ -92,6 +92,8 @@ cluster::Policy ReadPolicy(const Request& request, Body* body) {
                             json::serialize(*priority), "\n")));
     }
   }
+  if (body->Find("dry_run") != nullptr)
+    body->Fail("dry_run belongs into the query, as ?dry_run=true; nothing was changed");
   const std::string apply_to = body->TextOr("apply-to", "all");
   const auto found = cluster::FindApplyTo(apply_to);
   if (found) {

@@ -25,7 +25,8 @@ struct ObservedNode {
 
   // Returns whether the node seems to be in the middle of a restart.
   bool IsRestarting() const {
-    return (recent ? absl::Seconds(recent->uptime_seconds()) : unchanged_for) < kBriefAbsence;
+    return (is_up && recent ? absl::Seconds(recent->uptime_seconds()) : unchanged_for) <
+           kBriefAbsence;
   }
 };
 

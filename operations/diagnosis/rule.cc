@@ -82,12 +82,10 @@ bool IsMeantToWait(const ObservedQueue& queue) {
   const cluster::Queue& record = *queue.record;
   if (record.traits().is_stream || record.arguments.Find("x-internal-purpose")) return true;
   if (!queue.state || queue.state->consumers() > 0) return false;
-  if (queue.is_link_source || HasNameOfWaitingQueue(record.name)) return true;
-  // A queue for work can have a TTL and a dead-letter exchange too, but it has had consumers.
-  const bool never_had_consumer = !queue.state->has_seconds_without_consumer();
-  const bool expires = queue.state->head() == State::HEAD_EXPIRES;
-  if (expires) return never_had_consumer;
-  return queue.state->head() != State::HEAD_ORDINARY;
+  if (queue.is_link_source || queue.state->head() == State::HEAD_DEAD_LETTER) return true;
+  // The other signs also fit queues for work, but those have had consumers.
+  if (queue.state->has_seconds_without_consumer()) return false;
+  return HasNameOfWaitingQueue(record.name) || queue.state->head() != State::HEAD_ORDINARY;
 }
 
 std::string TimeText(absl::Duration duration) {

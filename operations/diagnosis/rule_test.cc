@@ -145,6 +145,8 @@ TEST_F(RuleTest, ConsumerIsStuckOnlyIfItIsMuchSlowerThanUsual) {
   EXPECT_THAT(Found(), ElementsAre("warning stuck_consumer q"));
   EXPECT_THAT(First().evidence, HasSubstr("has acknowledged none for 14 min"));
   EXPECT_THAT(First().next_step, HasSubstr("`warrenctl cancel_consumer '<a.1.1>' 'my tag'`"));
+  record_->auto_delete = true;
+  EXPECT_THAT(First().next_step, ::testing::Not(HasSubstr("cancel_consumer")));
 }
 
 TEST_F(RuleTest, OneLongJobIsNotStuckWhileNothingElseWaits) {
@@ -175,6 +177,15 @@ TEST_F(RuleTest, QueuesThatAreMeantToWaitNeedNoConsumer) {
   EXPECT_THAT(Found(), ElementsAre("warning no_consumer terrors", "warning no_consumer with-ttl"));
 }
 
+TEST_F(RuleTest, QueueThatHadAConsumerNeedsOneWhateverItsNameOrDelay) {
+  const std::string left = std::string(kWaiting) + "seconds_without_consumer: 65 ";
+  Queue("delayed-jobs", left + "head: HEAD_EXPIRED");
+  Queue("payment.failed", left + "head: HEAD_ORDINARY");
+  Queue("redriven", left + "head: HEAD_DEAD_LETTER");
+  EXPECT_THAT(Found(), ElementsAre("warning no_consumer delayed-jobs",
+                                   "warning no_consumer payment.failed"));
+}
+
 TEST_F(RuleTest, BurstsAreNoGrowth) {
   for (const char* const lengths :
        {"0, 0, 0, 0, 9000, 8000, 7000, 6000, 5000", "0, 0, 0, 0, 0, 2000, 4000, 6000, 8000",
@@ -193,6 +204,11 @@ TEST_F(RuleTest, GrowthNamesTheSideThatChanged) {
   EXPECT_EQ(First().summary, "A queue grows because more is published");
   Merge("before {published: 60 consumed: 51}", &flow);
   EXPECT_EQ(First().summary, "A queue grows");
+}
+
+TEST_F(RuleTest, GrowthIsFoundBehindAnUnlimitedPrefetch) {
+  Queue("q", "consumers: 1 ready: [0, 0, 0, 0, 0] held: [0, 100, 200, 300, 400]");
+  EXPECT_THAT(Found(), ElementsAre("warning growing_queue q"));
 }
 
 TEST_F(RuleTest, GrowingDeadLetterQueueIsOnlyMentioned) {
@@ -239,6 +255,8 @@ TEST_F(RuleTest, CpuIsShortByItsLimitOrByOtherPrograms) {
   Report('b',
          "cpu_periods {earlier: 200 later: 200} cpu_periods_throttled {earlier: 90 later: 90}");
   Report('c', "cpu_waiting_microseconds {earlier: 6000000 later: 6000000}");
+  EXPECT_THAT(Found(), ElementsAre("warning cpu_starvation b"));
+  Report('c', "load {loop_delay_ms: 30}");
   EXPECT_THAT(Found(), ElementsAre("warning cpu_starvation b", "warning cpu_starvation c"));
 }
 

@@ -94,6 +94,14 @@ class PolicyPreviewTest(unittest.TestCase):
         self.assertEqual(losses(preview), {"q": 4})
         self.assertIn("dead-lettered to 'amq.fanout'", detail(preview, "q"))
 
+    def test_dead_letters_that_stop_waiting_for_their_target(self):
+        target = {"dead-letter-exchange": "missing"}
+        waiting = {"dead-letter-strategy": "at-least-once", "overflow": "reject-publish", "message-ttl": 1}
+        self.a.ctl("set_policy", "p", "^q", json.dumps(target | waiting), "--apply-to", "queues")
+        fill(self.b, "q", [b"x"] * 40, QUORUM)
+        await_that(lambda: get(self.a, "/queues/%2F/q")["messages_dlx"] == 40, "the messages are dead letters")
+        self.assertEqual(losses(self.preview_and_set(target)), {"q": 40})
+
     def test_a_new_time_to_live_spares_existing_messages(self):
         fill(self.b, "q", [b"x"] * 5)
         preview = self.preview_and_set({"message-ttl": 1})
@@ -226,6 +234,13 @@ class NodePreviewTest(unittest.TestCase):
                          ({("delete", "queue", "classic"), ("change", "queue", "quorum")}, 0))
         self.c.ctl("evacuate")
         self.assertEqual(members(self.a), {"quorum": ["warren@a", "warren@b"]})
+
+    def test_a_queue_that_would_lose_its_majority_is_first(self):
+        fill(self.c, "pair", [b"x"], QUORUM | {"x-quorum-initial-group-size": 2})
+        self.c.ctl("purge_queue", "classic")
+        preview = self.a.rows("preview_node_replacement", "c")
+        self.assertEqual((preview["changes"][0]["name"], preview["messages_lost"]), ("pair", None))
+        self.assertIn("loses its majority", detail(preview, "pair"))
 
     def test_replacing_a_node(self):
         preview = self.a.rows("preview_node_replacement", "c")

@@ -33,7 +33,7 @@ class MembershipTest(unittest.TestCase):
         self.assertIn("already a member of this cluster",
                       self.b.ctl("join_cluster", self.a.peer_address, code=70))
         publish(self.b, "kept", b"one", b"two", **QUORUM)
-        self.assertIn("no message would be removed", self.a.ctl("preview_node_replacement", "b"))
+        self.assertIn("it loses its majority", self.a.ctl("preview_node_replacement", "b"))
         self.b.stop()
         self.b.start()
         self.assertEqual(self.members(self.b), {"a": True, "b": True})

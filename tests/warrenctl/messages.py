@@ -326,6 +326,15 @@ class MessagesTest(MessageCase):
         self.await_audit(*[("warrenctl", "consumer.cancelled_by_operator", "stuck", {"channel": channel}, result)
                            for result in ("ok", "refused")])
 
+    def test_the_last_consumer_of_an_auto_delete_queue_with_messages_is_not_cancelled(self):
+        client = self.client()
+        client.ask("queue.declare", {"queue": "work", "durable": True, "auto-delete": True})
+        self.client().publish_confirmed("work", [b"one"])
+        self.consume(client, "last", 1)
+        channel = self.rows("list_consumers")[0]["channel_pid"]
+        self.assertIn("would be deleted with its messages", self.ctl("cancel_consumer", channel, "last", code=69))
+        self.await_lengths("messages_unacknowledged", work=1)
+
     def test_a_client_without_cancel_notifications_loses_its_channel(self):
         self.declare("work")
         self.client().publish_confirmed("work", [b"one"])

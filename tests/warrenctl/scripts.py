@@ -22,6 +22,9 @@ class ScriptsTest(unittest.TestCase):
             self.node.ctl("await_startup", "--timeout", "30")
         self.assertIn("Is under maintenance?: true", self.node.ctl("status"))
         self.node.ctl("check_threads")
+        doctor = self.node.attempt("doctor")
+        self.assertEqual(doctor.returncode, 2)
+        self.assertIn("CRITICAL: A node is in maintenance mode", doctor.stdout)
 
     def test_the_default_node_name_does_not_override_the_environment(self):
         other = self.enterContext(Node("other"))

@@ -9,6 +9,7 @@ namespace warren::operations {
 
 void FindCpuStarvation(const Observation& seen, Findings* found) {
   constexpr uint64_t kThrottledPeriodsMin = 10;  // An idle node runs in few periods.
+  constexpr double kLateMilliseconds = 10;       // Many short waits do no harm.
   for (const reports::Recent* const node : seen.Reports()) {
     if (node->seconds() == 0) continue;
     const reports::Increase& periods = node->cpu_periods();
@@ -29,7 +30,8 @@ void FindCpuStarvation(const Observation& seen, Findings* found) {
                node->load().cpu_limit(), 100 * share, effect),
            .next_step = "Raise or remove the CPU limit of its container or service.",
            .weight = share});
-    } else if (IsSteady(node->cpu_waiting_microseconds(), microseconds / 2 / 4)) {
+    } else if (IsSteady(node->cpu_waiting_microseconds(), microseconds / 2 / 4) &&
+               node->load().loop_delay_ms() >= kLateMilliseconds) {
       const double share = static_cast<double>(Total(node->cpu_waiting_microseconds())) /
                            static_cast<double>(microseconds);
       found->push_back(

@@ -40,10 +40,30 @@ void NameTheCause(const reports::Flow& flow, Finding* finding) {
   }
 }
 
+// A consumer without a prefetch limit keeps the queue empty, however slow it is.
+void FindHeldMessages(const ObservedQueue& queue, Findings* found) {
+  if (!queue.state || queue.record->traits().is_stream) return;
+  const std::span<const uint64_t> held = SpanOf(queue.state->held());
+  if (!Grows(held) || Grows(SpanOf(queue.state->ready()))) return;
+  found->push_back(
+      {.object = ObjectOf(queue),
+       .summary = "Messages pile up that are neither ready nor finished",
+       .evidence = absl::StrCat(
+           "Their number has grown from ", held.front(), " to ", held.back(),
+           ". They are unacknowledged, or wait for a retry or for their dead-letter target."),
+       .next_step = absl::StrCat(
+           CommandText(queue.record->vhost,
+                       "list_consumers queue_name prefetch_count messages_unacknowledged"),
+           " shows whether consumers hold them; these need a prefetch limit. Otherwise check the "
+           "dead-letter exchange."),
+       .weight = static_cast<double>(held.back())});
+}
+
 }  // namespace
 
 void FindGrowingQueue(const Observation& seen, Findings* found) {
   for (const ObservedQueue& queue : seen.queues) {
+    FindHeldMessages(queue, found);
     if (!queue.state || queue.record->traits().is_stream || !Grows(SpanOf(queue.state->ready())))
       continue;
     const reports::Recent::Queue& state = *queue.state;
@@ -55,7 +75,9 @@ void FindGrowingQueue(const Observation& seen, Findings* found) {
                                              TimeText(absl::Seconds(state.oldest_seconds())), "."),
                     .weight = static_cast<double>(growth)};
     const bool is_read = state.consumers() > 0 || Total(queue.traffic.got()) > 0;
-    if (!is_read && state.head() == reports::Recent::Queue::HEAD_DEAD_LETTER) {
+    const bool has_dead_letters = state.head() == reports::Recent::Queue::HEAD_DEAD_LETTER ||
+                                  state.head() == reports::Recent::Queue::HEAD_EXPIRED;
+    if (!is_read && has_dead_letters && IsMeantToWait(queue)) {
       finding.severity = Severity::kInfo;
       finding.summary = "A dead-letter queue grows";
       finding.next_step = absl::StrCat(

@@ -24,7 +24,8 @@ void FindQueueUnavailable(const Observation& seen, Findings* found) {
       finding.summary = "A queue has no leader although its nodes run";
       finding.evidence = "Clients can neither publish to it nor consume from it.";
       finding.next_step =
-          "Read the logs of its nodes: its replicas may be damaged, or unable to reach each other.";
+          "If one of its nodes was removed or replaced, `warrenctl recover_majority` shows what "
+          "can be saved. Otherwise read the logs of its nodes.";
     } else {
       finding.summary = "A queue is unavailable because its nodes are down";
       finding.evidence = absl::StrCat("It has ", CountText(queue.record->members.size(), "replica"),

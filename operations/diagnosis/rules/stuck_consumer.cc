@@ -45,11 +45,15 @@ void FindStuckConsumer(const Observation& seen, Findings* found) {
              stuck == 1 ? ""
                         : absl::StrCat(" In all, ", stuck, " consumers of the queue are stuck.")),
          .next_step = absl::StrCat(
-             "Find out what that application waits for. To give its messages to other consumers, "
-             "run ",
-             CommandText(queue.record->vhost, "cancel_consumer " + ShellWord(row.channel_pid()) +
-                                                  " " + ShellWord(row.consumer_tag())),
-             "."),
+             "Find out what that application waits for. ",
+             queue.record->auto_delete
+                 ? "The queue is auto-delete: start another consumer before you end this one, or "
+                   "its messages are deleted."
+                 : "If it is not still working, give its messages to other consumers: " +
+                       CommandText(queue.record->vhost, "cancel_consumer " +
+                                                            ShellWord(row.channel_pid()) + " " +
+                                                            ShellWord(row.consumer_tag())) +
+                       "."),
          .weight = worst->silence_seconds()});
   }
 }
