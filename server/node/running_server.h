@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -101,6 +102,7 @@ class RunningServer final : public Server {
   // server_metrics.cc
   absl::StatusOr<std::string> Metrics(std::string_view page, const std::string& query);
   uint64_t CountOwnQueues();
+  operations::LastFindings::Pointer FindingsForMetrics();
   NodeSnapshot TakeSnapshot();
   StatsdSample TakeStatsdSample();
 
@@ -147,6 +149,8 @@ class RunningServer final : public Server {
   std::mutex own_queues_mutex_;             // Guards the next two.
   std::weak_ptr<const broker::Topology> counted_topology_;
   uint64_t own_queues_ = 0;
+  std::future<void>
+      diagnosis_;  // For FindingsForMetrics(); only the thread of the metrics uses it.
   ClientGate client_gate_;
   enum class Phase : uint8_t { kRecovering, kServing, kStopping };
   std::atomic<Phase> phase_ = Phase::kRecovering;  // broker_ may be null in kRecovering.

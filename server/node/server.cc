@@ -393,6 +393,7 @@ void RunningServer::Stop(absl::Duration within) {
     });
   }
   if (monitoring_ != nullptr) monitoring_->Stop();  // Reads the following parts.
+  if (diagnosis_.valid()) diagnosis_.wait();
   if (has_management_.exchange(false)) management_->Close();
   management_.reset();
   reporter_.reset();

@@ -29,11 +29,8 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
                                                    const std::string& query) {
   if (phase_ == Phase::kRecovering) return absl::UnavailableError("the node is starting");
   NodeSnapshot node = TakeSnapshot();
-  operations::Context context = reporter_->context();
-  if (page != "/memory-breakdown" && page != "/detailed") {
-    context.node_timeout = absl::Seconds(2);  // A silent node must not make the scrape fail.
-    node.findings = operations::Diagnose(context, absl::Seconds(5));
-  }
+  const operations::Context context = reporter_->context();
+  if (page != "/memory-breakdown" && page != "/detailed") node.findings = FindingsForMetrics();
   const bool is_aggregated = page.empty() && !config_.http.per_object;
   if (is_aggregated) return NodeMetrics(node);
   if (page == "/memory-breakdown") {
@@ -48,6 +45,20 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
   }
   node.identity.endpoint = "per-object";
   return PerObjectMetrics(node, CollectObjects(ObjectSelection::All(), context));
+}
+
+// A diagnosis can wait for silent nodes and slow disks. The other metrics are needed most at such
+// times, so it continues in the background, and the page gets the last result or none.
+operations::LastFindings::Pointer RunningServer::FindingsForMetrics() {
+  using std::chrono::seconds;
+  if (!diagnosis_.valid() || diagnosis_.wait_for(seconds(0)) == std::future_status::ready) {
+    diagnosis_ = std::async(std::launch::async, [context = reporter_->context()]() mutable {
+      context.node_timeout = absl::Seconds(2);
+      operations::Diagnose(context, absl::Seconds(5));
+    });
+    diagnosis_.wait_for(seconds(3));
+  }
+  return reporter_->last_findings().NewerThan(platform_.clock->Now() - absl::Minutes(2));
 }
 
 // Counts the queues whose preferred leader is this node, once for each topology.
