@@ -1,6 +1,7 @@
 #include "operations/losses.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 #include <variant>
 
@@ -61,6 +62,14 @@ void Visit(const replication::Group& group, const PlannedChange& change,
   reports::Loss& loss = *report->add_losses();
   loss.set_group(change.group.value());
   loss.set_messages(messages);
+}
+
+void VisitAll(replication::Shard& shard, std::span<const PlannedChange> changes,
+              std::vector<Original>* originals, Report* report) {
+  for (const PlannedChange& change : changes) {
+    const replication::Group* const group = shard.Find(change.group);
+    if (group != nullptr) Visit(*group, change, originals, report);
+  }
 }
 
 // ---- On the caller's thread
@@ -144,10 +153,8 @@ absl::Status ReportLosses(const Context& context, const Question& question, Repo
     for (size_t begin = 0; begin < changes.size() && has_time(); begin += kQueuesPerVisit) {
       std::vector<Original> originals;
       node.Do(of_shard.first, [&](replication::Shard& shard) {
-        for (size_t i = begin; i < std::min(begin + kQueuesPerVisit, changes.size()); ++i) {
-          const replication::Group* const group = shard.Find(changes[i].group);
-          if (group != nullptr) Visit(*group, changes[i], &originals, report);
-        }
+        const size_t count = std::min(kQueuesPerVisit, changes.size() - begin);
+        VisitAll(shard, std::span(changes).subspan(begin, count), &originals, report);
       });
       for (const Original& each : originals) {
         if (each.change->config && has_time())
