@@ -66,12 +66,16 @@ story("dragging in a chart zooms in, and the URL keeps the period", async ({ pag
   await page.getByText("No values are known").first().waitFor({ state: "detached" });
   const area = page.locator(".u-over").first();
   await area.scrollIntoViewIfNeeded();
-  const { x, y, width, height } = await area.boundingBox();
-  await page.mouse.move(x + width * 0.25, y + height / 2);
-  await page.mouse.down();
-  await page.mouse.move(x + width * 0.5, y + height / 2, { steps: 4 });
-  await page.mouse.up();
-  await page.waitForURL(/zoom=/);
+  // An update can create the chart again, which ends a drag.
+  for (let attempt = 0; attempt < 5 && !page.url().includes("zoom="); attempt++) {
+    const { x, y, width, height } = await area.boundingBox();
+    await page.mouse.move(x + width * 0.25, y + height / 2);
+    await page.mouse.down();
+    await page.mouse.move(x + width * 0.5, y + height / 2, { steps: 4 });
+    await page.mouse.up();
+    await page.waitForURL(/zoom=/, { timeout: 4000 }).catch(() => {});
+  }
+  assert.match(page.url(), /zoom=/);
   const [from, to] = page
     .url()
     .match(/zoom=(\d+)-(\d+)/)

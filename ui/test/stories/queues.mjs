@@ -111,7 +111,7 @@ story("every action shows the command that does the same", async ({ page, open }
   await page.locator("summary", { hasText: "Do this from a script" }).last().click();
   await see(page, "warrenctl purge_queue orders -p /");
   await see(page, /curl -u admin -X DELETE .*\/api\/queues\/%2F\/orders\/contents/);
-  await page.getByRole("button", { name: "Cancel" }).click();
+  await page.getByRole("button", { name: "Cancel", exact: true }).click();
 });
 
 story("a refused declaration is explained, and the form keeps its values", async ({ page, open }) => {
