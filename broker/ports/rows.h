@@ -85,7 +85,7 @@ struct ChannelCountersRow {
   Counters counters{};
 };
 
-// What a consumer has done with its messages.
+// The counts and times of the deliveries and acknowledgements of one consumer.
 struct ConsumerProgress {
   uint64_t delivered = 0;
   uint64_t acknowledged = 0;

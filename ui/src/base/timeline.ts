@@ -28,7 +28,7 @@ function withFirstContacts(events: Row[]): Row[] {
   return [...contacts, ...events].sort((a, b) => a.time - b.time);
 }
 
-// What the events until some time say about one node.
+// The state of one node, according to the events up to a certain time.
 class Observations {
   private hasReported = false;
   private conditions = new Set<string>(); // Its alarms, and "drained".
