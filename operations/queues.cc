@@ -137,6 +137,7 @@ absl::Status ReportQueues(const Context& context, const Question& question, Repo
   absl::flat_hash_map<cluster::GroupId, uint64_t> timestamps;
   if (question.with_head_timestamps())
     timestamps = ReadHeadTimestamps(&context.broker, context.clock, queues);
+  report->mutable_queues()->Reserve(static_cast<int>(queues.size()));
   for (const broker::QueueRow& row : queues) {
     reports::QueueState& state = *report->add_queues();
     state.set_group(row.queue->group.value());
@@ -155,9 +156,10 @@ absl::Status ReportQueues(const Context& context, const Question& question, Repo
     const auto put = [&](const char* name, uint64_t Sample::QueueLengths::*length) {
       const auto earlier = [&](const Sample& sample) {
         const cluster::GroupId group = row.queue->group;
-        const bool was_not_led = group <= sample.newest_queue && !sample.queues.contains(group);
-        return was_not_led ? std::numeric_limits<double>::quiet_NaN()
-                           : ValueIn(sample.queues, group, length);
+        const auto found = sample.queues.find(group);
+        if (found != sample.queues.end()) return static_cast<double>(found->second.*length);
+        // Another node led the queue, or it did not exist yet.
+        return group <= sample.newest_queue ? std::numeric_limits<double>::quiet_NaN() : 0.0;
       };
       if (!trends.IsFlat(earlier)) trends.Put(name, 0, earlier, state.mutable_trends());
     };
@@ -260,7 +262,7 @@ std::optional<double> QueueFigures::RedeliveryRate(const cluster::Queue& queue) 
   if (StateOf(queue) == nullptr || !context_.host.facts().has_statistics) return std::nullopt;
   Counters traffic;
   AddTraffic(queue, &traffic);
-  return CounterNamed("redeliver", &traffic).rate();
+  return traffic.empty() ? 0 : CounterNamed("redeliver", &traffic).rate();
 }
 
 void QueueFigures::AddTraffic(const cluster::Exchange& exchange, Counters* sums) const {

@@ -11,6 +11,7 @@ Columns::Columns(std::string_view text) : all_(false) {
     for (std::string_view path = text.substr(0, comma); !path.empty();) {
       const size_t dot = path.find('.');
       const auto [field, is_new] = part->fields_.try_emplace(std::string(path.substr(0, dot)));
+      part->lengths_ |= BitOfLength(field->first);
       part = &field->second;
       if (dot == std::string_view::npos) {
         part->all_ = true;
@@ -24,8 +25,12 @@ Columns::Columns(std::string_view text) : all_(false) {
   }
 }
 
-json::object Columns::Select(const json::object& object) const {
+json::object Columns::Select(json::object object) const {
   if (all_) return object;
+  return SelectFields(object);
+}
+
+json::object Columns::SelectFields(const json::object& object) const {
   json::object selected;
   for (const auto& [name, columns] : fields_) {
     const auto* const found = object.find(name);
@@ -36,7 +41,7 @@ json::object Columns::Select(const json::object& object) const {
 
 json::value Columns::Select(const json::value& value) const {
   if (all_) return value;
-  if (const json::object* const object = value.if_object()) return Select(*object);
+  if (const json::object* const object = value.if_object()) return SelectFields(*object);
   if (const json::array* const array = value.if_array()) {
     json::array selected;
     for (const json::value& each : *array) selected.push_back(Select(each));

@@ -3,6 +3,7 @@
 
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -22,13 +23,19 @@ class Columns {
   explicit Columns(std::string_view text);
 
   // Returns whether the field or a part of it is wanted.
-  bool Has(std::string_view field) const { return all_ || fields_.contains(field); }
-  json::object Select(const json::object& object) const;
+  bool Has(std::string_view field) const {
+    return all_ || ((lengths_ & BitOfLength(field)) != 0 && fields_.contains(field));
+  }
+  json::object Select(json::object object) const;
 
  private:
+  static uint64_t BitOfLength(std::string_view field) { return uint64_t{1} << (field.size() % 64); }
+  json::object SelectFields(const json::object& object) const;
   json::value Select(const json::value& value) const;
 
   bool all_ = true;
+  // Of the names in fields_. To sort a list, Has() is called for each field of each row.
+  uint64_t lengths_ = 0;
   std::map<std::string, Columns, std::less<>> fields_;
 };
 
