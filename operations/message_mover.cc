@@ -45,7 +45,10 @@ MessageMover::~MessageMover() {
 }
 
 void MessageMover::OnShard(absl::FunctionRef<void()> task) {
-  broker_.node().Do(shard_, [task](replication::Shard&) { task(); });
+  broker_.node().Do(shard_, [this, task](replication::Shard& shard) {
+    timeout_ = kMoverTimeout * shard.timeout_factor();
+    task();
+  });
 }
 
 void MessageMover::Update(absl::FunctionRef<void()> change) {
@@ -65,7 +68,7 @@ absl::Status MessageMover::status() {
 
 absl::Status MessageMover::Await(const bool* is_done) {
   std::unique_lock lock(mutex_);
-  if (!base::WaitFor(changed_, lock, kMoverTimeout, [&] { return *is_done || !failure_.ok(); })) {
+  if (!base::WaitFor(changed_, lock, timeout_, [&] { return *is_done || !failure_.ok(); })) {
     failure_ = QueueDoesNotAnswer(*queue_);
   }
   return failure_;
@@ -145,7 +148,7 @@ absl::Status MessageMover::AwaitAcknowledgements() {
       shared->done.Notify();
     });
   });
-  if (!shared->done.WaitFor(kMoverTimeout) || shared->result != broker::CaughtUp::kExecuted) {
+  if (!shared->done.WaitFor(timeout_) || shared->result != broker::CaughtUp::kExecuted) {
     Fail(QueueDoesNotAnswer(*queue_));
   }
   return status();
@@ -167,7 +170,7 @@ std::vector<MessageMover::Outcome> MessageMover::Publish(const broker::QueuePoin
   });
   {
     std::unique_lock lock(mutex_);
-    base::WaitFor(changed_, lock, kMoverTimeout, [this] { return undecided_ == 0; });
+    base::WaitFor(changed_, lock, timeout_, [this] { return undecided_ == 0; });
   }
   OnShard([this] {
     target_->Forget(static_cast<broker::QueuePublisher*>(this));

@@ -25,8 +25,9 @@ namespace warren::operations {
 //   - It replaces an earlier mover of the queue, whose messages are ready again at once.
 //   - Its end does not delete an auto-delete queue.
 //
-// Each function waits at most ten seconds. Thread safety: one thread, but not a shard's. Must be
-// destroyed before the broker.
+// Each function waits at most ten seconds, times the timeout factor.
+//
+// Thread safety: one thread, but not a shard's. Must be destroyed before the broker.
 class MessageMover final : private broker::QueueConsumer, private broker::QueuePublisher {
  public:
   // Requires: the queue is not a stream, and broker::SupportsLinks().
@@ -81,7 +82,8 @@ class MessageMover final : private broker::QueueConsumer, private broker::QueueP
   const broker::QueuePointer queue_;
   const replication::ShardNo shard_;
   replication::ConsumerNumber consumer_;
-  uint64_t held_ = 0;  // Taken, and not acknowledged.
+  uint64_t held_ = 0;       // Taken, and not acknowledged.
+  absl::Duration timeout_;  // Follows the timeout factor.
 
   // These belong to the shard.
   std::shared_ptr<broker::QueueHandle> source_;

@@ -24,16 +24,18 @@ std::vector<replication::Reply> AskLeader(broker::Broker& broker, const cluster:
   if (questions.empty()) return {};
   const auto shared = std::make_shared<Shared>();
   shared->replies.resize(questions.size());
+  absl::Duration timeout = kLeaderTimeout;
   broker.node().Do(broker.node().ShardOfGroup(queue.group), [&](replication::Shard& shard) {
+    timeout *= shard.timeout_factor();
     for (size_t i = 0; i < questions.size(); ++i) {
-      shard.Ask(queue.group, queue.members, std::move(questions[i]), kLeaderTimeout,
+      shard.Ask(queue.group, queue.members, std::move(questions[i]), timeout,
                 [shared, i](replication::Reply reply) {
                   shared->replies[i] = std::move(reply);
                   if (++shared->answered == shared->replies.size()) shared->done.Notify();
                 });
     }
   });
-  if (!shared->done.WaitFor(2 * kLeaderTimeout)) return {};
+  if (!shared->done.WaitFor(2 * timeout)) return {};
   return std::move(shared->replies);
 }
 

@@ -52,8 +52,7 @@ absl::StatusOr<std::string> RunningServer::Metrics(std::string_view page,
 operations::LastFindings::Pointer RunningServer::FindingsForMetrics() {
   using std::chrono::seconds;
   if (!diagnosis_.valid() || diagnosis_.wait_for(seconds(0)) == std::future_status::ready) {
-    diagnosis_ = std::async(std::launch::async, [context = reporter_->context()]() mutable {
-      context.node_timeout = absl::Seconds(2);
+    diagnosis_ = std::async(std::launch::async, [context = reporter_->context()] {
       operations::Diagnose(context, absl::Seconds(5));
     });
     diagnosis_.wait_for(seconds(3));
