@@ -289,14 +289,6 @@ void ClientChannel::OnExchangeDeleted(const cluster::Exchange& exchange) {
   for (Consumer* const consumer : ended) subscriber_.Revoke(*consumer);
 }
 
-void ExchangeWatchers::OnChanges(std::span<const cluster::Change> changes) const {
-  for (const cluster::Change& change : changes) {
-    const auto* const gone = std::get_if<cluster::ExchangeGone>(&change);
-    if (gone == nullptr) continue;
-    for (ClientChannel* const channel : channels_) channel->OnExchangeDeleted(*gone->exchange);
-  }
-}
-
 // ---- Deliveries ---------------------------------------------------------------------------------
 
 void ClientChannel::OnDelivered(const Consumer& consumer, amqp::DeliveryTag first,

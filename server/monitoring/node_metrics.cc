@@ -1,18 +1,17 @@
 #include "server/monitoring/node_metrics.h"
 
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <fstream>
 #include <functional>
 #include <map>
 #include <string>
 #include <utility>
 
 #include "base/descriptor_limit.h"
+#include "broker/limits/memory_in_use.h"
 #include "server/monitoring/diagnosis_metrics.h"
 #include "server/monitoring/link_metrics.h"
 #include "server/monitoring/metrics_text.h"
@@ -411,11 +410,7 @@ void AddSockets(const NodeSnapshot& node, MetricsText* page) {
 
 ProcessUse ReadProcessUse() {
   ProcessUse use;
-  std::ifstream statm("/proc/self/statm");
-  uint64_t total = 0;
-  uint64_t resident = 0;
-  statm >> total >> resident;
-  use.resident_bytes = resident * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
+  use.resident_bytes = broker::ReadResidentBytes();
 
   std::error_code error;
   for (std::filesystem::directory_iterator each("/proc/self/fd", error), end; !error && each != end;
