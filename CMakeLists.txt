@@ -32,8 +32,8 @@ pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 enable_testing()
 
 option(WARREN_TOOLS "Build simulators, fault tests, benchmarks and examples, too" ${WARREN_PLANTED_BUGS})
-warren_add_folders(base net proto raft queue amqp amqp10 stream replication cluster broker auth protocols links
-                   federation shovel operations management ui server cli tests)
+warren_add_folders(base net proto raft queue amqp amqp10 stream replication standby cluster broker auth protocols
+                   links federation shovel operations management ui server cli tests)
 if(WARREN_TOOLS)
   warren_add_folders(chaos bench examples tools)
 elseif(NOT WARREN_PLANTED_BUGS)
@@ -42,7 +42,7 @@ endif()
 
 warren_link_libraries_before_tests()
 warren_install(raft queue replication simple_machine transport_grpc)  # The last: a transport for replication.
-warren_check_planted_bugs(raft queue log log_wal session host partitions formation)
+warren_check_planted_bugs(raft queue log log_wal session host partitions formation standby)
 warren_check_headers_alone()
 if(WARREN_TOOLS)
   warren_check_census()  # It compares the whole tree.

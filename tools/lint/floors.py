@@ -6,7 +6,7 @@ A folder or file belongs to the longest entry that is a prefix of its path.
 _LOGIC = ["base", "raft", "queue", "amqp", "amqp10", "stream"]
 _NODE = _LOGIC + ["proto", "net", "replication", "replication/log", "cluster"]
 _LINKED = _NODE + ["broker", "auth", "links", "federation", "shovel"]
-_ALL = _LINKED + ["protocols", "operations", "management", "server", "cli"]
+_ALL = _LINKED + ["standby", "protocols", "operations", "management", "server", "cli"]
 
 # Folder -> the other folders whose headers it may include. The lowest layer is first.
 MAY_INCLUDE = {
@@ -20,6 +20,7 @@ MAY_INCLUDE = {
     "stream": ["base", "amqp"],
     "replication/log": ["base", "raft"],
     "replication": ["base", "proto", "raft", "queue", "replication/log"],
+    "standby": ["base", "raft", "queue", "replication"],
     "cluster": _LOGIC + ["proto", "replication", "replication/log"],
     "broker": _NODE,
     "auth": _NODE + ["broker"],
@@ -93,6 +94,7 @@ PURE = [
     "replication/session",
     "replication/transport/connect_schedule.h",
     "replication/transport/connect_schedule.cc",
+    "standby",
     "cluster/catalog",
     "cluster/formation",
     "cluster/partitions",

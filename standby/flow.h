@@ -1,0 +1,81 @@
+// The flow: the items that an active cluster sends, in order, to a standby or into a backup.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+
+#include "base/interval_set.h"
+#include "base/ordinal.h"
+#include "raft/types.h"
+
+namespace warren::standby {
+
+// All groups and indexes in this folder are those of the active cluster.
+using raft::GroupId;
+using raft::Index;
+
+// How much a reader has of one queue. The default is that of a reader which has nothing.
+struct Position {
+  Index through;  // The reader has the entries up to this one that were still live at `as_of`.
+  Index as_of;
+
+  // Returns whether the reader can compute the state at `through`. Otherwise it needs a snapshot.
+  bool IsComplete() const { return through == as_of; }
+  friend bool operator==(const Position&, const Position&) = default;
+};
+using Positions = absl::btree_map<GroupId, Position>;
+
+// Moves a reader from one position of a queue to a later one.
+struct Piece {
+  enum class Kind : uint8_t {
+    kEntries,   // All entries in between.
+    kContents,  // The live entries in between. More of them follow.
+    kSnapshot,  // The last live entries, and the state.
+  };
+  GroupId queue;
+  Kind kind = Kind::kEntries;
+  Position from;
+  Position to;
+  std::vector<raft::Entry> entries{};
+  base::IntervalSet live{};  // At `to.as_of`. Not for kEntries.
+  std::string state{};       // Only for kSnapshot.
+};
+
+struct Deletion {
+  GroupId queue;
+};
+
+// Ends a round. A round that is not safe only separates the items before it from later ones.
+struct RoundEnd {
+  // The flow so far has every message that was confirmed before `time`, which is later than the
+  // previous round, and this round has no snapshot. So the removals of earlier rounds lose no work.
+  bool is_safe = false;
+  raft::LogTime time{};
+  std::vector<GroupId> incomplete{};  // The queues for which this promise does not hold.
+};
+
+using Item = std::variant<Piece, Deletion, RoundEnd>;
+
+// Each start of a Receiver has a higher generation.
+using Generation = base::Ordinal<struct GenerationTag>;
+
+struct Round {
+  Generation generation;
+  uint64_t number = 0;
+  friend auto operator<=>(const Round&, const Round&) = default;
+};
+
+// The state to which a failover or a restore returns: the rounds up to `round` in full, and the
+// new messages of all later ones.
+struct Cut {
+  Round round;
+  raft::LogTime time;                 // A message that is lost was confirmed after this time,
+  std::vector<GroupId> incomplete{};  // or it was in one of these queues.
+};
+
+}  // namespace warren::standby

@@ -1,0 +1,38 @@
+// Mistakes that can be switched on to verify that the simulator finds them.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "base/planted_bug.h"
+
+namespace warren::standby {
+
+enum class PlantedBug : uint8_t {
+  kNone,
+  kNoCuts,                    // A failover applies everything that has arrived.
+  kCutWithoutNextRound,       // The end of a round makes this round safe, not the previous one.
+  kCutBeforeStored,           // A cut does not wait until the copies have stored their pieces.
+  kStaleLeaderTrusted,        // The report of a leader needs no majority.
+  kSnapshotKeepsRound,        // A round with a snapshot counts as safe.
+  kDeletionKeepsTargets,      // A round stops waiting for a deleted queue, and for nothing instead.
+  kRoundSpansConnections,     // A new connection continues the round of the previous one.
+  kSnapshotOfLaggingReplica,  // A replica continues a copy that a more advanced replica has begun.
+  kRepeatedBatchAdded,        // A failover adds a batch as often as it is in the log.
+  kLimitsKept,                // A failover applies the queue's limits to the messages that it adds.
+};
+
+inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {"none",
+                                                                      "no-cuts",
+                                                                      "cut-without-next-round",
+                                                                      "cut-before-stored",
+                                                                      "stale-leader-trusted",
+                                                                      "snapshot-keeps-round",
+                                                                      "deletion-keeps-targets",
+                                                                      "round-spans-connections",
+                                                                      "snapshot-of-lagging-replica",
+                                                                      "repeated-batch-added",
+                                                                      "limits-kept"};
+
+}  // namespace warren::standby

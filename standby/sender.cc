@@ -1,0 +1,150 @@
+#include "standby/sender.h"
+
+#include <algorithm>
+
+namespace warren::standby {
+
+Sender::Sender(const SenderConfig& config, const Positions& positions, raft::LogTime now)
+    : config_(config), heads_(config.planted_bug), polled_at_(now), safe_at_(now) {
+  for (const auto& [id, position] : positions) {
+    queues_.emplace(id, Queue{.sent = position});
+    behind_.insert(id);
+  }
+}
+
+// ---- Polls --------------------------------------------------------------------------------------
+
+void Sender::BeginPoll(raft::LogTime now) {
+  polled_at_ = std::max(polled_at_, now);
+  has_poll_ = true;
+}
+
+void Sender::SetQueues(std::span<const GroupId> queues) {
+  std::vector<GroupId> deleted;
+  for (const auto& [id, queue] : queues_) {
+    if (!std::ranges::binary_search(queues, id)) deleted.push_back(id);
+  }
+  for (const GroupId id : deleted) Delete(id);
+  for (const GroupId id : queues) {
+    if (queues_.try_emplace(id).second) behind_.insert(id);
+  }
+}
+
+// Its unsent messages may have moved on to other queues, beyond their targets.
+void Sender::Delete(GroupId id) {
+  if (targets_ && targets_->erase(id) > 0) {
+    if (Excuse(id)) {
+      incomplete_.insert(id);
+    } else if (!base::IsPlanted<PlantedBug::kDeletionKeepsTargets>(config_.planted_bug)) {
+      targets_.reset();
+    }
+  }
+  queues_.erase(id);
+  behind_.erase(id);
+  excused_.erase(id);
+  items_.emplace_back(Deletion{id});
+}
+
+void Sender::EndPoll(std::span<const NodeReport> reports) {
+  for (const GroupId id : heads_.Update(reports)) {
+    if (queues_.contains(id)) behind_.insert(id);
+  }
+  if (has_poll_ && !targets_) {
+    targets_.emplace();
+    targets_time_ = polled_at_;
+    for (const GroupId id : behind_) targets_->emplace(id, std::nullopt);
+  }
+  for (const GroupId id : std::vector<GroupId>(behind_.begin(), behind_.end())) {
+    Queue& queue = queues_.at(id);
+    queue.head = heads_.Find(id);
+    Review(id, queue);
+  }
+  MaybeEndRound();
+}
+
+// Call when the head or the position of a queue has changed.
+void Sender::Review(GroupId id, Queue& queue) {
+  if (targets_ && targets_->contains(id)) {
+    std::optional<Index>& target = targets_->at(id);
+    if (!target && queue.head) target = queue.head->index;
+    if (target && queue.HasReached(*target)) targets_->erase(id);
+  }
+  if (!queue.head) return;
+  if (queue.HasReached(queue.head->index)) {
+    behind_.erase(id);
+  } else if (!std::exchange(queue.has_turn, true)) {
+    turns_.push_back(id);
+  }
+}
+
+// ---- Reads --------------------------------------------------------------------------------------
+
+std::optional<ReadRequest> Sender::NextRead() {
+  while (!turns_.empty()) {
+    const auto found = queues_.find(turns_.front());
+    turns_.pop_front();
+    if (found == queues_.end()) continue;
+    Queue& queue = found->second;
+    queue.has_turn = queue.head.has_value();
+    if (queue.head)
+      return ReadRequest{.queue = found->first, .node = queue.head->leader, .from = queue.sent};
+  }
+  return std::nullopt;
+}
+
+void Sender::OnRead(GroupId id, std::optional<Piece> piece) {
+  const auto found = queues_.find(id);
+  if (found == queues_.end()) return;
+  Queue& queue = found->second;
+  queue.has_turn = false;
+  queue.has_failed = !piece || piece->from != queue.sent;
+  if (!queue.has_failed) {  // Otherwise the next poll gives the queue another turn.
+    const bool is_snapshot = piece->kind == Piece::Kind::kSnapshot;
+    queue.sent = piece->to;
+    items_.emplace_back(*std::move(piece));
+    if (is_snapshot) OnSnapshot(id);
+    Review(id, queue);
+  }
+  MaybeEndRound();
+}
+
+// A snapshot contains removals, so a failover cannot use it before a later round is safe. Until
+// then its new messages are missing, and this round cannot vouch for them.
+void Sender::OnSnapshot(GroupId id) {
+  if (base::IsPlanted<PlantedBug::kSnapshotKeepsRound>(config_.planted_bug)) return;
+  if (Excuse(id)) {
+    incomplete_.insert(id);
+  } else {
+    EndRound({.is_safe = false});
+  }
+}
+
+// ---- Rounds -------------------------------------------------------------------------------------
+
+// Returns whether rounds may end without this queue.
+bool Sender::Excuse(GroupId id) {
+  if (absl::Microseconds(polled_at_ - safe_at_) >= config_.patience) excused_.insert(id);
+  return excused_.contains(id);
+}
+
+void Sender::MaybeEndRound() {
+  if (!targets_) return;
+  for (const auto& [id, target] : *targets_) {
+    if (!incomplete_.contains(id) && !(queues_.at(id).IsHeldUp() && Excuse(id))) return;
+  }
+  for (const auto& [id, target] : *targets_) incomplete_.insert(id);
+  absl::erase_if(excused_, [this](GroupId id) { return !incomplete_.contains(id); });
+  safe_at_ = polled_at_;
+  EndRound({.is_safe = true,
+            .time = targets_time_,
+            .incomplete = {incomplete_.begin(), incomplete_.end()}});
+}
+
+void Sender::EndRound(RoundEnd end) {
+  items_.emplace_back(std::move(end));
+  has_poll_ = false;
+  targets_.reset();
+  incomplete_.clear();
+}
+
+}  // namespace warren::standby

@@ -1,0 +1,99 @@
+// Sender: makes the flow for one connection of a reader.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+#include "absl/time/time.h"
+
+#include "standby/flow.h"
+#include "standby/head_table.h"
+#include "standby/planted_bug.h"
+
+namespace warren::standby {
+
+struct SenderConfig {
+  // How long a round waits for queues that have no leader or are catching up. Afterwards the rounds
+  // name them as incomplete. Meanwhile the reader holds back the removals of all other queues.
+  absl::Duration patience = absl::Seconds(30);
+  PlantedBug planted_bug = PlantedBug::kNone;
+};
+
+struct ReadRequest {
+  GroupId queue;
+  raft::NodeId node;
+  Position from;
+};
+
+// Runs on any one node of the active cluster. Its host polls the nodes again and again, and reads
+// pieces from the leaders while the connection has room.
+//
+// The first poll that begins in a round sets a *target* for each queue: its head. The round ends
+// when all targets have been sent. A slow connection makes rounds longer, but not less safe.
+//
+// Work: proportional to the queues that have changed or are behind.
+//
+// Thread safety: one thread.
+class Sender {
+ public:
+  // The reader has these positions already.
+  Sender(const SenderConfig& config, const Positions& positions, raft::LogTime now);
+
+  // A poll has three steps, which must not overlap with each other or with another poll:
+  //   1. BeginPoll().
+  //   2. Read the catalog linearizably, and call SetQueues() if it has changed, or the first time.
+  //   3. Ask all nodes, and call EndPoll() with the answers that arrive in time.
+  // In this order, work that has left a deleted queue is within the heads of the other queues.
+  void BeginPoll(raft::LogTime now);
+  void SetQueues(std::span<const GroupId> queues);  // In ascending order.
+  void EndPoll(std::span<const NodeReport> reports);
+
+  // Queues take turns. Each request must be answered with OnRead(); nullopt if it has failed.
+  std::optional<ReadRequest> NextRead();
+  void OnRead(GroupId queue, std::optional<Piece> piece);
+
+  std::vector<Item> TakeItems() { return std::exchange(items_, {}); }
+
+ private:
+  struct Queue {
+    Position sent;
+    std::optional<Head> head{};
+    bool has_turn = false;  // It is in turns_, or is being read.
+    bool has_failed = false;
+
+    bool HasReached(Index index) const { return sent.IsComplete() && sent.through >= index; }
+    bool IsHeldUp() const { return !head || has_failed || !sent.IsComplete(); }
+  };
+  // nullopt: the head is not known yet. Queues that have reached their targets are removed.
+  using Targets = absl::btree_map<GroupId, std::optional<Index>>;
+
+  void Delete(GroupId id);
+  void Review(GroupId id, Queue& queue);
+  void OnSnapshot(GroupId id);
+  void MaybeEndRound();
+  void EndRound(RoundEnd end);
+  bool Excuse(GroupId id);
+
+  const SenderConfig config_;
+  HeadTable heads_;
+  absl::btree_map<GroupId, Queue> queues_;
+  absl::btree_set<GroupId> behind_;   // Not known to be at their heads.
+  absl::btree_set<GroupId> excused_;  // Rounds do not wait for these while they are held up.
+  std::deque<GroupId> turns_;
+  std::vector<Item> items_;
+  raft::LogTime polled_at_;
+  raft::LogTime safe_at_;  // When the last safe round ended.
+
+  // The current round.
+  bool has_poll_ = false;  // The latest poll began in this round.
+  std::optional<Targets> targets_;
+  raft::LogTime targets_time_;
+  absl::btree_set<GroupId> incomplete_;
+};
+
+}  // namespace warren::standby

@@ -1,0 +1,106 @@
+#include "standby/sender.h"
+
+#include <map>
+#include <string>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+
+namespace warren::standby {
+namespace {
+
+// One node with two queues. The reader has both up to index 5.
+class SenderTest : public ::testing::Test {
+ protected:
+  static raft::LogTime At(uint64_t second) { return raft::LogTime(second * 1'000'000); }
+
+  // Queues with the head 0 have no leader.
+  void Poll(uint64_t second, const std::map<uint64_t, uint64_t>& heads) {
+    NodeReport report{.node = raft::NodeId(1)};
+    std::vector<GroupId> queues;
+    for (const auto& [queue, head] : heads) {
+      queues.emplace_back(queue);
+      report.replicas.emplace_back(
+          GroupId(queue), ReplicaState{raft::Term(1), head > 0, Index(head), {raft::NodeId(1)}});
+    }
+    sender_.BeginPoll(At(second));
+    sender_.SetQueues(queues);
+    sender_.EndPoll({&report, 1});
+  }
+
+  void Read(uint64_t through, Piece::Kind kind = Piece::Kind::kEntries) {
+    const std::optional<ReadRequest> read = sender_.NextRead();
+    ASSERT_TRUE(read);
+    sender_.OnRead(read->queue,
+                   Piece{read->queue, kind, read->from, {Index(through), Index(through)}});
+  }
+
+  std::string Sent() {
+    std::string text;
+    for (const Item& item : sender_.TakeItems()) {
+      if (const auto* const piece = std::get_if<Piece>(&item)) {
+        absl::StrAppend(&text, "piece of ", piece->queue.value());
+      } else if (const auto* const end = std::get_if<RoundEnd>(&item)) {
+        text += end->is_safe ? absl::StrCat("safe at ", end->time.value() / 1'000'000) : "end";
+        for (const GroupId queue : end->incomplete) absl::StrAppend(&text, " but ", queue.value());
+      } else {
+        text += "deletion";
+      }
+      text += "; ";
+    }
+    return text;
+  }
+
+  Sender sender_{
+      {}, {{GroupId(1), {Index(5), Index(5)}}, {GroupId(2), {Index(5), Index(5)}}}, At(0)};
+};
+
+TEST_F(SenderTest, IdleQueuesAreNotRead) {
+  Poll(1, {{1, 5}, {2, 5}});
+  EXPECT_FALSE(sender_.NextRead());
+  EXPECT_EQ(Sent(), "safe at 1; ");
+}
+
+TEST_F(SenderTest, SlowConnectionMakesTheRoundLongerAndNamesNoQueue) {
+  Poll(1, {{1, 7}, {2, 5}});
+  Poll(100, {{1, 900}, {2, 5}});
+  EXPECT_EQ(Sent(), "");
+  Read(7);
+  EXPECT_EQ(Sent(), "piece of 1; safe at 1; ");
+}
+
+TEST_F(SenderTest, QueueWithoutLeaderDelaysOnlyOneRound) {
+  Poll(1, {{1, 5}, {2, 0}});
+  EXPECT_EQ(Sent(), "");
+  Poll(30, {{1, 5}, {2, 0}});
+  Poll(31, {{1, 5}, {2, 0}});
+  Poll(32, {{1, 5}, {2, 6}});
+  Read(6);
+  EXPECT_EQ(Sent(), "safe at 1 but 2; safe at 31 but 2; piece of 2; safe at 32; ");
+}
+
+TEST_F(SenderTest, RoundWithASnapshotIsNotSafe) {
+  Poll(1, {{1, 50}, {2, 5}});
+  Read(50, Piece::Kind::kSnapshot);
+  Poll(2, {{1, 50}, {2, 5}});
+  EXPECT_EQ(Sent(), "piece of 1; end; safe at 2; ");
+}
+
+TEST_F(SenderTest, DeletionOfAnAwaitedQueueRaisesTheOtherTargets) {
+  Poll(1, {{1, 7}, {2, 5}});
+  Poll(2, {{2, 6}});
+  Read(6);
+  EXPECT_EQ(Sent(), "deletion; piece of 2; safe at 2; ");
+}
+
+TEST_F(SenderTest, FailedReadIsRepeatedAfterTheNextPoll) {
+  Poll(1, {{1, 7}, {2, 5}});
+  sender_.OnRead(sender_.NextRead()->queue, std::nullopt);
+  EXPECT_FALSE(sender_.NextRead());
+  Poll(2, {{1, 7}, {2, 5}});
+  EXPECT_TRUE(sender_.NextRead());
+}
+
+}  // namespace
+}  // namespace warren::standby

@@ -1,0 +1,70 @@
+// How a replica in the active cluster makes pieces. It keeps nothing for any particular reader.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+
+#include "replication/protocol/state_machine.h"
+#include "standby/flow.h"
+#include "standby/planted_bug.h"
+
+namespace warren::standby {
+
+// The entries that the replicas of one shard have applied last. Followers record them too, so that
+// a reader can continue after a change of leader. A queue without such entries needs no memory.
+//
+// Thread safety: a plain value.
+class RecentEntries {
+ public:
+  // Beyond `bytes_max` for all queues together, the oldest entries are dropped.
+  explicit RecentEntries(size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  // `previous` is the last entry that the queue's machine had applied or restored before.
+  void Add(GroupId queue, Index previous, const raft::Entry& entry);
+
+  // Returns the entries after `from`: at least one, and about `bytes_max` bytes at most. Returns
+  // nullopt if they are not here; use CatchUpPiece() then.
+  std::optional<Piece> Read(GroupId queue, Position from, size_t bytes_max) const;
+
+  size_t bytes() const { return bytes_; }
+
+ private:
+  struct Tail {
+    Index after;  // The entry before the first one.
+    std::deque<raft::Entry> entries;
+  };
+  struct Added {
+    GroupId queue;
+    Index index;
+    size_t bytes = 0;
+  };
+
+  void DropOldest();
+
+  size_t bytes_max_;
+  size_t bytes_ = 0;
+  absl::btree_map<GroupId, Tail> tails_;  // None is empty.
+  std::deque<Added> added_;               // Oldest first. Some may have left their tails already.
+};
+
+// A replica's state at one index.
+struct ReplicaImage {
+  GroupId queue;
+  Index applied;
+  replication::StateMachine::Image image;
+};
+
+// Returns the next piece for a reader that is too far behind for RecentEntries. `read` are the
+// first live entries after `from.through`, as many as the caller likes. If they are all, the piece
+// is a snapshot. Returns nullopt if the replica is behind the reader, or if there is no progress.
+//
+// The entries need not stay readable between two calls: one that is freed is not needed any more.
+std::optional<Piece> CatchUpPiece(ReplicaImage replica, Position from,
+                                  std::vector<raft::Entry> read,
+                                  PlantedBug bug = PlantedBug::kNone);
+
+}  // namespace warren::standby

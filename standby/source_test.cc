@@ -1,0 +1,72 @@
+#include "standby/source.h"
+
+#include "gtest/gtest.h"
+
+namespace warren::standby {
+namespace {
+
+constexpr GroupId kBusy(1);
+constexpr GroupId kQuiet(2);
+
+raft::Entry EmptyEntry(uint64_t index) {
+  return {.id = {Index(index), raft::Term(1)}, .time = {}, .payload = {}};
+}
+Position CompleteAt(uint64_t index) { return {Index(index), Index(index)}; }
+
+ReplicaImage ImageAt(uint64_t applied, std::initializer_list<uint64_t> live) {
+  ReplicaImage replica{kBusy, Index(applied), {.live = {}, .state = "state"}};
+  for (const uint64_t index : live) replica.image.live.Insert(index);
+  return replica;
+}
+
+TEST(RecentEntriesTest, ContinuesAReaderWithinTheSizeOfAPiece) {
+  RecentEntries recent(1000);
+  recent.Add(kBusy, Index(1), EmptyEntry(3));
+  recent.Add(kBusy, Index(3), EmptyEntry(4));
+
+  EXPECT_EQ(recent.Read(kBusy, CompleteAt(1), 1000)->entries.size(), 2u);
+  EXPECT_EQ(recent.Read(kBusy, CompleteAt(1), 1)->to, CompleteAt(3));
+  EXPECT_FALSE(recent.Read(kBusy, CompleteAt(4), 1000));
+  EXPECT_FALSE(recent.Read(kBusy, {Index(3), Index(4)}, 1000)) << "it needs a snapshot";
+}
+
+TEST(RecentEntriesTest, AllQueuesShareOneLimit) {
+  RecentEntries recent(3 * raft::kEntryOverheadBytes);
+  recent.Add(kQuiet, Index(1), EmptyEntry(2));
+  for (uint64_t index = 2; index <= 5; ++index)
+    recent.Add(kBusy, Index(index - 1), EmptyEntry(index));
+
+  EXPECT_EQ(recent.bytes(), 3 * raft::kEntryOverheadBytes);
+  EXPECT_FALSE(recent.Read(kQuiet, CompleteAt(1), 1000));
+  EXPECT_FALSE(recent.Read(kBusy, CompleteAt(1), 1000));
+  EXPECT_EQ(recent.Read(kBusy, CompleteAt(2), 1000)->to, CompleteAt(5));
+}
+
+TEST(RecentEntriesTest, DoesNotBridgeARestoredSnapshot) {
+  RecentEntries recent(1000);
+  recent.Add(kBusy, Index(1), EmptyEntry(2));
+  recent.Add(kBusy, Index(9), EmptyEntry(10));
+
+  EXPECT_FALSE(recent.Read(kBusy, CompleteAt(2), 1000));
+  EXPECT_TRUE(recent.Read(kBusy, CompleteAt(9), 1000));
+}
+
+TEST(CatchUpPieceTest, StateComesWithTheLastLiveEntry) {
+  const auto first = CatchUpPiece(ImageAt(20, {5, 9}), {}, {EmptyEntry(5)});
+  ASSERT_TRUE(first);
+  EXPECT_EQ(first->kind, Piece::Kind::kContents);
+  EXPECT_EQ(first->state, "");
+
+  const auto last = CatchUpPiece(ImageAt(30, {5, 25}), first->to, {EmptyEntry(25)});
+  ASSERT_TRUE(last);
+  EXPECT_EQ(last->kind, Piece::Kind::kSnapshot);
+  EXPECT_EQ(last->to, CompleteAt(30));
+  EXPECT_EQ(last->state, "state");
+}
+
+TEST(CatchUpPieceTest, ReplicaBehindTheEarlierPiecesRefuses) {
+  EXPECT_FALSE(CatchUpPiece(ImageAt(19, {3, 5}), {Index(5), Index(20)}, {}));
+}
+
+}  // namespace
+}  // namespace warren::standby
