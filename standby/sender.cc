@@ -5,7 +5,11 @@
 namespace warren::standby {
 
 Sender::Sender(const SenderConfig& config, const Positions& positions, raft::LogTime now)
-    : config_(config), heads_(config.planted_bug), polled_at_(now), safe_at_(now) {
+    : config_(config),
+      heads_(config.planted_bug),
+      polled_at_(now),
+      safe_at_(now),
+      patience_(config.grace) {
   for (const auto& [id, position] : positions) {
     queues_.emplace(id, Queue{.sent = position});
     behind_.insert(id);
@@ -64,6 +68,8 @@ void Sender::EndPoll(std::span<const NodeReport> reports) {
 
 // Call when the head or the position of a queue has changed.
 void Sender::Review(GroupId id, Queue& queue) {
+  queue.held_up_since =
+      queue.IsHeldUp() ? std::optional(queue.held_up_since.value_or(polled_at_)) : std::nullopt;
   if (targets_ && targets_->contains(id)) {
     std::optional<Index>& target = targets_->at(id);
     if (!target && queue.head) target = queue.head->index;
@@ -121,20 +127,28 @@ void Sender::OnSnapshot(GroupId id) {
 
 // ---- Rounds -------------------------------------------------------------------------------------
 
+bool Sender::HasPassed(absl::Duration duration, raft::LogTime since) const {
+  return absl::Microseconds(polled_at_ - since) >= duration;
+}
+
 // Returns whether rounds may end without this queue.
 bool Sender::Excuse(GroupId id) {
-  if (absl::Microseconds(polled_at_ - safe_at_) >= config_.patience) excused_.insert(id);
+  if (HasPassed(patience_, safe_at_)) excused_.insert(id);
   return excused_.contains(id);
 }
 
 void Sender::MaybeEndRound() {
   if (!targets_) return;
   for (const auto& [id, target] : *targets_) {
-    if (!incomplete_.contains(id) && !(queues_.at(id).IsHeldUp() && Excuse(id))) return;
+    if (incomplete_.contains(id)) continue;
+    const std::optional<raft::LogTime> since = queues_.at(id).held_up_since;
+    if (!since || !(excused_.contains(id) || (HasPassed(config_.grace, *since) && Excuse(id))))
+      return;
   }
   for (const auto& [id, target] : *targets_) incomplete_.insert(id);
   absl::erase_if(excused_, [this](GroupId id) { return !incomplete_.contains(id); });
   safe_at_ = polled_at_;
+  patience_ = config_.patience;
   EndRound({.is_safe = true,
             .time = targets_time_,
             .incomplete = {incomplete_.begin(), incomplete_.end()}});

@@ -21,6 +21,10 @@ struct SenderConfig {
   // How long a round waits for queues that have no leader or are catching up. Afterwards the rounds
   // name them as incomplete. Meanwhile the reader holds back the removals of all other queues.
   absl::Duration patience = absl::Seconds(30);
+  // Even then, a round waits so long for each queue, which covers an election. It is also all the
+  // patience of a new connection, so that cuts continue if connections are short. At most
+  // `patience`.
+  absl::Duration grace = absl::Seconds(5);
   PlantedBug planted_bug = PlantedBug::kNone;
 };
 
@@ -65,6 +69,7 @@ class Sender {
     std::optional<Head> head{};
     bool has_turn = false;  // It is in turns_, or is being read.
     bool has_failed = false;
+    std::optional<raft::LogTime> held_up_since{};
 
     bool HasReached(Index index) const { return sent.IsComplete() && sent.through >= index; }
     bool IsHeldUp() const { return !head || has_failed || !sent.IsComplete(); }
@@ -78,6 +83,7 @@ class Sender {
   void MaybeEndRound();
   void EndRound(RoundEnd end);
   bool Excuse(GroupId id);
+  bool HasPassed(absl::Duration duration, raft::LogTime since) const;
 
   const SenderConfig config_;
   HeadTable heads_;
@@ -87,7 +93,8 @@ class Sender {
   std::deque<GroupId> turns_;
   std::vector<Item> items_;
   raft::LogTime polled_at_;
-  raft::LogTime safe_at_;  // When the last safe round ended.
+  raft::LogTime safe_at_;  // When the last safe round ended, or the connection began.
+  absl::Duration patience_;
 
   // The current round.
   bool has_poll_ = false;  // The latest poll began in this round.

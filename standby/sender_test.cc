@@ -71,13 +71,29 @@ TEST_F(SenderTest, SlowConnectionMakesTheRoundLongerAndNamesNoQueue) {
 }
 
 TEST_F(SenderTest, QueueWithoutLeaderDelaysOnlyOneRound) {
+  Poll(0, {{1, 5}, {2, 5}});
   Poll(1, {{1, 5}, {2, 0}});
-  EXPECT_EQ(Sent(), "");
+  Poll(29, {{1, 5}, {2, 0}});
+  EXPECT_EQ(Sent(), "safe at 0; ");
   Poll(30, {{1, 5}, {2, 0}});
   Poll(31, {{1, 5}, {2, 0}});
   Poll(32, {{1, 5}, {2, 6}});
   Read(6);
   EXPECT_EQ(Sent(), "safe at 1 but 2; safe at 31 but 2; piece of 2; safe at 32; ");
+}
+
+TEST_F(SenderTest, ShortConnectionGetsACutDespiteAQueueWithoutLeader) {
+  Poll(1, {{1, 5}, {2, 0}});
+  Poll(6, {{1, 5}, {2, 0}});
+  EXPECT_EQ(Sent(), "safe at 1 but 2; ");
+}
+
+TEST_F(SenderTest, LongRoundStillWaitsForAnElection) {
+  Poll(1, {{1, 7}, {2, 5}});
+  Poll(100, {{1, 0}, {2, 5}});
+  Poll(101, {{1, 7}, {2, 5}});
+  Read(7);
+  EXPECT_EQ(Sent(), "piece of 1; safe at 1; ");
 }
 
 TEST_F(SenderTest, RoundWithASnapshotIsNotSafe) {

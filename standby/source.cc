@@ -52,7 +52,7 @@ std::optional<Piece> CatchUpPiece(ReplicaImage replica, Position from,
   const bool is_planted = base::IsPlanted<PlantedBug::kSnapshotOfLaggingReplica>(bug);
   if (replica.applied < (is_planted ? from.through : from.as_of)) return std::nullopt;
   const Index through = read.empty() ? from.through : read.back().id.index;
-  const bool has_all = !replica.image.live.NextRun(through.value() + 1).has_value();
+  const bool has_all = !replica.live.NextRun(through.value() + 1).has_value();
   const Position to{.through = has_all ? replica.applied : through, .as_of = replica.applied};
   if (to == from || (!has_all && read.empty())) return std::nullopt;
   return Piece{.queue = replica.queue,
@@ -60,8 +60,8 @@ std::optional<Piece> CatchUpPiece(ReplicaImage replica, Position from,
                .from = from,
                .to = to,
                .entries = std::move(read),
-               .live = std::move(replica.image.live),
-               .state = has_all ? std::move(replica.image.state) : std::string()};
+               .live = std::move(replica.live),
+               .state = has_all ? replica.state() : std::string()};
 }
 
 }  // namespace warren::standby

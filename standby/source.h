@@ -3,12 +3,14 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 
-#include "replication/protocol/state_machine.h"
+#include "base/interval_set.h"
 #include "standby/flow.h"
 #include "standby/planted_bug.h"
 
@@ -55,7 +57,8 @@ class RecentEntries {
 struct ReplicaImage {
   GroupId queue;
   Index applied;
-  replication::StateMachine::Image image;
+  base::IntervalSet live;
+  std::function<std::string()> state;  // Called only for a snapshot, because it can be large.
 };
 
 // Returns the next piece for a reader that is too far behind for RecentEntries. `read` are the

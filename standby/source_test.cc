@@ -14,8 +14,8 @@ raft::Entry EmptyEntry(uint64_t index) {
 Position CompleteAt(uint64_t index) { return {Index(index), Index(index)}; }
 
 ReplicaImage ImageAt(uint64_t applied, std::initializer_list<uint64_t> live) {
-  ReplicaImage replica{kBusy, Index(applied), {.live = {}, .state = "state"}};
-  for (const uint64_t index : live) replica.image.live.Insert(index);
+  ReplicaImage replica{kBusy, Index(applied), {}, [] { return "state"; }};
+  for (const uint64_t index : live) replica.live.Insert(index);
   return replica;
 }
 

@@ -21,6 +21,8 @@ struct TakeOverStep {
 //   - add the messages that were published in `held`, the result of Copy::TakeOver(). They keep
 //     their times of expiry and their delays. The queue's length limits refuse none of them, so a
 //     message that the other site has refused can appear;
+//   - apply the changes of the configuration in `held`. Limits that drop messages are raised by the
+//     returned and added ones; the host lowers them when consumers have had time to catch up;
 //   - restart the time of x-expires at `now`.
 //
 // `session` must be unknown to the queue. Of the effects, the host must execute only dead letters:

@@ -183,11 +183,13 @@ std::optional<standby::Piece> ActiveSite::Read(const standby::ReadRequest& reque
   if (auto piece = nodes_.at(node).recent.Read(request.queue, request.from, bytes_max))
     return piece;
   const Replica& replica = queue.replicas.at(node);
-  standby::ReplicaImage image{request.queue, replica.applied, replica.machine->replica.TakeImage()};
+  const queue::Machine& machine = replica.machine->replica.machine();
+  standby::ReplicaImage image{request.queue, replica.applied, machine.LiveEntries(),
+                              [&machine] { return machine.TakeSnapshot().Serialize(); }};
   std::vector<raft::Entry> read;
   Index last = request.from.through;
   for (size_t bytes = 0; bytes < bytes_max; bytes += raft::AccountedBytes(read.back())) {
-    const auto run = image.image.live.NextRun(last.value() + 1);
+    const auto run = image.live.NextRun(last.value() + 1);
     if (!run) break;
     last = Index(run->first);
     read.push_back(queue.At(last));

@@ -42,7 +42,9 @@ Connection::Connection(Run* run, ActiveSite* source, StandbySite* standby, Stand
       source_(*source),
       standby_(*standby),
       host_(host),
-      sender_({.patience = absl::FromChrono(run->setup.patience), .planted_bug = run->setup.bug},
+      sender_({.patience = absl::FromChrono(run->setup.patience),
+               .grace = absl::FromChrono(run->setup.patience / 2),
+               .planted_bug = run->setup.bug},
               host->receiver.OnConnected(), run->Now()) {
   run_.Count("connections");
   WhileOpen(run_.setup.link_delay, [this] { Poll(); });
