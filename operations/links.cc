@@ -129,7 +129,7 @@ Unreported ExplainUnreported(const Context& context, std::vector<std::string> mi
                               : absl::StrCat("no answer from ", absl::StrJoin(missing, ", "));
   if (why.empty()) return {};
   return {.state = "unknown",
-          .why = absl::StrCat("no node that ", context.name(), " reaches runs this link: ", why)};
+          .why = absl::StrCat("the link runs on no node that ", context.name(), " reaches: ", why)};
 }
 
 void AddUnreportedShovels(const Context& context, const Unreported& unreported, Report* report) {

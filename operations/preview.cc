@@ -95,7 +95,7 @@ api::PreviewedChange ToRow(const Difference& difference, const Losses& losses) {
   if (before != nullptr && after != nullptr) {
     if (after->group != before->group) Note("it is created again, empty", &row);
     if (after->config.message_ttl != before->config.message_ttl)
-      Note("messages that it has now keep their expiry", &row);
+      Note("the TTL applies only to new messages", &row);
   }
   if (const std::optional<PlannedChange> plan = PlanOf(difference)) {
     const auto loss = losses.find(plan->group);

@@ -105,7 +105,7 @@ class PolicyPreviewTest(unittest.TestCase):
     def test_a_new_time_to_live_spares_existing_messages(self):
         fill(self.b, "q", [b"x"] * 5)
         preview = self.preview_and_set({"message-ttl": 1})
-        self.assertIn("keep their expiry", detail(preview, "q"))
+        self.assertIn("only to new messages", detail(preview, "q"))
         self.assertEqual(len(self.b.client().take_all("q")), 5)
 
     def test_unused_queues_expire(self):

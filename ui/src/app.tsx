@@ -12,6 +12,7 @@ import { Dialogs } from "./parts/dialog";
 import { openPalette, Palette } from "./parts/palette";
 import { choice, choose, type Choice } from "./parts/theme";
 import { Cluster, Node } from "./pages/cluster";
+import { refusingNode } from "./pages/nodes";
 import { Channel, Channels, Connection, Connections } from "./pages/connections";
 import { Definitions } from "./pages/definitions";
 import { Diagnosis } from "./pages/diagnosis";
@@ -241,6 +242,9 @@ function Marks() {
 // Says on every page that this node does not answer or refuses clients, and which other nodes the data lacks.
 function Banner() {
   const { error } = useLive("/api/health/checks/is-in-service");
+  const isRefusing = error?.status === 503;
+  const self = useLive<Row>(isRefusing ? "/api/overview?columns=node" : undefined, 60).data?.node;
+  useEffect(() => void (refusingNode.value = self), [self]);
   if (isOffline.value) {
     return (
       <p class="offline" role="alert">
@@ -248,12 +252,15 @@ function Banner() {
       </p>
     );
   }
-  const isRefusing = error?.status === 503;
   const missing = missingNodes.value;
   if (!isRefusing && missing.length === 0) return null;
   return (
     <p class={isRefusing ? "banner bad" : "banner"} role="alert">
-      {isRefusing && <b>This node refuses clients: {error.message}. </b>}
+      {isRefusing && (
+        <b>
+          {self ?? "This node"} refuses clients: {error.message}.{" "}
+        </b>
+      )}
       {missing.length > 0 &&
         `No answer from ${listed(missing)}: this page lacks ${missing.length > 1 ? "their" : "its"} clients, links and traffic.`}
     </p>

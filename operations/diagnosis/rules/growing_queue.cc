@@ -20,8 +20,8 @@ void NameTheCause(const reports::Flow& flow, Finding* finding) {
                   ", consumed: ", RateText(now.consumed()), ".");
   const reports::Flow::Rates& before = flow.before();
   if (before.published() == 0 && before.consumed() == 0) return;
-  absl::StrAppend(&finding->evidence, " Before the growth: ", RateText(before.published()), " and ",
-                  RateText(before.consumed()), ".");
+  absl::StrAppend(&finding->evidence, " Earlier: ", RateText(before.published()), " published, ",
+                  RateText(before.consumed()), " consumed.");
   const double more_published = now.published() - before.published();
   const double less_consumed = before.consumed() - now.consumed();
   if (2 * std::max(more_published, less_consumed) < now.published() - now.consumed()) return;

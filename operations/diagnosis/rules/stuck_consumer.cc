@@ -49,7 +49,7 @@ void FindStuckConsumer(const Observation& seen, Findings* found) {
              queue.record->auto_delete
                  ? "The queue is auto-delete: start another consumer before you end this one, or "
                    "its messages are deleted."
-                 : "If it is not still working, give its messages to other consumers: " +
+                 : "If it hangs, give its messages to other consumers: " +
                        CommandText(queue.record->vhost, "cancel_consumer " +
                                                             ShellWord(row.channel_pid()) + " " +
                                                             ShellWord(row.consumer_tag())) +

@@ -279,15 +279,17 @@ export function Messages({ vhost, queue, every = 3600 }: { vhost: string; queue:
           {data.length > 0 ? `${count(first)} to ${count(last)}, in the order of delivery` : ""}
         </span>
         <span class="space" />
-        <button type="button" disabled={first === 1} onClick={() => setFirst(Math.max(1, first - PAGE))}>
-          Previous
-        </button>
-        <button type="button" disabled={data.length < PAGE} onClick={() => setFirst(first + PAGE)}>
-          Next
-        </button>
-        <button type="button" onClick={reload}>
-          Reload
-        </button>
+        <span class="buttons">
+          <button type="button" disabled={first === 1} onClick={() => setFirst(Math.max(1, first - PAGE))}>
+            Previous
+          </button>
+          <button type="button" disabled={data.length < PAGE} onClick={() => setFirst(first + PAGE)}>
+            Next
+          </button>
+          <button type="button" onClick={reload}>
+            Reload
+          </button>
+        </span>
       </div>
       <Problem error={error} />
       {selected.size > 0 && (

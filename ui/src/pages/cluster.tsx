@@ -47,7 +47,7 @@ function StopCheck({ node }: { node: string }) {
             <p>No. The cluster would lose its majority: nothing could be declared or changed.</p>
           )}
           {named.length > 0 && (
-            <p>No. {plural(named.length, "queue")} would be unavailable until it is back:</p>
+            <p>No: {plural(named.length, "queue")} would be unavailable until the node is back.</p>
           )}
           {named.length > 0 && (
             <ul>

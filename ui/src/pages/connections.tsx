@@ -23,6 +23,8 @@ import { LocalTable, ServerTable, type Column } from "../parts/table";
 import { CANCEL_COLUMN, CONSUMER_COLUMNS } from "./consumers";
 import { trafficLines } from "./overview";
 
+const prefetch = (limit: unknown) => (limit === 0 ? "no limit" : count(limit));
+
 const COLUMNS: Column[] = [
   { label: "Virtual host", isMinor: true, field: "vhost" },
   {
@@ -99,7 +101,7 @@ export const CHANNEL_COLUMNS: Column[] = [
   { label: "Delivered", field: "message_stats.deliver_get_details.rate", number: true, format: rate },
   { label: "Unconfirmed", field: "messages_unconfirmed", number: true, format: count },
   { label: "Unacked", field: "messages_unacknowledged", number: true, format: count },
-  { label: "Prefetch", field: "prefetch_count", number: true, format: count },
+  { label: "Prefetch", field: "prefetch_count", number: true, format: prefetch },
   { label: "Consumers", field: "consumer_count", number: true, format: count },
   { label: "Uncommitted", field: "messages_uncommitted", number: true, format: count, hidden: true },
   { label: "Node", field: "node", hidden: true },
@@ -266,8 +268,8 @@ export function Channel({ name }: { name: string }) {
               ["Node", channel.node],
               ["Publisher confirms", channel.confirm ? "yes" : "no"],
               ["Transactions", channel.transactional ? "yes" : "no"],
-              ["Prefetch per consumer", count(channel.prefetch_count)],
-              ["Prefetch of the channel", count(channel.global_prefetch_count)],
+              ["Prefetch per consumer", prefetch(channel.prefetch_count)],
+              ["Prefetch of the channel", prefetch(channel.global_prefetch_count)],
               ["Unacked messages", count(channel.messages_unacknowledged)],
               ["Unconfirmed messages", count(channel.messages_unconfirmed)],
               ["Uncommitted messages", count(channel.messages_uncommitted)],

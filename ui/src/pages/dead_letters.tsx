@@ -116,7 +116,7 @@ const columnsOf = (vhost: string): Column[] => [
   { label: "Reason", field: "reason", show: (group) => reasonText(group.reason) },
   { label: "Messages", field: "count", number: true, format: count },
   { label: "First", isMinor: true, field: "first_time", number: true, format: time },
-  { label: "Last", field: "last_time", number: true, format: time },
+  { label: "Last", isMinor: true, field: "last_time", number: true, format: time },
 ];
 
 function Redrive({ place, scan }: { place: Place; scan: Row }) {

@@ -26,9 +26,7 @@ const columnsOf = (vhost: string): Column[] => [
     field: "",
     show: ({ queue, state, position }) =>
       state === "ready" && (
-        <a href={format(["queues", vhost, queue], { open: "Browse messages", first: position })}>
-          Show message
-        </a>
+        <a href={format(["queues", vhost, queue], { open: "Browse messages", first: position })}>Show</a>
       ),
   },
 ];

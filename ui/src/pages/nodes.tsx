@@ -1,4 +1,5 @@
 // The table of the nodes with their resources.
+import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { bytes, count, short, span } from "../base/format";
 import type { Row } from "../base/json";
@@ -7,11 +8,15 @@ import { to } from "../base/route";
 import { Badge, Meter, Panel, Problem } from "../parts/bits";
 import { LocalTable, type Column } from "../parts/table";
 
+// The name of the node that serves the page, while it refuses clients.
+export const refusingNode = signal<string | undefined>(undefined);
+
 export function NodeState({ node }: { node: Row }) {
-  if (!node.running) return <Badge tone="bad">not running</Badge>;
+  if (!node.running) return <Badge tone="bad">not reachable</Badge>;
   if (node.mem_alarm) return <Badge tone="bad">memory alarm</Badge>;
   if (node.disk_free_alarm) return <Badge tone="bad">disk alarm</Badge>;
   if (node.being_drained) return <Badge tone="warn">in maintenance</Badge>;
+  if (node.name === refusingNode.value) return <Badge tone="bad">refuses clients</Badge>;
   return <Badge tone="good">running</Badge>;
 }
 

@@ -60,7 +60,9 @@ function Totals({ of }: { of: Row }) {
         { label: "delivered", value: rate(stats.deliver_get_details?.rate), lacks: lacks.nodes },
         {
           label: "confirm latency",
-          value: milliseconds(of.confirm_latency_ms),
+          value: milliseconds(
+            lacks.nodes && !stats.publish_details?.rate ? undefined : of.confirm_latency_ms,
+          ),
           href: format(["diagnosis"]),
           title: "On the slowest node, 99 % of the confirms of the last half minute were faster",
           lacks: lacks.nodes,

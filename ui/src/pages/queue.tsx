@@ -46,7 +46,7 @@ function Danger({ queue }: { queue: Row }) {
   const remove = () =>
     ask({
       title: "Delete the queue?",
-      text: `Messages in the queue: ${queue.messages === undefined ? "unknown" : count(queue.messages)}. They are deleted, too, and the consumers are cancelled.`,
+      text: `All its messages (now: ${count(queue.messages)}) are deleted, and its consumers are cancelled.`,
       button: "Delete queue",
       name,
       call: {
@@ -60,7 +60,7 @@ function Danger({ queue }: { queue: Row }) {
   const purge = () =>
     ask({
       title: "Purge the queue?",
-      text: `All ${queue.messages_ready === undefined ? "" : count(queue.messages_ready)} ready messages will be deleted. Unacked messages stay.`,
+      text: `All ready messages (now: ${count(queue.messages_ready)}) are deleted. Unacked messages stay.`,
       button: "Purge messages",
       name,
       call: {
@@ -103,11 +103,11 @@ function Totals({ queue }: { queue: Row }) {
         { label: "oldest message", value: seconds(queue.oldest_message_seconds) },
         { label: "published", value: rate(stats.publish_details?.rate), lacks },
         { label: "delivered", value: rate(stats.deliver_get_details?.rate), lacks },
-        { label: "redelivered", value: rate(queue.redelivery_rate), lacks },
+        { label: "redelivered", value: rate(stats.redeliver_details && queue.redelivery_rate), lacks },
         { label: "consumers", value: count(queue.consumers) },
         {
-          label: "capacity",
-          value: percent(queue.consumer_capacity),
+          label: "consumer capacity",
+          value: percent(queue.consumers ? queue.consumer_capacity : undefined),
           title: "The share of the time in which the consumers could take a message at once",
         },
       ]}
@@ -216,7 +216,7 @@ export function Queue({ vhost, name }: { vhost: string; name: string }) {
       {!isStream && <MoveMessages vhost={vhost} queue={name} />}
       <Description queue={queue} />
       <Bindings vhost={vhost} queue={name} />
-      {queue.members && <Replication vhost={vhost} name={name} />}
+      {queue.members && <Replication vhost={vhost} name={name} members={queue.members} />}
     </>
   );
 }

@@ -1,8 +1,8 @@
 import { api, command, type Call } from "../base/call";
-import { bytes, count, rate, seconds } from "../base/format";
+import { atLeast, bytes, count, rate, seconds } from "../base/format";
 import { pointsOf } from "../base/history";
 import type { Row } from "../base/json";
-import { useLive } from "../base/live";
+import { missingNodes, useLive } from "../base/live";
 import { go, to, vhost } from "../base/route";
 import { Arguments, QUEUE_ARGUMENTS, STREAM_ARGUMENTS, toObject, type Entry } from "../parts/arguments";
 import { Badge, Empty, Fold, QueueLink, State } from "../parts/bits";
@@ -10,6 +10,9 @@ import { Action, Check, Choice, Text, useForm, type Form } from "../parts/form";
 import { Sparkline } from "../parts/sparkline";
 import { ServerTable, type Column } from "../parts/table";
 import { Health, useDiagnosis, type Diagnosis } from "./findings";
+
+// Each node counts the traffic of its own clients.
+const traffic = (value: unknown) => (missingNodes.value.length > 0 ? atLeast(rate(value)) : rate(value));
 
 // Abbreviations of queue arguments, as in RabbitMQ's UI.
 const FEATURES: [argument: string, short: string, title: string][] = [
@@ -99,18 +102,18 @@ const columnsOf = (diagnosis: Diagnosis | undefined): Column[] => [
     label: "In",
     field: "message_stats.publish_details.rate",
     number: true,
-    format: rate,
+    format: traffic,
     title: "Messages that arrive per second",
   },
   {
     label: "Out",
     field: "message_stats.deliver_get_details.rate",
     number: true,
-    format: rate,
+    format: traffic,
     title: "Messages that are delivered per second",
   },
-  { label: "Acks", field: "message_stats.ack_details.rate", number: true, format: rate, hidden: true },
-  { label: "Redelivered", field: "redelivery_rate", number: true, format: rate, hidden: true },
+  { label: "Acks", field: "message_stats.ack_details.rate", number: true, format: traffic, hidden: true },
+  { label: "Redelivered", field: "redelivery_rate", number: true, format: traffic, hidden: true },
   { label: "Consumers", field: "consumers", number: true, format: count },
   { label: "Size", field: "message_bytes", number: true, format: bytes, hidden: true },
   { label: "Leader", field: "leader", hidden: true },

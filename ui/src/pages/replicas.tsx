@@ -2,7 +2,7 @@
 import { api, command } from "../base/call";
 import { count } from "../base/format";
 import type { Row } from "../base/json";
-import { useLive } from "../base/live";
+import { missingNodes, useLive } from "../base/live";
 import { isAdministrator } from "../base/session";
 import { Badge, Panel, Problem } from "../parts/bits";
 import { ask } from "../parts/dialog";
@@ -82,8 +82,14 @@ function Add({ vhost, name, used }: Place & { used: string[] }) {
   );
 }
 
-export function Replication({ vhost, name }: Place) {
-  const { data, error } = useLive<Row[]>(api("queues", "quorum", vhost, name, "status"));
+export function Replication({ vhost, name, members }: Place & { members: string[] }) {
+  const { data: answered, error } = useLive<Row[]>(api("queues", "quorum", vhost, name, "status"));
+  // Without a leader, the answer lacks the replicas on unreachable nodes.
+  const isSilent = (node: string) =>
+    missingNodes.value.includes(node) && !answered?.some((replica) => replica["Node Name"] === node);
+  const data = answered?.concat(
+    members.filter(isSilent).map((node) => ({ "Node Name": node, "Raft State": "noproc" })),
+  );
   const end = data?.find((replica) => replica["Raft State"] === "leader")?.["Last Log Index"];
   const used = (data ?? []).map((replica) => replica["Node Name"] as string);
   const buttons: Column = {

@@ -48,7 +48,7 @@ const COLUMNS: Column[] = [
     label: "Commit time",
     field: "commit_ms",
     number: true,
-    format: (value) => (typeof value === "number" ? `${value.toFixed(1)} ms` : "–"),
+    format: (value) => (typeof value === "number" && value > 0 ? `${value.toFixed(1)} ms` : "–"),
     title: "The time until a majority has stored an entry",
   },
   { label: "Last entry", field: "written", number: true, format: count },

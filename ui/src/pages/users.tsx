@@ -239,6 +239,7 @@ export function Permissions({ user, vhost }: { user?: string; vhost?: string }) 
           <p>{user ? "This user cannot use any virtual host." : "No user can use this virtual host."}</p>
         }
       />
+      <h3>Set new permissions</h3>
       <Action button="Set permissions" call={call} done="The permissions were saved.">
         {user ? (
           <Choice form={full} name="vhost" label="Virtual host" options={vhosts.length ? vhosts : [host]} />

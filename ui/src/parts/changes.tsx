@@ -27,7 +27,7 @@ export function Changes({ of }: { of: Row }) {
         {changes.length === 0 ? "Nothing would change." : `${plural(total, "change")}.`}{" "}
         {mayLoseMessages(of)
           ? `${lossOf(of)} would expire or be deleted.`
-          : changes.length > 0 && "No message would expire or be deleted."}
+          : changes.length > 0 && "No message that is queued now would expire or be deleted."}
       </p>
       {changes.length + skipped.length > 0 && (
         <ul tabIndex={0} aria-label="Changes">
@@ -37,7 +37,7 @@ export function Changes({ of }: { of: Row }) {
               <div>
                 {change.kind.replaceAll("_", " ")} <b class="name">{change.name}</b>
                 {change.vhost && <span class="hint name"> in {change.vhost}</span>}
-                {change.detail && <small class="name">{change.detail}</small>}
+                {change.detail && <small class="name">{change.detail.replaceAll(" -> ", " → ")}</small>}
                 {hasLoss(change) && <small class="loss">{lossOf(change)} would leave the queue.</small>}
               </div>
             </li>

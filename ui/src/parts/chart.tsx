@@ -84,7 +84,7 @@ function options(props: Props, width: number, element: HTMLElement): uPlot.Optio
     height: HEIGHT,
     padding: [LABELS_HEIGHT, 28, 0, 0],
     cursor: { y: false, drag: { x: true, y: false, setScale: false }, points: { size: 6 } },
-    scales: { y: { range: (_, __, max) => [0, Math.max(max * 1.1, 1)] } },
+    scales: { y: { range: (_, __, max) => [0, Math.max(max * 1.1, 4)] } },
     legend: { show: false },
     hooks: { draw: [showMarks], setSelect: [zoomToSelection] },
     axes: [

@@ -68,7 +68,7 @@ export function Picture({ graph, vhost, label, describe }: Props) {
                 <title>{`${idOf(vertex)}: ${lines.join(", ")}`}</title>
                 <rect width={WIDTH} height={HEIGHT} rx={vertex.kind === "exchange" ? HEIGHT / 2 : 5} />
                 <text class="label" x={WIDTH / 2} y={top} text-anchor="middle">
-                  {cut(vertex.name || "(default exchange)", 24)}
+                  {cut(vertex.name || "(default exchange)", 20)}
                 </text>
                 {lines.map((line, i) => (
                   <text key={i} x={WIDTH / 2} y={top + 15 * (i + 1)} text-anchor="middle">

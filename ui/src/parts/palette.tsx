@@ -1,6 +1,6 @@
 // The search dialog (Ctrl K). Finds pages and objects by a part of their name.
 import { signal } from "@preact/signals";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { get } from "../base/http";
 import type { Row } from "../base/json";
 import { go, to } from "../base/route";
@@ -61,7 +61,7 @@ function Open({ pages }: { pages: Page[] }) {
   const [selected, setSelected] = useState(0);
   const hits = [...findPages(pages, text), ...(text ? objects : [])];
   const close = () => void (isOpen.value = false);
-  useEffect(() => dialog.current!.showModal(), []);
+  useLayoutEffect(() => dialog.current!.showModal(), []); // At once, because the user keeps typing.
   useEffect(() => {
     setSelected(0);
     if (!text) return;

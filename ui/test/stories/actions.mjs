@@ -102,7 +102,7 @@ story("a message is found in all queues, by its id and by a header", async ({ pa
   await page.getByLabel("Value").fill("o&3");
   await find();
   await row(table(page, "matches"), "right 3").waitFor();
-  await row(table(page, "matches"), "left 3").getByRole("link", { name: "Show message" }).click();
+  await row(table(page, "matches"), "left 3").getByRole("link", { name: "Show" }).click();
   await title(page, "left");
   await page.locator("li button.row").first().getByText("text 3").waitFor();
   await call("DELETE", "/api/vhosts/haystack");

@@ -48,13 +48,13 @@ story("a node in maintenance gets its leaders back", async ({ page, open, cluste
   await see(page, "The leaders are spread evenly.", SOON);
 });
 
-story("a frozen node is shown as not running", async ({ page, open, cluster }) => {
+story("a frozen node is shown as not reachable", async ({ page, open, cluster }) => {
   const node = cluster.nodes[1];
   await open("#/cluster");
   await page.getByText("reaches").nth(5).waitFor();
   node.freeze();
   try {
-    await row(table(page, "nodes"), node.name).getByText("not running").waitFor(SOON);
+    await row(table(page, "nodes"), node.name).getByText("not reachable").waitFor(SOON);
     await page.getByText("cut off").first().waitFor();
   } finally {
     node.thaw(); // Otherwise the stories after this one would fail, too.
@@ -67,7 +67,7 @@ story("a stopped node is reported until it is started again", async ({ page, ope
   await open("#/cluster");
   await table(page, "nodes").getByText("running").nth(2).waitFor();
   await victim.stop();
-  await row(table(page, "nodes"), victim.name).getByText("not running").waitFor(SOON);
+  await row(table(page, "nodes"), victim.name).getByText("not reachable").waitFor(SOON);
   await page.getByRole("button", { name: `Is it safe to stop ${cluster.nodes[1].name}?` }).click();
   await see(page, "The cluster would lose its majority");
   await open(`#/nodes/${victim.name}`);
@@ -112,7 +112,7 @@ story(
     });
     await open("#/queues/%2F/invoices");
     await see(figure(page, "ready"), /^[1-9]/);
-    const refusal = "This node refuses clients: the node cannot reach a majority of the cluster.";
+    const refusal = "refuses clients: the node cannot reach a majority of the cluster.";
     try {
       await Promise.all(others.map((node) => node.stop()));
       await see(page, refusal, SOON); // Without a reload.
@@ -120,6 +120,7 @@ story(
       await see(figure(page, "ready"), "–", SOON);
       await see(page.locator(".chart li", { hasText: "ready" }), "–");
       await open("#/");
+      await see(table(page, "nodes"), "refuses clients", SOON);
       await see(figure(page, "ready"), /^≥ [1-9]/);
       await see(figure(page, "ready"), /^without \d+ queues$/);
       await finding(page, /majority/)
