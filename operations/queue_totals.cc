@@ -39,10 +39,17 @@ class ClusterCensus {
 
   void Mark(QueueTotals* totals) const {
     std::map<int64_t, bool> is_complete;
+    // A sample does not expect the queues that are new in it. The next one shows if they are known.
+    auto expected_next = static_cast<int64_t>(expected_);
+    bool next_has_all = counted_.value() >= expected_;
     for (int i = 0; i < counted_.times_size(); ++i) {
       const auto expected = expected_at_.find(counted_.times(i));
+      if (expected == expected_at_.end()) continue;
+      const bool has_all = counted_.samples(i) >= expected->second;
       is_complete[counted_.times(i)] =
-          expected != expected_at_.end() && counted_.samples(i) >= expected->second;
+          has_all && (next_has_all || expected_next <= expected->second);
+      expected_next = expected->second;
+      next_has_all = has_all;
     }
     for (Counter& length : totals->lengths) {
       for (int i = 0; i < length.times_size(); ++i) {

@@ -43,17 +43,18 @@ TEST(QueueTotalsTest, QueueThatOneNodeHasAlreadyDeletedIsNotMissing) {
 }
 
 // The second node led a queue, was down at the time 15, and has lost its earlier samples. The queue
-// was created after the time 5.
+// was not expected at the time 5, but may have existed.
 TEST(QueueTotalsTest, SamplesThatLackAQueueAreUnknown) {
   const QueueTotals totals = TotalsOf(R"(
-      nodes { lengths { name: "messages" value: 3 times: [20, 15, 10, 5] samples: [3, 3, 3, 3] }
-              census { value: 1 times: [20, 15, 10, 5] samples: [1, 1, 1, 1] }
-              census { value: 2 times: [20, 15, 10, 5] samples: [2, 2, 2, 1] } }
+      nodes { lengths { name: "messages" value: 3 times: [20, 15, 10, 5, 0] samples: [3, 3, 3, 3, 3] }
+              census { value: 1 times: [20, 15, 10, 5, 0] samples: [1, 1, 1, 1, 1] }
+              census { value: 2 times: [20, 15, 10, 5, 0] samples: [2, 2, 2, 1, 1] } }
       nodes { lengths { name: "messages" value: 6000 times: 20 samples: 6000 }
               census { value: 1 times: 20 samples: 1 }
               census { value: 2 times: 20 samples: 2 } })");
   EXPECT_EQ(totals.unknown_queues, 0U);
-  EXPECT_THAT(totals.lengths[0].samples(), ElementsAre(6003, kUnknownSample, kUnknownSample, 3));
+  EXPECT_THAT(totals.lengths[0].samples(),
+              ElementsAre(6003, kUnknownSample, kUnknownSample, kUnknownSample, 3));
 }
 
 TEST(QueueTotalsTest, QueueThatReturnsIsNoGrowth) {

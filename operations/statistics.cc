@@ -35,7 +35,10 @@ std::shared_ptr<const Samples> Extended(const Samples& samples, Sample sample,
 
 // Returns the time until the next multiple of the interval, when all nodes take their samples.
 absl::Duration UntilNext(absl::Duration interval, absl::Time now) {
-  return interval - (now - absl::UnixEpoch()) % interval;
+  // The wait uses another clock. If it ended too early, the sample would replace the previous one,
+  // and another would follow at once.
+  constexpr absl::Duration kMargin = absl::Milliseconds(20);
+  return interval - (now - absl::UnixEpoch()) % interval + kMargin;
 }
 
 void SampleClients(broker::Broker* broker, Sample* sample) {
