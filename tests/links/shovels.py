@@ -53,7 +53,9 @@ class ShovelTest(LinkTest):
         messages = []
         while True:
             frame = client.next()
-            self.assertEqual(frame and frame.name, "basic.deliver", f"after {len(messages)} messages")
+            if frame is None or frame.name != "basic.deliver":
+                self.fail(f"{frame} after {len(messages)} messages\nshovel: {self.status()}\n"
+                          f"queues: {[each.rows('list_queues', 'name', 'messages') for each in (self.home, broker)]}")
             if frame.body == LAST:
                 client.close()  # Otherwise it would get the next messages, too.
                 return messages
