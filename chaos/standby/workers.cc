@@ -100,6 +100,11 @@ void Workers::Publish(GroupId id, std::vector<size_t> jobs, Run::Action confirme
   });
 }
 
+void Workers::OnDelivered(const Task& task) {
+  if (!UsesDeadLetters(task.queue)) return Process(task);
+  WhenAvailable(task.queue, [this, task] { Settle(task, queue::Verdict::kDeadLetter); });
+}
+
 void Workers::Process(const Task& task) {
   const raft::Entry& entry = site_.queues().at(task.queue).At(Index(task.position.entry.value()));
   const size_t job = *JobIn(entry, task.position.slot);
@@ -155,10 +160,7 @@ queue::Effects Workers::Commit(GroupId id, const queue::Command& command,
                       range.one_per_entry
                           ? queue::Position{range.first.entry + i, range.first.slot}
                           : queue::Position{range.first.entry, range.first.slot + i}};
-      run_.In(pause + run_.Delay(run_.setup.work_time), [this, task] {
-        if (!UsesDeadLetters(task.queue)) return Process(task);
-        WhenAvailable(task.queue, [this, task] { Settle(task, queue::Verdict::kDeadLetter); });
-      });
+      run_.In(pause + run_.Delay(run_.setup.work_time), [this, task] { OnDelivered(task); });
     }
   }
   for (const queue::DeadLetter& letter : effects.dead_letters) {

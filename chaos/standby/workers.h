@@ -56,6 +56,7 @@ class Workers {
   void ReplaceDetour();
   void DeleteWhenEmpty(GroupId id);
   void Publish(GroupId id, std::vector<size_t> jobs, Run::Action confirmed);
+  void OnDelivered(const Task& task);
   void Process(const Task& task);
   void Remove(const Task& task, size_t job);
   void Settle(const Task& task, queue::Verdict verdict);
