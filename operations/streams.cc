@@ -22,7 +22,7 @@ constexpr char kWriterRole[] = "writer";
 constexpr int64_t kKeysMax = 100'000;  // Bounds the work before the broker applies its own limit.
 
 amqp::ReplyError SuperStreamRefusal(const std::string& why) {
-  return {.code = amqp::ReplyCode::kPreconditionFailed, .text = "PRECONDITION_FAILED - " + why};
+  return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed, why);
 }
 
 uint64_t CountOwnReaders(const Context& context, const cluster::Queue& queue) {

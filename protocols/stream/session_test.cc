@@ -54,7 +54,11 @@ class StreamSessionTest : public ::testing::Test {
   }
 
   StreamBroker broker_;
-  TestClient client_{&broker_, {.unconfirmed_max = 100, .unconfirmed_room_min = 25}};
+  TestClient client_{&broker_,
+                     {.advertised_host = "",
+                      .advertised_tls_host = "",
+                      .unconfirmed_max = 100,
+                      .unconfirmed_room_min = 25}};
 };
 
 TEST_F(StreamSessionTest, RequestsWaitForLatePermissionsAndKeepTheirOrder) {
