@@ -191,8 +191,8 @@ void AddOutput(CLI::App* app, Options* options) {
   Head(app, "Output");
   app->add_option("--json-output", options->json_output,
                   "Write the summary as JSON to this file. -: standard output");
-  app->add_flag("--use-millis",
-                "Accepted for PerfTest's scripts. Latencies always have their unit (-ms)");
+  app->add_flag("--use-millis")
+      ->description("Accepted for PerfTest's scripts. Latencies always have their unit (-ms)");
   app->add_option("--html", options->html, "Write an HTML page with plots");
   app->add_option("--metrics-prometheus", options->metrics_prometheus,
                   "Serve metrics at [ADDRESS:]PORT (default: port 8080) (-mpr)")

@@ -40,7 +40,8 @@ class Failover {
       machine.Apply(index, step.time, step.command, effects);
       moved[index] = step.contents;
     }
-    for (queue::MessageView& view : machine.ListMessages({.from = {}, .messages_max = SIZE_MAX})) {
+    for (queue::MessageView& view : machine.ListMessages(
+             {.from = {}, .state = {}, .priority = {}, .messages_max = SIZE_MAX})) {
       const auto found = moved.find(view.position.entry);
       const Index index = found == moved.end() ? Index(view.position.entry.value()) : found->second;
       promoted.messages.insert({queue::EntryIndex(index.value()), view.position.slot});

@@ -49,7 +49,10 @@ class Run {
 
  private:
   TestClient& Connect(std::optional<TestClient>* client) {
-    return client->emplace(&broker_, Config{.unconfirmed_max = 4, .unconfirmed_room_min = 1});
+    return client->emplace(&broker_, Config{.advertised_host = "",
+                                            .advertised_tls_host = "",
+                                            .unconfirmed_max = 4,
+                                            .unconfirmed_room_min = 1});
   }
 
   // The two highest bits of `key` select version 2 and a response.
