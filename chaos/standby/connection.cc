@@ -90,8 +90,9 @@ void Connection::Pump() {
     const std::optional<standby::ReadRequest> request = sender_.NextRead();
     if (!request) return;
     WhileOpen(run_.Delay(run_.setup.read_time), [this, request] {
+      std::optional<standby::Piece> read = source_.Read(*request);
       WhileOpen(run_.Delay(Milliseconds(2)),
-                [this, id = request->queue, piece = source_.Read(*request)]() mutable {
+                [this, id = request->queue, piece = std::move(read)]() mutable {
                   --reads_;
                   sender_.OnRead(id, std::move(piece));
                 });
