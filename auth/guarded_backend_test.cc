@@ -69,7 +69,12 @@ struct Later {
 
 class GuardedBackendTest : public ::testing::Test {
  protected:
-  ~GuardedBackendTest() override { guard_->Stop(); }
+  ~GuardedBackendTest() override {
+    guard_->Stop();
+    // The callbacks own the guard, which owns the server.
+    server_->logins.clear();
+    server_->questions.clear();
+  }
 
   template <typename Result>
   static auto Into(std::shared_ptr<Later<Result>> later) {
