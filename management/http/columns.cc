@@ -25,12 +25,8 @@ Columns::Columns(std::string_view text) : all_(false) {
   }
 }
 
-json::object Columns::Select(json::object object) const {
+json::object Columns::Select(const json::object& object) const {
   if (all_) return object;
-  return SelectFields(object);
-}
-
-json::object Columns::SelectFields(const json::object& object) const {
   json::object selected;
   for (const auto& [name, columns] : fields_) {
     const auto* const found = object.find(name);
@@ -41,7 +37,7 @@ json::object Columns::SelectFields(const json::object& object) const {
 
 json::value Columns::Select(const json::value& value) const {
   if (all_) return value;
-  if (const json::object* const object = value.if_object()) return SelectFields(*object);
+  if (const json::object* const object = value.if_object()) return Select(*object);
   if (const json::array* const array = value.if_array()) {
     json::array selected;
     for (const json::value& each : *array) selected.push_back(Select(each));

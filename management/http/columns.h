@@ -26,15 +26,18 @@ class Columns {
   bool Has(std::string_view field) const {
     return all_ || ((lengths_ & BitOfLength(field)) != 0 && fields_.contains(field));
   }
-  json::object Select(json::object object) const;
+  json::object Select(const json::object& object) const;
+  json::object Select(json::object&& object) const {
+    return all_ ? std::move(object) : Select(std::as_const(object));
+  }
 
  private:
   static uint64_t BitOfLength(std::string_view field) { return uint64_t{1} << (field.size() % 64); }
-  json::object SelectFields(const json::object& object) const;
   json::value Select(const json::value& value) const;
 
   bool all_ = true;
-  // Of the names in fields_. To sort a list, Has() is called for each field of each row.
+  // One bit for the length of each name in fields_. Has() is called for each field of each row,
+  // and can refuse most of them without a lookup.
   uint64_t lengths_ = 0;
   std::map<std::string, Columns, std::less<>> fields_;
 };
