@@ -39,7 +39,8 @@ class ClusterCensus {
 
   void Mark(QueueTotals* totals) const {
     std::map<int64_t, bool> is_complete;
-    // A sample does not expect the queues that are new in it. The next one shows if they are known.
+    // A sample does not expect new queues. If the next sample expects more and lacks some, this one
+    // may lack them too. The samples are ordered newest first.
     auto expected_next = static_cast<int64_t>(expected_);
     bool next_has_all = counted_.value() >= expected_;
     for (int i = 0; i < counted_.times_size(); ++i) {

@@ -16,10 +16,9 @@ namespace warren::standby {
 
 struct ReplicaState {
   raft::Term term;
-  // The other members count only if this is set.
-  bool leads = false;  // It has applied everything that was committed before its election.
-  Index applied{};
-  raft::NodeSet voters{};
+  bool leads = false;      // It has applied everything that was committed before its election.
+  Index applied{};         // Only if it leads.
+  raft::NodeSet voters{};  // Only if it leads.
 };
 
 // A node's answer to a poll. An idle queue does not appear in it.

@@ -16,7 +16,7 @@ enum class PlantedBug : uint8_t {
   kCutBeforeStored,           // A cut does not wait until the copies have stored their pieces.
   kStaleLeaderTrusted,        // The report of a leader needs no majority.
   kSnapshotKeepsRound,        // A round with a snapshot counts as safe.
-  kDeletionKeepsTargets,      // A round stops waiting for a deleted queue, and for nothing instead.
+  kDeletionKeepsTargets,      // The deletion of an awaited queue does not raise the other targets.
   kRoundSpansConnections,     // A new connection continues the round of the previous one.
   kSnapshotOfLaggingReplica,  // A replica continues a copy that a more advanced replica has begun.
   kRepeatedBatchAdded,        // A failover adds a batch as often as it is in the log.

@@ -21,9 +21,9 @@ struct SenderConfig {
   // How long a round waits for queues that have no leader or are catching up. Afterwards the rounds
   // name them as incomplete. Meanwhile the reader holds back the removals of all other queues.
   absl::Duration patience = absl::Seconds(30);
-  // Even then, a round waits so long for each queue, which covers an election. It is also all the
-  // patience of a new connection, so that cuts continue if connections are short. At most
-  // `patience`.
+  // A round waits at least this long for each such queue, which covers an election. The first round
+  // of a connection uses it instead of `patience`, so that short connections get cuts too.
+  // At most `patience`.
   absl::Duration grace = absl::Seconds(5);
   PlantedBug planted_bug = PlantedBug::kNone;
 };
