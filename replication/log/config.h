@@ -48,7 +48,7 @@ struct LogConfig {
 
   // Size of the reserve file. If the disk is full, its space is used for writes that free other
   // space: the next segment, and moves from an old segment to the store. At least two segments.
-  // Above 0, the log keeps a second reserve of 1.25 segments for its next start.
+  // Above 0, the log keeps a second reserve for its next start, which is 1.25 segments larger.
   uint64_t reserve_bytes = 2 * 64 * 1024 * 1024;
   // Publishers are stopped while less than this is free on the disk. Until they have stopped, the
   // log may use up to two more segments.

@@ -15,8 +15,10 @@ DiskSpaceMonitor::DiskSpaceMonitor(FileSystem* files, const LogConfig& config, b
       logger_(std::move(logger)),
       for_writes_{.path = config.directory + "/reserve", .bytes = config.reserve_bytes},
       for_start_{.path = config.directory + "/reserve-for-start"} {
-  // A start may need a new segment, and some space for the store.
-  if (config.reserve_bytes > 0) for_start_.bytes = uint64_t{config.segment_bytes} / 4 * 5;
+  // A start may need a new segment, and some space for the store. Afterwards the log must still be
+  // able to retire segments, for which it needs the reserve for writes again.
+  if (config.reserve_bytes > 0)
+    for_start_.bytes = uint64_t{config.segment_bytes} / 4 * 5 + config.reserve_bytes;
   // The reserves of an earlier process may have other sizes; they are created again.
   for (const Reserve* reserve : {&for_writes_, &for_start_}) (void)files_->Remove(reserve->path);
 }

@@ -133,7 +133,8 @@ class LogEngine::Impl {
   bool PrepareNext();
   bool CompactStore();
   bool BeginFreeingSpace();
-  bool IsRetirementDue() const;  // Requires mutex_.
+  bool RetirementsNeedTheSpace() const;  // Requires mutex_.
+  bool IsRetirementDue() const;          // Requires mutex_.
   bool BeginRetirement();
   bool CaptureSlice(Retirement& retirement);
   bool FinishRetirement();

@@ -44,7 +44,7 @@ bool LogEngine::Impl::PrepareNext() {
   {
     // While a retirement is due, its file will be the next segment.
     const absl::MutexLock lock(&mutex_);
-    if (segments_.full() > config_.segments_kept) return false;
+    if (segments_.full() > config_.segments_kept || RetirementsNeedTheSpace()) return false;
     if (segments_.size() == 0) urgency = Urgency::kWriteWaits;  // A new node.
   }
   const std::lock_guard lock(files_mutex_);
@@ -90,6 +90,14 @@ bool LogEngine::Impl::BeginFreeingSpace() {
   leaves_segment_early_ = true;
   if (!concerned.empty()) platform_.listener->OnRetirementNear(concerned);
   return true;
+}
+
+// A retirement needs space before it frees any. So the last free bytes must not become segments,
+// until those that existed when the disk became full have retired.
+bool LogEngine::Impl::RetirementsNeedTheSpace() const {
+  return short_of_space_ && relief_ && segments_.full() > 0 &&
+         segments_.oldest().segment->life.number <= relief_->through &&
+         relief_->through < segments_.newest();
 }
 
 bool LogEngine::Impl::IsRetirementDue() const {
@@ -181,8 +189,11 @@ bool LogEngine::Impl::FinishRetirement() {
     if (!absl::IsResourceExhausted(moved)) {
       Fail(moved);
     } else {
-      retires_from_ = platform_.clock->Now() + kSpaceInterval;
       const std::lock_guard lock(files_mutex_);
+      const size_t spare_files = files_->files_free();
+      files_->TrimFree(0);
+      if (files_->files_free() < spare_files) return true;  // Try again, with their space.
+      retires_from_ = platform_.clock->Now() + kSpaceInterval;
       out_of_space_ = true;
     }
     return false;

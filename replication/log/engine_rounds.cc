@@ -63,7 +63,8 @@ bool LogEngine::Impl::MakeRoom(const FrameBuilder& frame) {
     // Wait until the store has caught up. Not while opening, because nothing could retire then; and
     // not if a retirement waits for this round, since that would be a deadlock.
     const bool may_wait = opened_ && !retirement_waits_;
-    if (segments_.size() >= config_.segments_max && may_wait) return fits;
+    const bool has_enough = segments_.size() >= config_.segments_max || RetirementsNeedTheSpace();
+    if (has_enough && may_wait) return fits;
   }
   const std::shared_ptr<Segment> segment = TakeReady();
   waits_for_segment_ = segment == nullptr;

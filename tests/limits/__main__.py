@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 from tests.harness import runner
+from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 
 BODY = b"x" * 100_000
@@ -35,11 +36,11 @@ class WithNode(unittest.TestCase):
             client.publish("", "q", BODY, **{"delivery-mode": 2})
             self.assertEqual(client.next().name, "basic.ack")
 
-    def publish_until_blocked(self, client):
+    def publish_until_blocked(self, client, body=BODY):
         """Returns the number of confirmed messages."""
         confirmed = 0
         while True:
-            client.publish("", "q", BODY, **{"delivery-mode": 2})
+            client.publish("", "q", body, **{"delivery-mode": 2})
             answer = None
             while answer is None:
                 answer = client.connection.next(1, 0.05)
@@ -78,7 +79,7 @@ class DiskTest(WithNode):
 
     def fill(self):
         """Fills the rest of the disk with other files."""
-        with open(self.disk / "others", "wb", buffering=0) as others:
+        with open(self.disk / "others", "ab", buffering=0) as others:
             for size in (1 << 20, 1 << 12):
                 with contextlib.suppress(OSError):
                     while True:
@@ -105,6 +106,21 @@ class DiskTest(WithNode):
             self.assertEqual(told.name, "connection.blocked")
             self.assertEqual(publisher.next(channel=0).name, "connection.unblocked")
         self.assertEqual(publisher.next().name, "basic.ack")
+
+    def test_consumers_empty_a_queue_although_other_files_have_taken_the_reserve(self):
+        # The alarm comes early, so the newest messages are still in the segments.
+        self.start(data_dir=self.disk / "data", **{"disk_free_limit.absolute": "70MB"})
+        publisher = self.node.client()
+        self.declare(publisher)
+        # Their removals fill more than two segments.
+        confirmed = self.publish_until_blocked(publisher, BODY[:8000])
+        self.fill()
+        await_that(lambda: not (self.disk / "data" / "reserve").exists(), "the node releases its reserve")
+        self.fill()
+
+        self.node.restart()
+
+        self.assertGreaterEqual(len(self.node.client().take_all("q")), confirmed)
 
 
 class MemoryTest(WithNode):

@@ -75,6 +75,7 @@ rocksdb::Options MakeOptions(const StoreConfig& config,
   options.max_total_wal_size = 0;
   options.keep_log_file_num = 1;
   options.max_manifest_file_size = uint64_t{4} * 1024 * 1024;
+  options.manifest_preallocation_size = size_t{256} * 1024;  // Each start needs this space.
   options.bytes_per_sync = uint64_t{1} * 1024 * 1024;
   options.max_bgerror_resume_count = 0;
   options.listeners = {std::make_shared<NoRecoveryByItself>()};
