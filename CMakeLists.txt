@@ -33,7 +33,7 @@ enable_testing()
 
 option(WARREN_TOOLS "Build simulators, fault tests, benchmarks and examples, too" ${WARREN_PLANTED_BUGS})
 warren_add_folders(base net proto raft queue amqp amqp10 stream replication standby cluster broker auth protocols
-                   links federation shovel operations management ui server cli tests)
+                   links federation shovel operations management ui server backup cli tests)
 if(WARREN_TOOLS)
   warren_add_folders(chaos bench examples tools)
 elseif(NOT WARREN_PLANTED_BUGS)

@@ -31,4 +31,4 @@ add_test(NAME bench.replication COMMAND warren-bench replication --tiny)
 add_test(NAME bench.routing COMMAND warren-bench routing --tiny)
 add_test(NAME bench.session COMMAND warren-bench session --tiny)
 
-warren_add_folders(broker cluster librabbitmq links load streams)
+warren_add_folders(broker cluster librabbitmq links load standby streams)

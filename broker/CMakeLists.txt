@@ -1,5 +1,5 @@
 warren_add_folders(
-  ports messages limits routing topology access publishing consuming clients queues streams catalog dead_letters testing events)
+  ports messages limits routing topology access publishing consuming clients queues streams copies catalog sites dead_letters testing events)
 
 warren_library(
   NAME broker
@@ -23,12 +23,13 @@ warren_library(
     server_properties.cc
     shard_broker.cc
     shard_report.cc
+    shard_sites.cc
     standalone_transport.cc
     trace_route.cc
     vhost_defaults.cc
   DEPS
     warren::broker_limits warren::broker_catalog warren::broker_queues warren::broker_dead_letters
-    warren::broker_events warren::broker_clients warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
+    warren::broker_sites warren::broker_events warren::broker_clients warren::access warren::definitions warren::parameters warren::transport absl::any_invocable
     absl::flat_hash_map absl::strings absl::synchronization fmt::fmt)
 
 warren_test(

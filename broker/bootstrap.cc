@@ -107,6 +107,8 @@ Bootstrap::MaybeStep Bootstrap::Make(Phase phase, const Topology& now) {
   const BrokerConfig& config = writer_.config();
   const bool has_definitions = !config.definitions.empty();
   const bool has_users = now.user_count() > 0;
+  // The other site has the definitions.
+  if (phase >= Phase::kFirstUsers && !now.site().ServesClients()) return std::nullopt;
   switch (phase) {
     case Phase::kMember: {  // The other nodes must know the current address of this node.
       if (!config.cluster.IsEnabled()) return std::nullopt;

@@ -136,7 +136,9 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   replication::NodePlatform platform = platform_;
   platform.dead_letters = core_.get();
   platform.queue_events = core_.get();
-  for (const auto kind : {replication::GroupKind::kCatalog, replication::GroupKind::kStream}) {
+  for (const auto kind :
+       {replication::GroupKind::kCatalog, replication::GroupKind::kStream,
+        replication::GroupKind::kQueueCopy, replication::GroupKind::kStreamCopy}) {
     platform.machines[kind] = [this, kind](replication::Group* group) {
       return core_->MakeMachine(kind, group);
     };

@@ -109,6 +109,9 @@ class Broker {
   std::vector<MemberView> ListMembers();  // Empty if the node is not clustered.
   uint64_t connections() const { return core_->shared().counts.sockets(); }
 
+  // Runs the task on the catalog's shard; see broker/sites/site_host.h.
+  void WithSites(absl::FunctionRef<void(SiteHost&)> task);
+
   // ---- Partition handling; see cluster/partitions/
 
   BrokerCore& core() { return *core_; }  // For PartitionHandler.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/access/catalog_backend.h"
+#include "broker/copies/copy_replica.h"
 #include "broker/streams/replica.h"
 
 namespace warren::broker {
@@ -41,6 +42,9 @@ BrokerCore::~BrokerCore() = default;
 
 std::unique_ptr<replication::StateMachine> BrokerCore::MakeMachine(replication::GroupKind kind,
                                                                    replication::Group* group) {
+  if (IsCopy(kind)) {
+    return std::make_unique<CopyReplica>(kind, group, shared_.logger, config_.flows.planted_bug);
+  }
   if (kind != replication::GroupKind::kStream) return catalog_.MakeMachine(kind, group);
   return std::make_unique<streams::Replica>(group, shared_.clock, config_.planted_bug);
 }

@@ -54,7 +54,7 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
   BrokerCore(const BrokerConfig* config, replication::ShardNo shards, CorePlatform platform);
   ~BrokerCore() override;
 
-  // Creates the machines of the catalog and of streams. Returns null for other kinds.
+  // Creates the machines of the catalog, of streams and of copies. Returns null for other kinds.
   std::unique_ptr<replication::StateMachine> MakeMachine(replication::GroupKind kind,
                                                          replication::Group* group);
 

@@ -20,6 +20,7 @@
 #include "cluster/access/password.h"
 #include "cluster/catalog/records.h"
 #include "replication/transport/transport.h"
+#include "standby/sender.h"
 
 namespace warren::broker {
 
@@ -98,6 +99,10 @@ struct BrokerConfig {
   // still succeed.
   absl::Duration start_timeout = absl::Minutes(1);
 
+  // Of each node, in bytes: the entries that it has applied last, while a standby or a backup reads
+  // them. A reader that is further behind needs snapshots.
+  size_t recent_entries_bytes = size_t{64} << 20;
+  standby::SenderConfig flows;
   PlantedBug planted_bug = PlantedBug::kNone;  // Set by tests only.
 };
 

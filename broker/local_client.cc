@@ -200,8 +200,9 @@ LocalClient::LocalClient(Broker* broker, const Peer& peer, PrincipalPointer prin
     shared->connection = shard->NewClient<Connection>(peer, shared.get());
     if (shared->connection != nullptr)
       return shared->connection->Open(principal, vhost, auditor, std::move(done));
-    done(amqp::Refuse(amqp::ReplyCode::kInternalError,
-                      "the node has reached its limit on connections"));
+    done(amqp::Refuse(
+        amqp::ReplyCode::kInternalError,
+        "the node has reached its limit on connections, or is not in the active site"));
   });
 }
 

@@ -10,6 +10,7 @@
 #include "broker/broker.h"
 #include "broker/clients/client_context.h"
 #include "broker/ports/reply_status.h"
+#include "broker/sites/site_host.h"
 
 namespace warren::broker {
 namespace {
@@ -117,6 +118,11 @@ std::optional<replication::GroupView> Broker::ViewGroup(replication::GroupId gro
     if (const replication::Group* const found = shard.Find(group)) view = found->View();
   });
   return view;
+}
+
+void Broker::WithSites(absl::FunctionRef<void(SiteHost&)> task) {
+  const replication::ShardNo home = core_->catalog().shard();
+  node_->Do(home, [&](replication::Shard&) { task(on(home).sites()); });
 }
 
 void Broker::ReadCatalog(absl::FunctionRef<void(const cluster::Catalog&)> look) {

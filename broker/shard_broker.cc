@@ -10,6 +10,8 @@
 #include "broker/ports/availability.h"
 #include "broker/publishing/reply_to.h"
 #include "broker/server_properties.h"
+#include "broker/sites/flow_source.h"
+#include "broker/sites/site_host.h"
 #include "broker/streams/handle.h"
 
 namespace warren::broker {
@@ -162,6 +164,7 @@ void ShardBroker::Begin(Shard* shard) {
       shard, [this](GroupId group) { return FindQueue(group); },
       [this] { return shared_->node->Reachability(); });
   BeginNodeTasks();
+  BeginSites();
   BeginEvents();
   BeginClients();
 }
@@ -209,7 +212,7 @@ void ShardBroker::BeginClients() {
   platform_.cluster = UniqueClusterName(shared_->node->identity());
   platform_.shard = number_;
   shard_->SetNoteTaker([this](replication::NodeId from, const base::Bytes& note) {
-    if (TakeCountNote(from, note, &shared_->counts)) return;
+    if (TakeCountNote(from, note, &shared_->counts) || flow_source_->TakeNote(from, note)) return;
     if (const auto reply = ParseReplyNote(note)) OnReply(reply->first, reply->second);
   });
 }
@@ -226,6 +229,7 @@ void ShardBroker::Defer(absl::AnyInvocable<void()> task) {
 // ---- Connections --------------------------------------------------------------------------------
 
 bool ShardBroker::AdmitSocket() {
+  if (!topology_->Current()->site().ServesClients()) return false;
   if (stopping_ || !shared_->counts.AddSocket(SocketsMax(shared_->config->limits))) return false;
   UpdateServerProperties();
   last_connection_ += shared_->shards.size();
@@ -265,10 +269,14 @@ void ShardBroker::Tick() {
   handles_->Tick();
   directory_->Tick();
   replica_reconciler_->Tick();
+  flow_source_->Tick();
+  FollowSite();
   if (shared_->catalog->shard() != number_) return;
   shared_->reconciler->Tick();
   resource_monitor_->Tick(shard_->Now());
   count_exchange_->Tick();
+  sites_->Tick();
+  members_->SetStandbyLags(sites_->LagsTooMuch());
   members_->Tick(shared_->alarms.Get().alarms);
   replacer_->Tick();
   remover_->Tick();
@@ -337,6 +345,10 @@ void ShardBroker::BeginNodeTasks() {
 void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   const std::shared_ptr<const Topology> before = std::exchange(followed_, topology_->Current());
   if (shared_->catalog->leads()) WarnOfIneffectiveSettings(*before, changes, logger_);
+  sites_->OnChanges(changes);
+  if (before->site().role != followed_->site().role) {
+    OnAllShards([](ShardBroker& each) { each.FollowSite(); });
+  }
   history_.OnChanges(*topology_->Current(), changes, handles_.get());
   event_publisher_.OnChanges(topology_->Current(), changes, shared_->catalog->leads());
   auto news = std::make_shared<std::vector<cluster::Change>>();

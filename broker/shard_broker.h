@@ -49,7 +49,9 @@
 
 namespace warren::broker {
 
+class FlowSource;
 class ShardBroker;
+class SiteHost;
 
 // The parts of the broker that operators enable and disable as plugins.
 struct OptionalFeatures {
@@ -92,7 +94,8 @@ class ShardBroker {
   // ---- For the event loop of the shard's sockets
 
   // Creates a client: ClientT(platform, id, peer, arguments...). ClientT is a ClientContext.
-  // Returns null if the node has reached its connection limit or is stopping.
+  // Returns null if the node has reached its connection limit, is stopping, or is not in the
+  // active site.
   //
   // Destroy the client on this shard's thread, before the broker and after ClientContext::End().
   template <typename ClientT, typename... Arguments>
@@ -155,6 +158,7 @@ class ShardBroker {
   Client* FindClient(uint64_t id) const { return clients_.Find(id); }  // Null: not on this shard.
   Directory& directory() { return *directory_; }
   QueueHandles& handles() { return *handles_; }
+  SiteHost& sites() { return *sites_; }  // Requires: this is the catalog's shard.
 
   bool HasRoomForDeadLetters() const { return dead_letters_.HasRoom(); }
   // Events of this shard's groups. They are processed later.
@@ -184,6 +188,8 @@ class ShardBroker {
   void BeginClients();
   bool AdmitSocket();
   void BeginEvents();
+  void BeginSites();
+  void FollowSite();
   void UpdateServerProperties();
 
   SharedState* const shared_;
@@ -197,6 +203,7 @@ class ShardBroker {
   std::unique_ptr<SessionHandles> handles_;
   std::unique_ptr<CatalogDirectory> directory_;
   std::unique_ptr<ReplicaReconciler> replica_reconciler_;
+  std::unique_ptr<FlowSource> flow_source_;
   DeadLetterPublisher dead_letters_;
   bool serves_ = false;  // The catalog and the groups are reconciled.
   // The queues whose groups are on this shard.
@@ -217,6 +224,7 @@ class ShardBroker {
   bool announces_links_ = false;
   uint64_t last_connection_ = 0;
   bool stopping_ = false;
+  bool is_active_site_ = true;  // False: the clients were disconnected because of the site's role.
 
   // The tasks of the node, which run only on the catalog's shard.
   ExchangeHistory history_;
@@ -227,6 +235,7 @@ class ShardBroker {
   std::unique_ptr<ClusterStateMonitor> members_;
   std::unique_ptr<MemberReplacer> replacer_;
   std::unique_ptr<TemporaryQueueRemover> remover_;
+  std::unique_ptr<SiteHost> sites_;
 };
 
 }  // namespace warren::broker

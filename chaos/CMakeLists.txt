@@ -1,6 +1,7 @@
 add_subdirectory(broker)
 add_subdirectory(cluster)
 add_subdirectory(crash)
+add_subdirectory(cuts)
 add_subdirectory(formation)
 add_subdirectory(hosts)
 add_subdirectory(links)

@@ -2,6 +2,8 @@ warren_library(
   NAME cli
   COLD
   SOURCES
+    backup.cc
+    backup_connection.cc
     call.cc
     columns.cc
     commands/backup_commands.cc
@@ -25,6 +27,7 @@ warren_library(
     commands/replica_commands.cc
     commands/routing_commands.cc
     commands/shovel_commands.cc
+    commands/standby_commands.cc
     commands/stream_commands.cc
     commands/user_commands.cc
     commands/vhost_commands.cc
@@ -37,7 +40,6 @@ warren_library(
     local_nodes.cc
     manual.cc
     memory_unit.cc
-    message_file.cc
     migration/abort.cc
     migration/blocking_clients.cc
     migration/check.cc
@@ -56,7 +58,8 @@ warren_library(
     status_text.cc
     table.cc
   DEPS
-    warren::admin_proto warren::message_admin_proto warren::preview_proto
+    warren::admin_proto warren::message_admin_proto warren::preview_proto warren::standby_admin_proto
+    warren::backup warren::backup_admin_proto
     warren::amqp_client warren::base warren::base_encryption warren::base_terminal warren::net_http warren::net_http_client
     absl::status absl::statusor absl::strings absl::time Boost::json)
 target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}")

@@ -267,7 +267,10 @@ absl::Status Node::OpenLocal() {
   }
   const std::string path = absl::StrCat("/proc/self/fd/", folder_, "/", socket);
   WARREN_ASSIGN_OR_RETURN(process_, ProbeSocket(path, where_.folder));
-  channel_ = grpc::CreateChannel("unix:" + path, grpc::InsecureChannelCredentials());
+  grpc::ChannelArguments arguments;
+  arguments.SetMaxReceiveMessageSize(-1);  // A frame of a backup can contain the largest message.
+  channel_ =
+      grpc::CreateCustomChannel("unix:" + path, grpc::InsecureChannelCredentials(), arguments);
   return absl::OkStatus();
 }
 
@@ -278,6 +281,7 @@ absl::Status Node::OpenRemote() {
   WARREN_ASSIGN_OR_RETURN(options.pem_private_key, ReadPem(tls_.key, "--tls-key-file"));
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetMaxReceiveMessageSize(-1);
   channel_ = grpc::CreateCustomChannel(absl::StrCat(where_.host, ":", where_.port),
                                        grpc::SslCredentials(options), arguments);
   return absl::OkStatus();
@@ -348,7 +352,8 @@ absl::Status Node::AwaitRestart(uint64_t id) {
        Clock::now() < deadline_ && Clock::now() < heard + kSilenceMax;) {
     admin::v1::Pong pong;
     const absl::Status answer = Ask(&admin::v1::NodeAdmin::Stub::Ping, {}, &pong);
-    if (answer.ok() && pong.id() == id && (pong.ready() || pong.is_split_off()))
+    if (answer.ok() && pong.id() == id &&
+        (pong.ready() || pong.is_started() || pong.is_split_off()))
       return absl::OkStatus();
     if (answer.ok()) heard = Clock::now();
     Disconnect();

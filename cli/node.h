@@ -79,6 +79,7 @@ class Node {
   // Returns "warren@name" after the node has answered; before that, its address.
   std::string ToText() const;
   absl::Status Connect();
+  void Disconnect();  // The next request connects again.
   // Returns whether the node is not running. Requires: Connect() has failed.
   bool IsStopped() const;
   // Waits until the node has restarted after a reset, with this new id, and accepts clients.
@@ -118,7 +119,6 @@ class Node {
   absl::Status Explained(const grpc::Status& status) const;
 
  private:
-  void Disconnect();
   absl::Status OpenLocal();
   absl::Status OpenRemote();
 

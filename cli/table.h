@@ -31,6 +31,7 @@ CommandGroup RoutingCommands();
 CommandGroup ConnectionCommands();
 CommandGroup DefinitionsCommands();
 CommandGroup BackupCommands();
+CommandGroup StandbyCommands();
 CommandGroup ShovelCommands();
 CommandGroup FederationCommands();
 CommandGroup MigrationCommands();

@@ -56,6 +56,7 @@ warren_library(
     routes/row_json.cc
     routes/selected_messages.cc
     routes/shovels.cc
+    routes/standby.cc
     routes/streams.cc
     routes/traces.cc
     routes/users.cc

@@ -38,7 +38,7 @@ const std::pair<const char*, const char*> kExpected[] = {
     {"GET /(health/checks/|healthchecks/).*", kAnyTag},
     {"GET /(overview|whoami|cluster-name|extensions|feature-flags|deprecated-features.*|live)",
      kAnyTag},
-    {"GET /(nodes|auth/attempts|shovels|federation-links|cluster-events).*", kMonitors},
+    {"GET /(nodes|auth/attempts|shovels|federation-links|cluster-events|standby).*", kMonitors},
     {"GET /(vhosts|queues|queues/detailed|exchanges|bindings|raft-groups|findings)", kAnyTag},
     {"GET /(policies|operator-policies|vhost-limits|consumers|stream/[a-z]+)", kAnyTag},
     {"GET /(connections|channels).*|GET /users/{user}/queues|DELETE /connections/{name}", kAnyTag},

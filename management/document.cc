@@ -49,6 +49,22 @@ Each node answers for the whole cluster. This page is generated from the routes 
   header `x-warren-missing-nodes` then lists such nodes, and so does `missing_nodes` in `/api/overview`.
   Events of `/api/live` have the header's text in `missing_nodes`.
 - `why_not_ready` in `/api/overview` is present while the answering node refuses clients, and gives the reason.
+  `why_not_operable` is the same, but ignores the role of the site. `site_role` is present if the cluster has a standby, or is one.
+
+**The standby.** `/api/standby` has the same fields as `warrenctl standby status --formatter json`.
+
+| field | meaning |
+|---|---|
+| `role`, `epoch` | `alone`, `active`, `standby`, `handing_over`, `taking_over` or `replaced`; each promotion increases the epoch |
+| `state`, `summary` | `not_paired`, `following`, `copying`, `lagging`, `incomplete`, `disconnected`, `switching_over`, `promoting` or `replaced`; the same as a sentence |
+| `is_healthy` | the state is `following`: the sites are connected, and the last cut is at most 5 s old and includes all queues |
+| `last_cut`, `last_cut_us` | the standby has the messages that were confirmed before this time |
+| `incomplete_queues` | the exceptions, with `vhost`, `name` and `why`; only `group` names a queue that this site lacks |
+| `lag_seconds`, `lag_bytes` | the age of the last cut; an estimate of the data that the standby has not received |
+| `peers`, `peer_role`, `peer_epoch`, `problem` | the other site's addresses; its role and epoch while it is connected; why the last connection has failed |
+| `max_lag_seconds`, `blocks_publishers` | the lowest `standby-max-lag` that is in force; whether the lag is above it |
+| `runs_alone` | since a failover there was no complete standby, so `standby-confirm` and `standby-max-lag` are not in force |
+| `switchover_failure`, `kept_user` | why the last switchover has failed; the user that this cluster keeps as a standby |
 
 **Unknown values** are absent.
 

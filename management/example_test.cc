@@ -66,6 +66,8 @@ TEST_F(ExampleTest, AllExamplesSucceed) {
       EXPECT_EQ(reply.status, 404) << route.method << " " << example.path << ": " << reply.text;
     } else if (route.path.ends_with("/shrink") || route.path.ends_with("/replicas/delete")) {
       EXPECT_NE(reply.text.find("has no other member"), std::string::npos) << reply.text;
+    } else if (route.path.ends_with("/checks/standby")) {
+      EXPECT_NE(reply.text.find("has no standby"), std::string::npos) << reply.text;
     } else {
       EXPECT_LT(reply.status, 400) << route.method << " " << example.path << ": " << reply.text;
     }

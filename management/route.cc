@@ -44,7 +44,7 @@ RouteTable::RouteTable() {
         AddConnectionRoutes, AddDefinitionRoutes, AddShovelRoutes,    AddFederationRoutes,
         AddTraceRoutes,      AddFeatureRoutes,    AddStreamRoutes,    AddEventRoutes,
         AddFindingRoutes,    AddLiveRoutes,       AddRaftGroupRoutes, AddSelectionRoutes,
-        AddDeadLetterRoutes, AddSearchRoutes}) {
+        AddDeadLetterRoutes, AddSearchRoutes,     AddStandbyRoutes}) {
     add(&routes_);
   }
 }

@@ -104,6 +104,7 @@ void AddFeatureRoutes(Routes* routes);
 void AddStreamRoutes(Routes* routes);
 void AddEventRoutes(Routes* routes);
 void AddFindingRoutes(Routes* routes);
+void AddStandbyRoutes(Routes* routes);
 void AddLiveRoutes(Routes* routes);
 void AddRaftGroupRoutes(Routes* routes);
 void AddSelectionRoutes(Routes* routes);

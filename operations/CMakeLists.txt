@@ -4,6 +4,7 @@ warren_library(
   SOURCES
     access.cc
     accounts.cc
+    batch_publisher.cc
     catalog_differences.cc
     clients.cc
     cluster_events.cc
@@ -30,8 +31,11 @@ warren_library(
     diagnosis/rules/queue_churn.cc
     diagnosis/rules/queue_unavailable.cc
     diagnosis/rules/repeated_elections.cc
+    diagnosis/rules/replaced_site.cc
     diagnosis/rules/requeue_loop.cc
     diagnosis/rules/slow_disk.cc
+    diagnosis/rules/standby_behind.cc
+    diagnosis/rules/standby_policy.cc
     diagnosis/rules/stuck_consumer.cc
     diagnosis/rules/unroutable_messages.cc
     diagnosis/rules/unsafe_configuration.cc
@@ -58,7 +62,10 @@ warren_library(
     redrive.cc
     replicas.cc
     reporter.cc
+    restore.cc
     samples.cc
+    standby.cc
+    standby_roles.cc
     statistics.cc
     stop_advisor.cc
     stream_access.cc
@@ -71,7 +78,8 @@ warren_library(
     traces.cc
     trends.cc
   DEPS
-    warren::access warren::amqp10_conversion warren::broker_streams warren::message_admin_proto warren::preview_proto warren::stream
+    warren::access warren::amqp10_conversion warren::broker_streams warren::message_admin_proto warren::standby_admin_proto warren::stream
+    warren::backup_admin_proto warren::standby
     warren::auth warren::base_logging warren::broker warren::catalog warren::definitions warren::federation
     warren::links warren::placement warren::reports_proto warren::shovel absl::cord absl::flat_hash_map
     absl::inlined_vector absl::status absl::statusor absl::strings absl::synchronization absl::time Boost::json)
@@ -79,5 +87,6 @@ warren_library(
 warren_test(
   NAME operations_tests
   SOURCES recent_test.cc diagnosis/rule_test.cc queue_totals_test.cc
-    recovery_plan_test.cc samples_test.cc stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
+    recovery_plan_test.cc samples_test.cc standby_test.cc
+    stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
   DEPS warren::operations warren::log_disk_testing warren::test_support)

@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "operations/reporter.h"
+#include "operations/standby.h"
 
 namespace warren::operations {
 namespace {
@@ -60,9 +61,11 @@ constexpr auto kProtocolNames = std::to_array<std::pair<std::string_view, std::s
 }  // namespace
 
 std::vector<api::Alarm> OwnAlarms(const Context& context, const broker::Alarms& alarms) {
+  const bool lags = context.broker.topology()->site().role == cluster::SiteRole::kActive &&
+                    OwnSiteStatus(context).blocks_publishers;
   std::vector<api::Alarm> rows;
   for (const auto& [resource, is_on] :
-       {std::pair("memory", alarms.memory), {"disk", alarms.disk}}) {
+       {std::pair("memory", alarms.memory), {"disk", alarms.disk}, {"standby_lag", lags}}) {
     if (!is_on) continue;
     rows.emplace_back().set_node(context.name());
     rows.back().set_resource(resource);
@@ -79,8 +82,8 @@ std::vector<api::Alarm> ListAlarms(const Context& context) {
 }
 
 std::vector<api::Listener> OpenListeners(const Context& context) {
-  const std::set<std::string> always_open = {"admin",           "clustering", "http",
-                                             "http/prometheus", "https",      "https/prometheus"};
+  const std::set<std::string> always_open = {
+      "admin", "clustering", "http", "http/prometheus", "https", "https/prometheus", "standby"};
   std::vector<api::Listener> rows = context.host.Listeners(Host::Expiry::kOmit);
   if (context.host.WhyNotReady().empty()) return rows;
   std::erase_if(rows, [&](const auto& row) { return !always_open.contains(row.protocol()); });

@@ -65,8 +65,9 @@ class Host {
   virtual std::string Configuration() const = 0;
   virtual bool HasStarted() const = 0;
   virtual bool IsDrained() const = 0;
-  virtual std::string WhyNotReady() const = 0;  // Empty: the node is ready for clients.
-  virtual std::string WhyStuck() const = 0;     // Empty: all threads make progress.
+  virtual std::string WhyNotReady() const = 0;     // Empty: the node is ready for clients.
+  virtual std::string WhyNotOperable() const = 0;  // The same, apart from the role of the site.
+  virtual std::string WhyStuck() const = 0;        // Empty: all threads make progress.
   virtual bool IsPluginEnabled(std::string_view name) const = 0;
   // The shovels and federation links of this node. Null if the node does not serve clients.
   virtual links::LinkSupervisor* links() const = 0;

@@ -120,6 +120,8 @@ struct Unreported {
 };
 
 Unreported ExplainUnreported(const Context& context, std::vector<std::string> missing) {
+  if (!context.broker.topology()->site().ServesClients())
+    return {.state = "unknown", .why = "links run only at the active site"};
   const MemberList members = context.Nodes();
   for (const MemberList::Node& node : members.nodes()) {
     if (!node.is_up) missing.push_back(node.name);

@@ -47,6 +47,7 @@ void Visit(const replication::Group& group, const PlannedChange& change,
   const broker::QueueMachineType* const type = broker::FindTypeOf(group);
   if (type == nullptr || !group.leads()) return;
   const bool is_stream = type->kind == replication::GroupKind::kStream;
+  if (change.config && IsCopy(type->kind)) return;  // It has the configuration of its source.
   if (change.config && change.config->stream.has_value() != is_stream) return;
   uint64_t messages = AllMessages(type->counts(*group.machine()));
   if (change.config && is_stream) {

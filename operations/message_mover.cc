@@ -74,8 +74,6 @@ absl::Status MessageMover::Await(const bool* is_done) {
   return failure_;
 }
 
-// ---- Taking -------------------------------------------------------------------------------------
-
 absl::Status MessageMover::AwaitStart() { return Await(&is_attached_); }
 
 void MessageMover::OnAttached(broker::QueueHandle&) {
@@ -152,52 +150,6 @@ absl::Status MessageMover::AwaitAcknowledgements() {
     Fail(QueueDoesNotAnswer(*queue_));
   }
   return status();
-}
-
-// ---- Publishing ---------------------------------------------------------------------------------
-
-std::vector<MessageMover::Outcome> MessageMover::Publish(const broker::QueuePointer& target,
-                                                         std::vector<Copy> copies) {
-  Update([&] {
-    outcomes_.assign(copies.size(), Outcome());
-    undecided_ = copies.size();
-  });
-  OnShard([&] {
-    copies_ = std::move(copies);
-    sent_ = 0;
-    target_ = broker_.on(shard_).handles().Open(target);
-    OnRoom(*target_);
-  });
-  {
-    std::unique_lock lock(mutex_);
-    base::WaitFor(changed_, lock, timeout_, [this] { return undecided_ == 0; });
-  }
-  OnShard([this] {
-    target_->Forget(static_cast<broker::QueuePublisher*>(this));
-    target_.reset();
-    copies_.clear();
-  });
-  const std::lock_guard lock(mutex_);
-  return std::exchange(outcomes_, {});
-}
-
-void MessageMover::OnRoom(broker::QueueHandle& target) {
-  for (; sent_ < copies_.size(); ++sent_) {
-    Copy& copy = copies_[sent_];
-    const broker::PublishTicket ticket(sent_ + 1);
-    if (!target.Publish(this, ticket, std::move(copy.message), std::move(copy.content))) return;
-  }
-}
-
-void MessageMover::OnOutcome(broker::QueueHandle&, broker::PublishTicket first,
-                             broker::PublishTicket last, replication::PublishOutcome::Kind kind,
-                             queue::Refusal reason) {
-  Update([&] {
-    for (uint64_t ticket = first.value(); ticket <= last.value(); ++ticket) {
-      outcomes_[ticket - 1] = {.kind = kind, .reason = reason};
-      --undecided_;
-    }
-  });
 }
 
 }  // namespace warren::operations

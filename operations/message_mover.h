@@ -1,5 +1,4 @@
-// MessageMover: takes messages from a queue and publishes them to others, for threads that may
-// wait.
+// MessageMover: takes messages from a queue, for threads that may wait.
 #pragma once
 
 #include <condition_variable>
@@ -17,8 +16,8 @@
 
 namespace warren::operations {
 
-// Uses the handles of the queues directly. So no exchange is involved, no permission is checked,
-// and the caller decides on the stored form of each message.
+// Uses the handle of the queue directly, so no permission is checked. A BatchPublisher can pass the
+// messages on.
 //
 // Its consumer is that of a link (queue::LinkClaim), with one id for all movers. Therefore:
 //   - Messages that it returns never count towards the delivery limit, not even after a crash.
@@ -28,7 +27,7 @@ namespace warren::operations {
 // Each function waits at most ten seconds, times the timeout factor.
 //
 // Thread safety: one thread, but not a shard's. Must be destroyed before the broker.
-class MessageMover final : private broker::QueueConsumer, private broker::QueuePublisher {
+class MessageMover final : private broker::QueueConsumer {
  public:
   // Requires: the queue is not a stream, and broker::SupportsLinks().
   MessageMover(broker::Broker* broker, broker::QueuePointer queue);
@@ -49,24 +48,13 @@ class MessageMover final : private broker::QueueConsumer, private broker::QueueP
   void Acknowledge(std::span<const queue::OrderKey> keys);
   absl::Status AwaitAcknowledgements();
 
-  struct Copy {
-    queue::NewMessage message;
-    base::BytesChain content;
-  };
-  struct Outcome {
-    replication::PublishOutcome::Kind kind = replication::PublishOutcome::Kind::kUnknown;
-    queue::Refusal reason = queue::Refusal::kNone;
-  };
-  // Returns the outcomes in the order of the copies.
-  std::vector<Outcome> Publish(const broker::QueuePointer& target, std::vector<Copy> copies);
-
  private:
   void OnShard(absl::FunctionRef<void()> task);
   void Update(absl::FunctionRef<void()> change);
   absl::Status Await(const bool* is_done);
   void Fail(absl::Status failure);
 
-  // QueueConsumer, QueuePublisher
+  // QueueConsumer
   void OnAttached(broker::QueueHandle&) override;
   void OnDelivered(broker::QueueHandle&,
                    std::span<const replication::DeliveredMessage> messages) override;
@@ -74,9 +62,6 @@ class MessageMover final : private broker::QueueConsumer, private broker::QueueP
   void OnActive(broker::QueueHandle&, bool) override {}
   void OnDrained(broker::QueueHandle&) override;
   void OnEnd(broker::QueueHandle&, broker::ConsumerEnd why) override;
-  void OnOutcome(broker::QueueHandle&, broker::PublishTicket first, broker::PublishTicket last,
-                 replication::PublishOutcome::Kind kind, queue::Refusal reason) override;
-  void OnRoom(broker::QueueHandle& target) override;
 
   broker::Broker& broker_;
   const broker::QueuePointer queue_;
@@ -85,11 +70,7 @@ class MessageMover final : private broker::QueueConsumer, private broker::QueueP
   uint64_t held_ = 0;       // Taken, and not acknowledged.
   absl::Duration timeout_;  // Follows the timeout factor.
 
-  // These belong to the shard.
-  std::shared_ptr<broker::QueueHandle> source_;
-  std::shared_ptr<broker::QueueHandle> target_;
-  std::vector<Copy> copies_;  // The ticket of each is its index plus 1.
-  size_t sent_ = 0;
+  std::shared_ptr<broker::QueueHandle> source_;  // Belongs to the shard.
 
   std::mutex mutex_;  // Guards the following members.
   std::condition_variable changed_;
@@ -97,8 +78,6 @@ class MessageMover final : private broker::QueueConsumer, private broker::QueueP
   bool is_attached_ = false;
   bool is_drained_ = false;
   std::vector<replication::DeliveredMessage> delivered_;
-  std::vector<Outcome> outcomes_;
-  size_t undecided_ = 0;
 };
 
 }  // namespace warren::operations

@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "broker/access/catalog_backend.h"
 #include "broker/dead_letters/death_headers.h"
 #include "operations/health.h"
@@ -338,7 +339,7 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   recent.set_takes_samples(context.host.facts().has_statistics);
   recent.set_uptime_seconds(static_cast<uint64_t>(absl::ToInt64Seconds(context.host.uptime())));
   const std::string why_stuck = context.host.WhyStuck();
-  recent.set_why_not_ready(why_stuck.empty() ? context.host.WhyNotReady() : why_stuck);
+  recent.set_why_not_ready(why_stuck.empty() ? context.host.WhyNotOperable() : why_stuck);
   recent.set_is_drained(context.host.IsDrained());
   if (!context.host.HasStarted() || !why_stuck.empty()) return absl::OkStatus();
   PutPresent(context, &recent);
@@ -347,7 +348,9 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   PutRoomOfTenMinutes(*of_node, &recent);
   const std::shared_ptr<const Samples> samples = context.reporter.statistics().object_samples();
   PutSamples(*samples, &recent);
-  if (!samples->empty()) context.reporter.known_heads().Put(context, *samples->back(), &recent);
+  if (!samples->empty() && context.broker.topology()->site().ServesClients())
+    context.reporter.known_heads().Put(context, *samples->back(), &recent);
+  WARREN_RETURN_IF_ERROR(ReportSiteLink(context, question, report));
   return ReportConsumers(context, question, report);
 }
 

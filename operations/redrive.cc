@@ -15,6 +15,7 @@
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
 #include "broker/ports/platform.h"
+#include "operations/batch_publisher.h"
 #include "operations/dead_letters.h"
 #include "operations/message_mover.h"
 #include "operations/queue_requests.h"
@@ -49,18 +50,18 @@ constexpr char kIsUntrusted[] =
 
 struct Letter {
   queue::OrderKey key;
-  MessageMover::Copy copy;
+  BatchPublisher::Copy copy;
 };
 
 // Restores the exchange and the routing key: consumers rely on them, and so does the next death.
 // The copy has no id for deduplication, because the queue may remember it.
-MessageMover::Copy CopyForSource(const broker::Message& stored,
-                                 const amqp::PropertiesView& properties,
-                                 const queue::Death& death) {
+BatchPublisher::Copy CopyForSource(const broker::Message& stored,
+                                   const amqp::PropertiesView& properties,
+                                   const queue::Death& death) {
   const std::string blind_keys = broker::JoinKeys(stored.BlindKeys());
   const std::string_view key =
       death.routing_keys.empty() ? stored.routing_key() : death.routing_keys.front();
-  MessageMover::Copy copy;
+  BatchPublisher::Copy copy;
   copy.message.size = static_cast<uint32_t>(stored.body().size());
   copy.message.persistent = properties.delivery_mode() == amqp::kPersistent;
   copy.message.priority = properties.priority();
@@ -252,12 +253,13 @@ class Redriver {
   // Returns the letters that need a later epoch.
   std::vector<Letter> Send(const broker::QueuePointer& target, const std::vector<Letter>& letters,
                            uint64_t epoch) {
-    std::vector<MessageMover::Copy> copies;
+    std::vector<BatchPublisher::Copy> copies;
     for (const Letter& letter : letters) {
       copies.push_back(letter.copy);
       copies.back().message.producer = StampOf(letter.key, epoch);
     }
-    const std::vector<MessageMover::Outcome> outcomes = mover_.Publish(target, std::move(copies));
+    const std::vector<BatchPublisher::Outcome> outcomes =
+        BatchPublisher(&context_.broker).Publish(target, std::move(copies));
     std::vector<queue::OrderKey> stored;
     std::vector<Letter> again;
     for (size_t i = 0; i < letters.size(); ++i) {

@@ -37,6 +37,7 @@ constexpr auto kAnswers = std::to_array<std::pair<Question::Topic, AnswerFn*>>({
     {Question::CLEAR_AUTH_CACHE, ClearOwnAuthCache},
     {Question::STREAM_CLIENTS, ReportStreamClients},
     {Question::STREAM_REPLICA, ReportStreamReplica},
+    {Question::STANDBY, ReportSiteLink},
     {Question::RECENT, ReportRecent},
     {Question::FLOWS, ReportFlows},
 });

@@ -46,7 +46,7 @@ class Reporter {
 
 // The answers to the topics, each in the file of its resource.
 using AnswerFn = absl::Status(const Context& context, const Question& question, Report* report);
-AnswerFn ReportLosses;
+AnswerFn ReportLosses, ReportSiteLink;
 AnswerFn ReportConnections, ReportChannels, ReportConsumers, CloseOwnConnections, ReportQueues,
     ReportLogs, ReportQueueTraffic, ReportExchangeTraffic, ReportMembers, TransferOwnLeadership,
     ReportCritical, ReportNode, ReportEvents, ReportLinks, RestartOwnLink, ReportTraces, StartTrace,

@@ -16,7 +16,7 @@ add_library(warren::proto ALIAS warren_proto)
 # Each .proto file that defines a gRPC service is a separate library, so that users of the catalog
 # do not link gRPC.
 set(generated_services)
-foreach(contract IN ITEMS admin message_admin peer_call preview)
+foreach(contract IN ITEMS admin backup_admin message_admin peer_call preview site standby_admin)
   set(target warren_${contract}_proto)
   add_library(${target} STATIC ${contract}.proto)
   protobuf_generate(
@@ -40,6 +40,7 @@ foreach(contract IN ITEMS admin message_admin peer_call preview)
 endforeach()
 target_link_libraries(warren_peer_call_proto PUBLIC warren_proto)  # For the files that it imports.
 target_link_libraries(warren_preview_proto PUBLIC warren_admin_proto)
+target_link_libraries(warren_standby_admin_proto PUBLIC warren_preview_proto)
 
 # Optimized, because a report can have a row for each queue.
 add_library(warren_reports_proto STATIC reports.proto)

@@ -1,5 +1,6 @@
 #include "queue/machine.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -58,6 +59,26 @@ absl::StatusOr<Machine> Machine::Restore(std::string_view bytes, PlantedBug plan
     return absl::DataLossError("queue snapshot: the state is inconsistent");
   }
   return Machine(std::move(state));
+}
+
+void Machine::MoveToOtherLog(const Move& move) {
+  QueueImage image = state_->TakeImage();
+  const auto rewrite = [&move](MessageRecord& record) {
+    record.position.entry = move.entry_of(record.position.entry);
+    if (record.expires != Time()) record.expires = After(record.expires, move.ttl_extension);
+  };
+  image.messages.Rewrite(rewrite);
+  if (image.delayed_messages->live() > 0) image.delayed_messages.Make().Rewrite(rewrite);
+  image.applied = move.applied;
+  image.last_used = image.now = std::max(image.now, move.now);
+  for (const ReadySet::Level& level : image.ready.levels()) {
+    base::IntervalSet fresh = move.marks_as_delivered ? level.keys : base::IntervalSet();
+    fresh.Subtract(image.tries.keys());
+    for (const base::IntervalSet::Run& run : fresh.Runs()) {
+      image.tries.Put({OrderKey(run.first), OrderKey(run.last)}, {.acquired = 1, .failed = 0});
+    }
+  }
+  state_ = std::make_unique<QueueState>(std::move(image), PlantedBug::kNone);
 }
 
 uint64_t Machine::Digest() const { return Hash(EncodeQueueImage(state_->TakeImage())); }

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 
 #include "base/interval_set.h"
@@ -79,6 +80,17 @@ class Machine {
   // UNIMPLEMENTED if a later version wrote them.
   static absl::StatusOr<Machine> Restore(std::string_view bytes,
                                          PlantedBug planted_bug = PlantedBug::kNone);
+
+  // Prepares the state for another log, in which the same contents are in other entries. Costs
+  // O(messages). Requires: no session, and `entry_of` returns at most `applied`.
+  struct Move {
+    absl::FunctionRef<EntryIndex(EntryIndex)> entry_of;  // Also called for entries that are dead.
+    EntryIndex applied;
+    Time now;  // Counts as a use of the queue. The work that is due by then is left to Apply().
+    Span ttl_extension = 0;
+    bool marks_as_delivered = false;  // Each message then counts as acquired at least once.
+  };
+  void MoveToOtherLog(const Move& move);
 
   // A hash of the state. If the digests of two replicas differ at the same index, the replicas have
   // diverged.

@@ -35,6 +35,34 @@ void MessageTable::SealOpenChunk() {
   open_live_ = 0;
 }
 
+// The bounds in watch_ stay valid, because they may be too early.
+void MessageTable::Rewrite(absl::FunctionRef<void(MessageRecord&)> change) {
+  const auto rewritten = [change](const MessageChunk& fields, uint64_t position_base) {
+    MessageChunk result;
+    for (uint64_t i = 0; i < fields.size(); ++i) {
+      MessageRecord record{
+          .position = MessageChunk::PositionOf(position_base + fields.positions().Get(i)),
+          .size = fields.SizeOf(i),
+          .level = fields.LevelOf(i),
+          .persistent = fields.IsPersistent(i),
+          .expires = fields.ExpiresOf(i)};
+      change(record);
+      result.Append(record);
+    }
+    return result;
+  };
+  std::shared_ptr<const MessageChunk> previous;
+  for (auto& [number, chunk] : sealed_) {
+    MessageChunk fields = rewritten(*chunk.fields, chunk.position_base);
+    chunk.position_base = fields.Seal();
+    if (previous == nullptr || *previous != fields) {
+      previous = std::make_shared<const MessageChunk>(std::move(fields));
+    }
+    chunk.fields = previous;
+  }
+  open_ = rewritten(open_, 0);
+}
+
 MessageTable::Place MessageTable::PlaceIn(const SealedChunk& chunk, uint64_t offset) {
   // The chunk lacks messages at its start that were dropped while it was open.
   const uint64_t skip = kChunkKeys - chunk.fields->size();

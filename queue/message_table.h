@@ -66,6 +66,10 @@ class MessageTable {
   bool IsPersistent(OrderKey key) const;
   Time ExpiresOf(OrderKey key) const;
 
+  // Lets `change` modify the position of each message, and postpone its expiry. Includes released
+  // messages whose chunk still exists. O(messages).
+  void Rewrite(absl::FunctionRef<void(MessageRecord&)> change);
+
   // Removes messages. Each key may be released only once.
   void Release(KeyRange keys);
 

@@ -33,6 +33,7 @@ warren_library(
     admin/report_admin.cc
     admin/routing_admin.cc
     admin/shovel_admin.cc
+    admin/standby_admin.cc
     admin/stream_admin.cc
     admin/user_admin.cc
     admin/vhost_admin.cc
@@ -72,15 +73,20 @@ warren_library(
     monitoring/monitoring_server.cc
     monitoring/node_metrics.cc
     monitoring/object_metrics.cc
+    monitoring/standby_metrics.cc
     monitoring/statsd_exporter.cc
     monitoring/statsd_lines.cc
     monitoring/stream_metrics.cc
+    sites/site_credentials.cc
+    sites/site_service.cc
+    sites/stream_link.cc
   DEPS
     warren::admin_proto warren::auth warren::broker warren::catalog warren::definitions warren::federation
     warren::formation
     warren::links warren::log warren::management warren::net warren::net_http warren::operations warren::parameters
     warren::partitions warren::peer_call_proto warren::placement warren::replication
-    warren::server_config warren::server_discovery warren::server_logging warren::shovel warren::transport_grpc
+    warren::server_config warren::server_discovery warren::server_logging warren::shovel warren::site_proto
+    warren::transport_grpc
     warren::ui
     OpenSSL::Crypto PkgConfig::RE2 absl::flat_hash_map absl::function_ref absl::status
     absl::statusor absl::strings absl::synchronization absl::time fmt::fmt)

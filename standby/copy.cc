@@ -1,20 +1,38 @@
 #include "standby/copy.h"
 
 #include <algorithm>
+#include <utility>
 
-#include "base/status_macros.h"
+#include "absl/strings/str_cat.h"
 
 namespace warren::standby {
+
+Copy::Copy(Image image, PlantedBug bug)
+    : bug_(bug),
+      generation_(image.generation),
+      position_(image.position),
+      applied_(image.applied),
+      held_(image.held.begin(), image.held.end()),
+      ahead_(std::move(image.ahead)) {}
+
+Copy::Image Copy::TakeImage() const {
+  return {generation_, position_, applied_, {held_.begin(), held_.end()}, ahead_};
+}
 
 void Copy::Open(Generation generation) { generation_ = std::max(generation_, generation); }
 
 bool Copy::Store(Round round, const Piece& piece) {
-  if (round.generation < generation_ || piece.from != position_) return false;
+  if (round.generation < generation_) return false;
+  if (piece.restarts && piece.from == Position()) *this = Copy(bug_);
+  if (piece.from != position_) return false;
   generation_ = round.generation;
   position_ = piece.to;
   for (const raft::Entry& entry : piece.entries) ahead_.Insert(entry.id.index.value());
   if (piece.kind == Piece::Kind::kEntries) {
-    held_.push_back({.round = round, .through = piece.to.through, .entries = piece.entries});
+    held_.push_back({.round = round,
+                     .through = piece.to.through,
+                     .entries = piece.entries,
+                     .digest = piece.digest});
     return true;
   }
   // While a long backlog is copied, its first messages may be consumed.
@@ -27,21 +45,32 @@ bool Copy::Store(Round round, const Piece& piece) {
   return true;
 }
 
-absl::Status Copy::Release(Round round, replication::StateMachine* machine) {
+absl::Status Copy::Release(Round round, CopiedMachine* machine) {
   const bool releases_all = base::IsPlanted<PlantedBug::kNoCuts>(bug_);
-  for (; !held_.empty() && (held_.front().round <= round || releases_all); held_.pop_front()) {
+  absl::Status status;
+  for (; HoldsUpTo(round) || (releases_all && !held_.empty()); held_.pop_front()) {
     const Held& held = held_.front();
-    if (held.state) WARREN_RETURN_IF_ERROR(machine->Restore(*held.state));
+    if (held.state) status.Update(machine->Restore(*held.state));
+    if (held.state && !status.ok()) {  // The later entries do not fit the old state.
+      held_.clear();
+      break;
+    }
     for (const raft::Entry& entry : held.entries) machine->Apply(entry);
     applied_ = held.through;
     ahead_.EraseRange(0, applied_.value());
+    if (held.digest && *held.digest != machine->Digest()) {
+      status.Update(absl::DataLossError(
+          absl::StrCat("the copy differs from its source at entry ", applied_.value())));
+    }
   }
-  return absl::OkStatus();
+  if (!status.ok()) position_ = {.through = position_.through, .as_of = {}};
+  return status;
 }
 
-absl::StatusOr<std::vector<raft::Entry>> Copy::TakeOver(Round cut,
-                                                        replication::StateMachine* machine) {
-  WARREN_RETURN_IF_ERROR(Release(cut, machine));
+std::vector<raft::Entry> Copy::TakeOver(Round cut, CopiedMachine* machine) {
+  // Whatever state the copy has is better than none.
+  Release(cut, machine).IgnoreError();
+  if (applied_ == Index() && !held_.empty()) Release(held_.front().round, machine).IgnoreError();
   std::vector<raft::Entry> entries;
   for (const Held& held : held_) {
     if (held.state) break;

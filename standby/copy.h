@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 
 #include "base/interval_set.h"
-#include "replication/protocol/state_machine.h"
+#include "standby/copied_machine.h"
 #include "standby/flow.h"
 #include "standby/planted_bug.h"
 
@@ -24,25 +24,46 @@ namespace warren::standby {
 // So a message that was removed after the cut is still there, and nothing has to be undone. The
 // machine gets the indexes and times of the active cluster, so the digests are equal.
 //
-// The host stores the entries of the pieces by their indexes. It must keep those that are live in
-// the machine, and those in ahead().
+// The host stores the contents of the pieces by their indexes, and passes outlines to this class.
+// It must keep the contents that are live in the machine, and those in ahead().
 //
 // Deterministic. Thread safety: a plain value.
 class Copy {
  public:
+  struct Held {
+    Round round;
+    Index through;
+    std::vector<raft::Entry> entries{};
+    std::optional<std::string> state{};  // Instead of the entries.
+    std::optional<uint64_t> digest{};
+  };
+  struct Image {
+    Generation generation{};
+    Position position{};
+    Index applied{};
+    std::vector<Held> held{};
+    base::IntervalSet ahead{};
+  };
+
   explicit Copy(PlantedBug bug = PlantedBug::kNone) : bug_(bug) {}
+  explicit Copy(Image image, PlantedBug bug = PlantedBug::kNone);
+  Image TakeImage() const;
 
   // Refuses the pieces of earlier generations from now on. They would be released too early.
   void Open(Generation generation);
   // Returns false, and changes nothing, if the generation is outdated or the piece does not begin
-  // at position(). So a repeated call is harmless.
+  // at position(). So a repeated call is harmless. If the piece restarts the queue, the host must
+  // also clear the machine.
   bool Store(Round round, const Piece& piece);
-  // Applies the pieces of all rounds up to this one. Returns the error of StateMachine::Restore().
-  absl::Status Release(Round round, replication::StateMachine* machine);
+  // Applies the pieces of all rounds up to this one. Returns an error if a state is invalid or a
+  // digest differs. position() then changes, so that the source sends a snapshot.
+  absl::Status Release(Round round, CopiedMachine* machine);
+  bool HoldsUpTo(Round round) const { return !held_.empty() && held_.front().round <= round; }
   // Releases the copy to the recorded cut. Returns the further entries up to kept(), from which a
-  // failover takes only the new messages.
-  absl::StatusOr<std::vector<raft::Entry>> TakeOver(Round cut, replication::StateMachine* machine);
+  // failover takes only the new messages. A copy without a state uses its first snapshot, too.
+  std::vector<raft::Entry> TakeOver(Round cut, CopiedMachine* machine);
 
+  Generation generation() const { return generation_; }
   Position position() const { return position_; }
   Index applied() const { return applied_; }  // 0: the machine has no state yet.
   // A failover would lose no message up to this entry. Confirms in the mode `both` wait for it.
@@ -50,13 +71,6 @@ class Copy {
   const base::IntervalSet& ahead() const { return ahead_; }
 
  private:
-  struct Held {
-    Round round;
-    Index through;
-    std::vector<raft::Entry> entries{};
-    std::optional<std::string> state{};  // Instead of the entries.
-  };
-
   PlantedBug bug_;
   Generation generation_;
   Position position_;

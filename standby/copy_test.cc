@@ -2,9 +2,7 @@
 
 #include "gtest/gtest.h"
 
-#include "replication/session/queue_replica.h"
-#include "replication/session/testing/fake_group.h"
-#include "tests/support/status_matchers.h"
+#include "standby/copied_queue.h"
 
 namespace warren::standby {
 namespace {
@@ -25,8 +23,7 @@ class CopyTest : public ::testing::Test {
     return copy_.Store(RoundNumber(round), Next(kind, {Index(through), Index(through)}));
   }
 
-  replication::FakeGroup group_;
-  replication::QueueReplica machine_{{}, &group_, {}};
+  CopiedQueue machine_;
   Copy copy_;
 };
 
@@ -36,7 +33,7 @@ TEST_F(CopyTest, FailoverKeepsTheEntriesBeforeTheFirstHeldSnapshot) {
   ASSERT_TRUE(Store(3, Piece::Kind::kSnapshot, 9));
   EXPECT_EQ(copy_.kept(), Index());
 
-  WARREN_ASSERT_OK_AND_ASSIGN(const auto held, copy_.TakeOver(RoundNumber(1), &machine_));
+  const std::vector<raft::Entry> held = copy_.TakeOver(RoundNumber(1), &machine_);
 
   EXPECT_EQ(copy_.applied(), Index(3));
   EXPECT_EQ(copy_.kept(), Index(4));
@@ -60,12 +57,52 @@ TEST_F(CopyTest, RefusesRepeatedPiecesAndEarlierGenerations) {
   EXPECT_FALSE(Store(2, Piece::Kind::kEntries, 4));
 }
 
-TEST_F(CopyTest, DamagedSnapshotIsAnErrorAndStaysHeld) {
+TEST_F(CopyTest, DamagedSnapshotIsAnErrorAndAsksForAnother) {
   Piece piece = Next(Piece::Kind::kSnapshot, {Index(3), Index(3)});
   piece.state = "damaged";
   ASSERT_TRUE(copy_.Store(RoundNumber(1), piece));
   EXPECT_FALSE(copy_.Release(RoundNumber(1), &machine_).ok());
   EXPECT_EQ(copy_.applied(), Index());
+  EXPECT_FALSE(copy_.position().IsComplete());
+}
+
+TEST_F(CopyTest, DifferentDigestIsAnErrorAndAsksForASnapshot) {
+  ASSERT_TRUE(Store(1, Piece::Kind::kSnapshot, 3));
+  ASSERT_TRUE(copy_.Release(RoundNumber(1), &machine_).ok());
+  for (const uint64_t round : {2u, 3u}) {
+    Piece piece = Next(Piece::Kind::kEntries, {Index(round + 2), Index(round + 2)});
+    piece.digest = machine_.Digest() + (round - 2);
+    ASSERT_TRUE(copy_.Store(RoundNumber(round), piece));
+  }
+  EXPECT_TRUE(copy_.Release(RoundNumber(2), &machine_).ok());
+  EXPECT_EQ(copy_.Release(RoundNumber(3), &machine_).code(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(copy_.position().through, Index(5));
+  EXPECT_FALSE(copy_.position().IsComplete());
+}
+
+TEST_F(CopyTest, RestartForgetsEverythingButTheGeneration) {
+  ASSERT_TRUE(Store(1, Piece::Kind::kSnapshot, 8));
+  ASSERT_TRUE(copy_.Release(RoundNumber(1), &machine_).ok());
+  ASSERT_TRUE(Store(2, Piece::Kind::kEntries, 9));
+  Piece piece = Next(Piece::Kind::kSnapshot, {Index(4), Index(4), raft::Term(2)});
+  piece.from = {};
+  piece.restarts = true;
+
+  EXPECT_FALSE(copy_.Store({Generation(0), 3}, piece));
+  ASSERT_TRUE(copy_.Store(RoundNumber(3), piece));
+
+  EXPECT_EQ(copy_.generation(), Generation(1));
+  EXPECT_EQ(copy_.applied(), Index());
+  EXPECT_EQ(copy_.ahead().Last(), 4u);
+  EXPECT_FALSE(copy_.HoldsUpTo(RoundNumber(2)));
+}
+
+TEST_F(CopyTest, FailoverBeforeTheFirstCutUsesTheFirstSnapshot) {
+  ASSERT_TRUE(Store(2, Piece::Kind::kSnapshot, 3));
+  ASSERT_TRUE(Store(3, Piece::Kind::kEntries, 4));
+  Copy restored(copy_.TakeImage());
+  EXPECT_EQ(restored.TakeOver(RoundNumber(1), &machine_).size(), 1u);
+  EXPECT_EQ(restored.applied(), Index(3));
 }
 
 }  // namespace

@@ -3,12 +3,14 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 
+#include "base/bytes.h"
 #include "base/interval_set.h"
 #include "base/ordinal.h"
 #include "raft/types.h"
@@ -23,6 +25,7 @@ using raft::Index;
 struct Position {
   Index through;  // The reader has the entries up to this one that were still live at `as_of`.
   Index as_of;
+  raft::Term term{};  // Of the entry `as_of`. Shows whether the source has lost that entry since.
 
   // Returns whether the reader can compute the state at `through`. Otherwise it needs a snapshot.
   bool IsComplete() const { return through == as_of; }
@@ -42,8 +45,11 @@ struct Piece {
   Position from;
   Position to;
   std::vector<raft::Entry> entries{};
-  base::IntervalSet live{};  // At `to.as_of`. Not for kEntries.
+  base::IntervalSet live{};  // Includes the live entries at `to.as_of`. Not for kEntries.
   std::string state{};       // Only for kSnapshot.
+  // The source has lost entries that the reader has, so the reader must begin again with nothing.
+  bool restarts = false;
+  std::optional<uint64_t> digest{};  // Of the state at `to`. Only some pieces have one.
 };
 
 struct Deletion {
@@ -59,7 +65,15 @@ struct RoundEnd {
   std::vector<GroupId> incomplete{};  // The queues for which this promise does not hold.
 };
 
-using Item = std::variant<Piece, Deletion, RoundEnd>;
+// Changes of the catalog, encoded by cluster::EncodeCommand(). They precede the pieces of the
+// queues that they declare.
+struct Definitions {
+  bool is_first = false;  // The changes begin with an empty catalog.
+  bool is_last = true;    // Otherwise more follow at once.
+  base::Bytes steps{};
+};
+
+using Item = std::variant<Piece, Deletion, RoundEnd, Definitions>;
 
 // Each start of a Receiver has a higher generation.
 using Generation = base::Ordinal<struct GenerationTag>;

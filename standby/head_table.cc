@@ -32,7 +32,8 @@ std::optional<Head> HeadTable::Find(GroupId queue) const {
   std::optional<Head> head;
   for (const auto& [node, state] : found->second) {
     if (!state.leads || !answered_.Contains(node) || !HasMajority(state, found->second)) continue;
-    if (!head || state.applied > head->index) head = {.leader = node, .index = state.applied};
+    if (!head || state.applied > head->index)
+      head = {.leader = node, .index = state.applied, .term = state.applied_term};
   }
   return head;
 }

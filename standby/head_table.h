@@ -19,6 +19,8 @@ struct ReplicaState {
   bool leads = false;      // It has applied everything that was committed before its election.
   Index applied{};         // Only if it leads.
   raft::NodeSet voters{};  // Only if it leads.
+  raft::Term applied_term{};
+  friend bool operator==(const ReplicaState&, const ReplicaState&) = default;
 };
 
 // A node's answer to a poll. An idle queue does not appear in it.
@@ -32,7 +34,8 @@ struct NodeReport {
 
 struct Head {
   raft::NodeId leader;
-  Index index;  // Nothing after it was confirmed before the poll began.
+  Index index;        // Nothing after it was confirmed before the poll began.
+  raft::Term term{};  // Of that entry.
 };
 
 // A leader may have been replaced without knowing it. So its report counts only if a majority of

@@ -21,7 +21,8 @@ const Positions& Receiver::OnConnected() {
 
 std::optional<Round> Receiver::OnPiece(const Piece& piece) {
   const auto found = positions_.find(piece.queue);
-  if (piece.from != (found == positions_.end() ? Position() : found->second)) return std::nullopt;
+  const bool begins = found == positions_.end() || piece.restarts;
+  if (piece.from != (begins ? Position() : found->second)) return std::nullopt;
   positions_[piece.queue] = piece.to;
   OpenRound& round = rounds_.back();
   round.releases.changed.insert(piece.queue);

@@ -28,14 +28,17 @@ void Sender::SetQueues(std::span<const GroupId> queues) {
   for (const auto& [id, queue] : queues_) {
     if (!std::ranges::binary_search(queues, id)) deleted.push_back(id);
   }
-  for (const GroupId id : deleted) Delete(id);
-  for (const GroupId id : queues) {
-    if (queues_.try_emplace(id).second) behind_.insert(id);
-  }
+  for (const GroupId id : deleted) RemoveQueue(id);
+  for (const GroupId id : queues) AddQueue(id);
+}
+
+void Sender::AddQueue(GroupId id) {
+  if (queues_.try_emplace(id).second) behind_.insert(id);
 }
 
 // Its unsent messages may have moved on to other queues, beyond their targets.
-void Sender::Delete(GroupId id) {
+void Sender::RemoveQueue(GroupId id) {
+  if (!queues_.contains(id)) return;
   if (targets_ && targets_->erase(id) > 0) {
     if (Excuse(id)) {
       incomplete_.insert(id);
@@ -71,12 +74,12 @@ void Sender::Review(GroupId id, Queue& queue) {
   queue.held_up_since =
       queue.IsHeldUp() ? std::optional(queue.held_up_since.value_or(polled_at_)) : std::nullopt;
   if (targets_ && targets_->contains(id)) {
-    std::optional<Index>& target = targets_->at(id);
-    if (!target && queue.head) target = queue.head->index;
+    std::optional<Head>& target = targets_->at(id);
+    if (!target) target = queue.head;
     if (target && queue.HasReached(*target)) targets_->erase(id);
   }
   if (!queue.head) return;
-  if (queue.HasReached(queue.head->index)) {
+  if (queue.HasReached(*queue.head)) {
     behind_.erase(id);
   } else if (!std::exchange(queue.has_turn, true)) {
     turns_.push_back(id);
@@ -103,7 +106,7 @@ void Sender::OnRead(GroupId id, std::optional<Piece> piece) {
   if (found == queues_.end()) return;
   Queue& queue = found->second;
   queue.has_turn = false;
-  queue.has_failed = !piece || piece->from != queue.sent;
+  queue.has_failed = !piece || piece->from != (piece->restarts ? Position() : queue.sent);
   if (!queue.has_failed) {  // Otherwise the next poll gives the queue another turn.
     const bool is_snapshot = piece->kind == Piece::Kind::kSnapshot;
     queue.sent = piece->to;

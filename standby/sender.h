@@ -49,13 +49,18 @@ class Sender {
   Sender(const SenderConfig& config, const Positions& positions, raft::LogTime now);
 
   // A poll has three steps, which must not overlap with each other or with another poll:
-  //   1. BeginPoll().
-  //   2. Read the catalog linearizably, and call SetQueues() if it has changed, or the first time.
-  //   3. Ask all nodes, and call EndPoll() with the answers that arrive in time.
+  //   1. BeginPoll(), and RemoveQueue() for the deletions that are known by now.
+  //   2. Ask all nodes.
+  //   3. AddQueue() for all queues that were declared before step 1, even if they were deleted
+  //      since; if these are unknown, CancelPoll(). Then EndPoll() with the answers.
   // In this order, work that has left a deleted queue is within the heads of the other queues.
   void BeginPoll(raft::LogTime now);
-  void SetQueues(std::span<const GroupId> queues);  // In ascending order.
+  void RemoveQueue(GroupId queue);  // Both do nothing if they are repeated.
+  void AddQueue(GroupId queue);
+  void CancelPoll() { has_poll_ = false; }  // Its answers then set no targets.
   void EndPoll(std::span<const NodeReport> reports);
+  // Adds and removes queues, right after BeginPoll(). `queues` are in ascending order.
+  void SetQueues(std::span<const GroupId> queues);
 
   // Queues take turns. Each request must be answered with OnRead(); nullopt if it has failed.
   std::optional<ReadRequest> NextRead();
@@ -71,13 +76,16 @@ class Sender {
     bool has_failed = false;
     std::optional<raft::LogTime> held_up_since{};
 
-    bool HasReached(Index index) const { return sent.IsComplete() && sent.through >= index; }
+    // A log that has lost entries has a later term at a lower index.
+    bool HasReached(const Head& target) const {
+      return sent.IsComplete() &&
+             std::pair(sent.term, sent.through) >= std::pair(target.term, target.index);
+    }
     bool IsHeldUp() const { return !head || has_failed || !sent.IsComplete(); }
   };
   // nullopt: the head is not known yet. Queues that have reached their targets are removed.
-  using Targets = absl::btree_map<GroupId, std::optional<Index>>;
+  using Targets = absl::btree_map<GroupId, std::optional<Head>>;
 
-  void Delete(GroupId id);
   void Review(GroupId id, Queue& queue);
   void OnSnapshot(GroupId id);
   void MaybeEndRound();

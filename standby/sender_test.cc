@@ -110,6 +110,25 @@ TEST_F(SenderTest, DeletionOfAnAwaitedQueueRaisesTheOtherTargets) {
   EXPECT_EQ(Sent(), "deletion; piece of 2; safe at 2; ");
 }
 
+TEST_F(SenderTest, RewoundLogIsReadAlthoughTheReaderHasAHigherIndex) {
+  const raft::NodeId node(1);
+  const Position head{Index(3), Index(3), raft::Term(2)};
+  const NodeReport report{
+      .node = node,
+      .replicas = {{GroupId(1), ReplicaState{head.term, true, head.through, {node}, head.term}}}};
+  Poll(0, {{1, 5}, {2, 5}});
+  sender_.BeginPoll(At(1));
+  sender_.EndPoll({&report, 1});
+  ASSERT_EQ(sender_.NextRead().value().queue, GroupId(1));
+  sender_.OnRead(GroupId(1), Piece{.queue = GroupId(1),
+                                   .kind = Piece::Kind::kSnapshot,
+                                   .from = {},
+                                   .to = head,
+                                   .restarts = true});
+  Poll(2, {{1, 3}, {2, 5}});
+  EXPECT_EQ(Sent(), "safe at 0; piece of 1; end; safe at 2; ");
+}
+
 TEST_F(SenderTest, FailedReadIsRepeatedAfterTheNextPoll) {
   Poll(1, {{1, 7}, {2, 5}});
   sender_.OnRead(sender_.NextRead()->queue, std::nullopt);

@@ -8,9 +8,12 @@ namespace warren::standby {
 void RecentEntries::Add(GroupId queue, Index previous, const raft::Entry& entry) {
   Tail& tail = tails_[queue];
   // After a restored snapshot, the older entries lead nowhere.
-  if (tail.entries.empty() || tail.entries.back().id.index != previous)
-    tail = {.after = previous, .entries = {}};
-  tail.entries.push_back(entry);
+  if (tail.entries.empty() || tail.entries.back().entry.id.index != previous) {
+    tail.after = previous;
+    tail.entries.clear();
+  }
+  tail.entries.push_back({.entry = entry, .bytes_before = tail.bytes_added});
+  tail.bytes_added += raft::AccountedBytes(entry);
   added_.push_back({.queue = queue, .index = entry.id.index, .bytes = raft::AccountedBytes(entry)});
   bytes_ += added_.back().bytes;
   while (bytes_ > bytes_max_) DropOldest();
@@ -21,46 +24,62 @@ void RecentEntries::DropOldest() {
   added_.pop_front();
   bytes_ -= oldest.bytes;
   const auto found = tails_.find(oldest.queue);
-  if (found == tails_.end() || found->second.entries.front().id.index != oldest.index) return;
+  if (found == tails_.end() || found->second.entries.front().entry.id.index != oldest.index) return;
   found->second.after = oldest.index;
   found->second.entries.pop_front();
   if (found->second.entries.empty()) tails_.erase(found);
+}
+
+std::deque<RecentEntries::Kept>::const_iterator RecentEntries::Tail::After(Index index) const {
+  return std::partition_point(entries.begin(), entries.end(),
+                              [index](const Kept& kept) { return kept.entry.id.index <= index; });
+}
+
+size_t RecentEntries::BytesAfter(GroupId queue, Index index) const {
+  const auto found = tails_.find(queue);
+  if (found == tails_.end()) return 0;
+  const auto next = found->second.After(index);
+  return next == found->second.entries.end() ? 0 : found->second.bytes_added - next->bytes_before;
 }
 
 std::optional<Piece> RecentEntries::Read(GroupId queue, Position from, size_t bytes_max) const {
   const auto found = tails_.find(queue);
   if (found == tails_.end() || !from.IsComplete() || from.through < found->second.after)
     return std::nullopt;
-  const std::deque<raft::Entry>& entries = found->second.entries;
-  auto next = std::partition_point(entries.begin(), entries.end(), [from](const auto& entry) {
-    return entry.id.index <= from.through;
-  });
-  if (next == entries.end()) return std::nullopt;
+  const Tail& tail = found->second;
+  auto next = tail.After(from.through);
+  if (next == tail.entries.end()) return std::nullopt;
   Piece piece{.queue = queue, .kind = Piece::Kind::kEntries, .from = from, .to = from};
   size_t bytes = 0;
   do {
-    bytes += raft::AccountedBytes(*next);
-    piece.to = {.through = next->id.index, .as_of = next->id.index};
-    piece.entries.push_back(*next++);
-  } while (next != entries.end() && bytes < bytes_max);
+    const raft::Entry& entry = (next++)->entry;
+    bytes += raft::AccountedBytes(entry);
+    piece.to = {.through = entry.id.index, .as_of = entry.id.index, .term = entry.id.term};
+    piece.entries.push_back(entry);
+  } while (next != tail.entries.end() && bytes < bytes_max);
   return piece;
 }
 
-std::optional<Piece> CatchUpPiece(ReplicaImage replica, Position from,
+std::optional<Piece> CatchUpPiece(const ReplicaImage& replica, Position from,
                                   std::vector<raft::Entry> read, PlantedBug bug) {
   // An earlier state refers to entries that the reader has skipped.
   const bool is_planted = base::IsPlanted<PlantedBug::kSnapshotOfLaggingReplica>(bug);
   if (replica.applied < (is_planted ? from.through : from.as_of)) return std::nullopt;
   const Index through = read.empty() ? from.through : read.back().id.index;
   const bool has_all = !replica.live.NextRun(through.value() + 1).has_value();
-  const Position to{.through = has_all ? replica.applied : through, .as_of = replica.applied};
+  const Position to{.through = has_all ? replica.applied : through,
+                    .as_of = replica.applied,
+                    .term = replica.term};
   if (to == from || (!has_all && read.empty())) return std::nullopt;
+  // The exact set can be large, and a backlog has many pieces.
+  base::IntervalSet live = has_all ? replica.live : base::IntervalSet();
+  if (!has_all) live.InsertRange(*replica.live.First(), *replica.live.Last());
   return Piece{.queue = replica.queue,
                .kind = has_all ? Piece::Kind::kSnapshot : Piece::Kind::kContents,
                .from = from,
                .to = to,
                .entries = std::move(read),
-               .live = std::move(replica.live),
+               .live = std::move(live),
                .state = has_all ? replica.state() : std::string()};
 }
 

@@ -32,12 +32,21 @@ class RecentEntries {
   // nullopt if they are not here; use CatchUpPiece() then.
   std::optional<Piece> Read(GroupId queue, Position from, size_t bytes_max) const;
 
+  // Returns the size of the queue's entries after `index`, as far as they are here.
+  size_t BytesAfter(GroupId queue, Index index) const;
   size_t bytes() const { return bytes_; }
 
  private:
+  struct Kept {
+    raft::Entry entry;
+    size_t bytes_before = 0;  // Of all entries that the tail has had.
+  };
   struct Tail {
     Index after;  // The entry before the first one.
-    std::deque<raft::Entry> entries;
+    std::deque<Kept> entries;
+    size_t bytes_added = 0;
+
+    std::deque<Kept>::const_iterator After(Index index) const;
   };
   struct Added {
     GroupId queue;
@@ -59,6 +68,7 @@ struct ReplicaImage {
   Index applied;
   base::IntervalSet live;
   std::function<std::string()> state;  // Called only for a snapshot, because it can be large.
+  raft::Term term{};                   // Of `applied`.
 };
 
 // Returns the next piece for a reader that is too far behind for RecentEntries. `read` are the
@@ -66,7 +76,7 @@ struct ReplicaImage {
 // is a snapshot. Returns nullopt if the replica is behind the reader, or if there is no progress.
 //
 // The entries need not stay readable between two calls: one that is freed is not needed any more.
-std::optional<Piece> CatchUpPiece(ReplicaImage replica, Position from,
+std::optional<Piece> CatchUpPiece(const ReplicaImage& replica, Position from,
                                   std::vector<raft::Entry> read,
                                   PlantedBug bug = PlantedBug::kNone);
 

@@ -11,10 +11,10 @@ constexpr GroupId kQuiet(2);
 raft::Entry EmptyEntry(uint64_t index) {
   return {.id = {Index(index), raft::Term(1)}, .time = {}, .payload = {}};
 }
-Position CompleteAt(uint64_t index) { return {Index(index), Index(index)}; }
+Position CompleteAt(uint64_t index) { return {Index(index), Index(index), raft::Term(1)}; }
 
 ReplicaImage ImageAt(uint64_t applied, std::initializer_list<uint64_t> live) {
-  ReplicaImage replica{kBusy, Index(applied), {}, [] { return "state"; }};
+  ReplicaImage replica{kBusy, Index(applied), {}, [] { return "state"; }, raft::Term(1)};
   for (const uint64_t index : live) replica.live.Insert(index);
   return replica;
 }

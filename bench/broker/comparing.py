@@ -9,14 +9,14 @@ from bench.broker.load import Failed
 from tests.harness import processes, programs
 
 
-def new_parser(name, description, *, compares_builds=False, action="store"):
+def new_parser(name, description, *, compares=True, compares_builds=False, action="store"):
     parser = argparse.ArgumentParser(prog=f"./dev bench {name}", description=description,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     programs.add_option(parser)
     if compares_builds:
         parser.add_argument("--against", metavar="rabbitmq|FOLDER", action=action,
                             help="also measure RabbitMQ, or the warrend in this folder")
-    else:
+    elif compares:
         parser.add_argument("--against", choices=["rabbitmq"], help="also measure this broker")
     return parser
 

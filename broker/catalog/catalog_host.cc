@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "cluster/catalog/refusals.h"
+
 namespace warren::broker {
 
 using replication::GroupHandle;
@@ -173,6 +175,9 @@ std::optional<amqp::ReplyError> CatalogHost::CannotDelete(const cluster::Queue& 
   const bool is_own = own_->own().Concerns(command);
   if (is_own && own_->own().seal()) return cluster::OverlayCatalog::IsSealed();
   if (!is_own && is_alone()) return cluster::OverlayCatalog::NeedsMajority();
+  const cluster::Site& site = *catalog()->state().site();
+  if (!site.ServesClients() && queue.durability() == cluster::Durability::kOnDisk)
+    return cluster::NotTheActiveSite(site);
   return std::nullopt;
 }
 

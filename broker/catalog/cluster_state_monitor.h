@@ -38,6 +38,7 @@ class ClusterStateMonitor {
 
   // Call about once a second, and when this node's alarms have changed.
   void Tick(const Alarms& own);
+  void SetStandbyLags(bool lags) { standby_lags_ = lags; }  // For the next Tick().
   // A later Tick() writes them to the catalog, when all nodes support streams.
   void Advertise(const cluster::StreamAddresses& addresses) { addresses_ = addresses; }
 
@@ -49,6 +50,7 @@ class ClusterStateMonitor {
   std::vector<replication::NodeId> drained_;
   Alarms alarms_;
   std::optional<cluster::StreamAddresses> addresses_;
+  bool standby_lags_ = false;
   bool is_submitting_ = false;
   uint32_t protocol_ = 0;
   bool is_raising_ = false;

@@ -9,8 +9,6 @@
 #include "broker/catalog/queue_types.h"
 #include "broker/catalog/temporary_queue_remover.h"
 #include "broker/ports/availability.h"
-#include "cluster/catalog/effective_config.h"
-#include "cluster/placement/placement.h"
 #include "fmt/format.h"
 
 namespace warren::broker {
@@ -31,14 +29,6 @@ constexpr absl::Duration kDeleteTimeout = absl::Seconds(5);
 // Interval of the search for groups without a leader. Ordinary elections take less time.
 constexpr uint64_t kLeaderlessTicks = 5;
 
-// Returns whether the preferred leader should be the node with the fewest queues, instead of the
-// node where the queue is declared.
-std::optional<bool> WantsBalance(const amqp::Table& arguments) {
-  const amqp::Value* const value = arguments.Find("x-queue-leader-locator");
-  const std::string* const name = value == nullptr ? nullptr : value->AsString();
-  return name == nullptr ? std::nullopt : std::optional(*name == "balanced");
-}
-
 amqp::ReplyError Unreachable(const cluster::Queue& queue, std::string_view why) {
   return amqp::Refuse(
       amqp::ReplyCode::kInternalError,
@@ -48,6 +38,17 @@ amqp::ReplyError Unreachable(const cluster::Queue& queue, std::string_view why) 
 amqp::ReplyError ConditionNotMet(const cluster::Queue& queue, std::string_view what) {
   return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
                       fmt::format("queue '{}' in vhost '{}' {}", queue.name, queue.vhost, what));
+}
+
+// A node that has just left the group may still have its replica, and no member would tell it.
+void DeleteFormerReplica(replication::ShardedNode& node, const cluster::Tombstone& tombstone) {
+  if (std::ranges::count(tombstone.members, node.identity().node) > 0) return;
+  node.Post(node.ShardOfGroup(tombstone.group), [id = tombstone.group](Shard& shard) {
+    replication::Group* const group = shard.Find(id);
+    if (group == nullptr || group->leads()) return;
+    group->Removed();
+    shard.Touch(id);
+  });
 }
 
 }  // namespace
@@ -108,6 +109,7 @@ void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
         Configure(put->queue->group);
     } else if (const auto* deleted = std::get_if<cluster::GroupToDelete>(&change)) {
       if (IsResponsibleFor(deleted->tombstone.members)) DeleteGroup(deleted->tombstone);
+      DeleteFormerReplica(*platform_.node, deleted->tombstone);
     }
   }
 }
@@ -177,31 +179,6 @@ void QueueReconciler::Tick() {
   CollectGroups();
 }
 
-// Returns this node and, if the queue may be a quorum queue, others; for queues of other types the
-// catalog uses only the first one. Unavailable and drained nodes are selected only if there are not
-// enough others: they will probably return soon, and then the queue has all its members.
-std::vector<NodeId> QueueReconciler::Place(const cluster::DeclareQueue& command) const {
-  const NodeId self = platform_.shard->self();
-  const auto& members = platform_.catalog->catalog()->state().members();
-  if (members.size() < 2 || !command.durable || command.exclusive) return {self};
-  std::vector<cluster::Place> places;
-  for (const auto& [node, member] : members) {
-    const auto load = loads_.find(node);
-    const Load none;
-    const Load& now = load == loads_.end() ? none : load->second;
-    places.push_back(
-        {.node = node,
-         .zone = member->zone,
-         .load = now.members,
-         .homes = now.homes,
-         .is_open = node == self || (platform_.shard->Trusts(node) && !member->drained)});
-  }
-  const bool balances = WantsBalance(command.arguments).value_or(platform_.balances_homes);
-  const NodeId home = balances ? cluster::LeastBusyHome(self, places) : self;
-  return cluster::PlaceMembers(home, cluster::GroupSizeOf(command.arguments, {}), std::move(places),
-                               platform_.catalog->catalog()->state().next_group().value());
-}
-
 // ---- Creating queues --------------------------------------------------------------------------
 
 void QueueReconciler::Declare(cluster::DeclareQueue command, DeclaredFn done) {
@@ -267,7 +244,7 @@ void QueueReconciler::Create(const QueuePointer& queue, Origin origin) {
   if (!queues_.Begin(group, Creating{.queue = queue, .origin = origin})) return;
   replication::GroupSpec spec;
   spec.group = group;
-  const QueueMachineType& type = TypeOf(queue->type);
+  const QueueMachineType& type = TypeOf(*queue);
   spec.kind = type.kind;
   for (const cluster::NodeId member : queue->members) spec.voters.Insert(member);
   if (base::IsPlanted<PlantedBug::kQueueCreatedTwice>(platform_.planted_bug)) {
@@ -299,7 +276,7 @@ void QueueReconciler::OnCreated(GroupId group, const absl::Status& status) {
     Creating creating = TakeCreating(group);
     const cluster::Queue& queue = *creating.queue;
     // The log time of a queue advances only with entries, so an unused queue would never expire.
-    if (queue.config.expires) {
+    if (queue.config.expires && !queue.copy_of) {
       platform_.shard->Ask(group, queue.members, queue::Touch{}, kAskTimeout, [](const Reply&) {});
     }
     // The group has no leader yet. This node has created it and need not wait for an election
@@ -361,7 +338,8 @@ void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
 // Sends one command at a time, so that a repeated old command does not overtake a new one.
 void QueueReconciler::Configure(GroupId group) {
   const QueuePointer* queue = queues_.FindRecord(group);
-  if (queue == nullptr || !queues_.BeginConfiguring(group)) return;
+  // A copy gets the configuration of its source.
+  if (queue == nullptr || (*queue)->copy_of || !queues_.BeginConfiguring(group)) return;
   platform_.shard->Ask(
       group, (*queue)->members, queue::Configure{.config = (*queue)->config}, kAskTimeout,
       [this, group](const Reply& reply) {
@@ -435,11 +413,19 @@ void QueueReconciler::DeleteRecord(const QueuePointer& queue, uint64_t messages,
 void QueueReconciler::DeleteIfUnused(GroupId group) {
   const QueuePointer* queue = queues_.FindRecord(group);
   if (queue == nullptr || !started_) return;
-  if (platform_.catalog->CannotDelete(**queue)) {
-    to_delete_.push_back(group);
-    return;
-  }
-  Delete(*queue, {.if_unused = true, .if_empty = false}, [](const auto&) {});
+  const auto remove = [this, group](const cluster::Outcome& outcome) {
+    const QueuePointer* const record = queues_.FindRecord(group);
+    if (record == nullptr) return;
+    const bool is_refused = outcome.error || platform_.catalog->CannotDelete(**record);
+    if (!is_refused) return Delete(*record, {.if_unused = true, .if_empty = false}, nullptr);
+    if (platform_.catalog->catalog()->state().site()->ServesClients()) to_delete_.push_back(group);
+  };
+  // A switchover disconnects the consumers, which then return on the other site. This node may not
+  // know of it yet. The command changes nothing, but brings the catalog up to date.
+  const bool is_paired =
+      platform_.catalog->catalog()->state().site()->role != cluster::SiteRole::kAlone;
+  if (!is_paired || (*queue)->durability() != cluster::Durability::kOnDisk) return remove({});
+  platform_.catalog->SubmitHere(cluster::ForgetGroups{.groups = {}}, remove);
 }
 
 void QueueReconciler::DeleteGroup(cluster::Tombstone tombstone) {
@@ -458,8 +444,16 @@ void QueueReconciler::DeleteGroup(cluster::Tombstone tombstone) {
     // The group existed only in memory before a restart, or was never created.
     const bool alone = tombstone.members.size() <= 1;
     if (alone && shard.Find(tombstone.group) == nullptr) return answer(absl::OkStatus());
-    shard.Ask(tombstone.group, tombstone.members, queue::Remove{}, kAskTimeout,
-              [answer](const Reply& reply) { answer(absl::Status(reply.code, reply.text)); });
+    const auto on_reply = [answer, tombstone, &shard](const Reply& reply) {
+      // The queue was deleted before any node had created its group, which will never answer.
+      const bool was_never_created = reply.code == absl::StatusCode::kDeadlineExceeded &&
+                                     shard.Find(tombstone.group) == nullptr &&
+                                     std::ranges::all_of(tombstone.members, [&](NodeId node) {
+                                       return node == shard.self() || shard.Trusts(node);
+                                     });
+      answer(was_never_created ? absl::OkStatus() : absl::Status(reply.code, reply.text));
+    };
+    shard.Ask(tombstone.group, tombstone.members, queue::Remove{}, kAskTimeout, on_reply);
   });
 }
 

@@ -19,6 +19,7 @@
 #include "broker/ports/directory.h"
 #include "broker/ports/planted_bug.h"
 #include "cluster/catalog/catalog.h"
+#include "cluster/placement/placement.h"
 #include "replication/sharded_node.h"
 
 namespace warren::broker {
@@ -98,6 +99,9 @@ class QueueReconciler final : public CatalogListener {
   // Call when the group reports that it has expired or has lost its last consumer.
   void DeleteIfUnused(cluster::GroupId group);
 
+  // Sets the members of the declarations among the steps, with their homes spread over the nodes.
+  void PlaceAll(std::vector<cluster::Step>* steps) const;
+
   const ReconcilerStats& stats() const { return stats_; }
 
   // ---- CatalogListener
@@ -127,6 +131,7 @@ class QueueReconciler final : public CatalogListener {
   std::vector<cluster::NodeId> Trusted() const;  // Returns the reachable members of the cluster.
   bool IsResponsibleFor(const std::vector<cluster::NodeId>& members) const;
   std::vector<cluster::NodeId> Place(const cluster::DeclareQueue& command) const;
+  std::vector<cluster::Place> Places() const;
   struct Declaration {
     cluster::DeclareQueue command;
     DeclaredFn done;

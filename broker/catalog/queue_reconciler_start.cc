@@ -61,7 +61,7 @@ void QueueReconciler::CollectGroups() {
         // The first entry of a log is written when the group is created, all others by leaders.
         each.was_led = group.core() == nullptr || group.core()->last().index > raft::Index(1);
         const QueueMachineType* const type = FindTypeOf(group);
-        if (type != nullptr) each.config = type->config(*group.machine());
+        if (type != nullptr && !IsCopy(type->kind)) each.config = type->config(*group.machine());
       });
       RunSoon([this, found = std::move(found)]() mutable {
         std::move(found.begin(), found.end(), std::back_inserter(found_));

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/copies/copy_replica.h"
+#include "broker/streams/copied_stream.h"
 #include "broker/streams/replica.h"
 #include "replication/session/queue_replica.h"
 
@@ -49,15 +51,45 @@ constexpr QueueMachineType kQueueType = {
           static_cast<QueueReplica&>(machine).ConfirmDeadLetters(std::move(confirmed));
         }};
 
+const standby::CopiedMachine& CopyIn(const StateMachine& machine) {
+  return static_cast<const CopyReplica&>(machine).machine();
+}
+
+template <GroupKind kKind>
+constexpr QueueMachineType kCopyType = {
+    .kind = kKind,
+    .initial_state =
+        [](const queue::QueueConfig& config) {
+          const QueueMachineType& type = kKind == GroupKind::kStreamCopy ? kStreamType : kQueueType;
+          return CopyReplica::InitialState(type.initial_state(config));
+        },
+    .counts =
+        [](const StateMachine& machine) {
+          return static_cast<const CopyReplica&>(machine).GetCounts();
+        },
+    .memory_bytes = [](const StateMachine& machine) { return CopyIn(machine).MemoryBytes(); },
+    .config = [](const StateMachine& machine) -> const queue::QueueConfig& {
+      return CopyIn(machine).config();
+    },
+    .stream_status = [](const StateMachine& machine) -> std::optional<StreamStatus> {
+      if (kKind != GroupKind::kStreamCopy) return std::nullopt;
+      return static_cast<const streams::CopiedStream&>(CopyIn(machine)).machine().GetStatus();
+    },
+    .confirm_dead_letters = kStreamType.confirm_dead_letters};
+
 }  // namespace
 
-const QueueMachineType& TypeOf(cluster::QueueType type) {
-  return cluster::TraitsOf(type).is_stream ? kStreamType : kQueueType;
+const QueueMachineType& TypeOf(const cluster::Queue& queue) {
+  if (queue.traits().is_stream)
+    return queue.copy_of ? kCopyType<GroupKind::kStreamCopy> : kStreamType;
+  return queue.copy_of ? kCopyType<GroupKind::kQueueCopy> : kQueueType;
 }
 
 const QueueMachineType* FindTypeOf(const replication::Group& group) {
   if (group.machine() == nullptr) return nullptr;
-  for (const QueueMachineType* const type : {&kQueueType, &kStreamType}) {
+  for (const QueueMachineType* const type :
+       {&kQueueType, &kStreamType, &kCopyType<GroupKind::kQueueCopy>,
+        &kCopyType<GroupKind::kStreamCopy>}) {
     if (type->kind == group.kind()) return type;
   }
   return nullptr;

@@ -31,7 +31,7 @@ struct QueueMachineType {
                                queue::ConfirmDeadLetters confirmed);
 };
 
-const QueueMachineType& TypeOf(cluster::QueueType type);
+const QueueMachineType& TypeOf(const cluster::Queue& queue);
 // Returns null if the group is not a queue, or if its state is not known yet.
 const QueueMachineType* FindTypeOf(const replication::Group& group);
 

@@ -161,6 +161,9 @@ struct StepDescriber {
   Entry operator()(const cluster::DropOwner&) const { return std::nullopt; }
   Entry operator()(const cluster::PlaceQueue&) const { return std::nullopt; }
   Entry operator()(const cluster::MarkMember&) const { return std::nullopt; }
+  Entry operator()(const cluster::PutSite&) const { return std::nullopt; }
+  Entry operator()(const cluster::RecordCut&) const { return std::nullopt; }
+  Entry operator()(const cluster::MarkTakenOver&) const { return std::nullopt; }
   Entry operator()(const cluster::Batch&) const { return std::nullopt; }
 
   const Topology& before;

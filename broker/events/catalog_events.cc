@@ -251,6 +251,7 @@ class EventBuilder {
     Add("parameter.cleared", {{"name", change.parameter->name}, {"component", "global"}});
   }
 
+  void On(const cluster::SitePut&) {}
   void On(const cluster::SettingsPut&) {}  // Settings come from the configuration.
   // Also reported if only the member's address has changed.
   void On(const cluster::MemberPut& change) {

@@ -47,7 +47,8 @@ absl::StatusOr<Resources> ReadResources(const std::string& directory) {
 std::string Alarms::Reason() const {
   if (memory && disk) return "low on memory & disk";
   if (memory) return "low on memory";
-  return disk ? "low on disk" : "";
+  if (disk) return "low on disk";
+  return standby_lag ? "the standby is too far behind" : "";
 }
 
 std::optional<uint64_t> ControlGroupLimit(const std::string& membership, const std::string& root) {

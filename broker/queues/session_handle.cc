@@ -183,6 +183,7 @@ void SessionHandle::EndBatch() {
 
 void SessionHandle::Forget(QueuePublisher* publisher) {
   runs_.Forget(publisher);
+  context_->confirms->Forget(*this, publisher);
   std::erase(no_room_, publisher);
   std::replace(told_room_.begin(), told_room_.end(), publisher,
                static_cast<QueuePublisher*>(nullptr));
@@ -200,7 +201,7 @@ void SessionHandle::OnPublished(std::span<const PublishOutcome> outcomes) {
     if (outcome.reason == queue::Refusal::kLength) traffic_->refused_as_full += count;
     PublishId next = outcome.first;
     while (const auto told = runs_.Take(next, outcome.last)) {
-      told->publisher->OnOutcome(*this, told->first, told->last, outcome.kind, outcome.reason);
+      context_->confirms->Tell(*this, *told, outcome.kind, outcome.reason);
     }
   }
 }

@@ -14,7 +14,8 @@ SessionHandles::SessionHandles(const QueueHandleConfig& config, replication::Sha
                .session = config.session,
                .defer = std::move(defer),
                .unreachable_nodes = UnreachableNodes(config.absence_max),
-               .leaderless_max = config.leaderless_max},
+               .leaderless_max = config.leaderless_max,
+               .confirms = &confirms_},
       make_stream_handle_(std::move(make_stream_handle)),
       self_(std::make_shared<SessionHandles*>(this)) {}
 
@@ -69,6 +70,12 @@ void SessionHandles::OnUnused(replication::GroupId group) {
   newly_idle_.push_back({.group = group, .number = last_idle_, .since = {}});
 }
 
+bool SessionHandles::AreQuiet() const {
+  return std::ranges::all_of(handles_, [](const auto& each) {
+    return each.second.handle->IsGone() || each.second.handle->IsQuiet();
+  });
+}
+
 void SessionHandles::Retire(std::unique_ptr<ShardHandle> handle) {
   handle->Close();
   retired_.push_back(std::move(handle));
@@ -111,7 +118,10 @@ void SessionHandles::AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice, Exi
 
 void SessionHandles::Tick() {
   LookForAbsences();
-  std::erase_if(retired_, [](const auto& handle) { return handle->CanDestroy(); });
+  confirms_.Release(/*mark=*/0, {});  // A policy may have changed.
+  std::erase_if(retired_, [this](const auto& handle) {
+    return handle->CanDestroy() && !confirms_.HasAnyOf(*handle);
+  });
   const base::MonotonicTime now = context_.shard->Now();
   std::sort(newly_idle_.begin(), newly_idle_.end(),  // Sorted for the same reason.
             [](const Idle& a, const Idle& b) { return a.group < b.group; });

@@ -64,6 +64,8 @@ class SessionHandles final : public QueueHandles {
   void Tick();
 
   size_t handles() const { return handles_.size(); }
+  bool AreQuiet() const;  // See ShardHandle::IsQuiet(). Visits all handles.
+  HeldConfirms& confirms() { return confirms_; }
 
   // Adds the traffic of each queue. Removes the counters of queues for which `exists` returns
   // false.
@@ -91,6 +93,7 @@ class SessionHandles final : public QueueHandles {
   };
 
   const QueueHandleConfig config_;
+  HeldConfirms confirms_;
   LinkContext context_;
   MakeHandleFn make_stream_handle_;
   absl::flat_hash_map<replication::GroupId, Kept> handles_;

@@ -7,6 +7,7 @@
 #include "absl/functional/any_invocable.h"
 
 #include "broker/ports/queue_handle.h"
+#include "broker/queues/held_confirms.h"
 #include "broker/queues/unreachable_nodes.h"
 #include "replication/host/shard.h"
 
@@ -20,6 +21,7 @@ struct LinkContext {
   absl::AnyInvocable<void(absl::AnyInvocable<void()>)> defer;
   UnreachableNodes unreachable_nodes;
   absl::Duration leaderless_max;  // See QueueHandleConfig.
+  HeldConfirms* confirms = nullptr;
 };
 
 // Destroy it only if CanDestroy(), or after the node has stopped.

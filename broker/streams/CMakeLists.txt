@@ -1,13 +1,20 @@
+# A separate library, so that warrenctl can replay a backup without linking the node's storage.
+warren_library(
+  NAME broker_stream_machine
+  SOURCES consumer_groups.cc copied_stream.cc duplicates.cc formats.cc machine.cc segments.cc
+  DEPS
+    warren::amqp warren::catalog warren::queue warren::replication_protocol warren::standby warren::stream absl::btree
+    absl::statusor absl::strings)
+
 warren_library(
   NAME broker_streams
-  SOURCES
-    caller.cc consumer_groups.cc duplicates.cc formats.cc handle.cc leader.cc machine.cc message_consumer.cc
-    read_service.cc replica.cc segments.cc subscriptions.cc writer.cc
+  SOURCES caller.cc handle.cc leader.cc message_consumer.cc read_service.cc replica.cc subscriptions.cc writer.cc
   DEPS
+    warren::broker_stream_machine
     warren::amqp10_conversion warren::broker_message warren::broker_ports warren::broker_queues warren::queue
-    warren::replication warren::stream absl::btree absl::flat_hash_set absl::statusor absl::strings)
+    warren::replication warren::standby warren::stream absl::btree absl::flat_hash_set absl::statusor absl::strings)
 
 warren_test(
   NAME broker_streams_tests
-  SOURCES machine_test.cc
+  SOURCES copied_stream_test.cc machine_test.cc
   DEPS warren::broker_streams warren::test_support)

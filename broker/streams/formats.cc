@@ -4,76 +4,36 @@
 #include <utility>
 
 #include "queue/command_codec.h"
-#include "replication/protocol/message_codec_io.h"
+#include "replication/protocol/field_codec.h"
 
 namespace warren::broker::streams {
 namespace {
 
+using replication::codec_internal::FieldCodec;
 using replication::codec_internal::For;
 using replication::codec_internal::MessageParser;
 using replication::codec_internal::MessageWriter;
 
 constexpr uint8_t kFormatVersion = 1;
 
-// Each function describes a type for both directions; see message_codec_io.h. They are members, so
-// that their order does not matter.
 template <typename Io>
-class Fields {
+class Fields : public FieldCodec<Fields<Io>, Io> {
  public:
-  explicit Fields(Io* io) : io_(*io) {}
-
+  using Base = FieldCodec<Fields<Io>, Io>;
+  using Base::All;
+  using Base::io;
+  using Base::Of;
   template <typename T>
   using Ref = For<Io, T>&;
 
-  template <typename... Values>
-  void All(Values&... values) {
-    (Of(values), ...);
-  }
+  explicit Fields(Io* io) : Base(io) {}
 
-  // ---- Basic types
-
-  void Of(Ref<bool> value) { io_.Flags(value); }
-  void Of(Ref<uint16_t> value) { io_.Small(value); }
-  void Of(Ref<uint32_t> value) { io_.Small(value); }
-  void Of(Ref<uint64_t> value) { io_.Number(value); }
-  void Of(Ref<std::string> value) { io_.Text(value, UINT32_MAX); }
-  void Of(Ref<base::Bytes> value) { io_.Content(value); }
-  void Of(Ref<GroupRole> value) { io_.Choice(value, GroupRole::kRefused); }
-  void Of(Ref<stream::NamedOffset> value) { io_.Choice(value, stream::NamedOffset::kNext); }
+  void Of(Ref<GroupRole> value) { io().Choice(value, GroupRole::kRefused); }
+  void Of(Ref<stream::NamedOffset> value) { io().Choice(value, stream::NamedOffset::kNext); }
   void Of(Ref<stream::Timestamp> value) {
     auto ms = static_cast<uint64_t>(value.ms);
-    io_.Number(ms);
+    io().Number(ms);
     if constexpr (Io::kReads) value.ms = static_cast<int64_t>(ms);
-  }
-
-  // Ids and ordinals. Clients choose some of them, so all values are valid.
-  template <typename T>
-  requires std::is_same_v<decltype(T().value()), uint64_t>
-  void Of(T& id) {
-    uint64_t number = id.value();
-    io_.Number(number);
-    if constexpr (Io::kReads) id = T(number);
-  }
-
-  template <typename T>
-  requires requires(T optional) { optional.has_value(); }
-  void Of(T& optional) {
-    io_.Optional(optional, [this](Io&, auto& value) { this->Of(value); });
-  }
-
-  template <typename T>
-  requires std::is_same_v<std::remove_const_t<T>, std::vector<typename T::value_type>>
-  void Of(T& list) {
-    io_.List(list, 1, [this](Io&, auto& element) { this->Of(element); });
-  }
-
-  template <typename T>
-  requires requires(T variant) { variant.valueless_by_exception(); }
-  void Of(T& variant) {
-    auto index = static_cast<uint8_t>(variant.index());
-    io_.Byte(index);
-    if constexpr (Io::kReads) Select<0>(index, variant);
-    std::visit([this](auto& alternative) { this->Of(alternative); }, variant);
   }
 
   // ---- Parts
@@ -86,7 +46,7 @@ class Fields {
   void Of(Ref<Position> v) { All(v.index, v.offset); }
   void Of(Ref<Content> v) {
     All(v.entries, v.records);
-    io_.Fixed32(v.crc);
+    io().Fixed32(v.crc);
     All(v.filter, v.data);
   }
 
@@ -100,7 +60,7 @@ class Fields {
   }
   void Of(Ref<queue::RefusedMessage> v) {
     Of(v.slot);
-    io_.Choice(v.reason, queue::Refusal::kRemoved);
+    io().Choice(v.reason, queue::Refusal::kRemoved);
   }
   void Of(Ref<AppendResult> v) { All(v.is_unknown, v.refused); }
   void Of(Ref<StatusCall>) {}
@@ -112,7 +72,7 @@ class Fields {
   void Of(Ref<StreamGroupMember> v) { All(v.group, v.node, v.role); }
   void Of(Ref<StreamTracking> v) { All(v.publishers, v.offsets, v.members); }
   void Of(Ref<TrackedCall> v) {
-    io_.Choice(v.what, StreamHandle::Tracked::kOffset);
+    io().Choice(v.what, StreamHandle::Tracked::kOffset);
     Of(v.reference);
   }
   void Of(Ref<TrackedResult> v) { Of(v.value); }
@@ -125,7 +85,7 @@ class Fields {
   void Of(Ref<StreamChunk> v) {  // Without the data.
     auto& header = v.header;
     All(header.entries, header.records, header.timestamp, header.epoch, header.first_offset);
-    io_.Fixed32(header.crc);
+    io().Fixed32(header.crc);
   }
   void Of(Ref<ReadResult> v) { All(v.next, v.last_chunk, v.chunks); }
 
@@ -140,7 +100,7 @@ class Fields {
     if constexpr (Io::kReads) {
       const queue::Command command = queue::DecodeCommand(bytes).value_or(queue::Tick());
       if (const auto* const found = std::get_if<queue::Configure>(&command)) v = *found;
-      if (!v.config.stream || !v.config.Validate().ok()) io_.Fail("invalid settings");
+      if (!v.config.stream || !v.config.Validate().ok()) io().Fail("invalid settings");
     }
   }
   void Of(Ref<Appended> v) {
@@ -158,20 +118,6 @@ class Fields {
         v.refused_batches, v.publishers, v.offsets, v.producers, v.groups_version, v.attendants,
         v.members);
   }
-
- private:
-  template <size_t kIndex, typename Variant>
-  void Select(size_t index, Variant& variant) {
-    if constexpr (kIndex == std::variant_size_v<Variant>) {
-      io_.Fail("unknown kind");
-    } else if (index == kIndex) {
-      variant.template emplace<kIndex>();
-    } else {
-      Select<kIndex + 1>(index, variant);
-    }
-  }
-
-  Io& io_;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/crc32c.h"
 #include "base/status_macros.h"
 
 namespace warren::broker::streams {
@@ -26,15 +27,23 @@ base::Bytes Machine::TakeSnapshot() const {
   return Encode(image);
 }
 
+uint64_t Machine::Digest() const { return base::Crc32c(TakeSnapshot().view()); }
+
 bool Machine::Apply(const raft::Entry& entry, const Record& record, PlantedBug bug) {
+  const EntryFacts facts = {entry.id.index, entry.time, entry.payload.size(),
+                            record.head.content.data.size()};
+  return Apply(facts, record, bug);
+}
+
+bool Machine::Apply(const EntryFacts& entry, const Record& record, PlantedBug bug) {
   now_ = std::max(now_, entry.time);
   if (const auto* const batch = std::get_if<Appended>(&record.change)) {
     duplicates_.Note(*batch);
     for (const auto& stamp : batch->stamps) duplicates_.Admit(stamp, now_, config_.producers);
     offsets_.SetAll(batch->offsets);
-    if (batch->attendance) groups_.Attend(*batch, entry.id.index);
+    if (batch->attendance) groups_.Attend(*batch, entry.index);
   } else if (const auto* const expelled = std::get_if<Expelled>(&record.change)) {
-    groups_.Expel(*expelled, entry.id.index);
+    groups_.Expel(*expelled, entry.index);
   } else if (const auto* const configure = std::get_if<queue::Configure>(&record.change)) {
     config_ = configure->config;
   }

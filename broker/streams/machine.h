@@ -25,6 +25,8 @@ class Machine {
 
   // `record` is the payload of `entry`. Returns whether retention has deleted entries.
   bool Apply(const raft::Entry& entry, const Record& record, PlantedBug bug = PlantedBug::kNone);
+  bool Apply(const EntryFacts& entry, const Record& record, PlantedBug bug = PlantedBug::kNone);
+  uint64_t Digest() const;
 
   const queue::QueueConfig& config() const { return config_; }
   raft::LogTime now() const { return now_; }

@@ -44,7 +44,7 @@ void ReadService::Read(const Asker& asker, ReadCall call) {
   call.bytes_max = std::min(call.bytes_max, kAnswerBytesMax);
   if (!HasChunksFrom(call.from)) return Wait(asker, std::move(call));
   call.from = segments_.FirstKeptFrom(call.from);
-  group_->ReadRange(++last_tag_, call.from, segments_.last_chunk().index, call.bytes_max);
+  group_->ReadRange(++last_tag_, call.from, segments_.LastKeptFrom(call.from), call.bytes_max);
   readings_.emplace(last_tag_, Reading{asker, std::move(call)});
 }
 

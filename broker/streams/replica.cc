@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/crc32c.h"
 #include "base/status_macros.h"
 
 namespace warren::broker::streams {
@@ -42,7 +41,7 @@ absl::Status Replica::Restore(std::string_view state) {
   return absl::OkStatus();
 }
 
-uint64_t Replica::Digest() const { return base::Crc32c(machine_.TakeSnapshot().view()); }
+uint64_t Replica::Digest() const { return machine_.Digest(); }
 
 // ---- Requests -----------------------------------------------------------------------------------
 

@@ -26,13 +26,13 @@ Segments::Segments(const Image& image)
   for (const Segment& segment : list_) bytes_ += segment.bytes;
 }
 
-void Segments::Add(const raft::Entry& entry, const RecordHead& record,
+void Segments::Add(const EntryFacts& entry, const RecordHead& record,
                    const queue::QueueConfig& config) {
-  const Position here = {.index = entry.id.index, .offset = record.offset};
+  const Position here = {.index = entry.index, .offset = record.offset};
   end_ = {.index = here.index + 1, .offset = here.offset + record.content.records};
   if (record.content.records == 0) {
     if (list_.empty() || list_.back().gap) return;
-    bytes_after_last_chunk_ += entry.payload.size();
+    bytes_after_last_chunk_ += entry.payload_bytes;
     if (bytes_after_last_chunk_ > kBytesBeforeGap * list_.size()) {
       list_.back().gap = last_chunk_.index + 1;
     }
@@ -41,7 +41,7 @@ void Segments::Add(const raft::Entry& entry, const RecordHead& record,
   if (list_.empty() || IsFull(list_.back(), entry.time, *config.stream)) {
     list_.push_back({.first = here, .first_time = entry.time, .last_time = entry.time});
   }
-  const uint64_t bytes = stream::kChunkHeaderBytes + record.content.data.size();
+  const uint64_t bytes = stream::kChunkHeaderBytes + entry.data_bytes;
   list_.back().bytes += bytes;
   list_.back().last_time = entry.time;
   bytes_ += bytes;
@@ -69,6 +69,12 @@ bool Segments::Keeps(raft::Index index) const {
 
 raft::Index Segments::FirstKeptFrom(raft::Index index) const {
   return Keeps(index) ? index : After(index)->first.index;
+}
+
+raft::Index Segments::LastKeptFrom(raft::Index index) const {
+  const auto with_gap = std::find_if(std::prev(After(index)), list_.end(),
+                                     [](const Segment& each) { return each.gap.has_value(); });
+  return with_gap == list_.end() ? last_chunk_.index : *with_gap->gap - 1;
 }
 
 // Raft's own entries after the last one of the stream stay too, because the next chunk may belong

@@ -13,6 +13,14 @@
 
 namespace warren::broker::streams {
 
+// All that the state of a stream uses of a log entry, apart from its record.
+struct EntryFacts {
+  raft::Index index;
+  raft::LogTime time;
+  uint64_t payload_bytes = 0;
+  uint64_t data_bytes = 0;  // Of its chunk.
+};
+
 // The log of a stream is divided into segments, which are only positions and sums; they do not
 // correspond to files. Each begins with a chunk. Entries without messages, such as stored offsets,
 // do not count towards the limits. A few of them stay between the chunks; more leave a gap.
@@ -29,7 +37,7 @@ class Segments {
   Segments() = default;
   explicit Segments(const Image& image);
 
-  void Add(const raft::Entry& entry, const RecordHead& record, const queue::QueueConfig& config);
+  void Add(const EntryFacts& entry, const RecordHead& record, const queue::QueueConfig& config);
   // Returns whether it has deleted a segment.
   bool Retain(raft::LogTime now, const queue::QueueConfig& config, PlantedBug bug);
   // Returns when Retain() has something to delete without further entries.
@@ -42,6 +50,8 @@ class Segments {
 
   bool Keeps(raft::Index index) const;
   raft::Index FirstKeptFrom(raft::Index index) const;  // Requires: index <= last_chunk().index.
+  // Returns the last entry before the next gap, at most the last chunk. Requires: Keeps(index).
+  raft::Index LastKeptFrom(raft::Index index) const;
   base::IntervalSet KeptUpTo(raft::Index last) const;
 
   // A consumer starts at the first entry in [from, to] for which IsAtOrAfter() holds, or at `to`.

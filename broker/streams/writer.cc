@@ -136,6 +136,7 @@ void Writer::OnAttendanceChanged() {
 
 void Writer::Forget(QueuePublisher* publisher) {
   runs_.Forget(publisher);
+  caller_.context().confirms->Forget(*platform_.handle, publisher);
   std::replace(no_room_.begin(), no_room_.end(), publisher, static_cast<QueuePublisher*>(nullptr));
   for (Refused& each : refused_) {
     if (each.publisher == publisher) each.publisher = nullptr;
@@ -313,7 +314,7 @@ void Writer::Tell(replication::PublishId first, replication::PublishId end, Kind
                   queue::Refusal reason) {
   if (first == end) return;
   while (const auto told = runs_.Take(first, end - 1)) {
-    told->publisher->OnOutcome(*platform_.handle, told->first, told->last, kind, reason);
+    caller_.context().confirms->Tell(*platform_.handle, *told, kind, reason);
   }
 }
 

@@ -43,6 +43,7 @@ class Topology {
   const cluster::MemberRecord* FindMember(cluster::NodeId node) const;
   const cluster::ClusterSettings& settings() const { return settings_; }
 
+  const cluster::Site& site() const { return *site_; }
   size_t vhost_count() const { return vhosts_.size(); }
   size_t user_count() const { return users_.size(); }
   template <typename Visit>  // const VhostView&
@@ -87,6 +88,7 @@ class Topology {
   void Apply(const cluster::GlobalParameterPut& change);
   void Apply(const cluster::GlobalParameterGone& change);
   void Apply(const cluster::SettingsPut& change);
+  void Apply(const cluster::SitePut& change) { site_ = change.site; }
   void Apply(const cluster::MemberPut& change);
   void Apply(const cluster::MemberGone& change);
   void Apply(const cluster::GroupToDelete& change);
@@ -101,6 +103,7 @@ class Topology {
   base::PersistentMap<std::string, std::shared_ptr<const cluster::GlobalParameter>> global_;
   base::PersistentMap<uint64_t, std::shared_ptr<const cluster::MemberRecord>> members_;
   cluster::ClusterSettings settings_;
+  std::shared_ptr<const cluster::Site> site_ = std::make_shared<const cluster::Site>();
   std::vector<std::string> unsealed_;  // Names of vhosts; empty except during With().
 };
 

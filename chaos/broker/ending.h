@@ -24,6 +24,7 @@ class Ending {
  public:
   explicit Ending(World* world) : world_(world) {}
   void Run();
+  void ResumeVoting();  // Acts like an operator. Run() does this while it waits.
 
  private:
   // These functions return a description of the first unmet condition, or an empty text.
@@ -37,7 +38,6 @@ class Ending {
   std::string UnsettledQueue() const;
   std::string StrayGroup() const;
 
-  void ResumeVoting();
   bool Await(std::string_view rule, std::string (Ending::*what_is_missing)() const);
 
   World* const world_;

@@ -5,6 +5,7 @@
   warren-chaos run partitions hostile  suites
   warren-chaos run slow-world          recovery with a slow network, DNS, CPU and disk
   warren-chaos run diagnosis           warrenctl doctor names planted incidents, and nothing else
+  warren-chaos run standby             switchovers and failovers between two sites, for 10 minutes
   warren-chaos run my-test.toml        a scenario of your own; docs/chaos.md describes the format
   warren-chaos show smoke              what a scenario does; also: show partition, show work, show lost
 
@@ -15,6 +16,7 @@ consumes through all of them, injects faults, and checks each message in the end
 import argparse
 import dataclasses
 import json
+import math
 import os
 import pathlib
 import random
@@ -119,10 +121,10 @@ def show_one(name):
 # ---- run
 
 
-def run_case(case, programs):
+def run_case(case, programs, lasts=None):
     began, trouble, outcome, started = time.time(), None, Outcome(), True
     try:
-        outcome = case.play(programs)
+        outcome = case.play(programs, lasts) if lasts else case.play(programs)
     except Failed as failure:
         trouble, started = str(failure), not isinstance(failure, NotStarted)
     return {"scenario": case.name, "title": case.title, "about": "",
@@ -219,7 +221,7 @@ def _durations(options, chosen):
     left = sum(each.weight for each in chosen if isinstance(each, scenario.Scenario))
     for each in chosen:
         if isinstance(each, selection.Case):
-            yield each, None
+            yield each, each.lasts and (options.lasts or min(each.lasts, (options.within or math.inf) / 20))
             continue
         lasts = options.lasts or each.schedule.lasts
         if options.within:
@@ -233,7 +235,8 @@ def _durations(options, chosen):
 def _play(each, options, lasts):
     """Yields the report of a case, or those of a scenario with each broker."""
     if isinstance(each, selection.Case):
-        yield run_case(each, options.bin) | {"command": f"warren-chaos run {each.name}"}
+        length = f" --for {lasts:.0f}s" if lasts else ""
+        yield run_case(each, options.bin, lasts) | {"command": f"warren-chaos run {each.name}{length}"}
         return
     seed = random.randrange(1 << 32) if options.seed is None else options.seed
     brokers = ["warren", *([options.against] if options.against else [])]

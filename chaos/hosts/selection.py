@@ -19,6 +19,11 @@ class Case:
     play: object
     title: str
 
+    @property
+    def lasts(self):
+        """The default length in seconds, if play() takes a length; otherwise None."""
+        return getattr(self.play, "lasts", None)
+
 
 def case(name):
     if name in planted.ALL:

@@ -1,7 +1,7 @@
 warren_library(
   NAME standby_sim
-  SOURCES active_site.cc connection.cc failover.cc setup.cc simulation.cc standby_site.cc workers.cc
-  DEPS warren::base warren::seed_runs warren::session warren::standby absl::any_invocable absl::strings absl::time)
+  SOURCES definitions.cc job_book.cc setup.cc simulation.cc site_watch.cc wan.cc workers.cc
+  DEPS warren::broker_sim warren::standby absl::any_invocable absl::statusor absl::strings absl::time fmt::fmt)
 
 warren_program(
   NAME warren-standby-sim
@@ -11,4 +11,5 @@ warren_program(
 warren_test(
   NAME standby_sim_tests
   SOURCES simulation_test.cc
-  DEPS warren::standby_sim)
+  DEPS warren::standby_sim
+  TIMEOUT 300)

@@ -1,53 +1,102 @@
 #include "chaos/standby/setup.h"
 
-#include <vector>
-
-#include "absl/strings/str_cat.h"
+#include <algorithm>
 
 #include "base/rng.h"
 #include "chaos/seed_runs/draw.h"
+#include "fmt/format.h"
 
 namespace warren::standby_sim {
+namespace {
+
+using seed_runs::DrawBetween;
+using seed_runs::DrawOneOf;
+
+constexpr uint64_t kStream = 0x53'5441'4E44'4259;  // Differs from that of a cluster's setup.
+
+broker_sim::BrokerSetup DrawSite(base::Rng& rng, bool may_lose) {
+  broker_sim::BrokerSetup site = broker_sim::DrawSetup(rng.Next());
+  if (rng.OneIn(6)) {
+    site.nodes = 1;
+    site.move_every = Duration(0);
+  }
+  if (may_lose || site.nodes == 1) {
+    site.partitions = {};
+    site.partitions.mode = cluster::PartitionMode::kPauseMinority;
+  }
+  const auto first_loss = static_cast<size_t>(node_sim::FaultKind::kBitFlip);
+  if (!may_lose) std::fill(site.every.begin() + first_loss, site.every.end(), Duration(0));
+  // If both sites always had all their faults, there would be few cuts.
+  const int64_t calmness = DrawOneOf<int64_t>(rng, {0, 1, 2, 4});
+  for (Duration& every : site.every) every *= calmness;
+  site.broker.recent_entries_bytes = DrawOneOf<size_t>(rng, {4000, 40'000, 1'000'000, 1'000'000});
+  if (rng.OneIn(2)) {
+    site.broker.flows.patience = absl::Milliseconds(rng.Between(500, 4000));
+    site.broker.flows.grace = site.broker.flows.patience / 2;
+  }
+  return site;
+}
+
+int64_t InMs(Duration duration) { return duration.count() / 1000; }
+
+}  // namespace
+
+void StandbySetup::Plant(standby::PlantedBug bug) {
+  for (broker_sim::BrokerSetup& site : sites) site.broker.flows.planted_bug = bug;
+  if (bug != standby::PlantedBug::kLimitsKept) return;
+  // It shows only in a failover with full queues, which few seeds select.
+  max_length = 3;
+  work_time = Milliseconds(200);
+  confirms_in_both = false;
+  promotions.assign(3, {.after = Seconds(1), .is_forced = true});
+  for (broker_sim::BrokerSetup& site : sites) site.act_every = Milliseconds(20);
+}
 
 StandbySetup DrawSetup(uint64_t seed) {
-  using seed_runs::DrawOneOf;
-  base::Rng rng(seed);
-  const auto milliseconds = [&rng](const std::vector<int64_t>& choices) {
-    return seed_runs::Milliseconds(DrawOneOf(rng, choices));
-  };
-  return {.seed = seed,
-          .length = seed_runs::Seconds(10),
-          .nodes = DrawOneOf<size_t>(rng, {3, 3, 5}),
-          .recent_bytes = DrawOneOf<size_t>(rng, {1000, 5000, 50'000, 1'000'000}),
-          .work_time = milliseconds({2, 10, 100}),
-          .follower_lag = milliseconds({5, 30, 300}),
-          .has_length_limit = rng.OneIn(3),
-          .has_dead_letters = rng.OneIn(3),
-          .detour_life = milliseconds({0, 50, 200, 1000}),
-          .poll_interval = milliseconds({5, 50, 200}),
-          .read_time = milliseconds({2, 2, 40}),
-          .patience = milliseconds({500, 3000, 30'000}),
-          .link_delay = milliseconds({1, 25, 150}),
-          .link_bytes_per_second = DrawOneOf<uint64_t>(rng, {30'000, 100'000, 10'000'000}),
-          .piece_bytes = DrawOneOf<size_t>(rng, {300, 2000, 100'000}),
-          .record_interval = milliseconds({1, 100, 1000}),
-          .source_faults = milliseconds({0, 200, 1000}),
-          .link_breaks = milliseconds({0, 500, 3000}),
-          .standby_faults = milliseconds({0, 500, 3000})};
+  base::Rng rng(seed, kStream);
+  StandbySetup setup;
+  const bool may_lose = rng.OneIn(2);
+  for (broker_sim::BrokerSetup& site : setup.sites) site = DrawSite(rng, may_lose);
+  setup.wan = {.delay = Milliseconds(DrawOneOf<int64_t>(rng, {2, 25, 150})),
+               .bytes_per_second = DrawOneOf<uint64_t>(rng, {50'000, 200'000, 10'000'000}),
+               .fault_every = Milliseconds(DrawOneOf<int64_t>(rng, {0, 1500, 5000})),
+               .refused_one_in = DrawOneOf<uint64_t>(rng, {0, 3})};
+  setup.chain = {"quorum-0", setup.MayLose() ? "quorum-1" : "classic-0", "quorum-2", "results"};
+  setup.confirms_in_both = rng.OneIn(3);
+  setup.has_delays = rng.OneIn(3);
+  if (rng.OneIn(3)) setup.max_length = 3;
+  setup.work_time = Milliseconds(DrawOneOf<int64_t>(rng, {1, 20, 200}));
+  setup.change_every = DrawBetween(rng, Milliseconds(200), Seconds(3));
+  setup.backlog = DrawBetween(rng, Duration(0), Seconds(2));
+  setup.chaos = DrawBetween(rng, Seconds(10), Seconds(25));
+  for (uint64_t count = rng.Between(1, 3); count > 0; --count) {
+    setup.promotions.push_back(
+        {.after = DrawBetween(rng, Seconds(1), Seconds(8)), .is_forced = rng.OneIn(2)});
+  }
+  setup.ends_with_switchover = rng.OneIn(3);
+  return setup;
 }
 
 std::string Describe(const StandbySetup& setup) {
-  const auto ms = [](Duration duration) { return absl::StrCat(duration.count() / 1000, " ms"); };
-  return absl::StrCat(
-      setup.nodes, " nodes with ", setup.recent_bytes, " recent bytes; followers lag ",
-      ms(setup.follower_lag), "; work takes ", ms(setup.work_time),
-      setup.has_length_limit ? "; a length limit" : "",
-      setup.has_dead_letters ? "; dead letters" : "", "; detours live ", ms(setup.detour_life),
-      "\npolls every ", ms(setup.poll_interval), ", reads take ", ms(setup.read_time),
-      ", patience ", ms(setup.patience), ", pieces of ", setup.piece_bytes,
-      " bytes, records every ", ms(setup.record_interval), "; link ", ms(setup.link_delay), " and ",
-      setup.link_bytes_per_second, " bytes/s\nfaults: source every ", ms(setup.source_faults),
-      ", link ", ms(setup.link_breaks), ", standby ", ms(setup.standby_faults), "\n");
+  std::string text;
+  for (const Side side : kSides) {
+    const broker::BrokerConfig& broker = setup.sites[side].broker;
+    text += fmt::format("site {}: {} recent bytes, patience {}\n{}", kSideNames[side],
+                        broker.recent_entries_bytes, absl::FormatDuration(broker.flows.patience),
+                        broker_sim::Describe(setup.sites[side]));
+  }
+  text += fmt::format(
+      "link: {} ms, {} bytes/s, a fault every {} ms\nwork: {} ms, through {}{}{}{}\n"
+      "for {} ms:",
+      InMs(setup.wan.delay), setup.wan.bytes_per_second, InMs(setup.wan.fault_every),
+      InMs(setup.work_time), setup.chain[1], setup.confirms_in_both ? ", confirms in both" : "",
+      setup.has_delays ? ", delays" : "", setup.max_length ? ", a length limit" : "",
+      InMs(setup.chaos));
+  for (const Promotion& each : setup.promotions) {
+    text += fmt::format(" {} after {} ms,", each.is_forced ? "failover" : "switchover",
+                        InMs(each.after));
+  }
+  return text + (setup.ends_with_switchover ? " a switchover at the end\n" : " no more\n");
 }
 
 }  // namespace warren::standby_sim

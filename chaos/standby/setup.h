@@ -1,45 +1,66 @@
-// StandbySetup: everything that a seed decides before a run.
+// The setup of a run with two sites.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
-#include "chaos/seed_runs/time.h"
-#include "standby/planted_bug.h"
+#include "chaos/broker/setup.h"
 
 namespace warren::standby_sim {
 
-using seed_runs::Duration;
+using broker_sim::Duration;
+using broker_sim::Milliseconds;
+using broker_sim::Node;
+using broker_sim::NodeId;
+using broker_sim::Seconds;
+using broker_sim::Time;
+
+// 0 is site A, which is active first, and 1 is site B.
+using Side = size_t;
+inline constexpr std::array<Side, 2> kSides = {0, 1};
+inline constexpr std::array<const char*, 2> kSideNames = {"A", "B"};
+constexpr Side OtherSide(Side side) { return 1 - side; }
+
+// A job is published to three queues in turn, and then to a stream.
+inline constexpr size_t kStages = 4;
+using Chain = std::array<std::string, kStages>;
+
+struct WanSetup {
+  Duration delay = Milliseconds(25);
+  uint64_t bytes_per_second = 1'000'000;  // Of each direction of a connection.
+  Duration fault_every{0};                // Mean time between stalls and breaks; 0: never.
+  uint64_t refused_one_in = 0;            // Of new connections; 0: none.
+};
+
+struct Promotion {
+  Duration after;  // Since the faults have begun, or the previous promotion has ended.
+  bool is_forced = false;
+};
 
 struct StandbySetup {
-  uint64_t seed = 0;
-  Duration length{0};  // Of the work and the faults.
+  std::array<broker_sim::BrokerSetup, 2> sites;
+  WanSetup wan;
 
-  // The active cluster.
-  size_t nodes = 3;
-  size_t recent_bytes = 0;  // For standby::RecentEntries.
-  Duration work_time{0};    // The longest time that a worker needs for a message.
-  Duration follower_lag{0};
-  bool has_length_limit = false;
-  bool has_dead_letters = false;
-  Duration detour_life{0};  // Of a queue between the first two; 0 if there is none.
+  Chain chain;
+  bool confirms_in_both = false;
+  bool has_delays = false;             // In the second queue.
+  std::optional<int64_t> max_length;   // Of the first and third queue, which refuse messages.
+  Duration work_time{0};               // The mean time that a worker needs for a job.
+  Duration change_every = Seconds(1);  // Mean time between two changes of definitions.
 
-  // The flow.
-  Duration poll_interval{0};
-  Duration read_time{0};
-  Duration patience{0};
-  Duration link_delay{0};
-  uint64_t link_bytes_per_second = 0;
-  size_t piece_bytes = 0;
-  Duration record_interval{0};
+  Duration backlog{0};  // For this time, the first site works before the sites are paired.
+  Duration chaos = Seconds(10);
+  std::vector<Promotion> promotions;  // During the faults, as far as their time suffices.
+  bool ends_with_switchover = false;  // After the faults.
+  bool watches_cuts = true;           // False: only clients notice that work is lost.
 
-  // Mean times between faults; 0 for never.
-  Duration source_faults{0};
-  Duration link_breaks{0};
-  Duration standby_faults{0};
-
-  standby::PlantedBug bug = standby::PlantedBug::kNone;
+  void Plant(standby::PlantedBug bug);
+  // Whether a node may lose synced data. No queue may be classic then.
+  bool MayLose() const { return sites[0].MayLose() || sites[1].MayLose(); }
 };
 
 StandbySetup DrawSetup(uint64_t seed);

@@ -1,4 +1,4 @@
-// Simulate(): one run of the flow between an active site and its standby.
+// Simulate(): one run of two sites with switchovers and failovers.
 #pragma once
 
 #include "chaos/seed_runs/seed_program.h"
@@ -6,8 +6,7 @@
 
 namespace warren::standby_sim {
 
-// Workers run while both sites and the link have faults. A failover is tried at random moments.
-// Then the faults and the workers stop, and the standby must become equal to the active site.
+// The rules are in docs/simulator.md.
 seed_runs::SeedResult Simulate(const StandbySetup& setup,
                                const seed_runs::SeedTrace& trace = nullptr);
 

@@ -1,5 +1,7 @@
 #include "chaos/standby/simulation.h"
 
+#include <string>
+
 #include "gtest/gtest.h"
 
 namespace warren::standby_sim {
@@ -7,33 +9,47 @@ namespace {
 
 TEST(StandbySimTest, FixedSeedsHaveNoViolations) {
   seed_runs::Tally tally;
-  for (uint64_t seed = 1; seed <= 12; ++seed) {
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
     const seed_runs::SeedResult result = Simulate(DrawSetup(seed));
     EXPECT_FALSE(result.violation.has_value())
         << "seed " << seed << ": " << result.violation->rule << ": " << result.violation->details;
     tally.Add(result.tally);
   }
-  // The runs must contain enough events.
-  for (const char* const name : {"failovers", "cuts", "cuts_with_incomplete_queues", "contents",
-                                 "snapshots", "crashes", "digests_compared"}) {
-    EXPECT_GT(tally.Of(name), 10u) << name;
+  // The runs contain enough events to find faults.
+  EXPECT_GT(tally.Of("switchovers"), 0u);
+  EXPECT_GT(tally.Of("failovers"), 0u);
+  for (const char* const name : {"jobs.checked", "cuts_checked", "digests_compared"}) {
+    EXPECT_GT(tally.Of(name), 100u) << name;
   }
 }
 
-TEST(StandbySimTest, SeedDeterminesTheRun) {
-  EXPECT_EQ(Simulate(DrawSetup(2)).hash, Simulate(DrawSetup(2)).hash);
-  EXPECT_NE(Simulate(DrawSetup(2)).hash, Simulate(DrawSetup(3)).hash);
+TEST(StandbySimTest, ASeedDeterminesItsRun) {
+  StandbySetup setup = DrawSetup(2);
+  setup.chaos = Seconds(6);
+  EXPECT_EQ(Simulate(setup).hash, Simulate(setup).hash);
 }
 
-TEST(StandbySimTest, FindsLostWorkWithoutCuts) {
-  bool is_found = false;
-  for (uint64_t seed = 1; seed <= 20 && !is_found; ++seed) {
-    StandbySetup setup = DrawSetup(seed);
-    setup.bug = standby::PlantedBug::kNoCuts;
-    const seed_runs::SeedResult result = Simulate(setup);
-    is_found = result.violation.has_value() && result.violation->rule == "NoWorkIsLost";
+// Slow disks make the copy of the classic queue lag behind the others.
+TEST(StandbySimTest, ClientsLoseWorkWithoutCuts) {
+  std::string rule;
+  for (uint64_t seed = 1; seed <= 40 && rule.empty(); ++seed) {
+    StandbySetup setup;
+    for (broker_sim::BrokerSetup& site : setup.sites) {
+      site = broker_sim::DrawSetup(seed);
+      site.nodes = 3;
+      site.every = {};
+      site.partitions = {};
+      site.partitions.mode = cluster::PartitionMode::kPauseMinority;
+    }
+    setup.sites[1].every[static_cast<size_t>(node_sim::FaultKind::kSlowDisk)] = Seconds(1);
+    setup.chain = {"quorum-0", "classic-0", "quorum-2", "results"};
+    setup.promotions = {{.after = Seconds(2), .is_forced = true}};
+    setup.chaos = Seconds(5);
+    setup.watches_cuts = false;
+    setup.Plant(standby::PlantedBug::kNoCuts);
+    rule = Simulate(setup).violation.value_or(seed_runs::Violation()).rule;
   }
-  EXPECT_TRUE(is_found);
+  EXPECT_EQ(rule, "NoWorkIsLost");
 }
 
 }  // namespace

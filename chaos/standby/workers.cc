@@ -1,173 +1,218 @@
 #include "chaos/standby/workers.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
+#include <string>
 #include <utility>
 
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
-
-#include "replication/session/queue_entry.h"
+#include "amqp/properties.h"
+#include "amqp/table.h"
+#include "chaos/standby/definitions.h"
+#include "fmt/format.h"
 
 namespace warren::standby_sim {
 namespace {
 
-constexpr queue::SessionId kSession(1);
-constexpr queue::SessionEpoch kEpoch(1);
-constexpr queue::ConsumerNumber kConsumer(1);
+using broker_sim::ReceivedMessage;
+using broker_sim::World;
+
+constexpr size_t kUnconfirmedMax = 50;
+
+void IgnoreReply(const amqp::Method&) {}
+
+struct Ground {
+  const StandbySetup& setup;
+  Side side;
+  World* world;
+  JobBook& book;
+};
+
+class SiteUser : public broker_sim::User {
+ public:
+  explicit SiteUser(const Ground& ground)
+      : User(ground.world, ground.world->users().size()), ground_(ground) {}
+  std::string Describe() const override { return fmt::format("user {} waits", number_); }
+  void OnConsumerCancelled() override { Reconnect(); }
+
+ protected:
+  const Ground ground_;
+};
+
+// Publishes to one stage. In stage 0 it makes the jobs, and otherwise takes them from the previous.
+class Worker final : public SiteUser {
+ public:
+  Worker(const Ground& ground, size_t stage) : SiteUser(ground), stage_(stage) {}
+
+  bool IsDone() const override { return unconfirmed_.empty(); }
+
+  void OnOpen() override {
+    client_.Call(amqp::ConfirmSelect{}, IgnoreReply);
+    if (stage_ == 0) return Produce();
+    client_.Call(amqp::BasicQos{.prefetch_count = static_cast<uint16_t>(rng_.Between(5, 50))},
+                 IgnoreReply);
+    client_.Call(amqp::BasicConsume{.queue = ground_.setup.chain[stage_ - 1]}, IgnoreReply);
+  }
+
+  void OnLost() override {
+    unconfirmed_.clear();
+    User::OnLost();
+  }
+
+  void OnMessage(const ReceivedMessage& message) override {
+    const std::optional<MessageId> id = ground_.book.Deliver(stage_ - 1, message.body);
+    if (id) PublishAfter(ground_.setup.work_time, ground_.book.JobOf(*id), message.tag);
+  }
+
+  void OnConfirm(uint64_t last, bool multiple, bool is_stored) override {
+    const auto first = multiple ? unconfirmed_.begin() : unconfirmed_.lower_bound(last);
+    const auto end = unconfirmed_.upper_bound(last);
+    for (auto at = first; at != end; ++at) {
+      const auto [id, tag] = at->second;
+      if (is_stored) ground_.book.Confirm(ground_.side, id);
+      if (stage_ == 0) continue;
+      if (is_stored) client_.Tell(amqp::BasicAck{.delivery_tag = tag});
+      if (!is_stored) PublishAfter(Milliseconds(200), ground_.book.JobOf(id), tag);
+    }
+    unconfirmed_.erase(first, end);
+  }
+
+ private:
+  void Produce() {
+    if (is_finishing_) return;
+    ActLater([this] { Produce(); });
+    if (unconfirmed_.size() >= kUnconfirmedMax) return;
+    for (uint64_t count = rng_.Between(1, 2); count > 0; --count) {
+      Publish(ground_.book.NewJob(ground_.side, ConfirmsInBoth()), /*tag=*/0);
+    }
+  }
+
+  bool ConfirmsInBoth() const {
+    return ground_.setup.confirms_in_both &&
+           std::ranges::all_of(world_->nodes(), [this](const auto& node) {
+             const auto process = world_->ProcessOn(node->id());
+             return process == nullptr ||
+                    process->core().publisher().Get()->site().WaitsForStandby();
+           });
+  }
+
+  void PublishAfter(Duration delay, JobId job, uint64_t tag) {
+    Later(delay, [this, job, tag] { Publish(job, tag); });
+  }
+
+  void Publish(JobId job, uint64_t tag) {
+    const size_t padding = rng_.Below(rng_.OneIn(50) ? 6000 : 100);
+    const MessageId id = ground_.book.Publish(ground_.side, job, stage_, padding);
+    amqp::BasicPublish method{.routing_key = ground_.setup.chain[stage_]};
+    amqp::Properties properties;
+    properties.delivery_mode = amqp::kPersistent;
+    if (stage_ == 1 && ground_.setup.has_delays) {
+      method.exchange = kDelayingExchange;
+      properties.headers = amqp::Table{{"x-delay", static_cast<int64_t>(rng_.Below(1500))}};
+    }
+    unconfirmed_[client_.Publish(method, properties, ground_.book.BodyOf(id))] = {id, tag};
+  }
+
+  const size_t stage_;
+  std::map<uint64_t, std::pair<MessageId, uint64_t>> unconfirmed_;  // With the tags to acknowledge.
+};
+
+class Reader final : public SiteUser {
+ public:
+  using SiteUser::SiteUser;
+
+  void OnOpen() override {
+    read_.clear();
+    const std::string arguments = amqp::EncodeTable({{"x-stream-offset", "first"}});
+    client_.Call(amqp::BasicQos{.prefetch_count = 4 * kAckEvery}, IgnoreReply);
+    client_.Call(amqp::BasicConsume{.queue = ground_.setup.chain.back(),
+                                    .arguments = amqp::TableView(arguments)},
+                 IgnoreReply);
+  }
+
+  void OnMessage(const ReceivedMessage& message) override {
+    const std::optional<MessageId> id = ground_.book.Deliver(kStages - 1, message.body);
+    if (!id) return;
+    const amqp::Properties properties = amqp::Properties::DecodeValid(message.properties);
+    const auto offset =
+        static_cast<uint64_t>(*properties.headers->Find("x-stream-offset")->AsInteger());
+    const size_t expected = read_.size();
+    if (offset != expected || !read_.insert(*id).second) {
+      world_->timeline().Violated(
+          "StreamHasNoGapsOrDuplicates",
+          fmt::format("message {} has offset {}, after {} others", *id, offset, expected));
+    }
+    ground_.book.ReadResult(ground_.side, offset, *id);
+    if (message.tag % kAckEvery == 0)
+      client_.Tell(amqp::BasicAck{.delivery_tag = message.tag, .multiple = true});
+  }
+
+ private:
+  static constexpr uint16_t kAckEvery = 50;
+  std::set<MessageId> read_;
+};
+
+// Only the digests and the definitions show what becomes of these queues.
+class Declarer final : public SiteUser {
+ public:
+  using SiteUser::SiteUser;
+  void OnOpen() override { ChangeLater(); }
+
+ private:
+  void ChangeLater() {
+    Later(ground_.setup.change_every, [this] {
+      if (is_finishing_) return;
+      const std::string name = fmt::format("extra-{}", rng_.Below(3));
+      client_.Call(amqp::QueueDelete{.queue = name}, [this, name](const amqp::Method&) {
+        rng_.OneIn(3) ? ChangeLater() : Declare(name);
+      });
+    });
+  }
+
+  amqp::Table DrawArguments() {
+    switch (rng_.Below(ground_.setup.MayLose() ? 3 : 5)) {
+      case 0:
+        return {{"x-queue-type", "stream"},
+                {"x-max-length-bytes", 3000},
+                {"x-stream-max-segment-size-bytes", 1000}};
+      case 1:
+        return {{"x-queue-type", "quorum"}, {"x-max-length", 5}};
+      case 2:
+        return {{"x-queue-type", "quorum"},
+                {"x-message-ttl", 500},
+                {"x-dead-letter-exchange", broker_sim::kByKey}};
+      case 3:
+        return {{"x-max-priority", 3}, {"x-expires", 3000}};
+      default:
+        return {};
+    }
+  }
+
+  void Declare(const std::string& name) {
+    const std::string arguments = amqp::EncodeTable(DrawArguments());
+    client_.Call(
+        amqp::QueueDeclare{.queue = name, .durable = true, .arguments = amqp::TableView(arguments)},
+        IgnoreReply);
+    client_.Call(amqp::QueueBind{.queue = name, .exchange = "amq.fanout"},
+                 [this](const amqp::Method&) { Fill(rng_.Below(8)); });
+  }
+
+  void Fill(uint64_t messages) {
+    if (messages == 0) return ChangeLater();
+    client_.Publish("amq.fanout", "", std::string(rng_.Below(600), '.'));
+    ActLater([this, messages] { Fill(messages - 1); });
+  }
+};
 
 }  // namespace
 
-std::optional<size_t> JobIn(const raft::Entry& entry, uint32_t slot) {
-  replication::QueueEntry opened;
-  size_t job = 0;
-  const bool is_valid = opened.Open(entry.payload).ok() && slot < opened.slots() &&
-                        absl::SimpleAtoi(std::string(opened.Content(slot).view()), &job);
-  return is_valid ? std::optional(job) : std::nullopt;
-}
-
-Workers::Workers(Run* run, ActiveSite* site) : run_(*run), site_(*site) {
-  third_ = AddStage({}, GroupId());
-  queue::QueueConfig config;
-  config.overflow = queue::Overflow::kRejectPublish;
-  if (run_.setup.has_length_limit) config.max_length = 5;
-  if (run_.setup.has_dead_letters) config.dead_letter = queue::DeadLetterStrategy::kAtLeastOnce;
-  second_ = AddStage(config, third_);
-  first_ = AddStage({}, second_);
-  site_.Create({}, 3);  // Stays idle.
-  run_.Repeat(Milliseconds(40), [this] { Produce(); });
-  run_.Repeat(run_.setup.detour_life, [this] { ReplaceDetour(); });
-  run_.Repeat(Seconds(2), [this] {
-    const auto id = seed_runs::DrawOneOf<GroupId>(run_.rng, {first_, second_, third_});
-    stages_.at(id).paused_until = run_.timeline.now() + run_.UpTo(Seconds(2));
-  });
-}
-
-GroupId Workers::AddStage(const queue::QueueConfig& config, GroupId next) {
-  const GroupId id = site_.Create(config, run_.rng.OneIn(4) ? 1 : 3);
-  stages_.emplace(id, Stage{.next = next});
-  if (!site_.IsAvailable(id)) {
-    site_.Delete(id);  // The declaration has failed.
-    return GroupId();
+void AddWorkers(const StandbySetup& setup, Side side, World* world, JobBook* book) {
+  const Ground ground{setup, side, world, *book};
+  for (size_t stage = 0; stage < kStages; ++stage) {
+    world->Add(std::make_unique<Worker>(ground, stage));
   }
-  Commit(id, queue::AttachSession{kSession, kEpoch, {}});
-  Commit(id, queue::AttachConsumer{
-                 .stamp = NextStamp(id), .consumer = kConsumer, .prefetch = 8, .timeout = 0});
-  return id;
-}
-
-void Workers::ReplaceDetour() {
-  const GroupId old = std::exchange(detour_, AddStage({}, second_));
-  if (old != GroupId()) DeleteWhenEmpty(old);
-}
-
-void Workers::DeleteWhenEmpty(GroupId id) {
-  if (stages_.at(id).jobs == 0) return site_.Delete(id);
-  if (!is_stopped_) run_.In(Milliseconds(2), [this, id] { DeleteWhenEmpty(id); });
-}
-
-// ---- Jobs ---------------------------------------------------------------------------------------
-
-void Workers::Produce() {
-  std::vector<size_t> batch(run_.rng.Between(1, 3));
-  for (size_t& job : batch) {
-    job = jobs_.size();
-    jobs_.emplace_back();
-  }
-  stages_.at(first_).jobs += batch.size();
-  Publish(first_, batch, [this, batch] {
-    for (const size_t job : batch) jobs_[job].confirmed = run_.Now();
-  });
-}
-
-void Workers::Publish(GroupId id, std::vector<size_t> jobs, Run::Action confirmed) {
-  WhenAvailable(id, [this, id, jobs = std::move(jobs), done = std::move(confirmed)]() mutable {
-    const queue::Publish publish{NextStamp(id), std::vector<queue::NewMessage>(jobs.size())};
-    const queue::EntryIndex entry(site_.queues().at(id).last().value() + 1);
-    std::vector<base::BytesChain> contents;
-    contents.reserve(jobs.size());
-    for (const size_t job : jobs) contents.emplace_back(base::Bytes::Adopt(absl::StrCat(job)));
-    // Only batches of one message meet a limit.
-    const bool is_refused = !Commit(id, publish, contents).refused.empty();
-    for (uint32_t slot = 0; slot < jobs.size(); ++slot) {
-      stages_.at(id).messages[{entry, slot}].is_refused = is_refused;
-      jobs_[jobs[slot]].queues.insert(id);
-    }
-    if (run_.rng.OneIn(30)) Commit(id, publish, contents);  // As after a change of leader.
-    if (!is_refused) return run_.Within(Milliseconds(2), std::move(done));
-    run_.Within(Milliseconds(200), [this, id, jobs, done = std::move(done)]() mutable {
-      Publish(id, jobs, std::move(done));
-    });
-  });
-}
-
-void Workers::OnDelivered(const Task& task) {
-  if (!UsesDeadLetters(task.queue)) return Process(task);
-  WhenAvailable(task.queue, [this, task] { Settle(task, queue::Verdict::kDeadLetter); });
-}
-
-void Workers::Process(const Task& task) {
-  const raft::Entry& entry = site_.queues().at(task.queue).At(Index(task.position.entry.value()));
-  const size_t job = *JobIn(entry, task.position.slot);
-  GroupId next = stages_.at(task.queue).next;
-  if (next == GroupId()) return Remove(task, job);
-  if (task.queue == first_ && detour_ != GroupId() && run_.rng.OneIn(2)) next = detour_;
-  ++stages_.at(next).jobs;
-  Publish(next, {job}, [this, task, job] { Remove(task, job); });
-}
-
-void Workers::Remove(const Task& task, size_t job) {
-  WhenAvailable(task.queue, [this, task, job] {
-    if (UsesDeadLetters(task.queue)) {
-      Commit(task.queue, queue::ConfirmDeadLetters{{{task.key, task.key}}, {}});
-    } else {
-      Settle(task, queue::Verdict::kSettle);
-    }
-    const Index index = site_.queues().at(task.queue).last();
-    stages_.at(task.queue).messages.at(task.position).removed = index;
-    --stages_.at(task.queue).jobs;
-    if (task.queue == third_) jobs_[job].done = index;
-  });
-}
-
-// ---- Commands -----------------------------------------------------------------------------------
-
-void Workers::Settle(const Task& task, queue::Verdict verdict) {
-  Commit(task.queue,
-         queue::Settle{NextStamp(task.queue), {{kConsumer, verdict, {task.key, task.key}, {}}}});
-}
-
-void Workers::WhenAvailable(GroupId id, Run::Action action) {
-  if (is_stopped_) return;
-  if (site_.IsAvailable(id)) return action();
-  run_.In(Milliseconds(20), [this, id, action = std::move(action)]() mutable {
-    WhenAvailable(id, std::move(action));
-  });
-}
-
-queue::Stamp Workers::NextStamp(GroupId id) {
-  queue::SessionNumber& number = stages_.at(id).number;
-  number = number + 1;
-  return {kSession, kEpoch, number, number - 1};
-}
-
-queue::Effects Workers::Commit(GroupId id, const queue::Command& command,
-                               std::span<const base::BytesChain> contents) {
-  queue::Effects effects = site_.Commit(id, command, contents);
-  const Duration pause = std::max(Duration(0), stages_.at(id).paused_until - run_.timeline.now());
-  for (const queue::DeliveredRange& range : effects.delivered) {
-    for (uint32_t i = 0; i < range.keys.size(); ++i) {
-      const Task task{id, range.keys.first + i,
-                      range.one_per_entry
-                          ? queue::Position{range.first.entry + i, range.first.slot}
-                          : queue::Position{range.first.entry, range.first.slot + i}};
-      run_.In(pause + run_.Delay(run_.setup.work_time), [this, task] { OnDelivered(task); });
-    }
-  }
-  for (const queue::DeadLetter& letter : effects.dead_letters) {
-    const Task task{id, letter.key, letter.position};
-    run_.Within(Milliseconds(2), [this, task] { Process(task); });
-  }
-  return effects;
+  world->Add(std::make_unique<Reader>(ground));
+  world->Add(std::make_unique<Declarer>(ground));
 }
 
 }  // namespace warren::standby_sim

@@ -1,12 +1,15 @@
 #include <chrono>
 #include <thread>
 
+#include "absl/strings/str_cat.h"
+
 #include "cli/building.h"
 #include "cli/preview.h"
 #include "cli/status_json.h"
 #include "cli/status_text.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"
+#include "proto/standby_admin.grpc.pb.h"
 
 namespace warren::cli {
 namespace {
@@ -21,6 +24,12 @@ absl::Status ShowClusterStatus(Call& call) {
       call.node().Ask(&Nodes::GetClusterStatus, admin::v1::GetClusterStatusRequest(), &status));
   if (call.output().WritesText()) {
     call.output().Write(ClusterStatusText(call.node().ToText(), status));
+    admin::v1::StandbyStatus pair;  // An older node does not know the call.
+    const auto get = &admin::v1::StandbyAdmin::Stub::GetStandby;
+    if (call.node().Ask(get, admin::v1::StandbyRequest(), &pair).ok() && pair.has_epoch()) {
+      call.output().Write(absl::StrCat("\nStandby\n\nRole of this site: ", pair.role(), "\n",
+                                       pair.summary(), "\n"));
+    }
   } else if (call.output().WritesJson()) {
     call.output().Write(ClusterStatusJson(status));
   } else {

@@ -84,8 +84,8 @@ std::vector<Command> ProcessCommands() {
        .is_harmful = true,
        .run = StopProcess},
       {.name = "await_startup",
-       .help = "Wait until clients can connect to the node, or could without maintenance mode and "
-               "suspended listeners. The node may be started later.",
+       .help = "Wait until clients can connect to the node, or could without maintenance mode, "
+               "suspended listeners and the role of a standby. The node may be started later.",
        .arguments = {{"pid-file", "accepted and ignored", Count::kOptional}},
        .options = {{"pid", "number", "accepted and ignored", 'P'}},
        .aliases = {"wait"},

@@ -11,6 +11,7 @@
 #include "cli/port_probe.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"
+#include "proto/standby_admin.grpc.pb.h"
 
 namespace warren::cli {
 namespace {
@@ -26,11 +27,15 @@ absl::Status Ping(Call& call) {
 absl::Status CheckRunning(Call& call) {
   admin::v1::Pong pong;
   WARREN_RETURN_IF_ERROR(call.node().Ask(&Nodes::Ping, admin::v1::PingRequest(), &pong));
-  if (!pong.ready()) {
-    return absl::UnavailableError(
-        absl::StrCat("node ", pong.node(), " accepts no clients: ", pong.why_not_ready()));
-  }
-  call.output().Remark(absl::StrCat("node ", pong.node(), " accepts clients"));
+  const std::string text = absl::StrCat(
+      "node ", pong.node(),
+      pong.ready() ? " accepts clients" : " accepts no clients: ", pong.why_not_ready());
+  // The nodes of a standby run, although they refuse clients.
+  admin::v1::StandbyReply reply;
+  const auto check = &admin::v1::StandbyAdmin::Stub::CheckOperable;
+  if (!pong.ready() && !call.node().Ask(check, admin::v1::StandbyRequest(), &reply).ok())
+    return absl::UnavailableError(text);
+  call.output().Remark(text);
   return absl::OkStatus();
 }
 
@@ -49,7 +54,11 @@ absl::Status CheckAlarms(Call& call, AlarmScope scope) {
   WARREN_RETURN_IF_ERROR(call.node().Read(
       &Nodes::ListAlarms, admin::v1::ListAlarmsRequest(), [&](const admin::v1::Alarm& alarm) {
         if (scope == AlarmScope::kNode && alarm.node() != call.node().ToText()) return;
-        alarms.push_back(absl::StrCat("node ", alarm.node(), " is low on ", alarm.resource()));
+        alarms.push_back(
+            absl::StrCat("node ", alarm.node(),
+                         alarm.resource() == "standby_lag"
+                             ? " blocks publishers, because the standby is too far behind"
+                             : " is low on " + alarm.resource()));
       }));
   if (!alarms.empty()) return absl::UnavailableError(absl::StrJoin(alarms, "; "));
   call.output().Remark(scope == AlarmScope::kNode
@@ -236,16 +245,17 @@ CommandGroup HealthCommands() {
            .aliases = {"node_health_check"},
            .run = Ping},
           {.name = "check_running",
-           .help = "Check that clients can connect to the node.",
+           .help = "Check that clients can connect to the node. On a standby, check that they "
+                   "could if it were active; see `standby check`.",
            .run = CheckRunning},
           {.name = "check_threads",
            .help = "Check that the node's event loops and the thread of its links make progress.",
            .run = CheckThreads},
           {.name = "check_local_alarms",
-           .help = "Check that this node has no memory or disk alarm.",
+           .help = "Check that this node has no alarm: memory, disk, or the lag of the standby.",
            .run = [](Call& call) { return CheckAlarms(call, AlarmScope::kNode); }},
           {.name = "check_alarms",
-           .help = "Check that no node of the cluster has a memory or disk alarm. An alarm on one "
+           .help = "Check that no node of the cluster has an alarm. An alarm on one "
                    "node blocks publishers on all nodes.",
            .run = [](Call& call) { return CheckAlarms(call, AlarmScope::kCluster); }},
           {.name = "check_if_node_is_quorum_critical",

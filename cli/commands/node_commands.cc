@@ -170,7 +170,8 @@ CommandGroup NodeCommands() {
                   return !listener.certificate().empty();
                 }),
           Lists({.name = "alarms",
-                 .help = "List active memory and disk alarms. While one is active, publishers are "
+                 .help = "List active alarms: memory, disk and standby_lag. While one is active, "
+                         "publishers are "
                          "blocked.",
                  .if_none = "no alarms"},
                 &Nodes::ListAlarms),

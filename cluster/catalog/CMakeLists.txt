@@ -11,7 +11,7 @@ warren_library(
     effective_config.cc
     exchange_arguments.cc
     exchanges.cc
-    members.cc
+    members.cc mirror.cc site.cc
     parameters.cc
     pattern.cc
     policies.cc
@@ -50,10 +50,12 @@ warren_test(
     effective_config_test.cc
     exchanges_test.cc
     members_test.cc
+    mirror_test.cc
     concurrent_changes_test.cc
     pattern_test.cc
     policies_test.cc
     queues_test.cc
+    site_test.cc
     users_test.cc
     vhosts_test.cc
   APART effective_config_test.cc

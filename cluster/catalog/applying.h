@@ -35,6 +35,13 @@ Refusal Apply(const MarkMember& command, Work& work);
 Refusal Apply(const RemoveMember& command, Work& work);
 Refusal Apply(const PlaceQueue& command, Work& work);
 
+Refusal Apply(const PutSite& command, Work& work);
+Refusal Apply(const RecordCut& command, Work& work);
+Refusal Apply(const MarkTakenOver& command, Work& work);
+// Refuses changes of definitions while the cluster serves no clients: they would be lost.
+Refusal CheckRole(const Command& command, const Site& site);
+Refusal CheckCopiesAreSupported(const State& state);
+
 Refusal Apply(const DeclareExchange& command, Work& work);
 Refusal Apply(const DeleteExchange& command, Work& work);
 

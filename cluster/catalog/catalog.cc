@@ -76,6 +76,8 @@ Catalog::~Catalog() = default;
 Outcome Catalog::Apply(const Command& command, std::vector<Change>* changes) {
   Outcome outcome;
   Work work{.state = *state_, .changes = *changes, .outcome = outcome};
+  outcome.error = CheckRole(command, *state_->site());
+  if (outcome.error) return outcome;
   outcome.error =
       std::visit([&work](const auto& each) { return cluster::Apply(each, work); }, command);
   return outcome;
@@ -96,6 +98,7 @@ void Catalog::Describe(std::vector<Change>* changes) const {
   Outcome none;
   Work work{.state = *state_, .changes = *changes, .outcome = none};
   changes->emplace_back(SettingsPut{state_->settings()});
+  if (state_->site()->version > 0) changes->emplace_back(SitePut{state_->site()});
   for (const auto& [node, member] : state_->members()) changes->emplace_back(MemberPut{member});
   for (const auto& [name, parameter] : state_->global_parameters()) {
     changes->emplace_back(GlobalParameterPut{parameter});

@@ -121,6 +121,7 @@ class Mirror {
   void On(const SettingsPut& change) {
     Put({"s"}, std::to_string(change.settings.consumer_timeout.value_or(0)));
   }
+  void On(const SitePut& /*change*/) {}
   void On(const GroupToDelete& /*change*/) {}
   void On(const ActingUser& /*change*/) {}
 

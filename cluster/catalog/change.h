@@ -84,6 +84,10 @@ struct SettingsPut {
   ClusterSettings settings;
 };
 
+struct SitePut {
+  std::shared_ptr<const Site> site;
+};
+
 struct MemberPut {
   std::shared_ptr<const MemberRecord> member;
 };
@@ -107,6 +111,6 @@ using Change =
     std::variant<QueuePut, QueueGone, ExchangePut, ExchangeGone, BindingAdded, BindingRemoved,
                  VhostPut, VhostGone, UserPut, UserGone, PermissionsChanged, PolicyPut, PolicyGone,
                  ParameterPut, ParameterGone, GlobalParameterPut, GlobalParameterGone, SettingsPut,
-                 MemberPut, MemberGone, GroupToDelete, ActingUser>;
+                 MemberPut, MemberGone, GroupToDelete, ActingUser, SitePut>;
 
 }  // namespace warren::cluster

@@ -42,6 +42,7 @@ struct DeclareQueue {
   // The id of a queue that a node has created without the catalog: see ProvisionalGroup(). If none,
   // the next free id is assigned.
   GroupId group = {};
+  std::optional<CopyOf> copy_of = {};  // Requires: kProtocolCopies.
   friend bool operator==(const DeclareQueue&, const DeclareQueue&) = default;
 };
 
@@ -238,6 +239,26 @@ struct PlaceQueue {
   friend bool operator==(const PlaceQueue&, const PlaceQueue&) = default;
 };
 
+// The next three require kProtocolCopies.
+
+// Refused unless the version is the next one, or the record is already equal.
+struct PutSite {
+  Site site;
+  friend bool operator==(const PutSite&, const PutSite&) = default;
+};
+// Refused unless the cluster is a standby in this generation. While a cluster serves no clients,
+// only batches that begin with this command can change its definitions.
+struct RecordCut {
+  uint64_t generation = 0;
+  std::optional<SiteCut> cut = {};
+  friend bool operator==(const RecordCut&, const RecordCut&) = default;
+};
+// These copies have become queues.
+struct MarkTakenOver {
+  std::vector<GroupId> groups;
+  friend bool operator==(const MarkTakenOver&, const MarkTakenOver&) = default;
+};
+
 template <typename... More>
 using OneOfCommands =
     std::variant<DeclareQueue, DeleteQueue, DeclareExchange, DeleteExchange, AddBinding,
@@ -245,7 +266,8 @@ using OneOfCommands =
                  SetUserLimits, PutPermission, ClearPermission, PutTopicPermission,
                  ClearTopicPermission, PutPolicy, DeletePolicy, PutParameter, DeleteParameter,
                  PutGlobalParameter, DeleteGlobalParameter, SetClusterSettings, ForgetGroups,
-                 DropOwner, PutMember, RemoveMember, PlaceQueue, MarkMember, More...>;
+                 DropOwner, PutMember, RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut,
+                 MarkTakenOver, More...>;
 
 using Step = OneOfCommands<>;
 

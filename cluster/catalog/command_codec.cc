@@ -27,6 +27,7 @@ void Write(const DeclareQueue& from, wire::Command* command) {
   to->set_user(from.user);
   to->set_keep_existing(from.if_exists == IfExists::kKeep);
   to->set_group(from.group.value());
+  if (from.copy_of) ToWire(*from.copy_of, to->mutable_copy_of());
 }
 
 void Write(const DeleteQueue& from, wire::Command* command) {
@@ -196,6 +197,16 @@ void Write(const PlaceQueue& from, wire::Command* command) {
   for (const NodeId member : from.expected_members) to->add_expected_members(member.value());
 }
 
+void Write(const PutSite& from, wire::Command* to) { ToWire(from.site, to->mutable_put_site()); }
+void Write(const RecordCut& from, wire::Command* to) {
+  to->mutable_record_cut()->set_generation(from.generation);
+  if (from.cut) ToWire(*from.cut, to->mutable_record_cut()->mutable_cut());
+}
+void Write(const MarkTakenOver& from, wire::Command* command) {
+  wire::MarkTakenOver* to = command->mutable_mark_taken_over();
+  for (const GroupId group : from.groups) to->add_groups(group.value());
+}
+
 void Write(const Batch& from, wire::Command* to) {
   to->mutable_batch();
   for (const Step& step : from.steps) {
@@ -222,6 +233,7 @@ DeclareQueue Read(const wire::DeclareQueue& from, WireReader* reader) {
   command.user = from.user();
   command.if_exists = Existing(from.keep_existing());
   command.group = GroupId(from.group());
+  if (from.has_copy_of()) command.copy_of = WireReader::Read(from.copy_of());
   return command;
 }
 
@@ -303,6 +315,11 @@ PlaceQueue Read(const wire::PlaceQueue& from) {
   if (from.has_chosen_group_size()) command.chosen_group_size = from.chosen_group_size();
   command.expected_members = Ids<NodeId>(from.expected_members());
   return command;
+}
+
+RecordCut Read(const wire::RecordCut& from) {
+  return {.generation = from.generation(),
+          .cut = from.has_cut() ? std::optional(WireReader::Read(from.cut())) : std::nullopt};
 }
 
 DropOwner Read(const wire::DropOwner& from) {
@@ -388,6 +405,12 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
       return Read(from.place_queue());
     case Kind::kMarkMember:
       return Read(from.mark_member());
+    case Kind::kPutSite:
+      return PutSite{reader->Read(from.put_site())};
+    case Kind::kRecordCut:
+      return Read(from.record_cut());
+    case Kind::kMarkTakenOver:
+      return MarkTakenOver{Ids<GroupId>(from.mark_taken_over().groups())};
     case Kind::kBatch:
       reader->Fail(absl::InvalidArgumentError("a batch within a batch"));
       return Step();

@@ -48,6 +48,14 @@ const Policy* Match(const PolicyMap& policies, std::string_view name,
   return best;
 }
 
+StandbyMode StandbyModeOf(const amqp::Table& policy) {
+  const amqp::Value* const is_copied = policy.Find("standby");
+  if (is_copied != nullptr && is_copied->AsBool() == false) return StandbyMode::kExcluded;
+  const amqp::Value* const confirm = policy.Find("standby-confirm");
+  const std::string* const mode = confirm == nullptr ? nullptr : confirm->AsString();
+  return mode != nullptr && *mode == "both" ? StandbyMode::kBoth : StandbyMode::kLocal;
+}
+
 std::string NameOf(const Policy* policy) { return policy == nullptr ? "" : policy->name; }
 
 }  // namespace
@@ -110,6 +118,9 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
   const EffectiveConfig effective = MakeConfig(queue->type, arguments, merged, settings);
   queue->config = effective.config;
   queue->dead_letter = effective.dead_letter;
+  const bool must_be_at_both = operator_policy != nullptr &&
+                               StandbyModeOf(operator_policy->definition) == StandbyMode::kBoth;
+  queue->standby_mode = must_be_at_both ? StandbyMode::kBoth : StandbyModeOf(merged);
   if (!queue->traits().is_replicated) return;
   queue->target_group_size =
       queue->chosen_group_size != 0 ? queue->chosen_group_size : GroupSizeOf(arguments, merged);

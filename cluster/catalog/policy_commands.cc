@@ -45,7 +45,8 @@ void ResolveQueues(const std::string& vhost, PolicyKind kind, MayChange may_chan
     Queue resolved = *queue;
     Resolve(content, work.state.settings(), &resolved);
     if (resolved == *queue) continue;
-    const bool config_changed = resolved.config != queue->config;
+    const bool config_changed =
+        resolved.config != queue->config || resolved.standby_mode != queue->standby_mode;
     changed.push_back({std::make_shared<const Queue>(std::move(resolved)), config_changed});
   }
   for (QueuePut& change : changed) {

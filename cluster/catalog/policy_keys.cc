@@ -59,6 +59,10 @@ bool LocatorName(const Value& value) {
   return OneOf(value, {"client-local", "balanced", "random", "least-leaders"});
 }
 bool ModeName(const Value& value) { return OneOf(value, {"default", "lazy"}); }
+bool Flag(const Value& value) { return value.AsBool().has_value(); }
+bool ConfirmMode(const Value& value) { return OneOf(value, {"local", "both"}); }
+// An idle standby is up to half a second behind.
+bool Lag(const Value& value) { return Between(value, 2000, kMillisecondsMax); }
 bool VersionNumber(const Value& value) { return Between(value, 1, 2); }
 
 bool Age(const Value& value) { return Text(value) && stream::ParseMaxAge(*value.AsString()); }
@@ -102,6 +106,9 @@ constexpr Key kKeys[] = {
     {"delayed-retry-min", kQuorum, Milliseconds, "delayed retry minimum"},
     {"delayed-retry-max", kQuorum, Milliseconds, "delayed retry maximum"},
     {"queue-leader-locator", kQueues | kStream, LocatorName, "queue leader locator value"},
+    {"standby", kQueues | kStream | kOperator, Flag, "boolean"},
+    {"standby-confirm", kQueues | kStream | kOperator, ConfirmMode, "mode (local or both)"},
+    {"standby-max-lag", kQueues | kStream | kOperator, Lag, "lag (at least 2000 ms)"},
     {"max-age", kStream, Age, "max age"},
     {"stream-max-segment-size-bytes", kStream, SegmentSize, "segment size"},
     {"stream-filter-size-bytes", kStream, FilterSize, "filter size"},

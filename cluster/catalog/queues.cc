@@ -90,6 +90,8 @@ Refusal CheckNew(const DeclareQueue& command, const VhostContent& vhost, const S
                  QueueType* type) {
   const Subject subject = SubjectOf(command);
   if (Refusal refusal = CheckName("queue", command.name)) return refusal;
+  if (Refusal refusal = command.copy_of ? CheckCopiesAreSupported(state) : std::nullopt)
+    return refusal;
   // Imported definitions may exceed the limits, because they restore existing objects.
   if (command.if_exists == IfExists::kCompare) {
     if (Refusal refusal = CheckLimits(command, vhost, state)) return refusal;
@@ -141,6 +143,7 @@ Queue Make(const DeclareQueue& command, QueueType type, GroupId group) {
   if (!TraitsOf(type).is_replicated) queue.members.resize(1);
   if (queue.durability() == Durability::kInMemory) queue.born = command.home_incarnation;
   queue.user = command.user;
+  queue.copy_of = command.copy_of;
   return queue;
 }
 

@@ -38,6 +38,43 @@ void ToWire(const Queue& from, wire::Queue* to) {
   to->set_user(from.user);
   to->set_chosen_group_size(from.chosen_group_size);
   to->set_has_moved(from.has_moved);
+  if (from.copy_of) ToWire(*from.copy_of, to->mutable_copy_of());
+}
+
+void ToWire(const CopyOf& from, wire::CopyOf* to) {
+  to->set_source(from.source.value());
+  to->set_origin(from.origin);
+}
+
+void ToWire(const SiteCut& from, wire::SiteCut* to) {
+  to->set_generation(from.generation);
+  to->set_round(from.round);
+  to->set_time_us(from.time.value());
+  for (const GroupId group : from.incomplete) to->add_incomplete(group.value());
+  to->set_bytes_behind(from.bytes_behind);
+}
+
+void ToWire(const Site& from, wire::Site* to) {
+  to->set_version(from.version);
+  to->set_role(static_cast<uint32_t>(from.role));
+  to->set_epoch(from.epoch);
+  to->set_id(from.id);
+  to->set_peer_id(from.peer_id);
+  to->set_secret(from.secret);
+  for (const std::string& address : from.peer_addresses) to->add_peer_addresses(address);
+  to->set_kept_user(from.kept_user);
+  to->set_is_planned(from.is_planned);
+  to->set_switchover_timeout_us(from.switchover_timeout);
+  to->set_switchover_failure(from.switchover_failure);
+  to->set_runs_alone(from.runs_alone);
+  to->set_taken_from(from.taken_from);
+  for (const TakenQueue& queue : from.taken) {
+    to->add_taken(queue.group.value());
+    to->add_taken(queue.through.value());
+  }
+  to->set_origin(from.origin);
+  to->set_generation(from.generation);
+  if (from.cut) ToWire(*from.cut, to->mutable_cut());
 }
 
 void ToWire(const Exchange& from, wire::Exchange* to) {
@@ -215,7 +252,45 @@ Queue WireReader::Read(const wire::Queue& from) {
   queue.user = from.user();
   queue.chosen_group_size = from.chosen_group_size();
   queue.has_moved = from.has_moved();
+  if (from.has_copy_of()) queue.copy_of = Read(from.copy_of());
   return queue;
+}
+
+CopyOf WireReader::Read(const wire::CopyOf& from) {
+  return {.source = GroupId(from.source()), .origin = from.origin()};
+}
+
+SiteCut WireReader::Read(const wire::SiteCut& from) {
+  return {.generation = from.generation(),
+          .round = from.round(),
+          .time = queue::Time(from.time_us()),
+          .incomplete = Ids<GroupId>(from.incomplete()),
+          .bytes_behind = from.bytes_behind()};
+}
+
+Site WireReader::Read(const wire::Site& from) {
+  const bool is_known = from.role() <= static_cast<uint32_t>(SiteRole::kTakingOver);
+  if (!is_known) Fail(absl::UnimplementedError(absl::StrCat("role ", from.role(), " of a site")));
+  Site site{.version = from.version(),
+            .role = is_known ? static_cast<SiteRole>(from.role()) : SiteRole::kReplaced,
+            .epoch = from.epoch(),
+            .id = from.id(),
+            .peer_id = from.peer_id(),
+            .secret = from.secret(),
+            .peer_addresses = Strings(from.peer_addresses()),
+            .kept_user = from.kept_user(),
+            .is_planned = from.is_planned(),
+            .switchover_timeout = from.switchover_timeout_us(),
+            .switchover_failure = from.switchover_failure(),
+            .runs_alone = from.runs_alone(),
+            .taken_from = from.taken_from(),
+            .origin = from.origin(),
+            .generation = from.generation()};
+  for (int i = 0; i + 1 < from.taken_size(); i += 2) {
+    site.taken.push_back({GroupId(from.taken(i)), raft::Index(from.taken(i + 1))});
+  }
+  if (from.has_cut()) site.cut = Read(from.cut());
+  return site;
 }
 
 Exchange WireReader::Read(const wire::Exchange& from) {

@@ -33,6 +33,9 @@ void ToWire(const ClusterSettings& from, wire::ClusterSettings* to);
 void ToWire(const StreamAddresses& from, wire::StreamAddresses* to);
 void ToWire(const MemberRecord& from, wire::Member* to);
 void ToWire(const Tombstone& from, wire::Tombstone* to);
+void ToWire(const CopyOf& from, wire::CopyOf* to);
+void ToWire(const SiteCut& from, wire::SiteCut* to);
+void ToWire(const Site& from, wire::Site* to);
 wire::PolicyKind ToWire(PolicyKind kind);
 wire::QueueType ToWire(QueueType type);
 
@@ -61,6 +64,9 @@ class WireReader {
   static StreamAddresses Read(const wire::StreamAddresses& from);
   static MemberRecord Read(const wire::Member& from);
   Tombstone Read(const wire::Tombstone& from);
+  static CopyOf Read(const wire::CopyOf& from);
+  static SiteCut Read(const wire::SiteCut& from);
+  Site Read(const wire::Site& from);
 
   void Fail(absl::Status status);  // Keeps only the first error.
   const absl::Status& status() const { return status_; }

@@ -11,6 +11,7 @@
 
 #include "amqp/packed_table.h"
 #include "amqp/table.h"
+#include "cluster/catalog/site.h"
 #include "queue/config.h"
 #include "queue/types.h"
 #include "replication/protocol/types.h"
@@ -86,6 +87,20 @@ struct DeadLetterTarget {
   friend bool operator==(const DeadLetterTarget&, const DeadLetterTarget&) = default;
 };
 
+// The queue is still a copy, for a standby or a restore. It serves no clients before its take-over.
+struct CopyOf {
+  GroupId source;       // The queue's group in the cluster from which it is copied.
+  uint64_t origin = 0;  // Site::origin, or a value that identifies the restore.
+  friend bool operator==(const CopyOf&, const CopyOf&) = default;
+};
+
+// What the policies say about a queue and the standby.
+enum class StandbyMode : uint8_t {
+  kLocal,     // Confirms do not wait for the standby.
+  kBoth,      // They do.
+  kExcluded,  // The standby gets only the queue's definition.
+};
+
 struct Queue {
   std::string vhost;
   std::string name;
@@ -112,6 +127,8 @@ struct Queue {
   // policies. The queue has fewer members if the cluster has fewer nodes, or until members have
   // been added.
   uint32_t target_group_size = 1;
+  StandbyMode standby_mode = StandbyMode::kLocal;
+  std::optional<CopyOf> copy_of = {};
 
   const QueueTraits& traits() const { return TraitsOf(type); }
   Durability durability() const {

@@ -117,6 +117,12 @@ amqp::ReplyError DefaultExchangeRefused() {
   return amqp::Refuse(ReplyCode::kAccessRefused, "operation not permitted on the default exchange");
 }
 
+amqp::ReplyError NotTheActiveSite(const Site& site) {
+  return PreconditionFailed(absl::StrCat("this cluster is not the active site; its role is ",
+                                         std::string(SiteRoleName(site.role)),
+                                         ". Use the other site"));
+}
+
 amqp::ReplyError ChangedConcurrently(const Subject& subject) {
   return amqp::Refuse(ReplyCode::kResourceLocked,
                       ToText(subject) + " was changed by another request; try again");

@@ -39,6 +39,8 @@ std::vector<std::string> RemoveWithBindings(const Shared<Exchange>& exchange, Wo
 // Removes the auto-delete exchanges among `names` that have lost their last binding. Uses a list
 // instead of recursion, because clients control the length of exchange chains.
 void RemoveUnused(const std::string& vhost, std::vector<std::string> names, Work& work) {
+  // The active site decides. It may have bindings of temporary queues.
+  if (work.state.site()->role == SiteRole::kStandby) return;
   while (!names.empty()) {
     const std::string name = std::move(names.back());
     names.pop_back();

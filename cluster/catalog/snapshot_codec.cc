@@ -130,6 +130,9 @@ class Loader {
       case Record::kMember:
         state_->PutMember(Keep(WireReader::Read(record.member())));
         return absl::OkStatus();
+      case Record::kSite:
+        state_->SetSite(Keep(wire_.Read(record.site())));
+        return absl::OkStatus();
       case Record::kTombstone:
         return TakeTombstone(wire_.Read(record.tombstone()));
       case Record::KIND_NOT_SET:
@@ -241,6 +244,9 @@ std::string EncodeSnapshot(const State& state) {
     to->mutable_begin()->set_next_group(state.next_group().value());
     ToWire(state.settings(), to->mutable_begin()->mutable_settings());
   });
+  if (state.site()->version > 0) {
+    writer.Add([&](Record* to) { ToWire(*state.site(), to->mutable_site()); });
+  }
   for (const auto& [node, member] : state.members()) {
     writer.Add([&member = member](Record* to) { ToWire(*member, to->mutable_member()); });
   }

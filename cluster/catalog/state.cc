@@ -273,6 +273,11 @@ void State::RemoveMember(NodeId node) {
   OnRollback([this, removed = Take(members_, node)] { PutMember(removed); });
 }
 
+void State::SetSite(const Shared<Site>& site) {
+  OnRollback([this, before = site_] { site_ = before; });
+  site_ = site;
+}
+
 void State::SetSettings(ClusterSettings settings) {
   OnRollback([this, before = settings_] { settings_ = before; });
   settings_ = settings;

@@ -83,6 +83,7 @@ class State {
   const absl::btree_map<GroupId, Tombstone>& groups_to_delete() const { return tombstones_; }
   const absl::btree_map<NodeId, Shared<MemberRecord>>& members() const { return members_; }
   const ClusterSettings& settings() const { return settings_; }
+  const Shared<Site>& site() const { return site_; }  // Never null.
   GroupId next_group() const { return next_group_; }
   // True if the catalog has assigned this id, or if it is in the range of ProvisionalGroup().
   bool IsGiven(GroupId group) const {
@@ -121,6 +122,7 @@ class State {
   void PutMember(const Shared<MemberRecord>& member);
   void RemoveMember(NodeId node);
   void SetSettings(ClusterSettings settings);
+  void SetSite(const Shared<Site>& site);
   void SetNextGroup(GroupId group);
 
   // --- Transactions. Pointers into the state become invalid with a rollback.
@@ -142,6 +144,7 @@ class State {
   absl::btree_map<GroupId, Tombstone> tombstones_;
   absl::btree_map<NodeId, Shared<MemberRecord>> members_;
   ClusterSettings settings_;
+  Shared<Site> site_ = std::make_shared<const Site>();
   GroupId next_group_ = kFirstQueueGroup;
 
   absl::btree_map<GroupId, Shared<Queue>> groups_;

@@ -11,6 +11,7 @@ class StateBuilder {
   explicit StateBuilder(State* state) : state_(*state) {}
 
   void operator()(const SettingsPut& put) const { state_.SetSettings(put.settings); }
+  void operator()(const SitePut& put) const { state_.SetSite(put.site); }
   void operator()(const MemberPut& put) const { state_.PutMember(put.member); }
   void operator()(const GlobalParameterPut& put) const { state_.PutGlobalParameter(put.parameter); }
   void operator()(const UserPut& put) const { state_.PutUser(put.user); }

@@ -164,9 +164,8 @@ std::string SplitDetector::FindSplit() const {
       expected, " expected nodes. In another cluster: ", ListForeignNodes(),
       ". This node keeps its data. If those nodes have left on purpose, remove them from this "
       "node's seeds or lower the size hint, and restart it. Otherwise, if this cluster is the "
-      "wrong "
-      "one, save its data with warrenctl export_definitions and export_messages, "
-      "move the node with warrenctl join_cluster, then use import_definitions and import_messages. "
+      "wrong one, save its data with warrenctl backup, move the node with warrenctl join_cluster, "
+      "then use restore --append. "
       "See \"Two clusters\" in docs/clusters.md");
 }
 

@@ -77,7 +77,7 @@ TEST_F(SplitDetectorTest, MinorityIsSplitOffUntilAnAnswerSaysOtherwise) {
   EXPECT_EQ(detector_.FindSplit(), "");
   answers_["b"] = ReportOf('b', 'y', "abc");
   Ask();
-  EXPECT_THAT(detector_.FindSplit(), AllOf(HasSubstr("1 of the 3"), HasSubstr("export_messages"),
+  EXPECT_THAT(detector_.FindSplit(), AllOf(HasSubstr("1 of the 3"), HasSubstr("warrenctl backup"),
                                            HasSubstr("have left on purpose")));
   answers_.clear();
   Ask();

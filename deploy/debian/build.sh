@@ -77,7 +77,7 @@ put 644 "$here/warren.service" /lib/systemd/system/warren.service
 put 640 "$here/warren.conf" /etc/warren/warren.conf
 mkdir -p "$work/$package/etc/warren/conf.d"
 put_compressed "$here/warrend.8" /usr/share/man/man8/warrend.8
-for page in configuration clusters troubleshooting warrenctl; do
+for page in configuration clusters disaster-recovery troubleshooting warrenctl; do
   put 644 "$source_root/docs/$page.md" "/usr/share/doc/warren/$page.md"
 done
 for script in postinst prerm postrm; do put 755 "$here/warren.$script" "/DEBIAN/$script"; done

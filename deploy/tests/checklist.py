@@ -31,8 +31,9 @@ def item_04_the_identity_is_on_the_volume(pods):
 
 
 def item_05_ready_means_that_clients_are_served(pods):
-    """The AMQP port is not suitable: it accepts connections before the node serves them."""
-    assert pods.node["readinessProbe"]["httpGet"] == {"path": "/health/ready", "port": "prometheus"}
+    """The AMQP port is not suitable: it accepts connections before the node serves them. Only on a standby does this
+    path differ from /health/ready."""
+    assert pods.node["readinessProbe"]["httpGet"] == {"path": "/health/operable", "port": "prometheus"}
     assert pods.node["readinessProbe"]["failureThreshold"] == 3
 
 

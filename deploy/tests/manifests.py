@@ -25,6 +25,11 @@ HELM_VALUES = {
     "stomp": ["stomp.enabled=true"],
     "stomp over websocket with tls": ["webStomp.enabled=true", "auth.tls.enabled=true", "auth.tls.only=true",
                                       "auth.tls.failIfNoPeerCert=true", "auth.tls.existingSecret=warren-tls"],
+    "standby": ["standby.firstRole=standby", "standby.existingSecret=sites", "standby.peers={a.example:25682,b.example:1}",
+                "standby.service.type=LoadBalancer", "networkPolicy.otherSite[0].ipBlock.cidr=192.0.2.0/24"],
+    "backups to a volume": ["backup.enabled=true", "backup.existingKeySecret=backup-key"],
+    "backups to s3": ["backup.enabled=true", "backup.s3.url=s3://bucket/warren", "backup.s3.existingSecret=aws",
+                      "backup.existingAdminSecret=admin"],
     "secrets of one's own": ["auth.existingPasswordSecret=mine", "auth.existingErlangSecret=ours"],
     "a second secret": ["auth.erlangCookie=the-old-one", "auth.acceptedErlangCookie=the-new-one"],
     "a second secret of one's own": ["auth.existingErlangSecret=ours", "auth.existingSecretAcceptedErlangKey=next"],
@@ -115,6 +120,45 @@ def check_streams(sets):
             assert [each[key] for each in ports if "stream" in each[key]] == wanted, (name, ports)
         assert {each["value"] for each in pods.node["env"] if "ADVERTISED" in each["name"]} == hosts, name
     assert "stream.advertised_port = 6552" in Manifests(sets["helm, streams behind a load balancer"]).settings
+
+
+def _admitted(pods, port):
+    """Returns the peers that the network policy admits to a port, for each rule that has it."""
+    return [rule.get("from") for rule in pods.one("NetworkPolicy")["spec"]["ingress"] if {"port": port} in rule["ports"]]
+
+
+def check_standby(helm, sets):
+    """Checks that only the other site reaches the port 25682, and that a cluster without a standby has no such port."""
+    pods = Manifests(sets["helm, standby"])
+    assert "warren.standby.peers = a.example:25682,b.example:1\n" in pods.settings
+    assert {"name": "standby", "containerPort": 25682} in pods.node["ports"]
+    assert pods.one("Service", "warren-standby")["spec"]["ports"][0]["targetPort"] == "standby"
+    assert _admitted(pods, "standby") == [[{"ipBlock": {"cidr": "192.0.2.0/24"}}]]
+    for pod in (pods.pod, pods.one("Pod", "warren-check")["spec"]):
+        assert "sites" in [volume.get("secret", {}).get("secretName") for volume in pod["volumes"]]
+    assert "25682" not in json.dumps(sets["helm, default"])
+    for given, missing in (("standby.existingSecret=s", "standby.peers"), ("standby.peers={a:1}", "standby.existingSecret")):
+        done = subprocess.run([helm, "template", "warren", CHART, "--set", f"standby.firstRole=active,{given}"],
+                              capture_output=True, text=True, check=False)
+        assert f"{missing} is missing" in done.stderr, done.stderr
+
+
+def check_backups(sets):
+    """Checks the target of the job, and that only its pods reach the nodes' port for warrenctl."""
+    for name, target, claims, secret in (("a volume", "/backups/warren", 1, "warren-admin"),
+                                         ("s3", "s3://bucket/warren", 0, "admin")):
+        pods = Manifests(sets[f"helm, backups to {name}"])
+        job = pods.one("CronJob")["spec"]["jobTemplate"]["spec"]["template"]
+        labels, (container,) = job["metadata"]["labels"], job["spec"]["containers"]
+        assert {"name": "TARGET", "value": target} in container["env"]
+        assert len(pods.all("PersistentVolumeClaim")) == claims
+        assert {mount["name"] for mount in container["volumeMounts"]} == {each["name"] for each in job["spec"]["volumes"]}
+        for pod in (pods.pod, job["spec"]):
+            assert secret in [volume.get("secret", {}).get("secretName") for volume in pod["volumes"]]
+        ((admitted,),) = _admitted(pods, "admin")
+        assert admitted["podSelector"]["matchLabels"].items() <= labels.items()
+        assert not pods.set["selector"]["matchLabels"].items() <= labels.items(), "services would select the job's pod"
+    assert "25673" not in json.dumps(sets["helm, default"])
 
 
 def check_base(helm, folder):

@@ -6,13 +6,14 @@ import sys
 import time
 import traceback
 
-from deploy.tests import chart_tls, cluster, image, overlays, rabbitmq_files
+from deploy.tests import chart_standby, chart_tls, cluster, image, overlays, rabbitmq_files
 from deploy.tests.kubernetes import Kubernetes
 from deploy.tests.release import Release
 
 # Each of these has a namespace of its own. They mostly wait, so they run at the same time, after the steps of the chart.
 _APART = {step.__name__: step for step in (overlays.overlay_minimal, overlays.overlay_tls, chart_tls.turn_tls_on,
-                                           rabbitmq_files.rabbitmq_statefulset, rabbitmq_files.rabbitmq_operator)}
+                                           rabbitmq_files.rabbitmq_statefulset, rabbitmq_files.rabbitmq_operator,
+                                           chart_standby.standby)}
 STEPS = [*cluster.STEPS, *_APART]
 _REPOSITORY = "registry.example.com/warren"  # As in the manual.
 

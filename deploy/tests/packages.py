@@ -11,7 +11,7 @@ from tests.harness.waiting import await_that
 _ADMIN = "rabbitmqadmin --username alice --password secret"
 # Commands in the text of the manuals that need a cluster or further arguments. Their tests are in cluster.py and in
 # tests/warrenctl.
-_NEED_MORE = {"change_password", "evacuate", "forget_cluster_node", "prepare_to_stop", "recover_majority"}
+_NEED_MORE = {"change_password", "evacuate", "forget_cluster_node", "peek", "prepare_to_stop", "recover_majority"}
 
 
 def _later(options, folder):

@@ -32,6 +32,8 @@ def test_manifests(options):
     manifests.check_size_hints(sets)
     manifests.check_stomp(sets)
     manifests.check_streams(sets)
+    manifests.check_standby(helm, sets)
+    manifests.check_backups(sets)
     passed = {}
     for source in ("overlay tls", "helm, production"):
         passed[source] = 0

@@ -9,7 +9,7 @@
 
 #include "broker/messages/message.h"
 #include "management/testing/test_api.h"
-#include "operations/message_mover.h"
+#include "operations/batch_publisher.h"
 
 namespace warren::management::testing {
 namespace {
@@ -38,7 +38,7 @@ class RedriveProducerTest : public ApiTest {
     ASSERT_TRUE(reporter_->context().FindQueue("orders", "work", &work).ok());
     const std::string name = absl::StrCat("redrive//", dead->group.value(), "/0");
     const std::string properties = amqp::Properties().Encode();
-    std::vector<operations::MessageMover::Copy> copies(1);
+    std::vector<operations::BatchPublisher::Copy> copies(1);
     copies[0].message.producer =
         queue::ProducerStamp{.producer = broker::ProducerId(broker::ProducerOwner(), name),
                              .epoch = epoch,
@@ -46,9 +46,8 @@ class RedriveProducerTest : public ApiTest {
     copies[0].content =
         broker::PackMessage({.exchange = "", .routing_key = "work", .properties = properties},
                             base::BytesChain(base::Bytes::Copy("first")));
-    operations::MessageMover mover(broker_.get(), dead);
-    ASSERT_TRUE(mover.AwaitStart().ok());
-    ASSERT_EQ(mover.Publish(work, std::move(copies)).at(0).kind,
+    operations::BatchPublisher publisher(broker_.get());
+    ASSERT_EQ(publisher.Publish(work, std::move(copies)).at(0).kind,
               replication::PublishOutcome::Kind::kConfirmed);
   }
 

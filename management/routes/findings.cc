@@ -19,7 +19,7 @@ bool IsVisible(const Finding& finding, const Request& request, const VisibleVhos
   if (finding.object.type == "queue" || finding.object.type == "exchange")
     return vhosts.Has(finding.object.vhost);
   return finding.kind == "no_majority" || finding.kind == "blocked_publishers" ||
-         finding.kind == "missing_data";
+         finding.kind == "missing_data" || finding.kind == "replaced_site";
 }
 
 json::object FindingToJson(const api::Finding& row) {

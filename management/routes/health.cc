@@ -184,6 +184,12 @@ HttpResponse CheckIsInService(const Context& context, const Request&) {
   return why_not.empty() ? Ok() : Failed(why_not);
 }
 
+// The virtual hosts of a standby work, although it refuses clients.
+HttpResponse CheckVirtualHosts(const Context& context, const Request&) {
+  const std::string why_not = context.host.WhyNotOperable();
+  return why_not.empty() ? Ok() : Failed(why_not);
+}
+
 HttpResponse CheckConnectionLimit(const Context& context, const Request&) {
   const auto limit = context.broker.config().limits.connections_max;
   if (!limit || context.broker.connections() < *limit) return Ok();
@@ -263,7 +269,7 @@ void AddHealthRoutes(Routes* routes) {
       "Each protocol of a comma-separated list has a listener");
   add("/api/health/checks/certificate-expiration/{within}/{unit}", kUsers, CheckCertificates,
       "No certificate expires within this number of days, weeks, months or years");
-  add("/api/health/checks/virtual-hosts", kUsers, CheckIsInService,
+  add("/api/health/checks/virtual-hosts", kUsers, CheckVirtualHosts,
       "The node serves all virtual hosts");
   add("/api/health/checks/node-is-quorum-critical", kUsers, CheckCritical,
       "The catalog and all quorum queues and streams keep a majority without this node");

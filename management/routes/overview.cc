@@ -42,6 +42,10 @@ json::object CommonFields(const Context& context) {
   overview["cluster_name"] = Text(context.ClusterName());
   const std::string why_not_ready = context.host.WhyNotReady();
   if (!why_not_ready.empty()) overview["why_not_ready"] = Text(why_not_ready);
+  const std::string why_not_operable = context.host.WhyNotOperable();
+  if (!why_not_operable.empty()) overview["why_not_operable"] = Text(why_not_operable);
+  const cluster::SiteRole role = context.broker.topology()->site().role;
+  if (role != cluster::SiteRole::kAlone) overview["site_role"] = Text(cluster::SiteRoleName(role));
   overview["rates_mode"] = "basic";
   overview["disable_stats"] = !facts.has_statistics;
   overview["enable_queue_totals"] = false;

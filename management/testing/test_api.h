@@ -33,6 +33,7 @@ class FakeHost final : public operations::Host {
   bool HasStarted() const override { return true; }
   bool IsDrained() const override { return false; }
   std::string WhyNotReady() const override { return why_not_ready; }
+  std::string WhyNotOperable() const override { return why_not_ready; }
   std::string WhyStuck() const override { return why_stuck; }
   bool IsPluginEnabled(std::string_view) const override { return true; }
   links::LinkSupervisor* links() const override { return nullptr; }

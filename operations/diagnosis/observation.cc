@@ -9,6 +9,7 @@
 #include "operations/diagnosis/rule.h"
 #include "operations/queues.h"
 #include "operations/reporter.h"
+#include "operations/standby.h"
 
 namespace warren::operations {
 namespace {
@@ -109,6 +110,20 @@ void AskForFlows(const Context& context, const QueuesByGroup& queues) {
   }
 }
 
+bool NeedsStandby(const cluster::Policy& policy) {
+  const amqp::Value* const confirm = policy.definition.Find("standby-confirm");
+  return policy.definition.Find("standby-max-lag") != nullptr ||
+         (confirm != nullptr && confirm->AsString() && *confirm->AsString() == "both");
+}
+
+void AddStandbyPolicies(const cluster::VhostContent& vhost, Observation* seen) {
+  for (const cluster::PolicyMap& policies : vhost.policies) {
+    for (const auto& [name, each] : policies) {
+      if (NeedsStandby(*each.policy)) seen->standby_policies.push_back(each.policy);
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<const reports::Recent*> Observation::Reports() const {
@@ -153,6 +168,12 @@ Observation Observe(const Context& context) {
   // Further questions would wait for a silent node again.
   const bool is_silent = std::ranges::any_of(
       seen.nodes, [](const auto& node) { return node.second.is_up && !node.second.recent; });
+  seen.standby = GetStandby(context, report, !is_silent);
+  if (context.host.HasStarted()) {
+    context.LookAtState([&seen](const cluster::State& state) {
+      for (const auto& [name, vhost] : state.vhosts()) AddStandbyPolicies(vhost, &seen);
+    });
+  }
   if (is_silent || !seen.HasMajority() || !context.host.HasStarted()) {
     for (ObservedQueue& queue : seen.queues) queue.has_leader = true;
   } else {

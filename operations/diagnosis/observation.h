@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "absl/time/time.h"
 
 #include "operations/context.h"
+#include "proto/standby_admin.pb.h"
 
 namespace warren::operations {
 
@@ -49,11 +51,16 @@ struct Observation {
   cluster::NodeId self{};
   std::map<cluster::NodeId, ObservedNode> nodes{};
   std::vector<ObservedQueue> queues{};
+  api::StandbyStatus standby{};
+  // The policies that ask for confirms of a standby, or limit its lag.
+  std::vector<std::shared_ptr<const cluster::Policy>> standby_policies{};
 
   // The reports of the nodes that have answered.
   std::vector<const reports::Recent*> Reports() const;
   // Returns whether this node reaches a majority of the nodes.
   bool HasMajority() const;
+  // Returns whether the role of the site allows clients. Otherwise all messages wait.
+  bool IsActiveSite() const { return !standby.has_epoch() || standby.role() == "active"; }
 };
 
 // Asks all nodes.

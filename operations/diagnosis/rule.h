@@ -21,7 +21,8 @@ RuleFn FindNoMajority, FindNodeDown, FindMissingData, FindBlockedPublishers, Fin
     FindCpuStarvation, FindSlowDisk, FindRepeatedElections, FindAlarmForecast, FindLaggingReplica,
     FindLostRedundancy, FindDeadLink, FindStuckConsumer, FindRequeueLoop, FindNoConsumer,
     FindGrowingQueue, FindLaggingLink, FindUnroutableMessages, FindConnectionChurn, FindQueueChurn,
-    FindExpiringCertificate, FindUnsafeConfiguration;
+    FindExpiringCertificate, FindUnsafeConfiguration, FindReplacedSite, FindStandbyBehind,
+    FindStandbyPolicy;
 
 struct Rule {
   std::string_view kind;  // docs/troubleshooting.md has a section with this name.
@@ -32,6 +33,8 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"no_majority", FindNoMajority},
     {"node_down", FindNodeDown},
     {"missing_data", FindMissingData},
+    {"replaced_site", FindReplacedSite},
+    {"standby_behind", FindStandbyBehind},
     {"blocked_publishers", FindBlockedPublishers},
     {"queue_unavailable", FindQueueUnavailable},
     {"cpu_starvation", FindCpuStarvation},
@@ -51,6 +54,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"queue_churn", FindQueueChurn},
     {"expiring_certificate", FindExpiringCertificate},
     {"unsafe_configuration", FindUnsafeConfiguration},
+    {"standby_policy", FindStandbyPolicy},
 });
 
 // Applies all rules. Sorts by severity, rule, summary and weight.

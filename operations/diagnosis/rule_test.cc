@@ -81,6 +81,26 @@ TEST_F(RuleTest, HealthyClusterHasNoFindings) {
   EXPECT_THAT(Found(), IsEmpty());
 }
 
+TEST_F(RuleTest, MessagesMayWaitAtAStandbyButNotAtTheActiveSite) {
+  Queue("waits", kWaiting + std::string("head: HEAD_ORDINARY"));
+  Queue("grows", kRising + std::string("consumers: 1"));
+  Merge("role: 'standby' epoch: 1 state: 'following' is_healthy: true", &seen_.standby);
+  EXPECT_THAT(Found(), IsEmpty());
+  seen_.standby.set_role("active");
+  EXPECT_THAT(Found(), ElementsAre("warning no_consumer waits", "warning growing_queue grows"));
+}
+
+TEST_F(RuleTest, AbsentStandbyIsCriticalWhileConfirmsWaitForIt) {
+  Queue("q");
+  Merge("role: 'active' epoch: 1 state: 'disconnected'", &seen_.standby);
+  EXPECT_THAT(Found(), ElementsAre("warning standby_behind prod"));
+  record_->standby_mode = cluster::StandbyMode::kBoth;
+  EXPECT_THAT(Found(), ElementsAre("critical standby_behind prod"));
+  seen_.standby.set_runs_alone(true);
+  EXPECT_THAT(Found(), ElementsAre("warning standby_behind prod"));
+  EXPECT_THAT(First().evidence, HasSubstr("not in force"));
+}
+
 TEST_F(RuleTest, RestartIsNoWarningButALongAbsenceIs) {
   Queue("q");
   Stop('c', absl::Seconds(10));

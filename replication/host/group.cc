@@ -124,7 +124,8 @@ absl::StatusOr<base::IntervalSet> Group::StillNeeded(const log::RecoveredGroup& 
     const auto entries = ports_->log().Read(id_, next, last, kReplayBytesPerRead);
     if (!entries.ok()) return found.missing;
     for (const raft::Entry& entry : *entries) {
-      if (entry.type == raft::EntryType::kNormal && !entry.payload.empty()) machine_->Apply(entry);
+      if (entry.type == raft::EntryType::kNormal && !entry.payload.empty())
+        WARREN_RETURN_IF_ERROR(ApplyToMachine(entry));
       applied_ = entry.Head();
     }
   }
@@ -479,6 +480,14 @@ raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
     timed_ = {.index = result.first.index, .proposed = now};
   }
   return result;
+}
+
+raft::StepResult Group::ProposeAt(const SealedPayload& payload, raft::LogTime time) {
+  if (!IsRunning()) return {.outcome = raft::Outcome::kNoLeader, .first = {}};
+  if (!ports_->HasRoom()) return {.outcome = raft::Outcome::kBusy, .first = {}};
+  ports_->Touch(id_);
+  return Step(
+      raft::Propose{.payloads = {&payload.bytes, 1}, .clock = time, .crcs = {&payload.crc, 1}});
 }
 
 void Group::Send(NodeId to, ShardNo shard, SessionMessage message) {

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+#include "base/callback.h"
 #include "base/logging.h"
 #include "base/monotonic_time.h"
 #include "base/ring.h"
@@ -30,8 +31,6 @@
 #include "replication/protocol/state_machine.h"
 
 namespace warren::replication {
-
-class Group;
 
 // Creates the state machine for a group of the given kind. Returns null if the kind is unknown.
 using MachineFactory = std::function<std::unique_ptr<StateMachine>(GroupKind kind, Group* group)>;
@@ -158,6 +157,8 @@ class Group final : public GroupHandle {
   raft::NodeSet Members() const override;
   bool leads() const { return leading_; }
   const raft::EntryHead& last_applied() const { return applied_; }
+  // Known from the first entry that the machine may have to read, up to last_applied().
+  std::optional<raft::Term> TermAt(raft::Index index) const { return terms_.TermAt(index); }
   // The time from proposing to applying a recent entry, measured while this member led.
   absl::Duration commit_time() const { return commit_time_; }
   // The members that do not catch up; empty unless this replica leads.
@@ -181,11 +182,20 @@ class Group final : public GroupHandle {
 
   bool TakesMessages() const override { return ports_->TakesMessages(); }
   raft::StepResult Propose(std::span<const SealedPayload> payloads) override;
+  // Proposes an entry with this time instead of the current one, or with the time of the previous
+  // entry if that is later.
+  raft::StepResult ProposeAt(const SealedPayload& payload, raft::LogTime time);
   void Read(uint64_t tag, std::vector<raft::Index> indexes) override;
   // Like Read(), for consecutive entries: at least one, and about `bytes_max` bytes at most.
   void ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t bytes_max);
+  // The same for any caller. `done` is not called if the group fails or is destroyed before.
+  using ReadFn = base::Callback<void(absl::StatusOr<std::vector<raft::Entry>>)>;
+  void ReadRange(raft::Index first, raft::Index last, size_t bytes_max, ReadFn done);
   void Send(NodeId to, ShardNo shard, SessionMessage message) override;
   void Removed() override { removed_ = true; }
+  // Call in StateMachine::Apply(). When that returns, a machine of this kind replaces the caller,
+  // and gets all later entries.
+  void Become(GroupKind kind, std::string state);
 
  private:
   Group(GroupId id, const GroupConfig& config, GroupPorts* ports, const MachineFactory& machines,
@@ -223,6 +233,7 @@ class Group final : public GroupHandle {
   void SendNow();
   void Post(raft::Message& message);
   void Apply();
+  absl::Status ApplyToMachine(const raft::Entry& entry);
   void ApplyConfig(const raft::Entry& entry);
   void Submit();
   void Release();
@@ -259,6 +270,7 @@ class Group final : public GroupHandle {
   raft::Output& output_;
   std::unique_ptr<StateMachine> machine_;  // Null until a snapshot has been restored.
   GroupKind kind_ = GroupKind::kQueue;
+  std::unique_ptr<std::pair<GroupKind, std::string>> successor_;  // Only during Apply().
   Durability durability_ = Durability::kOnDisk;
   uint32_t protocol_ = 0;  // The version of the last restored snapshot. A later one may be in use.
   raft::EntryHead applied_;  // The last entry that the machine has applied.
@@ -285,6 +297,7 @@ class Group final : public GroupHandle {
     uint64_t tag = 0;
     std::vector<raft::Index> indexes;  // For a range: its first and last entry.
     std::optional<size_t> bytes_max;   // Set for a range.
+    ReadFn done = nullptr;             // Null: the result is for the machine.
   };
   void StartMachineRead(uint64_t number, const MachineRead& read);
   std::map<uint64_t, MachineRead> machine_reads_;

@@ -39,8 +39,9 @@ raft::StepResult Group::TransferLeadership(NodeId to) {
 raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
   if (!IsRunning() || durability_ == Durability::kInMemory || PreventsElections(change))
     return {.outcome = raft::Outcome::kRefused, .first = {}};
-  const raft::StepResult result =
-      Step(raft::ProposeConfigChange{.change = change, .clock = Clock()});
+  // The entries of a copy have the times of their source, which may be much earlier.
+  const raft::LogTime time = IsCopy(kind_) ? raft::LogTime() : Clock();
+  const raft::StepResult result = Step(raft::ProposeConfigChange{.change = change, .clock = time});
   // Pump() repeats a refused promotion. Scheduling it after a refusal would never let it rest.
   if (core_->HasOutput()) ports_->Touch(id_);
   return result;

@@ -261,9 +261,12 @@ void Group::Apply() {
             absl::StrCat("entry ", entry.id.index.value(),
                          " is committed, but the replica has no state before it")));
       }
-      machine_->Apply(entry);
+      if (const absl::Status status = ApplyToMachine(entry); !status.ok()) return Fail(status);
     }
     if (early) continue;
+    if (GroupWatcher* const watcher = ports_->watcher()) {
+      watcher->OnApplied(*this, applied_.id.index, entry);
+    }
     applied_ = entry.Head();
     terms_.Append(entry.id.term);
     const size_t bytes = raft::AccountedBytes(entry);
@@ -275,6 +278,25 @@ void Group::Apply() {
     commit_time_ = ports_->clock().Now() - std::exchange(timed_, {}).proposed;
   }
   Step(raft::Applied{applied_.id.index});
+}
+
+void Group::Become(GroupKind kind, std::string state) {
+  successor_ = std::make_unique<std::pair<GroupKind, std::string>>(kind, std::move(state));
+}
+
+absl::Status Group::ApplyToMachine(const raft::Entry& entry) {
+  machine_->Apply(entry);
+  if (successor_ == nullptr) return absl::OkStatus();
+  const auto successor = std::move(successor_);
+  // StartOrStopLeading() tells the new machine.
+  if (std::exchange(leading_, false)) machine_->StopLeading(NodeId());
+  std::erase_if(machine_reads_, [](const auto& read) { return read.second.done == nullptr; });
+  kind_ = successor->first;
+  machine_ = machines_(kind_, this);
+  if (machine_ == nullptr) return UnknownKindError(id_, kind_, self());
+  SendCommitIfAwaited();
+  wants_snapshot_ = true;
+  return machine_->Restore(successor->second);
 }
 
 void Group::ApplyConfig(const raft::Entry& entry) {

@@ -27,6 +27,17 @@ struct ReadTag {
   uint64_t number = 0;
 };
 
+class Group;
+
+// Observes all groups of a shard. Its functions must not change a group.
+class GroupWatcher {
+ public:
+  virtual ~GroupWatcher() = default;
+  // Also for Raft's own entries. `previous` is the entry that was applied or restored before.
+  virtual void OnApplied(const Group& group, raft::Index previous, const raft::Entry& entry) = 0;
+  virtual void OnChanged(GroupId group) = 0;  // It may have changed in any way, or be gone.
+};
+
 // Borrowed; must outlive the groups. No function calls back before it returns. Messages may be
 // lost.
 class GroupPorts {
@@ -71,6 +82,7 @@ class GroupPorts {
   // The buffer for outputs of Raft cores. Shared by all groups of a shard; empty between calls of
   // Group::Pump().
   virtual raft::Output& output() = 0;
+  virtual GroupWatcher* watcher() const = 0;  // Null if there is none.
 
   // Schedules the group for processing in this pass or the next one.
   virtual void Touch(GroupId group) = 0;

@@ -113,7 +113,8 @@ GroupKind KindOfState(const base::Bytes& state) {
 }
 
 bool IsOfStream(const raft::Snapshot& snapshot) {
-  return KindOfState(snapshot.state) == GroupKind::kStream;
+  const GroupKind kind = KindOfState(snapshot.state);
+  return kind == GroupKind::kStream || kind == GroupKind::kStreamCopy;
 }
 
 absl::Status UnknownKindError(GroupId group, GroupKind kind, NodeId node) {

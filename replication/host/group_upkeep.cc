@@ -359,6 +359,11 @@ void Group::ReadRange(uint64_t tag, raft::Index first, raft::Index last, size_t 
   StartMachineRead(number, machine_reads_[number] = {tag, {first, last}, bytes_max});
 }
 
+void Group::ReadRange(raft::Index first, raft::Index last, size_t bytes_max, ReadFn done) {
+  const uint64_t number = next_read_++;
+  StartMachineRead(number, machine_reads_[number] = {0, {first, last}, bytes_max, std::move(done)});
+}
+
 void Group::StartMachineRead(uint64_t number, const MachineRead& read) {
   const ReadTag tag = {.purpose = ReadTag::Purpose::kMachine, .number = number};
   if (!read.bytes_max) return ports_->ReadSparse(id_, tag, read.indexes);
@@ -426,9 +431,9 @@ void Group::OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entr
   const auto found = machine_reads_.find(number);
   if (found == machine_reads_.end() || machine_ == nullptr) return;
   if (!entries.ok() && core_.has_value() && Repairs(number, entries.status())) return;
-  const uint64_t tag = found->second.tag;
-  machine_reads_.erase(found);
-  machine_->OnRead(tag, std::move(entries));
+  MachineRead read = std::move(machine_reads_.extract(found).mapped());
+  if (read.done != nullptr) return read.done(std::move(entries));
+  machine_->OnRead(read.tag, std::move(entries));
 }
 
 }  // namespace warren::replication

@@ -127,6 +127,7 @@ void Shard::FlushSession(SessionId id) {
 void Shard::Settle(Slot& slot) {
   Group& group = *slot.group;
   const GroupId id = group.group();
+  if (watcher_ != nullptr) watcher_->OnChanged(id);
   if (const bool awake = group.WantsTick(); awake != slot.awake) {
     slot.awake = awake;
     if (awake) {
@@ -263,7 +264,8 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
                                                         " already exists on this node, ",
                                                         Name(here->durability())));
     }
-    if (here->machine() != nullptr && here->kind() != spec.kind) {
+    if (here->machine() != nullptr && here->kind() != spec.kind && !IsCopy(here->kind()) &&
+        !IsCopy(spec.kind)) {
       return absl::FailedPreconditionError(absl::StrCat("group ", spec.group.value(),
                                                         " already exists with kind ",
                                                         static_cast<int>(here->kind())));
@@ -283,7 +285,7 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
   const bool may_be_lost = platform_.removed_groups->MayHaveLost(spec.group);
   const bool may_be_old = may_be_lost && spec.voters.size() > 1;
   // The broker decides itself whether a lost queue, stream or catalog starts again.
-  if (may_be_lost && !may_be_old && spec.kind > GroupKind::kStream) {
+  if (may_be_lost && !may_be_old && spec.kind > GroupKind::kStreamCopy) {
     return absl::FailedPreconditionError(absl::StrCat(
         "group ", spec.group.value(), " may have existed before: node ", self().value(),
         " has left it, or has lost its log. Use another number or another node"));
@@ -370,6 +372,7 @@ void Shard::Erase(GroupId group) {
   awake_.erase(group);
   stuck_.erase(group);
   groups_.erase(found);
+  if (watcher_ != nullptr) watcher_->OnChanged(group);
 }
 
 // ---- Sessions and requests

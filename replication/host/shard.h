@@ -153,6 +153,8 @@ class Shard final : public GroupPorts, public SessionHost {
   using LabelFn = std::function<base::Logger(const base::Logger& logger, GroupId group)>;
   void SetLabels(LabelFn label) { label_ = std::move(label); }
 
+  void SetWatcher(GroupWatcher* watcher) { watcher_ = watcher; }  // Borrows it. May be null.
+
   // Sets the version of formats that this shard writes: all nodes must support it.
   void UseProtocol(uint32_t version) { protocol_ = version; }
 
@@ -199,6 +201,7 @@ class Shard final : public GroupPorts, public SessionHost {
   uint32_t protocol() const override { return protocol_; }
   bool TakesMessages() const override;
   raft::Output& output() override { return output_; }
+  GroupWatcher* watcher() const override { return watcher_; }
   void Touch(GroupId group) override;
   void OnRemoved(GroupId group) override { removed_.push_back(group); }
   void OnElected() override { ++elections_; }
@@ -287,6 +290,7 @@ class Shard final : public GroupPorts, public SessionHost {
   base::MonotonicTime next_tick_;
   ElectionRateLimiter election_limiter_;
   TakeNoteFn take_note_;
+  GroupWatcher* watcher_ = nullptr;
   LabelFn label_ = [](const base::Logger& logger, GroupId group) {
     return logger.With({{"group", group.value()}});
   };

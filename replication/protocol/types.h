@@ -22,7 +22,13 @@ enum class GroupKind : uint8_t {
   kQueue = 1,
   kCatalog = 2,
   kStream = 3,
+  // Copies of another cluster's queue or stream. They can become one: see Group::Become().
+  kQueueCopy = 4,
+  kStreamCopy = 5,
 };
+constexpr bool IsCopy(GroupKind kind) {
+  return kind == GroupKind::kQueueCopy || kind == GroupKind::kStreamCopy;
+}
 
 // Where the log of a group is stored. Fixed when the group is created.
 enum class Durability : uint8_t {

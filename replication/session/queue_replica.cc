@@ -57,7 +57,7 @@ void QueueReplica::Apply(const raft::Entry& entry) {
                                 .epoch = attach->epoch,
                                 .number = {}});
   }
-  if (effects.remove == queue::RemoveResult::kRemoved) group_->Removed();
+  if (effects.remove == queue::RemoveResult::kRemoved && group_ != nullptr) group_->Removed();
   if (leader_) leader_->OnApplied(entry, command, effects);
 }
 

@@ -61,7 +61,8 @@ class QueueReplica final : public StateMachine {
  public:
   // `group` and the objects in `sinks` must outlive it. Without a sink, dead letters are dropped.
   // Starts as an empty queue with the default configuration; the host calls Restore() with the
-  // initial state. Without `scratch`, the replica has its own.
+  // initial state. Without `scratch`, the replica has its own. Without `group`, it can only
+  // apply entries.
   QueueReplica(const QueueReplicaConfig& config, GroupHandle* group, QueueEventSinks sinks,
                std::shared_ptr<QueueScratch> scratch = nullptr);
   ~QueueReplica() override;
@@ -89,6 +90,7 @@ class QueueReplica final : public StateMachine {
   void ConfirmDeadLetters(queue::ConfirmDeadLetters answers);
 
   const queue::Machine& machine() const { return machine_; }
+  queue::Machine& mutable_machine() { return machine_; }  // Requires: it has no group.
   // Number of entries that this version cannot decode. They have no effect.
   uint64_t entries_not_understood() const { return entries_not_understood_; }
   // The error of a read that delays deliveries, if any.

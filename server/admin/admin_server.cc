@@ -8,6 +8,7 @@
 
 #include "base/status_macros.h"
 #include "server/admin/services.h"
+#include "standby/formats.h"
 
 namespace warren::server {
 namespace {
@@ -24,7 +25,7 @@ std::vector<std::unique_ptr<grpc::Service>> MakeServices(const AdminContext* adm
         MakeReplicaAdmin, MakeRoutingAdmin,    MakeConnectionAdmin, MakeDefinitionsAdmin,
         MakeBackupAdmin,  MakeRecoveryAdmin,   MakeMembershipAdmin, MakeReportAdmin,
         MakeShovelAdmin,  MakeFederationAdmin, MakeStreamAdmin,     MakeMessageAdmin,
-        MakePreviewAdmin}) {
+        MakePreviewAdmin, MakeStandbyAdmin}) {
     services.push_back(make(admin));
   }
   return services;
@@ -66,6 +67,7 @@ absl::Status AdminServer::Listen(const AdminSettings& settings, const base::Cloc
   builder.SetSyncServerOption(Option::MIN_POLLERS, 1);
   builder.SetSyncServerOption(Option::MAX_POLLERS, 1);
   builder.SetResourceQuota(grpc::ResourceQuota("admin").SetMaxThreads(kThreadsMax));
+  builder.SetMaxReceiveMessageSize(standby::kMessageBytesMax);  // For a restore.
   // Otherwise two nodes could listen on the same port and receive calls in turn.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   for (const auto& service : services_) builder.RegisterService(service.get());

@@ -36,7 +36,8 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     pong->set_version(admin_.facts().version);
     pong->set_why_not_ready(host().WhyNotReady());
     pong->set_ready(pong->why_not_ready().empty());
-    pong->set_is_started(pong->ready() || admin_.platform().is_closed_by_operator());
+    pong->set_is_started(host().WhyNotOperable().empty() ||
+                         admin_.platform().is_closed_by_operator());
     pong->set_why_stuck(host().WhyStuck());
     pong->set_is_split_off(admin_.platform().is_split_off());
     pong->set_id(admin_.broker().node().identity().node.value());
@@ -289,7 +290,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     constexpr absl::Duration kTimeout = absl::Seconds(5);
     admin_.Announce(call, "maintenance.draining");
     const absl::Status drained = admin_.platform().drain(kTimeout);
-    const bool is_serving = host().WhyNotReady().empty();
+    const bool is_serving = host().WhyNotOperable().empty();
     return admin_.Done(call, {.event = "node.drained"}, is_serving ? drained : absl::OkStatus());
   }
 

@@ -31,6 +31,7 @@ std::unique_ptr<grpc::Service> MakeConnectionAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeBackupAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeDefinitionsAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeReportAdmin(const AdminContext* admin);
+std::unique_ptr<grpc::Service> MakeStandbyAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeShovelAdmin(const AdminContext* admin);
 std::unique_ptr<grpc::Service> MakeFederationAdmin(const AdminContext* admin);
 

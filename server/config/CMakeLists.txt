@@ -23,6 +23,7 @@ warren_library(
     keys_oauth.cc
     keys_queues.cc
     keys_shovels.cc
+    keys_standby.cc
     keys_statsd.cc
     keys_stomp.cc
     keys_stream.cc

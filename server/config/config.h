@@ -286,6 +286,16 @@ struct AdminSettings {
   std::string key_file;
 };
 
+struct StandbySettings {
+  net::Endpoint listener = {.address = "", .port = 25682};
+  // The others apply only to a cluster that has never been paired.
+  enum class Role : uint8_t { kNone, kActive, kStandby };
+  Role first_role = Role::kNone;
+  std::string secret_file;
+  std::string peers;  // Separated by commas.
+  std::string kept_user;
+};
+
 // How a node finds the other nodes of its cluster: server/cluster/seeds.h.
 enum class Discovery : uint8_t { kListed, kOrdinals, kDns, kConsul, kEtcd };
 
@@ -409,6 +419,7 @@ struct Config {
                                     .reply_timeout = absl::Seconds(60)};
   net::TlsSettings management_tls = TlsSettingsOf("management.ssl");
   AdminSettings admin;
+  StandbySettings standby;
   std::set<std::string> plugins;  // Enabled, unless an operator has disabled them.
   broker::stomp::Config stomp;
   ProtocolListeners stomp_listeners;

@@ -123,6 +123,7 @@ const std::vector<Key>& AllKeys() {
     AddAdminKeys(all);
     AddClusterKeys(all);
     AddDiscoveryKeys(all);
+    AddStandbyKeys(all);
     AddDecoderKeys(all);
     return all;
   }();

@@ -286,6 +286,7 @@ using Keys = std::vector<Key>;
 void AddNodeKeys(Keys* keys);
 void AddAdminKeys(Keys* keys);
 void AddClusterKeys(Keys* keys);
+void AddStandbyKeys(Keys* keys);
 void AddDiscoveryKeys(Keys* keys);
 void AddDecoderKeys(Keys* keys);
 void AddListenerKeys(Keys* keys);

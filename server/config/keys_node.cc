@@ -52,7 +52,7 @@ void AddStorageKeys(Keys* keys) {
   keys->push_back(SizeKey({"warren.storage.reserve", kStorage,
                            "Disk space to reserve. It is released when the disk is full, so that "
                            "consumers can still empty queues. Unless this is 0, the node reserves "
-                           "another 1.25 segments for its next start."},
+                           "as much again, and 1.25 segments, for its next start."},
                           place(&StorageSettings::reserve_bytes),
                           {.min = 0, .max = 65'536 * kMebi}));
   keys->back().default_text = "twice warren.storage.segment_size";

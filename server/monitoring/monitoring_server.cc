@@ -87,12 +87,14 @@ void MonitoringServer::Handle(net::HttpRequest request, std::unique_ptr<net::Htt
   };
   if (request.path == "/health/live") return answer(node_.why_not_live(), "live\n");
   if (request.path == "/health/ready") return answer(node_.why_not_ready(), "ready\n");
+  if (request.path == "/health/operable") return answer(node_.why_not_operable(), "operable\n");
   if (IsMetricsPath(request.path) && node_.has_metrics()) {
     return metrics_->Handle(std::move(request), std::move(replier));
   }
-  replier->Reply(TextResponse(
-      404, absl::StrCat("unknown path; the supported paths are /health/live, /health/ready and ",
-                        metrics_path_, "\n")));
+  replier->Reply(
+      TextResponse(404, absl::StrCat("unknown path; the supported paths are /health/live, "
+                                     "/health/ready, /health/operable and ",
+                                     metrics_path_, "\n")));
 }
 
 bool MonitoringServer::IsMetricsPath(std::string_view path) const {

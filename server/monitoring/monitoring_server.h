@@ -18,7 +18,7 @@
 
 namespace warren::server {
 
-// Serves GET /health/live, /health/ready and the metrics.
+// Serves GET /health/live, /health/ready, /health/operable and the metrics.
 //
 // Thread safety: one thread, the owner's.
 class MonitoringServer final : private net::HttpHandler {
@@ -30,6 +30,7 @@ class MonitoringServer final : private net::HttpHandler {
     std::function<std::string()> why_not_live;
     // Returns why clients cannot connect, or an empty text. Must not block.
     std::function<std::string()> why_not_ready;
+    std::function<std::string()> why_not_operable{};  // The same, whatever the role of the site.
     // Returns false while an operator has disabled the metrics. Must not block.
     std::function<bool()> has_metrics;
     // Returns a page of metrics. `page` is the rest of the path: "", "/per-object", "/detailed" or

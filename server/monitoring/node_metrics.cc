@@ -15,6 +15,7 @@
 #include "server/monitoring/diagnosis_metrics.h"
 #include "server/monitoring/link_metrics.h"
 #include "server/monitoring/metrics_text.h"
+#include "server/monitoring/standby_metrics.h"
 #include "server/monitoring/stream_metrics.h"
 
 namespace warren::server {
@@ -458,6 +459,7 @@ void AddNodeMetrics(const NodeSnapshot& node, MetricsText* page) {
   AddSockets(node, page);
   AddDiagnosisMetrics(node, page);
   AddLinkMetrics(node, page);
+  AddStandbyMetrics(node.site, page);
   AddBackends(node, page);
   page->Counter("warren_audit_lines_written_total", "Lines that were written to the audit log.",
                 node.audit_lines_written);

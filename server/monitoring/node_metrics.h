@@ -12,6 +12,7 @@
 #include "auth/counters.h"
 #include "base/histogram.h"
 #include "broker/ports/latencies.h"
+#include "broker/sites/site_status.h"
 #include "broker/totals.h"
 #include "operations/finding.h"
 #include "replication/log/log_store.h"
@@ -84,6 +85,7 @@ struct NodeSnapshot {
   uint64_t audit_lines_written = 0;
   uint64_t audit_lines_dropped = 0;
   operations::api::NodeStatus::Load load{};
+  broker::SiteStatus site{};
   std::shared_ptr<const std::vector<operations::Finding>> findings{};  // Null: not asked for.
 };
 

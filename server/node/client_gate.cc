@@ -14,14 +14,27 @@ std::string ClientGate::why_shut() const {
   return Why();
 }
 
+std::string ClientGate::WhyShutApartFromSite() const {
+  const absl::MutexLock lock(&mutex_);
+  std::string why = Why();  // The site is the last reason.
+  return why == reasons_[static_cast<size_t>(Reason::kNotActiveSite)] ? "" : why;
+}
+
 bool ClientGate::IsShutFor(Reason reason) const {
   const absl::MutexLock lock(&mutex_);
   return Has(reason);
 }
 
 ClientGate::Position ClientGate::Now() const {
-  if (Has(Reason::kSplit) || Has(Reason::kFenced) || Has(Reason::kDrained)) return Position::kShut;
+  if (Has(Reason::kSplit) || Has(Reason::kFenced) || Has(Reason::kDrained) ||
+      Has(Reason::kNotActiveSite))
+    return Position::kShut;
   return Has(Reason::kSuspended) ? Position::kSuspended : Position::kOpen;
+}
+
+void ClientGate::IfOpen(const std::function<void()>& move) {
+  const absl::MutexLock lock(&moving_);
+  if (why_shut().empty()) move();
 }
 
 void ClientGate::Set(Reason reason, std::string why) {

@@ -20,7 +20,7 @@ namespace warren::server {
 class ClientGate {
  public:
   // kSuspended only refuses new clients.
-  enum class Reason : uint8_t { kSplit, kFenced, kDrained, kSuspended };
+  enum class Reason : uint8_t { kSplit, kFenced, kDrained, kSuspended, kNotActiveSite };
   struct Moves {
     std::function<void()> open;                        // New clients can connect.
     std::function<void()> suspend;                     // New clients cannot connect any more.
@@ -33,8 +33,11 @@ class ClientGate {
   void Shut(Reason reason, std::string why) { Set(reason, std::move(why)); }
   // Removes the reason. Clients can connect again when no reason is left.
   void Open(Reason reason) { Set(reason, std::string()); }
+  // Calls `move` unless the gate is shut. No other move runs meanwhile.
+  void IfOpen(const std::function<void()>& move);
   // Empty if clients can connect.
   std::string why_shut() const;
+  std::string WhyShutApartFromSite() const;
   bool IsShutFor(Reason reason) const;
 
  private:
@@ -49,7 +52,7 @@ class ClientGate {
   const Moves moves_;
   absl::Mutex moving_ ABSL_ACQUIRED_BEFORE(mutex_);
   mutable absl::Mutex mutex_;
-  std::array<std::string, 4> reasons_ ABSL_GUARDED_BY(mutex_);
+  std::array<std::string, 5> reasons_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace warren::server

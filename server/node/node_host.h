@@ -32,6 +32,7 @@ class NodeHost final : public operations::Host {
     std::function<bool()> has_started;
     std::function<bool()> is_drained;
     std::function<std::string()> why_not_ready;
+    std::function<std::string()> why_not_operable;
     std::function<std::string()> why_stuck;
     std::function<links::LinkSupervisor*()> links;
     std::function<operations::LoginCounts()> http_logins;
@@ -47,6 +48,7 @@ class NodeHost final : public operations::Host {
   bool HasStarted() const override { return platform_.has_started(); }
   bool IsDrained() const override { return platform_.is_drained(); }
   std::string WhyNotReady() const override { return platform_.why_not_ready(); }
+  std::string WhyNotOperable() const override { return platform_.why_not_operable(); }
   std::string WhyStuck() const override { return platform_.why_stuck(); }
   bool IsPluginEnabled(std::string_view name) const override {
     return platform_.plugins->IsEnabled(name);

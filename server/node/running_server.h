@@ -35,6 +35,7 @@
 #include "server/node/client_ports.h"
 #include "server/node/node_host.h"
 #include "server/node/server.h"
+#include "server/sites/site_service.h"
 #include "shovel/shovels.h"
 
 namespace warren::server {
@@ -75,6 +76,7 @@ class RunningServer final : public Server {
   absl::Status AcceptClients(bool accepts);
   void RestartForReset();
   absl::Status OpenLinks();
+  absl::Status OpenSites();
   void MakeReporter(broker::Broker* broker);
   absl::Status OpenManagement();
   absl::Status ApplyPlugins();
@@ -86,6 +88,7 @@ class RunningServer final : public Server {
   bool IsServing() const { return phase_ == Phase::kServing; }
   // Returns why clients cannot connect, or an empty text. Used by health checks and operators.
   std::string WhyNotReady() const;
+  std::string WhyNotOperable() const;  // The same, but a standby counts as fine.
   std::vector<PortFacts> PortsInUse() const;
   std::string WhyNotLive() const;
   std::string WhyStuck() const;
@@ -137,6 +140,7 @@ class RunningServer final : public Server {
   std::unique_ptr<shovel::Shovels> shovels_;
   std::unique_ptr<federation::FederationProvider> federation_;
   std::unique_ptr<links::LinkSupervisor> links_;  // Destroyed before the broker.
+  std::unique_ptr<SiteService> sites_;
   std::unique_ptr<NodeHost> host_;
   std::unique_ptr<operations::Reporter> reporter_;
   std::unique_ptr<AdminServer> admin_;  // Destroyed before the broker, like the next two.

@@ -113,6 +113,7 @@ absl::Status RunningServer::OpenPorts() {
                        config_,
                        {.why_not_live = [this] { return WhyNotLive(); },
                         .why_not_ready = [this] { return WhyNotReady(); },
+                        .why_not_operable = [this] { return WhyNotOperable(); },
                         .has_metrics = [this] { return plugins_.IsEnabled(base::kMetricsPlugin); },
                         .metrics = [this](auto page, auto& query) { return Metrics(page, query); }},
                        platform_.clock, platform_.log));
@@ -228,7 +229,7 @@ absl::Status RunningServer::Serve() {
   SetFeatures();
   if (seed_watch_ != nullptr) seed_watch_->AwaitFirstResults();
   WARREN_RETURN_IF_ERROR(ports_.SetAccepting(true));
-  links_->SetServing(true);
+  WARREN_RETURN_IF_ERROR(OpenSites());
   if (seed_watch_ != nullptr) seed_watch_->Serve([this](const std::string& why) { SetSplit(why); });
   phase_ = Phase::kServing;
   SwitchStatsd();
@@ -328,6 +329,8 @@ std::vector<PortFacts> RunningServer::PortsInUse() const {
   if (config_.cluster.IsEnabled()) {
     put(config_.cluster.listener.ToListenText(), "clustering", "other nodes of the cluster");
   }
+  if (IsServing() && sites_->listens())
+    put(config_.standby.listener.ToListenText(), "standby", "the other site");
   if (config_.admin.remote)
     put(config_.admin.remote->ToListenText(), "admin", "warrenctl over TLS");
   return ports;
@@ -382,6 +385,7 @@ void RunningServer::Stop(absl::Duration within) {
   platform_.heartbeats->End();
   if (joining_ != nullptr) joining_->SetBroker(nullptr);
   if (relay_ != nullptr) relay_->SetAdmin(nullptr);
+  if (sites_ != nullptr) sites_->Stop();  // It could accept clients again, too.
   admin_.reset();
   ports_.SetAccepting(false).IgnoreError();
   if (links_ != nullptr) links_->Stop();
@@ -402,6 +406,11 @@ void RunningServer::Stop(absl::Duration within) {
 }
 
 std::string RunningServer::WhyNotReady() const {
+  std::string why = WhyNotOperable();
+  return why.empty() ? client_gate_.why_shut() : why;
+}
+
+std::string RunningServer::WhyNotOperable() const {
   switch (phase_.load()) {
     case Phase::kRecovering:
       return WhyStarting();
@@ -411,7 +420,7 @@ std::string RunningServer::WhyNotReady() const {
       break;
   }
   if (broker_->node().GetDiskSpace() == log::DiskSpace::kNone) return "the disk is full";
-  return client_gate_.why_shut();
+  return client_gate_.WhyShutApartFromSite();
 }
 
 std::string RunningServer::WhyNotLive() const {
@@ -425,7 +434,7 @@ std::string RunningServer::WhyStuck() const {
 bool RunningServer::IsClosedByOperator() const {
   using Reason = ClientGate::Reason;
   return IsServing() && !client_gate_.IsShutFor(Reason::kSplit) &&
-         !client_gate_.IsShutFor(Reason::kFenced) && !client_gate_.why_shut().empty();
+         !client_gate_.IsShutFor(Reason::kFenced) && !client_gate_.WhyShutApartFromSite().empty();
 }
 
 }  // namespace warren::server

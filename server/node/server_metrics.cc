@@ -9,6 +9,7 @@
 #include "federation/link_json.h"
 #include "operations/diagnosis/diagnose.h"
 #include "operations/node.h"
+#include "operations/standby.h"
 #include "server/logging/audit_log.h"
 #include "server/monitoring/object_metrics.h"
 #include "server/node/running_server.h"
@@ -103,6 +104,7 @@ NodeSnapshot RunningServer::TakeSnapshot() {
   snapshot.log = broker_->node().LogStatistics();
   snapshot.latencies = broker_->CollectLatencies();
   snapshot.load = operations::LoadOf(*reporter_->statistics().node_samples());
+  snapshot.site = operations::OwnSiteStatus(reporter_->context());
   snapshot.message_ages = reporter_->statistics().message_ages();
   if (const auto samples = reporter_->statistics().node_samples(); !samples->empty())
     snapshot.max_offset_lag = samples->back()->max_offset_lag;

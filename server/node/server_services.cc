@@ -94,6 +94,17 @@ absl::Status RunningServer::OpenLinks() {
   return absl::OkStatus();
 }
 
+absl::Status RunningServer::OpenSites() {
+  const auto set_role = [this](const std::string& why_no_clients) {
+    client_gate_.Shut(ClientGate::Reason::kNotActiveSite, why_no_clients);
+  };
+  WARREN_ASSIGN_OR_RETURN(sites_, SiteService::Start(config_.standby, {.broker = broker_.get(),
+                                                                       .log = platform_.log,
+                                                                       .serve = set_role}));
+  client_gate_.IfOpen([this] { links_->SetServing(true); });
+  return absl::OkStatus();
+}
+
 void RunningServer::MakeReporter(broker::Broker* broker) {
   if (reporter_ != nullptr) return;
   host_ = std::make_unique<NodeHost>(
@@ -109,6 +120,7 @@ void RunningServer::MakeReporter(broker::Broker* broker) {
           .has_started = [this] { return phase_ != Phase::kRecovering; },
           .is_drained = [this] { return client_gate_.IsShutFor(ClientGate::Reason::kDrained); },
           .why_not_ready = [this] { return WhyNotReady(); },
+          .why_not_operable = [this] { return WhyNotOperable(); },
           .why_stuck = [this] { return WhyStuck(); },
           .links = [this] { return IsServing() ? links_.get() : nullptr; },
           .http_logins =

@@ -4,10 +4,11 @@ import contextlib
 import os
 import re
 import subprocess
+import sys
 import tempfile
 import unittest
 
-from tests.guides import metrics
+from tests.guides import disaster_recovery, metrics
 from tests.guides.reader import Block, Reader, blocks_of
 from tests.harness import http_client, programs, runner
 from tests.harness.ports import free_port
@@ -119,7 +120,8 @@ class GuideTest(unittest.TestCase):
         for command in sorted(set(re.findall(r"`warrenctl ([^`]+)`", page))):
             with self.subTest(command):
                 words = command.split()
-                node.ctl(*(["help", *words] if len(words) == 1 else [*words, "--dry-run"]))
+                needs_pair = words[0] == "standby" and words[1] != "status"  # A wrong command line has the code 65.
+                node.ctl(*(["help", *words] if len(words) == 1 else [*words, "--dry-run"]), code=69 if needs_pair else 0)
 
     def test_a_wrong_example_fails(self):
         for wrong in (Block("", "", "python", "print(1)\n", "2\n"), Block("", "", "sh", "false | cat\ntrue\n"),
@@ -142,4 +144,4 @@ def _readers_on_hosts(nodes):
 
 
 if __name__ == "__main__":
-    runner.main()
+    runner.main(disaster_recovery, sys.modules[__name__])

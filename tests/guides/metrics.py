@@ -7,8 +7,8 @@ import re
 
 from tests.harness import http_client, programs
 from tests.harness.amqp import wire
+from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
-from tests.harness.warren import Cluster
 
 PAGE = programs.ROOT / "docs/metrics.md"
 _MARK = "<!-- The rest is generated: python3 -m tests.guides.metrics -->\n"
@@ -77,8 +77,11 @@ def _pages():
         pages.update({path: _scrape(nodes, f"/metrics{path}") for path in paths})
         return not missing()
 
-    with Cluster("ab", {f"warren.shovel.static.{key}": value for key, value in static.items()}, metrics=True) as nodes:
-        _create_one_of_each(nodes["a"])
+    with Sites(2, 1, paired=False, metrics=True, settings={f"warren.shovel.static.{key}": value
+                                                            for key, value in static.items()}) as sites:
+        sites.pair("--force")
+        nodes = sites.active
+        _create_one_of_each(nodes.node)
         await_that(are_complete, lambda: f"nodes report {missing()}; add their objects to {__file__}", every=0.2)
     return pages
 

@@ -71,3 +71,45 @@ tests:
             exp_annotations:
               summary: Fewer nodes of cluster shop answer than 15 minutes ago
               runbook_url: docs/troubleshooting.md#other-alerts
+
+  - name: a standby alerts if no node has a recent cut, also without any cut
+    interval: 1m
+    input_series:
+      - {series: 'rabbitmq_warren_standby_following{job="shop",instance="a"}', values: 1x20}
+      - {series: 'rabbitmq_warren_standby_following{job="shop",instance="b"}', values: 0x20}
+      - {series: 'rabbitmq_warren_standby_lag_seconds{job="shop",instance="a"}', values: 0.1x4 60+60x15}
+      - {series: 'rabbitmq_warren_standby_lag_seconds{job="shop",instance="b"}', values: 600+60x20}
+      - {series: 'rabbitmq_warren_standby_following{job="new",instance="c"}', values: 0x20}
+    alert_rule_test:
+      - {alertname: WarrenStandbyLag, eval_time: 4m, exp_alerts: []}
+      - alertname: WarrenStandbyLag
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: shop, severity: warning}
+            exp_annotations:
+              summary: shop reports that the standby is 3m 0s behind
+              runbook_url: docs/troubleshooting.md#standby-behind
+      - {alertname: WarrenStandbyNotFollowing, eval_time: 14m, exp_alerts: []}
+      - alertname: WarrenStandbyNotFollowing
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {job: new, severity: critical}
+            exp_annotations:
+              summary: new reports that the standby does not follow; see warrenctl standby status
+              runbook_url: docs/troubleshooting.md#standby-behind
+
+  - name: the backlog of a standby is no reason for an alert
+    interval: 1m
+    input_series:
+      - {series: 'rabbitmq_queue_messages_ready{job="east"}', values: 0+600x70}
+      - {series: 'rabbitmq_queue_messages_ready{job="west"}', values: 0+600x70}
+      - {series: 'rabbitmq_warren_standby_role{job="east",role="active"}', values: 1x70}
+      - {series: 'rabbitmq_warren_standby_role{job="west",role="standby"}', values: 1x70}
+    alert_rule_test:
+      - alertname: WarrenBacklogGrows
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {job: east, severity: warning}
+            exp_annotations:
+              summary: The queues of east have grown for more than an hour
+              runbook_url: docs/troubleshooting.md#other-alerts

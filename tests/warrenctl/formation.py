@@ -1,6 +1,5 @@
 """Tests of how nodes without data find their cluster, and of what waiting nodes report."""
 
-import pathlib
 import tempfile
 import unittest
 
@@ -111,7 +110,7 @@ class FormationTest(WithThreeSeeds):
         b.launch()
         c.launch()
         self.assertEqual(client.next().fields["reply-code"], 320)
-        self.await_reason(a, "only 1 of the 3 expected nodes", "export_messages")
+        self.await_reason(a, "only 1 of the 3 expected nodes", "warrenctl backup")
         b.await_log("cluster.foreign_seeds")
         for node in (b, c):
             node.ctl("await_startup")
@@ -119,13 +118,11 @@ class FormationTest(WithThreeSeeds):
         a.launch()
         self.await_reason(a, "only 1 of the 3 expected nodes")
         with tempfile.TemporaryDirectory() as folder:  # The steps of docs/clusters.md.
-            definitions, exported = (str(pathlib.Path(folder, name)) for name in ("definitions", "messages"))
-            a.ctl("export_definitions", definitions)
-            a.ctl("export_messages", exported)
+            a.ctl("backup", folder)
+            a.ctl("verify_backup", folder)
             self.assertIn("would be lost", a.ctl("join_cluster", self.addresses["b"], code=69))
             a.ctl("join_cluster", self.addresses["b"], "--for-good")
-            a.ctl("import_definitions", definitions)
-            a.ctl("import_messages", exported)
+            a.ctl("restore", folder, "--append")
         a.ctl("check_running")
         self.assertEqual(self.members(b), ["a", "b", "c"])
         await_that(lambda: messages(b) == {"kept": 2, "other": 1}, "all messages are there")

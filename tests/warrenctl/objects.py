@@ -231,6 +231,7 @@ class VhostTest(WithNode):
             ctl("clear_policy", "named")
             ctl("delete_vhost", "kept")
         self.assertIn("no migration is in progress", ctl("migrate", "status", code=69))
+        self.assertIn("has no standby", ctl("standby", "check", code=69))
         self.assertIn('parameters[0].value: Key "uri" not found in s',
                       ctl("import_definitions", code=65, stdin=json.dumps({"parameters": [
                           {"vhost": "/", "component": "federation-upstream", "name": "s", "value": {}}]})))

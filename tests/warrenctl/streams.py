@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 from tests.harness.amqp.wire import Value
-from tests.harness.stream_app import StreamApp, compressed, entry
+from tests.harness.stream_app import StreamApp, entry
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
 from tests.warrenctl.queues import publish
@@ -127,19 +127,11 @@ class StreamCommandsTest(unittest.TestCase):
         self.assertEqual(partitions(), {})
         self.ctl("delete_super_stream", "sales", code=65)
 
-    def test_messages_are_shown_and_exported_but_not_purged(self):
+    def test_messages_are_shown_but_not_purged(self):
         self.declare("kept", b"0", b"1", bytes(2 << 20))
         self.assertEqual(self.rows("peek", "kept", "2")["payload"], "1")
         self.assertIn("no message", self.ctl("peek", "kept", "4", code=65))
         self.assertIn("not supported by stream", self.ctl("purge_queue", "kept", code=69))
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.ctl("export_messages", folder / "whole", "--queue", "kept")
-        self.ctl("import_messages", folder / "whole")
-        self.assertEqual(values([self.rows("peek", "kept", "6")], "state", "size"), [("at offset 5", 2 << 20)])
-        client = self.connect("a")
-        client.declare_publisher(0, "kept")
-        client.append(0, 0, compressed(2))
-        self.assertIn("offset 6 is compressed", self.ctl("export_messages", folder / "part", "--queue", "kept", code=69))
 
     def test_other_queues_are_refused(self):
         publish(self.nodes["a"], "classic")

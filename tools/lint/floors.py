@@ -4,9 +4,9 @@ A folder or file belongs to the longest entry that is a prefix of its path.
 """
 
 _LOGIC = ["base", "raft", "queue", "amqp", "amqp10", "stream"]
-_NODE = _LOGIC + ["proto", "net", "replication", "replication/log", "cluster"]
+_NODE = _LOGIC + ["proto", "net", "replication", "replication/log", "standby", "cluster"]
 _LINKED = _NODE + ["broker", "auth", "links", "federation", "shovel"]
-_ALL = _LINKED + ["standby", "protocols", "operations", "management", "server", "cli"]
+_ALL = _LINKED + ["protocols", "operations", "management", "server", "backup", "cli"]
 
 # Folder -> the other folders whose headers it may include. The lowest layer is first.
 MAY_INCLUDE = {
@@ -31,7 +31,8 @@ MAY_INCLUDE = {
     "operations": _LINKED,
     "management": _LINKED + ["operations"],
     "server": _LINKED + ["protocols", "operations", "management"],
-    "cli": ["base", "proto", "amqp", "net"],
+    "backup": _NODE + ["broker"],
+    "cli": ["base", "proto", "amqp", "net", "backup"],
     "chaos": _ALL + ["tests"],
     "bench": _ALL + ["chaos", "tests"],
     "tests": _ALL + ["chaos"],
@@ -65,6 +66,7 @@ MAY_READ_PERMISSIONS = [
     "management/routes/permissions.cc",
     "management/routes/users.cc",
     "chaos/broker/limited_user.cc",  # Edits them, and reads them back.
+    "chaos/standby/definitions.cc",  # Compares those of two sites.
 ]
 
 # (folder, included folder): allowed includes that cause cycles. Never add an entry: move the code that both
@@ -104,6 +106,8 @@ PURE = [
     "broker/consuming",
     "broker/publishing",
     "broker/messages",
+    "broker/sites/roles.h",
+    "broker/sites/roles.cc",
     "broker/streams/machine.h",
     "broker/streams/machine.cc",
     "protocols",

@@ -29,6 +29,7 @@ import { Queue } from "./pages/queue";
 import { Queues } from "./pages/queues";
 import { Replication } from "./pages/replication";
 import { Shovels } from "./pages/shovels";
+import { isInactive, SiteNotice, Standby } from "./pages/standby";
 import { Topology } from "./pages/topology";
 import { Tracing } from "./pages/tracing";
 import { User, Users } from "./pages/users";
@@ -76,6 +77,7 @@ const SECTIONS: [title: string, sections: Section[]][] = [
     [
       { path: "cluster", label: "Nodes", isVisible: () => mayMonitor.value, page: () => <Cluster /> },
       { path: "replication", label: "Replication", page: () => <Replication /> },
+      { path: "standby", label: "Standby", isVisible: () => mayMonitor.value, page: () => <Standby /> },
     ],
   ],
   [
@@ -242,8 +244,15 @@ function Marks() {
 // Says on every page that this node does not answer or refuses clients, and which other nodes the data lacks.
 function Banner() {
   const { error } = useLive("/api/health/checks/is-in-service");
-  const isRefusing = error?.status === 503;
-  const self = useLive<Row>(isRefusing ? "/api/overview?columns=node" : undefined, 60).data?.node;
+  const isClosed = error?.status === 503;
+  const { data } = useLive<Row>(
+    isClosed ? "/api/overview?columns=node,site_role,why_not_operable" : undefined,
+    5,
+  );
+  // All nodes of a standby refuse clients. That is no fault of this node.
+  const role: string | undefined = isClosed && isInactive(data?.site_role) ? data!.site_role : undefined;
+  const why: string | undefined = role ? data!.why_not_operable : isClosed ? error.message : undefined;
+  const self = why && data?.node;
   useEffect(() => void (refusingNode.value = self), [self]);
   if (isOffline.value) {
     return (
@@ -253,17 +262,21 @@ function Banner() {
     );
   }
   const missing = missingNodes.value;
-  if (!isRefusing && missing.length === 0) return null;
   return (
-    <p class={isRefusing ? "banner bad" : "banner"} role="alert">
-      {isRefusing && (
-        <b>
-          {self ?? "This node"} refuses clients: {error.message}.{" "}
-        </b>
+    <>
+      {role && <SiteNotice role={role} />}
+      {(why || missing.length > 0) && (
+        <p class={why ? "banner bad" : "banner"} role="alert">
+          {why && (
+            <b>
+              {self ?? "This node"} refuses clients: {why}.{" "}
+            </b>
+          )}
+          {missing.length > 0 &&
+            `No answer from ${listed(missing)}: this page lacks ${missing.length > 1 ? "their" : "its"} clients, links and traffic.`}
+        </p>
       )}
-      {missing.length > 0 &&
-        `No answer from ${listed(missing)}: this page lacks ${missing.length > 1 ? "their" : "its"} clients, links and traffic.`}
-    </p>
+    </>
   );
 }
 

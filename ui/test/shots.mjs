@@ -82,6 +82,7 @@ const PAGES = [
   ["nodes", "#/cluster", click(/^Is it safe to stop/)],
   ["node", "#/nodes/warren@n1"],
   ["replication", "#/replication"],
+  ["standby", "#/standby"],
   ["users", "#/users?open=Add+a+user"],
   ["user", "#/users/monitor"],
   ["vhosts", "#/vhosts"],

@@ -67,6 +67,7 @@ export const PAGES = [
   "#/find-message",
   "#/cluster",
   "#/replication",
+  "#/standby",
   "#/users",
   "#/vhosts",
   "#/policies",

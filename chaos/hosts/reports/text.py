@@ -52,6 +52,9 @@ def figures(reports):
     totals, worst, times = collections.Counter(), {}, {}
     for report in reports:
         totals.update(report.get("totals", {}))
+        for name, values in report.get("measured", {}).items():
+            if name.startswith("standby."):
+                worst[f"{name}.s"] = max(worst.get(f"{name}.s", 0), *values)
     for report in runs:
         group = "slow" if report["prefix"] == "slow" else "chaos"  # Times in a slow world are not comparable.
         for name, value in report["figures"].items():

@@ -239,6 +239,13 @@ Step AnyAboutMembers(base::Rng& rng) {
   }
 }
 
+// They have no effect, because AnySetting() does not raise the protocol far enough.
+Step AnyAboutSites(base::Rng& rng) {
+  if (RandomBool(rng)) return PutSite{{.version = 1, .role = SiteRole::kActive, .id = rng.Next()}};
+  if (RandomBool(rng)) return RecordCut{.generation = rng.Below(3)};
+  return MarkTakenOver{{GroupId(1024 + rng.Below(64))}};
+}
+
 }  // namespace
 
 Step AnyStep(base::Rng& rng) {
@@ -291,6 +298,7 @@ Step AnyStep(base::Rng& rng) {
       return AnyAboutMembers(rng);
     default:
       if (RandomBool(rng)) return AnyDropOwner(rng);
+      if (rng.OneIn(4)) return AnyAboutSites(rng);
       return ForgetGroups{{GroupId(1024 + rng.Below(64)), GroupId(rng.Next())}};
   }
 }

@@ -83,12 +83,27 @@ groups:
           runbook_url: docs/troubleshooting.md#other-alerts
       # Finds growth that is too slow for the finding growing_queue. Streams keep their messages, so it subtracts them.
       - alert: WarrenBacklogGrows
-        expr: (sum by (job) (deriv(rabbitmq_queue_messages_ready[30m])) - sum by (job) (deriv(rabbitmq_warren_stream_messages[30m])) or sum by (job) (deriv(rabbitmq_queue_messages_ready[30m]))) > 1
+        expr: (sum by (job) (deriv(rabbitmq_queue_messages_ready[30m])) - sum by (job) (deriv(rabbitmq_warren_stream_messages[30m])) or sum by (job) (deriv(rabbitmq_queue_messages_ready[30m]))) > 1 unless on (job) rabbitmq_warren_standby_role{role!="active"}
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: The queues of {{ $labels.job }} have grown for more than an hour
           runbook_url: docs/troubleshooting.md#other-alerts
+      # A node that is cut off has an old cut, so these two rules take the best node of a site.
+      - alert: WarrenStandbyNotFollowing
+        expr: max by (namespace, job) (rabbitmq_warren_standby_following) == 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} reports that the standby does not follow; see warrenctl standby status"
+          runbook_url: docs/troubleshooting.md#standby-behind
+      - alert: WarrenStandbyLag
+        expr: min by (namespace, job) (rabbitmq_warren_standby_lag_seconds) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} reports that the standby is {{ $value | humanizeDuration }} behind"
+          runbook_url: docs/troubleshooting.md#standby-behind
       - alert: WarrenThreadStuck
         expr: rabbitmq_warren_thread_silence_seconds > 10
         for: 30s

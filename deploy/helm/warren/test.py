@@ -1,4 +1,7 @@
-"""`helm test`: all nodes run, and a message passes through a quorum queue. Arguments: URL USER NODES"""
+"""`helm test`: all nodes run, and a message passes through a quorum queue; a standby must follow instead.
+
+Arguments: URL USER NODES
+"""
 
 import base64
 import json
@@ -33,6 +36,11 @@ def ask(method, path, body=None):
 nodes = {node["name"]: node["running"] for node in ask("GET", "nodes")}
 if list(nodes.values()) != [True] * int(expected):
     sys.exit(f"expected {expected} nodes that all run, but found {nodes}; see `warrenctl cluster_status`")
+if (site := ask("GET", "standby"))["role"] == "standby":
+    if not site["is_healthy"]:
+        sys.exit(f"the standby does not follow the active site: {site}; see `warrenctl standby status`")
+    print(f"{expected} nodes run, and follow the active site")
+    sys.exit()
 vhost = f"helm-test-{uuid.uuid4()}"
 ask("PUT", f"vhosts/{vhost}")
 try:

@@ -63,6 +63,38 @@ stomp:
 webStomp:
   enabled: false
 
+# One of two sites: an active cluster, or its standby. See docs/disaster-recovery.md.
+standby:
+  # active or standby; empty: there is no other site. It only applies to a cluster that has never been paired, so leave
+  # it unchanged after a switchover. A cluster with queues does not become a standby.
+  firstRole: ""
+  # A secret with the same random text at both sites, of at least 32 bytes; and its key.
+  existingSecret: ""
+  existingSecretKey: secret
+  peers: []   # HOST:PORT of the other site's service NAME-standby.
+  # For the other site. Use the type LoadBalancer if that runs in another Kubernetes cluster.
+  service: {type: ClusterIP, port: 25682, annotations: {}}
+
+# A CronJob that writes and verifies a backup of all definitions and messages: docs/kubernetes.md
+backup:
+  enabled: false
+  schedule: "0 3 * * *"
+  keep: 3   # Older backups are deleted.
+  # A secret with the key `key`, to encrypt the backups. Keep a copy of it outside of Kubernetes.
+  existingKeySecret: ""
+  # The job reaches the nodes with mutual TLS. A secret with ca.crt, tls.key and a tls.crt for the name NAME-admin.
+  # Generated if empty, and valid for ten years. With Argo CD, use a secret of your own.
+  existingAdminSecret: ""
+  s3:
+    url: ""   # s3://BUCKET/PREFIX. Each site needs a prefix of its own.
+    # A secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and if needed AWS_REGION and AWS_ENDPOINT_URL.
+    existingSecret: ""
+  # The volume for the backups, unless s3.url is set.
+  persistence: {existingClaim: "", storageClass: "", size: 32Gi}
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
 # Lines to add to the configuration, in the syntax of rabbitmq.conf. For LDAP and OAuth 2, see docs/authentication.md.
 extraConfiguration: ""
 
@@ -158,10 +190,12 @@ livenessProbe: {enabled: true, periodSeconds: 10, timeoutSeconds: 5, failureThre
 networkPolicy:
   enabled: true
   # The peers that can connect, as lists in the format of a NetworkPolicy: clients to their ports, operators to the UI
-  # and the HTTP API, monitoring to the metrics. Empty: all peers. Only nodes can connect to the port for nodes.
+  # and the HTTP API, monitoring to the metrics, the other site to the port 25682. Empty: all peers. Only nodes can
+  # connect to the port for nodes.
   clients: []
   operators: []
   monitoring: []
+  otherSite: []
 
 # Objects of the Prometheus operator.
 metrics:

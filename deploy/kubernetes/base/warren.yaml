@@ -277,9 +277,10 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 5
           # Fails while the node starts, is drained, or cannot reach a majority. The AMQP port is not suitable for
-          # this probe: it accepts connections before the node serves them.
+          # this probe: it accepts connections before the node serves them. Unlike /health/ready, it succeeds on a
+          # standby, whose pods must roll and be reachable.
           readinessProbe:
-            httpGet: {path: /health/ready, port: prometheus}
+            httpGet: {path: /health/operable, port: prometheus}
             failureThreshold: 3
             periodSeconds: 2
             timeoutSeconds: 5

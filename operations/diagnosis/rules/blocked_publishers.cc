@@ -5,6 +5,21 @@
 #include "operations/diagnosis/rule.h"
 
 namespace warren::operations {
+namespace {
+
+void FindStandbyAlarm(const Observation& seen, Findings* found) {
+  if (!seen.standby.blocks_publishers()) return;
+  found->push_back(
+      {.severity = Severity::kCritical,
+       .object = ClusterOf(seen),
+       .summary = "The lag of the standby blocks the publishers of all nodes",
+       .evidence = absl::StrCat(seen.standby.summary(), " The policy key standby-max-lag allows ",
+                                TimeText(absl::Seconds(seen.standby.max_lag_seconds())), "."),
+       .next_step = "Repair the standby. To continue without it, remove standby-max-lag from the "
+                    "policies, or run `warrenctl standby stop`."});
+}
+
+}  // namespace
 
 void FindBlockedPublishers(const Observation& seen, Findings* found) {
   for (const reports::Recent* const node : seen.Reports()) {
@@ -32,6 +47,7 @@ void FindBlockedPublishers(const Observation& seen, Findings* found) {
                "Enlarge the disk, delete other files on it, or consume the longest queues."});
     }
   }
+  FindStandbyAlarm(seen, found);
   for (const ObservedQueue& queue : seen.queues) {
     const reports::Increase& refused = queue.traffic.refused_as_full();
     if (!IsSteady(refused)) continue;

@@ -62,6 +62,7 @@ void FindHeldMessages(const ObservedQueue& queue, Findings* found) {
 }  // namespace
 
 void FindGrowingQueue(const Observation& seen, Findings* found) {
+  if (!seen.IsActiveSite()) return;
   for (const ObservedQueue& queue : seen.queues) {
     FindHeldMessages(queue, found);
     if (!queue.state || queue.record->traits().is_stream || !Grows(SpanOf(queue.state->ready())))

@@ -7,6 +7,7 @@
 namespace warren::operations {
 
 void FindNoConsumer(const Observation& seen, Findings* found) {
+  if (!seen.IsActiveSite()) return;
   for (const ObservedQueue& queue : seen.queues) {
     if (queue.ready() == 0 || queue.state->consumers() > 0 || IsMeantToWait(queue)) continue;
     if (Total(queue.traffic.got()) > 0) continue;  // A client polls it with basic.get.

@@ -81,6 +81,13 @@ warren.cluster.cacertfile = /etc/warren/peer-tls/ca.crt
 warren.cluster.tls_mode = {{ .Values.auth.tls.peerMode }}
 {{- end }}
 {{- end }}
+{{- if .Values.standby.firstRole }}
+warren.standby.first_role = {{ .Values.standby.firstRole }}
+warren.standby.secret_file = /etc/warren/standby/secret
+warren.standby.peers = {{ join "," .Values.standby.peers | required "standby.peers is missing: HOST:PORT of the other site" }}
+# The administrator keeps the password in the secret of this release.
+warren.standby.kept_user = {{ include "warren.quoted" .Values.auth.username }}
+{{- end }}
 {{- if .Values.loadDefinition.enabled }}
 load_definitions = /etc/warren/definitions/load_definition.json
 {{- end }}

@@ -40,6 +40,10 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- default (printf "%s-cluster" (include "warren.fullname" .)) .Values.auth.existingErlangSecret -}}
 {{- end -}}
 
+{{- define "warren.adminSecret" -}}
+{{- default (printf "%s-admin" (include "warren.fullname" .)) .Values.backup.existingAdminSecret -}}
+{{- end -}}
+
 {{- /* Returns the key of the second secret that nodes accept; nothing if there is no such key. */ -}}
 {{- define "warren.acceptedKey" -}}
 {{- if not .Values.auth.existingErlangSecret -}}

@@ -57,6 +57,9 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- if .Values.loadDefinition.enabled }}
 - {name: definitions, mountPath: /etc/warren/definitions, readOnly: true}
 {{- end }}
+{{- if .Values.standby.firstRole }}
+- {name: standby, mountPath: /etc/warren/standby, readOnly: true}
+{{- end }}
 {{- with .Values.extraVolumeMounts }}
 {{- toYaml . | nindent 0 }}
 {{- end }}
@@ -76,6 +79,13 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- if .Values.loadDefinition.enabled }}
 - {name: definitions, secret: {secretName: {{ required "loadDefinition.existingSecret is missing" .Values.loadDefinition.existingSecret }}, defaultMode: 0440}}
+{{- end }}
+{{- if .Values.standby.firstRole }}
+- name: standby
+  secret:
+    secretName: {{ required "standby.existingSecret is missing: a secret that both sites have" .Values.standby.existingSecret }}
+    items: [{key: {{ .Values.standby.existingSecretKey }}, path: secret}]
+    defaultMode: 0440
 {{- end }}
 {{- with .Values.extraVolumes }}
 {{- toYaml . | nindent 0 }}

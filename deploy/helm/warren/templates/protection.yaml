@@ -36,6 +36,16 @@ spec:
       {{- with .Values.networkPolicy.monitoring }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- if .Values.standby.firstRole }}
+    - ports: [{port: standby}]
+      {{- with .Values.networkPolicy.otherSite }}
+      from: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
+    {{- if .Values.backup.enabled }}
+    - ports: [{port: admin}]
+      from: [{podSelector: {matchLabels: {warren/backup: {{ $name }}}}}]
+    {{- end }}
     # Only nodes can connect to this port.
     - ports: [{port: cluster}]
       from:

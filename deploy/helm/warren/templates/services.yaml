@@ -42,6 +42,22 @@ spec:
   selector: {{- include "warren.selector" . | nindent 4 }}
   ports:
     - {name: prometheus, port: 15692, targetPort: prometheus}
+{{- if .Values.standby.firstRole }}
+---
+# For the other site. The pods of a standby are ready, although they serve no clients.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-standby
+  labels: {{- include "warren.labels" . | nindent 4 }}
+  {{- with .Values.standby.service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.standby.service.type }}
+  selector: {{- include "warren.selector" . | nindent 4 }}
+  ports: [{name: standby, port: {{ .Values.standby.service.port }}, targetPort: standby}]
+{{- end }}
 {{- range $ordinal := until (max 5 .Values.replicaCount | int) }}
 ---
 {{- if eq $ordinal 0 }}

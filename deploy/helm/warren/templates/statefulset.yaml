@@ -78,6 +78,14 @@ spec:
             {{- include "warren.environment" . | nindent 12 }}
             - name: WARREN_CLUSTER_FORMATION__TARGET_CLUSTER_SIZE_HINT
               valueFrom: {configMapKeyRef: {name: {{ $name }}-size, key: nodes}}
+            {{- if .Values.backup.enabled }}
+            # For the backup job. These are not in the configuration file, because its check before an upgrade would
+            # need a secret that only the upgrade creates.
+            - {name: WARREN_WARREN__ADMIN__LISTENER, value: "25673"}
+            - {name: WARREN_WARREN__ADMIN__CACERTFILE, value: /etc/warren/admin-tls/ca.crt}
+            - {name: WARREN_WARREN__ADMIN__CERTFILE, value: /etc/warren/admin-tls/tls.crt}
+            - {name: WARREN_WARREN__ADMIN__KEYFILE, value: /etc/warren/admin-tls/tls.key}
+            {{- end }}
           ports:
             {{- if not .Values.auth.tls.only }}
             - {name: amqp, containerPort: 5672}
@@ -91,14 +99,21 @@ spec:
             - {name: management, containerPort: {{ ternary 15671 15672 .Values.auth.tls.only }}}
             - {name: prometheus, containerPort: 15692}
             - {name: cluster, containerPort: 25672}
+            {{- if .Values.standby.firstRole }}
+            - {name: standby, containerPort: 25682}
+            {{- end }}
+            {{- if .Values.backup.enabled }}
+            - {name: admin, containerPort: 25673}
+            {{- end }}
           # The node also answers while it recovers its data, so a long recovery does not cause a restart.
           startupProbe:
             httpGet: {path: /health/live, port: prometheus}
             {{- toYaml .Values.startupProbe | nindent 12 }}
           # Fails while the node starts, is drained, or cannot reach a majority. The AMQP port is not suitable for
-          # this probe: it accepts connections before the node serves them.
+          # this probe: it accepts connections before the node serves them. Unlike /health/ready, it succeeds on a
+          # standby, whose pods must roll and be reachable.
           readinessProbe:
-            httpGet: {path: /health/ready, port: prometheus}
+            httpGet: {path: /health/operable, port: prometheus}
             {{- toYaml .Values.readinessProbe | nindent 12 }}
           {{- if .Values.livenessProbe.enabled }}
           livenessProbe:
@@ -113,6 +128,9 @@ spec:
                 command: [warrenctl, prepare_to_stop]
           volumeMounts:
             - {name: data, mountPath: /var/lib/rabbitmq}
+            {{- if .Values.backup.enabled }}
+            - {name: admin-tls, mountPath: /etc/warren/admin-tls, readOnly: true}
+            {{- end }}
             {{- include "warren.mounts" . | nindent 12 }}
         {{- with .Values.sidecars }}
         {{- toYaml . | nindent 8 }}
@@ -132,6 +150,9 @@ spec:
                     {{- with include "warren.acceptedKey" . }}, {key: {{ . }}, path: accepted-secret}{{ end }}]
         {{- if not .Values.persistence.enabled }}
         - {name: data, emptyDir: {}}
+        {{- end }}
+        {{- if .Values.backup.enabled }}
+        - {name: admin-tls, secret: {secretName: {{ include "warren.adminSecret" . }}, defaultMode: 0440}}
         {{- end }}
         {{- include "warren.volumes" . | nindent 8 }}
   {{- if .Values.persistence.enabled }}

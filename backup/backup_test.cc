@@ -1,0 +1,305 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_set.h"
+
+#include "backup/recorder.h"
+#include "backup/restore.h"
+#include "backup/verify.h"
+#include "cluster/catalog/codec.h"
+#include "replication/session/queue_entry.h"
+#include "standby/copied_queue.h"
+
+namespace warren::backup {
+namespace {
+
+using raft::Index;
+using raft::LogTime;
+using standby::Piece;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using Kind = Recorder::Next::Kind;
+using Files = std::map<std::string, std::string>;
+
+constexpr raft::GroupId kQueue(100);
+constexpr uint64_t kSecond = 1'000'000;
+
+class MemoryStore final : public Store {
+ public:
+  explicit MemoryStore(Files* files) : files_(*files) {}
+
+  std::string PathOf(const std::string& name) const override { return name; }
+  absl::StatusOr<std::string> Read(const std::string& name) override {
+    if (!files_.contains(name)) return absl::NotFoundError(name + " is missing");
+    return files_[name];
+  }
+  absl::Status Write(const std::string& name, std::string_view bytes, IfExists rule) override {
+    if (rule == IfExists::kFail && files_.contains(name)) return absl::AlreadyExistsError(name);
+    files_[name] = bytes;
+    return absl::OkStatus();
+  }
+  absl::Status Remove(const std::string& name) override {
+    files_.erase(name);
+    return absl::OkStatus();
+  }
+  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
+    absl::btree_set<std::string> names;
+    for (const auto& [name, bytes] : files_) {
+      if (folder.empty()) names.insert(name.substr(0, name.find('/')));
+      if (name.starts_with(folder + "/")) names.insert(name.substr(folder.size() + 1));
+    }
+    return std::vector(names.begin(), names.end());
+  }
+
+  absl::StatusOr<Sizes> ListSizes(const std::string& folder) override {
+    Sizes sizes;
+    for (const auto& [name, bytes] : files_) {
+      if (name.starts_with(folder + "/")) sizes[name.substr(folder.size() + 1)] = bytes.size();
+    }
+    return sizes;
+  }
+
+ private:
+  Files& files_;
+};
+
+// The source has one queue. Its entry 2 attaches a session, and each later one has a message.
+class BackupTest : public ::testing::Test {
+ protected:
+  BackupTest() { Apply(replication::PackCommand(queue::AttachSession{kSession, kEpoch, {}})); }
+
+  void Apply(const replication::SealedPayload& payload) {
+    raft::Entry entry;
+    entry.id.index = Index(log_.size() + 2);
+    entry.time = now_;
+    entry.payload = payload.bytes;
+    source_.Apply(log_.emplace_back(entry));
+  }
+
+  Piece Publish() {
+    const Index from = log_.back().id.index;
+    queue::Publish publish;
+    publish.stamp = {kSession, kEpoch, queue::SessionNumber(log_.size()), {}};
+    publish.messages.emplace_back();
+    const base::BytesChain content(base::Bytes::Copy("content"));
+    Apply(replication::PackContents(publish, {&content, 1}));
+    return {.queue = kQueue,
+            .from = {from, from},
+            .to = {from + 1, from + 1},
+            .entries = {log_.back()},
+            .digest = source_.Digest()};
+  }
+
+  Piece Snapshot(Index after = {}) const {
+    const Index last = log_.back().id.index;
+    Piece piece{.queue = kQueue,
+                .kind = Piece::Kind::kSnapshot,
+                .from = {.through = after, .as_of = {}},
+                .to = {last, last},
+                .live = source_.Live(last),
+                .state = source_.State()};
+    for (const raft::Entry& entry : log_) {
+      if (entry.id.index > after) piece.entries.push_back(entry);
+    }
+    return piece;
+  }
+
+  static standby::Definitions Definitions(bool has_queue = true) {
+    cluster::DeclareQueue declare;
+    declare.vhost = "/";
+    declare.name = "q";
+    declare.members = {raft::NodeId(1)};
+    declare.copy_of = {.source = kQueue};
+    cluster::Batch batch{{cluster::PutVhost{"/", {}, {}, {}, {}, {}}}};
+    if (has_queue) batch.steps.emplace_back(declare);
+    return {.is_first = true, .steps = base::Bytes::Adopt(cluster::EncodeCommand(batch))};
+  }
+
+  standby::RoundEnd Cut(std::vector<raft::GroupId> incomplete = {}) const {
+    return {.is_safe = true, .time = now_, .incomplete = std::move(incomplete)};
+  }
+
+  absl::StatusOr<Kind> Send(Recorder& recorder, std::vector<standby::Item> items) {
+    now_ = now_ + kSecond;
+    const standby::Message batch = standby::Batch{.now = now_, .items = std::move(items)};
+    const auto next = recorder.OnFrame(standby::Compress(standby::Encode(batch).Flatten().view()));
+    if (!next.ok()) return next.status();
+    return next->kind;
+  }
+
+  Recorder Begin(RecorderOptions options, Piece snapshot, const std::string& cluster = "one") {
+    Recorder recorder(&archive_, std::move(options));
+    EXPECT_TRUE(recorder.OnConnected(cluster).ok());
+    EXPECT_TRUE(Send(recorder, {Definitions(), snapshot, standby::RoundEnd(), Cut()}).ok());
+    return recorder;
+  }
+
+  std::vector<std::string> Faults() const { return Verify(archive_, kSilent)->faults; }
+  admin::v1::BackupReport Report() const {
+    return *VerifySeries(archive_, *ChooseSeries(archive_, std::nullopt), kSilent);
+  }
+
+  std::vector<std::string> WarningsOfRestore() const {
+    Restore restore(&archive_, {}, [](const auto&) { return admin::v1::RestoreReply(); });
+    EXPECT_TRUE(restore.Plan().ok());
+    return restore.warnings();
+  }
+  // Matches a warning that names the series, with a time that selects it.
+  ::testing::Matcher<std::string> Names(uint64_t series, const std::string& what) const {
+    const LogTime last = archive_.ReadManifest(series)->last;
+    EXPECT_EQ(ChooseSeries(archive_, last)->series, series);
+    return ::testing::AllOf(HasSubstr("series " + std::to_string(series)), HasSubstr(what),
+                            HasSubstr("--time " + ToText(last)));
+  }
+
+  static constexpr queue::SessionId kSession{7};
+  static constexpr queue::SessionEpoch kEpoch{1};
+  const ProgressFn kSilent = [](const std::string&) {};
+  Files files_;
+  Archive archive_{std::make_unique<MemoryStore>(&files_), base::Secret("key")};
+  LogTime now_{1000 * kSecond};
+  standby::CopiedQueue source_;
+  std::vector<raft::Entry> log_;
+};
+
+TEST_F(BackupTest, EveryChangedByteIsFound) {
+  Begin({}, Snapshot());
+  ASSERT_THAT(Faults(), ElementsAre());
+  for (auto& [name, bytes] : files_) {
+    for (char& byte : bytes) {
+      byte ^= 1;
+      EXPECT_THAT(Faults(), ElementsAre(name + " is damaged"));
+      byte ^= 1;
+    }
+  }
+}
+
+TEST_F(BackupTest, AFileThatTheManifestLacksIsAdopted) {
+  Recorder first = Begin({.follows = true}, Snapshot());
+  const std::string manifest = files_["000001/manifest"];
+  ASSERT_TRUE(Send(first, {Publish(), Cut()}).ok());
+  files_["000001/manifest"] = manifest;
+
+  Recorder second(&archive_, {.follows = true});
+  ASSERT_TRUE(second.OnConnected("one").ok());
+  ASSERT_TRUE(Send(second, {Definitions(), Publish(), Cut()}).ok());
+  ASSERT_TRUE(second.Flush().ok());
+  EXPECT_EQ(Report().queues(0).messages(), 2);
+}
+
+TEST_F(BackupTest, OneOfTwoWritersFails) {
+  Recorder first = Begin({.follows = true}, Snapshot());
+  Recorder second(&archive_, {.follows = true});
+  ASSERT_TRUE(second.OnConnected("one").ok());
+  ASSERT_TRUE(Send(second, {Definitions(), Cut()}).ok());
+  ASSERT_TRUE(Send(first, {Publish(), Cut()}).ok());
+  EXPECT_THAT(std::string(second.Flush().message()), HasSubstr("another backup"));
+  EXPECT_THAT(Faults(), ElementsAre());
+}
+
+TEST_F(BackupTest, AFileThatASecondWriterHasReplacedIsFound) {
+  Recorder recorder = Begin({.follows = true}, Snapshot());
+  Manifest other = recorder.manifest();
+  ASSERT_TRUE(Send(recorder, {Publish(), Cut()}).ok());
+  files_.erase("000001/00000002.flow");
+  ASSERT_TRUE(archive_.AddFile({}, &other).ok());
+  EXPECT_THAT(Faults(), ElementsAre(HasSubstr("00000002.flow does not fit")));
+}
+
+TEST_F(BackupTest, AnotherClusterAndAGrownSeriesBeginANewOne) {
+  Begin({.follows = true}, Snapshot());
+  Recorder recorder = Begin({.follows = true, .series_kept = 1, .files_max = 2}, Snapshot(), "two");
+  EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 2));
+  EXPECT_EQ(*Send(recorder, {Publish(), Cut()}), Kind::kReconnect);
+  ASSERT_TRUE(recorder.OnConnected("two").ok());
+  EXPECT_TRUE(recorder.manifest().positions.empty());
+  EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 2, 3));
+  EXPECT_EQ(Report().series(), 2);
+}
+
+TEST_F(BackupTest, AStalledQueueIsNamedAndOlderSeriesStay) {
+  Begin({}, Snapshot());
+  Recorder recorder(&archive_, {.series_kept = 1, .stall_us = 2 * kSecond});
+  ASSERT_TRUE(recorder.OnConnected("one").ok());
+  EXPECT_EQ(*Send(recorder, {Definitions(), Cut({kQueue})}), Kind::kSend);
+  EXPECT_EQ(*Send(recorder, {Cut({kQueue})}), Kind::kSend);
+  EXPECT_EQ(*Send(recorder, {Cut({kQueue})}), Kind::kDone);
+  EXPECT_THAT(recorder.IncompleteQueues(), ElementsAre("queue 'q' in vhost '/'"));
+  EXPECT_TRUE(Report().queues(0).is_incomplete());
+  EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 2));
+  EXPECT_THAT(WarningsOfRestore(), ElementsAre(HasSubstr("may lack"), Names(1, "is earlier")));
+}
+
+TEST_F(BackupTest, TheSeriesOfAnotherClusterStayAndAreNamed) {
+  for (int i = 0; i < 2; ++i) Begin({}, Snapshot());
+  EXPECT_THAT(WarningsOfRestore(), ElementsAre());
+  Begin({.series_kept = 1}, Snapshot(), "two");
+  std::vector<std::string> warnings;
+  Begin({.series_kept = 1, .warn = [&](const std::string& text) { warnings.push_back(text); }},
+        Snapshot(), "two");
+  EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 2, 4));
+  EXPECT_THAT(warnings, ElementsAre(Names(2, "another cluster")));
+  EXPECT_EQ(WarningsOfRestore(), warnings);
+}
+
+TEST_F(BackupTest, AnotherRejoinIsNamedButNoRepeatedOne) {
+  for (int i = 0; i < 2; ++i) Begin({.start = standby::Positions()}, Snapshot());
+  EXPECT_THAT(WarningsOfRestore(), ElementsAre());
+  Begin({.start = standby::Positions()}, Snapshot(), "two");
+  EXPECT_THAT(WarningsOfRestore(), ElementsAre(Names(2, "another rejoin")));
+}
+
+TEST_F(BackupTest, ASeriesWithATruncatedFileIsNotContinued) {
+  Begin({}, Snapshot());
+  files_["000001/00000001.flow"].pop_back();
+  EXPECT_EQ(Begin({.follows = true}, Snapshot()).manifest().series, 2);
+}
+
+TEST_F(BackupTest, AnIdleFlowIsRarelyWritten) {
+  Recorder recorder = Begin({.follows = true}, Snapshot());
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(Send(recorder, {Cut()}).ok());
+  EXPECT_EQ(recorder.manifest().files, 3);
+}
+
+TEST_F(BackupTest, ADifferentDigestIsFound) {
+  Recorder recorder = Begin({.follows = true}, Snapshot());
+  Piece piece = Publish();
+  ++*piece.digest;
+  ASSERT_TRUE(Send(recorder, {piece, Cut(), Cut()}).ok());
+  EXPECT_THAT(Faults(), ElementsAre(HasSubstr("queue 'q' in vhost '/': the copy differs")));
+}
+
+TEST_F(BackupTest, MissingContentsAreFound) {
+  Publish();
+  Piece snapshot = Snapshot();
+  snapshot.entries.pop_back();
+  Begin({}, snapshot);
+  EXPECT_THAT(Faults(), ElementsAre("series 1 lacks messages of queue 'q' in vhost '/'"));
+}
+
+TEST_F(BackupTest, ADeletionCountsWithTheSecondCut) {
+  Publish();
+  Recorder recorder = Begin({.follows = true}, Snapshot());
+  ASSERT_TRUE(Send(recorder, {Definitions(false), standby::Deletion{kQueue}, Cut()}).ok());
+  EXPECT_EQ(Report().queues(0).messages(), 1);
+  ASSERT_TRUE(Send(recorder, {Cut()}).ok());
+  EXPECT_EQ(Report().queues_size(), 0);
+}
+
+TEST_F(BackupTest, APartialSeriesHasOnlyTheLaterMessagesAndItsOwnTarget) {
+  const Index taken = Publish().to.through;
+  Publish();
+  Publish();
+  Begin({.start = standby::Positions{{kQueue, {.through = taken, .as_of = {}}}}}, Snapshot(taken));
+  EXPECT_EQ(Report().queues(0).messages(), 2);
+  EXPECT_TRUE(absl::IsFailedPrecondition(Recorder(&archive_, {}).OnConnected("one").status()));
+}
+
+}  // namespace
+}  // namespace warren::backup

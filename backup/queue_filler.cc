@@ -1,0 +1,190 @@
+#include "backup/queue_filler.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "backup/recorder.h"
+#include "base/clock.h"
+#include "base/status_macros.h"
+#include "broker/streams/formats.h"
+#include "queue/command_codec.h"
+#include "replication/session/queue_entry.h"
+
+namespace warren::backup {
+namespace {
+
+constexpr standby::Round kOnlyRound{.generation = standby::Generation(1), .number = 0};
+constexpr size_t kOverheadBytes = 256;  // So that small messages cannot make a huge step.
+
+// Returns the index up to which the copy is filled; nullopt if it has become a queue.
+absl::StatusOr<std::optional<raft::Index>> CallCopy(const Destination& to, standby::CopyCall call) {
+  call.generation = kOnlyRound.generation;
+  admin::v1::RestoreStep step = to.step;
+  step.set_copy_call(std::string(standby::Encode(call).Flatten().view()));
+  WARREN_ASSIGN_OR_RETURN(const admin::v1::RestoreReply reply, to.execute(step));
+  return reply.has_through() ? std::optional(raft::Index(reply.through())) : std::nullopt;
+}
+
+// The copy sees a backlog and its snapshot, as a standby does at its beginning.
+class CopyFiller final : public QueueFiller {
+ public:
+  CopyFiller(Destination to, raft::Index through)
+      : to_(std::move(to)),
+        last_(to_.queue->last),
+        live_(to_.queue->machine->Live(last_)),
+        through_(through) {}
+
+  absl::Status Add(const raft::Entry& entry) override {
+    if (entry.id.index <= through_ || !live_.Contains(entry.id.index.value()))
+      return absl::OkStatus();
+    WARREN_ASSIGN_OR_RETURN(const auto outline, to_.queue->machine->OutlineOf(entry));
+    if (!outline.has_contents) return absl::OkStatus();
+    entries_.push_back(entry);
+    entries_.back().payload = base::Bytes::Copy(entry.payload.view());  // Frees its frame.
+    bytes_ += entry.payload.size() + kOverheadBytes;
+    return absl::OkStatus();
+  }
+
+  size_t bytes() const override { return bytes_; }
+
+  absl::Status Send() override {
+    if (entries_.empty()) return absl::OkStatus();
+    standby::Piece piece = NewPiece(standby::Piece::Kind::kContents, entries_.back().id.index);
+    piece.live.InsertRange(1, last_.value());
+    return Store(std::move(piece));
+  }
+
+  absl::Status Finish() override {
+    if (through_ == last_) return absl::OkStatus();
+    standby::Piece piece = NewPiece(standby::Piece::Kind::kSnapshot, last_);
+    piece.live = live_;
+    piece.state = to_.queue->machine->State();
+    return Store(std::move(piece));
+  }
+
+ private:
+  standby::Piece NewPiece(standby::Piece::Kind kind, raft::Index through) {
+    bytes_ = 0;
+    return {.queue = to_.queue->source,
+            .kind = kind,
+            .from = {.through = through_, .as_of = through_ == raft::Index() ? through_ : last_},
+            .to = {.through = through, .as_of = last_},
+            .entries = std::exchange(entries_, {})};
+  }
+
+  absl::Status Store(standby::Piece piece) {
+    through_ = piece.to.through;
+    standby::CopyCall call;
+    call.pieces.push_back({kOnlyRound, std::move(piece)});
+    WARREN_ASSIGN_OR_RETURN(const auto through, CallCopy(to_, std::move(call)));
+    if (through == through_) return absl::OkStatus();
+    return absl::AbortedError("another restore is filling " +
+                              NameOfQueue(to_.step.vhost(), to_.step.queue()));
+  }
+
+  const Destination to_;
+  const raft::Index last_;
+  const base::IntervalSet live_;
+  raft::Index through_;
+  std::vector<raft::Entry> entries_;
+  size_t bytes_ = 0;
+};
+
+class Appender final : public QueueFiller {
+ public:
+  explicit Appender(Destination to)
+      : to_(std::move(to)), live_(to_.queue->machine->Live(to_.queue->last)), step_(to_.step) {
+    to_.queue->ForEachMessage([this](const auto& message) { wanted_.push_back(message); });
+    std::ranges::sort(wanted_, {}, &ReplayedQueue::Message::position);
+  }
+
+  absl::Status Add(const raft::Entry& entry) override {
+    if (!live_.Contains(entry.id.index.value())) return absl::OkStatus();
+    return to_.queue->is_stream() ? AddChunk(entry) : AddMessages(entry);
+  }
+
+  size_t bytes() const override { return bytes_; }
+
+  absl::Status Send() override {
+    if (std::exchange(bytes_, 0) == 0) return absl::OkStatus();
+    return to_.execute(std::exchange(step_, to_.step)).status();
+  }
+
+ private:
+  admin::v1::AppendedMessages::Message& NewMessage(uint64_t sequence, std::string_view content) {
+    admin::v1::AppendedMessages::Message& message = *step_.mutable_append()->add_messages();
+    message.set_sequence(sequence);
+    message.set_content(std::string(content));
+    bytes_ += content.size() + kOverheadBytes;
+    return message;
+  }
+
+  absl::Status AddChunk(const raft::Entry& entry) {
+    WARREN_ASSIGN_OR_RETURN(const auto outline, to_.queue->machine->OutlineOf(entry));
+    if (!outline.has_contents) return absl::OkStatus();
+    const auto head = *broker::streams::Decode<broker::streams::RecordHead>(entry.payload);
+    NewMessage(head.offset.value() + 1, head.content.data.view());
+    return absl::OkStatus();
+  }
+
+  absl::Status AddMessages(const raft::Entry& entry) {
+    replication::QueueEntry opened;
+    queue::Command command;
+    WARREN_RETURN_IF_ERROR(opened.Open(entry.payload));
+    WARREN_RETURN_IF_ERROR(queue::DecodeCommandInto(opened.command(), command));
+    const auto* const publish = std::get_if<queue::Publish>(&command);
+    const auto now = static_cast<uint64_t>(absl::ToUnixMicros(base::SystemClock().WallNow()));
+    const auto until = [now](queue::Time time) { return std::max(time.value(), now) - now; };
+    const queue::EntryIndex index(entry.id.index.value());
+    while (next_ < wanted_.size() && wanted_[next_].position.entry == index) {
+      ReplayedQueue::Message wanted = wanted_[next_++];
+      const uint32_t slot = wanted.position.slot;
+      if (publish == nullptr || slot >= std::min(publish->messages.size(), opened.slots()))
+        return absl::DataLossError("an entry of the backup lacks a message");
+      const queue::NewMessage& published = publish->messages[slot];
+      admin::v1::AppendedMessages::Message& message =
+          NewMessage(next_, opened.Content(slot).view());
+      if (published.priority) message.set_priority(*published.priority);
+      message.set_size(published.size);
+      message.set_persistent(published.persistent);
+      if (wanted.due) message.set_delay_us(until(*wanted.due));
+      if (wanted.due && published.ttl) {
+        const queue::Time own = queue::After(*wanted.due, *published.ttl);
+        wanted.expires = std::min(own, wanted.expires.value_or(own));
+      }
+      if (!wanted.expires) continue;
+      // The TTL begins at the end of the delay.
+      message.set_ttl_us(until(queue::After(*wanted.expires, to_.ttl_extension_us)) -
+                         message.delay_us());
+    }
+    return absl::OkStatus();
+  }
+
+  const Destination to_;
+  const base::IntervalSet live_;
+  std::vector<ReplayedQueue::Message> wanted_;  // The sequence of each is its index plus 1.
+  size_t next_ = 0;
+  admin::v1::RestoreStep step_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<QueueFiller>> FillCopy(Destination destination) {
+  WARREN_ASSIGN_OR_RETURN(const auto through, CallCopy(destination, {}));
+  const raft::Index last = destination.queue->last;
+  return std::make_unique<CopyFiller>(std::move(destination), through.value_or(last));
+}
+
+absl::Status TakeOverCopy(const Destination& destination) {
+  const standby::TakeOverOptions options{.ttl_extension_us = destination.ttl_extension_us};
+  return CallCopy(destination, {.release = kOnlyRound, .take_over = options}).status();
+}
+
+std::unique_ptr<QueueFiller> AppendToQueue(Destination destination) {
+  return std::make_unique<Appender>(std::move(destination));
+}
+
+}  // namespace warren::backup

@@ -1,0 +1,46 @@
+// QueueFiller: sends the contents of one replayed queue to a node.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+
+#include "absl/status/statusor.h"
+
+#include "backup/replay.h"
+#include "proto/backup_admin.pb.h"
+
+namespace warren::backup {
+
+// Executes a step on the node. After an error it must not be called again.
+using StepFn =
+    std::function<absl::StatusOr<admin::v1::RestoreReply>(const admin::v1::RestoreStep&)>;
+
+// Thread safety: one thread.
+class QueueFiller {
+ public:
+  virtual ~QueueFiller() = default;
+
+  // Call for the entries of the queue in their order. Ignores those that are not needed.
+  virtual absl::Status Add(const raft::Entry& entry) = 0;
+  virtual size_t bytes() const = 0;  // That it has not sent yet.
+  virtual absl::Status Send() = 0;
+  virtual absl::Status Finish() { return Send(); }
+};
+
+struct Destination {
+  const ReplayedQueue* queue = nullptr;  // Has a machine. Must outlive the filler.
+  admin::v1::RestoreStep step{};         // Without an action.
+  StepFn execute{};
+  uint64_t ttl_extension_us = 0;
+};
+
+// Fills a copy with the exact state, from where an earlier attempt has stopped.
+absl::StatusOr<std::unique_ptr<QueueFiller>> FillCopy(Destination destination);
+// Makes the filled copy a queue that serves clients.
+absl::Status TakeOverCopy(const Destination& destination);
+
+// Publishes the messages to a queue that serves clients, with their remaining delay and TTL.
+std::unique_ptr<QueueFiller> AppendToQueue(Destination destination);
+
+}  // namespace warren::backup

@@ -1,0 +1,91 @@
+// Recorder: writes the flow of a cluster to an Archive.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/status/statusor.h"
+
+#include "backup/archive.h"
+#include "cluster/catalog/mirror.h"
+#include "standby/formats.h"
+
+namespace warren::backup {
+
+struct RecorderOptions {
+  bool follows = false;
+  uint64_t series_kept = 0;                   // Of this cluster. 0: all.
+  std::optional<standby::Positions> start{};  // Makes a partial series; see Manifest.
+  std::function<void(const std::string&)> warn = [](const std::string&) {};
+
+  // The following times are measured with the clock of the flow.
+  uint64_t file_bytes_max = 8 << 20;
+  uint64_t flush_us = 1'000'000;
+  uint64_t idle_flush_us = 60'000'000;  // While only time passes.
+  // If the incomplete queues make no progress for so long, the series does without them.
+  uint64_t stall_us = 30'000'000;
+  // A series that is followed ends at four times its base plus these bytes, or at so many files.
+  uint64_t growth_bytes = 256 << 20;
+  uint64_t files_max = 50'000;
+};
+
+// Chooses the series, and continues it after any interruption. Writing a flow file is the step that
+// counts: only one writer can create it, and the next run adopts files that the manifest lacks.
+// After an error, the Recorder must not be used any more.
+//
+// Thread safety: one thread.
+class Recorder {
+ public:
+  Recorder(Archive* archive, RecorderOptions options);
+
+  // Returns the first frame for the node. `cluster`: see proto/backup_admin.proto.
+  absl::StatusOr<std::string> OnConnected(const std::string& cluster);
+
+  struct Next {
+    enum class Kind : uint8_t { kSend, kRefused, kReconnect, kDone } kind = Kind::kSend;
+    std::string text{};  // The frame to send, or why the node has refused.
+  };
+  absl::StatusOr<Next> OnFrame(std::string frame);
+  absl::Status Flush();
+
+  const Manifest& manifest() const { return manifest_; }  // Its files are durable after Flush().
+  uint64_t bytes_behind() const { return bytes_behind_; }
+  std::vector<std::string> IncompleteQueues() const;  // Their names, as of the last cut.
+
+ private:
+  absl::Status ChooseSeries(const std::string& cluster);
+  absl::Status AdoptFiles();
+  bool IsFull() const;
+  absl::Status Note(const standby::Batch& batch);
+  void OnCut(const standby::RoundEnd& end, raft::LogTime now);
+  absl::Status DeleteOldSeries();
+
+  Archive& archive_;
+  const RecorderOptions options_;
+  Manifest manifest_;  // Its positions and times include `frames_`.
+  std::vector<base::Bytes> frames_;
+  uint64_t frames_bytes_ = 0;
+  raft::LogTime flushed_at_;
+  bool has_news_ = false;      // In `frames_`.
+  int cuts_since_change_ = 0;  // A removal counts only with the second one.
+  bool has_deleted_ = false;   // DeleteOldSeries() has run for this series.
+
+  // Of the connection.
+  cluster::Mirror mirror_;
+  uint64_t batches_ = 0;
+  uint64_t bytes_behind_ = 0;
+  bool is_complete_ = false;  // It has had a cut, and the last one names no queue.
+  std::vector<raft::GroupId> incomplete_;
+  // When each queue last had a piece, or was first named as incomplete.
+  absl::btree_map<raft::GroupId, raft::LogTime> moved_at_;
+};
+
+// Accepts any bytes.
+absl::StatusOr<standby::Message> DecodeFrame(std::string_view frame);
+std::string NameOfQueue(const std::string& vhost, const std::string& queue);
+
+}  // namespace warren::backup

@@ -1,0 +1,225 @@
+#include "backup/replay.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+
+#include "backup/recorder.h"
+#include "base/status_macros.h"
+#include "broker/streams/copied_stream.h"
+#include "cluster/catalog/codec.h"
+#include "standby/copied_queue.h"
+
+namespace warren::backup {
+namespace {
+
+constexpr size_t kPageMessages = 65'536;
+
+std::string NameOf(const ReplayedQueue& queue) {
+  return NameOfQueue(queue.record->vhost, queue.record->name);
+}
+
+std::unique_ptr<standby::CopiedMachine> NewMachine(const ReplayedQueue& queue) {
+  if (queue.is_stream()) return std::make_unique<broker::streams::CopiedStream>();
+  return std::make_unique<standby::CopiedQueue>();
+}
+
+// Sets queue.messages. Returns whether the contents of all of them are present.
+bool CountMessages(const base::IntervalSet& present, ReplayedQueue& queue) {
+  if (!queue.is_stream()) {
+    queue.ForEachMessage([&queue](const auto&) { ++queue.messages; });
+    base::IntervalSet missing = queue.machine->Live(queue.last);
+    missing.EraseRange(0, queue.after.value());
+    missing.Subtract(present);
+    return missing.empty();
+  }
+  const broker::streams::Segments& segments =
+      static_cast<const broker::streams::CopiedStream&>(*queue.machine).machine().segments();
+  uint64_t first = segments.first().offset.value();
+  const uint64_t end = segments.end().offset.value();
+  if (queue.after != raft::Index()) first = std::max(first, present.First().value_or(end));
+  if (first >= end) return true;
+  queue.messages = end - first;
+  const std::optional<base::IntervalSet::Run> run = present.NextRun(first);
+  return run && run->first <= first && run->last + 1 >= end;
+}
+
+}  // namespace
+
+void ReplayedQueue::ForEachMessage(absl::FunctionRef<void(const Message&)> visit) const {
+  if (machine == nullptr || is_stream()) return;
+  const queue::Machine& state = static_cast<const standby::CopiedQueue&>(*machine).machine();
+  const auto offer = [&](const Message& message) {
+    if (message.position.entry.value() > after.value()) visit(message);
+  };
+  queue::ListRequest request;
+  request.messages_max = kPageMessages;
+  for (std::vector<queue::MessageView> page; !(page = state.ListMessages(request)).empty();) {
+    for (const queue::MessageView& view : page) offer({view.position, view.expires});
+    request.from = page.back().key + 1;
+  }
+  const std::optional<queue::Span> ttl = state.config().message_ttl;
+  queue::DelayKey from;
+  for (std::vector<queue::DelayedView> page;
+       !(page = state.ListDelayed(from, kPageMessages)).empty();) {
+    for (const queue::DelayedView& view : page) {
+      offer({view.position, ttl ? std::optional(queue::After(view.due, *ttl)) : std::nullopt,
+             view.due});
+    }
+    from = page.back().key + 1;
+  }
+}
+
+Replay::Replay(const Manifest* manifest, Selection is_selected)
+    : manifest_(*manifest),
+      is_selected_(std::move(is_selected)),
+      receiver_(standby::Generation(1), manifest->start) {}
+
+absl::Status Replay::Run(FlowReader* reader, raft::LogTime until) {
+  while (true) {
+    absl::StatusOr<std::optional<FlowReader::Read>> read = reader->Next();
+    if (!read.ok() && sent_at_ < until) return read.status();
+    if (!read.ok() || !read->has_value() || (*read)->batch.now > until) return FailOver();
+    if ((*read)->begins_connection) receiver_.OnConnected();
+    for (standby::Item& item : (*read)->batch.items) {
+      WARREN_RETURN_IF_ERROR(std::visit([this](auto& each) { return Add(std::move(each)); }, item),
+                             reader->path());
+    }
+    ++batches_;
+    sent_at_ = std::max(sent_at_, (*read)->batch.now);
+  }
+}
+
+absl::Status Replay::Add(standby::Definitions definitions) {
+  if (definitions.is_first) next_mirror_.emplace();
+  cluster::Mirror& mirror = next_mirror_ ? *next_mirror_ : mirror_;
+  WARREN_RETURN_IF_ERROR(mirror.Apply(definitions.steps));
+  WARREN_ASSIGN_OR_RETURN(const cluster::Command command,
+                          cluster::DecodeCommand(definitions.steps.view()));
+  for (const cluster::Step& step : std::get<cluster::Batch>(command).steps) {
+    const auto* const declare = std::get_if<cluster::DeclareQueue>(&step);
+    const auto* const found =
+        declare == nullptr ? nullptr : mirror.state().FindQueue(declare->vhost, declare->name);
+    if (found != nullptr && (*found)->copy_of && is_selected_(**found)) Track(*found);
+  }
+  if (next_mirror_ && definitions.is_last) mirror_ = *std::exchange(next_mirror_, std::nullopt);
+  return absl::OkStatus();
+}
+
+void Replay::Track(const std::shared_ptr<const cluster::Queue>& record) {
+  const raft::GroupId source = record->copy_of->source;
+  const auto [at, is_new] = tracked_.try_emplace(source);
+  if (!is_new) return;
+  Tracked& tracked = at->second;
+  tracked.queue = {.record = record, .source = source};
+  tracked.queue.machine = NewMachine(tracked.queue);
+  if (const auto start = manifest_.start.find(source); start != manifest_.start.end()) {
+    tracked.copy = standby::Copy(standby::Copy::Image{.position = start->second});
+    tracked.queue.after = start->second.through;
+  }
+}
+
+absl::Status Replay::Add(standby::Piece piece) {
+  const auto found = tracked_.find(piece.queue);
+  if (found == tracked_.end()) return absl::OkStatus();
+  Tracked& tracked = found->second;
+  ReplayedQueue& queue = tracked.queue;
+  if (piece.restarts) {
+    queue.machine->Clear();
+    queue.after = {};
+    ++queue.restarts;
+    tracked.present.Clear();
+  }
+  for (raft::Entry& entry : piece.entries) {
+    WARREN_ASSIGN_OR_RETURN(auto outline, queue.machine->OutlineOf(entry), NameOf(queue));
+    if (!queue.is_stream()) {
+      tracked.present.Insert(entry.id.index.value());
+    } else if (outline.has_contents) {
+      const auto head = *broker::streams::Decode<broker::streams::RecordHead>(entry.payload);
+      tracked.present.InsertRange(head.offset.value(),
+                                  head.offset.value() + head.content.records - 1);
+    }
+    entry.payload = std::move(outline.payload);
+    entry.crc_known = false;
+  }
+  const std::optional<standby::Round> round = receiver_.OnPiece(piece);
+  if (!round || !tracked.copy.Store(*round, piece))
+    return absl::DataLossError(NameOf(queue) + " has a gap");
+  receiver_.OnStored(*round);
+  return absl::OkStatus();
+}
+
+absl::Status Replay::Add(standby::Deletion deletion) {
+  const auto found = tracked_.find(deletion.queue);
+  if (found != tracked_.end() && found->second.copy.position() == standby::Position())
+    tracked_.erase(found);
+  receiver_.OnDeletion(deletion);
+  return absl::OkStatus();
+}
+
+absl::Status Replay::Add(standby::RoundEnd end) {
+  const bool is_safe = end.is_safe;
+  if (is_safe && receiver_.cut()) previous_cut_ = cut().time;
+  receiver_.OnRoundEnd(std::move(end));
+  if (!is_safe) return absl::OkStatus();
+  const standby::Receiver::Releases releases = receiver_.OnRecorded(cut());
+  for (const raft::GroupId source : releases.deleted) tracked_.erase(source);
+  for (const raft::GroupId source : releases.changed) {
+    const auto found = tracked_.find(source);
+    if (found == tracked_.end()) continue;
+    Tracked& tracked = found->second;
+    WARREN_RETURN_IF_ERROR(tracked.copy.Release(cut().round, tracked.queue.machine.get()),
+                           NameOf(tracked.queue));
+  }
+  return absl::OkStatus();
+}
+
+// A queue that was deleted after the cut stays, unless another one has its name.
+absl::Status Replay::FailOver() {
+  if (!receiver_.cut()) return absl::DataLossError("the series has no cut");
+  std::map<std::pair<std::string, std::string>, ReplayedQueue> by_name;
+  for (auto& [source, tracked] : tracked_) {
+    const cluster::Queue& record = *tracked.queue.record;
+    const auto* const current = definitions().FindQueue(record.vhost, record.name);
+    if (current != nullptr ? (*current)->copy_of != record.copy_of
+                           : tracked.copy.applied() == raft::Index()) {
+      continue;
+    }
+    WARREN_RETURN_IF_ERROR(TakeOver(tracked));
+    by_name[{record.vhost, record.name}] = std::move(tracked.queue);
+  }
+  // The source was still filling these itself.
+  for (const auto& [vhost, content] : definitions().vhosts()) {
+    for (const auto& [name, record] : content.queues) {
+      if (!record->copy_of && is_selected_(*record))
+        by_name[{vhost, name}] = {.record = record, .is_incomplete = true};
+    }
+  }
+  for (auto& [name, queue] : by_name) result_.push_back(std::move(queue));
+  tracked_.clear();
+  return absl::OkStatus();
+}
+
+// No time passes here: the restored queue must execute the effects of that.
+absl::Status Replay::TakeOver(Tracked& tracked) const {
+  ReplayedQueue& queue = tracked.queue;
+  const std::vector<raft::Entry> held = tracked.copy.TakeOver(cut().round, queue.machine.get());
+  queue.is_incomplete = std::ranges::count(cut().incomplete, queue.source) > 0;
+  if (tracked.copy.applied() == raft::Index()) {
+    queue.is_incomplete = queue.is_incomplete || queue.restarts > 0;
+    queue.machine = nullptr;
+    return absl::OkStatus();
+  }
+  queue.last = tracked.copy.kept() + 1;
+  const auto same = [](raft::Index index) { return index; };
+  queue.machine->TakeOver(held, {}, {.entry_of = same, .last = queue.last});
+  if (CountMessages(tracked.present, queue)) return absl::OkStatus();
+  return absl::DataLossError(
+      absl::StrCat("series ", manifest_.series, " lacks messages of ", NameOf(queue)));
+}
+
+}  // namespace warren::backup

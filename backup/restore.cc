@@ -1,0 +1,354 @@
+#include "backup/restore.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+#include "backup/recorder.h"
+#include "backup/verify.h"
+#include "base/clock.h"
+#include "base/status_macros.h"
+#include "broker/streams/copied_stream.h"
+#include "cluster/catalog/codec.h"
+#include "cluster/parameters/component.h"
+#include "cluster/parameters/link_control.h"
+#include "cluster/parameters/shovel.h"
+#include "cluster/parameters/upstream.h"
+
+namespace warren::backup {
+namespace {
+
+using admin::v1::RestoreReply;
+using TwoNames = std::pair<std::string, std::string>;
+
+constexpr size_t kStepBytes = size_t{1} << 20;
+constexpr size_t kUnsentBytesMax = size_t{64} << 20;  // For all queues together.
+
+// Returns the vhost to which a step adds something; null for users and global parameters.
+const std::string* VhostOf(const cluster::Step& step) {
+  return std::visit(
+      []<typename T>(const T& each) -> const std::string* {
+        if constexpr (std::is_same_v<T, cluster::PutVhost>) return &each.name;
+        if constexpr (std::is_same_v<T, cluster::PutParameter>) return &each.parameter.vhost;
+        if constexpr (requires { each.vhost; }) return &each.vhost;
+        if constexpr (requires { each.permission; }) return &each.permission.vhost;
+        if constexpr (requires { each.policy; }) return &each.policy.vhost;
+        if constexpr (requires { each.binding; }) return &each.binding.vhost;
+        return nullptr;
+      },
+      step);
+}
+
+const cluster::Binding* QueueBindingIn(const cluster::Step& step) {
+  const auto* const add = std::get_if<cluster::AddBinding>(&step);
+  const bool is_one = add != nullptr && add->binding.kind == cluster::DestinationKind::kQueue;
+  return is_one ? &add->binding : nullptr;
+}
+
+// A link that runs would consume from live systems.
+absl::Status PauseLink(cluster::Step& step) {
+  auto* const put = std::get_if<cluster::PutParameter>(&step);
+  if (put == nullptr || (put->parameter.component != cluster::kShovelComponent &&
+                         put->parameter.component != cluster::kUpstreamComponent)) {
+    return absl::OkStatus();
+  }
+  const std::string name = absl::StrCat(put->parameter.component, " '", put->parameter.name, "'");
+  WARREN_ASSIGN_OR_RETURN(put->parameter,
+                          cluster::ChangeKey(put->parameter, cluster::kPausedKey, true), name);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Manifest> ChooseSeries(const Archive& archive, std::optional<raft::LogTime> time) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<uint64_t> all, archive.ListSeries());
+  const raft::LogTime until = time.value_or(raft::LogTime(UINT64_MAX));
+  std::optional<Manifest> best;
+  raft::LogTime earliest(UINT64_MAX);
+  absl::Status later_fault;  // Of a series after the best one.
+  for (const uint64_t series : all) {
+    absl::StatusOr<Manifest> manifest = archive.ReadManifest(series);
+    if (!manifest.ok()) later_fault = manifest.status();
+    if (!manifest.ok() || !manifest->IsUsable() || manifest->is_being_deleted) continue;
+    earliest = std::min(earliest, manifest->first);
+    if (manifest->first > until || (best && manifest->last < std::min(best->last, until))) continue;
+    best = *std::move(manifest);
+    later_fault = absl::OkStatus();
+  }
+  if (best && (later_fault.ok() || until <= best->last)) return *std::move(best);
+  if (!later_fault.ok()) {
+    return absl::Status(
+        later_fault.code(),
+        absl::StrCat(later_fault.message(),
+                     best ? "; for an earlier series, use --time " + ToText(best->last) : ""));
+  }
+  return absl::NotFoundError(earliest == raft::LogTime(UINT64_MAX)
+                                 ? archive.path() + " contains no finished backup"
+                                 : absl::StrCat("the earliest time that ", archive.path(),
+                                                " can restore is ", ToText(earliest)));
+}
+
+Restore::Restore(const Archive* archive, RestoreOptions options, StepFn execute)
+    : archive_(*archive), options_(std::move(options)), execute_(std::move(execute)) {}
+
+// ---- Planning -----------------------------------------------------------------------------------
+
+absl::Status Restore::Plan() {
+  WARREN_ASSIGN_OR_RETURN(manifest_, ChooseSeries(archive_, options_.time));
+  WARREN_RETURN_IF_ERROR(execute_({}).status());  // The node may refuse all restores.
+  replay_.emplace(&manifest_, [this](const cluster::Queue& queue) {
+    return queue.vhost == options_.vhost.value_or(queue.vhost) &&
+           queue.name == options_.queue.value_or(queue.name);
+  });
+  FlowReader reader(&archive_, &manifest_, options_.progress, "reading");
+  const absl::Status status =
+      replay_->Run(&reader, std::min(manifest_.last, options_.time.value_or(manifest_.last)));
+  if (!status.ok() && replay_->sent_at() >= manifest_.first)
+    return {status.code(), absl::StrCat(status.message(), "; it is intact up to --time ", time())};
+  WARREN_RETURN_IF_ERROR(status);
+  report_ = ReportOf(manifest_, *replay_);
+  const bool is_incomplete = std::ranges::any_of(replay_->queues(), &ReplayedQueue::is_incomplete);
+  WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> hidden,
+                          archive_.NameHiddenSeries(manifest_, is_incomplete));
+  if (options_.vhost && replay_->queues().empty() &&
+      (options_.queue || replay_->definitions().FindVhost(*options_.vhost) == nullptr)) {
+    return absl::NotFoundError(absl::StrCat(
+        "at ", report_.cut(), " there was no ",
+        options_.queue ? "durable " + NameOfQueue(*options_.vhost, *options_.queue)
+                       : "vhost '" + *options_.vhost + "'",
+        "; choose another --time", hidden.empty() ? "" : "\n", absl::StrJoin(hidden, "\n")));
+  }
+  now_ = raft::LogTime(static_cast<uint64_t>(absl::ToUnixMicros(base::SystemClock().WallNow())));
+  int row = 0;
+  for (const ReplayedQueue& queue : replay_->queues())
+    WARREN_RETURN_IF_ERROR(PlanQueue(queue, report_.mutable_queues(row++)));
+  if (options_.appends) NameRestoredEarlier();
+  warnings_.insert(warnings_.end(), hidden.begin(), hidden.end());
+  return absl::OkStatus();
+}
+
+// Appending to a queue that this restore has filled would duplicate messages after an interruption.
+// If other work remains, this may be such a repetition, which must succeed.
+void Restore::NameRestoredEarlier() {
+  const auto is_done = [](const Job& job) { return job.row->result() != "planned"; };
+  std::vector<std::string>& texts = std::ranges::all_of(jobs_, is_done) ? obstacles_ : warnings_;
+  for (const Job& job : jobs_) {
+    if (!is_done(job)) continue;
+    texts.push_back(NameOfQueue(job.row->vhost(), job.row->name()) +
+                    " was restored from this time before, so --append adds nothing; to get its"
+                    " messages again, use --as for another name, or delete the queue");
+  }
+}
+
+absl::Status Restore::PlanQueue(const ReplayedQueue& queue, admin::v1::BackupReport::Queue* row) {
+  if (manifest_.is_partial && queue.messages == 0) return absl::OkStatus();
+  if (options_.as) row->set_name(*options_.as);
+  const std::string name = NameOfQueue(row->vhost(), row->name());
+  Job job{.to = {.queue = &queue, .execute = execute_}, .row = row};
+  job.to.step.set_vhost(row->vhost());
+  job.to.step.set_queue(row->name());
+  job.to.step.set_restore(absl::StrCat("restore ", absl::Hex(manifest_.id), "/",
+                                       queue.source.value(), " --time ", time()));
+  if (options_.restarts_ttl) job.to.ttl_extension_us = now_ - std::min(now_, replay_->cut().time);
+  WARREN_ASSIGN_OR_RETURN(const RestoreReply found, execute_(job.to.step));
+  job.state = found.state();
+  job.appends = manifest_.is_partial || (options_.appends && !job.IsOwn());
+
+  std::string obstacle;
+  if (job.state == RestoreReply::STATE_OTHER_COPY) {
+    obstacle = absl::StrCat(" is a part of the unfinished ", found.restore(),
+                            "; repeat that restore, or delete the queue");
+  } else if (!job.IsOwn() && !job.appends) {
+    obstacle = " exists; use --as for another name, or --append to add the messages to it";
+  } else if (!job.IsOwn() && found.is_stream() != queue.is_stream()) {
+    obstacle = found.is_stream() ? " is a stream now; use --as" : " is no stream now; use --as";
+  }
+  if (!obstacle.empty()) {
+    row->set_result("exists");
+    obstacles_.push_back(name + obstacle);
+    return absl::OkStatus();
+  }
+  const bool is_done = job.state == RestoreReply::STATE_RESTORED && !job.appends;
+  row->set_result(is_done ? "restored earlier" : "planned");
+  if (!is_done) CountExpired(job);
+  if (queue.is_incomplete) warnings_.push_back("the backup may lack messages of " + name);
+  if (job.appends && found.drops_oldest())
+    warnings_.push_back(name + " drops its oldest messages when it is full");
+  jobs_.push_back(std::move(job));
+  return absl::OkStatus();
+}
+
+void Restore::CountExpired(Job& job) {
+  const ReplayedQueue& queue = *job.to.queue;
+  const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
+  queue.ForEachMessage([&](const ReplayedQueue::Message& message) {
+    if (!message.expires) return;
+    job.has_ttl = true;
+    if (queue::After(*message.expires, job.to.ttl_extension_us).value() <= now_.value())
+      job.row->set_expired(job.row->expired() + 1);
+  });
+  if (job.row->expired() > 0) {
+    warnings_.push_back(absl::StrCat(
+        job.row->expired(), " messages of ", name, " expire at once, because their TTL has passed",
+        options_.restarts_ttl ? "" : "; --restart-ttl would keep them"));
+  }
+  if (!queue.is_stream() || queue.machine == nullptr || job.appends) return;
+  const auto& stream = static_cast<const broker::streams::CopiedStream&>(*queue.machine).machine();
+  if (stream.segments().NextDeadline(stream.config()).value_or(now_) < now_) {
+    warnings_.push_back(name +
+                        " deletes messages at once, because they are older than its max-age;"
+                        " --append to a stream that you have declared would keep them");
+  }
+}
+
+// ---- Executing ----------------------------------------------------------------------------------
+
+// Publishers would wait for a bound copy, so queues are bound after their take-over. But queues in
+// which messages can expire come last, when their dead letters can be routed, even to each other.
+absl::Status Restore::Execute() {
+  if (IsOfQueuesOnly() && jobs_.empty()) return absl::OkStatus();
+  const std::vector<cluster::Step> all = cluster::StepsTowards(
+      replay_->definitions(), cluster::State(), [](raft::GroupId) { return false; });
+  WARREN_RETURN_IF_ERROR(AddDefinitions(all));
+  for (Job& job : jobs_) WARREN_RETURN_IF_ERROR(Declare(job));
+  WARREN_RETURN_IF_ERROR(SendContents());
+  WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/false));
+  WARREN_RETURN_IF_ERROR(Bind(all, /*has_ttl=*/false));
+  WARREN_RETURN_IF_ERROR(Bind(all, /*has_ttl=*/true));
+  return TakeOver(/*has_ttl=*/true);
+}
+
+absl::Status Restore::Submit(cluster::Batch batch) const {
+  if (batch.steps.empty()) return absl::OkStatus();
+  admin::v1::RestoreStep step;
+  step.set_definitions(cluster::EncodeCommand(std::move(batch)));
+  return execute_(step).status();
+}
+
+// Everything except queues and their bindings. Single queues get only what their bindings need.
+absl::Status Restore::AddDefinitions(const std::vector<cluster::Step>& all) {
+  std::set<std::string> vhosts;
+  std::set<TwoNames> bound;
+  for (const Job& job : jobs_) {
+    vhosts.insert(job.row->vhost());
+    if (job.IsOwn() && !options_.as) bound.emplace(job.row->vhost(), job.row->name());
+  }
+  std::set<TwoNames> exchanges;
+  for (const cluster::Step& step : all) {
+    const cluster::Binding* const binding = QueueBindingIn(step);
+    if (binding != nullptr && bound.contains({binding->vhost, binding->destination}))
+      exchanges.emplace(binding->vhost, binding->source);
+  }
+  cluster::Batch batch;
+  for (cluster::Step step : all) {
+    const std::string* const vhost = VhostOf(step);
+    const auto* const exchange = std::get_if<cluster::DeclareExchange>(&step);
+    bool is_wanted = !options_.vhost || (vhost != nullptr && *vhost == *options_.vhost);
+    if (IsOfQueuesOnly()) {
+      is_wanted = exchange != nullptr
+                      ? exchanges.contains({exchange->vhost, exchange->name})
+                      : std::holds_alternative<cluster::PutVhost>(step) && vhosts.contains(*vhost);
+    }
+    if (!is_wanted || QueueBindingIn(step) != nullptr ||
+        std::holds_alternative<cluster::DeclareQueue>(step)) {
+      continue;
+    }
+    WARREN_RETURN_IF_ERROR(PauseLink(step));
+    batch.steps.push_back(std::move(step));
+  }
+  for (const std::string& name : vhosts) {  // It may have been deleted after the cut.
+    if (replay_->definitions().FindVhost(name) == nullptr)
+      batch.steps.emplace_back(cluster::PutVhost{name, {}, {}, {}, {}, {}});
+  }
+  return Submit(std::move(batch));
+}
+
+absl::Status Restore::Declare(Job& job) {
+  const ReplayedQueue& queue = *job.to.queue;
+  const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
+  options_.progress("declaring " + name);
+  if (job.state == RestoreReply::STATE_MISSING) {
+    cluster::DeclareQueue declare = cluster::DeclarationOf(*queue.record);
+    if (queue.machine != nullptr && !job.appends) declare.copy_of = {.source = queue.source};
+    admin::v1::RestoreStep step = job.to.step;
+    step.set_declaration(cluster::EncodeCommand(declare));
+    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, execute_(step));
+    job.state = reply.state();
+    if (job.state != RestoreReply::STATE_FILLING && job.state != RestoreReply::STATE_RESTORED)
+      return absl::AbortedError(name + " was declared during the restore");
+  }
+  if (job.state == RestoreReply::STATE_FILLING) {
+    WARREN_ASSIGN_OR_RETURN(job.filler, FillCopy(job.to));
+  } else if (job.appends && queue.machine != nullptr) {
+    job.filler = AppendToQueue(job.to);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Restore::SendContents() {
+  absl::btree_map<raft::GroupId, Job*> filled;
+  for (Job& job : jobs_) {
+    if (job.filler != nullptr) filled[job.to.queue->source] = &job;
+  }
+  size_t unsent = 0;
+  const auto add = [&](const standby::Piece& piece, Job& job) -> absl::Status {
+    job.restarts += piece.restarts ? 1 : 0;
+    if (job.restarts != job.to.queue->restarts) return absl::OkStatus();
+    for (const raft::Entry& entry : piece.entries) {
+      unsent -= job.filler->bytes();
+      WARREN_RETURN_IF_ERROR(job.filler->Add(entry));
+      if (job.filler->bytes() >= kStepBytes) WARREN_RETURN_IF_ERROR(job.filler->Send());
+      unsent += job.filler->bytes();
+    }
+    if (unsent < kUnsentBytesMax) return absl::OkStatus();
+    unsent = 0;
+    for (const auto& [source, each] : filled) WARREN_RETURN_IF_ERROR(each->filler->Send());
+    return absl::OkStatus();
+  };
+  FlowReader reader(&archive_, &manifest_, options_.progress, "restoring");
+  for (uint64_t count = 0; count < replay_->batches() && !filled.empty(); ++count) {
+    WARREN_ASSIGN_OR_RETURN(const std::optional<FlowReader::Read> read, reader.Next());
+    if (!read) return absl::DataLossError("the backup has changed during the restore");
+    for (const standby::Item& item : read->batch.items) {
+      const auto* const piece = std::get_if<standby::Piece>(&item);
+      const auto found = piece == nullptr ? filled.end() : filled.find(piece->queue);
+      if (found != filled.end()) WARREN_RETURN_IF_ERROR(add(*piece, *found->second));
+    }
+  }
+  for (const auto& [source, job] : filled) {
+    options_.progress("completing " + NameOfQueue(job->row->vhost(), job->row->name()));
+    WARREN_RETURN_IF_ERROR(std::exchange(job->filler, nullptr)->Finish());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Restore::TakeOver(bool has_ttl) {
+  for (const Job& job : jobs_) {
+    if (job.has_ttl != has_ttl || job.row->result() != "planned") continue;
+    options_.progress("opening " + NameOfQueue(job.row->vhost(), job.row->name()));
+    if (job.state == RestoreReply::STATE_FILLING) WARREN_RETURN_IF_ERROR(TakeOverCopy(job.to));
+    job.row->set_result(job.appends ? "appended" : "restored");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Restore::Bind(const std::vector<cluster::Step>& all, bool has_ttl) {
+  if (options_.as) return absl::OkStatus();
+  std::set<TwoNames> queues;
+  for (const Job& job : jobs_) {
+    if (job.IsOwn() && job.has_ttl == has_ttl) queues.emplace(job.row->vhost(), job.row->name());
+  }
+  cluster::Batch batch;
+  for (const cluster::Step& step : all) {
+    const cluster::Binding* const binding = QueueBindingIn(step);
+    if (binding != nullptr && queues.contains({binding->vhost, binding->destination}))
+      batch.steps.push_back(step);
+  }
+  return Submit(std::move(batch));
+}
+
+}  // namespace warren::backup

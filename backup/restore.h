@@ -1,0 +1,81 @@
+// Restore: brings the state of a backup at one time into a cluster.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "backup/queue_filler.h"
+#include "backup/replay.h"
+#include "proto/backup_admin.pb.h"
+
+namespace warren::backup {
+
+struct RestoreOptions {
+  std::optional<raft::LogTime> time{};  // Unset: the latest.
+  std::optional<std::string> vhost{};
+  std::optional<std::string> queue{};  // Requires: `vhost`.
+  std::optional<std::string> as{};     // Requires: `queue`.
+  bool appends = false;
+  bool restarts_ttl = false;
+  ProgressFn progress = [](const std::string&) {};
+};
+
+// Returns the series with the latest cut up to `time`.
+absl::StatusOr<Manifest> ChooseSeries(const Archive& archive, std::optional<raft::LogTime> time);
+
+// Reads the series twice: Plan() computes the states, and Execute() sends their contents. A second
+// Restore with the same time continues an interrupted one. Borrows the archive.
+//
+// Thread safety: one thread.
+class Restore {
+ public:
+  Restore(const Archive* archive, RestoreOptions options, StepFn execute);
+
+  absl::Status Plan();     // Changes nothing.
+  absl::Status Execute();  // Leaves out the queues of obstacles().
+
+  // ---- After Plan()
+  const admin::v1::BackupReport& report() const { return report_; }
+  const std::vector<std::string>& warnings() const { return warnings_; }
+  const std::vector<std::string>& obstacles() const { return obstacles_; }
+  std::string time() const { return ToText(replay_->sent_at()); }  // For a second Restore.
+
+ private:
+  struct Job {
+    Destination to;
+    admin::v1::BackupReport::Queue* row = nullptr;
+    admin::v1::RestoreReply::State state = admin::v1::RestoreReply::STATE_MISSING;
+    bool appends = false;
+    bool has_ttl = false;
+    std::unique_ptr<QueueFiller> filler{};
+    uint64_t restarts = 0;
+
+    bool IsOwn() const { return state != admin::v1::RestoreReply::STATE_OTHER; }
+  };
+
+  absl::Status PlanQueue(const ReplayedQueue& queue, admin::v1::BackupReport::Queue* row);
+  void NameRestoredEarlier();
+  void CountExpired(Job& job);
+  absl::Status AddDefinitions(const std::vector<cluster::Step>& all);
+  absl::Status Declare(Job& job);
+  absl::Status SendContents();
+  absl::Status Bind(const std::vector<cluster::Step>& all, bool has_ttl);
+  absl::Status TakeOver(bool has_ttl);
+  absl::Status Submit(cluster::Batch batch) const;
+  bool IsOfQueuesOnly() const { return options_.queue || manifest_.is_partial; }
+
+  const Archive& archive_;
+  const RestoreOptions options_;
+  const StepFn execute_;
+  Manifest manifest_;
+  std::optional<Replay> replay_;
+  raft::LogTime now_;
+  std::vector<Job> jobs_;
+  admin::v1::BackupReport report_;
+  std::vector<std::string> warnings_;
+  std::vector<std::string> obstacles_;
+};
+
+}  // namespace warren::backup

@@ -1,0 +1,71 @@
+// QueueReconciler: chooses the nodes of new queues.
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "broker/catalog/queue_reconciler.h"
+#include "cluster/catalog/effective_config.h"
+
+namespace warren::broker {
+
+using cluster::NodeId;
+
+namespace {
+
+// Returns whether the preferred leader should be the node with the fewest queues, instead of the
+// node where the queue is declared.
+std::optional<bool> WantsBalance(const amqp::Table& arguments) {
+  const amqp::Value* const value = arguments.Find("x-queue-leader-locator");
+  const std::string* const name = value == nullptr ? nullptr : value->AsString();
+  return name == nullptr ? std::nullopt : std::optional(*name == "balanced");
+}
+
+}  // namespace
+
+// Returns this node and, if the queue may be a quorum queue, others; for queues of other types the
+// catalog uses only the first one. Unavailable and drained nodes are selected only if there are not
+// enough others: they will probably return soon, and then the queue has all its members.
+std::vector<NodeId> QueueReconciler::Place(const cluster::DeclareQueue& command) const {
+  const NodeId self = platform_.shard->self();
+  const auto& members = platform_.catalog->catalog()->state().members();
+  if (members.size() < 2 || !command.durable || command.exclusive) return {self};
+  std::vector<cluster::Place> places = Places();
+  const bool balances = WantsBalance(command.arguments).value_or(platform_.balances_homes);
+  const NodeId home = balances ? cluster::LeastBusyHome(self, places) : self;
+  return cluster::PlaceMembers(home, cluster::GroupSizeOf(command.arguments, {}), std::move(places),
+                               platform_.catalog->catalog()->state().next_group().value());
+}
+
+std::vector<cluster::Place> QueueReconciler::Places() const {
+  std::vector<cluster::Place> places;
+  for (const auto& [node, member] : platform_.catalog->catalog()->state().members()) {
+    const auto load = loads_.find(node);
+    const Load now = load == loads_.end() ? Load() : load->second;
+    const bool is_self = node == platform_.shard->self();
+    places.push_back({.node = node,
+                      .zone = member->zone,
+                      .load = now.members,
+                      .homes = now.homes,
+                      .is_open = is_self || (platform_.shard->Trusts(node) && !member->drained)});
+  }
+  return places;
+}
+
+void QueueReconciler::PlaceAll(std::vector<cluster::Step>* steps) const {
+  std::vector<cluster::Place> places = Places();
+  uint64_t seed = platform_.catalog->catalog()->state().next_group().value();
+  for (cluster::Step& step : *steps) {
+    auto* const command = std::get_if<cluster::DeclareQueue>(&step);
+    if (command == nullptr) continue;
+    const NodeId home = cluster::LeastBusyHome(platform_.shard->self(), places);
+    command->members =
+        cluster::PlaceMembers(home, cluster::GroupSizeOf(command->arguments, {}), places, seed++);
+    for (cluster::Place& place : places) {
+      place.homes += place.node == home ? 1 : 0;
+      place.load += static_cast<uint64_t>(std::ranges::count(command->members, place.node));
+    }
+  }
+}
+
+}  // namespace warren::broker

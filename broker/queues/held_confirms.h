@@ -1,0 +1,64 @@
+// HeldConfirms: the confirms of a shard that wait until the standby has their messages.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+
+#include "broker/ports/queue_handle.h"
+#include "broker/queues/publish_runs.h"
+
+namespace warren::broker {
+
+// Needs no positions of messages. Each poll for the standby takes a *mark*. The messages that were
+// stored before a mark are within the cut of any later poll (standby/sender.h).
+//
+//     outcome --> held --> a poll takes its mark --> the standby records a later cut --> confirm
+//
+// Thread safety: its shard only. Publishers may call back.
+class HeldConfirms {
+ public:
+  // Sets the function that tells whether the policy standby-confirm is in force.
+  void SetWaitsForStandby(std::function<bool()> waits) { waits_for_standby_ = std::move(waits); }
+
+  // Tells the publisher the outcome, now or later.
+  void Tell(QueueHandle& handle, const PublishRuns::Told& told,
+            replication::PublishOutcome::Kind kind, queue::Refusal reason) {
+    const bool is_held = kind == replication::PublishOutcome::Kind::kConfirmed && MustWait(handle);
+    if (is_held) return Hold(handle, told);
+    told.publisher->OnOutcome(handle, told.first, told.last, kind, reason);
+  }
+  void Forget(const QueueHandle& handle, const QueuePublisher* publisher);
+  bool HasAnyOf(const QueueHandle& handle) const { return counts_.contains(&handle); }
+  bool empty() const { return counts_.empty(); }
+
+  uint64_t TakeMark() { return next_mark_++; }
+  // Sends the confirms up to the mark, except those of the queues `incomplete` (ascending), and
+  // those that no policy holds any more.
+  void Release(uint64_t mark, std::span<const cluster::GroupId> incomplete);
+
+ private:
+  struct Held {
+    QueueHandle* handle = nullptr;  // Null: it was sent or forgotten.
+    PublishRuns::Told told;
+    uint64_t mark = 0;
+  };
+
+  bool MustWait(const QueueHandle& handle) const {
+    const cluster::Queue& queue = *handle.queue();
+    return queue.standby_mode == cluster::StandbyMode::kBoth &&
+           queue.durability() == cluster::Durability::kOnDisk && waits_for_standby_();
+  }
+  void Hold(QueueHandle& handle, const PublishRuns::Told& told);
+  void Drop(Held& held);
+
+  std::function<bool()> waits_for_standby_ = [] { return false; };
+  std::vector<Held> held_;
+  absl::flat_hash_map<const QueueHandle*, size_t> counts_;
+  uint64_t next_mark_ = 1;
+};
+
+}  // namespace warren::broker

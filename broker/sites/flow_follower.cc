@@ -1,0 +1,388 @@
+#include "broker/sites/flow_follower.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/ports/availability.h"
+
+namespace warren::broker {
+namespace {
+
+using standby::CopyAnswer;
+
+// A copy that does not answer by then is skipped. It is asked again every second.
+constexpr absl::Duration kOpenTimeout = absl::Seconds(15);
+// Then the next connection begins, with what the copy has stored meanwhile.
+constexpr absl::Duration kStoreTimeout = absl::Minutes(1);
+// Two nodes that begin at the same time must not submit equal records, which would both succeed.
+constexpr uint64_t kGenerationStepMax = uint64_t{1} << 24;
+constexpr size_t kCallBytes = size_t{2} << 20;
+constexpr size_t kStepsPerBatch = 2000;
+constexpr uint64_t kBatchesPerProgress = 4;
+
+}  // namespace
+
+FlowFollower::FlowFollower(const SiteContext* context, Conversation active)
+    : context_(*context),
+      active_(std::move(active)),
+      generation_(context->site().generation + 1 + context->random() % kGenerationStepMax) {
+  cluster::Site site = context_.site();
+  site.generation = generation_.value();
+  context_.Put(std::move(site), lifetime_.Guard([this](const absl::Status& status) {
+    if (!status.ok()) return Fail(absl::StrCat("the standby: ", status.message()));
+    has_generation_ = true;
+    OpenCopies();
+  }));
+}
+
+const cluster::Queue* FlowFollower::FindCopy(const Target& target) const {
+  const auto* const found = context_.state().FindQueue(target.group);
+  return found == nullptr ? nullptr : found->get();
+}
+
+void FlowFollower::Fail(const std::string& why) {
+  has_failed_ = true;
+  active_.fail(why);
+}
+
+void FlowFollower::Fail(const cluster::Queue& copy, const absl::Status& why) {
+  Fail(absl::StrCat("the copy of ", NameOfQueue(copy), ": ", why.message()));
+}
+
+void FlowFollower::OnSiteChanged() {
+  const cluster::Site& site = context_.site();
+  if (has_generation_ && site.generation != generation_.value())
+    return Fail("another node follows the active site now");
+  if (site.switchover_timeout == 0) has_asked_to_switch_ = false;
+  if (site.switchover_timeout == 0 || !recorded_ || std::exchange(has_asked_to_switch_, true))
+    return;
+  active_.send(standby::HandOver{site.switchover_timeout});
+}
+
+void FlowFollower::Tick() {
+  if (!receiver_ || has_failed_) return;
+  // Idle copies count too: a failover could not use one whose nodes are down.
+  for (auto& [source, target] : targets_) {
+    if (target.group.IsNone()) continue;
+    const cluster::Queue* const copy = FindCopy(target);
+    if (copy == nullptr) return Fail("a copy was lost with its node");
+    const bool is_reachable = HasReachableMajority(*copy, *context_.shard);
+    if (!target.is_skipped) {
+      if (!is_reachable) return Fail(*copy, absl::UnavailableError("most of its nodes are down"));
+      Store(source, target);
+    } else if (is_reachable && !std::exchange(target.is_busy, true)) {
+      context_.Call(*copy, {}, kOpenTimeout,
+                    lifetime_.Guard([this, id = source](const absl::StatusOr<CopyAnswer>& answer) {
+                      if (answer.ok()) return Fail("a copy is available again");
+                      if (targets_.contains(id)) targets_.at(id).is_busy = false;
+                    }));
+    }
+  }
+  SendProgress();
+}
+
+// ---- The start
+// ------------------------------------------------------------------------------------
+
+void FlowFollower::OpenCopies() {
+  FindTargets();
+  unopened_ = targets_.size() + 1;
+  for (const auto& [source, target] : targets_) {
+    const cluster::Queue& copy = *FindCopy(target);
+    auto on_opened = [this, id = source](const auto& answer) { OnOpened(id, answer); };
+    if (HasReachableMajority(copy, *context_.shard)) {
+      context_.Call(copy, {.generation = generation_}, kOpenTimeout, lifetime_.Guard(on_opened));
+    } else {
+      on_opened(absl::UnavailableError("most of its nodes are down"));
+    }
+  }
+  OnOpened(GroupId(), CopyAnswer());
+}
+
+void FlowFollower::OnOpened(GroupId source, const absl::StatusOr<CopyAnswer>& answer) {
+  if (!answer.ok()) {
+    targets_.at(source).is_skipped = true;
+    lacking_.insert(source);
+    context_.logger.Warning("standby.copy_skipped", {{"group", targets_.at(source).group.value()},
+                                                     {"why", answer.status().ToString()}});
+  } else if (!source.IsNone()) {
+    targets_.at(source).has_pieces = true;
+    opened_[source] = answer->position;
+  }
+  if (--unopened_ > 0) return;
+  receiver_.emplace(generation_, std::move(opened_), context_.sender.planted_bug);
+  standby::Start start{.skipped = {lacking_.begin(), lacking_.end()}};
+  for (const auto& [queue, position] : receiver_->OnConnected()) {
+    start.positions.push_back({queue, position});
+  }
+  active_.send(std::move(start));
+}
+
+// ---- Items
+// ----------------------------------------------------------------------------------------
+
+void FlowFollower::OnMessage(standby::Message message) {
+  if (!receiver_) return;
+  if (const auto* const digests = std::get_if<standby::Digests>(&message)) return Compare(*digests);
+  auto* const batch = std::get_if<standby::Batch>(&message);
+  if (batch == nullptr) return;
+  bytes_behind_ = batch->bytes_behind;
+  if (const raft::LogTime now = context_.Now(); batch->now > now)
+    clock_behind_ = std::max(clock_behind_, batch->now - now);
+  const uint64_t number = batches_stored_ + unfinished_.size();
+  unfinished_.push_back(batch->items.size());
+  for (standby::Item& item : batch->items) items_.emplace_back(std::move(item), number);
+  Pump();
+}
+
+void FlowFollower::Pump() {
+  std::vector<GroupId> with_pieces;
+  while (!is_defining_ && !has_failed_) {
+    const bool is_definition =
+        !items_.empty() && std::holds_alternative<standby::Definitions>(items_.front().first);
+    if (must_define_ && is_wanted_complete_ && !is_definition) {
+      FollowDefinitions();
+      continue;
+    }
+    if (items_.empty()) break;
+    auto [item, batch] = std::move(items_.front());
+    items_.pop_front();
+    if (const auto* const piece = std::get_if<standby::Piece>(&item))
+      with_pieces.push_back(piece->queue);
+    Take(item, batch);
+  }
+  for (const GroupId source : with_pieces) {
+    if (targets_.contains(source)) Store(source, targets_.at(source));
+  }
+  Record();
+}
+
+void FlowFollower::Take(standby::Item& item, uint64_t batch) {
+  if (auto* const piece = std::get_if<standby::Piece>(&item)) {
+    const std::optional<standby::Round> round = receiver_->OnPiece(*piece);
+    if (!round) return Fail("a piece does not continue its queue");
+    Target& target = targets_[piece->queue];
+    target.has_pieces = true;
+    const GroupId source = piece->queue;
+    target.waiting.push_back({{*round, std::move(*piece)}, batch});
+    if (target.group.IsNone()) Drop(source, target);
+    return;
+  }
+  if (const auto* const definitions = std::get_if<standby::Definitions>(&item)) {
+    if (definitions->is_first) wanted_ = cluster::Mirror();
+    const absl::Status applied = wanted_.Apply(definitions->steps);
+    if (!applied.ok()) return Fail(std::string(applied.message()));
+    is_wanted_complete_ = definitions->is_last;
+    must_define_ = true;
+  } else if (const auto* const deletion = std::get_if<standby::Deletion>(&item)) {
+    receiver_->OnDeletion(*deletion);
+  } else {
+    receiver_->OnRoundEnd(std::get<standby::RoundEnd>(std::move(item)));
+  }
+  FinishItem(batch);
+}
+
+void FlowFollower::FinishItem(uint64_t batch) {
+  --unfinished_.at(batch - batches_stored_);
+  for (; !unfinished_.empty() && unfinished_.front() == 0; unfinished_.pop_front()) {
+    ++batches_stored_;
+  }
+  if (batches_stored_ >= batches_reported_ + kBatchesPerProgress) SendProgress();
+}
+
+void FlowFollower::SendProgress() {
+  batches_reported_ = batches_stored_;
+  active_.send(standby::Progress{batches_stored_, recorded_});
+}
+
+// ---- Definitions
+// ----------------------------------------------------------------------------------
+
+void FlowFollower::FollowDefinitions() {
+  const auto is_needed = [this](GroupId source) {
+    const auto found = targets_.find(source);
+    return found != targets_.end() && found->second.has_pieces;
+  };
+  std::vector<cluster::Step> steps = StepsTowards(wanted_.state(), context_.state(), is_needed);
+  if (steps.size() > kStepsPerBatch) steps.erase(steps.begin() + kStepsPerBatch, steps.end());
+  if (steps.empty()) {
+    must_define_ = false;
+    last_steps_.clear();
+    return FindTargets();
+  }
+  if (std::exchange(last_steps_, steps) == steps)
+    return Fail("the standby cannot make its definitions equal to those of the active site");
+  for (const cluster::Step& step : steps) {
+    const auto* const deletion = std::get_if<cluster::DeleteQueue>(&step);
+    if (deletion == nullptr) continue;
+    const auto& copy_of = (*context_.state().FindQueue(deletion->group))->copy_of;
+    const auto found = copy_of ? targets_.find(copy_of->source) : targets_.end();
+    if (found != targets_.end() && found->second.group == deletion->group)
+      Drop(found->first, found->second);
+  }
+  context_.queues->PlaceAll(&steps);
+  // The recorded cut must not vouch for a copy that is gone.
+  std::optional<cluster::SiteCut> cut = context_.site().cut;
+  if (cut) cut->incomplete.assign(lacking_.begin(), lacking_.end());
+  steps.insert(steps.begin(), cluster::RecordCut{generation_.value(), std::move(cut)});
+  is_defining_ = true;
+  auto on_defined = [this](const cluster::Outcome& outcome) {
+    if (outcome.error) return Fail("the standby refuses a definition: " + outcome.error->text);
+    is_defining_ = false;
+    Pump();
+  };
+  context_.catalog->SubmitHere(cluster::Batch{std::move(steps)}, lifetime_.Guard(on_defined));
+}
+
+void FlowFollower::FindTargets() {
+  for (const auto& [name, vhost] : context_.state().vhosts()) {
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      if (!queue->copy_of || queue->copy_of->origin != context_.site().origin) continue;
+      Target& target = targets_[queue->copy_of->source];
+      if (target.group == queue->group) continue;
+      // The queue was left out for a moment, so the next connection must begin its copy again.
+      if (target.has_pieces || target.is_skipped) Fail("a copy was replaced");
+      target.group = queue->group;
+    }
+  }
+}
+
+// The queue was deleted, and its copy cannot wait for the cut, because another queue has its name.
+void FlowFollower::Drop(GroupId source, Target& target) {
+  const bool is_awaited = target.has_pieces;
+  for (const Unstored& each : std::exchange(target.waiting, {})) Finish(each);
+  target = {.group = {}, .has_pieces = is_awaited};
+  if (is_awaited) {
+    lacking_.insert(source);
+  } else {
+    lacking_.erase(source);
+    targets_.erase(source);
+  }
+}
+
+// ---- Copies
+// ---------------------------------------------------------------------------------------
+
+void FlowFollower::Store(GroupId source, Target& target) {
+  if (has_failed_ || target.is_busy || target.group.IsNone() ||
+      (target.waiting.empty() && !target.needs_release))
+    return;
+  const cluster::Queue* const copy = FindCopy(target);
+  if (copy == nullptr) return Fail("a copy was lost with its node");
+  standby::CopyCall call{.generation = generation_, .release = released()};
+  for (size_t bytes = 0; bytes < kCallBytes && call.pieces.size() < target.waiting.size();) {
+    standby::RoundPiece& next = target.waiting[call.pieces.size()].piece;
+    bytes += SizeOf(next.piece);
+    call.pieces.push_back({next.round, std::move(next.piece)});
+  }
+  for (const cluster::NodeId node : copy->members) {
+    const auto member = context_.state().members().find(node);
+    if (!call.pieces.empty() && member != context_.state().members().end() &&
+        member->second->low_on_disk)
+      return Fail(absl::StrCat("node ", member->second->name, " of the standby is low on disk"));
+  }
+  target.storing = call.pieces.size();
+  target.is_busy = true;
+  target.needs_release = false;
+  context_.Call(*copy, call, kStoreTimeout,
+                lifetime_.Guard([this, source, group = target.group](const auto& answer) {
+                  OnStored(source, group, answer);
+                }));
+}
+
+void FlowFollower::OnStored(GroupId source, GroupId group,
+                            const absl::StatusOr<CopyAnswer>& answer) {
+  const auto found = targets_.find(source);
+  if (found == targets_.end() || found->second.group != group) return;
+  Target& target = found->second;
+  const cluster::Queue* const copy = FindCopy(target);
+  if (copy == nullptr) return Fail("a copy was lost with its node");
+  if (!answer.ok()) return Fail(*copy, answer.status());
+  if (!answer->fault.empty()) return Fail(*copy, absl::DataLossError(answer->fault));
+  const auto end = target.waiting.begin() + static_cast<ptrdiff_t>(target.storing);
+  std::for_each(target.waiting.begin(), end, [this](const Unstored& each) { Finish(each); });
+  target.waiting.erase(target.waiting.begin(), end);
+  target.is_busy = false;
+  if (!target.waiting.empty()) Store(source, target);
+  Record();
+}
+
+void FlowFollower::Finish(const Unstored& unstored) {
+  receiver_->OnStored(unstored.piece.round);
+  FinishItem(unstored.batch);
+}
+
+// ---- Cuts
+// -----------------------------------------------------------------------------------------
+
+void FlowFollower::Record() {
+  std::optional<standby::Cut> cut = receiver_->cut();
+  if (has_failed_ || is_recording_ || !cut || (recorded_ && recorded_->round == cut->round)) return;
+  absl::btree_set<GroupId> incomplete = lacking_;
+  incomplete.insert(cut->incomplete.begin(), cut->incomplete.end());
+  cut->incomplete.assign(incomplete.begin(), incomplete.end());
+  is_recording_ = true;
+  const cluster::SiteCut record{
+      cut->round.generation.value(), cut->round.number,
+      queue::Time(cut->time.value() - std::min(clock_behind_, cut->time.value())), cut->incomplete,
+      bytes_behind_};
+  auto on_recorded = [this, cut = *std::move(cut)](const cluster::Outcome& outcome) {
+    if (outcome.error) return Fail("the standby cannot record a cut: " + outcome.error->text);
+    OnRecorded(cut);
+  };
+  context_.catalog->SubmitHere(cluster::RecordCut{generation_.value(), record},
+                               lifetime_.Guard(std::move(on_recorded)));
+}
+
+// A busy copy is released with its next pieces, any other one by Tick().
+void FlowFollower::OnRecorded(const standby::Cut& cut) {
+  is_recording_ = false;
+  recorded_ = cut;
+  const standby::Receiver::Releases releases = receiver_->OnRecorded(cut);
+  for (const GroupId source : releases.changed) {
+    if (targets_.contains(source)) targets_.at(source).needs_release = true;
+  }
+  for (const GroupId source : releases.deleted) {
+    const auto found = targets_.find(source);
+    if (found == targets_.end()) continue;
+    found->second.has_pieces = false;
+    if (found->second.group.IsNone()) Drop(source, found->second);
+    must_define_ = true;
+  }
+  SendProgress();
+  OnSiteChanged();
+  Pump();
+}
+
+// Messages may expire during a switchover, so a queue can have got beyond its copy.
+void FlowFollower::Compare(const standby::Digests& digests) {
+  const auto work = std::make_shared<Comparison>(Comparison{.awaited = 1});
+  const auto count = [this, work] {
+    if (--work->awaited > 0 || has_failed_) return;
+    context_.logger.Info("standby.digests_compared", {{"queues", work->equal}});
+    active_.send(standby::Ready());
+  };
+  for (const standby::QueueDigest& digest : digests.queues) {
+    const auto found = targets_.find(digest.queue);
+    const cluster::Queue* const copy = found == targets_.end() ? nullptr : FindCopy(found->second);
+    if (copy == nullptr) continue;
+    ++work->awaited;
+    auto compare = [this, work, count, digest,
+                    name = NameOfQueue(*copy)](const absl::StatusOr<CopyAnswer>& answer) {
+      if (!answer.ok()) return Fail(absl::StrCat(name, ": ", answer.status().message()));
+      const bool is_comparable = answer->applied == digest.index;
+      if (is_comparable && answer->digest != digest.digest)
+        return Fail(absl::StrCat("the copy of ", name, " differs from it"));
+      work->equal += is_comparable ? 1 : 0;
+      count();
+    };
+    context_.Call(*copy, {.generation = generation_, .release = released(), .wants_digest = true},
+                  kStoreTimeout, lifetime_.Guard(std::move(compare)));
+  }
+  count();
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,108 @@
+// FlowFollower: stores the flow of the active site in the catalog and the copies of a standby.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+
+#include "broker/ports/lifetime.h"
+#include "broker/sites/site_context.h"
+#include "cluster/catalog/mirror.h"
+#include "standby/receiver.h"
+
+namespace warren::broker {
+
+// The host of a standby::Receiver, for one connection. It takes the next generation, so that the
+// catalog and the copies refuse earlier followers. After any error, the next connection begins
+// where the copies are.
+//
+// A copy that does not answer is *skipped*: the cuts go on, and name it as incomplete.
+//
+// Thread safety: the catalog's shard only.
+class FlowFollower {
+ public:
+  FlowFollower(const SiteContext* context, Conversation active);
+
+  void OnMessage(standby::Message message);
+  void OnSiteChanged();
+  void Tick();
+  bool has_recorded() const { return recorded_.has_value(); }
+
+ private:
+  using GroupId = replication::GroupId;
+  struct Unstored {
+    standby::RoundPiece piece;
+    uint64_t batch = 0;
+  };
+  struct Target {
+    GroupId group;  // Of the copy. None: it was deleted, so that pieces are dropped.
+    bool has_pieces = false;
+    bool is_skipped = false;
+    bool is_busy = false;
+    bool needs_release = false;
+    std::vector<Unstored> waiting{};
+    size_t storing = 0;  // The first ones are in the current call.
+  };
+  struct Comparison {
+    size_t awaited = 0;
+    size_t equal = 0;
+  };
+
+  const cluster::Queue* FindCopy(const Target& target) const;
+  standby::Round released() const { return recorded_ ? recorded_->round : standby::Round(); }
+
+  void OpenCopies();
+  void OnOpened(GroupId source, const absl::StatusOr<standby::CopyAnswer>& answer);
+  void Pump();
+  void Take(standby::Item& item, uint64_t batch);
+  void FollowDefinitions();
+  void FindTargets();
+  void Store(GroupId source, Target& target);
+  void OnStored(GroupId source, GroupId group, const absl::StatusOr<standby::CopyAnswer>& answer);
+  void Drop(GroupId source, Target& target);
+  void Finish(const Unstored& unstored);
+  void FinishItem(uint64_t batch);
+  void Record();
+  void OnRecorded(const standby::Cut& cut);
+  void SendProgress();
+  void Fail(const std::string& why);
+  void Fail(const cluster::Queue& copy, const absl::Status& why);
+  void Compare(const standby::Digests& digests);
+
+  const SiteContext& context_;
+  const Conversation active_;
+  const standby::Generation generation_;
+  bool has_generation_ = false;
+  bool has_failed_ = false;
+
+  absl::btree_map<GroupId, Target> targets_;  // By the group of the active site.
+  size_t unopened_ = 0;
+  standby::Positions opened_;
+  std::optional<standby::Receiver> receiver_;
+
+  std::deque<std::pair<standby::Item, uint64_t>> items_;  // With their batches.
+  uint64_t batches_stored_ = 0;
+  uint64_t batches_reported_ = 0;
+  std::deque<size_t> unfinished_;  // For each later batch, the number of its items.
+  uint64_t bytes_behind_ = 0;
+  // How far this site's clock is behind the other one, at least. It must not hide a lag.
+  uint64_t clock_behind_ = 0;
+
+  cluster::Mirror wanted_;
+  bool is_wanted_complete_ = false;
+  bool must_define_ = false;
+  bool is_defining_ = false;  // Items wait meanwhile.
+  std::vector<cluster::Step> last_steps_;
+
+  absl::btree_set<GroupId> lacking_;  // Copies that are skipped, or were deleted before their cut.
+  std::optional<standby::Cut> recorded_;
+  bool is_recording_ = false;
+  bool has_asked_to_switch_ = false;
+  Lifetime lifetime_;
+};
+
+}  // namespace warren::broker

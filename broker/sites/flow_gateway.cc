@@ -1,0 +1,250 @@
+#include "broker/sites/flow_gateway.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <variant>
+
+#include "cluster/catalog/codec.h"
+
+namespace warren::broker {
+namespace {
+
+constexpr size_t kWindowBytes = size_t{16} << 20;
+constexpr size_t kBatchBytes = 256 << 10;
+constexpr size_t kReadingsMax = 64;
+constexpr size_t kStepsPerItem = 2000;
+// The rounds of an idle cluster only show that the reader is not behind.
+constexpr absl::Duration kIdleRoundOfStandby = absl::Milliseconds(500);
+constexpr absl::Duration kIdleRoundOfBackup = absl::Seconds(1);
+
+standby::Positions PositionsIn(const standby::Start& start) {
+  standby::Positions positions;
+  for (const auto& [queue, position] : start.positions) positions[queue] = position;
+  return positions;
+}
+
+}  // namespace
+
+FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
+                         cluster::CopiedQueues which, const standby::Start& start)
+    : context_(*context),
+      reader_(std::move(reader)),
+      which_(which),
+      skipped_(start.skipped.begin(), start.skipped.end()),
+      sender_(context->sender, PositionsIn(start), context->Now()),
+      catalog_known_at_(context->shard->Now()) {
+  for (const standby::QueuePosition& each : start.positions) copied_.insert(each.queue);
+  last_request_ = context_.random() >> 16;  // Answers for an earlier process may still arrive.
+  BeginPoll();
+}
+
+void FlowGateway::OnMessage(const standby::Message& message) {
+  if (const auto* const progress = std::get_if<standby::Progress>(&message))
+    return OnProgress(*progress);
+  if (!is_for_standby()) return reader_.fail("a backup has sent an unexpected message");
+  if (const auto* const request = std::get_if<standby::HandOver>(&message)) OnHandOver(*request);
+  if (std::holds_alternative<standby::Ready>(message)) OnReady();
+}
+
+void FlowGateway::OnAnswer(NodeId from, standby::Note note) {
+  if (auto* const report = std::get_if<standby::PollAnswer>(&note))
+    OnReport(from, std::move(*report));
+  if (auto* const read = std::get_if<standby::ReadAnswer>(&note)) OnRead(std::move(*read));
+}
+
+void FlowGateway::Tick() {
+  const base::MonotonicTime now = context_.shard->Now();
+  // The reader then tries another node.
+  const absl::Duration limit = 5 * absl::FromChrono(poll_timeout_.limit());
+  if (context_.catalog->is_alone() || now - catalog_known_at_ > limit)
+    return reader_.fail("the node of the active site cannot reach a majority of its cluster");
+  const absl::Duration patience = absl::FromChrono(read_timeout_.limit());
+  bool is_slow = false;
+  std::erase_if(readings_, [&](const auto& each) {
+    const bool is_reachable = context_.shard->Trusts(each.second.node);
+    if (is_reachable && now - each.second.began < patience) return false;
+    is_slow = is_slow || is_reachable;
+    sender_.OnRead(each.second.queue, std::nullopt);
+    return true;
+  });
+  if (is_slow) read_timeout_.OnTimeout();
+  if (is_for_standby() && context_.site().runs_alone && cut_ && cut_->incomplete.empty()) {
+    cluster::Site site = context_.site();
+    site.runs_alone = false;
+    site.taken_from = 0;
+    site.taken.clear();
+    context_.Put(std::move(site));
+  }
+}
+
+// ---- Definitions
+// ----------------------------------------------------------------------------------
+
+void FlowGateway::OnChanges(std::span<const cluster::Change> changes) {
+  if (!has_sent_definitions_) return;
+  // A catalog that was restored from a snapshot describes itself, and reports no deletions.
+  if (!changes.empty() && std::holds_alternative<cluster::SettingsPut>(changes.front()))
+    must_describe_ = true;
+  for (const cluster::Change& change : changes) AddChange(change);
+}
+
+void FlowGateway::AddChange(const cluster::Change& change) {
+  if (const auto* const put = std::get_if<cluster::QueuePut>(&change)) {
+    const cluster::Queue& queue = *put->queue;
+    if (queue.durability() != cluster::Durability::kOnDisk) return;
+    const bool is_copied = IsCopied(queue, which_);
+    SetCopied(queue.group, is_copied);
+    if (!is_copied) untaken_.erase(queue.group);
+    if (queue.copy_of && queue.copy_of->origin == context_.site().origin)
+      untaken_.insert(queue.group);
+    const auto [known, is_new] = durable_.try_emplace({queue.vhost, queue.name}, is_copied);
+    // It may have old messages, of which the current round knows nothing.
+    if (is_copied && !known->second) untaken_.insert(queue.group);
+    must_describe_ = must_describe_ || known->second != is_copied;
+    if (!is_new) return;
+  } else if (const auto* const gone = std::get_if<cluster::QueueGone>(&change)) {
+    durable_.erase(std::pair(gone->queue->vhost, gone->queue->name));
+    SetCopied(gone->queue->group, false);
+    untaken_.erase(gone->queue->group);
+  }
+  const auto is_durable = [this](const cluster::Binding& binding) {
+    return durable_.contains(std::pair(binding.vhost, binding.destination));
+  };
+  AppendSteps(change, which_, is_durable, &steps_);
+}
+
+void FlowGateway::SetCopied(GroupId queue, bool is_copied) {
+  if (!is_copied) {
+    if (copied_.erase(queue) > 0) removed_.insert(queue);
+  } else if (!skipped_.contains(queue)) {
+    copied_.insert(queue);
+    removed_.erase(queue);
+    sender_.AddQueue(queue);
+  }
+}
+
+void FlowGateway::Describe() {
+  removed_.merge(copied_);
+  copied_.clear();
+  durable_.clear();
+  absl::erase_if(untaken_, [this](GroupId id) { return !context_.state().FindQueue(id); });
+  steps_.clear();
+  std::vector<cluster::Change> changes;
+  context_.catalog->catalog()->Describe(&changes);
+  for (const cluster::Change& change : changes) AddChange(change);
+}
+
+void FlowGateway::SendDefinitions() {
+  const bool is_whole = std::exchange(must_describe_, false);
+  if (is_whole) Describe();
+  if (!is_whole && steps_.empty()) return;
+  TakeItems();
+  const std::vector<cluster::Step> steps = std::exchange(steps_, {});
+  for (size_t at = 0; at == 0 || at < steps.size(); at += kStepsPerItem) {
+    const auto part = std::span(steps).subspan(at, std::min(kStepsPerItem, steps.size() - at));
+    const base::Bytes bytes =
+        base::Bytes::Adopt(cluster::EncodeCommand(cluster::Batch{{part.begin(), part.end()}}));
+    batch_.items.emplace_back(standby::Definitions{.is_first = is_whole && at == 0,
+                                                   .is_last = at + part.size() == steps.size(),
+                                                   .steps = bytes});
+    batch_bytes_ += bytes.size();
+    if (batch_bytes_ >= kBatchBytes) SendBatch();
+  }
+  has_sent_definitions_ = true;
+  rounds_without_items_ = 0;
+}
+
+// ---- Pieces
+// ---------------------------------------------------------------------------------------
+
+void FlowGateway::Pump() {
+  if (!has_sent_definitions_) return;
+  TakeItems();
+  while (readings_.size() < kReadingsMax &&
+         unstored_bytes_ + batch_bytes_ + readings_.size() * piece_bytes_ < kWindowBytes) {
+    const std::optional<standby::ReadRequest> read = sender_.NextRead();
+    if (!read) break;
+    readings_.emplace(++last_request_, Reading{read->queue, read->node, context_.shard->Now()});
+    const standby::ReplyAddress reply_to{context_.shard->shard(), reader_.id.value(),
+                                         last_request_};
+    context_.source->Ask(read->node, standby::Read{reply_to, read->queue, read->from});
+  }
+  if (readings_.empty()) SendBatch();
+}
+
+void FlowGateway::OnRead(standby::ReadAnswer answer) {
+  const auto found = readings_.extract(answer.reply_to.request);
+  if (found.empty()) return;
+  const Reading& reading = found.mapped();
+  if (answer.piece && answer.piece->queue != reading.queue) answer.piece.reset();
+  if (answer.piece) {
+    read_timeout_.OnSuccess(absl::ToChronoNanoseconds(context_.shard->Now() - reading.began));
+    piece_bytes_ = std::max(SizeOf(*answer.piece), piece_bytes_ - piece_bytes_ / kReadingsMax);
+    unread_bytes_[reading.queue] = answer.bytes_behind;
+    if (answer.bytes_behind == 0) unread_bytes_.erase(reading.queue);
+  }
+  sender_.OnRead(reading.queue, std::move(answer.piece));
+  Pump();
+}
+
+void FlowGateway::TakeItems() {
+  const base::MonotonicTime now = context_.shard->Now();
+  for (standby::Item& item : sender_.TakeItems()) {
+    auto* const end = std::get_if<standby::RoundEnd>(&item);
+    const bool is_safe_end = end != nullptr && end->is_safe;
+    if (is_safe_end) {
+      const absl::Duration idle = is_for_standby() ? kIdleRoundOfStandby : kIdleRoundOfBackup;
+      const bool is_awaited = rounds_without_items_ < 2 || has_held_confirms_ || switchover_;
+      if (!is_awaited && now - round_sent_at_ < idle) continue;
+      round_sent_at_ = now;
+      end->incomplete.insert(end->incomplete.end(), untaken_.begin(), untaken_.end());
+      if (switchover_ && switchover_->phase == Switchover::Phase::kDraining &&
+          end->time > switchover_->quiet_at && end->incomplete.empty() &&
+          ++switchover_->safe_rounds == 2)
+        switchover_->final_cut = end->time;
+    }
+    rounds_without_items_ = is_safe_end ? std::min(rounds_without_items_ + 1, 2) : 0;
+    const auto* const piece = std::get_if<standby::Piece>(&item);
+    if (piece != nullptr && piece->to.IsComplete()) untaken_.erase(piece->queue);
+    batch_bytes_ += piece != nullptr ? SizeOf(*piece) : raft::kEntryOverheadBytes;
+    if (const auto* const gone = std::get_if<standby::Deletion>(&item))
+      unread_bytes_.erase(gone->queue);
+    batch_.items.push_back(std::move(item));
+    if (is_safe_end || batch_bytes_ >= kBatchBytes) SendBatch();
+  }
+}
+
+void FlowGateway::SendBatch() {
+  if (batch_.items.empty()) return;
+  batch_.now = context_.Now();
+  batch_.bytes_behind = BytesBehind() - batch_bytes_ - unstored_bytes_;
+  unstored_bytes_ += unstored_.emplace_back(std::exchange(batch_bytes_, 0));
+  reader_.send(std::exchange(batch_, {}));
+}
+
+uint64_t FlowGateway::BytesBehind() const {
+  uint64_t bytes = batch_bytes_ + unstored_bytes_;
+  for (const auto& [queue, unread] : unread_bytes_) bytes += unread;
+  return bytes;
+}
+
+void FlowGateway::OnProgress(const standby::Progress& progress) {
+  for (; batches_stored_ < progress.batches && !unstored_.empty(); ++batches_stored_) {
+    unstored_bytes_ -= unstored_.front();
+    unstored_.pop_front();
+  }
+  if (progress.cut && progress.cut->time <= polled_at_) {
+    cut_ = progress.cut;
+    std::ranges::sort(cut_->incomplete);
+    for (auto& [id, node] : nodes_) {
+      for (; !node.marks.empty() && node.marks.front().first < cut_->time; node.marks.pop_front()) {
+        const std::vector<uint64_t>& marks = node.marks.front().second;
+        for (size_t i = 0; i < marks.size(); ++i) node.cursors[i].mark = marks[i];
+      }
+    }
+  }
+  Pump();
+}
+
+}  // namespace warren::broker

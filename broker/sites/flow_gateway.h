@@ -1,0 +1,144 @@
+// FlowGateway: sends the flow of the whole cluster to one reader.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+
+#include "base/growing_timeout.h"
+#include "broker/ports/lifetime.h"
+#include "broker/sites/site_context.h"
+#include "cluster/catalog/mirror.h"
+
+namespace warren::broker {
+
+// The host of a standby::Sender, on any node. For a standby it also tells the nodes which confirms
+// are safe, and hands the role over in a switchover.
+//
+//   flow_gateway.cc             definitions, reads and batches
+//   flow_gateway_polls.cc       polls
+//   flow_gateway_switchover.cc
+//
+// Thread safety: the catalog's shard only.
+class FlowGateway {
+ public:
+  FlowGateway(const SiteContext* context, Conversation reader, cluster::CopiedQueues which,
+              const standby::Start& start);
+
+  void OnMessage(const standby::Message& message);
+  void OnAnswer(replication::NodeId from, standby::Note note);
+  void OnChanges(std::span<const cluster::Change> changes);
+  void Tick();
+  void Abandon();  // Call if the connection has ended. Lets the site serve its clients again.
+
+ private:
+  using GroupId = replication::GroupId;
+  using NodeId = replication::NodeId;
+  struct PolledNode {
+    std::vector<standby::Cursor> cursors;  // With the marks that are safe.
+    // The marks of the polls in which the node held confirms, by shard.
+    std::deque<std::pair<raft::LogTime, std::vector<uint64_t>>> marks;
+  };
+  struct Polling {
+    uint64_t request = 0;
+    raft::LogTime time;
+    base::MonotonicTime began;
+    bool wants_digests = false;
+    raft::NodeSet awaited{};
+    std::vector<standby::NodeReport> reports{};
+    std::vector<standby::NodeReport> of_catalog{};
+    std::vector<standby::QueueDigest> digests{};
+    bool is_complete = true;  // All nodes that run have answered.
+    bool has_clients = false;
+    bool is_quiet = true;
+    std::optional<raft::Index> catalog_head{};  // Set when all answers are here.
+  };
+  struct Reading {
+    GroupId queue;
+    NodeId node;
+    base::MonotonicTime began;
+  };
+  struct Switchover {
+    enum class Phase : uint8_t { kClosing, kDraining, kComparing, kAwaitingReady, kHandingOver };
+    uint64_t site_version = 0;  // Of the record with the role kHandingOver.
+    base::MonotonicTime began;
+    Phase phase = Phase::kClosing;
+    raft::LogTime quiet_at{};
+    int safe_rounds = 0;  // That began later.
+    raft::LogTime final_cut{};
+  };
+
+  bool is_for_standby() const { return which_ == cluster::CopiedQueues::kForStandby; }
+
+  // flow_gateway.cc
+  void AddChange(const cluster::Change& change);
+  void SetCopied(GroupId queue, bool is_copied);
+  void Describe();
+  void SendDefinitions();
+  void Pump();
+  void TakeItems();
+  void SendBatch();
+  void OnRead(standby::ReadAnswer answer);
+  void OnProgress(const standby::Progress& progress);
+  uint64_t BytesBehind() const;
+
+  // flow_gateway_polls.cc
+  void BeginPoll();
+  void OnReport(NodeId from, standby::PollAnswer answer);
+  void WatchPoll(uint64_t request);
+  void CheckPoll();
+  void EndPoll(bool knows_catalog);
+
+  // flow_gateway_switchover.cc
+  void OnHandOver(const standby::HandOver& request);
+  void AdvanceSwitchover(const Polling& poll);
+  void OnReady();
+
+  const SiteContext& context_;
+  const Conversation reader_;
+  const cluster::CopiedQueues which_;
+  const absl::btree_set<GroupId> skipped_;
+  standby::Sender sender_;
+  standby::HeadTable catalog_heads_;
+
+  // The durable queues that the reader knows, or will know with `steps_`; true: it is copied.
+  absl::btree_map<std::pair<std::string, std::string>, bool> durable_;
+  std::vector<cluster::Step> steps_;
+  bool must_describe_ = true;  // Instead of `steps_`, the reader needs all definitions.
+  bool has_sent_definitions_ = false;
+  absl::btree_set<GroupId> copied_;
+  absl::btree_set<GroupId> untaken_;  // A promotion has not been able to take them over yet.
+  absl::btree_set<GroupId> removed_;  // For the next poll.
+
+  std::map<NodeId, PolledNode> nodes_;
+  std::optional<Polling> poll_;
+  raft::LogTime polled_at_;
+  base::MonotonicTime catalog_known_at_;
+  base::GrowingTimeout poll_timeout_{std::chrono::seconds(1), std::chrono::seconds(30)};
+  bool has_held_confirms_ = false;
+
+  uint64_t last_request_ = 0;
+  std::map<uint64_t, Reading> readings_;
+  base::GrowingTimeout read_timeout_{std::chrono::seconds(3)};
+  absl::btree_map<GroupId, uint64_t> unread_bytes_;
+  size_t piece_bytes_ = 0;  // Of the largest recent piece. Each reading may bring as much.
+
+  standby::Batch batch_;
+  size_t batch_bytes_ = 0;
+  int rounds_without_items_ = 0;  // Since the last item, as far as they were sent.
+  base::MonotonicTime round_sent_at_;
+  uint64_t batches_stored_ = 0;
+  std::deque<size_t> unstored_;  // The sizes of the later batches.
+  size_t unstored_bytes_ = 0;
+  std::optional<standby::Cut> cut_;
+
+  std::optional<Switchover> switchover_;
+  Lifetime lifetime_;
+};
+
+}  // namespace warren::broker

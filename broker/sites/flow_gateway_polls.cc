@@ -1,0 +1,141 @@
+// FlowGateway: asks all nodes how far their logs have got.
+#include <algorithm>
+#include <utility>
+
+#include "broker/sites/flow_gateway.h"
+
+namespace warren::broker {
+namespace {
+
+// Between the end of a poll and the next one.
+constexpr absl::Duration kPauseWhileAwaited = absl::Milliseconds(5);
+constexpr absl::Duration kPauseWhileBusy = absl::Milliseconds(30);
+constexpr absl::Duration kPauseWhileIdle = absl::Milliseconds(60);
+constexpr absl::Duration kPauseOfBackup = absl::Milliseconds(200);
+// How often an open poll looks for nodes that have failed, and whether the catalog has caught up.
+constexpr absl::Duration kWatchPollEvery = absl::Milliseconds(25);
+constexpr size_t kMarksMax = 256;
+constexpr size_t kUnstoredBatchesMax = 10'000;
+
+}  // namespace
+
+void FlowGateway::BeginPoll() {
+  replication::Shard& shard = *context_.shard;
+  // A reader that has stopped would otherwise get rounds without end.
+  if (unstored_.size() >= kUnstoredBatchesMax) {
+    catalog_known_at_ = shard.Now();
+    return context_.platform.after(kPauseOfBackup, lifetime_.Guard([this] { BeginPoll(); }));
+  }
+  polled_at_ = std::max(context_.Now(), polled_at_ + 1);
+  sender_.BeginPoll(polled_at_);
+  for (const GroupId queue : std::exchange(removed_, {})) sender_.RemoveQueue(queue);
+  const bool compares = switchover_ && switchover_->phase == Switchover::Phase::kComparing;
+  poll_ = {.request = ++last_request_,
+           .time = polled_at_,
+           .began = shard.Now(),
+           .wants_digests = compares};
+  standby::Poll poll{.reply_to = {shard.shard(), reader_.id.value(), poll_->request},
+                     .wants_digests = compares};
+  if (is_for_standby()) poll.news = {cut_, cut_ ? polled_at_ - cut_->time : 0, BytesBehind()};
+  poll_->awaited.Insert(shard.self());
+  for (const auto& [node, member] : context_.state().members()) {
+    if (shard.Trusts(node)) poll_->awaited.Insert(node);
+  }
+  for (const NodeId node : poll_->awaited) {
+    poll.cursors = nodes_[node].cursors;
+    context_.source->Ask(node, poll);
+  }
+  has_held_confirms_ = false;
+  WatchPoll(poll_->request);
+}
+
+void FlowGateway::WatchPoll(uint64_t request) {
+  context_.platform.after(kWatchPollEvery, lifetime_.Guard([this, request] {
+    if (!poll_ || poll_->request != request) return;
+    for (const NodeId node : raft::NodeSet(poll_->awaited)) {
+      if (!context_.shard->Trusts(node)) poll_->awaited.Erase(node);
+    }
+    if (context_.shard->Now() - poll_->began > absl::FromChrono(poll_timeout_.limit())) {
+      if (poll_->catalog_head) return EndPoll(/*knows_catalog=*/false);
+      poll_timeout_.OnTimeout();
+      poll_->is_complete = false;
+      poll_->awaited = {};
+    }
+    WatchPoll(request);
+    CheckPoll();
+  }));
+}
+
+void FlowGateway::OnReport(NodeId from, standby::PollAnswer answer) {
+  if (!poll_ || answer.reply_to.request != poll_->request || !poll_->awaited.Contains(from)) return;
+  poll_->awaited.Erase(from);
+  PolledNode& node = nodes_[from];
+  const auto whole =
+      static_cast<size_t>(std::ranges::count(answer.shards, true, &standby::ShardReport::is_whole));
+  if (whole > 0 || answer.shards.size() != node.cursors.size()) node = {};
+  // If only some shards have forgotten their versions, the next poll asks for everything.
+  if (node.cursors.empty() && whole < answer.shards.size()) {
+    poll_->is_complete = false;
+    return CheckPoll();
+  }
+  node.cursors.resize(answer.shards.size());
+  standby::NodeReport report{.node = from, .is_whole = whole > 0};
+  standby::NodeReport of_catalog = report;
+  std::vector<uint64_t> marks;
+  bool holds_confirms = false;
+  for (standby::ShardReport& shard : answer.shards) {
+    standby::Cursor& cursor = node.cursors[marks.size()];
+    cursor = {.table = shard.cursor.table, .version = shard.cursor.version, .mark = cursor.mark};
+    marks.push_back(shard.cursor.mark);
+    holds_confirms = holds_confirms || shard.holds_confirms;
+    poll_->has_clients = poll_->has_clients || shard.serves_clients;
+    poll_->is_quiet = poll_->is_quiet && shard.is_quiet;
+    poll_->digests.insert(poll_->digests.end(), shard.digests.begin(), shard.digests.end());
+    for (standby::ReplicaRow& row : shard.replicas) {
+      (row.group == kCatalogGroup ? of_catalog : report)
+          .replicas.emplace_back(row.group, std::move(row.state));
+    }
+  }
+  if (holds_confirms && is_for_standby()) {
+    has_held_confirms_ = true;
+    if (node.marks.size() >= kMarksMax) node.marks.pop_back();
+    node.marks.emplace_back(poll_->time, std::move(marks));
+  }
+  poll_->reports.push_back(std::move(report));
+  poll_->of_catalog.push_back(std::move(of_catalog));
+  CheckPoll();
+}
+
+// The poll counts only if this node knows all queues that were declared before it began.
+void FlowGateway::CheckPoll() {
+  if (!poll_->awaited.empty()) return;
+  if (!poll_->catalog_head) {
+    if (poll_->is_complete)
+      poll_timeout_.OnSuccess(absl::ToChronoNanoseconds(context_.shard->Now() - poll_->began));
+    catalog_heads_.Update(poll_->of_catalog);
+    const std::optional<standby::Head> head = catalog_heads_.Find(kCatalogGroup);
+    if (!head) return EndPoll(/*knows_catalog=*/false);
+    poll_->catalog_head = head->index;
+  }
+  // This runs between two passes, so the catalog has reported the changes that it has applied.
+  const replication::Group* const catalog = context_.shard->Find(kCatalogGroup);
+  if (catalog != nullptr && catalog->last_applied().id.index >= *poll_->catalog_head)
+    EndPoll(/*knows_catalog=*/true);
+}
+
+void FlowGateway::EndPoll(bool knows_catalog) {
+  const Polling poll = *std::exchange(poll_, {});
+  // A description does not tell of queues that were deleted after the nodes had answered.
+  if (!knows_catalog || must_describe_) sender_.CancelPoll();
+  if (knows_catalog) catalog_known_at_ = context_.shard->Now();
+  if (knows_catalog || has_sent_definitions_) SendDefinitions();
+  sender_.EndPoll(poll.reports);
+  if (switchover_) AdvanceSwitchover(poll);
+  Pump();
+  absl::Duration pause = rounds_without_items_ < 2 ? kPauseWhileBusy : kPauseWhileIdle;
+  if (has_held_confirms_ || switchover_) pause = kPauseWhileAwaited;
+  context_.platform.after(is_for_standby() ? pause : kPauseOfBackup,
+                          lifetime_.Guard([this] { BeginPoll(); }));
+}
+
+}  // namespace warren::broker

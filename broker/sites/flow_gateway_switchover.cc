@@ -1,0 +1,94 @@
+// FlowGateway: hands the active role over to the standby.
+//
+//   kClosing -> kDraining -> kComparing -> kAwaitingReady -> kHandingOver
+//
+// Until the last step is in the catalog, any node may let the site serve its clients again.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/sites/flow_gateway.h"
+
+namespace warren::broker {
+namespace {
+
+using cluster::SiteRole;
+
+// Commands of former clients get this long to be executed. Their outcomes reach no client anyway.
+constexpr absl::Duration kLastCommandsTake = absl::Seconds(1);
+
+// A cut may also name queues that were deleted since. A switchover does not need them.
+bool LacksQueues(const standby::Cut& cut, const cluster::State& state) {
+  return std::ranges::any_of(
+      cut.incomplete, [&](raft::GroupId queue) { return state.FindQueue(queue) != nullptr; });
+}
+
+}  // namespace
+
+void FlowGateway::OnHandOver(const standby::HandOver& request) {
+  cluster::Site site = context_.site();
+  if (switchover_ || site.role != SiteRole::kActive)
+    return reader_.fail("a switchover is under way");
+  if (!cut_ || LacksQueues(*cut_, context_.state()))
+    return reader_.fail("the standby does not have all queues yet");
+  site.role = SiteRole::kHandingOver;
+  site.switchover_timeout = std::clamp<uint64_t>(request.timeout_us, 1, 3600 * queue::kSecond);
+  switchover_ = {.site_version = site.version + 1, .began = context_.shard->Now()};
+  context_.Put(std::move(site), lifetime_.Guard([this](const absl::Status& status) {
+    if (!status.ok())
+      reader_.fail(absl::StrCat("the active site could not begin: ", status.message()));
+  }));
+}
+
+void FlowGateway::AdvanceSwitchover(const Polling& poll) {
+  using Phase = Switchover::Phase;
+  Switchover& work = *switchover_;
+  const cluster::Site& site = context_.site();
+  if (site.version < work.site_version || work.phase == Phase::kHandingOver) return;
+  if (site.version > work.site_version || site.role != SiteRole::kHandingOver)
+    return reader_.fail("the switchover took too long, so the active site continues");
+  if (work.phase == Phase::kClosing) {
+    const absl::Duration patience = kLastCommandsTake * context_.shard->timeout_factor();
+    const bool is_quiet = poll.is_quiet || poll.began - work.began > patience;
+    if (!poll.is_complete || poll.has_clients || !is_quiet) return;
+    work.phase = Phase::kDraining;
+    work.quiet_at = poll.time;
+  } else if (work.phase == Phase::kDraining) {
+    if (work.safe_rounds < 2 || !cut_ || cut_->time < work.final_cut) return;
+    if (LacksQueues(*cut_, context_.state()))
+      return reader_.fail("the standby does not have all queues");
+    work.phase = Phase::kComparing;
+  } else if (work.phase == Phase::kComparing && poll.wants_digests) {
+    work.phase = Phase::kAwaitingReady;
+    reader_.send(standby::Digests{poll.digests});
+  }
+}
+
+void FlowGateway::OnReady() {
+  cluster::Site site = context_.site();
+  if (!switchover_ || switchover_->phase != Switchover::Phase::kAwaitingReady ||
+      site.version != switchover_->site_version)
+    return reader_.fail("the switchover took too long, so the active site continues");
+  switchover_->phase = Switchover::Phase::kHandingOver;
+  site.role = SiteRole::kReplaced;
+  site.is_planned = true;
+  site.switchover_timeout = 0;
+  ++site.epoch;
+  context_.Put(std::move(site), lifetime_.Guard([this](const absl::Status& status) {
+    if (!status.ok())
+      reader_.fail(absl::StrCat("the active site could not hand over: ", status.message()));
+  }));
+}
+
+void FlowGateway::Abandon() {
+  cluster::Site site = context_.site();
+  if (!switchover_ || site.version != switchover_->site_version ||
+      site.role != SiteRole::kHandingOver)
+    return;
+  site.role = SiteRole::kActive;
+  site.switchover_timeout = 0;
+  context_.Put(std::move(site));
+}
+
+}  // namespace warren::broker

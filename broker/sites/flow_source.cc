@@ -1,0 +1,301 @@
+#include "broker/sites/flow_source.h"
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+#include <variant>
+
+#include "base/coding.h"
+#include "broker/copies/copy_replica.h"
+
+namespace warren::broker {
+namespace {
+
+using raft::Index;
+using replication::Group;
+using replication::NodeId;
+using replication::Shard;
+using replication::ShardNo;
+
+// See docs/formats/envelope.md.
+constexpr std::string_view kNotePrefix("\0\0\0\0\0\0\0\0\3", 9);
+constexpr size_t kPieceBytes = 256 << 10;
+constexpr size_t kReadsPerPiece = 512;
+constexpr uint64_t kEntriesPerDigest = 256;
+constexpr absl::Duration kWatchWithoutPolls = absl::Minutes(5);
+constexpr absl::Duration kKeepImage = absl::Seconds(30);
+constexpr size_t kDeletedGroupsMax = 10'000;
+
+bool Leads(const Group& group) {
+  return group.IsRunning() && group.leads() && !IsCopy(group.kind()) &&
+         group.core()->role().role == raft::Role::kLeader &&
+         group.core()->term() == group.last_applied().id.term;
+}
+
+// `before` saves the cost of asking for amnesia, which only a start or a new replica can bring.
+std::optional<standby::ReplicaState> StateOf(const Group* group,
+                                             const std::optional<standby::ReplicaState>& before) {
+  if (group == nullptr || !group->IsRunning() || group->IsRemoved() ||
+      group->durability() != replication::Durability::kOnDisk)
+    return std::nullopt;
+  const raft::Core& core = *group->core();
+  if ((!before || before->term != core.term()) && core.GetStatus().hard_state.amnesiac)
+    return std::nullopt;
+  if (!Leads(*group)) return standby::ReplicaState{.term = core.term()};
+  return standby::ReplicaState{.term = core.term(),
+                               .leads = true,
+                               .applied = group->last_applied().id.index,
+                               .voters = core.membership().AllVoters(),
+                               .applied_term = core.term()};
+}
+
+// A reader needs only the places of entries that are not for the machine.
+raft::Entry ForReader(const raft::Entry& entry) {
+  if (entry.type == raft::EntryType::kNormal && !CopyReplica::IsRecord(entry)) return entry;
+  return {.id = entry.id, .time = entry.time, .payload = {}};
+}
+
+// Returns whether the group has lost entries that the reader has. If the term is no longer known,
+// the reader has no live entry, and a snapshot replaces all that it has.
+bool IsRewound(const Group& group, standby::Position from) {
+  const raft::EntryId last = group.last_applied().id;
+  if (std::max(from.through, from.as_of) > last.index) return Leads(group) && last.term > from.term;
+  return from.term != raft::Term() && group.TermAt(from.as_of).value_or(from.term) != from.term;
+}
+
+}  // namespace
+
+struct FlowSource::CatchUp {
+  NodeId asker;
+  standby::Read request;
+  bool restarts = false;
+  std::shared_ptr<Image> image;
+  Index read_through;
+  std::vector<raft::Entry> entries{};
+  size_t bytes = 0;
+  size_t reads = 0;
+};
+
+void FlowSource::OnApplied(const Group& group, Index previous, const raft::Entry& entry) {
+  // A reader learns of a deletion from the catalog.
+  if (group.group() < cluster::kFirstQueueGroup || IsCopy(group.kind()) || group.IsRemoved() ||
+      group.durability() != replication::Durability::kOnDisk)
+    return;
+  watch_->recent.Add(group.group(), previous, ForReader(entry));
+}
+
+void FlowSource::Tick() {
+  if (watch_ == nullptr) return;
+  const base::MonotonicTime now = platform_.shard->Now();
+  std::erase_if(watch_->images,
+                [now](const auto& each) { return now - each.second->used_at > kKeepImage; });
+  if (now - watch_->polled_at <= kWatchWithoutPolls) return;
+  platform_.shard->SetWatcher(nullptr);
+  watch_.reset();
+}
+
+// ---- Notes
+// ----------------------------------------------------------------------------------------
+
+void FlowSource::Send(NodeId to, ShardNo shard, standby::Note note) {
+  if (to != platform_.shard->self()) {
+    base::BytesChain bytes(base::Bytes::Copy(kNotePrefix));
+    bytes.Append(standby::Encode(note));
+    platform_.shard->SendNote(to, shard, std::move(bytes));
+    return;
+  }
+  platform_.node->Post(shard, [this, to, shard, note = std::move(note)](Shard&) mutable {
+    platform_.source_of(shard)->On(to, std::move(note));
+  });
+}
+
+bool FlowSource::TakeNote(NodeId from, const base::Bytes& note) {
+  if (!note.view().starts_with(kNotePrefix)) return false;
+  auto decoded = standby::Decode<standby::Note>(note.Slice(kNotePrefix.size()));
+  if (decoded.ok()) On(from, *std::move(decoded));
+  return true;
+}
+
+void FlowSource::On(NodeId from, standby::Note note) {
+  if (auto* const poll = std::get_if<standby::Poll>(&note)) return OnPoll(from, std::move(*poll));
+  const auto* const read = std::get_if<standby::Read>(&note);
+  if (read == nullptr) return platform_.on_answer(from, std::move(note));
+  const ShardNo home = platform_.node->ShardOfGroup(read->queue);
+  if (home == platform_.shard->shard()) return OnRead(from, *read);
+  platform_.node->Post(home, [this, from, home, read = *read](Shard&) {
+    platform_.source_of(home)->OnRead(from, read);
+  });
+}
+
+// ---- Polls
+// ----------------------------------------------------------------------------------------
+
+// The last shard that reports sends the answer.
+void FlowSource::OnPoll(NodeId from, standby::Poll poll) {
+  struct Gathering {
+    standby::Poll poll;
+    std::vector<standby::ShardReport> reports;
+    std::atomic<ShardNo> left;
+  };
+  const ShardNo shards = platform_.node->shards();
+  const auto all = std::make_shared<Gathering>();
+  all->poll = std::move(poll);
+  all->reports.resize(shards);
+  all->left = shards;
+  for (ShardNo shard = 0; shard < shards; ++shard) {
+    platform_.node->Post(shard, [this, from, shard, all](Shard&) {
+      FlowSource& source = *platform_.source_of(shard);
+      all->reports[shard] = source.Report(all->poll);
+      if (--all->left > 0) return;
+      source.Send(from, all->poll.reply_to.shard,
+                  standby::PollAnswer{all->poll.reply_to, std::move(all->reports)});
+    });
+  }
+}
+
+standby::ShardReport FlowSource::Report(const standby::Poll& poll) {
+  Shard& shard = *platform_.shard;
+  if (watch_ == nullptr) {
+    watch_ = std::make_unique<Watch>(
+        Watch{.polled_at = {}, .recent = standby::RecentEntries(platform_.recent_bytes_max)});
+    shard.SetWatcher(this);
+  }
+  watch_->polled_at = shard.Now();
+  UpdateKnown();
+  standby::Cursor cursor;
+  if (shard.shard() < poll.cursors.size()) cursor = poll.cursors[shard.shard()];
+  const bool is_whole = cursor.table != watch_->table;
+  if (is_whole) cursor = {};
+  if (poll.news) TakeNews(*poll.news, cursor.mark);
+  HeldConfirms& confirms = platform_.handles->confirms();
+  standby::ShardReport report{.cursor = {watch_->table, watch_->version, confirms.TakeMark()},
+                              .is_whole = is_whole,
+                              .holds_confirms = !confirms.empty(),
+                              .serves_clients = platform_.serves_clients()};
+  report.is_quiet = !report.serves_clients && platform_.handles->AreQuiet();
+  for (auto at = watch_->by_version.upper_bound(cursor.version); at != watch_->by_version.end();
+       ++at) {
+    report.replicas.push_back({at->second, watch_->known.at(at->second).state});
+  }
+  if (!poll.wants_digests) return report;
+  shard.ForEachGroup([&report](const Group& group) {
+    if (group.group() < cluster::kFirstQueueGroup || !Leads(group)) return;
+    report.digests.push_back(
+        {group.group(), group.last_applied().id.index, group.machine()->Digest()});
+  });
+  return report;
+}
+
+void FlowSource::TakeNews(const standby::StandbyNews& news, uint64_t mark) {
+  if (!news.cut) return;
+  platform_.handles->confirms().Release(mark, news.cut->incomplete);
+  if (news_ && news_->cut.time > news.cut->time) return;
+  const absl::Duration age = std::min(absl::Microseconds(news.cut_age_us), absl::Hours(24));
+  news_ = {*news.cut, platform_.shard->Now() + -age, news.bytes_behind};
+}
+
+void FlowSource::UpdateKnown() {
+  Watch& watch = *watch_;
+  if (watch.table == 0 || watch.known.size() > platform_.shard->groups() + kDeletedGroupsMax) {
+    watch.table = platform_.random() | 1;
+    watch.known.clear();
+    watch.by_version.clear();
+    platform_.shard->ForEachGroup([&](const Group& group) { watch.changed.insert(group.group()); });
+  }
+  std::vector<GroupId> changed(watch.changed.begin(), watch.changed.end());
+  watch.changed.clear();
+  std::ranges::sort(changed);  // So that runs of the simulator are reproducible.
+  for (const GroupId id : changed) {
+    const auto found = watch.known.find(id);
+    const Known before = found == watch.known.end() ? Known() : found->second;
+    std::optional<standby::ReplicaState> state = StateOf(platform_.shard->Find(id), before.state);
+    if (state == before.state) continue;
+    watch.by_version.erase(before.version);
+    watch.by_version.emplace(++watch.version, id);
+    watch.known[id] = {std::move(state), watch.version};
+  }
+}
+
+// ---- Reads
+// ----------------------------------------------------------------------------------------
+
+void FlowSource::OnRead(NodeId from, const standby::Read& read) {
+  standby::ReadAnswer answer{.reply_to = read.reply_to};
+  Group* const group = platform_.shard->Find(read.queue);
+  if (watch_ == nullptr || group == nullptr || !Leads(*group) || group->IsRemoved())
+    return Send(from, read.reply_to.shard, std::move(answer));
+  const Index applied = group->last_applied().id.index;
+  const bool restarts = IsRewound(*group, read.from);
+  if (!restarts) answer.piece = watch_->recent.Read(read.queue, read.from, kPieceBytes);
+  if (answer.piece) {
+    const Index to = answer.piece->to.through;
+    if (to == applied &&
+        to.value() / kEntriesPerDigest != read.from.through.value() / kEntriesPerDigest)
+      answer.piece->digest = group->machine()->Digest();
+    answer.bytes_behind = watch_->recent.BytesAfter(read.queue, to);
+  }
+  if (answer.piece || (!restarts && read.from.through > applied))
+    return Send(from, read.reply_to.shard, std::move(answer));
+  const standby::Position position = restarts ? standby::Position() : read.from;
+  ReadMore(std::make_unique<CatchUp>(CatchUp{.asker = from,
+                                             .request = {read.reply_to, read.queue, position},
+                                             .restarts = restarts,
+                                             .image = ImageFor(*group, position),
+                                             .read_through = position.through}));
+}
+
+std::shared_ptr<FlowSource::Image> FlowSource::ImageFor(Group& group, standby::Position from) {
+  std::shared_ptr<Image>& image = watch_->images[group.group()];
+  const bool continues = image != nullptr && !from.IsComplete() && from.as_of != Index() &&
+                         image->replica.applied >= from.as_of;
+  if (!continues) {
+    replication::StateMachine::Image taken = group.machine()->TakeImage();
+    const raft::EntryId last = group.last_applied().id;
+    image = std::make_shared<Image>(
+        Image{{group.group(), last.index, std::move(taken.live),
+               [state = std::move(taken.state)] { return state; }, last.term}});
+  }
+  image->used_at = platform_.shard->Now();
+  return image;
+}
+
+void FlowSource::ReadMore(std::unique_ptr<CatchUp> work) {
+  const base::IntervalSet& live = work->image->replica.live;
+  const auto next = live.NextRun(work->read_through.value() + 1);
+  Group* const group = platform_.shard->Find(work->request.queue);
+  if (!next || group == nullptr || work->bytes >= kPieceBytes || ++work->reads > kReadsPerPiece)
+    return Finish(*work);
+  const size_t bytes_max = kPieceBytes - work->bytes;
+  auto on_read = [this,
+                  work = std::move(work)](absl::StatusOr<std::vector<raft::Entry>> read) mutable {
+    if (!read.ok() || read->empty()) {  // It was consumed meanwhile, so the image is too old.
+      if (watch_ != nullptr) watch_->images.erase(work->request.queue);
+      return Finish(*work);
+    }
+    for (const raft::Entry& entry : *read) {
+      if (!work->image->replica.live.Contains(entry.id.index.value())) continue;
+      work->entries.push_back(ForReader(entry));
+      work->bytes += raft::AccountedBytes(entry);
+    }
+    work->read_through = read->back().id.index;
+    ReadMore(std::move(work));
+  };
+  group->ReadRange(Index(next->first), Index(*live.Last()), bytes_max, std::move(on_read));
+}
+
+void FlowSource::Finish(CatchUp& work) {
+  const standby::ReplicaImage& replica = work.image->replica;
+  const size_t bytes_each = work.bytes / std::max<size_t>(work.entries.size(), 1);
+  standby::ReadAnswer answer{
+      .reply_to = work.request.reply_to,
+      .piece = CatchUpPiece(replica, work.request.from, std::move(work.entries), platform_.bug)};
+  if (answer.piece) {
+    answer.piece->restarts = work.restarts;
+    const uint64_t sent = replica.live.Rank(answer.piece->to.through.value() + 1);
+    answer.bytes_behind = bytes_each * (replica.live.size() - sent);
+    if (answer.piece->to.IsComplete() && watch_ != nullptr) watch_->images.erase(replica.queue);
+  }
+  Send(work.asker, work.request.reply_to.shard, std::move(answer));
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,52 @@
+// SiteContext: what the parts of a SiteHost share.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "base/callback.h"
+#include "base/logging.h"
+#include "broker/catalog/catalog_host.h"
+#include "broker/catalog/queue_reconciler.h"
+#include "broker/sites/flow_source.h"
+#include "broker/sites/site_link.h"
+#include "standby/formats.h"
+#include "standby/sender.h"
+
+namespace warren::broker {
+
+// All pointers are borrowed. Thread safety: the catalog's shard only.
+struct SiteContext {
+  replication::Shard* shard = nullptr;
+  CatalogHost* catalog = nullptr;
+  QueueReconciler* queues = nullptr;
+  FlowSource* source = nullptr;
+  std::function<uint64_t()> random;
+  base::Logger logger;
+  standby::SenderConfig sender;
+  SitePlatform platform{};
+
+  const cluster::State& state() const { return catalog->catalog()->state(); }
+  const cluster::Site& site() const { return *state().site(); }
+  raft::LogTime Now() const;  // The cluster's clock.
+
+  // Submits the record as the successor of the current one, from which it must be derived. `done`
+  // receives an error if the record has changed meanwhile, or if the outcome is unknown.
+  void Put(cluster::Site next, base::Callback<void(absl::Status)> done = nullptr) const;
+  // Executes a call on the leader of a copy. INVALID_ARGUMENT: it has become a queue.
+  void Call(const cluster::Queue& copy, const standby::CopyCall& call, absl::Duration timeout,
+            base::Callback<void(absl::StatusOr<standby::CopyAnswer>)> done) const;
+};
+
+// One end of a connection, as a FlowGateway or a FlowFollower uses it.
+struct Conversation {
+  SiteLinkId id;
+  std::function<void(const standby::Message&)> send;
+  // Tells the other end why, and destroys the caller later. It gets no further messages.
+  std::function<void(const std::string& why)> fail;
+};
+
+std::string NameOfQueue(const cluster::Queue& queue);  // "queue 'q' in vhost '/'"
+
+}  // namespace warren::broker

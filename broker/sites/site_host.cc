@@ -1,0 +1,373 @@
+#include "broker/sites/site_host.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/str_cat.h"
+
+#include "broker/sites/flow_follower.h"
+#include "broker/sites/flow_gateway.h"
+
+namespace warren::broker {
+namespace {
+
+using cluster::SiteRole;
+
+// The other site greets every second. Nothing else can delay that in this direction.
+constexpr absl::Duration kSilenceOfIncoming = absl::Minutes(1);
+constexpr absl::Duration kFirstGreetingTakes = absl::Seconds(5);
+constexpr absl::Duration kConnectAgainMin = absl::Milliseconds(20);
+constexpr absl::Duration kConnectAgainMax = absl::Seconds(1);
+
+bool HasOwnQueues(SiteRole role) {
+  return role != SiteRole::kStandby && role != SiteRole::kTakingOver;
+}
+bool FeedsStandby(SiteRole role) {
+  return role == SiteRole::kActive || role == SiteRole::kHandingOver;
+}
+
+// A copy is deleted early when another queue gets its name. The standby follows nevertheless.
+void DropDeletedQueues(const cluster::State& state, std::vector<cluster::GroupId>* sources) {
+  if (sources->empty()) return;
+  const bool has_copies = !HasOwnQueues(state.site()->role);
+  absl::flat_hash_set<cluster::GroupId> existing;
+  for (const auto& [name, vhost] : state.vhosts()) {
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      if (!has_copies) existing.insert(queue->group);
+      if (has_copies && queue->copy_of) existing.insert(queue->copy_of->source);
+    }
+  }
+  std::erase_if(*sources, [&](cluster::GroupId source) { return !existing.contains(source); });
+}
+
+}  // namespace
+
+SiteHost::SiteHost(SiteContext context) : context_(std::move(context)) {}
+SiteHost::~SiteHost() = default;
+
+void SiteHost::Begin(SitePlatform platform, FirstRole first_role) {
+  context_.platform = std::move(platform);
+  first_role_ = std::move(first_role);
+  has_begun_ = true;
+  role_since_ = cut_changed_at_ = waits_for_standby_since_ = context_.shard->Now();
+  for (const auto& [name, vhost] : context_.state().vhosts()) {
+    for (const auto& [queue_name, queue] : vhost.queues) WatchLimits(*queue);
+  }
+  OnSiteChanged();
+  // The lag is unknown: the standby may have been promoted while this node was down.
+  waits_for_standby_since_ = role_since_ - LagMax().value_or(absl::ZeroDuration());
+}
+
+void SiteHost::End() {
+  has_begun_ = false;
+  links_.clear();
+  lifetime_.End();
+}
+
+// ---- Connections
+// ----------------------------------------------------------------------------------
+
+SiteLinkId SiteHost::Add(Peer peer) {
+  const SiteLinkId id(++last_link_);
+  links_[id] =
+      std::make_unique<Link>(Link{.id = id, .kind = peer, .opened_at = context_.shard->Now()});
+  return id;
+}
+
+SiteLinkId SiteHost::Accept(std::unique_ptr<SiteLink> link, Peer peer) {
+  if (!has_begun_) {
+    link->Send(
+        standby::Encode<standby::Message>(standby::Refusal{"the node is starting or stopping"}));
+    return {};
+  }
+  Link& added = *links_.at(Add(peer));
+  added.transport = std::move(link);
+  Greet(added);
+  return added.id;
+}
+
+void SiteHost::Send(Link& link, const standby::Message& message) {
+  if (link.has_failed) return;
+  base::BytesChain bytes = standby::Encode(message);
+  if (link.kind == Peer::kSite) bytes_sent_ += bytes.size();
+  link.transport->Send(std::move(bytes));
+}
+
+void SiteHost::Greet(Link& link) {
+  if (link.kind != Peer::kSite) return;
+  Send(link, GreetingOf(context_.site(), context_.state().settings().protocol));
+}
+
+Conversation SiteHost::ConversationOf(SiteLinkId id) {
+  return {.id = id,
+          .send = [this, id](const standby::Message& message) { Send(*links_.at(id), message); },
+          .fail = [this, id](const std::string& why) { Fail(id, why); }};
+}
+
+void SiteHost::Fail(SiteLinkId id, const std::string& why) {
+  Link& link = *links_.at(id);
+  Send(link, standby::Refusal{why});
+  if (std::exchange(link.has_failed, true)) return;
+  if (link.follower != nullptr) FailSwitchover(why);
+  context_.platform.after(absl::ZeroDuration(),
+                          lifetime_.Guard([this, id, why] { Close(id, why); }));
+}
+
+void SiteHost::OnClosed(SiteLinkId id, const absl::Status& why) {
+  const auto found = links_.find(id);
+  if (found == links_.end() || found->second->has_failed) return;
+  Close(id, why.ok() ? "the connection has ended" : std::string(why.message()));
+}
+
+// An empty reason means that nothing has failed.
+void SiteHost::Close(SiteLinkId id, const std::string& why) {
+  const auto found = links_.extract(id);
+  if (found.empty()) return;
+  Link& link = *found.mapped();
+  if (link.gateway != nullptr) link.gateway->Abandon();
+  if (id != outgoing_) return;
+  outgoing_ = {};
+  if (why.empty()) return;
+  const std::string problem = absl::StrCat(link.address, ": ", why);
+  // The addresses take turns, so only the first round of failures is worth reporting.
+  const bool is_news = failures_ < context_.site().peer_addresses.size();
+  if (is_news && !context_.site().ServesClients())
+    context_.logger.Warning("standby.disconnected", {{"why", problem}});
+  problem_ = problem;
+  ++next_address_;
+  const absl::Duration pause =
+      std::min(kConnectAgainMin * (1 << std::min(failures_++, 10u)), kConnectAgainMax);
+  connect_at_ = context_.shard->Now() + pause;
+  context_.platform.after(pause, lifetime_.Guard([this] { Lead(); }));
+}
+
+void SiteHost::OnMessage(SiteLinkId id, const base::Bytes& bytes) {
+  const auto found = links_.find(id);
+  if (found == links_.end() || found->second->has_failed) return;
+  Link& link = *found->second;
+  link.heard_at = context_.shard->Now();
+  absl::StatusOr<standby::Message> message = standby::Decode<standby::Message>(bytes);
+  if (!message.ok()) return Fail(id, std::string(message.status().message()));
+  if (const auto* const refusal = std::get_if<standby::Refusal>(&*message)) {
+    if (link.follower != nullptr) FailSwitchover(refusal->why);
+    return Close(id, refusal->why.empty() ? "refused" : refusal->why);
+  }
+  if (const auto* const start = std::get_if<standby::Start>(&*message))
+    return OnStart(link, *start);
+  auto* const greeting = std::get_if<standby::Greeting>(&*message);
+  if (greeting != nullptr && link.kind == Peer::kSite) {
+    link.peer = std::move(*greeting);
+    Review(link);
+  } else if (link.gateway != nullptr) {
+    link.gateway->OnMessage(*message);
+  } else if (link.follower != nullptr) {
+    link.follower->OnMessage(*std::move(message));
+  }
+}
+
+void SiteHost::OnStart(Link& link, const standby::Start& start) {
+  const SiteRole role = context_.site().role;
+  const bool is_backup = link.kind == Peer::kBackup;
+  if (link.has_had_flow || (!is_backup && !link.peer)) return Fail(link.id, "an unexpected start");
+  if (is_backup ? !HasOwnQueues(role) : !FeedsStandby(role))
+    return Fail(link.id, WhyNoClients(context_.site()) + "; use the active site");
+  if (context_.state().settings().protocol < replication::kProtocolCopies)
+    return Fail(link.id, "first upgrade all nodes of the cluster");
+  link.has_had_flow = true;
+  link.gateway = std::make_shared<FlowGateway>(
+      &context_, ConversationOf(link.id),
+      is_backup ? cluster::CopiedQueues::kAll : cluster::CopiedQueues::kForStandby, start);
+}
+
+void SiteHost::OnAnswer(replication::NodeId from, standby::Note note) {
+  const uint64_t reader = std::visit([](const auto& each) { return each.reply_to.reader; }, note);
+  const auto found = links_.find(SiteLinkId(reader));
+  if (found == links_.end() || found->second->gateway == nullptr) return;
+  found->second->gateway->OnAnswer(from, std::move(note));
+}
+
+// ---- Roles
+// ----------------------------------------------------------------------------------------
+
+// Call when this site or the other one may have changed.
+void SiteHost::Review(Link& link) {
+  const cluster::Site& site = context_.site();
+  if (link.has_failed) return;
+  if (link.kind == Peer::kBackup) {
+    if (link.gateway != nullptr && !HasOwnQueues(site.role)) Fail(link.id, WhyNoClients(site));
+    return;
+  }
+  // The connection stays, so that the other site learns the new role at once.
+  if (!FeedsStandby(site.role)) link.gateway.reset();
+  if (site.role != SiteRole::kStandby) link.follower.reset();
+  if (!link.peer) return;
+  Reaction reaction = ReactTo(*link.peer, site, context_.random() | 1);
+  if (!reaction.refusal.empty()) return Fail(link.id, reaction.refusal);
+  if (reaction.next && !std::exchange(is_reacting_, true)) {
+    context_.Put(*std::move(reaction.next), lifetime_.Guard([this](const absl::Status& status) {
+      is_reacting_ = false;
+      if (status.ok()) OnSiteChanged();
+    }));
+  }
+  if (link.follower != nullptr) return link.follower->OnSiteChanged();
+  if (link.id == outgoing_ && !reaction.next) Follow(link);
+}
+
+void SiteHost::Follow(Link& link) {
+  const cluster::Site& site = context_.site();
+  if (site.role != SiteRole::kStandby) {
+    failures_ = 0;
+    return problem_.clear();
+  }
+  const auto role = static_cast<SiteRole>(link.peer->role);
+  if (role != SiteRole::kActive || link.peer->epoch != site.epoch) {
+    problem_ = absl::StrCat(link.address, ": the other site is not active; its role is ",
+                            std::string(SiteRoleName(role)));
+    // That node may be cut off from its cluster.
+    if (context_.shard->Now() - std::max(role_since_, link.opened_at) > kFirstGreetingTakes)
+      Fail(link.id, problem_.substr(link.address.size() + 2));
+    return;
+  }
+  if (link.peer->protocol > context_.state().settings().protocol)
+    return Fail(link.id, "the active site has a later version; upgrade all nodes of the standby");
+  if (std::exchange(link.has_had_flow, true)) return Fail(link.id, "the roles have changed");
+  link.follower = std::make_shared<FlowFollower>(&context_, ConversationOf(link.id));
+}
+
+void SiteHost::OnChanges(std::span<const cluster::Change> changes) {
+  if (!has_begun_) return;
+  for (const cluster::Change& change : changes) {
+    if (const auto* const put = std::get_if<cluster::QueuePut>(&change)) WatchLimits(*put->queue);
+    if (const auto* const gone = std::get_if<cluster::QueueGone>(&change))
+      limited_copies_.erase(gone->queue->group);
+  }
+  for (const auto& [id, link] : links_) {
+    if (link->gateway != nullptr) link->gateway->OnChanges(changes);
+  }
+  const cluster::Site& site = context_.site();
+  if (site.cut != seen_.cut) {
+    seen_.cut = site.cut;
+    cut_changed_at_ = context_.shard->Now();
+  }
+  // The catalog is still reporting these changes, so new commands wait.
+  if (site.version != seen_.version)
+    context_.platform.after(absl::ZeroDuration(), lifetime_.Guard([this] { OnSiteChanged(); }));
+}
+
+void SiteHost::OnSiteChanged() {
+  const cluster::Site& site = context_.site();
+  const base::MonotonicTime now = context_.shard->Now();
+  const cluster::Site before = std::exchange(seen_, site);
+  if (before.role != site.role) {
+    role_since_ = now;
+    may_have_copies_ = true;
+    context_.logger.Warning("standby.role_changed",
+                            {{"role", SiteRoleName(site.role)}, {"epoch", site.epoch}});
+  }
+  if (before.epoch != site.epoch || !FeedsStandby(site.role)) context_.source->ForgetNews();
+  if (before.epoch != site.epoch || !before.WaitsForStandby()) waits_for_standby_since_ = now;
+  if (before.switchover_timeout == 0) switchover_since_ = now;
+  if (before.secret != site.secret || before.peer_addresses != site.peer_addresses)
+    Close(outgoing_, "");
+  if (before.role != site.role || outgoing_.IsNone()) connect_at_ = {};
+  if (before.version != site.version || site.version == 0) context_.platform.changed(site);
+  for (const auto& [id, link] : links_) {
+    if (before.role != site.role || before.epoch != site.epoch) Greet(*link);
+    Review(*link);
+  }
+  Lead();
+}
+
+void SiteHost::Tick() {
+  if (!has_begun_) return;
+  const base::MonotonicTime now = context_.shard->Now();
+  if (const auto& news = context_.source->news(); news && news->cut.incomplete.empty())
+    waits_for_standby_since_ = news->cut_at;
+  for (const auto& [id, link] : links_) {
+    if (link->has_failed) continue;
+    Greet(*link);
+    if (link->gateway != nullptr) link->gateway->Tick();
+    if (link->follower != nullptr) link->follower->Tick();
+    // A large message on a slow connection delays everything behind it.
+    absl::Duration limit = absl::FromChrono(silence_timeout_.limit());
+    if (!link->peer) limit = kFirstGreetingTakes * (1 << std::min(failures_, 3u));
+    if (id != outgoing_) limit = kSilenceOfIncoming * context_.shard->timeout_factor();
+    if (link->kind == Peer::kSite && now - link->heard_at > limit) {
+      if (link->follower != nullptr) silence_timeout_.OnTimeout();
+      Fail(id, absl::StrCat("no answer for ", absl::FormatDuration(limit)));
+    } else if (link->follower != nullptr && link->follower->has_recorded()) {
+      failures_ = 0;
+      problem_.clear();
+      if (GetStatus().IsFollowing()) silence_timeout_.OnSuccess({});
+    }
+  }
+  Lead();
+}
+
+// ---- Status
+// ---------------------------------------------------------------------------------------
+
+std::optional<absl::Duration> SiteHost::LagMax() const {
+  if (context_.site().role != SiteRole::kActive || !context_.site().WaitsForStandby()) return {};
+  std::optional<absl::Duration> lowest;
+  for (const auto& [name, vhost] : context_.state().vhosts()) {
+    for (const cluster::PolicyMap& policies : vhost.policies) {
+      for (const auto& [policy_name, compiled] : policies) {
+        const amqp::Value* const value = compiled.policy->definition.Find("standby-max-lag");
+        if (value == nullptr) continue;
+        const absl::Duration limit = absl::Milliseconds(value->AsInteger().value_or(0));
+        lowest = std::min(limit, lowest.value_or(limit));
+      }
+    }
+  }
+  return lowest;
+}
+
+bool SiteHost::LagsTooMuch() const {
+  const std::optional<absl::Duration> limit = has_begun_ ? LagMax() : std::nullopt;
+  const std::optional<FlowSource::News>& news = context_.source->news();
+  // A cut says nothing about the queues that it names as incomplete.
+  const bool is_complete = news && news->cut.incomplete.empty();
+  return limit &&
+         context_.shard->Now() - (is_complete ? news->cut_at : waits_for_standby_since_) > *limit;
+}
+
+SiteStatus SiteHost::GetStatus() const {
+  SiteStatus status;
+  if (context_.catalog->catalog() == nullptr) return status;
+  const base::MonotonicTime now = context_.shard->Now();
+  const cluster::Site& site = status.site = context_.site();
+  status.site.secret.clear();
+  const std::optional<FlowSource::News>& news = context_.source->news();
+  if (site.role == SiteRole::kStandby && site.cut) {
+    status.cut = absl::FromUnixMicros(static_cast<int64_t>(site.cut->time.value()));
+    status.incomplete = site.cut->incomplete;
+    // The clocks of the sites may differ.
+    const absl::Time time = absl::FromUnixMicros(static_cast<int64_t>(context_.Now().value()));
+    status.lag =
+        std::max(time - *status.cut, has_begun_ ? now - cut_changed_at_ : absl::Duration());
+    status.lag_bytes = site.cut->bytes_behind;
+  } else if (FeedsStandby(site.role) && news) {
+    status.cut = absl::FromUnixMicros(static_cast<int64_t>(news->cut.time.value()));
+    status.incomplete = news->cut.incomplete;
+    status.lag = now - news->cut_at;
+    status.lag_bytes = news->bytes_behind;
+  }
+  DropDeletedQueues(context_.state(), &status.incomplete);
+  if (status.lag > kFollowingLagMax) status.lag_bytes.reset();
+  status.lag_max = LagMax();
+  status.blocks_publishers = LagsTooMuch();
+  for (const auto& [id, link] : links_) {
+    if (link->peer && !link->has_failed)
+      status.peer = {static_cast<SiteRole>(link->peer->role), link->peer->epoch};
+  }
+  // An active site that its standby reaches needs no connection of its own.
+  if (!FeedsStandby(site.role) || !status.IsFollowing()) status.problem = problem_;
+  status.bytes_sent = bytes_sent_;
+  return status;
+}
+
+}  // namespace warren::broker

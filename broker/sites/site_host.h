@@ -1,0 +1,120 @@
+// SiteHost: this node's part in the pair of sites, and in backups.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+
+#include "base/growing_timeout.h"
+#include "broker/ports/lifetime.h"
+#include "broker/sites/roles.h"
+#include "broker/sites/site_context.h"
+#include "broker/sites/site_status.h"
+
+namespace warren::broker {
+
+class FlowFollower;
+class FlowGateway;
+
+// For a cluster that has never been paired: what its configuration says.
+struct FirstRole {
+  cluster::SiteRole role = cluster::SiteRole::kAlone;  // Or kActive, or kStandby.
+  Pairing pairing{};
+};
+
+// Any node accepts connections. The leader of each site's catalog also keeps one connection to the
+// other site. The sites exchange their roles on both; the flow uses that of the standby. The leader
+// also completes promotions, and ends switchovers that take too long.
+//
+// Thread safety: the catalog's shard only.
+class SiteHost {
+ public:
+  explicit SiteHost(SiteContext context);
+  ~SiteHost();
+
+  // Call when the broker has started. Before, the other functions do nothing or refuse.
+  void Begin(SitePlatform platform, FirstRole first_role);
+  void End();  // Closes all connections, and calls the platform no more.
+
+  // A backup gets all durable queues, and sends no Greeting. The caller has authenticated the peer.
+  enum class Peer : uint8_t { kSite, kBackup };
+  SiteLinkId Accept(std::unique_ptr<SiteLink> link, Peer peer);
+  void OnMessage(SiteLinkId id, const base::Bytes& message);
+  void OnClosed(SiteLinkId id, const absl::Status& why);
+
+  SiteStatus GetStatus() const;
+  const SiteContext& context() const { return context_; }
+
+  // ---- For the ShardBroker
+
+  void OnChanges(std::span<const cluster::Change> changes);
+  void OnAnswer(replication::NodeId from, standby::Note note);
+  void Tick();
+  bool LagsTooMuch() const;  // For the policy standby-max-lag.
+
+ private:
+  struct Link {
+    SiteLinkId id;
+    Peer kind = Peer::kSite;
+    base::MonotonicTime opened_at;
+    base::MonotonicTime heard_at = opened_at;
+    std::unique_ptr<SiteLink> transport{};
+    std::string address{};  // Only for the outgoing one.
+    std::optional<standby::Greeting> peer{};
+    std::shared_ptr<FlowGateway> gateway{};
+    std::shared_ptr<FlowFollower> follower{};
+    bool has_had_flow = false;
+    bool has_failed = false;
+  };
+
+  SiteLinkId Add(Peer peer);
+  Conversation ConversationOf(SiteLinkId id);
+  void Fail(SiteLinkId id, const std::string& why);
+  void Close(SiteLinkId id, const std::string& why);
+  void Send(Link& link, const standby::Message& message);
+  void OnStart(Link& link, const standby::Start& start);
+  void Review(Link& link);
+  void Follow(Link& link);
+  void OnSiteChanged();
+  void Greet(Link& link);
+  void Lead();
+  void Connect();
+  void TakeFirstRole();
+  void FailSwitchover(const std::string& why);
+  void EndLateSwitchover();
+  void TakeOver();
+  void WatchLimits(const cluster::Queue& queue);
+  struct TakingOver;
+  void OnTakenOver(const TakingOver& work);
+  std::optional<absl::Duration> LagMax() const;
+
+  SiteContext context_;
+  FirstRole first_role_;
+  bool has_begun_ = false;
+  cluster::Site seen_;  // At the last call of OnSiteChanged().
+  base::MonotonicTime role_since_;
+  base::MonotonicTime switchover_since_;
+  base::MonotonicTime cut_changed_at_;
+  base::MonotonicTime waits_for_standby_since_;
+
+  std::map<SiteLinkId, std::unique_ptr<Link>> links_;
+  uint64_t last_link_ = 0;
+  SiteLinkId outgoing_;
+  size_t next_address_ = 0;
+  uint32_t failures_ = 0;  // Of outgoing connections, since the last one that worked.
+  base::MonotonicTime connect_at_;
+  base::GrowingTimeout silence_timeout_{std::chrono::seconds(5)};
+  std::string problem_;
+  uint64_t bytes_sent_ = 0;
+
+  bool is_reacting_ = false;
+  bool is_taking_over_ = false;
+  bool may_have_copies_ = true;
+  std::set<cluster::GroupId> limited_copies_;  // Those that drop messages beyond a length.
+  Lifetime lifetime_;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,199 @@
+"""An active cluster and its standby on separate hosts, and clients that know the nodes of both."""
+
+import array
+import asyncio
+import collections
+import contextlib
+import json
+import pathlib
+import time
+
+from chaos.hosts import clients
+from chaos.hosts.ledger import Ledger
+from chaos.hosts.nodes import Cluster, Machine
+from chaos.hosts.stage import Failed
+from tests.harness.amqp import wire
+
+NODES = 3  # Of each site.
+_PORT = 25682
+_RATE = 100  # Messages per second of each publisher.
+
+
+async def await_that(holds, what, within=60, every=0.05):
+    """`holds` runs in another thread, so that the clients continue. `what` is a text, or a function that returns it."""
+    end = time.monotonic() + within
+    while not await asyncio.to_thread(holds):
+        if time.monotonic() > end:
+            raise Failed(f"not reached within {within} s: {what() if callable(what) else what}")
+        await asyncio.sleep(every)
+
+
+class Site(Cluster):
+    def __init__(self, folder, network, programs, first):
+        super().__init__(folder, network, NODES, programs, {}, Machine(), first)
+        self.hosts = [node.number for node in self.nodes]
+
+    def status(self):
+        """Returns {} if the first node does not answer."""
+        return self[0].ctl("standby", "status") or {}
+
+    async def ctl(self, *words):
+        """Returns the parsed output of a command that must succeed."""
+        done = await asyncio.to_thread(self[0].attempt, *map(str, words), timeout=60)
+        if done.returncode != 0:
+            raise Failed(f"{self[0].name}: warrenctl {' '.join(map(str, words))}: {done.stderr}")
+        return json.loads(done.stdout or "{}")
+
+    async def await_serving(self):
+        for node in self.nodes:
+            await await_that(node.serves, f"{node.name} serves clients")
+
+
+class Pair:
+    """The sites `active` and `standby`, which exchange these names at each promotion."""
+
+    def __init__(self, folder, network, programs):
+        self.folder, self.network = pathlib.Path(folder), network
+        self.active, self.standby = (Site(folder, network, programs, first) for first in (0, NODES))
+        self.nodes = self.active.nodes + self.standby.nodes
+        self.links = network.between(self.active.hosts, self.standby.hosts)
+
+    async def start(self):
+        secret = self.folder / "site-secret"
+        secret.write_text("chaos-secret-of-the-active-site-and-its-standby")
+        for node in self.nodes:
+            node.start()
+        for site, verb, other in ((self.active, "allow", self.standby), (self.standby, "follow", self.active)):
+            await site.await_serving()
+            await await_that(site.is_redundant, "any one node may fail", every=0.2)
+            addresses = [f"{node.address}:{_PORT}" for node in other.nodes]
+            await site.ctl("standby", verb, *addresses, "--secret-file", secret)
+        await self.await_copy()
+
+    async def await_copy(self):
+        """Waits until the standby has a complete cut from after this call, and the active site counts on it."""
+        since = time.time() * 1e6
+
+        def is_current():
+            status = self.standby.status()
+            return (status.get("is_healthy") and status.get("last_cut_us", 0) > since
+                    and self.active.status().get("runs_alone") is False)
+
+        await await_that(is_current, lambda: f"the standby follows: {self.standby.status()}", every=0.2)
+
+    async def promote(self, *words):
+        """Runs `warrenctl standby` with these words on the standby, and returns its report."""
+        report = await self.standby.ctl("standby", *words)
+        self.active, self.standby = self.standby, self.active
+        return report
+
+    async def rejoin(self):
+        """Makes the replaced site the standby. Returns the folder with the messages that only it had."""
+        saved = self.folder / f"saved-{time.monotonic_ns()}"
+        await await_that(lambda: self.standby[0].operate("standby", "rejoin", saved, "--dry-run"),
+                         lambda: f"the old site knows that it was replaced: {self.standby.status()}", every=0.2)
+        await self.standby.ctl("standby", "rejoin", saved)
+        return saved
+
+
+class TimedLedger(Ledger):
+    """Also knows when each message was confirmed, and by which host."""
+
+    def __init__(self):
+        super().__init__(record=self)
+        self.longest_gap = 0  # Seconds between two confirms of a publisher. May be reset.
+        self.last_confirms = {}  # Publisher -> (seconds since 1970, address of the host)
+        self._confirmed_at = collections.defaultdict(lambda: array.array("d"))
+
+    def confirmed(self, *_):
+        """Ledger reports to a Record, which this case does not need."""
+
+    received = confirmed
+
+    def publish(self, stream):
+        self._confirmed_at[stream].append(0)
+        return super().publish(stream)
+
+    def confirm(self, stream, number, accepted, waited):
+        super().confirm(stream, number, accepted, waited)
+        if accepted:
+            self._confirmed_at[stream][number] = now = time.time()
+            self.longest_gap = max(self.longest_gap, now - self.last_confirms.get(stream.publisher, (now,))[0])
+            self.last_confirms[stream.publisher] = now, stream.route
+
+    def missing(self):
+        """Returns (time of the confirm, name) for each confirmed message that was not received."""
+        return [(at, stream.name(number)) for stream, times in self._confirmed_at.items()
+                for number, at in enumerate(times) if at and not stream.received_at[number]]
+
+
+class _Publisher(clients.Publisher):
+    async def connect(self, server):
+        self.route = server.address[0]
+        return await super().connect(server)
+
+
+class Traffic:
+    """Two quorum queues and a classic one, whose names begin with `name`. The queue NAME-backlog has no consumer before
+    drain(). The clients try one node after the other, and know nothing about sites."""
+
+    def __init__(self, pair, name):
+        self.ledger, self._pair = TimedLedger(), pair
+        self._queues = {f"{name}-{role}": {"x-queue-type": wire.Value("S", kind)}
+                        for role, kind in (("work", "quorum"), ("classic", "classic"), ("backlog", "quorum"))}
+        self._tasks, self._publishers = {}, []
+
+    async def __aenter__(self):
+        for queue, arguments in self._queues.items():
+            await clients.declare(self._pair.active.nodes, queue, arguments)
+        await self.await_confirms(self.add_clients(), self._pair.active)
+        return self
+
+    async def __aexit__(self, failure, *_):
+        for task in self._tasks.values():
+            task.cancel()
+        await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+        for queue in () if failure else self._queues:
+            await self._pair.active.ctl("delete_queue", queue)
+
+    def add_clients(self):
+        """Starts clients that try the active site first. Returns the publishers."""
+        nodes, added = self._pair.active.nodes + self._pair.standby.nodes, []
+        for number, queue in enumerate(self._queues):
+            added.append(_Publisher(nodes, number, self.ledger, queue, _RATE))
+            added[-1].name = f"publisher {len(self._publishers) + number}"
+            self._start(added[-1])
+            if not queue.endswith("backlog"):
+                self._start(clients.Consumer(nodes, number + 1, self.ledger, queue, prefetch=10))
+        self._publishers += added
+        return added
+
+    def _start(self, worker):
+        self._tasks[worker] = asyncio.create_task(worker.run())
+
+    async def await_confirms(self, publishers=None, site=None):
+        """Waits until each of the publishers, or all, get a new confirm from this site, or from the active one."""
+        since, addresses = time.time(), [node.address for node in (site or self._pair.active).nodes]
+        for publisher in publishers or self._publishers:
+            def is_served(name=publisher.name):
+                at, address = self.ledger.last_confirms.get(name, (0, None))
+                return at > since and address in addresses
+            await await_that(is_served, f"{publisher.name} gets a confirm from one of {addresses}")
+
+    async def drain(self):
+        """Stops the publishers, and receives all messages of the active site."""
+        nodes = self._pair.active.nodes
+        for publisher in self._publishers:
+            publisher.stops = True
+        await asyncio.wait([self._tasks[each] for each in self._publishers], timeout=10)
+        backlog = clients.Consumer(nodes, 0, self.ledger, list(self._queues)[-1])
+        self._start(backlog)
+
+        def is_empty():
+            rows = {row["name"]: row.get("messages") for row in nodes[0].ctl("list_queues", "name", "messages") or []}
+            return all(rows.get(queue) == 0 for queue in self._queues)
+
+        await await_that(is_empty, "the consumers have emptied all queues", every=0.2)
+        backlog.stops = True
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(self._tasks[backlog], 10)

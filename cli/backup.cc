@@ -1,0 +1,231 @@
+#include "cli/backup.h"
+
+#include <iostream>
+#include <memory>
+#include <string>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+#include "backup/restore.h"
+#include "backup/verify.h"
+#include "base/clock.h"
+#include "base/status_macros.h"
+#include "cli/backup_connection.h"
+#include "proto/backup_admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+using admin::v1::BackupReport;
+using admin::v1::SeriesReport;
+
+// Without --follow, a backup gives up if its node is away for so long.
+constexpr absl::Duration kBackupPatience = absl::Seconds(60);
+
+// The user must see these before the command has ended.
+void WarnNow(const std::string& text) { std::cerr << "warning: " << text << "\n"; }
+
+// Prints a line every second at first, and later every ten seconds.
+backup::ProgressFn ProgressPrinter(const Call& call) {
+  if (call.Has("quiet") || call.Has("silent")) return [](const std::string&) {};
+  const base::MonotonicTime began = base::SystemClock().Now();
+  return [began, last = std::make_shared<base::MonotonicTime>(began)](const std::string& text) {
+    const base::MonotonicTime now = base::SystemClock().Now();
+    if (now - *last < absl::Seconds(now - began < absl::Minutes(1) ? 1 : 10)) return;
+    *last = now;
+    std::cerr << text << "\n";
+  };
+}
+
+absl::StatusOr<backup::Archive> OpenTarget(const Call& call) {
+  if (call.Has("key-file") && call.Get("key-file").empty())
+    return absl::InvalidArgumentError("--key-file is empty");
+  return backup::Archive::Open(call.Get("target"), call.Get("key-file"));
+}
+
+void PrintSeries(Output& output, const SeriesReport& report) {
+  if (!output.WritesText()) return output.Show(report);
+  for (const SeriesReport::Series& row : report.series()) {
+    output.Remark(absl::StrCat(
+        "series ", row.number(), ": ", row.files(), " files, ", row.bytes(), " bytes",
+        row.has_messages() ? absl::StrCat(", ", row.messages(), " messages") : "",
+        row.has_first() ? absl::StrCat("; restores times from ", row.first(), " to ", row.last())
+                        : "; not finished"));
+  }
+}
+
+void PrintQueue(Output& output, const BackupReport::Queue& row) {
+  output.Remark(
+      absl::StrCat(backup::NameOfQueue(row.vhost(), row.name()), ": ", row.messages(), " messages",
+                   row.expired() > 0 ? absl::StrCat(", ", row.expired(), " expired") : "",
+                   row.is_incomplete() ? ", incomplete" : "",
+                   row.has_result() && row.result() != "planned" ? ", " + row.result() : ""));
+}
+
+// Succeeds only if the series is complete, unless the backup follows.
+absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
+                                        backup::RecorderOptions options) {
+  const bool follows = options.follows;
+  options.warn = WarnNow;
+  backup::Recorder recorder(archive, std::move(options));
+  WARREN_RETURN_IF_ERROR(RecordFlow(&call.node(), &recorder,
+                                    follows ? absl::InfiniteDuration() : kBackupPatience,
+                                    ProgressPrinter(call)));
+  if (follows) return recorder.manifest();
+  if (!recorder.manifest().IsUsable())
+    return absl::CancelledError("the backup was interrupted; repeat the command to continue it");
+  const std::vector<std::string> incomplete = recorder.IncompleteQueues();
+  if (incomplete.empty()) return recorder.manifest();
+  return absl::UnavailableError(
+      absl::StrCat("the backup has all other queues, but lacks messages of ",
+                   absl::StrJoin(incomplete, ", "), "; repeat it when these are available"));
+}
+
+absl::StatusOr<backup::RestoreOptions> RestoreOptionsOf(const Call& call) {
+  backup::RestoreOptions options{.appends = call.Has("append"),
+                                 .restarts_ttl = call.Has("restart-ttl"),
+                                 .progress = ProgressPrinter(call)};
+  if (call.Has("vhost") || call.Has("queue")) options.vhost = call.vhost();
+  if (call.Has("queue")) options.queue = call.Get("queue");
+  if (call.Has("as")) options.as = call.Get("as");
+  if (options.as && (!options.queue || options.as->empty()))
+    return absl::InvalidArgumentError("--as needs a name, and --queue");
+  if (options.as && options.as->starts_with("amq."))
+    return absl::InvalidArgumentError("--as: names that begin with 'amq.' are reserved");
+  if (!call.Has("time")) return options;
+  absl::Time time;
+  if (!absl::ParseTime(absl::RFC3339_full, call.Get("time"), &time, nullptr) ||
+      time < absl::UnixEpoch()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--time: '", call.Get("time"), "' is not a time like 2030-01-31T09:30:00Z"));
+  }
+  options.time = raft::LogTime(static_cast<uint64_t>(absl::ToUnixMicros(time)));
+  return options;
+}
+
+// One call of BackupAdmin.Restore, which begins with the first step.
+class RestoreCall {
+ public:
+  explicit RestoreCall(Node* node) : node_(*node) {}
+  ~RestoreCall() {
+    if (stream_ == nullptr) return;
+    stream_->WritesDone();
+    stream_->Finish();
+  }
+
+  absl::StatusOr<admin::v1::RestoreReply> Execute(const admin::v1::RestoreStep& step) {
+    if (stream_ == nullptr) {
+      WARREN_RETURN_IF_ERROR(node_.Connect());
+      context_ = node_.NewContext();
+      stream_ = admin::v1::BackupAdmin::Stub(node_.channel()).Restore(context_.get());
+    }
+    admin::v1::RestoreReply reply;
+    if (stream_->Write(step) && stream_->Read(&reply)) return reply;
+    const absl::Status why = node_.Explained(std::exchange(stream_, nullptr)->Finish());
+    if (!why.ok() && !absl::IsUnavailable(why) && !absl::IsCancelled(why)) return why;
+    return absl::UnavailableError(absl::StrCat(
+        "the restore was interrupted, because node ", node_.ToText(), " or a queue is unavailable",
+        why.ok() ? "" : absl::StrCat(" (", why.message(), ")"),
+        "; to continue it, repeat the command", time_.empty() ? "" : " with --time " + time_));
+  }
+
+  void set_time(std::string time) { time_ = std::move(time); }
+
+ private:
+  Node& node_;
+  std::string time_;  // Empty before the first change.
+  std::unique_ptr<grpc::ClientContext> context_;
+  std::unique_ptr<grpc::ClientReaderWriter<admin::v1::RestoreStep, admin::v1::RestoreReply>>
+      stream_;
+};
+
+void PrintPlan(Output& output, const backup::Restore& restore) {
+  const BackupReport& report = restore.report();
+  output.Remark(absl::StrCat("series ", report.series(), " has the messages that were confirmed ",
+                             "before ", report.cut()));
+  if (report.has_acknowledged_until())
+    output.Remark("acknowledgements after " + report.acknowledged_until() + " may be undone");
+  for (const BackupReport::Queue& row : report.queues()) {
+    if (row.has_result()) PrintQueue(output, row);
+  }
+  output.Flush();
+  for (const std::string& warning : restore.warnings()) WarnNow(warning);
+}
+
+}  // namespace
+
+absl::Status RunBackup(Call& call) {
+  backup::RecorderOptions options{.follows = call.Has("follow")};
+  if (call.Has("keep") &&
+      (!absl::SimpleAtoi(call.Get("keep"), &options.series_kept) || options.series_kept == 0)) {
+    return absl::InvalidArgumentError("--keep needs a number of series, at least 1");
+  }
+  WARREN_ASSIGN_OR_RETURN(backup::Archive archive, OpenTarget(call));
+  WARREN_ASSIGN_OR_RETURN(const backup::Manifest manifest, Record(call, &archive, options));
+  SeriesReport report;
+  if (manifest.series > 0) *report.add_series() = backup::RowOf(manifest);
+  PrintSeries(call.output(), report);
+  return absl::OkStatus();
+}
+
+absl::Status SaveMessagesAfter(Call& call,
+                               const std::vector<std::pair<uint64_t, uint64_t>>& group_and_index) {
+  standby::Positions start;
+  for (const auto& [group, index] : group_and_index) {
+    if (index > 0) start[raft::GroupId(group)].through = raft::Index(index);
+  }
+  WARREN_ASSIGN_OR_RETURN(backup::Archive archive, OpenTarget(call));
+  WARREN_ASSIGN_OR_RETURN(const backup::Manifest written, Record(call, &archive, {.start = start}));
+  WARREN_ASSIGN_OR_RETURN(const backup::Manifest stored, archive.ReadManifest(written.series));
+  WARREN_ASSIGN_OR_RETURN(const BackupReport report,
+                          backup::VerifySeries(archive, stored, ProgressPrinter(call)));
+  if (!call.output().WritesText()) call.output().Show(report);
+  uint64_t messages = 0;
+  for (const BackupReport::Queue& row : report.queues()) {
+    messages += row.messages();
+    if (row.messages() > 0) PrintQueue(call.output(), row);
+  }
+  call.output().Remark(absl::StrCat(messages, " messages were saved in ", archive.path()));
+  return absl::OkStatus();
+}
+
+absl::Status RunRestore(Call& call) {
+  WARREN_ASSIGN_OR_RETURN(backup::RestoreOptions options, RestoreOptionsOf(call));
+  WARREN_ASSIGN_OR_RETURN(const backup::Archive archive, OpenTarget(call));
+  RestoreCall node(&call.node());
+  backup::Restore restore(&archive, std::move(options),
+                          [&node](const auto& step) { return node.Execute(step); });
+  WARREN_RETURN_IF_ERROR(restore.Plan());
+  Output& output = call.output();
+  PrintPlan(output, restore);
+  if (call.Has("append"))
+    output.Remark(
+        "what an --append with this --time has added in the last week is not added again");
+  if (!call.Has("dry-run")) {
+    output.Remark("after an interruption, repeat the command with --time " + restore.time());
+    output.Flush();
+    node.set_time(restore.time());
+    WARREN_RETURN_IF_ERROR(restore.Execute());
+    size_t done = 0;
+    for (const BackupReport::Queue& row : restore.report().queues())
+      done += row.result() == "restored" || row.result() == "appended" ? 1 : 0;
+    output.Remark(absl::StrCat(done, " queues were restored"));
+  }
+  if (!output.WritesText()) output.Show(restore.report());
+  if (restore.obstacles().empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrJoin(restore.obstacles(), "\n"));
+}
+
+absl::Status RunVerifyBackup(Call& call) {
+  WARREN_ASSIGN_OR_RETURN(const backup::Archive archive, OpenTarget(call));
+  WARREN_ASSIGN_OR_RETURN(const backup::Verdict verdict,
+                          backup::Verify(archive, ProgressPrinter(call)));
+  for (const std::string& warning : verdict.warnings) call.output().Warn(warning);
+  if (!verdict.faults.empty()) return absl::DataLossError(absl::StrJoin(verdict.faults, "\n"));
+  PrintSeries(call.output(), verdict.report);
+  return absl::OkStatus();
+}
+
+}  // namespace warren::cli

@@ -1,0 +1,334 @@
+#include "cluster/catalog/mirror.h"
+
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/status_macros.h"
+#include "cluster/catalog/codec.h"
+#include "replication/transport/hello.h"
+
+namespace warren::cluster {
+namespace {
+
+using Steps = std::vector<Step>;
+
+// Every vhost has its own, and they cannot be deleted.
+bool IsSystemExchange(const Exchange& exchange) {
+  return exchange.name.empty() || exchange.name.starts_with("amq.");
+}
+
+// ---- The steps that create and delete each kind of record
+
+void AddPut(const Vhost& vhost, Steps* to) {
+  to->emplace_back(PutVhost{vhost.name, vhost.description, vhost.tags, vhost.default_queue_type,
+                            vhost.tracing, vhost.protected_from_deletion});
+  to->emplace_back(SetVhostLimits{vhost.name, vhost.limits});
+}
+void AddDelete(const Vhost& vhost, Steps* to) {
+  to->emplace_back(PutVhost{vhost.name, {}, {}, {}, {}, /*protected_from_deletion=*/false});
+  to->emplace_back(DeleteVhost{vhost.name});
+}
+void AddPut(const User& user, Steps* to) {
+  to->emplace_back(PutUser{user.name, user.password, user.tags, user.limits});
+}
+void AddPut(const Exchange& exchange, Steps* to) {
+  if (exchange.name.empty()) return;
+  to->emplace_back(DeclareExchange{exchange.vhost, exchange.name, exchange.type, exchange.durable,
+                                   exchange.auto_delete, exchange.internal,
+                                   exchange.arguments.Unpack(), exchange.user, IfExists::kKeep});
+}
+void AddDelete(const Exchange& exchange, Steps* to) {
+  if (!IsSystemExchange(exchange)) to->emplace_back(DeleteExchange{exchange.vhost, exchange.name});
+}
+
+class StepWriter {
+ public:
+  StepWriter(CopiedQueues which, absl::FunctionRef<bool(const Binding&)> is_durable, Steps* steps)
+      : which_(which), is_durable_(is_durable), steps_(*steps) {}
+
+  void operator()(const QueuePut& put) const {
+    if (put.queue->durability() != Durability::kOnDisk) return;
+    DeclareQueue command = DeclarationOf(*put.queue);
+    command.members = {NodeId(1)};
+    if (IsCopied(*put.queue, which_)) command.copy_of = {.source = put.queue->group};
+    steps_.emplace_back(std::move(command));
+  }
+  void operator()(const QueueGone& gone) const {
+    if (gone.queue->durability() != Durability::kOnDisk) return;
+    steps_.emplace_back(DeleteQueue{gone.queue->vhost, gone.queue->name, GroupId()});
+  }
+  void operator()(const BindingAdded& added) const {
+    if (IsSent(*added.binding)) steps_.emplace_back(AddBinding{*added.binding});
+  }
+  void operator()(const BindingRemoved& removed) const {
+    if (IsSent(*removed.binding)) steps_.emplace_back(RemoveBinding{*removed.binding});
+  }
+  void operator()(const PermissionsChanged& changed) const {
+    steps_.emplace_back(ClearPermission{changed.user, changed.vhost});
+    steps_.emplace_back(ClearTopicPermission{changed.user, changed.vhost, std::nullopt});
+    if (changed.permission != nullptr) steps_.emplace_back(PutPermission{*changed.permission});
+    for (const auto& topic : changed.topics) steps_.emplace_back(PutTopicPermission{*topic});
+  }
+  void operator()(const ExchangePut& put) const { AddPut(*put.exchange, &steps_); }
+  void operator()(const ExchangeGone& gone) const { AddDelete(*gone.exchange, &steps_); }
+  void operator()(const VhostPut& put) const { AddPut(*put.vhost, &steps_); }
+  void operator()(const VhostGone& gone) const { AddDelete(*gone.vhost, &steps_); }
+  void operator()(const UserPut& put) const { AddPut(*put.user, &steps_); }
+  void operator()(const UserGone& gone) const { steps_.emplace_back(DeleteUser{gone.user->name}); }
+  void operator()(const PolicyPut& put) const {
+    steps_.emplace_back(PutPolicy{put.kind, *put.policy});
+  }
+  void operator()(const PolicyGone& gone) const {
+    steps_.emplace_back(DeletePolicy{gone.kind, gone.policy->vhost, gone.policy->name});
+  }
+  void operator()(const ParameterPut& put) const {
+    steps_.emplace_back(PutParameter{*put.parameter});
+  }
+  void operator()(const ParameterGone& gone) const {
+    const Parameter& parameter = *gone.parameter;
+    steps_.emplace_back(DeleteParameter{parameter.vhost, parameter.component, parameter.name});
+  }
+  void operator()(const GlobalParameterPut& put) const {
+    if (!IsLocalParameter(put.parameter->name))
+      steps_.emplace_back(PutGlobalParameter{*put.parameter});
+  }
+  void operator()(const GlobalParameterGone& gone) const {
+    if (!IsLocalParameter(gone.parameter->name))
+      steps_.emplace_back(DeleteGlobalParameter{gone.parameter->name});
+  }
+  template <typename Local>
+  void operator()(const Local&) const {}
+
+ private:
+  bool IsSent(const Binding& binding) const {
+    return binding.kind == DestinationKind::kExchange || is_durable_(binding);
+  }
+
+  const CopiedQueues which_;
+  const absl::FunctionRef<bool(const Binding&)> is_durable_;
+  Steps& steps_;
+};
+
+// ---- Comparing
+
+template <typename Record>
+const Record& RecordIn(const Shared<Record>& record) {
+  return *record;
+}
+const Policy& RecordIn(const CompiledPolicy& compiled) { return *compiled.policy; }
+
+// Calls visit(record) for each record of `one` that `other` lacks, or has with other values.
+template <typename Map, typename Visit>
+void ForEachDifferent(const Map& one, const Map& other, Visit visit) {
+  for (const auto& [key, value] : one) {
+    const auto found = other.find(key);
+    if (found == other.end() || RecordIn(found->second) != RecordIn(value)) visit(RecordIn(value));
+  }
+}
+template <typename Map, typename Visit>
+void ForEachMissing(const Map& one, const Map& other, Visit visit) {
+  for (const auto& [key, value] : one) {
+    if (!other.contains(key)) visit(RecordIn(value));
+  }
+}
+
+class Differences {
+ public:
+  Differences(const State& wanted, const State& own, absl::FunctionRef<bool(GroupId)> is_needed)
+      : wanted_(wanted), own_(own), site_(*own.site()), is_needed_(is_needed) {}
+
+  Steps Deletions() {
+    const VhostContent nothing;
+    for (const auto& [name, own] : own_.vhosts()) {
+      const VhostContent* const wanted = wanted_.FindVhost(name);
+      const bool keeps_a_copy = DeleteQueues(own, wanted == nullptr ? nothing : *wanted);
+      if (wanted != nullptr) {
+        DeleteRouting(own, *wanted);
+        DeleteSettings(own, *wanted);
+      } else if (!keeps_a_copy) {
+        AddDelete(*own.vhost, &steps_);
+      }
+    }
+    ForEachMissing(own_.users(), wanted_.users(), [this](const User& user) {
+      if (user.name != site_.kept_user) steps_.emplace_back(DeleteUser{user.name});
+    });
+    ForEachMissing(own_.global_parameters(), wanted_.global_parameters(), [this](const auto& each) {
+      if (!IsLocalParameter(each.name)) steps_.emplace_back(DeleteGlobalParameter{each.name});
+    });
+    return std::move(steps_);
+  }
+
+  Steps Additions() {
+    ForEachDifferent(wanted_.users(), own_.users(), [this](const User& user) {
+      if (user.name != site_.kept_user || own_.FindUser(user.name) == nullptr)
+        AddPut(user, &steps_);
+    });
+    ForEachDifferent(wanted_.global_parameters(), own_.global_parameters(),
+                     [this](const auto& each) { steps_.emplace_back(PutGlobalParameter{each}); });
+    const VhostContent nothing;
+    for (const auto& [name, wanted] : wanted_.vhosts()) {
+      const VhostContent* const own = own_.FindVhost(name);
+      if (own == nullptr || *own->vhost != *wanted.vhost) AddPut(*wanted.vhost, &steps_);
+      PutContent(wanted, own == nullptr ? nothing : *own);
+    }
+    return std::move(steps_);
+  }
+
+ private:
+  std::optional<CopyOf> InStandby(const Queue& wanted) const {
+    if (!wanted.copy_of) return std::nullopt;
+    return CopyOf{.source = wanted.copy_of->source, .origin = site_.origin};
+  }
+
+  // The "user" who declares the queues that are not copied. Older queues with their names may have
+  // messages of this cluster's own.
+  std::string Declarer() const { return absl::StrCat("standby ", absl::Hex(site_.origin)); }
+
+  // Returns whether a copy stays although its source was deleted.
+  bool DeleteQueues(const VhostContent& own, const VhostContent& wanted) {
+    bool keeps_one = false;
+    for (const auto& [name, queue] : own.queues) {
+      const auto found = wanted.queues.find(name);
+      if (found != wanted.queues.end()) {
+        const Queue& other = *found->second;
+        const bool is_own = !queue->copy_of && queue->user != Declarer();
+        if (!is_own && queue->copy_of == InStandby(other) && queue->arguments == other.arguments &&
+            queue->auto_delete == other.auto_delete && queue->durability() == other.durability())
+          continue;
+      } else if (queue->copy_of && queue->copy_of->origin == site_.origin &&
+                 is_needed_(queue->copy_of->source)) {
+        keeps_one = true;
+        continue;
+      }
+      steps_.emplace_back(DeleteQueue{queue->vhost, name, queue->group});
+    }
+    return keeps_one;
+  }
+
+  void DeleteRouting(const VhostContent& own, const VhostContent& wanted) {
+    own.bindings.ForEach([&](const Shared<Binding>& binding) {
+      if (wanted.bindings.Find(*binding) == nullptr) steps_.emplace_back(RemoveBinding{*binding});
+    });
+    const auto declared = [](const Exchange& each) {
+      return std::tie(each.type, each.durable, each.auto_delete, each.internal, each.arguments);
+    };
+    for (const auto& [name, exchange] : own.exchanges) {
+      const auto found = wanted.exchanges.find(name);
+      if (found == wanted.exchanges.end() || declared(*found->second) != declared(*exchange))
+        AddDelete(*exchange, &steps_);
+    }
+  }
+
+  void DeleteSettings(const VhostContent& own, const VhostContent& wanted) {
+    const auto is_copied = [this](const std::string& user) {
+      return wanted_.FindUser(user) != nullptr;
+    };
+    ForEachMissing(own.permissions, wanted.permissions, [&](const Permission& each) {
+      if (is_copied(each.user)) steps_.emplace_back(ClearPermission{each.user, each.vhost});
+    });
+    ForEachMissing(own.topics, wanted.topics, [&](const TopicPermission& each) {
+      if (is_copied(each.user))
+        steps_.emplace_back(ClearTopicPermission{each.user, each.vhost, each.exchange});
+    });
+    ForEachMissing(own.parameters, wanted.parameters, [this](const Parameter& each) {
+      steps_.emplace_back(DeleteParameter{each.vhost, each.component, each.name});
+    });
+    for (const PolicyKind kind : {PolicyKind::kUser, PolicyKind::kOperator}) {
+      ForEachMissing(own.Policies(kind), wanted.Policies(kind), [&](const Policy& each) {
+        steps_.emplace_back(DeletePolicy{kind, each.vhost, each.name});
+      });
+    }
+  }
+
+  void PutContent(const VhostContent& wanted, const VhostContent& own) {
+    ForEachDifferent(wanted.permissions, own.permissions,
+                     [this](const auto& each) { steps_.emplace_back(PutPermission{each}); });
+    ForEachDifferent(wanted.topics, own.topics,
+                     [this](const auto& each) { steps_.emplace_back(PutTopicPermission{each}); });
+    ForEachDifferent(wanted.parameters, own.parameters,
+                     [this](const auto& each) { steps_.emplace_back(PutParameter{each}); });
+    for (const PolicyKind kind : {PolicyKind::kUser, PolicyKind::kOperator}) {
+      ForEachDifferent(wanted.Policies(kind), own.Policies(kind), [&](const Policy& each) {
+        steps_.emplace_back(PutPolicy{kind, each});
+      });
+    }
+    ForEachMissing(wanted.exchanges, own.exchanges,
+                   [this](const Exchange& each) { AddPut(each, &steps_); });
+    ForEachMissing(wanted.queues, own.queues, [this](const Queue& each) {
+      DeclareQueue command = DeclarationOf(each);
+      command.copy_of = InStandby(each);
+      if (!command.copy_of) command.user = Declarer();
+      steps_.emplace_back(std::move(command));
+    });
+    wanted.bindings.ForEach([&](const Shared<Binding>& binding) {
+      if (own.bindings.Find(*binding) == nullptr) steps_.emplace_back(AddBinding{*binding});
+    });
+  }
+
+  const State& wanted_;
+  const State& own_;
+  const Site& site_;
+  const absl::FunctionRef<bool(GroupId)> is_needed_;
+  Steps steps_;
+};
+
+// As a standby, the catalog leaves it to the source to delete exchanges that are no longer used.
+std::unique_ptr<State> EmptyState() {
+  auto state = std::make_unique<State>();
+  state->SetSettings({.protocol = replication::kProtocolMax});
+  state->SetSite(std::make_shared<const Site>(Site{.role = SiteRole::kStandby}));
+  return state;
+}
+
+}  // namespace
+
+bool IsCopied(const Queue& queue, CopiedQueues which) {
+  return queue.durability() == Durability::kOnDisk && !queue.copy_of &&
+         (which == CopiedQueues::kAll || queue.standby_mode != StandbyMode::kExcluded);
+}
+
+void AppendSteps(const Change& change, CopiedQueues which,
+                 absl::FunctionRef<bool(const Binding&)> is_durable, std::vector<Step>* steps) {
+  std::visit(StepWriter(which, is_durable, steps), change);
+}
+
+Mirror::Mirror() : catalog_(EmptyState()) {}
+
+absl::Status Mirror::Apply(const base::Bytes& steps) {
+  WARREN_ASSIGN_OR_RETURN(Command command, DecodeCommand(steps.view()), "the definitions");
+  auto* const batch = std::get_if<Batch>(&command);
+  if (batch == nullptr) return absl::DataLossError("the definitions are not a batch");
+  batch->steps.insert(batch->steps.begin(), RecordCut());
+  std::vector<Change> changes;
+  const Outcome outcome = catalog_.Apply(command, &changes);
+  if (outcome.error) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this version of Warren refuses a definition of the source: ", outcome.error->text));
+  }
+  ForgetGroups deleted;
+  for (const auto& [group, tombstone] : state().groups_to_delete()) deleted.groups.push_back(group);
+  catalog_.Apply(deleted, &changes);
+  return absl::OkStatus();
+}
+
+DeclareQueue DeclarationOf(const Queue& queue) {
+  DeclareQueue command;
+  command.vhost = queue.vhost;
+  command.name = queue.name;
+  command.auto_delete = queue.auto_delete;
+  command.arguments = queue.arguments.Unpack();
+  command.user = queue.user;
+  command.if_exists = IfExists::kKeep;
+  return command;
+}
+
+std::vector<Step> StepsTowards(const State& wanted, const State& own,
+                               absl::FunctionRef<bool(GroupId source)> is_needed) {
+  Steps steps = Differences(wanted, own, is_needed).Deletions();
+  return steps.empty() ? Differences(wanted, own, is_needed).Additions() : steps;
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,58 @@
+// Copies the definitions of one cluster to another one, or into a backup.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+
+#include "base/bytes.h"
+#include "cluster/catalog/catalog.h"
+
+namespace warren::cluster {
+
+// ---- In the source
+
+enum class CopiedQueues : uint8_t { kAll, kForStandby };
+// Returns whether a reader gets the queue's messages. It gets the definitions of all durable
+// queues.
+bool IsCopied(const Queue& queue, CopiedQueues which);
+
+// Appends the steps that repeat a change of the source in a Mirror. Leaves out nodes, placement,
+// settings, local parameters and temporary queues. `is_durable` must know whether the destination
+// of a binding is a durable queue.
+void AppendSteps(const Change& change, CopiedQueues which,
+                 absl::FunctionRef<bool(const Binding&)> is_durable, std::vector<Step>* steps);
+
+// ---- In the reader
+
+// The definitions of the source, as the reader knows them. A queue whose messages are copied has
+// Queue::copy_of with the origin 0. Members and groups mean nothing.
+//
+// Thread safety: a plain value.
+class Mirror {
+ public:
+  Mirror();  // Has no vhost.
+  // `steps` is a Batch of the results of AppendSteps(), encoded by EncodeCommand().
+  absl::Status Apply(const base::Bytes& steps);
+  const State& state() const { return catalog_.state(); }
+
+ private:
+  Catalog catalog_;
+};
+
+// Returns the declaration of the same queue, without members and without `copy_of`.
+DeclareQueue DeclarationOf(const Queue& queue);
+
+// Returns the next steps that make the catalog of a standby equal to `wanted`; none if it is equal.
+// Call it again when they have been executed. Declarations of queues lack their members.
+//
+// A copy that the source has deleted stays while `is_needed` says so, and so does its vhost. It is
+// deleted anyway if another queue needs its name.
+std::vector<Step> StepsTowards(const State& wanted, const State& own,
+                               absl::FunctionRef<bool(GroupId source)> is_needed);
+
+}  // namespace warren::cluster

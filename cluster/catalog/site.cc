@@ -1,0 +1,125 @@
+// Commands about the pair of an active cluster and its standby.
+#include "cluster/catalog/site.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+
+#include "cluster/catalog/applying.h"
+#include "replication/transport/hello.h"
+
+namespace warren::cluster {
+namespace {
+
+void SetSite(Site site, Work& work) {
+  const auto made = std::make_shared<const Site>(std::move(site));
+  work.state.SetSite(made);
+  work.changes.emplace_back(SitePut{made});
+}
+
+template <typename T, typename... Kinds>
+constexpr bool kIsOneOf = (std::is_same_v<T, Kinds> || ...);
+
+// Returns whether the step concerns only this cluster. Queues are deleted by their groups first, so
+// it is too late to refuse that here: see broker::CatalogHost::CannotDelete().
+template <typename T>
+bool IsLocalStep(const T& step, const Site& site) {
+  if constexpr (std::is_same_v<T, Batch>) {
+    const auto is_local = [&site](const Step& each) {
+      return std::visit([&site](const auto& part) { return IsLocalStep(part, site); }, each);
+    };
+    return std::ranges::all_of(step.steps, is_local) ||
+           std::holds_alternative<RecordCut>(step.steps.front());
+  } else if constexpr (std::is_same_v<T, PutUser>) {
+    return step.name == site.kept_user;
+  } else if constexpr (std::is_same_v<T, PutGlobalParameter>) {
+    return IsLocalParameter(step.parameter.name);
+  } else {
+    return kIsOneOf<T, DeleteQueue, SetClusterSettings, ForgetGroups, DropOwner, PutMember,
+                    RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut, MarkTakenOver>;
+  }
+}
+
+}  // namespace
+
+std::string_view SiteRoleName(SiteRole role) {
+  constexpr std::array<std::string_view, 6> kNames = {"alone",    "active",  "handing_over",
+                                                      "replaced", "standby", "taking_over"};
+  return kNames.at(static_cast<size_t>(role));
+}
+
+bool IsLocalParameter(std::string_view name) {
+  return name.starts_with("internal") || name == "cluster_name" || name == "cluster_tags" ||
+         name == "queue_history" || name == "imported_definition_hash_value";
+}
+
+Refusal CheckRole(const Command& command, const Site& site) {
+  if (site.ServesClients()) return std::nullopt;
+  if (std::visit([&site](const auto& each) { return IsLocalStep(each, site); }, command))
+    return std::nullopt;
+  return NotTheActiveSite(site);
+}
+
+Refusal CheckCopiesAreSupported(const State& state) {
+  if (state.settings().protocol >= replication::kProtocolCopies) return std::nullopt;
+  return PreconditionFailed("first upgrade all nodes of the cluster");
+}
+
+Refusal Apply(const PutSite& command, Work& work) {
+  if (Refusal refusal = CheckCopiesAreSupported(work.state)) return refusal;
+  const Site& stored = *work.state.site();
+  Site site = command.site;
+  site.cut = site.origin == stored.origin ? stored.cut : std::nullopt;
+  if (site == stored) return std::nullopt;
+  if (site.version != stored.version + 1)
+    return amqp::Refuse(amqp::ReplyCode::kResourceLocked,
+                        "the site was changed by another request; try again");
+  SetSite(std::move(site), work);
+  return std::nullopt;
+}
+
+Refusal Apply(const RecordCut& command, Work& work) {
+  const Site& stored = *work.state.site();
+  if (stored.role != SiteRole::kStandby || stored.generation != command.generation)
+    return PreconditionFailed("another node follows the active site now, or none");
+  const auto round_of = [](const SiteCut& cut) { return std::pair(cut.generation, cut.round); };
+  if (!command.cut) return std::nullopt;
+  Site site = stored;
+  if (!stored.cut || round_of(*stored.cut) < round_of(*command.cut)) {
+    site.cut = command.cut;
+  } else {  // A copy was deleted before its cut.
+    std::vector<GroupId>& incomplete = site.cut->incomplete;
+    for (const GroupId group : command.cut->incomplete) {
+      if (std::ranges::count(incomplete, group) == 0) incomplete.push_back(group);
+    }
+  }
+  if (site != stored) SetSite(std::move(site), work);
+  return std::nullopt;
+}
+
+Refusal Apply(const MarkTakenOver& command, Work& work) {
+  for (const GroupId group : command.groups) {
+    const Shared<Queue>* const found = work.state.FindQueue(group);
+    if (found == nullptr || !(*found)->copy_of) continue;
+    auto queue = std::make_shared<Queue>(**found);
+    queue->copy_of.reset();
+    // A replica that is created now would not begin as a copy, unlike the others.
+    queue->has_moved = queue->has_moved || queue->members.size() > 1;
+    const Shared<Queue> put = std::move(queue);
+    work.state.PutQueue(put);
+    // The copy had the configuration of its source. Length limits that would drop returned messages
+    // follow later; see broker::SiteHost::WatchLimits().
+    const bool drops_oldest = put->config.overflow == queue::Overflow::kDropHead &&
+                              (put->config.max_length || put->config.max_length_bytes);
+    work.changes.emplace_back(
+        QueuePut{.queue = put, .config_changed = !drops_oldest || put->traits().is_stream});
+  }
+  return std::nullopt;
+}
+
+}  // namespace warren::cluster

@@ -1,0 +1,107 @@
+#include "cluster/catalog/site.h"
+
+#include "gmock/gmock.h"
+
+#include "cluster/catalog/codec.h"
+#include "cluster/catalog/testing/catalog_fixture.h"
+#include "replication/transport/hello.h"
+
+namespace warren::cluster::testing {
+namespace {
+
+class SiteTest : public CatalogFixture {
+ protected:
+  SiteTest() { Do(SetClusterSettings{{.protocol = replication::kProtocolCopies}}); }
+
+  const Site& site() const { return *catalog_.state().site(); }
+  PutSite Next(SiteRole role) const {
+    PutSite put{site()};
+    ++put.site.version;
+    put.site.role = role;
+    put.site.kept_user = "local";
+    put.site.generation = 3;
+    return put;
+  }
+  static RecordCut CutAt(uint64_t round) {
+    return {.generation = 3, .cut = SiteCut{3, round, queue::Time(9), {GroupId(1030)}, 4}};
+  }
+};
+
+TEST_F(SiteTest, OnlyTheNextVersionIsAccepted) {
+  const PutSite first = Next(SiteRole::kActive);
+  const PutSite rival = Next(SiteRole::kStandby);
+  Do(first);
+  Do(first);
+  EXPECT_EQ(Count<SitePut>(), 0u);
+  EXPECT_THAT(Refused(rival), ::testing::HasSubstr("another request"));
+}
+
+TEST_F(SiteTest, SiteThatIsNotActiveChangesOnlyItsLocalDefinitions) {
+  for (const SiteRole role :
+       {SiteRole::kHandingOver, SiteRole::kReplaced, SiteRole::kTakingOver, SiteRole::kStandby}) {
+    Do(Next(role));
+    EXPECT_NE(Refused(QueueOf("q")), "");
+    EXPECT_NE(Refused(Batch{{UserOf("local"), UserOf("other")}}), "");
+    EXPECT_NE(Refused(PutGlobalParameter{{"shared", "1"}}), "");
+    Do(UserOf("local"));
+    Do(PutGlobalParameter{{"cluster_name", "\"b\""}});
+  }
+}
+
+TEST_F(SiteTest, OnlyTheCurrentFollowerChangesTheDefinitionsOfAStandby) {
+  Do(Next(SiteRole::kStandby));
+  EXPECT_NE(Refused(Batch{{RecordCut{.generation = 2}, QueueOf("q")}}), "");
+  Do(Batch{{RecordCut{.generation = 3}, QueueOf("q")}});
+  EXPECT_TRUE(HasQueue("q"));
+  Do(Next(SiteRole::kTakingOver));
+  EXPECT_NE(Refused(Batch{{RecordCut{.generation = 3}, QueueOf("r")}}), "");
+}
+
+TEST_F(SiteTest, CutOnlyAdvancesUntilTheOriginChanges) {
+  Do(Next(SiteRole::kStandby));
+  const PutSite made_before = Next(SiteRole::kStandby);
+  Do(CutAt(5));
+  Do(CutAt(4));
+  Do(made_before);
+  EXPECT_EQ(site().cut, CutAt(5).cut);
+  PutSite start_over = Next(SiteRole::kStandby);
+  ++start_over.site.origin;
+  Do(start_over);
+  EXPECT_EQ(site().cut, std::nullopt);
+}
+
+TEST_F(SiteTest, SnapshotKeepsTheSiteAndItsCopies) {
+  DeclareQueue declare = QueueOf("q");
+  declare.copy_of = {.source = GroupId(2000), .origin = 6};
+  Do(declare);
+  Do(PutSite{{1,
+              SiteRole::kStandby,
+              2,
+              3,
+              4,
+              "secret",
+              {"a:1", "b:2"},
+              "user",
+              true,
+              5,
+              "failure",
+              true,
+              8,
+              {{GroupId(2001), raft::Index(9)}},
+              6,
+              3}});
+  Do(CutAt(5));
+
+  const std::unique_ptr<State> state = DecodeSnapshot(EncodeSnapshot(catalog_.state())).value();
+
+  EXPECT_EQ(*state->site(), site());
+  EXPECT_EQ((*state->FindQueue("/", "q"))->copy_of, declare.copy_of);
+  for (const Command& command : std::vector<Command>{declare, PutSite{site()}, CutAt(5)}) {
+    EXPECT_EQ(DecodeCommand(EncodeCommand(command)).value(), command);
+  }
+  Do(MarkTakenOver{{FindQueue("q").group}});
+  EXPECT_EQ(FindQueue("q").copy_of, std::nullopt);
+}
+
+}  // namespace
+}  // namespace warren::cluster::testing

@@ -1,0 +1,17 @@
+// The node's part of `warrenctl restore`; see backup/README.md.
+#pragma once
+
+#include "absl/status/statusor.h"
+
+#include "operations/context.h"
+#include "proto/backup_admin.pb.h"
+
+namespace warren::operations {
+
+// Never changes an existing definition, and fills only the queues that the same restore has
+// declared. Waits for a queue without a leader for about a minute. `by`: see Broker::Submit().
+absl::StatusOr<admin::v1::RestoreReply> ExecuteRestoreStep(const Context& context,
+                                                           const admin::v1::RestoreStep& step,
+                                                           broker::Auditor* by);
+
+}  // namespace warren::operations

@@ -1,0 +1,67 @@
+#include "standby/copied_queue.h"
+
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/check.h"
+#include "queue/command_codec.h"
+#include "replication/session/queue_entry.h"
+#include "standby/take_over.h"
+
+namespace warren::standby {
+
+absl::StatusOr<CopiedMachine::Outline> CopiedQueue::OutlineOf(const raft::Entry& entry) const {
+  if (entry.type != raft::EntryType::kNormal || entry.payload.empty()) return Outline();
+  const auto head = replication::QueueEntry::OpenHead(entry.payload);
+  queue::Command command;
+  const absl::Status decoded =
+      head.ok() ? queue::DecodeCommandInto(head->command, command) : head.status();
+  const auto* const upgrade = std::get_if<queue::Upgrade>(&command);
+  if (!decoded.ok() || (upgrade != nullptr && upgrade->version > queue::Machine::kVersionMax)) {
+    return absl::UnimplementedError(
+        absl::StrCat("this version of Warren does not understand entry ", entry.id.index.value()));
+  }
+  std::string_view outline = entry.payload.view();
+  const bool has_contents = std::holds_alternative<queue::Publish>(command);
+  if (has_contents) {
+    const auto start = static_cast<size_t>(head->command.data() - outline.data());
+    outline = outline.substr(0, start + head->command.size());
+  }
+  return Outline{.payload = base::Bytes::Copy(outline), .has_contents = has_contents};
+}
+
+void CopiedQueue::Clear() {
+  WARREN_CHECK(Restore(replication::QueueReplica::InitialState(config())).ok());
+}
+
+void CopiedQueue::TakeOver(std::span<const raft::Entry> held, const TakeOverOptions& options,
+                           const OtherLog& log) {
+  queue::Machine& target = replica_.mutable_machine();
+  const bool had_leases = target.GetCounts().leased > 0;
+  const queue::EntryIndex last = target.applied();
+  std::vector<Index> contents;  // For the steps, which follow `last`.
+  queue::Effects effects;
+  // No time passes: the leader must execute the effects of that, such as dead letters.
+  for (const TakeOverStep& step :
+       PlanTakeOver(target, held, queue::SessionId(1), target.now(), bug_)) {
+    target.Apply(target.applied() + 1, step.time, step.command, effects);
+    contents.push_back(step.contents);
+  }
+  std::pair<queue::EntryIndex, queue::EntryIndex> latest;
+  const auto entry_of = [&](queue::EntryIndex entry) {
+    if (entry == latest.first) return latest.second;
+    const Index source = entry > last ? contents.at(entry - last - 1) : Index(entry.value());
+    latest = {entry, queue::EntryIndex(log.entry_of(source).value())};
+    return latest.second;
+  };
+  target.MoveToOtherLog({.entry_of = entry_of,
+                         .applied = queue::EntryIndex(log.last.value()),
+                         .now = queue::Time(options.now.value()),
+                         .ttl_extension = options.ttl_extension_us,
+                         .marks_as_delivered = !options.is_planned || had_leases});
+}
+
+}  // namespace warren::standby

@@ -1,0 +1,34 @@
+// CopiedQueue: the CopiedMachine of a classic or quorum queue.
+#pragma once
+
+#include "queue/machine.h"
+#include "replication/session/queue_replica.h"
+#include "standby/copied_machine.h"
+
+namespace warren::standby {
+
+class CopiedQueue final : public CopiedMachine {
+ public:
+  explicit CopiedQueue(PlantedBug bug = PlantedBug::kNone) : bug_(bug) {}
+
+  const queue::Machine& machine() const { return replica_.machine(); }
+
+  absl::StatusOr<Outline> OutlineOf(const raft::Entry& entry) const override;
+  void Apply(const raft::Entry& outline) override { replica_.Apply(outline); }
+  absl::Status Restore(std::string_view state) override { return replica_.Restore(state); }
+  std::string State() const override { return machine().TakeSnapshot().Serialize(); }
+  uint64_t Digest() const override { return machine().Digest(); }
+  void Clear() override;
+  base::IntervalSet Live(Index) const override { return machine().LiveEntries(); }
+  const queue::QueueConfig& config() const override { return machine().config(); }
+  queue::Counts GetCounts() const override { return machine().GetCounts(); }
+  size_t MemoryBytes() const override { return machine().MemoryBytes(); }
+  void TakeOver(std::span<const raft::Entry> held, const TakeOverOptions& options,
+                const OtherLog& log) override;
+
+ private:
+  const PlantedBug bug_;
+  replication::QueueReplica replica_{{}, /*group=*/nullptr, {}};
+};
+
+}  // namespace warren::standby

@@ -1,0 +1,213 @@
+#include "standby/formats.h"
+
+#include <zstd.h>
+
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/check.h"
+#include "base/crc32c.h"
+#include "queue/message_chunk.h"
+#include "replication/protocol/field_codec.h"
+
+namespace warren::standby {
+namespace {
+
+using replication::codec_internal::FieldCodec;
+using replication::codec_internal::For;
+using replication::codec_internal::MessageParser;
+using replication::codec_internal::MessageWriter;
+
+// No call to a stream begins with this byte.
+constexpr uint8_t kFormatVersion = 0x41;
+constexpr uint64_t kIndexMax = queue::MessageChunk::kEntryMax / 2;
+
+template <typename Io>
+class Fields : public FieldCodec<Fields<Io>, Io> {
+ public:
+  using Base = FieldCodec<Fields<Io>, Io>;
+  using Base::All;
+  using Base::io;
+  using Base::Of;
+  template <typename T>
+  using Ref = For<Io, T>&;
+
+  explicit Fields(Io* io) : Base(io) {}
+
+  void Of(Ref<Index> index) {
+    io().Place(index);
+    if constexpr (Io::kReads) Require(index.value() <= kIndexMax, "an index is too large");
+  }
+  void Of(Ref<base::IntervalSet> set) {
+    std::string bytes = set.empty() ? std::string() : set.Serialize();
+    Of(bytes);
+    if constexpr (Io::kReads) {
+      if (bytes.empty()) return;
+      absl::StatusOr<base::IntervalSet> read = base::IntervalSet::Deserialize(bytes);
+      Require(read.ok() && read->Last().value_or(0) <= kIndexMax, "a set is invalid");
+      if (read.ok()) set = *std::move(read);
+    }
+  }
+  void Of(Ref<raft::NodeSet> set) {
+    std::vector<raft::NodeId> nodes(set.begin(), set.end());
+    All(nodes);
+    if constexpr (Io::kReads) {
+      for (const raft::NodeId node : nodes) set.Insert(node);
+    }
+  }
+  // The checksum is the one from the publisher's node.
+  void Of(Ref<raft::Entry> v) {
+    All(v.id.index, v.id.term, v.time, v.payload);
+    io().Choice(v.type, raft::EntryType::kConfig);
+    uint32_t crc = v.PayloadCrc();
+    const uint32_t expected = crc;
+    io().Fixed32(crc);
+    if constexpr (Io::kReads) {
+      Require(crc == expected, "an entry is damaged");
+      v.crc = crc;
+      v.crc_known = true;
+    }
+  }
+
+  // ---- The flow
+
+  void Of(Ref<Position> v) { All(v.through, v.as_of, v.term); }
+  void Of(Ref<Piece> v) {
+    io().Choice(v.kind, Piece::Kind::kSnapshot);
+    All(v.queue, v.from, v.to, v.entries, v.live, v.state, v.restarts, v.digest);
+    if constexpr (Io::kReads) {
+      Index previous = v.from.through;
+      for (const raft::Entry& entry : v.entries) {
+        Require(entry.id.index > previous, "the entries of a piece are not in order");
+        previous = entry.id.index;
+      }
+      Require(previous <= v.to.through, "a piece ends before its entries");
+    }
+  }
+  void Of(Ref<Deletion> v) { All(v.queue); }
+  void Of(Ref<RoundEnd> v) { All(v.is_safe, v.time, v.incomplete); }
+  void Of(Ref<Definitions> v) { All(v.is_first, v.is_last, v.steps); }
+  void Of(Ref<Round> v) { All(v.generation, v.number); }
+  void Of(Ref<Cut> v) { All(v.round, v.time, v.incomplete); }
+
+  // ---- Messages
+
+  void Of(Ref<QueuePosition> v) { All(v.queue, v.position); }
+  void Of(Ref<Greeting> v) {
+    All(v.protocol, v.id, v.role, v.epoch, v.is_planned, v.taken_from, v.taken);
+  }
+  void Of(Ref<Refusal> v) { All(v.why); }
+  void Of(Ref<Start> v) { All(v.positions, v.skipped); }
+  void Of(Ref<Batch> v) { All(v.now, v.bytes_behind, v.items); }
+  void Of(Ref<Progress> v) { All(v.batches, v.cut); }
+  void Of(Ref<HandOver> v) { All(v.timeout_us); }
+  void Of(Ref<QueueDigest> v) { All(v.queue, v.index, v.digest); }
+  void Of(Ref<Digests> v) { All(v.queues); }
+  void Of(Ref<Ready>) {}
+
+  // ---- Notes
+
+  void Of(Ref<ReplyAddress> v) { All(v.shard, v.reader, v.request); }
+  void Of(Ref<Cursor> v) { All(v.table, v.version, v.mark); }
+  void Of(Ref<StandbyNews> v) { All(v.cut, v.cut_age_us, v.bytes_behind); }
+  void Of(Ref<Poll> v) { All(v.reply_to, v.cursors, v.wants_digests, v.news); }
+  void Of(Ref<ReplicaState> v) { All(v.term, v.leads, v.applied, v.applied_term, v.voters); }
+  void Of(Ref<ReplicaRow> v) { All(v.group, v.state); }
+  void Of(Ref<ShardReport> v) {
+    io().Flags(v.is_whole, v.holds_confirms, v.serves_clients, v.is_quiet);
+    All(v.cursor, v.replicas, v.digests);
+  }
+  void Of(Ref<PollAnswer> v) { All(v.reply_to, v.shards); }
+  void Of(Ref<Read> v) { All(v.reply_to, v.queue, v.from); }
+  void Of(Ref<ReadAnswer> v) { All(v.reply_to, v.piece, v.bytes_behind); }
+
+  // ---- Copies
+
+  void Of(Ref<RoundPiece> v) { All(v.round, v.piece); }
+  void Of(Ref<TakeOverOptions> v) { All(v.now, v.is_planned, v.ttl_extension_us); }
+  void Of(Ref<CopyCall> v) { All(v.generation, v.pieces, v.release, v.wants_digest, v.take_over); }
+  void Of(Ref<CopyAnswer> v) { All(v.position, v.applied, v.kept, v.digest, v.fault); }
+  void Of(Ref<CopyRecord> v) { All(v.call, v.contents); }
+  void Of(Ref<LooseEntry> v) { All(v.index, v.time, v.crc, v.bytes); }
+  void Of(Ref<Copy::Held> v) { All(v.round, v.through, v.entries, v.state, v.digest); }
+  void Of(Ref<Copy::Image> v) { All(v.generation, v.position, v.applied, v.held, v.ahead); }
+  void Of(Ref<CopyImage> v) {
+    All(v.applied, v.machine, v.copy, v.map.source, v.map.own, v.loose, v.unfinished_record);
+    if constexpr (Io::kReads) Require(v.map.source.size() == v.map.own.size(), "an invalid map");
+  }
+
+ private:
+  void Require(bool holds, const char* fault) {
+    if constexpr (Io::kReads) {
+      if (!holds) io().Fail(fault);
+    }
+  }
+};
+
+}  // namespace
+
+template <typename T>
+base::BytesChain Encode(const T& value) {
+  MessageWriter out;
+  out.Byte(kFormatVersion);
+  Fields<MessageWriter>(&out).Of(value);
+  return out.Finish();
+}
+
+template <typename T>
+absl::StatusOr<T> Decode(const base::Bytes& bytes) {
+  MessageParser in(bytes);
+  const uint8_t version = in.Byte();
+  if (version > kFormatVersion)
+    return absl::UnimplementedError("a later version of Warren has written the data");
+  if (version != kFormatVersion) in.Fail("unknown format");
+  T value{};
+  Fields<MessageParser>(&in).Of(value);
+  in.ExpectEnd();
+  if (!in.ok()) return absl::DataLossError(absl::StrCat("invalid data: ", in.fault()));
+  return value;
+}
+
+#define WARREN_STANDBY_FORMAT(T)              \
+  template base::BytesChain Encode(const T&); \
+  template absl::StatusOr<T> Decode(const base::Bytes&)
+WARREN_STANDBY_FORMAT(Message);
+WARREN_STANDBY_FORMAT(Note);
+WARREN_STANDBY_FORMAT(CopyCall);
+WARREN_STANDBY_FORMAT(CopyAnswer);
+WARREN_STANDBY_FORMAT(CopyRecord);
+WARREN_STANDBY_FORMAT(CopyImage);
+#undef WARREN_STANDBY_FORMAT
+
+size_t SizeOf(const Piece& piece) {
+  size_t bytes = raft::kEntryOverheadBytes + piece.state.size();
+  for (const raft::Entry& entry : piece.entries) bytes += raft::AccountedBytes(entry);
+  return bytes;
+}
+
+std::string Compress(std::string_view bytes) {
+  const std::unique_ptr<ZSTD_CCtx, size_t (*)(ZSTD_CCtx*)> context(ZSTD_createCCtx(),
+                                                                   ZSTD_freeCCtx);
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, 1);
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_checksumFlag, 1);
+  std::string result(ZSTD_compressBound(bytes.size()), '\0');
+  const size_t size =
+      ZSTD_compress2(context.get(), result.data(), result.size(), bytes.data(), bytes.size());
+  WARREN_CHECK(ZSTD_isError(size) == 0);
+  result.resize(size);
+  return result;
+}
+
+absl::StatusOr<base::Bytes> Decompress(std::string_view bytes) {
+  const uint64_t size = ZSTD_getFrameContentSize(bytes.data(), bytes.size());
+  if (size <= kMessageBytesMax) {  // The values for errors are larger.
+    base::BytesBuilder result(size + 1);
+    if (ZSTD_decompress(result.Extend(size), size, bytes.data(), bytes.size()) == size)
+      return result.Freeze();
+  }
+  return absl::DataLossError("invalid compressed data");
+}
+
+}  // namespace warren::standby

@@ -1,0 +1,196 @@
+// The messages between two sites, between the nodes of the active one, and to copies.
+// Format: docs/formats/standby.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+#include "base/bytes.h"
+#include "base/bytes_chain.h"
+#include "standby/copied_machine.h"
+#include "standby/copy.h"
+#include "standby/flow.h"
+#include "standby/head_table.h"
+#include "standby/index_map.h"
+
+namespace warren::standby {
+
+// ---- Between the active cluster and a reader
+// ------------------------------------------------------
+
+struct QueuePosition {
+  GroupId queue;
+  Position position;
+};
+
+// Each site sends it first, when it changes, and every second. A backup has none.
+struct Greeting {
+  uint32_t protocol = 0;  // That its cluster uses.
+  // As in cluster::Site.
+  uint64_t id = 0;
+  uint32_t role = 0;
+  uint64_t epoch = 0;
+  bool is_planned = false;
+  uint64_t taken_from = 0;
+  std::vector<QueuePosition> taken{};
+};
+struct Refusal {  // The last message of a connection.
+  std::string why{};
+};
+
+struct Start {  // From the reader.
+  std::vector<QueuePosition> positions{};
+  std::vector<GroupId> skipped{};  // It wants no pieces of these queues.
+};
+struct Batch {
+  raft::LogTime now{};        // The clock of the cuts, when the batch was sent.
+  uint64_t bytes_behind = 0;  // An estimate of what the source has not sent yet.
+  std::vector<Item> items{};
+};
+struct Progress {            // From the reader. Without it, the source stops after a few megabytes.
+  uint64_t batches = 0;      // It has stored the first ones of this connection.
+  std::optional<Cut> cut{};  // The one that it has recorded last.
+};
+
+// A switchover: HandOver from the standby, Digests, Ready from the standby, and a new Greeting.
+struct HandOver {
+  uint64_t timeout_us = 0;
+};
+struct QueueDigest {
+  GroupId queue;
+  Index index;
+  uint64_t digest = 0;
+};
+struct Digests {
+  std::vector<QueueDigest> queues{};
+};
+struct Ready {};
+
+using Message = std::variant<Greeting, Refusal, Start, Batch, Progress, HandOver, Digests, Ready>;
+
+// ---- Between the nodes of the active cluster
+// ------------------------------------------------------
+
+struct ReplyAddress {
+  uint16_t shard = 0;
+  uint64_t reader = 0;
+  uint64_t request = 0;
+};
+struct Cursor {          // How far the reports of one shard are known.
+  uint64_t table = 0;    // Changes when the shard has forgotten its versions.
+  uint64_t version = 0;  // Of the last change.
+  // See broker::HeldConfirms. In a report: the current mark. In a poll: the one that is safe.
+  uint64_t mark = 0;
+};
+struct StandbyNews {
+  std::optional<Cut> cut{};
+  uint64_t cut_age_us = 0;
+  uint64_t bytes_behind = 0;
+};
+struct Poll {
+  ReplyAddress reply_to{};
+  std::vector<Cursor> cursors{};  // By shard.
+  bool wants_digests = false;
+  std::optional<StandbyNews> news{};  // Not for a backup.
+};
+struct ReplicaRow {
+  GroupId group;
+  std::optional<ReplicaState> state{};  // See NodeReport.
+};
+struct ShardReport {
+  Cursor cursor{};
+  bool is_whole = false;
+  bool holds_confirms = false;
+  bool serves_clients = true;
+  bool is_quiet = false;  // It serves none, and their last commands have been executed.
+  std::vector<ReplicaRow> replicas{};
+  std::vector<QueueDigest> digests{};
+};
+struct PollAnswer {
+  ReplyAddress reply_to{};
+  std::vector<ShardReport> shards{};
+};
+struct Read {
+  ReplyAddress reply_to{};
+  GroupId queue;
+  Position from;
+};
+struct ReadAnswer {
+  ReplyAddress reply_to{};
+  std::optional<Piece> piece{};
+  uint64_t bytes_behind = 0;  // After the piece.
+};
+using Note = std::variant<Poll, PollAnswer, Read, ReadAnswer>;
+
+// ---- To the group of a copy
+// -----------------------------------------------------------------------
+
+struct RoundPiece {
+  Round round;
+  Piece piece;
+};
+// Executed in this order, wholly or not at all. It may be repeated.
+struct CopyCall {
+  Generation generation{};  // See Copy::Open().
+  std::vector<RoundPiece> pieces{};
+  Round release{};
+  bool wants_digest = false;
+  std::optional<TakeOverOptions> take_over{};
+};
+struct CopyAnswer {
+  Position position{};
+  Index applied{};
+  Index kept{};
+  uint64_t digest = 0;
+  std::string fault{};  // Why the copy has asked for a new snapshot.
+};
+
+// The log entry of a call. Its pieces have outlines, and their contents are in earlier entries.
+struct CopyRecord {
+  CopyCall call{};
+  std::vector<Index> contents{};  // For each entry of the pieces; 0 if it has none.
+};
+// An entry with contents that no record has named yet.
+struct LooseEntry {
+  Index index;
+  raft::LogTime time;
+  uint32_t crc = 0;
+  uint64_t bytes = 0;
+};
+struct CopyImage {  // The snapshot of the group.
+  Index applied{};  // In its own log.
+  std::string machine{};
+  Copy::Image copy{};
+  IndexMap map{};
+  std::vector<LooseEntry> loose{};
+  std::string unfinished_record{};
+};
+
+// ---- Encoding
+// -------------------------------------------------------------------------------------
+
+// For Message, Note, CopyCall, CopyAnswer, CopyRecord and CopyImage. Shares the memory of entries.
+template <typename T>
+base::BytesChain Encode(const T& value);
+// Accepts any bytes, and shares their memory. Returns UNIMPLEMENTED for a later version, and
+// otherwise DATA_LOSS.
+template <typename T>
+absl::StatusOr<T> Decode(const base::Bytes& bytes);
+
+size_t SizeOf(const Piece& piece);  // Approximately that of its encoding.
+
+// Larger than any encoded Message, which may contain the largest message of a client.
+inline constexpr size_t kMessageBytesMax = size_t{600} << 20;
+// With Zstandard and a checksum. Decompress() returns DATA_LOSS if the bytes are invalid or the
+// result would exceed kMessageBytesMax.
+std::string Compress(std::string_view bytes);
+absl::StatusOr<base::Bytes> Decompress(std::string_view bytes);
+
+}  // namespace warren::standby

@@ -1,0 +1,7 @@
+"""An active cluster and its standby, with real nodes."""
+
+from tests.harness import runner
+from tests.standby import copies, pairing, promotions
+
+if __name__ == "__main__":
+    runner.main(pairing, copies, promotions)

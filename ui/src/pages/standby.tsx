@@ -1,0 +1,118 @@
+// The pair of an active cluster and its standby. Only warrenctl changes their roles.
+import { bytes, count, milliseconds, seconds, time } from "../base/format";
+import type { Row } from "../base/json";
+import { useLive } from "../base/live";
+import { to } from "../base/route";
+import { mayMonitor } from "../base/session";
+import { Badge, Empty, Facts, Loading, Panel, Problem, QueueLink, type Tone } from "../parts/bits";
+import { LocalTable, type Column } from "../parts/table";
+import { Findings, useDiagnosis } from "./findings";
+
+const words = (name: string | undefined) => name?.replaceAll("_", " ");
+
+const TONES: Record<string, Tone> = { following: "good", disconnected: "bad", replaced: "bad" };
+
+const NOTICES: Record<string, string> = {
+  standby: "This site is the standby. It refuses clients, and its queues and definitions are copies.",
+  replaced: "This site was replaced by its standby. It refuses clients.",
+  handing_over: "This site hands its role over to the standby. It refuses clients.",
+  taking_over: "This site is becoming the active one. It still refuses clients.",
+};
+
+export const isInactive = (role: string | undefined) => role !== undefined && role !== "active";
+
+// For the top of every page of a site that is not active.
+export function SiteNotice({ role }: { role: string }) {
+  const { error } = useLive("/api/health/checks/standby");
+  return (
+    <p class={error ? "banner bad" : "banner"} role="alert">
+      <b>{NOTICES[role] ?? `This site has the role ${role}.`}</b>
+      {error?.message} {mayMonitor.value && <a href={to("standby")}>Show the standby</a>}
+    </p>
+  );
+}
+
+const INCOMPLETE: Column[] = [
+  { label: "Virtual host", isMinor: true, field: "vhost" },
+  {
+    label: "Queue",
+    field: "name",
+    show: ({ vhost, name, group }) =>
+      name ? <QueueLink vhost={vhost} name={name} /> : `group ${group} of the active site`,
+  },
+  { label: "Reason", field: "why" },
+];
+
+const lagText = (lag: number | undefined) =>
+  lag !== undefined && lag < 60 ? milliseconds(lag * 1000) : seconds(lag);
+
+const Pair = ({ of }: { of: Row }) => (
+  <div class="columns">
+    <Panel title="Sites">
+      <Facts
+        rows={[
+          ["This site", `${words(of.role)}, epoch ${of.epoch}`],
+          ["Other site", of.peer_role ? `${words(of.peer_role)}, epoch ${of.peer_epoch}` : "not connected"],
+          ["Its addresses", of.peers.join(", ")],
+          ["User that is not copied", of.kept_user],
+          ["Failure of the last switchover", of.switchover_failure],
+        ]}
+      />
+    </Panel>
+    <Panel title="Copy">
+      <Facts
+        rows={[
+          ["Lag", lagText(of.lag_seconds)],
+          ["Data to send", bytes(of.lag_bytes)],
+          ["Last safe cut", time(of.last_cut_us && of.last_cut_us / 1000)],
+          ["Incomplete queues", count(of.incomplete_queues?.length)],
+          ["Lag that blocks publishers", seconds(of.max_lag_seconds)],
+        ]}
+      />
+      <p class="hint">
+        A failover keeps the messages that were confirmed before the last safe cut, except in incomplete
+        queues.
+      </p>
+    </Panel>
+  </div>
+);
+
+const KINDS = ["replaced_site", "standby_behind", "standby_policy", "blocked_publishers"];
+
+export function Standby() {
+  const { data, error } = useLive<Row>("/api/standby");
+  const findings = useDiagnosis().data?.findings ?? [];
+  const isPaired = data && data.state !== "not_paired";
+  return (
+    <>
+      <header class="title">
+        <h1>Standby</h1>
+        {isPaired && !error && <Badge tone={TONES[data.state] ?? "warn"}>{words(data.state)}</Badge>}
+      </header>
+      <Problem error={error} />
+      {!data && !error && <Loading />}
+      {isPaired && <p class="lead">{data.summary}</p>}
+      <Findings
+        of={findings.filter((each) => KINDS.includes(each.kind) && each.object_type === "cluster")}
+        hasObjects={false}
+      />
+      {isPaired && <Pair of={data} />}
+      {data && !isPaired && (
+        <Empty title={data.summary}>
+          A standby is a second cluster that keeps a copy of the queues, and can take over. To add one, run{" "}
+          <code>warrenctl standby allow ADDRESS</code> here.
+        </Empty>
+      )}
+      {data?.incomplete_queues?.length > 0 && (
+        <Panel title="Incomplete queues">
+          <LocalTable
+            name="incomplete queues"
+            rows={data!.incomplete_queues}
+            columns={INCOMPLETE}
+            rowKey={(queue) => String(queue.group)}
+          />
+        </Panel>
+      )}
+    </>
+  );
+}
