@@ -280,6 +280,10 @@ absl::Status Restore::Declare(Job& job) {
     job.state = reply.state();
     if (job.state != RestoreReply::STATE_FILLING && job.state != RestoreReply::STATE_RESTORED)
       return absl::AbortedError(name + " was declared during the restore");
+    if (declare.copy_of && reply.drops_oldest() && queue.messages > 0) {
+      warnings_.push_back(
+          name + " has a length limit. In five minutes, it drops the oldest messages above it");
+    }
   }
   if (job.state == RestoreReply::STATE_FILLING) {
     WARREN_ASSIGN_OR_RETURN(job.filler, FillCopy(job.to));

@@ -207,7 +207,10 @@ absl::Status RunRestore(Call& call) {
     output.Remark("after an interruption, repeat the command with --time " + restore.time());
     output.Flush();
     node.set_time(restore.time());
-    WARREN_RETURN_IF_ERROR(restore.Execute());
+    const size_t printed = restore.warnings().size();
+    const absl::Status executed = restore.Execute();
+    for (size_t i = printed; i < restore.warnings().size(); ++i) WarnNow(restore.warnings()[i]);
+    WARREN_RETURN_IF_ERROR(executed);
     size_t done = 0;
     for (const BackupReport::Queue& row : restore.report().queues())
       done += row.result() == "restored" || row.result() == "appended" ? 1 : 0;

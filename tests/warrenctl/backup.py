@@ -381,6 +381,13 @@ class BackupTest(_Test):
             await_that(lambda queue=queue: publish(self.node, queue, b"new") or bodies(self.node, queue),
                        f"{queue} keeps a message")
 
+    def test_a_restore_warns_of_a_length_limit(self):
+        publish(self.node, "q", b"1", b"2")
+        self.ctl("backup", self.target)
+        self.ctl("set_policy", "short", "^copy$", '{"max-length": 1}')
+        self.assertIn("length limit", self.node.attempt("restore", self.target, "--queue", "q", "--as", "copy").stderr)
+        self.assertEqual(bodies(self.node, "copy"), [b"1", b"2"])
+
     def test_expired_messages_are_announced_and_dead_lettered(self):
         publish(self.node, "dead")
         self.node.client().ask("queue.bind", {"queue": "dead", "exchange": "amq.fanout"})
