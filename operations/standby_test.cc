@@ -16,6 +16,7 @@ class StandbyStatusTest : public ::testing::Test {
  protected:
   StandbyStatusTest() {
     own_.site.role = cluster::SiteRole::kStandby;
+    own_.site.generation = 1;
     own_.lag = absl::Milliseconds(100);
     status_.set_peer_role("active");
     status_.set_peer_epoch(1);
@@ -37,6 +38,8 @@ TEST_F(StandbyStatusTest, OnlyARecentCutOfAllQueuesIsHealthy) {
   EXPECT_EQ(State(), "lagging");
   own_.lag.reset();
   EXPECT_EQ(State(), "copying");
+  own_.site.generation = 0;
+  EXPECT_EQ(State(), "disconnected") << "only the active site has reached the other one";
 }
 
 TEST_F(StandbyStatusTest, LostConnectionCountsAtOnceUnlessASilentNodeMayHaveOne) {

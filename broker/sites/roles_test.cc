@@ -64,6 +64,8 @@ TEST_F(SiteRolesTest, RefusesInvalidPairings) {
 }
 
 TEST_F(SiteRolesTest, RefusesCommandsForTheOtherRole) {
+  EXPECT_EQ(EndPairing(b_).value().role, SiteRole::kAlone) << "it has copied nothing yet";
+  b_.generation = 1;
   for (const auto& result : {AllowStandby(b_, AnyPairing(), 1), EndPairing(b_), Rejoin(b_, 1),
                              Rejoin(a_, 1), FollowActiveSite(a_, AnyPairing(), 1), StartOver(a_, 1),
                              ForcePromotion(a_), RequestSwitchover(a_, absl::Seconds(1))}) {
