@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/streams/asker.h"
+#include "queue/machine.h"
 #include "replication/host/group.h"
 #include "standby/formats.h"
 

@@ -155,10 +155,10 @@ absl::Status CopyReplica::Propose(standby::CopyCall call) {
   for (auto& [round, piece] : call.pieces) {
     for (raft::Entry& entry : piece.entries) {
       WARREN_ASSIGN_OR_RETURN(const auto outline, machine_->OutlineOf(entry));
-      if (outline.has_contents) {
-        WARREN_ASSIGN_OR_RETURN(latest, ProposeContents(entry, latest));
-      }
-      record.contents.push_back(outline.has_contents ? latest : Index());
+      WARREN_ASSIGN_OR_RETURN(const Index contents,
+                              outline.has_contents ? ProposeContents(entry, latest) : Index());
+      if (outline.has_contents) latest = contents;
+      record.contents.push_back(contents);
       const bool is_applied = piece.kind == standby::Piece::Kind::kEntries;
       entry = {.id = entry.id,
                .time = entry.time,

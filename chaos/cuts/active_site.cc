@@ -197,7 +197,7 @@ std::optional<standby::Piece> ActiveSite::Read(const standby::ReadRequest& reque
     last = Index(run->first);
     read.push_back(queue.At(last));
   }
-  return standby::CatchUpPiece(std::move(image), request.from, std::move(read), run_.setup.bug);
+  return standby::CatchUpPiece(image, request.from, std::move(read), run_.setup.bug);
 }
 
 }  // namespace warren::cut_sim

@@ -114,19 +114,19 @@ Stages SiteWatch::IncompleteIn(const cluster::SiteCut& cut) const {
 }
 
 const SiteWatch::Replicas& SiteWatch::SourceOf(const cluster::Queue& queue) const {
-  static const Replicas kNone;
+  static const Replicas none;
   const std::map<GroupId, Replicas>& groups = sites_[book_.active()].groups;
-  return groups.contains(queue.group) ? groups.at(queue.group) : kNone;
+  return groups.contains(queue.group) ? groups.at(queue.group) : none;
 }
 
 const standby::Copy& SiteWatch::CopyOf(const cluster::Queue& queue) const {
-  static const standby::Copy kNone;
+  static const standby::Copy none;
   const Site& standby = sites_[OtherSide(book_.active())];
   const auto found = standby.queues.find(queue.name);
   const bool exists =
       found != standby.queues.end() && standby.groups.contains(found->second->group) &&
       found->second->copy_of == cluster::CopyOf{queue.group, standby.record->origin};
-  return exists ? standby.groups.at(found->second->group).copy : kNone;
+  return exists ? standby.groups.at(found->second->group).copy : none;
 }
 
 // Each complete copy must keep the entries from before the time of the cut, and from before the

@@ -263,8 +263,8 @@ absl::Status SwitchOver(Call& call) {
     }
     output.Flush();
     if (!IsDryRun(patient)) {
-      WARREN_RETURN_IF_ERROR(
-          ExplainTimeout(patient.node().Ask(&Sites::SwitchOver, request, &status)));
+      const absl::Status switched = patient.node().Ask(&Sites::SwitchOver, request, &status);
+      if (!switched.ok()) return ExplainTimeout(switched);
     }
     if (!output.WritesText()) PrintStatus(status, &output);
     output.Remark(IsDryRun(patient)

@@ -124,8 +124,9 @@ absl::StatusOr<base::IntervalSet> Group::StillNeeded(const log::RecoveredGroup& 
     const auto entries = ports_->log().Read(id_, next, last, kReplayBytesPerRead);
     if (!entries.ok()) return found.missing;
     for (const raft::Entry& entry : *entries) {
-      if (entry.type == raft::EntryType::kNormal && !entry.payload.empty())
-        WARREN_RETURN_IF_ERROR(ApplyToMachine(entry));
+      const bool is_command = entry.type == raft::EntryType::kNormal && !entry.payload.empty();
+      const absl::Status applied = is_command ? ApplyToMachine(entry) : absl::OkStatus();
+      if (!applied.ok()) return applied;
       applied_ = entry.Head();
     }
   }
