@@ -68,7 +68,7 @@ absl::Status Copy::Release(Round round, CopiedMachine* machine) {
 }
 
 std::vector<raft::Entry> Copy::TakeOver(Round cut, CopiedMachine* machine) {
-  // Whatever state the copy has is better than none.
+  // Errors are ignored: a queue with older messages is better than no queue.
   Release(cut, machine).IgnoreError();
   if (applied_ == Index() && !held_.empty()) Release(held_.front().round, machine).IgnoreError();
   std::vector<raft::Entry> entries;

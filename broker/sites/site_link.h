@@ -24,8 +24,8 @@ class SiteLink {
   virtual void Send(base::BytesChain message) = 0;  // Does not wait. The flow has its own window.
 };
 
-// What the process provides. The functions are called on the catalog's shard, and call nothing
-// back before they return.
+// Timers and connections for a SiteHost. The functions are called on the catalog's shard, and call
+// nothing back before they return.
 struct SitePlatform {
   // Runs the task on the catalog's shard.
   std::function<void(absl::Duration delay, absl::AnyInvocable<void()> task)> after;

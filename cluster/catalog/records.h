@@ -94,7 +94,7 @@ struct CopyOf {
   friend bool operator==(const CopyOf&, const CopyOf&) = default;
 };
 
-// What the policies say about a queue and the standby.
+// The effect of the policy keys standby and standby-confirm on a queue.
 enum class StandbyMode : uint8_t {
   kLocal,     // Confirms do not wait for the standby.
   kBoth,      // They do.
