@@ -74,7 +74,7 @@ class GroupPorts {
   virtual FetchRateLimiter& fetch_budget() = 0;
   // Returns false while too many bytes wait to be written: proposals are then refused.
   virtual bool HasRoom() const = 0;
-  // Returns the version of formats that all nodes can read; see transport/hello.h.
+  // Returns the version of formats that all nodes can read; see protocol/versions.h.
   virtual uint32_t protocol() const = 0;
   // Returns false while publishers must wait because the disk is short of space.
   virtual bool TakesMessages() const = 0;

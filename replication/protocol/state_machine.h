@@ -17,6 +17,7 @@
 #include "raft/types.h"
 #include "replication/protocol/message.h"
 #include "replication/protocol/types.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::replication {
 
@@ -38,6 +39,9 @@ class GroupHandle {
   // Returns false while entries that store messages must wait, because the disk is short of space.
   // Entries that acknowledge messages are still accepted, since they free space.
   virtual bool TakesMessages() const { return true; }
+  // Returns the latest protocol version that all readers of the log support. A leader uses it to
+  // choose what it proposes. Apply() must not use it, since members learn it at different times.
+  virtual uint32_t protocol() const { return kProtocolMax; }
 
   // Reads single entries from memory or disk. The result arrives in StateMachine::OnRead() with the
   // same `tag`. Results of several calls may arrive in any order.

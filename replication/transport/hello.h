@@ -13,21 +13,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+#include "replication/protocol/versions.h"
 #include "replication/transport/transport.h"
 
 namespace warren::replication {
-
-// The range of protocol versions that this program supports. A version covers the messages between
-// nodes and everything within them, such as log entries and snapshots. The nodes of a cluster write
-// the latest version that all of them support. See docs/formats/peer_frames.md.
-inline constexpr uint32_t kProtocolMin = 1;
-inline constexpr uint32_t kProtocolMax = 7;
-inline constexpr uint32_t kProtocolCompressingStates = 2;
-inline constexpr uint32_t kProtocolLinkConsumers = 3;
-inline constexpr uint32_t kProtocolListingLostQueues = 4;
-inline constexpr uint32_t kProtocolStreams = 5;
-inline constexpr uint32_t kProtocolAnnouncingFrames = 6;
-inline constexpr uint32_t kProtocolCopies = 7;  // For a standby and for backups.
 
 // Maximum length of the names of nodes and clusters.
 inline constexpr size_t kNodeNameBytesMax = 255;
