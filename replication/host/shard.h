@@ -109,9 +109,6 @@ class Shard final : public GroupPorts, public SessionHost {
   // nodes on which the leader may be. If a leader adds this node again later, it creates a new
   // replica here.
   void LeaveGroup(GroupId group, std::vector<NodeId> members);
-  // Call before LeaveGroup() if the group's creation may be repeated with its first members. The
-  // former members then create amnesiacs, which cannot form a second group.
-  absl::Status RecordLost(GroupId group) { return platform_.removed_groups->RecordLost(group); }
 
   // Deletes the replica of a removed group if it was created by a leader's message and has received
   // nothing since. Such a replica knows no member that could tell it about the removal.

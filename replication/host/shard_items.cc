@@ -168,11 +168,15 @@ void Shard::LeaveGroup(GroupId group, std::vector<NodeId> members) {
   });
 }
 
-// The group's number is not remembered as removed: this node may become a member again.
+// The group's number is not remembered as removed: this node may become a member again. But the
+// group's creation may be repeated, or arrive late. Former members must then create amnesiacs,
+// which cannot form a second group.
 void Shard::DeleteReplica(GroupId group, const GroupMembers& members) {
   Group* const found = Find(group);
   if (found == nullptr || !found->MayLeave(members)) return;
-  if (!platform_.log->Destroy(group, {}).ok()) return;  // There is no room in the log now.
+  const bool has_room =
+      platform_.removed_groups->RecordLost(group).ok() && platform_.log->Destroy(group, {}).ok();
+  if (!has_room) return;  // In the log.
   left_.insert(group);
   found->DeleteSelf();
   Erase(group);

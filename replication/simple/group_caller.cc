@@ -205,7 +205,7 @@ void GroupCaller::DeleteReplica(Job job) {
       return rest.done(Error(absl::StatusCode::kFailedPrecondition,
                              "this node is a member; call RemoveMember() first"));
     }
-    if (rest.shard->RecordLost(group_).ok()) rest.shard->LeaveGroup(group_, *members);
+    rest.shard->LeaveGroup(group_, *members);
     DeleteReplica(std::move(rest));
   };
   ListMembers(members, Then(std::move(job), listed));
