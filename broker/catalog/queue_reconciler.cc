@@ -105,8 +105,7 @@ void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
   }
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) {
-      if (put->config_changed && IsResponsibleFor(put->queue->members))
-        Configure(put->queue->group);
+      if (put->config_changed && MustConfigure(*put->queue)) Configure(put->queue->group);
     } else if (const auto* deleted = std::get_if<cluster::GroupToDelete>(&change)) {
       if (IsResponsibleFor(deleted->tombstone.members)) DeleteGroup(deleted->tombstone);
       DeleteFormerReplica(*platform_.node, deleted->tombstone);
@@ -132,6 +131,7 @@ void QueueReconciler::Note(const cluster::Change& change) {
   } else if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
     if (queues_.SetRecord(gone->queue->group, nullptr) != nullptr) count(*gone->queue, UINT64_MAX);
     deleted_.push_back(gone->queue->group);
+    configured_.erase(gone->queue->group);
     // Entries that are replayed at startup were already counted before.
     if (is_current_) ++stats_.queues_gone;
     notify(gone->queue, true);
@@ -335,11 +335,18 @@ void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
 
 // ---- Configuring queues -----------------------------------------------------------------------
 
-// Sends one command at a time, so that a repeated old command does not overtake a new one.
+// A node whose catalog was outdated may have replaced a newer configuration with its own. So a node
+// that has configured a queue continues to do so when another node has become responsible.
+bool QueueReconciler::MustConfigure(const cluster::Queue& queue) const {
+  return IsResponsibleFor(queue.members) || configured_.contains(queue.group);
+}
+
+// Sends one command at a time, so that an old command does not overtake a new one.
 void QueueReconciler::Configure(GroupId group) {
   const QueuePointer* queue = queues_.FindRecord(group);
   // A copy gets the configuration of its source.
   if (queue == nullptr || (*queue)->copy_of || !queues_.BeginConfiguring(group)) return;
+  if ((*queue)->traits().is_replicated) configured_.insert(group);
   platform_.shard->Ask(
       group, (*queue)->members, queue::Configure{.config = (*queue)->config}, kAskTimeout,
       [this, group](const Reply& reply) {

@@ -146,6 +146,7 @@ class QueueReconciler final : public CatalogListener {
   void OnNotCreated(GroupId group, const absl::Status& status);
   // Call when the creation has succeeded or failed.
   Creating TakeCreating(GroupId group);
+  bool MustConfigure(const cluster::Queue& queue) const;
   void Configure(GroupId group);
   void DeleteGroup(cluster::Tombstone tombstone);
   void OnGroupDeleted(const cluster::Tombstone& tombstone, const absl::Status& status);
@@ -186,6 +187,7 @@ class QueueReconciler final : public CatalogListener {
   uint64_t ticks_ = 0;
   std::vector<Found> found_;
   absl::flat_hash_set<GroupId> quarantined_;
+  absl::flat_hash_set<GroupId> configured_;  // Replicated queues that this node has configured.
   size_t shards_awaited_ = 0;
   // Queues that are unused or have lost their group. Deleted when there is a majority again.
   std::vector<GroupId> to_delete_;

@@ -82,7 +82,7 @@ void QueueReconciler::Compare() {
     if (queue == nullptr) {
       HandleUnknown(found);
     } else if (found.config.has_value() && *found.config != (*queue)->config &&
-               IsResponsibleFor((*queue)->members)) {
+               MustConfigure(**queue)) {
       Configure(found.group);
     } else if (!found.was_led && (*queue)->members.size() > 1 && !(*queue)->has_moved &&
                IsResponsibleFor((*queue)->members)) {
