@@ -336,14 +336,18 @@ void ShardBroker::BeginNodeTasks() {
           },
       .protocol =
           [this](uint32_t version) {
-            OnAllShards([version](ShardBroker& each) { each.shard_->UseProtocol(version); });
+            for (ShardNo shard = 0; shard < shared_->node->shards(); ++shard) {
+              shared_->node->Post(shard, [version](Shard& each) { each.UseProtocol(version); });
+            }
           }});
+  members_->FollowProtocol();
 }
 
 // ---- The catalog --------------------------------------------------------------------------------
 
 void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   const std::shared_ptr<const Topology> before = std::exchange(followed_, topology_->Current());
+  members_->FollowProtocol();
   if (shared_->catalog->leads()) WarnOfIneffectiveSettings(*before, changes, logger_);
   sites_->OnChanges(changes);
   if (before->site().role != followed_->site().role) {

@@ -18,10 +18,7 @@ void ClusterStateMonitor::Tick(const Alarms& own) {
         all.disk = all.disk || member->low_on_disk;
       }
     }
-    if (catalog->state().settings().protocol != protocol_) {
-      protocol_ = catalog->state().settings().protocol;
-      platform_.protocol(protocol_);
-    }
+    FollowProtocol();
     if (platform_.catalog->leads()) RaiseProtocol(catalog->state());
   }
   if (drained != drained_) {
@@ -32,6 +29,13 @@ void ClusterStateMonitor::Tick(const Alarms& own) {
     alarms_ = all;
     platform_.alarms(alarms_);
   }
+}
+
+void ClusterStateMonitor::FollowProtocol() {
+  const cluster::Catalog* const catalog = platform_.catalog->catalog();
+  if (catalog == nullptr || catalog->state().settings().protocol == protocol_) return;
+  protocol_ = catalog->state().settings().protocol;
+  platform_.protocol(protocol_);
 }
 
 void ClusterStateMonitor::Submit(const cluster::MemberRecord& known, const Alarms& own) {

@@ -38,6 +38,9 @@ class ClusterStateMonitor {
 
   // Call about once a second, and when this node's alarms have changed.
   void Tick(const Alarms& own);
+  // Call at the start, and when the catalog has changed: until the shards know the protocol
+  // version, they send requests without tickets.
+  void FollowProtocol();
   void SetStandbyLags(bool lags) { standby_lags_ = lags; }  // For the next Tick().
   // A later Tick() writes them to the catalog, when all nodes support streams.
   void Advertise(const cluster::StreamAddresses& addresses) { addresses_ = addresses; }
