@@ -80,7 +80,7 @@ void CatalogHost::Submit(ShardNo asker, cluster::Command command, DoneFn done,
                          std::string acting_user) {
   node_->Post(shard_, [this, asker, command = std::move(command), user = std::move(acting_user),
                        done = std::move(done)](Shard&) mutable {
-    // A command that is repeated after a change of leader has no effect the second time. So the
+    // Without tickets, a repeated command is executed again, and then has no effect. So the
     // leader's word is not enough to keep a client's command out of the audit log.
     const bool is_new =
         IsOfClients(command) && (machine_ == nullptr || !machine_->Confirm(command));
@@ -106,7 +106,7 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done,
   }
   replication::MachineCall call{EncodeProposal(command, acting_user)};
   if (can_wait) {
-    owner_->Ask(
+    owner_->AskOnce(
         kCatalogGroup, Members(), std::move(call), absl::FromChrono(own_timeout_.limit()),
         [this, asked_at = owner_->Now(), done = std::move(done)](const Reply& reply) mutable {
           if (reply.code == absl::StatusCode::kDeadlineExceeded) {
@@ -120,11 +120,11 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done,
   }
   // The answer arrives in a later pass.
   const auto id = std::make_shared<replication::RequestId>();
-  *id = owner_->Ask(kCatalogGroup, Members(), std::move(call), kSubmitTimeout,
-                    [this, id](const Reply& reply) {
-                      if (auto asked = asked_.extract(*id))
-                        OnReply(reply, std::move(asked.mapped()));
-                    });
+  *id = owner_->AskOnce(kCatalogGroup, Members(), std::move(call), kSubmitTimeout,
+                        [this, id](const Reply& reply) {
+                          if (auto asked = asked_.extract(*id))
+                            OnReply(reply, std::move(asked.mapped()));
+                        });
   asked_.emplace(*id, std::move(done));
 }
 
@@ -190,6 +190,7 @@ void CatalogHost::BeginOwn() {
                .notify = [this](std::span<const cluster::Change> changes) { Notify(changes); },
                .propose =
                    [this](const cluster::HealingEntry& entry) {
+                     // It needs no ticket: the entry names its round, and is valid only once.
                      owner_->Ask(kCatalogGroup, Members(),
                                  replication::MachineCall{EncodeProposal(entry)}, kHealingTimeout,
                                  [](const Reply&) {});  // Lost entries are ordered again.

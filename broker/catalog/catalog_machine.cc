@@ -84,8 +84,26 @@ void CatalogMachine::OnMessage(NodeId from, NodeId leader, replication::SessionM
   }
   if (std::holds_alternative<RosterRequest>(*decoded)) return AnswerWithRoster(asker);
   const base::Bytes& command = std::get<CatalogProposal>(*decoded).command;
-  asked_.push_back(
-      {.payload = {.bytes = command, .crc = base::Crc32c(command.view())}, .asker = asker});
+  const replication::SealedPayload payload{.bytes = command, .crc = base::Crc32c(command.view())};
+  asked_.push_back({.payload = replication::WithTicket(request->ticket, payload), .asker = asker});
+}
+
+Reply CatalogMachine::LastResult() const {
+  Reply reply;
+  reply.answer = replication::MachineAnswer{EncodeCatalogReply(last_reply_)};
+  return reply;
+}
+
+// A repeated answer also waits until the other nodes have applied the command.
+bool CatalogMachine::DelaysResult(NodeId to, replication::ShardNo shard, const Reply& result) {
+  const auto* const answer = std::get_if<replication::MachineAnswer>(&result.answer);
+  if (answer == nullptr) return false;
+  absl::StatusOr<CatalogReply> reply = DecodeCatalogReply(answer->bytes.view());
+  if (!reply.ok()) return false;
+  answers_.push_back({.asker = {.node = to, .shard = shard, .request = result.id},
+                      .reply = *std::move(reply),
+                      .until = group_->Clock() + kSpreadTimeout});
+  return true;
 }
 
 void CatalogMachine::AnswerWithRoster(const Asker& asker) {
@@ -146,7 +164,11 @@ void CatalogMachine::Propose() {
 
 // For the planted bug: answers a binding when it is proposed.
 void CatalogMachine::AnswerTooEarly(const Asked& asked) {
-  const auto command = cluster::DecodeCommand(asked.payload.bytes.view());
+  raft::Entry entry{.id = {}, .time = {}, .payload = asked.payload.bytes};
+  if (!replication::TicketOf(replication::GroupKind::kCatalog, entry.payload).IsNone()) {
+    entry = replication::WithoutTicket(entry);
+  }
+  const auto command = cluster::DecodeCommand(entry.payload.view());
   if (!command.ok() || !std::holds_alternative<cluster::AddBinding>(*command)) return;
   Answer(asked.asker, absl::StatusCode::kOk, "",
          replication::MachineAnswer{EncodeCatalogReply({.index = applied_})});
@@ -212,15 +234,13 @@ void CatalogMachine::OnNode(NodeId node, NodeNews news, replication::Incarnation
 void CatalogMachine::Apply(const raft::Entry& entry) {
   applied_ = entry.id.index;
   const bool heals = cluster::IsHealingEntry(entry.payload.view());
-  cluster::Outcome outcome = heals ? ApplyHealing(entry) : ApplyCommand(entry);
+  last_reply_ = ReplyOf(entry.id.index, heals ? ApplyHealing(entry) : ApplyCommand(entry));
   while (!under_way_.empty() && under_way_.front().id.index <= entry.id.index) {
     const UnderWay waits = under_way_.front();
     under_way_.PopFront();
     if (waits.id == entry.id) {
-      answers_.push_back({.asker = waits.asker,
-                          .reply = ReplyOf(entry.id.index, std::move(outcome)),
-                          .until = group_->Clock() + kSpreadTimeout});
-      outcome = {};
+      answers_.push_back(
+          {.asker = waits.asker, .reply = last_reply_, .until = group_->Clock() + kSpreadTimeout});
     } else {
       Answer(waits.asker, absl::StatusCode::kUnavailable,
              "another leader has replaced the command");
@@ -312,7 +332,7 @@ void CatalogMachine::StartLeading(raft::Term) {
   spread_.OnApplied(group_->self(), applied_);
 }
 
-// Senders repeat their commands to the next leader; executing them twice is harmless.
+// Senders repeat their commands to the next leader, which knows whether they were executed.
 void CatalogMachine::StopLeading(NodeId) {
   leads_ = false;
   constexpr char kWhy[] = "the catalog's leader has changed";

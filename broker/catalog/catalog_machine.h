@@ -66,6 +66,9 @@ class CatalogMachine final : public replication::StateMachine {
   }
 
   void Apply(const raft::Entry& entry) override;
+  replication::Reply LastResult() const override;
+  bool DelaysResult(replication::NodeId to, replication::ShardNo shard,
+                    const replication::Reply& result) override;
   Image TakeImage() override;
   bool IsLive(raft::Index) const override { return false; }
   absl::Status Restore(std::string_view state) override;
@@ -122,6 +125,7 @@ class CatalogMachine final : public replication::StateMachine {
   cluster::Healing healing_;
   uint64_t healing_version_ = 0;
   raft::Index applied_;
+  CatalogReply last_reply_;  // For the last applied entry.
   raft::Index told_;
   bool leads_ = false;
   bool leads_told_ = false;
@@ -129,7 +133,7 @@ class CatalogMachine final : public replication::StateMachine {
 
   std::vector<Asked> asked_;  // Proposed at the end of this pass.
   base::Ring<UnderWay> under_way_;
-  std::deque<Answered> answers_;  // Ordered by entry.
+  std::deque<Answered> answers_;  // Ordered by `until`.
   ApplyProgress spread_;
   LinkRoster roster_;
   std::vector<cluster::Change> changes_;  // Changes in this pass.

@@ -14,6 +14,7 @@ struct Asker {
   NodeId node;
   replication::ShardNo shard = 0;
   replication::RequestId id;
+  replication::Ticket ticket = {};
   friend auto operator<=>(const Asker&, const Asker&) = default;
 
   // `leader` tells the sender where to send its next request.

@@ -144,6 +144,7 @@ Record Leader::RemoveDuplicates(AppendCall call, AppendResult* result) {
 bool Leader::Propose(const Record& record, const Asker* asker) {
   replication::SealedPayload payload = {.bytes = Encode(record)};
   payload.crc = base::Crc32c(payload.bytes.view());
+  if (asker != nullptr) payload = replication::WithTicket(asker->ticket, std::move(payload));
   const raft::StepResult result = group_->Propose({&payload, 1});
   if (result.outcome == raft::Outcome::kDone) {
     proposed_ = result.first.index;

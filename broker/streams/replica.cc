@@ -48,7 +48,8 @@ uint64_t Replica::Digest() const { return machine_.Digest(); }
 void Replica::OnMessage(NodeId from, NodeId leader, replication::SessionMessage message) {
   const auto* const request = std::get_if<replication::Request>(&message);
   if (request == nullptr) return;
-  const Asker asker = {.node = from, .shard = request->shard, .id = request->id};
+  const Asker asker = {
+      .node = from, .shard = request->shard, .id = request->id, .ticket = request->ticket};
   const auto* const encoded = std::get_if<replication::MachineCall>(&request->what);
   std::optional<Call> call = encoded == nullptr ? std::nullopt : Decode<Call>(encoded->bytes);
   if (auto* const read = call ? std::get_if<ReadCall>(&*call) : nullptr) {

@@ -10,9 +10,12 @@ warren_library(
     group.cc
     group_members.cc
     group_output.cc
+    group_requests.cc
     group_spec.cc
     group_upkeep.cc
     relay.cc
+    request_gate.cc
+    result_table.cc
     retry_queue.cc
     identity.cc
     group_request_client.cc
@@ -41,6 +44,7 @@ warren_test(
     removed_groups_test.cc
     group_spec_test.cc
     relay_test.cc
+    request_gate_test.cc
     retry_queue_test.cc
     election_back_off_test.cc
     stall_watch_test.cc
@@ -53,5 +57,5 @@ warren_test(
     write_queue_test.cc
   APART
     fetch_message_test.cc retry_queue_test.cc group_request_client_test.cc log_clock_test.cc shard_test.cc
-    write_queue_test.cc
+    request_gate_test.cc write_queue_test.cc
   DEPS warren::host warren::log_testing warren::test_support)

@@ -189,6 +189,8 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
     SendCommitIfAwaited();
   }
   WARREN_RETURN_IF_ERROR(machine_->Restore(sealed.state()), absl::StrCat("group ", id_.value()));
+  WARREN_RETURN_IF_ERROR(RestoreResults(sealed.results.view()),
+                         absl::StrCat("group ", id_.value()));
   protocol_ = sealed.protocol;
   applied_ = snapshot->last;
   terms_ = snapshot->terms.empty() ? raft::TermRuns(snapshot->last.id) : snapshot->terms;
@@ -204,6 +206,7 @@ void Group::Fail(const absl::Status& why) {
   Log().Error("group.failed", {{"why", why.ToString()}});
   if (leading_ && machine_ != nullptr) machine_->StopLeading(NodeId());
   leading_ = false;
+  if (gate_ != nullptr) gate_->EndTerm();
   StopFetching();
 }
 
@@ -229,12 +232,16 @@ void Group::CampaignIfAhead(const raft::Message& message) {
 }
 
 void Group::OnToLeader(NodeId from, SessionMessage message) {
-  const auto* const request = std::get_if<Request>(&message);
+  auto* const request = std::get_if<Request>(&message);
   if (machine_ == nullptr || !fault_.ok()) {
     if (request == nullptr) return;  // A session repeats its commands.
     return Send(from, request->shard, NotReadyReply(*request, leader()));
   }
   ports_->Touch(id_);
+  if (request != nullptr &&
+      (!request->ticket.IsNone() || std::holds_alternative<GetTicket>(request->what))) {
+    return OnTicketRequest(from, std::move(*request));
+  }
   if (leading_ && request != nullptr && std::holds_alternative<GetMembers>(request->what)) {
     return AnswerMembers(from, *request);
   }
@@ -476,6 +483,9 @@ raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
                                  : log_clock_.Stamp(now, ports_->ClusterTime(now));
   const raft::StepResult result =
       Step(raft::Propose{.payloads = bytes, .clock = time, .crcs = crcs});
+  if (gate_ != nullptr && gate_->IsWaitingForMachine() && result.outcome == raft::Outcome::kDone) {
+    for (const SealedPayload& payload : payloads) gate_->OnProposed(TicketOf(kind_, payload.bytes));
+  }
   const bool is_timed = timed_.index != raft::Index();
   if (!is_timed && result.outcome == raft::Outcome::kDone) {
     timed_ = {.index = result.first.index, .proposed = now};
@@ -492,6 +502,10 @@ raft::StepResult Group::ProposeAt(const SealedPayload& payload, raft::LogTime ti
 }
 
 void Group::Send(NodeId to, ShardNo shard, SessionMessage message) {
+  if (const auto* const reply = std::get_if<Reply>(&message);
+      reply != nullptr && gate_ != nullptr) {
+    gate_->OnAnswered({.node = to, .shard = shard, .id = reply->id}, reply->code);
+  }
   ports_->SendToSession(to, shard, id_, std::move(message));
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -25,6 +26,7 @@
 #include "replication/host/group_spec.h"
 #include "replication/host/log_clock.h"
 #include "replication/host/planted_bug.h"
+#include "replication/host/request_gate.h"
 #include "replication/host/stall_watch.h"
 #include "replication/host/write_queue.h"
 #include "replication/log/log_store.h"
@@ -165,7 +167,7 @@ class Group final : public GroupHandle {
   const raft::NodeSet& stalled() const { return stall_watch_.stalled(); }
   bool WantsTick() const;
   std::optional<raft::LogTime> NextDeadline() const;
-  std::optional<base::MonotonicTime> NextFetchDeadline() const;
+  std::optional<base::MonotonicTime> NextPump() const;  // When Pump() is due without an event.
   size_t waiting_bytes() const { return writes_.waiting_bytes(); }
   bool IsStuck() const { return writes_.IsStuck(); }
   bool IsRunning() const { return core_.has_value() && fault_.ok(); }
@@ -226,6 +228,12 @@ class Group final : public GroupHandle {
   void WatchAmnesia();
   void WatchMembers(base::MonotonicTime now);
 
+  // group_requests.cc: requests with tickets.
+  RequestGate& Gate();
+  void OnTicketRequest(NodeId from, Request request);
+  std::string EncodeResults() const;
+  absl::Status RestoreResults(std::string_view bytes);
+
   // group_output.cc: execution of the core's outputs.
   void Leave();
   void Perform();
@@ -278,6 +286,8 @@ class Group final : public GroupHandle {
   raft::TermRuns terms_;  // From the first entry that the machine may have to read, up to applied_.
   absl::Status fault_;
   bool removed_ = false;
+
+  std::unique_ptr<RequestGate> gate_;  // Null until the group has seen a ticket.
 
   WriteQueue writes_;
   std::unique_ptr<Fetcher> fetcher_;     // Null if nothing is missing.

@@ -28,6 +28,7 @@ raft::Index LastUnneededByMembers(const raft::Status& status, raft::Index most) 
 void Group::Pump() {
   PollFetches();
   if (!IsRunning()) {
+    if (gate_ != nullptr) gate_->Advance(ports_->clock());
     Submit();
     if (removed_) Leave();
     return;
@@ -47,6 +48,7 @@ void Group::Pump() {
   MaybeSnapshot();
   MaybePromote();
   TrimMemory();
+  if (gate_ != nullptr) gate_->Advance(ports_->clock());
   if (core_->HasOutput() || removed_) {
     ports_->Touch(id_);
   } else if (!core_->WantsTick()) {
@@ -265,7 +267,8 @@ void Group::Apply() {
     }
     if (early) continue;
     if (GroupWatcher* const watcher = ports_->watcher()) {
-      watcher->OnApplied(*this, applied_.id.index, entry);
+      watcher->OnApplied(*this, applied_.id.index,
+                         TicketOf(kind_, entry.payload).IsNone() ? entry : WithoutTicket(entry));
     }
     applied_ = entry.Head();
     terms_.Append(entry.id.term);
@@ -285,7 +288,12 @@ void Group::Become(GroupKind kind, std::string state) {
 }
 
 absl::Status Group::ApplyToMachine(const raft::Entry& entry) {
-  machine_->Apply(entry);
+  if (const Ticket ticket = TicketOf(kind_, entry.payload); ticket.IsNone()) {
+    machine_->Apply(entry);
+  } else {
+    machine_->Apply(WithoutTicket(entry));
+    Gate().OnApplied(ticket, machine_->LastResult());
+  }
   if (successor_ == nullptr) return absl::OkStatus();
   const auto successor = std::move(successor_);
   // StartOrStopLeading() tells the new machine.
@@ -314,6 +322,7 @@ void Group::ApplyConfig(const raft::Entry& entry) {
 
 void Group::StartOrStopLeading() {
   const bool leads = core_->role().role == raft::Role::kLeader && machine_ != nullptr;
+  if (gate_ != nullptr && (!leads || lead_term_ != core_->term())) gate_->EndTerm();
   if (leads && lead_term_ != core_->term()) {
     if (std::exchange(leading_, false)) machine_->StopLeading(NodeId());
     lead_term_ = core_->term();

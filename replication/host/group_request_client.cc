@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 
@@ -13,9 +14,7 @@ namespace {
 
 // Without an answer after this time, the next member is asked, because the question may be lost. A
 // member whose node or stream has failed is not waited for: see OnNode(). The time is much longer
-// than a slow answer takes (the catalog answers after up to a second). Otherwise the leader could
-// receive the question twice, and carry it out again after another client has changed the same
-// object: a binding that was just removed would be back.
+// than a slow answer takes (the catalog answers after up to a second).
 constexpr absl::Duration kAskAgain = absl::Seconds(5);
 constexpr uint32_t kAskDoublingsMax = 8;  // Each timeout doubles kAskAgain.
 // Requests to create a group are repeated sooner, because a repetition has no effect.
@@ -25,6 +24,10 @@ constexpr absl::Duration kCreateAgain = absl::Milliseconds(500);
 constexpr absl::Duration kAskSoonMin = absl::Milliseconds(2);
 constexpr absl::Duration kAskSoonMax = absl::Milliseconds(20);
 
+// Each start of a node has its own range of ids, because an answer can outlive its request's
+// process.
+constexpr int kIdBitsPerIncarnation = 44;
+
 absl::Duration AskSoon(size_t asked_before) {
   return std::min(kAskSoonMax, kAskSoonMin * (1 << std::min<size_t>(asked_before, 4)));
 }
@@ -32,10 +35,12 @@ absl::Duration AskSoon(size_t asked_before) {
 }  // namespace
 
 GroupRequestClient::GroupRequestClient(SessionHost* host, SendCreateFn send_create)
-    : host_(host), send_create_(std::move(send_create)) {}
+    : host_(host),
+      send_create_(std::move(send_create)),
+      last_id_(host->incarnation().value() << kIdBitsPerIncarnation) {}
 
 RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Question question,
-                                  absl::Duration timeout, AnswerFn answer) {
+                                  absl::Duration timeout, AnswerFn answer, Effect effect) {
   const RequestId id(++last_id_);
   Asked asked;
   asked.group = group;
@@ -45,9 +50,32 @@ RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Qu
   asked.members = std::move(members);
   asked.question = std::move(question);
   asked.answer = std::move(answer);
+  asked.effect = effect;
+  asked.sent_as = id;
   asked.until = host_->Now() + timeout;
-  AskNext(id, asked_.emplace(id, std::move(asked)).first->second);
+  AskNext(asked_.emplace(id, std::move(asked)).first->second);
   return id;
+}
+
+bool GroupRequestClient::GiveUp(RequestId id) {
+  const auto found = asked_.find(id);
+  if (found == asked_.end()) return false;
+  const Asked& asked = found->second;
+  const bool may_change = asked.effect == Effect::kChangesWithEachCopy || !asked.ticket.IsNone();
+  Erase(found);
+  return may_change;
+}
+
+GroupRequestClient::AskedMap::iterator GroupRequestClient::Erase(AskedMap::iterator at) {
+  renumbered_.erase(at->second.sent_as);
+  return asked_.erase(at);
+}
+
+void GroupRequestClient::UseTicket(RequestId id, Asked& asked, Ticket ticket) {
+  asked.ticket = ticket;
+  renumbered_.erase(asked.sent_as);
+  asked.sent_as = RequestId(++last_id_);
+  renumbered_.emplace(asked.sent_as, id);
 }
 
 void GroupRequestClient::AskAgainAt(Asked& asked, base::MonotonicTime at) {
@@ -55,34 +83,49 @@ void GroupRequestClient::AskAgainAt(Asked& asked, base::MonotonicTime at) {
   asked_due_ = std::min({at, asked.until, asked_due_.value_or(at)});
 }
 
-void GroupRequestClient::SendTo(RequestId id, Asked& asked, NodeId to) {
+void GroupRequestClient::SendTo(Asked& asked, NodeId to) {
   asked.asks = to;
   AskAgainAt(asked, host_->Now() + kAskAgain * (1 << std::min(asked.timeouts, kAskDoublingsMax)));
   asked.timeout_at = asked.again_at;
-  host_->Send(to, asked.group, Request{.id = id, .shard = host_->shard(), .what = asked.question});
+  Request request{.id = asked.sent_as, .shard = host_->shard(), .what = {}, .ticket = asked.ticket};
+  if (asked.effect == Effect::kChangesOnce && asked.ticket.IsNone()) {
+    const int64_t left = absl::ToInt64Milliseconds(asked.until - host_->Now());
+    request.what = GetTicket{static_cast<uint32_t>(std::clamp<int64_t>(left, 1, UINT32_MAX))};
+  } else {
+    request.what = asked.question;
+  }
+  host_->Send(to, asked.group, std::move(request));
 }
 
-void GroupRequestClient::AskNext(RequestId id, Asked& asked) {
+void GroupRequestClient::AskNext(Asked& asked) {
   for (size_t i = 0; i < asked.members.size(); ++i) {
     const NodeId node = asked.members[asked.next_member++ % asked.members.size()];
-    if (node == host_->self() || host_->Trusts(node)) return SendTo(id, asked, node);
+    if (node == host_->self() || host_->Trusts(node)) return SendTo(asked, node);
   }
   asked.asks = NodeId();
   AskAgainAt(asked, host_->Now() + AskSoon(asked.next_member));
 }
 
 void GroupRequestClient::OnReply(NodeId from, Reply reply) {
-  const auto found = asked_.find(reply.id);
-  if (found == asked_.end()) return;
+  const auto renumbered = renumbered_.find(reply.id);
+  const auto found = asked_.find(renumbered == renumbered_.end() ? reply.id : renumbered->second);
+  if (found == asked_.end() || found->second.sent_as != reply.id) return;
   Asked& asked = found->second;
+  reply.id = found->first;
   const bool elsewhere = reply.code == absl::StatusCode::kUnavailable;
   // A member that was asked earlier may have been slow. If it has carried out the request, that is
   // the answer.
   if (asked.asks != from && reply.code != absl::StatusCode::kOk) return;
+  const auto* const ticket = std::get_if<Ticket>(&reply.answer);
+  const bool is_void = reply.code == absl::StatusCode::kAborted && !asked.ticket.IsNone();
+  if (is_void || (ticket != nullptr && asked.ticket.IsNone())) {
+    UseTicket(reply.id, asked, is_void ? Ticket() : *ticket);
+    return SendTo(asked, from);
+  }
   // A leader that this node cannot reach will not answer, and may soon be replaced.
   const bool is_hint = !reply.leader.IsNone() && reply.leader != from;
   if (elsewhere && is_hint && host_->Trusts(reply.leader)) {
-    return SendTo(reply.id, asked, reply.leader);
+    return SendTo(asked, reply.leader);
   }
   if (elsewhere || reply.code == absl::StatusCode::kResourceExhausted) {
     asked.asks = NodeId();
@@ -90,7 +133,7 @@ void GroupRequestClient::OnReply(NodeId from, Reply reply) {
     return;
   }
   AnswerFn answer = std::move(asked.answer);
-  asked_.erase(found);
+  Erase(found);
   answer(std::move(reply));
 }
 
@@ -172,11 +215,11 @@ void GroupRequestClient::AdvanceAsked() {
           .leader = {},
           .answer = {}};
       ended.emplace_back(std::move(asked.answer), std::move(reply));
-      at = asked_.erase(at);
+      at = Erase(at);
       continue;
     }
     if (!asked.asks.IsNone() && asked.timeout_at <= now) ++asked.timeouts;
-    asked.again_at <= now ? AskNext(at->first, asked) : AskAgainAt(asked, asked.again_at);
+    asked.again_at <= now ? AskNext(asked) : AskAgainAt(asked, asked.again_at);
     ++at;
   }
   for (auto& [answer, reply] : ended) answer(std::move(reply));

@@ -19,9 +19,9 @@
 
 namespace warren::replication {
 
-// Finds the leader of a group and repeats a request until it is answered or times out. If a leader
-// fails before it answers, the request may be executed twice. This affects only counts in the
-// answer, unless another client has changed the same object in between.
+// Finds the leader of a group and repeats a request until it is answered or times out. Any copy of
+// a request may arrive late, so a request that changes its group first gets a ticket from the
+// leader (request_gate.h).
 //
 // Pure; owned by one shard.
 class GroupRequestClient {
@@ -32,12 +32,18 @@ class GroupRequestClient {
 
   GroupRequestClient(SessionHost* host, SendCreateFn send_create);
 
+  enum class Effect : uint8_t {
+    kRepeatable,           // The request only reads, or the machine recognises its copies.
+    kChangesOnce,          // With a ticket.
+    kChangesWithEachCopy,  // For clusters whose protocol version has no tickets.
+  };
   // Calls `answer` once. The code DEADLINE_EXCEEDED means that no answer arrived; the request may
   // have been executed.
   RequestId Ask(GroupId group, std::vector<NodeId> members, Question question,
-                absl::Duration timeout, AnswerFn answer);
-  // Cancels a request: its callback is never called. The request may still be executed.
-  void GiveUp(RequestId id) { asked_.erase(id); }
+                absl::Duration timeout, AnswerFn answer, Effect effect = Effect::kRepeatable);
+  // Cancels a request: its callback is never called. Returns whether the request may have changed
+  // its group, or may still do so; false for Effect::kRepeatable.
+  bool GiveUp(RequestId id);
   // Creates the group on all of its voters. OK: all reachable ones, at least a majority, have
   // created it; after half a second a majority is enough. A voter that learns of the group later,
   // from the leader, may vote only after it has contacted all members (docs/decisions/0015).
@@ -56,7 +62,10 @@ class GroupRequestClient {
     std::vector<NodeId> members;
     Question question;
     AnswerFn answer;
-    NodeId asks;  // The member that was asked last.
+    Effect effect = Effect::kRepeatable;
+    Ticket ticket;
+    RequestId sent_as;  // Changes with the ticket, so that answers for earlier ones are ignored.
+    NodeId asks;        // The member that was asked last.
     size_t next_member = 0;
     uint32_t timeouts = 0;
     base::MonotonicTime timeout_at;  // Of the last question.
@@ -70,9 +79,13 @@ class GroupRequestClient {
     base::MonotonicTime again_at;
     base::MonotonicTime until;
   };
-  void SendTo(RequestId id, Asked& asked, NodeId to);
+  using AskedMap = absl::btree_map<RequestId, Asked>;
+
+  void UseTicket(RequestId id, Asked& asked, Ticket ticket);
+  AskedMap::iterator Erase(AskedMap::iterator at);
+  void SendTo(Asked& asked, NodeId to);
   void AskAgainAt(Asked& asked, base::MonotonicTime at);
-  void AskNext(RequestId id, Asked& asked);
+  void AskNext(Asked& asked);
   void SendCreates(const Creating& creating);
   void AdvanceAsked();
   void AdvanceCreating();
@@ -81,8 +94,9 @@ class GroupRequestClient {
 
   SessionHost* const host_;
   SendCreateFn send_create_;
-  uint64_t last_id_ = 0;
-  absl::btree_map<RequestId, Asked> asked_;
+  uint64_t last_id_;
+  AskedMap asked_;
+  absl::btree_map<RequestId, RequestId> renumbered_;  // From Asked::sent_as to the key in asked_.
   // No request is due before this time. Thousands of them may wait, for the readers of streams.
   std::optional<base::MonotonicTime> asked_due_;
   absl::btree_map<GroupId, Creating> creating_;

@@ -116,6 +116,49 @@ TEST_F(GroupRequestClientTest, UnreachableLeaderIsNotAsked) {
   EXPECT_THAT(TakeAsked(), ElementsAre(3));
 }
 
+// The refusal was for a copy with the first ticket, and says nothing about the second one.
+TEST_F(GroupRequestClientTest, ChangeIsSentWithATicketAndIgnoresAnswersForEarlierOnes) {
+  const RequestId id = request_client_.Ask(
+      kGroup, {NodeId(2)}, queue::Purge(), kTimeout,
+      [this](Reply reply) { answers_.push_back(std::move(reply)); },
+      GroupRequestClient::Effect::kChangesOnce);
+  const auto issue = [this](uint64_t number) {
+    TakeAsked();
+    EXPECT_EQ(asked_.what, Question(GetTicket{30'000}));
+    Reply reply = ReplyOf(asked_.id, absl::StatusCode::kOk);
+    reply.answer = Ticket{.term = raft::Term(2), .number = number};
+    request_client_.OnReply(NodeId(2), reply);
+    request_client_.OnReply(NodeId(2), reply);
+    EXPECT_THAT(TakeAsked(), ElementsAre(2));
+    EXPECT_EQ(asked_.ticket.number, number);
+  };
+  issue(1);
+  const RequestId first = asked_.id;
+  Answer(2, absl::StatusCode::kAborted);
+  issue(2);
+  request_client_.OnReply(NodeId(2), ReplyOf(first, absl::StatusCode::kFailedPrecondition));
+  EXPECT_THAT(answers_, IsEmpty());
+  Answer(2, absl::StatusCode::kOk);
+  ASSERT_EQ(answers_.size(), 1u);
+  EXPECT_EQ(answers_[0].id, id);
+}
+
+TEST_F(GroupRequestClientTest, ChangeWithoutATicketCannotHaveBeenExecuted) {
+  using Effect = GroupRequestClient::Effect;
+  for (const Effect effect : {Effect::kChangesOnce, Effect::kChangesWithEachCopy}) {
+    const RequestId id =
+        request_client_.Ask(kGroup, {NodeId(2)}, queue::Purge(), kTimeout, nullptr, effect);
+    EXPECT_EQ(request_client_.GiveUp(id), effect == Effect::kChangesWithEachCopy);
+  }
+}
+
+// Each process counted from 1, so a slow leader's answer could end another request.
+TEST_F(GroupRequestClientTest, AnswerForAnEarlierProcessIsIgnored) {
+  Ask();
+  request_client_.OnReply(NodeId(2), ReplyOf(RequestId(1), absl::StatusCode::kOk));
+  EXPECT_THAT(answers_, IsEmpty());
+}
+
 TEST_F(GroupRequestClientTest, OwnNodeIsAskedFirst) {
   Ask({NodeId(3), NodeId(2), NodeId(1)});
   EXPECT_THAT(TakeAsked(), ElementsAre(1));

@@ -3,6 +3,7 @@
 #include <zstd.h>
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,7 @@ namespace {
 
 constexpr uint8_t kPlainState = 1;
 constexpr uint8_t kCompressedState = 2;
+constexpr uint8_t kStateWithResults = 3;
 constexpr size_t kCompressedFrom = size_t{64} << 10;
 constexpr int kCompressionLevel = 1;     // Fast, because the shard waits meanwhile.
 constexpr size_t kBlockHeaderBytes = 3;  // Defined by the zstd format.
@@ -60,6 +62,25 @@ absl::StatusOr<base::Bytes> Decompress(std::string_view compressed) {
   return base::Bytes::Adopt(std::move(state));
 }
 
+absl::StatusOr<KindAndState> OpenMachineState(const base::Bytes& state) {
+  base::Reader reader(state.view());
+  const auto version = reader.Fixed8();
+  const auto kind = reader.Fixed8();
+  if (!reader.ok()) return Damaged("the kind of a snapshot's state is missing");
+  const bool is_known = *version == kPlainState || *version == kCompressedState;
+  if (!is_known || *kind == 0) {
+    return absl::UnimplementedError(absl::StrCat("group: version ", int{*version}, " or kind ",
+                                                 int{*kind}, " of a snapshot's state is unknown"));
+  }
+  KindAndState opened{
+      .kind = static_cast<GroupKind>(*kind), .protocol = kProtocolMin, .bytes = state, .begin = 2};
+  if (*version == kPlainState) return opened;
+  opened.protocol = kProtocolCompressingStates;
+  WARREN_ASSIGN_OR_RETURN(opened.bytes, Decompress(reader.rest()));
+  opened.begin = 0;
+  return opened;
+}
+
 }  // namespace
 
 const char* Name(Durability durability) {
@@ -89,22 +110,27 @@ base::Bytes SealState(GroupKind kind, std::string_view state, uint32_t protocol)
   return sealed.Freeze();
 }
 
+base::Bytes AddResults(base::Bytes sealed, std::string_view results) {
+  if (results.empty()) return sealed;
+  base::BytesBuilder whole(2 + base::Varint64Size(results.size()) + results.size() + sealed.size());
+  base::PutFixed8(&whole, kStateWithResults);
+  base::PutFixed8(&whole, static_cast<uint8_t>(KindOfState(sealed)));
+  base::PutLengthPrefixed(&whole, results);
+  whole.Append(sealed.view());
+  return whole.Freeze();
+}
+
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
   base::Reader reader(state.view());
-  const auto version = reader.Fixed8();
+  if (reader.Fixed8() != kStateWithResults) return OpenMachineState(state);
   const auto kind = reader.Fixed8();
-  if (!reader.ok()) return Damaged("the kind of a snapshot's state is missing");
-  const bool is_known = *version == kPlainState || *version == kCompressedState;
-  if (!is_known || *kind == 0) {
-    return absl::UnimplementedError(absl::StrCat("group: version ", int{*version}, " or kind ",
-                                                 int{*kind}, " of a snapshot's state is unknown"));
-  }
-  KindAndState opened{
-      .kind = static_cast<GroupKind>(*kind), .protocol = kProtocolMin, .bytes = state, .begin = 2};
-  if (*version == kPlainState) return opened;
-  opened.protocol = kProtocolCompressingStates;
-  WARREN_ASSIGN_OR_RETURN(opened.bytes, Decompress(reader.rest()));
-  opened.begin = 0;
+  const std::optional<std::string_view> results = reader.LengthPrefixed();
+  if (!reader.ok()) return Damaged("the results in a snapshot's state are truncated");
+  WARREN_ASSIGN_OR_RETURN(KindAndState opened,
+                          OpenMachineState(state.Slice(state.size() - reader.remaining())));
+  if (opened.kind != static_cast<GroupKind>(*kind)) return Damaged("a snapshot has two kinds");
+  opened.protocol = kProtocolUpgradingMachines;
+  opened.results = base::Bytes::Copy(*results);
   return opened;
 }
 

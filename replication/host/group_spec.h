@@ -37,11 +37,15 @@ absl::Status Validate(const GroupSpec& spec);
 // the protocol allows it, because a snapshot must fit into one write of the log, even for a catalog
 // with a million bindings.
 base::Bytes SealState(GroupKind kind, std::string_view state, uint32_t protocol);
+// Adds an encoded ResultTable to the result of SealState(), unless it is empty. A group has results
+// only after all nodes have supported kProtocolUpgradingMachines.
+base::Bytes AddResults(base::Bytes sealed, std::string_view results);
 struct KindAndState {
   GroupKind kind = GroupKind::kQueue;
   uint32_t protocol = 0;  // The first version of the protocol with this format.
   base::Bytes bytes;      // The given bytes, or the decompressed ones.
   size_t begin = 0;
+  base::Bytes results = {};
   std::string_view state() const { return bytes.view().substr(begin); }
 };
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state);

@@ -93,6 +93,7 @@ void Group::TakeSnapshot() {
                 {{"bytes", state_bytes_}, {"max", config_.state_bytes_max}});
     return;
   }
+  snapshot->state = AddResults(std::move(snapshot->state), EncodeResults());
   if (durability_ == Durability::kInMemory) {
     live_at_snapshot_ = machine_->LiveBytes();
     claims_at_snapshot_ = machine_->HasClaims();
@@ -276,8 +277,9 @@ absl::Status Group::AcceptLoss(const log::RecoveredGroup& found) {
   return StartWithCompleteLog();
 }
 
-std::optional<base::MonotonicTime> Group::NextFetchDeadline() const {
-  if (fetcher_ == nullptr || !fault_.ok()) return std::nullopt;
+std::optional<base::MonotonicTime> Group::NextPump() const {
+  if (!fault_.ok()) return std::nullopt;
+  if (fetcher_ == nullptr) return gate_ == nullptr ? std::nullopt : gate_->NextDeadline();
   return std::min(report_fetch_at_, fetcher_->NextDeadline().value_or(report_fetch_at_));
 }
 
@@ -432,6 +434,11 @@ void Group::OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entr
   if (found == machine_reads_.end() || machine_ == nullptr) return;
   if (!entries.ok() && core_.has_value() && Repairs(number, entries.status())) return;
   MachineRead read = std::move(machine_reads_.extract(found).mapped());
+  if (entries.ok()) {
+    for (raft::Entry& entry : *entries) {
+      if (!TicketOf(kind_, entry.payload).IsNone()) entry = WithoutTicket(entry);
+    }
+  }
   if (read.done != nullptr) return read.done(std::move(entries));
   machine_->OnRead(read.tag, std::move(entries));
 }

@@ -7,7 +7,7 @@
 
 namespace warren::replication {
 
-// Each is checked in the code that would contain the mistake. Only the simulator sets them.
+// Each is checked in the code that would contain the mistake. Only tests set them.
 enum class HostBug : uint8_t {
   kNone,
   kInstallBeforeBodies,   // A snapshot counts as installed before its entries are synced.
@@ -21,6 +21,8 @@ enum class HostBug : uint8_t {
   kFetchIgnoresSize,      // A member reads eight entries for a fetch before it checks their size.
   kLateFetchDiscarded,    // A fetch has a fixed timeout, and a late answer is discarded.
   kFixedElectionTimeout,  // The election timeout does not grow in a slow network.
+  kRequestWithoutTicket,  // Requests that change a group are sent and repeated without a ticket.
+  kTicketUsedAgain,       // A leader executes each copy of a request with a ticket.
 };
 
 }  // namespace warren::replication

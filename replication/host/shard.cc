@@ -1,7 +1,9 @@
 #include "replication/host/shard.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 
@@ -152,7 +154,7 @@ void Shard::Settle(Slot& slot) {
   // searching for its entry each time.
   const std::optional<raft::LogTime> next = group.NextDeadline();
   if (next && (!slot.deadline || *next < *slot.deadline)) SetDeadline(slot, *next);
-  fetch_deadlines_.Set(id, slot.fetch_deadline, group.NextFetchDeadline());
+  pump_deadlines_.Set(id, slot.pump_deadline, group.NextPump());
 }
 
 // ---- Time
@@ -187,8 +189,8 @@ void Shard::MeetDeadlines() {
     slot.group->OnDeadline();
     Touch(*id);
   }
-  while (const auto id = fetch_deadlines_.TakeDue(now)) {
-    groups_.at(*id).fetch_deadline.reset();
+  while (const auto id = pump_deadlines_.TakeDue(now)) {
+    groups_.at(*id).pump_deadline.reset();
     Touch(*id);
   }
   while (const auto id = session_deadlines_.TakeDue(now)) {
@@ -228,7 +230,7 @@ std::optional<base::MonotonicTime> Shard::NextWakeup() const {
   };
   if (!awake_.empty() || !stuck_.empty()) consider(next_tick_);
   consider(deadlines_.Next());
-  consider(fetch_deadlines_.Next());
+  consider(pump_deadlines_.Next());
   consider(fetch_budget_.NextDeadline());
   consider(session_deadlines_.Next());
   consider(election_limiter_.NextDeadline());
@@ -368,7 +370,7 @@ void Shard::Erase(GroupId group) {
   Slot& slot = found->second;
   waiting_bytes_ -= slot.waiting_bytes;
   deadlines_.Set(group, slot.deadline_at, std::nullopt);
-  fetch_deadlines_.Set(group, slot.fetch_deadline, std::nullopt);
+  pump_deadlines_.Set(group, slot.pump_deadline, std::nullopt);
   awake_.erase(group);
   stuck_.erase(group);
   groups_.erase(found);
@@ -389,9 +391,26 @@ Session* Shard::OpenSession(const SessionConfig& config, GroupId group, std::vec
 
 RequestId Shard::Ask(GroupId group, std::vector<NodeId> members, Question question,
                      absl::Duration timeout, GroupRequestClient::AnswerFn answer) {
+  const bool is_command = std::visit(
+      [](const auto& what) { return std::is_constructible_v<queue::Command, decltype(what)>; },
+      question);
+  if (is_command) {
+    return AskOnce(group, std::move(members), std::move(question), timeout, std::move(answer));
+  }
   unfinished_ = true;
   return request_client_.Ask(group, std::move(members), std::move(question), timeout,
                              std::move(answer));
+}
+
+RequestId Shard::AskOnce(GroupId group, std::vector<NodeId> members, Question question,
+                         absl::Duration timeout, GroupRequestClient::AnswerFn answer) {
+  using Effect = GroupRequestClient::Effect;
+  const bool has_tickets = protocol_ >= kProtocolUpgradingMachines &&
+                           !base::IsPlanted<HostBug::kRequestWithoutTicket>(platform_.bug);
+  unfinished_ = true;
+  return request_client_.Ask(group, std::move(members), std::move(question), timeout,
+                             std::move(answer),
+                             has_tickets ? Effect::kChangesOnce : Effect::kChangesWithEachCopy);
 }
 
 void Shard::CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done) {

@@ -131,10 +131,17 @@ class Shard final : public GroupPorts, public SessionHost {
   // told.
   Session* OpenSession(const SessionConfig& config, GroupId group, std::vector<NodeId> members,
                        SessionListener* listener);
-  // Sends a request. `answer` is called once, in a later pass, unless GiveUp() cancels it.
+  // Sends a request. `answer` is called once, in a later pass, unless GiveUp() cancels it. The
+  // commands of queues are sent as by AskOnce(). Other questions may be executed repeatedly.
   RequestId Ask(GroupId group, std::vector<NodeId> members, Question question,
                 absl::Duration timeout, GroupRequestClient::AnswerFn answer);
-  void GiveUp(RequestId id) { request_client_.GiveUp(id); }
+  // The same for a request that changes the group. It takes effect at most once, and never after
+  // its answer. After DEADLINE_EXCEEDED its outcome is unknown. Below kProtocolUpgradingMachines, a
+  // delayed copy can still be executed.
+  RequestId AskOnce(GroupId group, std::vector<NodeId> members, Question question,
+                    absl::Duration timeout, GroupRequestClient::AnswerFn answer);
+  // Returns whether the request may have changed its group, or may still do so.
+  bool GiveUp(RequestId id) { return request_client_.GiveUp(id); }
   // Creates a group on its members; see GroupRequestClient::CreateOnAll().
   void CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done);
 
@@ -217,7 +224,7 @@ class Shard final : public GroupPorts, public SessionHost {
     // which log time can reach it.
     std::optional<raft::LogTime> deadline;
     std::optional<base::MonotonicTime> deadline_at;
-    std::optional<base::MonotonicTime> fetch_deadline;
+    std::optional<base::MonotonicTime> pump_deadline;
   };
 
   // shard_items.cc: one function for each kind of item.
@@ -283,7 +290,7 @@ class Shard final : public GroupPorts, public SessionHost {
   absl::btree_set<GroupId> stuck_;
   uint64_t role_changes_ = 0;
   DeadlineQueue<GroupId> deadlines_;
-  DeadlineQueue<GroupId> fetch_deadlines_;
+  DeadlineQueue<GroupId> pump_deadlines_;
   base::MonotonicTime next_tick_;
   ElectionRateLimiter election_limiter_;
   TakeNoteFn take_note_;

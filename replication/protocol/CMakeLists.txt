@@ -1,7 +1,7 @@
 warren_library(
   NAME replication_protocol
   OPTIMISED
-  SOURCES message_codec.cc message_codec_reply.cc session_id.cc
+  SOURCES message_codec.cc message_codec_reply.cc session_id.cc ticket.cc
   DEPS warren::base warren::queue warren::raft absl::status absl::statusor absl::strings absl::time)
 
 warren_test(

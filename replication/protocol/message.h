@@ -15,6 +15,7 @@
 #include "queue/effect.h"
 #include "queue/inspection.h"
 #include "replication/protocol/session_id.h"
+#include "replication/protocol/ticket.h"
 #include "replication/protocol/types.h"
 
 namespace warren::replication {
@@ -69,22 +70,28 @@ struct MachineCall {
 struct GetMembers {
   friend bool operator==(const GetMembers&, const GetMembers&) = default;
 };
+// Requests a Ticket. Works for groups of any kind. Requires kProtocolUpgradingMachines.
+struct GetTicket {
+  uint32_t life_ms = 0;  // How much longer the sender waits for the answer to its request.
+  friend bool operator==(const GetTicket&, const GetTicket&) = default;
+};
 // Maximum number of messages in one answer.
 inline constexpr size_t kListedMax = 1000;
 
 // The first five are written to the log; a MachineCall may cause log entries. The others read the
 // leader's state. That state includes everything that was committed before the leader was elected;
 // it may be slightly outdated if the leader has been replaced.
-using Question =
-    std::variant<queue::Configure, queue::Remove, queue::Purge, queue::Touch, queue::CancelDelayed,
-                 GetStats, PeekMessage, ListMessages, ListDelayed, MachineCall, GetMembers>;
+using Question = std::variant<queue::Configure, queue::Remove, queue::Purge, queue::Touch,
+                              queue::CancelDelayed, GetStats, PeekMessage, ListMessages,
+                              ListDelayed, MachineCall, GetMembers, GetTicket>;
 
-// A request to the queue that needs no session. The leader executes it at most once. After
-// UNAVAILABLE it is unknown whether it was executed.
+// A request to a group that needs no session. Without a ticket, each copy that reaches a leader is
+// executed. After UNAVAILABLE it is unknown whether it was executed.
 struct Request {
   RequestId id;  // Chosen by the sender; returned in the reply.
   ShardNo shard = 0;
   Question what;
+  Ticket ticket = {};  // A machine that proposes an entry for the request calls WithTicket().
   friend bool operator==(const Request&, const Request&) = default;
 };
 
@@ -229,11 +236,12 @@ struct GroupMembers {
 };
 using Answer = std::variant<std::monostate, Counted, QueueStats, PeekedMessage,
                             std::vector<queue::MessageView>, std::vector<queue::DelayedView>,
-                            MachineAnswer, GroupMembers, MachineParts>;
+                            MachineAnswer, GroupMembers, MachineParts, Ticket>;
 struct Reply {
   RequestId id;
   // OK; UNAVAILABLE: not the leader, or no longer; RESOURCE_EXHAUSTED: busy; FAILED_PRECONDITION:
-  // the queue is in use or not empty; NOT_FOUND: there is no message to peek at; INVALID_ARGUMENT.
+  // the queue is in use or not empty; NOT_FOUND: there is no message to peek at; INVALID_ARGUMENT;
+  // ABORTED: the ticket is void; DEADLINE_EXCEEDED: it is unknown whether the request was executed.
   absl::StatusCode code = absl::StatusCode::kOk;
   std::string text;  // The reason for a failure, for display.
   NodeId leader;     // With UNAVAILABLE: the current leader, if known.

@@ -118,7 +118,9 @@ enum class QuestionKind : uint8_t {
   kList,
   kListDelayed,
   kCall,
-  kMembers
+  kMembers,
+  kGetTicket,
+  kWithTicket  // The ticket, then one of the other kinds.
 };
 
 template <typename Io>
@@ -142,6 +144,10 @@ void Fields(Io& io, For<Io, ListDelayed>& list) {
 void Fields(MessageWriter& out, const Request& request) {
   out.Name(request.id);
   out.Small(request.shard);
+  if (!request.ticket.IsNone()) {
+    out.Byte(static_cast<uint8_t>(QuestionKind::kWithTicket));
+    codec_internal::TicketFields(out, request.ticket);
+  }
   std::visit(
       [&out](const auto& what) {
         using What = std::decay_t<decltype(what)>;
@@ -161,6 +167,9 @@ void Fields(MessageWriter& out, const Request& request) {
           out.Content(what.bytes);
         } else if constexpr (std::is_same_v<What, GetMembers>) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kMembers));
+        } else if constexpr (std::is_same_v<What, GetTicket>) {
+          out.Byte(static_cast<uint8_t>(QuestionKind::kGetTicket));
+          out.Small(what.life_ms);
         } else {
           out.Byte(static_cast<uint8_t>(QuestionKind::kCommand));
           queue::EncodeCommand(what, out.head());
@@ -191,7 +200,12 @@ void ReadCommand(MessageParser& in, Question& what) {
 void Fields(MessageParser& in, Request& request) {
   in.Name(request.id);
   in.Small(request.shard);
-  switch (static_cast<QuestionKind>(in.Byte())) {
+  auto kind = static_cast<QuestionKind>(in.Byte());
+  if (kind == QuestionKind::kWithTicket) {
+    codec_internal::TicketFields(in, request.ticket);
+    kind = static_cast<QuestionKind>(in.Byte());
+  }
+  switch (kind) {
     case QuestionKind::kCommand:
       ReadCommand(in, request.what);
       return;
@@ -213,6 +227,11 @@ void Fields(MessageParser& in, Request& request) {
     case QuestionKind::kMembers:
       request.what = GetMembers();
       return;
+    case QuestionKind::kGetTicket:
+      in.Small(request.what.emplace<GetTicket>().life_ms);
+      return;
+    case QuestionKind::kWithTicket:
+      break;
   }
   in.Fail("unknown kind of request");
 }

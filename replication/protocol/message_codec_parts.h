@@ -20,6 +20,15 @@ inline void Range(MessageParser& in, queue::KeyRange& keys) {
   if (in.ok()) keys.last = keys.first + more;
 }
 
+template <typename Io>
+void TicketFields(Io& io, For<Io, Ticket>& ticket) {
+  io.Place(ticket.term);
+  io.Fixed64(ticket.number);
+  if constexpr (Io::kReads) {
+    if (ticket.IsNone()) io.Fail("a ticket of term 0");
+  }
+}
+
 void Fields(MessageWriter& out, const Reply& reply);
 void Fields(MessageParser& in, Reply& reply);
 

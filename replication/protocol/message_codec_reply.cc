@@ -107,6 +107,11 @@ void Body(Io& io, For<Io, MachineParts>& answer) {
   io.List(answer.parts, 1, [](Io& in, auto& part) { in.Content(part); });
 }
 
+template <typename Io>
+void Body(Io& io, For<Io, Ticket>& ticket) {
+  TicketFields(io, ticket);
+}
+
 template <size_t kPlace>
 void ReadAnswer(size_t place, MessageParser& in, Answer& answer) {
   if constexpr (kPlace == std::variant_size_v<Answer>) {

@@ -67,6 +67,14 @@ class StateMachine {
   // Called in the order of the log. Indexes may be missing, for entries that are not for the
   // machine. Never called for an entry that the state already includes.
   virtual void Apply(const raft::Entry& entry) = 0;
+  // Returns the answer to the request that has caused the last applied entry. Called on all members
+  // directly after Apply(), if the entry was proposed with a ticket.
+  virtual Reply LastResult() const { return {}; }
+  // Called on the leader when an executed request is repeated. Returns true if the machine will
+  // send `result` itself; otherwise the group sends it at once.
+  virtual bool DelaysResult(NodeId /*to*/, ShardNo /*shard*/, const Reply& /*result*/) {
+    return false;
+  }
 
   // The state after the last Apply(), and the entries that must remain readable: those that the
   // state refers to, and those that this member needs for a pending delivery (claims).

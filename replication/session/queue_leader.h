@@ -72,6 +72,9 @@ class QueueLeader {
   void AddClaims(base::IntervalSet* claims) const;
   bool HasClaims() const;
 
+  // Returns the answer to a request whose command had these effects.
+  static Reply ResultOf(const queue::Command& command, const queue::Effects& effects);
+
   const absl::Status& read_fault() const { return reader_.fault(); }
 
  private:
@@ -128,8 +131,6 @@ class QueueLeader {
 
   // queue_leader_requests.cc: requests.
   void Answer(const Asker& asker, Reply reply);
-  void AnswerApplied(const Asker& asker, const queue::Command& command,
-                     const queue::Effects& effects);
   void PumpPeeks();
 
   // queue_leader_nodes.cc: nodes and their sessions.

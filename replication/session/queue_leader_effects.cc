@@ -284,7 +284,7 @@ void QueueLeader::Settle(raft::EntryId id, const queue::Command& command,
   if (std::holds_alternative<TickPart>(done.origin)) {
     tick_under_way_ = false;
   } else if (const auto* asker = std::get_if<Asker>(&done.origin)) {
-    AnswerApplied(*asker, command, effects);
+    Answer(*asker, ResultOf(command, effects));
   }
 }
 

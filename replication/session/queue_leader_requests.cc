@@ -27,6 +27,10 @@ void QueueLeader::Answer(const Asker& asker, Reply reply) {
 
 void QueueLeader::OnRequest(NodeId from, Request&& request) {
   const Asker asker{.node = from, .shard = request.shard, .id = request.id};
+  const auto propose = [&](const queue::Command& command) {
+    batch_.push_back(
+        {.payload = WithTicket(request.ticket, PackCommand(command)), .origin = asker});
+  };
   Reply reply;
   if (auto* configure = std::get_if<queue::Configure>(&request.what)) {
     if (const absl::Status status = configure->config.Validate(); !status.ok()) {
@@ -35,15 +39,15 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
       Answer(asker, std::move(reply));
       return;
     }
-    Housekeep(*configure, asker);
+    propose(*configure);
   } else if (auto* remove = std::get_if<queue::Remove>(&request.what)) {
-    Housekeep(*remove, asker);
+    propose(*remove);
   } else if (auto* purge = std::get_if<queue::Purge>(&request.what)) {
-    Housekeep(*purge, asker);
+    propose(*purge);
   } else if (auto* touch = std::get_if<queue::Touch>(&request.what)) {
-    Housekeep(*touch, asker);
+    propose(*touch);
   } else if (auto* cancel = std::get_if<queue::CancelDelayed>(&request.what)) {
-    Housekeep(*cancel, asker);
+    propose(*cancel);
   } else if (std::holds_alternative<GetStats>(request.what)) {
     reply.answer =
         QueueStats{.counts = machine_->GetCounts(), .consumers = machine_->ListConsumers()};
@@ -73,8 +77,7 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
   }
 }
 
-void QueueLeader::AnswerApplied(const Asker& asker, const queue::Command& command,
-                                const queue::Effects& effects) {
+Reply QueueLeader::ResultOf(const queue::Command& command, const queue::Effects& effects) {
   Reply reply;
   if (std::holds_alternative<queue::Remove>(command)) {
     switch (effects.remove) {
@@ -99,7 +102,7 @@ void QueueLeader::AnswerApplied(const Asker& asker, const queue::Command& comman
   } else if (std::holds_alternative<queue::CancelDelayed>(command)) {
     reply.answer = Counted{effects.cancelled_delayed};
   }
-  Answer(asker, std::move(reply));
+  return reply;
 }
 
 void QueueLeader::PumpPeeks() {

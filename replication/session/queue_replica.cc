@@ -61,6 +61,10 @@ void QueueReplica::Apply(const raft::Entry& entry) {
   if (leader_) leader_->OnApplied(entry, command, effects);
 }
 
+Reply QueueReplica::LastResult() const {
+  return QueueLeader::ResultOf(scratch_->command, scratch_->effects);
+}
+
 // Returns whether the queue still knows the session that was attached in the epoch `known`, at the
 // time of this entry. The machine processes expired timeouts before the command. So a session whose
 // timeout has expired still exists now, but would be ended, and created again by its own

@@ -71,6 +71,7 @@ class QueueReplica final : public StateMachine {
   static std::string InitialState(const queue::QueueConfig& config);
 
   void Apply(const raft::Entry& entry) override;
+  Reply LastResult() const override;
   Image TakeImage() override;
   bool HasClaims() const override;
   bool IsLive(raft::Index index) const override;

@@ -176,8 +176,12 @@ void GroupCaller::Call(const SimpleCall& call, Job job, const char* timeout_hint
     const bool is_late = reply.code == absl::StatusCode::kDeadlineExceeded;
     done(absl::Status(reply.code, reply.text + (is_late ? timeout_hint : "")));
   };
-  job.shard->Ask(group_, Contacts(*job.shard), MachineCall{EncodeSimpleCall(call)},
-                 job.until - job.shard->Now(), std::move(answered));
+  // Commands have numbers, but a late change of members could undo a later one.
+  const bool changes_members =
+      call.type == SimpleCall::Type::kAddMember || call.type == SimpleCall::Type::kRemoveMember;
+  const auto ask = changes_members ? &Shard::AskOnce : &Shard::Ask;
+  (job.shard->*ask)(group_, Contacts(*job.shard), MachineCall{EncodeSimpleCall(call)},
+                    job.until - job.shard->Now(), std::move(answered));
 }
 
 void GroupCaller::ListMembers(std::shared_ptr<std::vector<NodeId>> members, Job job) {

@@ -1,0 +1,44 @@
+#include "replication/protocol/ticket.h"
+
+#include <cstddef>
+#include <utility>
+
+#include "base/coding.h"
+#include "base/crc32c.h"
+
+namespace warren::replication {
+namespace {
+
+// No entry of a queue, a stream, a copy or the catalog begins with this byte.
+constexpr uint8_t kTicketMark = 0xFA;
+constexpr size_t kTicketBytes = 17;
+
+}  // namespace
+
+SealedPayload WithTicket(Ticket ticket, SealedPayload payload) {
+  if (ticket.IsNone()) return payload;
+  base::BytesBuilder builder(kTicketBytes + payload.bytes.size());
+  base::PutFixed8(&builder, kTicketMark);
+  base::PutFixed64(&builder, ticket.term.value());
+  base::PutFixed64(&builder, ticket.number);
+  builder.Append(payload.bytes.view());
+  payload.bytes = builder.Freeze();
+  payload.crc = base::Crc32c(payload.bytes.view());
+  return payload;
+}
+
+Ticket TicketOf(GroupKind kind, const base::Bytes& payload) {
+  const bool has_ticket = payload.size() > kTicketBytes &&
+                          static_cast<uint8_t>(payload.data()[0]) == kTicketMark &&
+                          kind <= GroupKind::kStreamCopy;
+  if (!has_ticket) return {};
+  base::Reader reader(payload.view().substr(1));
+  const raft::Term term(reader.Fixed64().value_or(0));
+  return {.term = term, .number = reader.Fixed64().value_or(0)};
+}
+
+raft::Entry WithoutTicket(const raft::Entry& entry) {
+  return {.id = entry.id, .time = entry.time, .payload = entry.payload.Slice(kTicketBytes)};
+}
+
+}  // namespace warren::replication

@@ -1,0 +1,32 @@
+// Ticket: a leader's permission to execute one request. See host/request_gate.h.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+
+#include "raft/types.h"
+#include "replication/protocol/types.h"
+
+namespace warren::replication {
+
+// Only the leader of `term` executes a request with this ticket. Later tickets compare greater.
+struct Ticket {
+  raft::Term term = {};  // 0: no ticket.
+  uint64_t number = 0;
+
+  bool IsNone() const { return term == raft::Term(); }
+  friend auto operator<=>(const Ticket&, const Ticket&) = default;
+};
+
+// Returns the payload that a state machine proposes for a request with this ticket, which may be
+// none. The group removes the ticket again, so machines and their copies never see it in an entry.
+// Format: docs/formats/requests.md.
+SealedPayload WithTicket(Ticket ticket, SealedPayload payload);
+
+// Returns the ticket of a payload in a group of this kind; none if it has none. The entries of an
+// application's machine may begin with any byte, and have no tickets.
+Ticket TicketOf(GroupKind kind, const base::Bytes& payload);
+// Requires: the entry has a ticket.
+raft::Entry WithoutTicket(const raft::Entry& entry);
+
+}  // namespace warren::replication
