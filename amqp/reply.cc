@@ -56,6 +56,15 @@ ReplyError Refuse(ReplyCode code, std::string_view text, MethodId method) {
   return {.code = code, .text = std::move(whole), .method = method, .scope = ScopeOf(code)};
 }
 
+ReplyError WithUnknownOutcome(ReplyError error) {
+  if (std::exchange(error.is_outcome_unknown, true)) return error;
+  constexpr std::string_view kAfterName = " - ";
+  const size_t at = error.text.find(kAfterName);
+  error.text.insert(at == std::string::npos ? 0 : at + kAfterName.size(),
+                    "the outcome is unknown: ");
+  return error;
+}
+
 std::string_view ShortText(const ReplyError& error) {
   const std::string_view text = error.text;
   if (text.size() <= kShortStringMax) return text;

@@ -45,11 +45,16 @@ struct ReplyError {
   std::string text;  // For example "NOT_FOUND - no queue 'q' in vhost '/'". See ShortText().
   MethodId method;   // The method that caused the error; {0, 0} for none.
   ReplyScope scope = ReplyScope::kConnection;
+  bool is_outcome_unknown = false;  // The request was not refused; see WithUnknownOutcome().
   friend bool operator==(const ReplyError&, const ReplyError&) = default;
 };
 
 // Returns an error with the code's name before `text` and the scope of the code.
 ReplyError Refuse(ReplyCode code, std::string_view text, MethodId method = {});
+
+// Returns the error for a change that may have taken effect, or may still do so. The text says so
+// at its beginning, which ShortText() never removes.
+ReplyError WithUnknownOutcome(ReplyError error);
 
 // Returns the part of the text that fits into channel.close and connection.close. Does not end
 // within a UTF-8 character: some clients could not decode the text, and would not report the error.

@@ -224,7 +224,8 @@ Refusal LocalClient::Wait(absl::Duration timeout, absl::AnyInvocable<void(DoneFn
   lock.lock();
   const auto is_done = [&] { return shared_->answers > before || shared_->refusal.has_value(); };
   if (base::WaitFor(shared_->changed, lock, timeout, is_done)) return shared_->refusal;
-  return amqp::Refuse(amqp::ReplyCode::kInternalError, "the node did not answer in time");
+  return amqp::WithUnknownOutcome(
+      amqp::Refuse(amqp::ReplyCode::kInternalError, "the node did not answer in time"));
 }
 
 Refusal LocalClient::Run(absl::AnyInvocable<void(Channel&, DoneFn)> request) {

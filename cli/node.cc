@@ -246,7 +246,8 @@ absl::Status Node::Explained(const grpc::Status& status) const {
                        std::chrono::steady_clock::now() >= deadline_;
   if (!gave_up) return FromGrpc(status);  // The node's own error, including its own timeouts.
   return absl::DeadlineExceededError(
-      absl::StrCat("node ", ToText(), " did not answer within ", absl::FormatDuration(timeout_)));
+      absl::StrCat(expects_changes_ ? "the outcome is unknown: " : "", "node ", ToText(),
+                   " did not answer within ", absl::FormatDuration(timeout_)));
 }
 
 // Connects through the folder's descriptor, because the path may be too long for a socket address.

@@ -75,6 +75,9 @@ class Node {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
+  // Call if the requests change something. A timeout then says that their outcome is unknown.
+  void ExpectChanges() { expects_changes_ = true; }
+
   const NodeAddress& where() const { return where_; }
   // Returns "warren@name" after the node has answered; before that, its address.
   std::string ToText() const;
@@ -129,6 +132,7 @@ class Node {
   // Keeps the folder open while connected, because the socket is addressed through it.
   int folder_ = -1;
   int process_ = -1;  // Refers to the node's process, if it runs on this machine.
+  bool expects_changes_ = false;
   std::string name_;
   std::shared_ptr<grpc::Channel> channel_;
 };

@@ -154,6 +154,13 @@ TEST(CliNodeTest, TimeoutsOfTheNodeAreReportedUnchanged) {
               StatusIs(absl::StatusCode::kDeadlineExceeded, HasSubstr("/data did not answer")));
 }
 
+TEST(CliNodeTest, ChangeThatTimesOutHasAnUnknownOutcome) {
+  Node node({.folder = "/data"}, {}, absl::ZeroDuration());
+  node.ExpectChanges();
+  EXPECT_THAT(node.Explained(grpc::Status(grpc::StatusCode::DEADLINE_EXCEEDED, "")),
+              StatusIs(absl::StatusCode::kDeadlineExceeded, HasSubstr("the outcome is unknown")));
+}
+
 TEST(CliNodeTest, RemoteNodesNeedCertificates) {
   Node node({.host = "db.example"}, {}, absl::Seconds(5));
   EXPECT_THAT(node.Connect(),

@@ -108,6 +108,9 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
     return 0;
   }
   Node node(general->where, general->tls, general->timeout);
+  const bool changes =
+      line.command->is_harmful || !line.command->done.empty() || line.command->preview != nullptr;
+  if (changes && !line.Has("dry-run")) node.ExpectChanges();
   Output output(general->output, out);
   Call call(line, table, &node, &output);
   const absl::Status status = run(call);

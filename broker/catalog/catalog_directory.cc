@@ -27,6 +27,12 @@ amqp::ReplyError NoAnswer(const cluster::Queue& queue, const Reply& reply) {
                                   queue.vhost, reply.text));
 }
 
+amqp::ReplyError NoAnswerToChange(const cluster::Queue& queue, const Reply& reply) {
+  const amqp::ReplyError error = NoAnswer(queue, reply);
+  return reply.code == absl::StatusCode::kDeadlineExceeded ? amqp::WithUnknownOutcome(error)
+                                                           : error;
+}
+
 }  // namespace
 
 void CatalogDirectory::DeclareQueue(cluster::DeclareQueue command, ResultFn<QueueDeclared> done) {
@@ -116,7 +122,7 @@ void CatalogDirectory::DeleteQueueAs(const std::string& user,
       [this, user, queue, conditions, is_conditional,
        answer = Here<DirectoryResult<MessagesGone>>(std::move(done))](const Reply& reply) mutable {
         if (is_conditional && reply.code != absl::StatusCode::kOk) {
-          return answer(NoAnswer(*queue, reply));
+          return answer(NoAnswerToChange(*queue, reply));
         }
         AtCatalog([reconciler = platform_.reconciler, user, queue, conditions,
                    answer = std::move(answer)]() mutable {
@@ -145,7 +151,7 @@ void CatalogDirectory::PurgeQueue(std::shared_ptr<const cluster::Queue> queue,
   AskInOrder(queue, kTimeout, queue::Purge{},
              [queue, done = std::move(done)](const Reply& reply) mutable {
                const auto* counted = std::get_if<replication::Counted>(&reply.answer);
-               if (counted == nullptr) return done(NoAnswer(*queue, reply));
+               if (counted == nullptr) return done(NoAnswerToChange(*queue, reply));
                done(MessagesGone{.messages = counted->messages});
              });
 }
@@ -174,7 +180,7 @@ void CatalogDirectory::Tick() {
 }
 
 // A refused request must not be executed later, for example a purge when the queue is available
-// again.
+// again. So a change that may have reached the queue is not refused: its outcome is unknown.
 void CatalogDirectory::EndLateRequests() {
   const base::MonotonicTime now = platform_.shard->Now();
   // Callbacks may start new requests.
@@ -187,10 +193,10 @@ void CatalogDirectory::EndLateRequests() {
       asked_.push_back(asked);
       continue;
     }
-    platform_.shard->GiveUp(asked->request);
+    const bool is_refused = !platform_.shard->GiveUp(asked->request) && is_down;
     std::exchange(asked->answer, nullptr)(
         {.id = asked->request,
-         .code = is_down ? absl::StatusCode::kUnavailable : absl::StatusCode::kDeadlineExceeded,
+         .code = is_refused ? absl::StatusCode::kUnavailable : absl::StatusCode::kDeadlineExceeded,
          .text = is_down ? "its node is down" : "the time limit has expired",
          .leader = {},
          .answer = {}});

@@ -27,6 +27,12 @@ cluster::Outcome Failed(std::string_view why) {
   return outcome;
 }
 
+cluster::Outcome UnknownOutcome(std::string_view why) {
+  cluster::Outcome outcome = Failed(why);
+  outcome.error = amqp::WithUnknownOutcome(*std::move(outcome.error));
+  return outcome;
+}
+
 bool IsOfClients(const cluster::Command& command) {
   return std::holds_alternative<cluster::DeclareExchange>(command) ||
          std::holds_alternative<cluster::DeleteExchange>(command) ||
@@ -148,10 +154,10 @@ void CatalogHost::RefuseAsked() {
   for (auto& [id, done] : std::exchange(asked_, {})) {
     owner_->GiveUp(id);
     cluster::Outcome outcome;
-    outcome.error =
+    outcome.error = amqp::WithUnknownOutcome(
         amqp::Refuse(amqp::ReplyCode::kResourceError,
                      "this node lost the connection to other nodes of the cluster during the "
-                     "request, so the request may or may not have been executed");
+                     "request, so the request may or may not have been executed"));
     done(std::move(outcome));
   }
 }
@@ -239,16 +245,17 @@ std::vector<NodeId> CatalogHost::Members() const {
 }
 
 void CatalogHost::OnReply(const Reply& reply, DoneFn done) {
-  if (reply.code != absl::StatusCode::kOk) {
+  if (reply.code == absl::StatusCode::kDeadlineExceeded) {
     return done(
-        Failed(reply.code == absl::StatusCode::kDeadlineExceeded
-                   ? "the cluster did not accept the change in time; it may have no majority"
-                   : absl::StrCat("the catalog's leader does not answer: ", reply.text)));
+        UnknownOutcome("the cluster did not confirm the change in time; it may have no majority"));
+  }
+  if (reply.code != absl::StatusCode::kOk) {
+    return done(Failed(absl::StrCat("the catalog's leader does not answer: ", reply.text)));
   }
   const auto* const answer = std::get_if<replication::MachineAnswer>(&reply.answer);
   const auto decoded = answer == nullptr ? absl::InternalError("unexpected kind of answer")
                                          : DecodeCatalogReply(answer->bytes.view());
-  if (!decoded.ok()) return done(Failed("the catalog's leader sent an invalid answer"));
+  if (!decoded.ok()) return done(UnknownOutcome("the catalog's leader sent an invalid answer"));
   WhenApplied(decoded->index, [this, reply = *decoded, done = std::move(done)]() mutable {
     Finish(reply, std::move(done));
   });

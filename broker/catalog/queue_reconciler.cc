@@ -30,14 +30,24 @@ constexpr absl::Duration kDeleteTimeout = absl::Seconds(5);
 constexpr uint64_t kLeaderlessTicks = 5;
 
 amqp::ReplyError Unreachable(const cluster::Queue& queue, std::string_view why) {
-  return amqp::Refuse(
+  return amqp::WithUnknownOutcome(amqp::Refuse(
       amqp::ReplyCode::kInternalError,
-      fmt::format("queue '{}' in vhost '{}' does not answer: {}", queue.name, queue.vhost, why));
+      fmt::format("queue '{}' in vhost '{}' does not answer: {}", queue.name, queue.vhost, why)));
 }
 
 amqp::ReplyError ConditionNotMet(const cluster::Queue& queue, std::string_view what) {
   return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
                       fmt::format("queue '{}' in vhost '{}' {}", queue.name, queue.vhost, what));
+}
+
+// For a deletion whose group is gone, or may still go: an error of the catalog does not undo that.
+QueueReconciler::DeletedFn NeverRefused(QueueReconciler::DeletedFn done) {
+  return [done = std::move(done)](DirectoryResult<MessagesGone> result) mutable {
+    if (auto* const error = std::get_if<amqp::ReplyError>(&result)) {
+      *error = amqp::WithUnknownOutcome(*error);
+    }
+    done(std::move(result));
+  };
 }
 
 // A node that has just left the group may still have its replica, and no member would tell it.
@@ -318,18 +328,21 @@ void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
   }
   const auto finish =
       [this, group,
-       error = amqp::Refuse(amqp::ReplyCode::kInternalError,
-                            fmt::format("queue '{}' in vhost '{}' could not be created: {}",
-                                        queue.name, queue.vhost, std::string(status.message())))] {
-        for (auto& [done, made] : TakeCreating(group).waiting) done(error);
+       error =
+           amqp::Refuse(amqp::ReplyCode::kInternalError,
+                        fmt::format("queue '{}' in vhost '{}' could not be created: {}", queue.name,
+                                    queue.vhost, std::string(status.message())))](bool may_stay) {
+        for (auto& [done, made] : TakeCreating(group).waiting) {
+          done(may_stay ? amqp::WithUnknownOutcome(error) : error);
+        }
         if (starting_) FinishStart();
       };
-  if (may_exist) return finish();
+  if (may_exist) return finish(true);
   platform_.catalog->SubmitHere(
       cluster::DeleteQueue{.vhost = queue.vhost, .name = queue.name, .group = group},
       [this, group, was_deleted, finish](const cluster::Outcome& outcome) {
         if (outcome.error && was_deleted) to_delete_.push_back(group);
-        finish();
+        finish(outcome.error.has_value());
       });
 }
 
@@ -395,10 +408,9 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
             return done(ConditionNotMet(*queue, reply.text));
           default:
             if (!is_conditional) break;
-            return done(IsDown(*queue, *platform_.shard) ? HomeIsDown(*queue)
-                                                         : Unreachable(*queue, reply.text));
+            return done(Unreachable(*queue, reply.text));
         }
-        DeleteRecord(queue, messages, std::move(done), acting_user);
+        DeleteRecord(queue, messages, NeverRefused(std::move(done)), acting_user);
       });
 }
 

@@ -8,6 +8,7 @@
 namespace warren::broker {
 
 inline absl::Status ToStatus(const amqp::ReplyError& error) {
+  if (error.is_outcome_unknown) return absl::UnavailableError(error.text);
   switch (error.code) {
     case amqp::ReplyCode::kNotFound:
       return absl::NotFoundError(error.text);

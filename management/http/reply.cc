@@ -85,6 +85,7 @@ net::HttpResponse Refused(const absl::Status& status) {
 }
 
 net::HttpResponse Refused(const amqp::ReplyError& error) {
+  if (error.is_outcome_unknown) return Refused(absl::UnavailableError(error.text));
   switch (error.code) {
     case amqp::ReplyCode::kAccessRefused:
       return NotAuthorised("Access refused.");

@@ -40,7 +40,9 @@ amqp::Table QueueArgumentsOf(const StringMap& arguments) {
 // The Declarer would generate a name for an empty one, and refuse the access to a reserved one.
 bool IsOwnName(std::string_view name) { return !name.empty() && !name.starts_with("amq."); }
 
+// The protocol has no code for an unknown outcome. Only kInternalError does not claim to know it.
 Code CodeOfResult(const amqp::ReplyError& error) {
+  if (error.is_outcome_unknown) return Code::kInternalError;
   switch (error.code) {
     case amqp::ReplyCode::kAccessRefused:
       return Code::kAccessRefused;
