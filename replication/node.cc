@@ -193,6 +193,7 @@ absl::Status Node::StartShards() {
   shard_platform.log = split_log_.get();
   shard_platform.removed_groups = &removed_groups_;
   shard_platform.logger = platform_.logger;
+  shard_platform.bug = config_.host_bug;
   for (ShardNo shard = 0; shard < config_.shards; ++shard) {
     shard_platform.shard = shard;
     ports_.push_back(std::make_unique<Ports>(this, readers_[shard % readers_.size()].get()));

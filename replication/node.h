@@ -58,6 +58,7 @@ struct NodeConfig {
   log::LogConfig log;  // `directory` is set by the node.
   LivenessConfig liveness;
   QueueReplicaConfig queues;
+  HostBug host_bug = HostBug::kNone;  // Only for tests.
 
   // Returns all faults of the configuration, not only the first one.
   std::vector<std::string> Faults() const;

@@ -10,6 +10,7 @@ warren_library(
     limited_user.cc
     message_ledger.cc
     publisher.cc
+    purger.cc
     racer.cc
     setup.cc
     simulation.cc
@@ -38,6 +39,6 @@ warren_program(
 
 warren_test(
   NAME broker_sim_tests
-  SOURCES message_ledger_test.cc simulation_test.cc
+  SOURCES message_ledger_test.cc requests_test.cc simulation_test.cc
   DEPS warren::broker_sim
   TIMEOUT 300)

@@ -159,7 +159,8 @@ void AmqpClient::OnMethod(const amqp::Method& method) {
     ForgetChannel();
     Tell(amqp::ChannelCloseOk{});
     user_->OnChannelClosed(channel->reply_code, channel->reply_text);
-  } else if (std::holds_alternative<amqp::ConnectionClose>(method)) {
+  } else if (const auto* const close = std::get_if<amqp::ConnectionClose>(&method)) {
+    close_text_ = std::string(close->reply_text);
     TellConnection(amqp::ConnectionCloseOk{});
   } else if (std::holds_alternative<amqp::ConnectionCloseOk>(method)) {
     Break();

@@ -55,6 +55,8 @@ class AmqpClient final : public ClientEnd {
                std::string password);
   bool IsConnected() const { return handle_ != nullptr; }
   bool IsOpen() const { return is_open_; }
+  // The text with which the broker has last closed the connection.
+  const std::string& close_text() const { return close_text_; }
   void SetVhost(std::string vhost) { vhost_ = std::move(vhost); }  // For further connections.
   void OpenChannel();
   void Close();  // Sends connection.close; OnLost() follows.
@@ -108,6 +110,7 @@ class AmqpClient final : public ClientEnd {
   std::string password_;
   bool logs_in_late_ = false;
   std::string received_;
+  std::string close_text_;
   bool is_open_ = false;
   std::deque<AnswerFn> calls_;  // Callbacks of pending calls, in order.
   uint64_t published_ = 0;

@@ -43,17 +43,6 @@ void LimitedUser::SetRight(bool may_write) {
   });
 }
 
-// The catalog can execute a delayed copy of an earlier request after a later one: see
-// replication/host/group_request_client.h. The broker then rightly follows the earlier permission.
-bool LimitedUser::IsOverwritten() {
-  if (process() == nullptr) return false;
-  const auto topology = process()->core().publisher().Get();
-  const cluster::Permission* const stored = topology->FindPermission(name_, "/");
-  if (stored == nullptr || stored->write.empty() != may_write_) return false;
-  is_uncertain_ = true;
-  return true;
-}
-
 void LimitedUser::Publish() {
   is_busy_ = true;
   const MessageId message = world_->ledger().Publish({"quorum-0"});
@@ -63,7 +52,7 @@ void LimitedUser::Publish() {
 void LimitedUser::OnConfirm(uint64_t last, bool multiple, bool is_stored) {
   unconfirmed_.Resolve(last, multiple, is_stored);
   is_busy_ = false;
-  if (!may_write_ && !IsOverwritten()) {
+  if (!may_write_) {
     return world_->timeline().Violated(
         "RightsAreChecked",
         fmt::format("{} has published although it had lost its permission", name_));
@@ -75,7 +64,7 @@ void LimitedUser::OnChannelClosed(uint16_t code, std::string_view text) {
   is_busy_ = false;
   unconfirmed_.Clear();
   if (code != kAccessRefused) return User::OnChannelClosed(code, text);
-  if (may_write_ && !IsOverwritten()) {
+  if (may_write_) {
     return world_->timeline().Violated(
         "RightsAreGiven", fmt::format("{} may not publish: {}", name_, std::string(text)));
   }

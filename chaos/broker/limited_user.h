@@ -29,7 +29,6 @@ class LimitedUser final : public User {
  private:
   void SetRight(bool may_write);
   void Publish();
-  bool IsOverwritten();
 
   bool may_write_ = false;
   bool is_changing_ = false;   // A change of the permission is pending.

@@ -1,4 +1,7 @@
 // The program warren-broker-sim: simulates clusters of brokers and reports violations.
+#include <string_view>
+#include <vector>
+
 #include "chaos/broker/simulation.h"
 
 int main(int argc, char** argv) {
@@ -10,12 +13,20 @@ int main(int argc, char** argv) {
       "Simulates clusters of brokers and their clients, each in one thread from one seed.";
   program.figures = "broker.sim";
   // chaos/streams/ finds the later ones.
-  program.bugs = std::span(broker::kPlantedBugNames)
-                     .first(static_cast<size_t>(broker::PlantedBug::kStreamConfirmedEarly));
+  static constexpr auto kBrokerBugs =
+      static_cast<size_t>(broker::PlantedBug::kStreamConfirmedEarly);
+  std::vector<std::string_view> bugs(broker::kPlantedBugNames.begin(),
+                                     broker::kPlantedBugNames.begin() + kBrokerBugs);
+  bugs.emplace_back("ticket-used-again");
+  program.bugs = bugs;
   program.faults = node_sim::kFaultNames;
   static constexpr auto kSetupOf = [](const seed_runs::SeedChoice& choice) {
     broker_sim::BrokerSetup setup = broker_sim::DrawSetup(choice.seed);
-    setup.broker.planted_bug = static_cast<broker::PlantedBug>(choice.bug);
+    if (choice.bug == kBrokerBugs) {
+      setup.host_bug = replication::HostBug::kTicketUsedAgain;
+    } else {
+      setup.broker.planted_bug = static_cast<broker::PlantedBug>(choice.bug);
+    }
     seed_runs::DisableFaults(choice, node_sim::kFaultNames, setup.every);
     return setup;
   };

@@ -128,6 +128,7 @@ BrokerSetup DrawSetup(uint64_t seed) {
   setup.connection_life = DrawBetween(rng, Seconds(1), Seconds(10));
   DrawFaults(rng, setup);
   DrawPartitions(rng, setup);
+  if (rng.OneIn(2)) setup.every[static_cast<size_t>(FaultKind::kLateRequests)] = Seconds(3);
   return setup;
 }
 

@@ -1,11 +1,16 @@
 #include "chaos/broker/simulation.h"
 
+#include <memory>
+
 #include "chaos/broker/ending.h"
+#include "chaos/broker/purger.h"
 #include "chaos/broker/world.h"
 #include "fmt/format.h"
 
 namespace warren::broker_sim {
 namespace {
+
+constexpr uint64_t kPurgers = 2;
 
 // Returns the number of definitions that nodes created alone and that were merged.
 uint64_t CountMerged(const World& world) {
@@ -24,6 +29,10 @@ seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTr
   node_sim::Timeline& timeline = world.timeline();
   if (world.Prepare()) {
     world.StartUsers();
+    // Without a majority, a node can have another queue of the same name.
+    for (uint64_t i = 0; i < kPurgers && !setup.DefinesAlone(); ++i) {
+      world.Add(std::make_unique<Purger>(&world, world.users().size()));
+    }
     timeline.Run(Seconds(1));
     world.StartFaults();
     timeline.Run(setup.chaos);

@@ -8,6 +8,7 @@ warren_library(
     nemesis.cc
     placement.cc
     planted.cc
+    requester.cc
     setup.cc
     simulation.cc
     watched_machine.cc

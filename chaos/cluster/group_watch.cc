@@ -57,6 +57,7 @@ void GroupWatch::OnFirstApplied(GroupId group, const raft::Entry& entry,
                                fmt::format("group {}: the command of entry {} cannot be decoded",
                                            group.value(), entry.id.index.value()));
   }
+  world_->requester().OnApplied(group, command_);
   const auto* settle = std::get_if<queue::Settle>(&command_);
   if (settle == nullptr) return;
   MessageBook& book = world_->book(group);

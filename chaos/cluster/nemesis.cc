@@ -60,6 +60,8 @@ void Nemesis::Strike(FaultKind kind) {
       return RemoveGroup();
     case FaultKind::kClock:
       return StepClock();
+    case FaultKind::kLateRequests:
+      return faults_.Strike(node_sim::FaultKind::kLateRequests);
     default:
       return faults_.Strike(static_cast<node_sim::FaultKind>(kind));
   }

@@ -27,9 +27,11 @@ enum class PlantedBug : uint8_t {
   kFetchIgnoresSize,
   kLateFetchDiscarded,
   kFixedElectionTimeout,
+  kRequestWithoutTicket,
+  kTicketUsedAgain,
   kFixedConnectLimit,
 };
-inline constexpr std::array<std::string_view, 16> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 18> kPlantedBugNames = {
     "none",
     "stale-settle-accepted",
     "publish-applied-twice",
@@ -45,6 +47,8 @@ inline constexpr std::array<std::string_view, 16> kPlantedBugNames = {
     "fetch-ignores-size",
     "late-fetch-discarded",
     "fixed-election-timeout",
+    "request-without-ticket",
+    "ticket-used-again",
     "fixed-connect-limit",
 };
 

@@ -215,6 +215,7 @@ ClusterSetup DrawSetup(uint64_t seed) {
   DrawLargeMessages(rng, setup);
   DrawSlowness(rng, setup);
   DrawConnects(rng, setup.network);
+  if (rng.OneIn(2)) setup.every[static_cast<size_t>(FaultKind::kLateRequests)] = Seconds(3);
   return setup;
 }
 

@@ -35,26 +35,27 @@ using seed_runs::Time;
 
 // Kinds of faults. The first ones are those of node_sim::FaultKind.
 enum class FaultKind : uint8_t {
-  kCrash,        // One or all processes are killed and restarted.
-  kPowerLoss,    // A node loses power, immediately or during a write.
-  kBlackout,     // All nodes lose power.
-  kPause,        // A process is suspended: SIGSTOP, SIGCONT.
-  kPartition,    // Some nodes cannot reach the others.
-  kOneWay,       // One node cannot reach another one.
-  kBreak,        // The streams from one node to another break.
-  kSlowLink,     // One direction of a link is slow.
-  kTransfer,     // A leader is asked to transfer its leadership.
-  kMembers,      // A group moves to other nodes.
-  kReplace,      // A node leaves all groups, or is lost with its disk; a new one replaces it.
-  kDecay,        // Stored data changes.
-  kLostLog,      // A node loses its log, but not its identity.
-  kRemoveGroup,  // A queue is deleted.
-  kClock,        // A node's wall clock is changed by seconds or months.
+  kCrash,         // One or all processes are killed and restarted.
+  kPowerLoss,     // A node loses power, immediately or during a write.
+  kBlackout,      // All nodes lose power.
+  kPause,         // A process is suspended: SIGSTOP, SIGCONT.
+  kPartition,     // Some nodes cannot reach the others.
+  kOneWay,        // One node cannot reach another one.
+  kBreak,         // The streams from one node to another break.
+  kSlowLink,      // One direction of a link is slow.
+  kTransfer,      // A leader is asked to transfer its leadership.
+  kMembers,       // A group moves to other nodes.
+  kReplace,       // A node leaves all groups, or is lost with its disk; a new one replaces it.
+  kDecay,         // Stored data changes.
+  kLostLog,       // A node loses its log, but not its identity.
+  kRemoveGroup,   // A queue is deleted.
+  kClock,         // A node's wall clock is changed by seconds or months.
+  kLateRequests,  // Requests and their answers arrive late, twice, or both.
 };
-inline constexpr std::array<std::string_view, 15> kFaultNames = {
-    "crash",   "power_loss", "blackout",  "pause",        "partition",
-    "one_way", "break",      "slow_link", "transfer",     "members",
-    "replace", "decay",      "lost_log",  "remove_group", "clock",
+inline constexpr std::array<std::string_view, 16> kFaultNames = {
+    "crash",    "power_loss",   "blackout", "pause",         "partition", "one_way",
+    "break",    "slow_link",    "transfer", "members",       "replace",   "decay",
+    "lost_log", "remove_group", "clock",    "late_requests",
 };
 inline constexpr size_t kFaults = kFaultNames.size();
 

@@ -20,6 +20,7 @@ seed_runs::Tally TallyOf(Timeline& timeline) {
   tally.Add("leaders", stats.leaders, "terms");
   tally.Add("changes", stats.changes, "memberships");
   tally.Add("sessions", stats.sessions, "sessions");
+  tally.Add("requests", stats.requests, "requests");
   tally.Add("published", stats.published, "messages");
   tally.Add("confirmed", stats.confirmed, "messages");
   tally.Add("unknown", stats.unknown, "messages");
@@ -38,9 +39,11 @@ seed_runs::SeedResult Simulate(const ClusterSetup& setup, const seed_runs::SeedT
   ending.Prepare();
   world.placement().Start();
   world.workload().Start();
+  world.requester().Start();
   world.nemesis().Start();
   timeline.Run(setup.chaos);
   world.nemesis().Stop();
+  world.requester().Stop();
   if (timeline.verdict().IsClean()) {
     world.CalmDown();
     ending.Run();

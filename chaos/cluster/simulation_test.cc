@@ -1,5 +1,7 @@
 #include "chaos/cluster/simulation.h"
 
+#include <string>
+
 #include "gtest/gtest.h"
 
 #include "chaos/cluster/planted.h"
@@ -39,6 +41,18 @@ TEST(ClusterSimTest, FindsAFixedLimitForConnecting) {
   EXPECT_FALSE(Simulate(setup).violation.has_value());
   Plant(PlantedBug::kFixedConnectLimit, setup);
   EXPECT_TRUE(Simulate(setup).violation.has_value());
+}
+
+TEST(ClusterSimTest, FindsARequestThatIsExecutedTwice) {
+  for (const PlantedBug bug : {PlantedBug::kRequestWithoutTicket, PlantedBug::kTicketUsedAgain}) {
+    std::string rule;
+    for (uint64_t seed = 1; seed <= 20 && rule.empty(); ++seed) {
+      ClusterSetup setup = DrawSetup(seed);
+      Plant(bug, setup);
+      if (const auto violation = Simulate(setup).violation) rule = violation->rule;
+    }
+    EXPECT_EQ(rule, "RequestsRunOnce");
+  }
 }
 
 TEST(ClusterSimTest, FindsAPlantedBug) {

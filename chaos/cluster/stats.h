@@ -14,6 +14,7 @@ struct Stats {
   uint64_t leaders = 0;          // Terms with a leader.
   uint64_t changes = 0;          // Membership changes.
   uint64_t sessions = 0;
+  uint64_t requests = 0;  // Changes of queues that were answered as done.
   uint64_t published = 0;
   uint64_t confirmed = 0;
   uint64_t unknown = 0;  // Published messages whose outcome is unknown.

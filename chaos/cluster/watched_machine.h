@@ -26,6 +26,7 @@ class WatchedMachine final : public replication::StateMachine {
   raft::Index applied() const { return applied_; }
 
   void Apply(const raft::Entry& entry) override;
+  replication::Reply LastResult() const override { return replica_.LastResult(); }
   Image TakeImage() override { return replica_.TakeImage(); }
   bool HasClaims() const override { return replica_.HasClaims(); }
   bool IsLive(raft::Index index) const override { return replica_.IsLive(index); }

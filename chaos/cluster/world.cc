@@ -20,6 +20,7 @@ World::World(const ClusterSetup& setup, Timeline::TraceSink trace)
       network_(setup_.network, &timeline_),
       watch_(this),
       workload_(this),
+      requester_(this),
       nemesis_(this),
       placement_(this) {
   for (size_t i = 0; i < setup_.nodes; ++i) AddNode();

@@ -11,6 +11,7 @@
 #include "chaos/cluster/message_book.h"
 #include "chaos/cluster/nemesis.h"
 #include "chaos/cluster/placement.h"
+#include "chaos/cluster/requester.h"
 #include "chaos/cluster/setup.h"
 #include "chaos/cluster/timeline.h"
 #include "chaos/cluster/workload.h"
@@ -53,6 +54,7 @@ class World final : public node_sim::NodeOwner {
   Nemesis& nemesis() { return nemesis_; }
   Placement& placement() { return placement_; }
   Workload& workload() { return workload_; }
+  Requester& requester() { return requester_; }
 
   // ---- Nodes
 
@@ -109,6 +111,7 @@ class World final : public node_sim::NodeOwner {
   std::map<GroupId, std::unique_ptr<MessageBook>> books_;
   std::map<GroupId, GroupInfo> groups_;
   Workload workload_;
+  Requester requester_;
   Nemesis nemesis_;
   Placement placement_;
   // Destroyed first, because the nodes use the members above.

@@ -156,6 +156,9 @@ Faults::Links Faults::LinksAcross(uint64_t sides) const {
 void Faults::StrikeLinks(FaultKind kind) {
   const std::vector<NodeId> nodes = Present();
   if (nodes.size() < 2) return;
+  if (kind == FaultKind::kLateRequests) {
+    return ground_.network->DisturbRequests(DrawBetween(rng_, Milliseconds(500), Seconds(4)));
+  }
   if (kind >= FaultKind::kPartial) return StrikePair(kind, nodes);
   Network& network = *ground_.network;
   const Duration lasts = DrawBetween(rng_, Milliseconds(100), Seconds(4));

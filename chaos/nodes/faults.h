@@ -14,21 +14,22 @@
 namespace warren::node_sim {
 
 enum class FaultKind : uint8_t {
-  kCrash,       // One or all processes are killed and restarted.
-  kPowerLoss,   // A node loses power, immediately or during a write.
-  kBlackout,    // All nodes lose power.
-  kPause,       // A process is suspended: SIGSTOP, SIGCONT.
-  kPartition,   // Some nodes cannot reach the others.
-  kOneWay,      // One node cannot reach another one.
-  kBreak,       // The streams from one node to another break.
-  kSlowLink,    // One direction of a link is slow.
-  kPartial,     // Two nodes cannot reach each other, but the others reach both.
-  kMute,        // One node reaches no other, but receives their messages.
-  kFlap,        // All links of a node repeatedly fail and recover.
-  kStall,       // One stream between two nodes delivers nothing, while the others work.
-  kSlowDisk,    // Each operation of a disk takes longer.
-  kFullDisk,    // A disk has almost no free space.
-  kFailedRead,  // The next read, write or sync of the log fails.
+  kCrash,         // One or all processes are killed and restarted.
+  kPowerLoss,     // A node loses power, immediately or during a write.
+  kBlackout,      // All nodes lose power.
+  kPause,         // A process is suspended: SIGSTOP, SIGCONT.
+  kPartition,     // Some nodes cannot reach the others.
+  kOneWay,        // One node cannot reach another one.
+  kBreak,         // The streams from one node to another break.
+  kSlowLink,      // One direction of a link is slow.
+  kPartial,       // Two nodes cannot reach each other, but the others reach both.
+  kMute,          // One node reaches no other, but receives their messages.
+  kFlap,          // All links of a node repeatedly fail and recover.
+  kLateRequests,  // Requests and their answers arrive late, twice, or both.
+  kStall,         // One stream between two nodes delivers nothing, while the others work.
+  kSlowDisk,      // Each operation of a disk takes longer.
+  kFullDisk,      // A disk has almost no free space.
+  kFailedRead,    // The next read, write or sync of the log fails.
   kFailedWrite,
   kFailedSync,
   kClockStep,  // A wall clock is set forward or back by seconds.
@@ -41,11 +42,12 @@ enum class FaultKind : uint8_t {
   kCutFile,  // The segment loses its end.
   kLostLog,  // The node loses its log, but not its identity. Only if all other replicas can vote.
 };
-inline constexpr std::array<std::string_view, 24> kFaultNames = {
-    "crash",     "power_loss", "blackout",    "pause",        "partition",   "one_way",
-    "break",     "slow_link",  "partial",     "mute",         "flap",        "stall",
-    "slow_disk", "full_disk",  "failed_read", "failed_write", "failed_sync", "clock_step",
-    "clock_far", "bit_flip",   "garbage",     "stale",        "cut_file",    "lost_log",
+inline constexpr std::array<std::string_view, 25> kFaultNames = {
+    "crash",       "power_loss",    "blackout",    "pause",      "partition",
+    "one_way",     "break",         "slow_link",   "partial",    "mute",
+    "flap",        "late_requests", "stall",       "slow_disk",  "full_disk",
+    "failed_read", "failed_write",  "failed_sync", "clock_step", "clock_far",
+    "bit_flip",    "garbage",       "stale",       "cut_file",   "lost_log",
 };
 inline constexpr size_t kFaults = kFaultNames.size();
 

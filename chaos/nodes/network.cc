@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "chaos/seed_runs/draw.h"
+#include "replication/host/relay.h"
+#include "replication/protocol/message_codec.h"
+#include "replication/wire/envelope.h"
 
 namespace warren::node_sim {
 namespace {
@@ -19,6 +23,22 @@ constexpr Duration kNewsMax = Milliseconds(3);
 
 Duration ToSimulated(absl::Duration duration) {
   return Duration(absl::ToInt64Microseconds(duration));
+}
+
+bool IsRequestOrAnswer(const base::Bytes& message) {
+  using replication::EnvelopeKind;
+  constexpr size_t kRelayBytes = replication::Relay::kOverheadBytes;
+  auto envelope = replication::Open(message);
+  if (envelope.ok() && envelope->kind == EnvelopeKind::kRelay && message.size() > kRelayBytes) {
+    envelope = replication::Open(message.Slice(kRelayBytes));
+  }
+  if (!envelope.ok()) return false;
+  const EnvelopeKind kind = envelope->kind;
+  if (kind == EnvelopeKind::kCreateGroup || kind == EnvelopeKind::kCreated) return true;
+  if (kind != EnvelopeKind::kToLeader && kind != EnvelopeKind::kToSession) return false;
+  const auto decoded = replication::DecodeSessionMessage(envelope->body);
+  return decoded.ok() && (std::holds_alternative<replication::Request>(*decoded) ||
+                          std::holds_alternative<replication::Reply>(*decoded));
 }
 
 }  // namespace
@@ -190,8 +210,12 @@ bool Network::Send(NodeId from, NodeId to, StreamClass kind, base::Bytes message
   Stream& stream = found->second;
   // The last message may exceed the limit, as in the real transport.
   if (message.empty() || stream.queued_bytes >= setup_.queued_bytes_max) return false;
-  stream.queued_bytes += message.size();
   const Time now = timeline_->now();
+  if (now < requests_disturbed_until_ && !calm_ && IsRequestOrAnswer(message) && rng_.OneIn(2)) {
+    DeliverAgain(key, message);
+    if (rng_.OneIn(8)) return true;
+  }
+  stream.queued_bytes += message.size();
   if (!stream.frames.empty() && stream.frames.back().sent == now) {  // Sent in one frame.
     stream.frames.back().bytes += message.size();
     stream.frames.back().messages.push_back(std::move(message));
@@ -281,6 +305,19 @@ void Network::LetStraggle(const Key& key, Frame frame) {
     if (receiver == nullptr || cuts_.contains({from, to}) || calm_) return;
     ++timeline_->stats().stragglers;
     receiver->OnFrame(from, kind, std::move(messages));
+  });
+}
+
+// The longest delay exceeds the time after which a sender repeats its request.
+void Network::DeliverAgain(const Key& key, base::Bytes message) {
+  const Duration late_max = rng_.OneIn(2) ? Milliseconds(300) : Seconds(8);
+  const Duration late = seed_runs::DrawBetween(rng_, Duration(0), late_max);
+  timeline_->In(late, Label(7, key), [this, key, message = std::move(message)] {
+    const auto& [from, to, kind] = key;
+    Endpoint* const receiver = Find(to);
+    if (receiver == nullptr || cuts_.contains({from, to}) || !members_.contains(from)) return;
+    ++timeline_->stats().late_requests;
+    receiver->OnFrame(from, kind, {message});
   });
 }
 

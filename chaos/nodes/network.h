@@ -61,6 +61,9 @@ class Network {
   // Delays one stream, while the others between the two nodes work.
   void Stall(NodeId from, NodeId to, StreamClass stream) { stalled_.insert({from, to, stream}); }
   void EndStall(NodeId from, NodeId to, StreamClass stream);
+  // For this time, requests to groups, creations of groups and their answers often arrive again
+  // seconds later, or only then. Relays and the senders' repetitions cause this in a real cluster.
+  void DisturbRequests(Duration lasts) { requests_disturbed_until_ = timeline_->now() + lasts; }
   void Break(NodeId from, NodeId to, StreamClass stream);  // No effect if the stream is closed.
   bool IsCut(NodeId from, NodeId to) const { return cuts_.contains({from, to}); }
   // From now on, Cut() has no effect, and the messages of a broken stream never arrive.
@@ -101,6 +104,7 @@ class Network {
   void BreakStream(const Key& key, EndNotice to_sender, EndNotice to_receiver);
   void TellLost(const Key& key);
   void LetStraggle(const Key& key, Frame frame);
+  void DeliverAgain(const Key& key, base::Bytes message);
   Endpoint* Find(NodeId node) const;
   bool Reaches(NodeId from, NodeId to) const;
   Duration DrawDelay(const Key& key);
@@ -116,6 +120,7 @@ class Network {
   std::map<std::pair<NodeId, NodeId>, uint64_t> cuts_;  // By a unique number.
   std::map<std::pair<NodeId, NodeId>, Duration> slow_;
   std::set<Key> stalled_;
+  Time requests_disturbed_until_;
   uint64_t last_cut_ = 0;
   bool calm_ = false;
 };

@@ -49,6 +49,8 @@ void PlantBug(std::string_view name, broker::BrokerConfig* broker, replication::
   if (name == "lease-lost-on-attach") session = SessionPlantedBug::kLeaseLostOnAttach;
   if (name == "publish-applied-twice") session = SessionPlantedBug::kPublishAppliedTwice;
   node->queues.planted_bug = session;
+  if (name == "request-without-ticket")
+    node->host_bug = replication::HostBug::kRequestWithoutTicket;
   if (base::kHasPlantedBugs && name == "late-backend") {
     broker->auth_chains = [make = broker->auth_chains](const broker::TopologyFn& topology) {
       broker::AuthChains chains = make(topology);

@@ -17,10 +17,10 @@ struct NodeConfig;
 namespace warren::server {
 
 // The values of `warrend --planted-bug`. The programs of the packages do not have this option.
-inline constexpr std::array<std::string_view, 8> kPlantedBugNames = {
-    "fenced-late",           "confirm-before-quorum", "lease-lost-on-attach",
-    "publish-applied-twice", "unfinished-unlimited",  "descriptor-leaked",
-    "slower-with-age",
+inline constexpr std::array<std::string_view, 9> kPlantedBugNames = {
+    "fenced-late",           "confirm-before-quorum",  "lease-lost-on-attach",
+    "publish-applied-twice", "unfinished-unlimited",   "descriptor-leaked",
+    "slower-with-age",       "request-without-ticket",
     "late-backend",  // Not a bug: adds the users of broker/access/late_backend.h.
 };
 
