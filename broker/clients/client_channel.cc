@@ -125,7 +125,6 @@ Refusal ClientChannel::CheckConsumer(const Topology& topology, const cluster::Qu
   if (const amqp::Value* timeout = arguments.Find("x-consumer-timeout")) {
     options->timeout = static_cast<uint64_t>(*timeout->AsInteger()) * queue::kMillisecond;
   }
-  options->read_ahead_max = platform_.config->read_ahead_max;
   const amqp::Value* const positions = arguments.Find(kPositionHeader);
   options->wants_positions = positions != nullptr && positions->AsBool().value_or(false);
   if (Refusal refusal = ReadLinkArguments(topology, arguments, options)) return refusal;
@@ -407,10 +406,7 @@ void ClientChannel::OnNoLeader(QueueHandle& handle) {
   std::exchange(fetched_, nullptr)(Leaderless(*handle.queue()));
 }
 
-void ClientChannel::CheckAt(base::MonotonicTime at) { client_.CheckChannelsAt(at); }
-
 std::optional<base::MonotonicTime> ClientChannel::CheckDeadlines(base::MonotonicTime now) {
-  subscriber_.ReturnOverdue();
   const std::optional<base::MonotonicTime> next = subscriber_.NextDeadline();
   if (!next || *next > now) return next;
   OnHeldTooLong();

@@ -155,7 +155,6 @@ class ClientChannel : public Publisher::Listener,
   // Subscriber::Listener, QueueGetter
   bool TakesMessages() const final { return client_.TakesMessages(); }
   base::MonotonicTime Now() const final { return platform_.now(); }
-  void CheckAt(base::MonotonicTime at) final;
   void OnStarted(const Consumer& consumer) final;
   void OnDelivered(const Consumer& consumer, amqp::DeliveryTag first,
                    std::span<const replication::DeliveredMessage> messages) final;

@@ -1,7 +1,7 @@
 warren_library(
   NAME consuming
-  SOURCES channel_prefetch.cc consumer.cc read_ahead.cc subscriber.cc unacked_deliveries.cc
-  DEPS warren::amqp warren::base warren::broker_ports warren::queue absl::btree absl::inlined_vector)
+  SOURCES channel_prefetch.cc consumer.cc subscriber.cc unacked_deliveries.cc
+  DEPS warren::amqp warren::base warren::broker_ports warren::queue absl::btree)
 
 warren_test(
   NAME consuming_tests

@@ -15,27 +15,6 @@ constexpr uint32_t kCreditFirst = 128;
 constexpr uint32_t kCreditMin = 2;
 constexpr uint32_t kCreditMax = 8192;
 
-// Larger messages are not read ahead: they take longer than a commit anyway.
-constexpr size_t kReadAheadBytesMax = 32 * 1024;
-
-uint32_t ReadAheadMax(const Consumer::Options& options, const cluster::Queue& queue) {
-  constexpr uint32_t kDeliveryLimitMin = 10;
-  constexpr queue::Span kTimeoutMin = 10 * queue::kSecond;
-  const queue::QueueConfig& config = queue.config;
-  if (options.no_ack || options.prefetch == 0 || options.prefetch > ReadAhead::kPrefetchMax)
-    return 0;
-  // Streams need no commit for credit. Links rely on the positions of their messages.
-  if (queue.traits().is_stream || options.link) return 0;
-  // The messages would overtake those with a higher priority, or wait for a retry if they return.
-  if (config.max_priority.value_or(0) > 0 || config.delayed_retry != queue::DelayedRetry::kDisabled)
-    return 0;
-  // If this node fails, they count as failed deliveries.
-  if (config.delivery_limit.value_or(kDeliveryLimitMin) < kDeliveryLimitMin) return 0;
-  // Their time on this node counts towards the consumer's timeout.
-  const queue::Span timeout = options.timeout.value_or(config.consumer_timeout.value_or(0));
-  return timeout > 0 && timeout < kTimeoutMin ? 0 : options.read_ahead_max;
-}
-
 }  // namespace
 
 Consumer::Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, Options options)
@@ -44,8 +23,7 @@ Consumer::Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, 
       holder_(std::make_shared<Holder>()),
       // For a single active consumer, the queue reports that later.
       active_(!handle->queue()->config.single_active_consumer),
-      window_(kCreditFirst),
-      read_ahead_(ReadAheadMax(options_, *handle->queue())) {
+      window_(kCreditFirst) {
   holder_->handle = std::move(handle);
 }
 
@@ -64,7 +42,6 @@ void Consumer::Start() {
 }
 
 void Consumer::Cancel() {
-  StopReadingAhead();
   is_cancelled_ = true;
   holder_->handle->Cancel(holder_->number);
 }
@@ -105,34 +82,9 @@ void Consumer::WithdrawCredit() {
 void Consumer::ReturnExcess(std::span<const replication::DeliveredMessage> messages) {
   WithdrawCredit();
   if (credit_ == Credit::kRequested) credit_ = Credit::kExceeded;
-  const queue::Verdict verdict =
-      subscriber_->limit() > 0 ? queue::Verdict::kUndelivered : read_ahead_.verdict();
   for (const replication::DeliveredMessage& message : messages) {
-    holder_->handle->Settle(holder_->number, verdict, {.first = message.key, .last = message.key});
-  }
-}
-
-size_t Consumer::RoomOfClient() const {
-  return options_.prefetch - std::min<uint64_t>(options_.prefetch, holder_->held);
-}
-
-void Consumer::Continue() {
-  read_ahead_.OnClientHasRoom(subscriber_->Now());
-  if (subscriber_->limit() > 0 || is_cancelled_) return StopReadingAhead();
-  SendToClient(read_ahead_.Take(RoomOfClient()));
-}
-
-void Consumer::StopReadingAhead() {
-  const bool was_active = read_ahead_.IsActive();
-  const std::vector<replication::DeliveredMessage> unsent = read_ahead_.Reset();
-  if (was_active) ReturnExcess(unsent);
-}
-
-void Consumer::SendToClient(std::span<const replication::DeliveredMessage> messages) {
-  if (messages.empty()) return;
-  subscriber_->OnDelivered(*this, messages);
-  if (read_ahead_.IsEnabled() && RoomOfClient() == 0 && !read_ahead_.WasClientFull()) {
-    read_ahead_.OnClientFull(subscriber_->Now());
+    holder_->handle->Settle(holder_->number, queue::Verdict::kUndelivered,
+                            {.first = message.key, .last = message.key});
   }
 }
 
@@ -159,24 +111,7 @@ void Consumer::OnDelivered(QueueHandle&, std::span<const replication::DeliveredM
   if (options_.selection != nullptr) next_offset_ = messages.back().key.value();
   received_bytes_ += bytes;
   AdaptWindow(bytes, messages.size());
-  read_ahead_.OnReceived(messages);
-  const bool is_large = bytes / messages.size() > kReadAheadBytesMax;
-  if (!read_ahead_.IsActive()) {
-    if (is_large) StopReadingAhead();
-    return SendToClient(messages);
-  }
-  const size_t direct = read_ahead_.size() > 0 ? 0 : std::min(messages.size(), RoomOfClient());
-  read_ahead_.Keep(messages.subspan(direct), subscriber_->Now());
-  if (const auto deadline = read_ahead_.deadline()) subscriber_->CheckAt(*deadline);
-  subscriber_->FlushLater();
-  SendToClient(messages.first(direct));
-  if (is_large) StopReadingAhead();
-}
-
-// Settling lost messages has no effect, so the client need not know.
-void Consumer::OnLost(QueueHandle&, queue::KeyRange) {
-  StopReadingAhead();
-  subscriber_->FlushLater();
+  subscriber_->OnDelivered(*this, messages);
 }
 
 void Consumer::OnDrained(QueueHandle&) {
@@ -188,7 +123,6 @@ void Consumer::OnDrained(QueueHandle&) {
 
 void Consumer::OnEnd(QueueHandle&, ConsumerEnd why) {
   if (std::exchange(ended_, true)) return;
-  StopReadingAhead();
   subscriber_->OnEnded(*this, why);
 }
 

@@ -10,7 +10,6 @@
 #include "absl/container/btree_map.h"
 
 #include "amqp/packed_table.h"
-#include "broker/consuming/read_ahead.h"
 #include "broker/consuming/unacked_deliveries.h"
 #include "broker/ports/queue_handle.h"
 #include "queue/command.h"
@@ -23,10 +22,10 @@ class Subscriber;
 // socket accepts data.
 //
 // The queue sends only as many messages as the consumer has credit for. Credit is granted in steps
-// of about kCreditBytes of messages, never beyond the prefetch limit (but see ReadAhead), and not
-// while the connection has much unsent data. So a client that does not read gets only a small part
-// of a backlog, even if its prefetch limit is large. If messages are much larger than the previous
-// ones, the queue stops after queue::kBytesPerGrantMax and continues with the next grant.
+// of about kCreditBytes of messages, never beyond the prefetch limit, and not while the connection
+// has much unsent data. So a client that does not read gets only a small part of a backlog, even if
+// its prefetch limit is large. If messages are much larger than the previous ones, the queue stops
+// after queue::kBytesPerGrantMax and continues with the next grant.
 //
 // If all consumers of the channel have a common limit, ChannelPrefetch grants the credit.
 //
@@ -39,7 +38,6 @@ class Consumer final : public QueueConsumer {
     bool exclusive = false;
     int32_t priority = 0;
     uint32_t prefetch = 0;
-    uint32_t read_ahead_max = 0;  // In messages; see ReadAhead.
     std::optional<queue::Span> timeout;
     bool wants_positions = false;  // See broker/messages/message_position.h.
     std::optional<queue::LinkClaim> link;
@@ -63,16 +61,6 @@ class Consumer final : public QueueConsumer {
     return outstanding_ > 0 && received_bytes_ >= queue::kBytesPerGrantMax / 2;
   }
   uint32_t outstanding() const { return outstanding_; }
-
-  // ---- Reading ahead
-
-  const ReadAhead& read_ahead() const { return read_ahead_; }
-  // Returns whether the client has made room since it reached its prefetch limit.
-  bool MayContinue() const { return read_ahead_.WasClientFull() && RoomOfClient() > 0; }
-  // Sends messages that were read ahead. Requires: MayContinue().
-  void Continue();
-  // Returns the messages that were read ahead to the queue, and those that are on their way.
-  void StopReadingAhead();
 
   // ---- For ChannelPrefetch
 
@@ -113,14 +101,12 @@ class Consumer final : public QueueConsumer {
   void OnAttached(QueueHandle& handle) override;
   void OnDelivered(QueueHandle& handle,
                    std::span<const replication::DeliveredMessage> messages) override;
-  void OnLost(QueueHandle& handle, queue::KeyRange keys) override;
+  void OnLost(QueueHandle&, queue::KeyRange) override {}  // Settling lost messages has no effect.
   void OnActive(QueueHandle&, bool active) override { active_ = active; }
   void OnDrained(QueueHandle& handle) override;
   void OnEnd(QueueHandle& handle, ConsumerEnd why) override;
 
  private:
-  size_t RoomOfClient() const;
-  void SendToClient(std::span<const replication::DeliveredMessage> messages);
   void AdaptWindow(size_t bytes, size_t messages);
 
   Subscriber* const subscriber_;
@@ -136,7 +122,6 @@ class Consumer final : public QueueConsumer {
   Credit credit_ = Credit::kStanding;
   bool queue_was_empty_ = false;
   std::optional<uint64_t> next_offset_;
-  ReadAhead read_ahead_;
 };
 
 // The consumers of a client by their tags.

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "absl/container/inlined_vector.h"
-
 namespace warren::broker {
 
 // ---- Consumers ----------------------------------------------------------------------------------
@@ -21,7 +19,6 @@ void Subscriber::Add(std::shared_ptr<QueueHandle> handle, Consumer::Options opti
 }
 
 void Subscriber::Revoke(Consumer& consumer) {
-  consumer.StopReadingAhead();
   consumer.handle()->Abandon(consumer.holder()->number);
   OnEnded(consumer, ConsumerEnd::kQueueGone);
 }
@@ -29,7 +26,6 @@ void Subscriber::Revoke(Consumer& consumer) {
 // The handle ignores the keys that the consumer does not hold.
 void Subscriber::Evict(Consumer& consumer) {
   SendSettlement();
-  consumer.StopReadingAhead();
   const Holder& holder = *consumer.holder();
   holder.handle->Abandon(holder.number);
   holder.handle->Settle(holder.number, queue::Verdict::kReturn,
@@ -65,7 +61,7 @@ bool Subscriber::Remove(const Consumer& consumer) {
 std::vector<ConsumerProgress> Subscriber::Progress() const {
   std::vector<ConsumerProgress> all;
   if (consumers_.empty()) return all;
-  const base::MonotonicTime now = Now();
+  const base::MonotonicTime now = listener_->Now();
   const auto oldest = unacked_.OldestDeliveries();
   for (const auto& [tag, consumer] : consumers_) {
     const Holder& holder = *consumer->holder();
@@ -85,45 +81,18 @@ std::vector<ConsumerProgress> Subscriber::Progress() const {
 // ---- Credit -------------------------------------------------------------------------------------
 
 void Subscriber::SetLimit(uint32_t messages) {
-  StopReadingAhead();
   prefetch_.SetLimit(messages);
   listener_->FlushLater();
 }
 
 void Subscriber::GrantCredit() {
-  if (!listener_->TakesMessages()) return;
-  // A delivery may close the channel, which removes the consumers from the map.
-  absl::InlinedVector<Consumer*, 4> waiting;
-  for (const auto& [tag, consumer] : consumers_) {
-    if (consumer->MayContinue()) waiting.push_back(consumer.get());
-  }
-  for (Consumer* const consumer : waiting) consumer->Continue();
-  prefetch_.GrantCredit();
-}
-
-void Subscriber::ReturnOverdue() {
-  for (const auto& [tag, consumer] : consumers_) {
-    const std::optional<base::MonotonicTime> deadline = consumer->read_ahead().deadline();
-    if (!deadline) continue;
-    if (*deadline <= Now()) {
-      consumer->StopReadingAhead();
-      FlushLater();  // It may need new credit.
-    } else {
-      CheckAt(*deadline);
-    }
-  }
-}
-
-void Subscriber::StopReadingAhead() {
-  for (const auto& [tag, consumer] : consumers_) consumer->StopReadingAhead();
+  if (listener_->TakesMessages()) prefetch_.GrantCredit();
 }
 
 uint32_t Subscriber::CreditFor(const Consumer& consumer, uint32_t wanted) const {
   if (consumer.options().no_ack) return wanted;
-  if (consumer.options().prefetch > 0) {
-    const ReadAhead& ahead = consumer.read_ahead();
-    const uint64_t limit = uint64_t{consumer.options().prefetch} + ahead.credit();
-    const uint64_t taken = consumer.holder()->held + consumer.outstanding() + ahead.size();
+  if (const uint32_t limit = consumer.options().prefetch; limit > 0) {
+    const uint64_t taken = consumer.holder()->held + consumer.outstanding();
     wanted =
         static_cast<uint32_t>(std::min<uint64_t>(wanted, limit - std::min<uint64_t>(limit, taken)));
   }
@@ -146,7 +115,7 @@ void Subscriber::OnDelivered(Consumer& consumer,
   (no_ack ? counters_->delivered_auto : counters_->delivered) += messages.size();
   Holder& holder = *consumer.holder();
   holder.delivered += messages.size();
-  const base::MonotonicTime now = no_ack ? base::MonotonicTime() : Now();
+  const base::MonotonicTime now = no_ack ? base::MonotonicTime() : listener_->Now();
   if (!no_ack) {
     if (holder.held == 0) holder.silent_since = now;
     holder.held += messages.size();
@@ -165,7 +134,7 @@ void Subscriber::OnDelivered(Consumer& consumer,
 
 void Subscriber::Hold(amqp::DeliveryTag tag, const std::shared_ptr<Holder>& holder,
                       queue::OrderKey key, std::optional<base::MonotonicTime> deadline) {
-  unacked_.Add(tag, holder, key, Now());
+  unacked_.Add(tag, holder, key, listener_->Now());
   if (deadline) deadlines_.emplace_hint(deadlines_.end(), tag.value(), *deadline);
 }
 
@@ -182,8 +151,6 @@ void Subscriber::Settle(const UnsettledRun& run, queue::Verdict verdict) {
   (verdict == queue::Verdict::kSettle ? counters_->acknowledged : counters_->rejected) +=
       run.keys.size();
   if (verdict == queue::Verdict::kSettle) run.holder->acknowledged += run.keys.size();
-  // Later messages must not overtake one that is delivered again.
-  if (verdict == queue::Verdict::kReturn || verdict == queue::Verdict::kFail) StopReadingAhead();
   NoLongerHeld(run);
   if (settled_.holder == run.holder && settled_as_ == verdict &&
       settled_.keys.last + 1 == run.keys.first) {
@@ -213,7 +180,7 @@ void Subscriber::NoLongerHeld(const UnsettledRun& run) {
 void Subscriber::SendSettlement() {
   if (settled_.holder == nullptr) return;
   const std::shared_ptr<Holder> holder = std::exchange(settled_.holder, nullptr);
-  const base::MonotonicTime now = Now();
+  const base::MonotonicTime now = listener_->Now();
   holder->longest_silence = std::max(holder->longest_silence, now - holder->silent_since);
   holder->silent_since = now;
   if (settled_as_ == queue::Verdict::kSettle) holder->acknowledged_at = now;
@@ -222,7 +189,6 @@ void Subscriber::SendSettlement() {
 }
 
 void Subscriber::Recover() {
-  StopReadingAhead();
   SendSettlement();
   unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [this](const UnsettledRun& run) {
     run.holder->handle->Settle(run.holder->number, queue::Verdict::kReturn, run.keys);
@@ -233,7 +199,6 @@ void Subscriber::Recover() {
 
 void Subscriber::Stop() {
   SendSettlement();
-  StopReadingAhead();
   for (auto& [tag, consumer] : consumers_) {
     consumer->handle()->Abandon(consumer->holder()->number);
   }

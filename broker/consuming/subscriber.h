@@ -48,8 +48,6 @@ class Subscriber {
     // turn.
     virtual void FlushLater() = 0;
     virtual base::MonotonicTime Now() const = 0;
-    // The client must call ReturnOverdue() at this time.
-    virtual void CheckAt(base::MonotonicTime at) = 0;
   };
 
   // Both pointers must outlive it.
@@ -74,8 +72,6 @@ class Subscriber {
   uint32_t limit() const { return prefetch_.limit(); }
   void SetLimit(uint32_t messages);
   void GrantCredit();
-  // Returns messages that were read ahead and have waited too long.
-  void ReturnOverdue();
   void ForgetEnded() { ended_.clear(); }
 
   // ---- Messages
@@ -115,14 +111,11 @@ class Subscriber {
   void OnDelivered(Consumer& consumer, std::span<const replication::DeliveredMessage> messages);
   void OnEnded(Consumer& consumer, ConsumerEnd why);
   void FlushLater() { listener_->FlushLater(); }
-  base::MonotonicTime Now() const { return listener_->Now(); }
-  void CheckAt(base::MonotonicTime at) { listener_->CheckAt(at); }
   // Returns how many of `wanted` further messages the prefetch limits permit for the consumer.
   uint32_t CreditFor(const Consumer& consumer, uint32_t wanted) const;
 
  private:
   bool Remove(const Consumer& consumer);  // Returns false if it was removed before.
-  void StopReadingAhead();
   void NoLongerHeld(const UnsettledRun& run);
   void DropDeadlines(const UnsettledRun& run);
 

@@ -51,7 +51,6 @@ struct ClientConfig {
   uint32_t first_frame_bytes_max = 8192;  // Limit before the client has accepted frame_bytes_max.
   uint16_t channels_max = 2047;           // Offered to clients. >= 1
   std::optional<uint32_t> consumers_per_channel_max;
-  uint32_t read_ahead_max = 32;  // For each consumer; see broker/consuming/read_ahead.h.
   uint64_t message_bytes_max = 16'777'216;
   UnfinishedLimits unfinished;  // For incomplete messages.
   // Per channel: size of the messages that were published and not committed.

@@ -159,9 +159,10 @@ TEST(ConfigAssembleTest, PathPrefixesBeginWithASlashAndDoNotEndWithOne) {
 TEST(ConfigAssembleTest, KeysWithoutEffectAreWarnings) {
   const Assembled assembled =
       Of("num_acceptors.tcp = 10\ncluster_formation.aws.region = c\n"
-         "log.syslog.ip = 10.0.0.1\nmanagement.tcp.compress = false\n");
+         "log.syslog.ip = 10.0.0.1\nmanagement.tcp.compress = false\n"
+         "warren.consumer_read_ahead = 32\n");
   EXPECT_THAT(Texts(assembled.remarks.faults), IsEmpty());
-  EXPECT_THAT(assembled.remarks.warnings, SizeIs(4));
+  EXPECT_THAT(assembled.remarks.warnings, SizeIs(5));
   EXPECT_THAT(assembled.remarks.warnings[0].ToText(), HasSubstr("has no effect here"));
 }
 

@@ -64,7 +64,6 @@ struct ProtocolSettings {
   uint32_t initial_frame_bytes_max = 8192;
   uint16_t channels_per_connection_max = 2047;
   std::optional<uint32_t> consumers_per_channel_max;
-  uint32_t read_ahead_max = 32;
   uint64_t message_bytes_max = 16'777'216;
   std::string product;  // For the server properties. Empty: RabbitMQ's values.
   std::string version;

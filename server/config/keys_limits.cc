@@ -52,12 +52,6 @@ void AddLimitKeys(Keys* keys) {
       LimitKey({"consumer_max_per_channel", kProtocol,
                 "Maximum number of consumers per channel. Further consumers are refused with 530."},
                place(&ProtocolSettings::consumers_per_channel_max), {.min = 1}));
-  keys->push_back(
-      NumberKey({"warren.consumer_read_ahead", kProtocol,
-                 "Maximum number of messages that a node fetches in advance for a consumer that "
-                 "has a prefetch limit of up to 4 and acknowledges within 5 ms. They return to "
-                 "their queue after 100 ms. 0 disables it."},
-                place(&ProtocolSettings::read_ahead_max), {.min = 0, .max = 256}));
   keys->push_back(SizeKey(
       {"max_message_size", kProtocol,
        "Maximum size of a message body. Larger messages are refused with 406. A message must fit "

@@ -1,4 +1,4 @@
-// Keys of RabbitMQ that have no effect in Warren, with the reasons.
+// Keys of RabbitMQ, and of earlier versions of Warren, that have no effect, with the reasons.
 #include "server/config/key.h"
 
 namespace warren::server {
@@ -219,6 +219,7 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"tracing.dir", "trace files are in the directory traces of the data directory", {}},
       {"tracing.username", "a trace has the permissions of the user who starts it", {}},
       {"tracing.password", "a trace has the permissions of the user who starts it", {}},
+      {"warren.consumer_read_ahead", "nodes no longer read ahead; raise the prefetch count", {}},
       {"aws.**", kPlugin, {}},
       {"trust_store.**", kPlugin, {"none"}},
       {"mqtt.**", kPlugin, {}},

@@ -74,8 +74,9 @@ reloads them within 10 s after a certificate or a file in `$(<FILE)` was replace
 constexpr char kBeforeIgnored[] = R"(
 ## Keys without effect
 
-These keys of RabbitMQ have no effect in Warren. They are accepted with a warning, so that existing files work
-unchanged. Where a value is listed, every other value is an error, because ignoring it would be unsafe or misleading.
+These keys of RabbitMQ, and of earlier versions of Warren, have no effect. They are accepted with a warning, so that
+existing files work unchanged. Where a value is listed, every other value is an error, because ignoring it would be
+unsafe or misleading.
 
 | key | reason | accepted value |
 |---|---|---|

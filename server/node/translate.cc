@@ -172,7 +172,6 @@ void SetLimits(const Config& config, broker::BrokerConfig* to) {
   to->clients.first_frame_bytes_max = config.protocol.initial_frame_bytes_max;
   to->clients.channels_max = config.protocol.channels_per_connection_max;
   to->clients.consumers_per_channel_max = config.protocol.consumers_per_channel_max;
-  to->clients.read_ahead_max = config.protocol.read_ahead_max;
   to->clients.super_stream_partitions_max = config.stream.partitions_max;
   to->clients.message_bytes_max = config.protocol.message_bytes_max;
   to->handles.session.batch_interval = config.storage.batch_interval;
