@@ -98,6 +98,29 @@ TEST_F(BrokerTest, MessageIsDeliveredOnAnotherShardAndSurvivesARestart) {
   EXPECT_TRUE(Await([&] { return broker_->Collect().of_queues.ready == 0; }));
 }
 
+// The queue "in" has two messages. Acknowledgements wait for ever, unless something sends them.
+class WaitingAcknowledgementTest : public BrokerTest {
+ protected:
+  void SetUp() override {
+    config_.handles.session.settle_delay = absl::Hours(1);
+    config_.handles.idle_max = absl::Hours(1);
+    Start();
+    client_ = &Connect();
+    Declare(*client_, "in", {{"x-queue-type", "quorum"}, {"x-consumer-timeout", 1'000'000'000}});
+    for (int i = 0; i < 2; ++i) client_->Publish("", "in", "m");
+    ASSERT_TRUE(Await([&] { return Sums().ready == 2; }));
+  }
+  QueueSums Sums() { return broker_->Collect().of_queues; }
+
+  NodeClient* client_ = nullptr;
+};
+
+TEST_F(WaitingAcknowledgementTest, GetWithoutAcknowledgementRemovesTheMessageBeforeItsAnswer) {
+  client_->Call<amqp::BasicGetOk>(amqp::BasicGet{.queue = "in", .no_ack = true});
+  EXPECT_EQ(Sums().ready, 1u);
+  EXPECT_EQ(Sums().unacknowledged, 0u);
+}
+
 TEST_F(BrokerTest, UnknownUsersAreRefused) {
   Start();
   NodeClient stranger(broker_.get(), {.password = "wrong"});

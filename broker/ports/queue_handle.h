@@ -129,7 +129,9 @@ class QueueHandle {
   // now, and withdraws the rest. OnDrained() follows.
   virtual void Drain(replication::ConsumerNumber consumer, uint32_t credit) = 0;
 
-  // Requests one message. Unless `auto_settle` is set, settle it with consumer number 0.
+  // Requests one message. Unless `auto_settle` is set, settle it with consumer number 0. With
+  // `auto_settle`, the getter receives the message only after the queue has removed it. If the
+  // queue fails during the removal, the request fails, and the message may be lost.
   virtual void Get(QueueGetter* getter, bool auto_settle) = 0;
   // Call before the getter is destroyed. Messages that arrive later return to the queue.
   virtual void Forget(QueueGetter* getter) = 0;

@@ -1,6 +1,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/synchronization/notification.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -97,6 +98,42 @@ TEST_F(LostQueueTest, UnexecutedSettlementsAreReported) {
   On([&](Shard&) {
     EXPECT_THAT(results, ElementsAre(CaughtUp::kExecuted, CaughtUp::kLost));
     EXPECT_FALSE(settle(a_.keys[1]));  // The consumer and its messages are gone.
+    handle.reset();
+  });
+}
+
+// Stops its shard when it gets an answer, until the test lets it continue.
+class PausingGetter final : public QueueGetter {
+ public:
+  void OnGot(QueueHandle&, const replication::DeliveredMessage*, uint64_t, bool) override {
+    paused.Notify();
+    resumed.WaitForNotification();
+  }
+  void OnNoLeader(QueueHandle&) override {}
+
+  absl::Notification paused;
+  absl::Notification resumed;
+};
+
+// The queue would deliver the message a second time when its node returns.
+TEST_F(LostQueueTest, GetWithAutoSettleFailsIfTheQueueHasNotRemovedTheMessage) {
+  BeginWithTimeout(absl::ZeroDuration());
+  std::shared_ptr<QueueHandle> handle;
+  PausingGetter first;
+  On([&](Shard&) {
+    handle = handles_->Open(queue_);
+    Publish(*handle, a_, 1, "first");
+    Publish(*handle, a_, 2, "second");
+    handle->Get(&first, /*auto_settle=*/false);
+    handle->Get(&b_, /*auto_settle=*/true);
+  });
+  ASSERT_TRUE(TestCluster::Await([&] { return first.paused.HasBeenNotified(); }));
+  cluster_.Stop(2);
+  first.resumed.Notify();
+  EXPECT_TRUE(AwaitWithTicks([&] { return b_.gots == 1; }));
+  On([&](Shard&) {
+    EXPECT_THAT(b_.bodies, IsEmpty());
+    EXPECT_TRUE(b_.got_gone);
     handle.reset();
   });
 }

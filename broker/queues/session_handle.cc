@@ -352,8 +352,8 @@ void SessionHandle::OnCaughtUp(bool carried_out) {
 
 // ---- Get --------------------------------------------------------------------------------------
 
-// The handle settles the message when it arrives, also with `auto_settle`. Otherwise the queue
-// would lose the message if the getter no longer waits for it.
+// With `auto_settle`, the handle settles the message when it arrives, and answers after that. If
+// the queue removed it at once, a request that was refused long ago would still lose a message.
 void SessionHandle::Get(QueueGetter* getter, bool auto_settle) {
   if (!HasSession()) return NotifyLater(NotGot{.user = getter, .leaderless = leaderless_});
   const replication::GetId id = session_->Get(/*auto_settle=*/false);
@@ -372,29 +372,53 @@ void SessionHandle::Forget(QueueGetter* getter) {
 }
 
 // An empty answer can overtake an earlier message that must first be read from the disk.
-void SessionHandle::OnGet(const replication::GetOutcome& outcome) {
+SessionHandle::PendingGet SessionHandle::TakeGet(replication::GetId id) {
   PendingGet get;
   for (PendingGet& each : gets_) {
-    if (each.id == outcome.id) get = std::exchange(each, PendingGet());
+    if (each.id == id) get = std::exchange(each, PendingGet());
   }
   while (!gets_.empty() && gets_.front().id == replication::GetId()) gets_.PopFront();
+  return get;
+}
+
+void SessionHandle::OnGet(const replication::GetOutcome& outcome) {
+  bool must_remove = false;
+  for (const PendingGet& get : gets_) {
+    if (get.id == outcome.id) must_remove = get.user != nullptr && get.auto_settle;
+  }
+  if (!must_remove || outcome.kind != replication::GetOutcome::Kind::kFound) {
+    return AnswerGet(TakeGet(outcome.id), outcome);
+  }
+  const queue::OrderKey key = outcome.message.key;
+  session_->Settle(ConsumerNumber(), queue::Verdict::kSettle, {.first = key, .last = key});
+  CatchUp([this, outcome](CaughtUp result) { OnRemoved(outcome, result); });
+}
+
+// The queue takes the message of a Get back only when it ends the session. While the session lasts,
+// kLost is about the settlements of consumers.
+void SessionHandle::OnRemoved(const replication::GetOutcome& outcome, CaughtUp result) {
+  const PendingGet get = TakeGet(outcome.id);
+  if (get.user == nullptr) return;
+  if (result == CaughtUp::kLeaderless) return get.user->OnNoLeader(*this);
+  if (result == CaughtUp::kLost && HasLostSession()) {
+    return get.user->OnGot(*this, nullptr, 0, /*gone=*/true);
+  }
+  AnswerGet(get, outcome);
+}
+
+void SessionHandle::AnswerGet(const PendingGet& get, const replication::GetOutcome& outcome) {
   const bool found = outcome.kind == replication::GetOutcome::Kind::kFound;
   if (get.user == nullptr) {
     if (found) GiveBack(ConsumerNumber(), std::span(&outcome.message, 1));
     return;
   }
   if (!found) {
-    const bool ends = outcome.kind == replication::GetOutcome::Kind::kUnknown &&
-                      (session_ == nullptr || given_up_ || session_->IsEnded());
+    const bool ends = outcome.kind == replication::GetOutcome::Kind::kUnknown && HasLostSession();
     ++traffic_->get_empty;
     return get.user->OnGot(*this, nullptr, 0, gone_ || ends);
   }
   ++(get.auto_settle ? traffic_->got_auto : traffic_->got);
   traffic_->looping += outcome.message.acquired >= QueueTraffic::kManyDeliveries;
-  const queue::OrderKey key = outcome.message.key;
-  if (get.auto_settle) {
-    session_->Settle(ConsumerNumber(), queue::Verdict::kSettle, {.first = key, .last = key});
-  }
   get.user->OnGot(*this, &outcome.message, outcome.ready_left, /*gone=*/false);
 }
 

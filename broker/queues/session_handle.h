@@ -121,6 +121,10 @@ class SessionHandle final : public ShardHandle, private replication::SessionList
   bool IsLeaderless() const;
   void NotifyLater(PendingEvent what);
   void NotifyNow();
+  bool HasLostSession() const { return session_ == nullptr || given_up_ || session_->IsEnded(); }
+  PendingGet TakeGet(replication::GetId id);  // The result has no user if there is no such request.
+  void AnswerGet(const PendingGet& get, const replication::GetOutcome& outcome);
+  void OnRemoved(const replication::GetOutcome& outcome, CaughtUp result);
   void GiveBack(replication::ConsumerNumber consumer,
                 std::span<const replication::DeliveredMessage> messages);
   void EndConsumer(replication::ConsumerNumber number, ConsumerEnd why);
