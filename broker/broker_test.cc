@@ -121,6 +121,33 @@ TEST_F(WaitingAcknowledgementTest, GetWithoutAcknowledgementRemovesTheMessageBef
   EXPECT_EQ(Sums().unacknowledged, 0u);
 }
 
+TEST_F(WaitingAcknowledgementTest, PublishSendsThoseOfItsOwnChannel) {
+  Declare(*client_, "out");
+  client_->Call<amqp::BasicGetOk>(amqp::BasicGet{.queue = "in"});
+  client_->TakeContent();
+  client_->Send(1, amqp::BasicAck{.delivery_tag = 1});
+  client_->Publish("", "out", "result");
+  EXPECT_TRUE(Await([&] { return Sums().unacknowledged == 0; }));
+}
+
+TEST_F(WaitingAcknowledgementTest, PublishSendsThoseOfAllChannelsAndQueues) {
+  Declare(*client_, "other", {{"x-queue-type", "quorum"}, {"x-consumer-timeout", 1'000'000'000}});
+  client_->Publish("", "other", "m");
+  uint16_t channel = 1;
+  for (const char* const queue : {"in", "other"}) {
+    client_->Send(++channel, amqp::ChannelOpen{});
+    client_->Expect<amqp::ChannelOpenOk>();
+    client_->Send(channel, amqp::BasicGet{.queue = queue});
+    client_->Expect<amqp::BasicGetOk>();
+    client_->TakeContent();
+    client_->Send(channel, amqp::BasicAck{.delivery_tag = 1});
+  }
+  client_->Call<amqp::BasicQosOk>(amqp::BasicQos{});
+  ASSERT_EQ(Sums().unacknowledged, 2u);
+  client_->Publish("", "nowhere", "result");
+  EXPECT_TRUE(Await([&] { return Sums().unacknowledged == 0; }));
+}
+
 TEST_F(BrokerTest, UnknownUsersAreRefused) {
   Start();
   NodeClient stranger(broker_.get(), {.password = "wrong"});

@@ -438,6 +438,13 @@ queue::Verdict ClientChannel::NackVerdict() const {
                                                        : queue::Verdict::kReturn;
 }
 
+// A client often publishes the result of the messages that it has just acknowledged. If that result
+// survives a crash, these messages should not be delivered again.
+void ClientChannel::BeforePublishing() {
+  subscriber_.SendSettlement();
+  client_.SendAcknowledgements();
+}
+
 void ClientChannel::Recover() {
   subscriber_.Recover();
   acknowledge_time_.Forget();

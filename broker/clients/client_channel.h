@@ -80,7 +80,8 @@ class ClientChannel : public Publisher::Listener,
   void Recover();  // Requeues all unacknowledged messages.
   void SetChannelPrefetch(uint32_t messages) { subscriber_.SetLimit(messages); }
   uint32_t channel_prefetch() const { return subscriber_.limit(); }
-  // Settlements are collected. Call this before a request that must not overtake them.
+  // Settlements are collected. Call this before a request that must not overtake them, and
+  // before any request of another channel.
   void SendSettlement() { subscriber_.SendSettlement(); }
   void FlushConsumers();  // Call at the end of a turn in which FlushLater() was called.
   void FlushLater() override = 0;
@@ -152,7 +153,9 @@ class ClientChannel : public Publisher::Listener,
   bool IsTraced();
   void Trace(const cluster::Queue& queue, const replication::DeliveredMessage& message) const;
 
-  // Subscriber::Listener, QueueGetter
+  // Publisher::Listener, Subscriber::Listener, QueueGetter
+  void BeforePublishing() final;
+  void OnAcknowledged(const cluster::Queue& queue) final { client_.NoteAcknowledged(queue.group); }
   bool TakesMessages() const final { return client_.TakesMessages(); }
   base::MonotonicTime Now() const final { return platform_.now(); }
   void OnStarted(const Consumer& consumer) final;

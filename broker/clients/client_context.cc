@@ -293,6 +293,18 @@ void ClientContext::RemoveChannels() {
   while (!channels_.empty()) RemoveChannel(channels_.begin()->first);
 }
 
+void ClientContext::NoteAcknowledged(cluster::GroupId queue) {
+  constexpr size_t kQueuesMax = 1024;  // For a client that never publishes.
+  if (acknowledged_.size() >= kQueuesMax) SendAcknowledgements();
+  const auto at = std::lower_bound(acknowledged_.begin(), acknowledged_.end(), queue);
+  if (at == acknowledged_.end() || *at != queue) acknowledged_.insert(at, queue);
+}
+
+void ClientContext::SendAcknowledgements() {
+  for (const cluster::GroupId queue : acknowledged_) platform_.handles->SendSettlements(queue);
+  acknowledged_.clear();
+}
+
 cluster::ExclusiveOwner ClientContext::owner() const {
   return {.node = platform_.node, .incarnation = platform_.incarnation, .connection = id_};
 }

@@ -76,6 +76,10 @@ class ClientContext : public Client {
   void NotePublisher() {
     if (!alarm_.empty()) Block();
   }
+  // Acknowledgements of this client may wait in the handle of this queue.
+  void NoteAcknowledged(cluster::GroupId queue);
+  // Sends the waiting acknowledgements of all channels. Does not wait for their execution.
+  void SendAcknowledgements();
   void CheckChannelsAt(base::MonotonicTime at);  // Calls ClientChannel::CheckDeadlines() then.
   void ContinueLeaving();                        // A channel has deleted its temporary queues.
   virtual bool TakesMessages() const = 0;  // False while the client does not read its messages.
@@ -164,6 +168,7 @@ class ClientContext : public Client {
   std::optional<base::MonotonicTime> check_permissions_at_;
   std::optional<base::MonotonicTime> check_channels_at_;
   Channels channels_;
+  std::vector<cluster::GroupId> acknowledged_;  // Since SendAcknowledgements(). Sorted.
   std::string alarm_;
   uint64_t route_steps_ = 0;  // Since EndTurn().
   bool is_logging_in_ = false;

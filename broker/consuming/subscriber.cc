@@ -183,7 +183,10 @@ void Subscriber::SendSettlement() {
   const base::MonotonicTime now = listener_->Now();
   holder->longest_silence = std::max(holder->longest_silence, now - holder->silent_since);
   holder->silent_since = now;
-  if (settled_as_ == queue::Verdict::kSettle) holder->acknowledged_at = now;
+  if (settled_as_ == queue::Verdict::kSettle) {
+    holder->acknowledged_at = now;
+    listener_->OnAcknowledged(*holder->handle->queue());
+  }
   const bool held_all = holder->handle->Settle(holder->number, settled_as_, settled_.keys);
   if (!held_all) listener_->OnSettledTooLate(*holder->handle->queue());
 }

@@ -42,6 +42,8 @@ class Subscriber {
                              std::span<const replication::DeliveredMessage> messages) = 0;
     // The consumer has been removed. The reference is valid until ForgetEnded().
     virtual void OnEnded(const Consumer& consumer, ConsumerEnd why) = 0;
+    // The handle of this queue has received acknowledgements, which may wait there.
+    virtual void OnAcknowledged(const cluster::Queue& /*queue*/) {}
     // A queue did not execute a settlement, because it had already taken the messages back.
     virtual void OnSettledTooLate(const cluster::Queue& queue) = 0;
     // The client must call ForgetEnded(), SendSettlement() and GrantCredit() at the end of this

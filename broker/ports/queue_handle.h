@@ -161,6 +161,8 @@ class QueueHandles {
   // earlier commands, that is immediately.
   using CaughtUpFn = absl::AnyInvocable<void(CaughtUp result)>;
   virtual void CatchUp(cluster::GroupId group, CaughtUpFn then) = 0;
+  // Acknowledgements may wait for further commands. Sends those for this queue in this turn.
+  virtual void SendSettlements(cluster::GroupId /*group*/) {}
 };
 
 }  // namespace warren::broker

@@ -94,6 +94,7 @@ Publisher::~Publisher() {
 }
 
 Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMessage>* kept) {
+  listener_->BeforePublishing();
   const std::shared_ptr<const Topology>& topology = sender_.platform->topology();
   Checked checked(message);
   Refusal refusal = Check(*topology, &checked);

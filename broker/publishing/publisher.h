@@ -52,6 +52,8 @@ class Publisher final : public QueuePublisher {
   class Listener {
    public:
     virtual ~Listener() = default;
+    // Precedes each message and each commit.
+    virtual void BeforePublishing() {}
     // A mandatory message has reached no queue. Called before its confirm.
     virtual void OnReturned(const MessageHead& /*head*/, const base::Bytes& /*body*/) {}
     // Precedes the nack of the messages with these numbers. `reason` is kNone if the queue is

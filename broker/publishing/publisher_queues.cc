@@ -92,6 +92,7 @@ void Publisher::Stop() {
 
 void Publisher::Commit(std::vector<OutgoingMessage> messages,
                        base::Callback<void(bool is_stored)> done) {
+  listener_->BeforePublishing();
   commit_ = std::make_unique<PendingCommit>(
       PendingCommit{.messages = std::move(messages), .done = std::move(done)});
   SendCommitted();

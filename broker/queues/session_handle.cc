@@ -263,6 +263,10 @@ bool SessionHandle::Settle(ConsumerNumber consumer, queue::Verdict verdict, queu
   return session_ != nullptr && session_->Settle(consumer, verdict, keys);
 }
 
+void SessionHandle::SendSettlements() {
+  if (session_ != nullptr) session_->SendSettlements();
+}
+
 void SessionHandle::GiveBack(ConsumerNumber consumer, std::span<const DeliveredMessage> messages) {
   for (size_t at = 0; at < messages.size();) {
     size_t end = at + 1;

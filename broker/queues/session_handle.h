@@ -65,6 +65,7 @@ class SessionHandle final : public ShardHandle, private replication::SessionList
   void SetQueue(std::shared_ptr<const cluster::Queue> queue) override;
   void OnDeleted() override { is_deleted_ = true; }
   void CatchUp(QueueHandles::CaughtUpFn then) override;
+  void SendSettlements() override;
   bool IsQuiet() const override;
   void Close() override;
   bool CanDestroy() const override { return session_ == nullptr && pending_events_.empty(); }

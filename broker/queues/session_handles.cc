@@ -49,6 +49,11 @@ void SessionHandles::CatchUp(cluster::GroupId group, CaughtUpFn then) {
   found->second.handle->CatchUp(std::move(then));
 }
 
+void SessionHandles::SendSettlements(cluster::GroupId group) {
+  const auto found = handles_.find(group);
+  if (found != handles_.end()) found->second.handle->SendSettlements();
+}
+
 void SessionHandles::OnMoved(const std::shared_ptr<const cluster::Queue>& queue) {
   const auto found = handles_.find(queue->group);
   if (found != handles_.end()) found->second.handle->SetQueue(queue);

@@ -54,6 +54,7 @@ class SessionHandles final : public QueueHandles {
 
   std::shared_ptr<QueueHandle> Open(const std::shared_ptr<const cluster::Queue>& queue) override;
   void CatchUp(cluster::GroupId group, CaughtUpFn then) override;
+  void SendSettlements(cluster::GroupId group) override;
 
   // Call with the new record when the queue's members or its configuration have changed. The handle
   // needs the members to find the leader.

@@ -32,6 +32,7 @@ class ShardHandle : public QueueHandle {
   // Call when the queue's record was deleted. A queue without a leader cannot report that.
   virtual void OnDeleted() = 0;
   virtual void CatchUp(QueueHandles::CaughtUpFn then) = 0;  // See QueueHandles.
+  virtual void SendSettlements() {}                         // See QueueHandles.
   // Returns whether nothing is pending, so the handle can be closed without losing or reordering
   // messages.
   virtual bool IsQuiet() const = 0;

@@ -276,6 +276,8 @@ void Session::Impl::Close() {
 
 void Session::Impl::Flush() {
   if (state_ == State::kEnded) return;
+  // Before the batch, so that its confirms imply that the queue has executed the settlements.
+  if (std::exchange(must_send_settles_, false)) SealSettles();
   const bool is_full = batch_bytes_ >= config_.batch_bytes_max;
   if ((commands_.open_publishes() == 0 && !BatchWaits()) || is_full) SealBatch();
   if (!settles_.empty() && commands_.open_settles() == 0 && AreSettlesDue()) SealSettles();
@@ -405,6 +407,10 @@ bool Session::Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::Key
   Touch();
   return impl_->Settle(
       {.consumer = consumer, .verdict = verdict, .keys = keys, .not_before = not_before});
+}
+void Session::SendSettlements() {
+  Touch();
+  impl_->SendSettlements();
 }
 void Session::CatchUp() {
   Touch();

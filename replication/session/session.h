@@ -193,6 +193,8 @@ class Session {
   // Returns false if some of the messages are no longer held; they are ignored.
   bool Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys,
               queue::Time not_before = {});
+  // The next Flush() sends all settlements, without waiting for settle_delay or for earlier ones.
+  void SendSettlements();
   // Calls OnCaughtUp() when all earlier commands have been executed.
   void CatchUp();
   // Executes and answers all earlier commands, then ends the session: OnEnded(OK). Consumers

@@ -44,6 +44,7 @@ class Session::Impl {
   void GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain);
   GetId Get(bool auto_settle);
   bool Settle(const queue::Settlement& wanted);
+  void SendSettlements() { must_send_settles_ = true; }
   void CatchUp();
   void Close();
   void GiveUp();
@@ -162,6 +163,7 @@ class Session::Impl {
   std::vector<queue::Settlement> settles_;
   // When to send settles_. Not set if there are none, or if they are urgent.
   std::optional<base::MonotonicTime> settle_by_;
+  bool must_send_settles_ = false;  // In the next Flush().
   struct PendingCatchUp {
     SessionNumber last;             // The last command before the call of CatchUp().
     uint64_t lost_settlements = 0;  // SessionConsumers::lost_settlements() at that call.

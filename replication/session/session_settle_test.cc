@@ -125,6 +125,17 @@ TEST_F(SessionSettleTest, NextSettlementHasNoDeadlineWhileOneIsPending) {
   EXPECT_EQ(host_.sent.size(), 2u);
 }
 
+TEST_F(SessionSettleTest, RequestedSettlementsWaitNeitherForTheDelayNorForEarlierOnes) {
+  Open(ConfigWithLongTimeouts());
+  AttachWithConsumer(0);
+  for (const uint64_t key : {5U, 6U}) {
+    session_->Settle(kConsumer, queue::Verdict::kSettle, {OrderKey(key), OrderKey(key)});
+    session_->SendSettlements();
+    session_->Flush();
+  }
+  EXPECT_EQ(host_.sent.size(), 2u);
+}
+
 TEST_F(SessionSettleTest, SettlementOfAConsumerWithAShortTimeoutIsSentImmediately) {
   Open(ConfigWithLongTimeouts());
   AttachWithConsumer(0, /*timeout=*/100 * queue::kMillisecond);
