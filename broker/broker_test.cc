@@ -1,12 +1,15 @@
 #include "broker/broker.h"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
+#include "broker/access/principal.h"
+#include "broker/local_client.h"
 #include "broker/ports/link_extensions.h"
 #include "protocols/amqp091/testing/node_client.h"
 #include "replication/log/disk/testing/temp_dir.h"
@@ -146,6 +149,18 @@ TEST_F(WaitingAcknowledgementTest, PublishSendsThoseOfAllChannelsAndQueues) {
   ASSERT_EQ(Sums().unacknowledged, 2u);
   client_->Publish("", "nowhere", "result");
   EXPECT_TRUE(Await([&] { return Sums().unacknowledged == 0; }));
+}
+
+TEST_F(WaitingAcknowledgementTest, LocalClientClosesAfterTheQueueHasRemovedItsMessages) {
+  LocalClient local(broker_.get(), Peer(), NodePrincipal(), "/");
+  std::optional<LocalClient::Received> message;
+  ASSERT_FALSE(local.Get("in", &message).has_value());
+  ASSERT_TRUE(message.has_value());
+  local.Acknowledge(message->delivery_tag);
+  ASSERT_TRUE(local.Get("missing", &message).has_value());  // A refusal changes nothing.
+  local.Close();
+  EXPECT_EQ(Sums().unacknowledged, 0u);
+  EXPECT_EQ(Sums().ready, 1u);
 }
 
 TEST_F(BrokerTest, UnknownUsersAreRefused) {

@@ -4,6 +4,7 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 
@@ -40,6 +41,17 @@ amqp::ReplyError Unreadable(const absl::Status& status) {
   return amqp::Refuse(amqp::ReplyCode::kInternalError, std::string(status.message()));
 }
 
+// Calls `then` when these queues have executed all earlier commands of the shard, or have failed.
+void CatchUp(QueueHandles* handles, std::set<cluster::GroupId> queues,
+             base::Callback<void()> then) {
+  if (queues.empty()) return then();
+  const cluster::GroupId first = queues.extract(queues.begin()).value();
+  handles->CatchUp(first,
+                   [handles, rest = std::move(queues), then = std::move(then)](CaughtUp) mutable {
+                     CatchUp(handles, std::move(rest), std::move(then));
+                   });
+}
+
 }  // namespace
 
 struct LocalClient::Shared {
@@ -56,6 +68,7 @@ struct LocalClient::Shared {
 
   std::unique_ptr<Connection> connection;  // For the shard only, like `channel`.
   Channel* channel = nullptr;              // Null unless it takes requests.
+  std::set<cluster::GroupId> sources;      // Of the messages from Get(). For the shard only.
   std::atomic<size_t> unread_bytes = 0;
 
   std::mutex mutex;
@@ -63,6 +76,7 @@ struct LocalClient::Shared {
   Refusal refusal;  // The first one.
   uint64_t answers = 0;
   bool is_routed = true;
+  bool is_caught_up = false;  // After the end of the connection, with `sources`.
   std::deque<std::pair<Received, size_t>> received;  // With their sizes.
 };
 
@@ -274,13 +288,14 @@ Refusal LocalClient::AwaitConfirms(bool* routed) {
 
 Refusal LocalClient::Get(std::string queue, std::optional<Received>* message) {
   const auto got = std::make_shared<std::optional<Received>>();
-  Run([queue = std::move(queue), got](Channel& channel, DoneFn done) {
+  Run([queue = std::move(queue), got, shared = shared_.get()](Channel& channel, DoneFn done) {
     channel.Get(queue, /*no_ack=*/false,
-                [got, done = std::move(done)](DirectoryResult<Fetched> result) mutable {
+                [got, shared, done = std::move(done)](DirectoryResult<Fetched> result) mutable {
                   if (const auto* const error = std::get_if<amqp::ReplyError>(&result))
                     return done(*error);
                   const Fetched& fetched = std::get<Fetched>(result);
                   if (fetched.message == nullptr) return done(std::nullopt);
+                  shared->sources.insert(fetched.queue->group);
                   absl::StatusOr<Received> received = ToReceived(*fetched.queue, *fetched.message);
                   if (!received.ok()) return done(Unreadable(received.status()));
                   received->delivery_tag = fetched.tag.value();
@@ -337,9 +352,16 @@ void LocalClient::Close() {
     });
   }
   broker_.node().Do(shard_, [this](replication::Shard&) {
-    if (shared_->connection != nullptr) shared_->connection->End("");
+    auto caught_up = [shared = shared_] { shared->Update([&] { shared->is_caught_up = true; }); };
+    if (shared_->connection == nullptr) return caught_up();
+    shared_->connection->End("");
+    CatchUp(shared_->connection->platform().handles, shared_->sources, std::move(caught_up));
     shared_->connection.reset();
   });
+  {  // Also after a refusal: the caller may report the messages that it has moved before.
+    std::unique_lock lock(shared_->mutex);
+    base::WaitFor(shared_->changed, lock, kLeaveTimeout, [this] { return shared_->is_caught_up; });
+  }
   shared_.reset();
   if (!refusal_) refusal_ = amqp::Refuse(amqp::ReplyCode::kInternalError, "the client is closed");
 }

@@ -72,7 +72,8 @@ class LocalClient {
   // Waits at most `timeout` for the consumer's next message, and resets `message` if none arrives.
   Refusal Receive(absl::Duration timeout, std::optional<Received>* message);
 
-  // Requeues the messages that were not settled, and deletes the exclusive queues.
+  // Requeues the messages that were not settled, and deletes the exclusive queues. Waits up to five
+  // seconds until the queues have executed the settlements.
   void Close();
 
  private:
