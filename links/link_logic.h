@@ -40,7 +40,6 @@ struct LinkMemory {
   bool has_failed = false;  // And the destination has accepted no message since.
   // Copies of the unsettled messages that the source may drop after two more returns.
   std::map<amqp::DeliveryTag, KeptMessage> near_limit;
-  std::optional<uint64_t> settled_max;  // The link ends when LinkCounters::settled reaches this.
 };
 
 // A message for an HTTP server. Valid only during the call.

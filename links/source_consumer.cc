@@ -84,7 +84,8 @@ void SourceConsumer::Update(Demand demand) {
     if (demand != Demand::kTake) return;
     if (options_.uses_get) return GetMore();
     if (Ungranted() > 0 && unacknowledged_.size() < WantedPrefetch()) Consume();
-  } else if (demand == Demand::kNone || taken_ == options_.messages_max || is_stuck_) {
+  } else if (demand == Demand::kNone ||
+             (demand != Demand::kStay && (taken_ == options_.messages_max || is_stuck_))) {
     Cancel(std::exchange(tag_, ""));
   } else if (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0) {
     Consume();

@@ -49,6 +49,7 @@ class SourceConsumer {
   enum class Demand : uint8_t {
     kNone,  // Cancel the consumer.
     kKeep,  // Keep a consumer that exists, but start none.
+    kStay,  // Keep a consumer that exists, even if acknowledgements must wait for its end.
     kTake,
   };
   // Sends acknowledgements, and starts, replaces or cancels the consumer.
@@ -63,6 +64,7 @@ class SourceConsumer {
   // Returns true if the latest message has used half of the delivery limit. Those behind it have
   // probably been returned as often.
   bool SeesManyReturns() const { return sees_many_returns_; }
+  bool is_warren() const { return is_warren_; }
   bool is_consuming() const { return !tag_.empty(); }
   bool is_changing() const { return is_changing_; }
   // Returns true if the source cancels the consumer when Options::exchange is deleted.

@@ -164,10 +164,7 @@ void Transfer::OnSinkFailed(const absl::Status& why) {
 void Transfer::Update() {
   if (run_->IsOver() || std::exchange(is_updating_, true)) return;
   if (!is_draining_) SendWaiting();
-  const bool may_take = is_open_ && !has_copy_ && !is_draining_;
-  // With a limit, the last acknowledgements wait until the consumer is cancelled.
-  const bool cancels = !is_wanted_ || (is_draining_ && options_.source.messages_max);
-  source_.Update(cancels ? Demand::kNone : may_take ? Demand::kTake : Demand::kKeep);
+  source_.Update(DemandOnSource());
   is_updating_ = false;
   run_->SetHeldBytes(held_bytes_ - isolated_.bytes(), isolated_.bytes());
   if (source_.is_changing()) return;
@@ -179,6 +176,18 @@ void Transfer::Update() {
     is_reported_ = true;
     run_->OnDestinationWorks();
   }
+}
+
+// Other brokers count neither a cancelled consumer nor its messages. If this node failed then, the
+// next one would take the queue for empty, and finish. So the consumer stays while messages are
+// on their way.
+Demand Transfer::DemandOnSource() const {
+  if (options_.when_empty == WhenEmpty::kFinish && !source_.is_warren() && source_.is_consuming()) {
+    if (is_draining_ ? sink_->AwaitsAnswers() : held_ > isolated_.size()) return Demand::kStay;
+  }
+  // With a limit, the last acknowledgements wait until the consumer is cancelled.
+  if (!is_wanted_ || (is_draining_ && options_.source.messages_max)) return Demand::kNone;
+  return is_open_ && !has_copy_ && !is_draining_ ? Demand::kTake : Demand::kKeep;
 }
 
 void Transfer::SendWaiting() {
@@ -211,12 +220,14 @@ void Transfer::Tick() {
 }
 
 // One count of 0 does not prove that the queue is empty: a delivery may be on its way, or the
-// consumer of an earlier attempt may still hold messages.
+// consumer of an earlier attempt may still hold messages. A queue of Warren without a majority
+// reports 0 messages, but then it does not count this link's consumer either.
 void Transfer::OnCounted(const client::Reply& queue) {
   run_->SetBacklog(queue.messages);
   other_consumers_ = queue.consumers - (queue.consumers > 0 && source_.is_consuming() ? 1 : 0);
   const bool is_alone = other_consumers_ == 0 || run_->Now() - created_ > kOldConsumerMax;
-  const bool is_empty = queue.messages == 0 && held_ == 0 && is_alone && source_.is_consuming();
+  const bool is_empty = queue.messages == 0 && held_ == 0 && is_alone && source_.is_consuming() &&
+                        (queue.consumers > 0 || !source_.is_warren());
   const bool was_empty = taken_when_empty_ == source_.taken();
   taken_when_empty_ = is_empty ? std::optional(source_.taken()) : std::nullopt;
   if (!is_empty || !was_empty || options_.when_empty == WhenEmpty::kContinue) return;

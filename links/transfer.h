@@ -82,6 +82,7 @@ class Transfer {
   void OnSinkFailed(const absl::Status& why);
   void Release(const HeldMessage& message);
   void Update();
+  SourceConsumer::Demand DemandOnSource() const;
   void SendWaiting();
   void Tick();
   void OnCounted(const amqp::client::Reply& queue);

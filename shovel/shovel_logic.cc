@@ -6,10 +6,12 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/planted_bug.h"
+#include "broker/ports/link_extensions.h"
 #include "broker/routing/stable_hash.h"
 #include "cluster/definitions/table_json.h"
 #include "links/forwarder.h"
 #include "shovel/publish_properties.h"
+#include "shovel/queue_length.h"
 
 namespace warren::shovel {
 namespace {
@@ -73,7 +75,7 @@ void ShovelLogic::Begin(links::LinkRun* run) {
   }
   if (keys_.source.queue) {
     return commands_->EnsureQueue(QueueOf(keys_.source),
-                                  Then([this](const Reply& queue) { StartTransfer(queue); }));
+                                  Then([this](const Reply& queue) { SetLimitAndStart(queue); }));
   }
   const bool is_planted = base::IsPlanted<links::LinkBug::kTemporaryQueue>(run->planted_bug());
   source_queue_.empty() || is_planted ? BindTemporaryQueue() : BindOwnQueue();
@@ -108,7 +110,8 @@ void ShovelLogic::BindOwnQueue() {
       return BindTemporaryQueue();
     }
     if (!declared.ok()) return run_->Fail(declared.status());
-    commands_->Bind(Binding(), Then([this, own = *declared](const Reply&) { StartTransfer(own); }));
+    commands_->Bind(Binding(),
+                    Then([this, own = *declared](const Reply&) { SetLimitAndStart(own); }));
   });
 }
 
@@ -119,7 +122,7 @@ void ShovelLogic::BindTemporaryQueue() {
   commands_->DeclareQueue(std::move(queue), Then([this](const Reply& declared) {
                             source_queue_ = declared.name;
                             commands_->Bind(Binding(),
-                                            Then([this](const Reply&) { StartTransfer({}); }));
+                                            Then([this](const Reply&) { SetLimitAndStart({}); }));
                           }));
 }
 
@@ -127,12 +130,39 @@ client::BindingSpec ShovelLogic::Binding() const {
   return {*keys_.source.exchange, source_queue_, keys_.source.exchange_key.value_or("")};
 }
 
+client::ConsumeSpec ShovelLogic::Consumer() const {
+  client::ConsumeSpec consumer(source_queue_);
+  consumer.consumer_tag = keys_.consumer_tag;
+  consumer.arguments = ToTable(keys_.consumer_arguments);
+  return consumer;
+}
+
+// Each attempt takes the queue's length anew. The source may have lost acknowledgements of an
+// earlier attempt; those messages come again, and would take the place of the last ones.
+void ShovelLogic::SetLimitAndStart(const Reply& queue) {
+  const DeleteAfter& after = keys_.delete_after;
+  if (after.kind == DeleteAfter::Kind::kMessages) {
+    messages_max_ = after.messages - std::min<uint64_t>(after.messages, run_->counters().settled);
+  }
+  if (after.kind != DeleteAfter::Kind::kQueueLength) return StartTransfer(queue);
+  if (run_->Supports(End::kSource, broker::kLinksCapability)) {
+    return ReclaimAndCount(run_, Consumer(), [this, queue](std::optional<uint64_t> length) {
+      messages_max_ = length;
+      StartTransfer(queue);
+    });
+  }
+  // The count lacks unacknowledged messages. A consumer may be this shovel on a node that failed.
+  const uint64_t held = queue.consumers > 0 ? links::PrefetchFor(OwnRate(), keys_.prefetch) : 0;
+  messages_max_ = queue.messages + held;
+  StartTransfer(queue);
+}
+
 void ShovelLogic::StartTransfer(const Reply& queue) {
   run_->OpenChannel(End::kSource, [this, queue](const auto& channel) {
     if (run_->IsOver()) return;
     if (!channel.ok()) return run_->Fail(channel.status());
     transfer_ = std::make_unique<links::Transfer>(
-        run_, TransferOptions(queue), *channel,
+        run_, TransferOptions(), *channel,
         [this](links::MessageSink::Events events) { return MakeSink(std::move(events)); });
     run_->SetBacklog(queue.messages);
     run_->SetRunning();
@@ -141,12 +171,10 @@ void ShovelLogic::StartTransfer(const Reply& queue) {
   });
 }
 
-links::Transfer::Options ShovelLogic::TransferOptions(const Reply& queue) {
+links::Transfer::Options ShovelLogic::TransferOptions() const {
   using WhenEmpty = links::Transfer::WhenEmpty;
   links::Transfer::Options options;
-  options.source.consumer.queue = source_queue_;
-  options.source.consumer.consumer_tag = keys_.consumer_tag;
-  options.source.consumer.arguments = ToTable(keys_.consumer_arguments);
+  options.source.consumer = Consumer();
   options.source.prefetch = keys_.prefetch;
   options.source.delivery_limit = keys_.delivery_limit;
   options.ack_mode = keys_.ack_mode;
@@ -158,16 +186,10 @@ links::Transfer::Options ShovelLogic::TransferOptions(const Reply& queue) {
     return options;
   }
   options.source.exchange = keys_.source.exchange.value_or("");
-
-  std::optional<uint64_t>& total = run_->memory().settled_max;
-  if (keys_.delete_after.kind == DeleteAfter::Kind::kMessages) total = keys_.delete_after.messages;
+  options.source.messages_max = messages_max_;
   if (keys_.delete_after.kind == DeleteAfter::Kind::kQueueLength) {
-    // The count lacks unacknowledged messages. A consumer may be this shovel on a node that failed.
-    const uint64_t held = queue.consumers > 0 ? links::PrefetchFor(OwnRate(), keys_.prefetch) : 0;
-    if (!total) total = queue.messages + held;
     options.when_empty = WhenEmpty::kFinish;
   }
-  if (total) options.source.messages_max = *total - std::min(*total, run_->counters().settled);
   return options;
 }
 

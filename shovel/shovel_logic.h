@@ -64,8 +64,10 @@ class ShovelLogic final : public links::LinkLogic {
   void BindOwnQueue();
   void BindTemporaryQueue();
   amqp::client::BindingSpec Binding() const;
+  amqp::client::ConsumeSpec Consumer() const;
+  void SetLimitAndStart(const Reply& queue);
   void StartTransfer(const Reply& queue);
-  links::Transfer::Options TransferOptions(const Reply& queue);
+  links::Transfer::Options TransferOptions() const;
   std::unique_ptr<links::MessageSink> MakeSink(links::MessageSink::Events events);
   uint32_t OwnRate() const;
 
@@ -79,7 +81,8 @@ class ShovelLogic final : public links::LinkLogic {
   const Purpose purpose_;
   links::LinkRun* run_ = nullptr;
   std::optional<links::CommandChannel> commands_;  // At the source.
-  std::string source_queue_;  // For an exchange, the queue that is bound to it.
+  std::string source_queue_;              // For an exchange, the queue that is bound to it.
+  std::optional<uint64_t> messages_max_;  // That this attempt moves.
   std::string warning_;
   std::unique_ptr<links::Transfer> transfer_;
   const HttpForwarder* http_ = nullptr;  // The sink, if the destination is an HTTP server.

@@ -416,28 +416,6 @@ TEST_F(ExchangeShovelTest, BindsAgainWithinSecondsAtOtherBrokers) {
   EXPECT_EQ(destination_.Ready("out"), 2);
 }
 
-// The node of the first run has failed, and the source has not noticed it yet.
-TEST_F(ShovelLogicTest, TheQueueLengthIncludesTheMessagesOfAnEarlierRun) {
-  constexpr char kKeys[] = R"("src-queue": "in", "dest-queue": "out", "src-prefetch-count": 8,
-                              "src-delete-after": "queue-length")";
-  links::testing::ImitateRabbitMq(&source_);
-  Declare(&source_, "in");
-  Publish("", "in", 10);
-  auto frozen = std::make_unique<MemoryClient>(&source_);
-  const auto channel = *frozen->session().OpenChannel(nullptr);
-  channel->SetPrefetch(8, client::PrefetchScope::kConsumer, nullptr);
-  channel->Consume(client::ConsumeSpec("in"), nullptr, nullptr);
-  while (frozen->Pump()) {
-  }
-  const auto run = Start(kKeys);
-  for (int i = 0; i < 20; ++i) run->Pass(absl::Seconds(1));
-  EXPECT_FALSE(run->is_finished);
-  frozen = nullptr;
-  for (int i = 0; i < 3; ++i) run->Pass(absl::Seconds(1));
-  EXPECT_TRUE(run->is_finished);
-  EXPECT_EQ(destination_.Ready("out"), 10);
-}
-
 TEST_F(ShovelLogicTest, TheHeaderCcReachesNoOtherQueue) {
   Declare(&source_, "in");
   Declare(&destination_, "other");

@@ -151,6 +151,8 @@ Refusal ClientChannel::ReadLinkArguments(const Topology& topology, const amqp::T
         .id = queue::LinkId(cluster::Fingerprint(client_.user(), *link->AsString())),
         .connection = queue::ConnectionNumber(client_.id())};
   }
+  const amqp::Value* const idle = arguments.Find(kLinkIdleArgument);
+  options->is_idle = idle != nullptr && idle->AsBool().value_or(false);
   const amqp::Value* const exchange = arguments.Find(kLinkExchangeArgument);
   if (exchange == nullptr) return std::nullopt;
   options->exchange = *exchange->AsString();

@@ -41,6 +41,7 @@ class Consumer final : public QueueConsumer {
     std::optional<queue::Span> timeout;
     bool wants_positions = false;  // See broker/messages/message_position.h.
     std::optional<queue::LinkClaim> link;
+    bool is_idle = false;                 // The consumer gets no credit; see kLinkIdleArgument.
     std::optional<std::string> exchange;  // The consumer ends when this exchange is deleted.
     amqp::PackedTable arguments;          // As received, for operators.
     std::shared_ptr<const StreamSelection> selection;  // Only for streams.

@@ -90,6 +90,7 @@ void Subscriber::GrantCredit() {
 }
 
 uint32_t Subscriber::CreditFor(const Consumer& consumer, uint32_t wanted) const {
+  if (consumer.options().is_idle) return 0;
   if (consumer.options().no_ack) return wanted;
   if (const uint32_t limit = consumer.options().prefetch; limit > 0) {
     const uint64_t taken = consumer.holder()->held + consumer.outstanding();

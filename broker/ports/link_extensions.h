@@ -18,6 +18,10 @@ inline constexpr std::string_view kLinksCapability = "warren_links";
 // - The end of the consumer does not delete an auto-delete queue.
 inline constexpr std::string_view kLinkArgument = "x-warren-link";
 
+// Consumer argument, true: the consumer receives no messages. With kLinkArgument, it makes the
+// messages of the link's earlier consumers ready, so that the link can count them.
+inline constexpr std::string_view kLinkIdleArgument = "x-warren-link-idle";
+
 // Consumer argument: the name of an exchange. The broker cancels the consumer when this exchange is
 // deleted after basic.consume-ok. So a link creates its bindings after its consumer.
 inline constexpr std::string_view kLinkExchangeArgument = "x-warren-link-exchange";

@@ -19,9 +19,11 @@ class ShovelTest : public ::testing::Test {
   using MemoryClient = links::testing::MemoryClient;
   using TestRun = links::testing::TestRun;
 
-  // Starts a shovel with these keys, in addition to the URIs.
+  // Starts a shovel with these keys, in addition to the URIs. With the `identity` of another run,
+  // it is the same shovel on another node.
   std::unique_ptr<TestRun> Start(const std::string& keys,
-                                 ShovelLogic::Purpose purpose = ShovelLogic::Purpose::kRun) {
+                                 ShovelLogic::Purpose purpose = ShovelLogic::Purpose::kRun,
+                                 const std::string& identity = "") {
     cluster::Parameter parameter;
     parameter.name = "s";
     parameter.value_json = R"({"src-uri": "amqp://", "dest-uri": "amqp://", )" + keys + "}";
@@ -34,6 +36,7 @@ class ShovelTest : public ::testing::Test {
     data->cluster_name = "c";
     data->keys = *std::move(parsed);
     auto run = std::make_unique<TestRun>(&source_, &destination_);
+    if (!identity.empty()) run->identity = identity;
     run->is_http = data->keys.destination.protocol == cluster::kHttpProtocol;
     run->Begin(std::make_unique<ShovelLogic>(std::move(data), purpose));
     return run;

@@ -145,6 +145,11 @@ class PairTest(ShovelTest):
         self.assertEqual(self.bodies(self.far, "out"), numbers(50))
         await_that(lambda: "src-queue" not in self.near.ctl("list_parameters"), "the shovel is deleted")
 
+    def test_deletes_itself_when_its_stream_is_empty(self):
+        self.queue(self.near.default_client, "stream", queue_type="stream")
+        self.shovel("amqp://", self.far.uri, src_queue="stream", src_delete_after="queue-length")
+        await_that(lambda: "src-queue" not in self.near.ctl("list_parameters"), "the shovel is deleted")
+
     def test_the_queue_of_an_exchange_follows_the_definition(self):
         def own_queues():
             return [row["name"] for row in self.near.rows("list_queues", "name") if row["name"].startswith("shovel: ")]
@@ -201,6 +206,26 @@ class NodesTest(ShovelTest):
         c.group.thaw()
         await_that(lambda: "out\t101" in a.ctl("list_queues", "-q"), "all messages have arrived")
         self.assertCountEqual(self.bodies(a, "out"), numbers(100))
+
+    def test_queue_length_includes_the_messages_that_a_killed_node_held(self):
+        nodes = self.enterContext(Cluster("abc"))
+        self.home = nodes["a"]
+        for queue in ("in", "out"):
+            self.queue(self.home.client(), queue, queue_type="quorum")
+        nodes.await_votes()
+        self.publish(self.home, "in", numbers(800))
+        self.home.ctl("set_policy", "full", "^out$", '{"max-length": 100, "overflow": "reject-publish"}')
+        self.shovel("amqp://", "amqp://", src_delete_after="queue-length")
+        client = self.home.client()
+        await_that(lambda: self.length(client, "in") == 0 and self.length(client, "out") >= 100,
+                   "the shovel has taken all messages")
+        row, = self.home.rows("shovel_status", "node")
+        killed, = (node for node in nodes.values() if node.member == row["node"])
+        self.home = next(node for node in nodes.values() if node is not killed)
+        killed.kill()
+        self.home.ctl("clear_policy", "full")
+        await_that(lambda: "src-queue" not in self.home.ctl("list_parameters"), "the shovel is deleted")
+        self.assertEqual(self.length(self.home.client(), "out"), 800)
 
 
 class TlsTest(ShovelTest):
