@@ -364,6 +364,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
                           (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
                           BeginsNewHistory(change) ||
                           std::holds_alternative<cluster::ExchangeGone>(change) ||
+                          std::holds_alternative<cluster::BindingRemoved>(change) ||
                           std::holds_alternative<cluster::UserGone>(change) ||
                           std::holds_alternative<cluster::UserPut>(change) ||
                           std::holds_alternative<cluster::VhostGone>(change) ||

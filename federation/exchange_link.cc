@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -151,8 +153,7 @@ void ExchangeLink::DeclareExchange() {
 // Binds the chosen exchange, and then deletes the other one.
 void ExchangeLink::Bind(LinkChannels::Next next) {
   amqp::client::Channel& commands = channels_->commands();
-  commands.Bind(BindingSpec(ExchangeName(suffix_), queue_, ""),
-                channels_->OrFail(absl::StrCat("cannot bind the upstream queue '", queue_, "'")));
+  BindQueue();
   is_bound_ = true;
   UpdateBindings();
   const char old = suffix_ == 'A' ? 'B' : 'A';
@@ -168,6 +169,12 @@ void ExchangeLink::FinishSetUp() {
 }
 
 // ---- Bindings -----------------------------------------------------------------------------------
+
+void ExchangeLink::BindQueue() {
+  channels_->commands().Bind(
+      BindingSpec(ExchangeName(suffix_), queue_, ""),
+      channels_->OrFail(absl::StrCat("cannot bind the upstream queue '", queue_, "'")));
+}
 
 void ExchangeLink::SendBinding(const UpstreamBinding& binding) {
   BindingSpec spec(upstream().object, ExchangeName(suffix_), binding.key);
@@ -195,6 +202,7 @@ void ExchangeLink::UpdateBindings() {
     spec.kind = Destination::kExchange;
     spec.arguments = binding.arguments.Unpack();
     channels_->commands().Unbind(spec, channels_->OrFail("cannot remove an upstream binding"));
+    unbound_.insert(binding.key);
   }
   bound_ = std::move(wanted);
 }
@@ -236,13 +244,38 @@ void ExchangeLink::OnWake() {
   } else if (!shared_since_) {
     shared_since_ = run_->Now();
   }
+  if (!is_checking_) RestoreBindings();
   if (!is_checking_ && transfer_->IsRebindDue()) CheckUpstream();
   run_->WakeAt(run_->Now() + kTick);
+}
+
+// If the internal exchange was deleted, the check fails, and the next attempt declares it.
+void ExchangeLink::RestoreBindings() {
+  const std::string internal = ExchangeName(suffix_);
+  std::set<std::string> keys;
+  bool is_queue_unbound = false;
+  for (const BindingSpec& removed : transfer_->TakeRemovedBindings()) {
+    if (removed.source == internal) {
+      is_queue_unbound = true;
+    } else if (removed.destination == internal && unbound_.extract(removed.routing_key).empty()) {
+      keys.insert(removed.routing_key);
+    }
+  }
+  if (keys.empty() && !is_queue_unbound) return;
+  std::vector<UpstreamBinding> lost;
+  std::ranges::copy_if(bound_, std::back_inserter(lost),
+                       [&keys](const UpstreamBinding& each) { return keys.contains(each.key); });
+  if (lost.empty() && !is_queue_unbound) return;
+  run_->log().Warning("link.binding_removed", {{"exchange", upstream().object}});
+  CheckUpstream();
+  if (is_queue_unbound) BindQueue();
+  for (const UpstreamBinding& binding : lost) SendBinding(binding);
 }
 
 // The set-up of another link with the same names deletes the internal exchange.
 void ExchangeLink::CheckUpstream() {
   is_checking_ = true;
+  unbound_.clear();  // Other servers send no reports.
   ExchangeSpec spec(ExchangeName(suffix_));
   spec.passive = true;
   channels_->commands().DeclareExchange(

@@ -38,8 +38,9 @@ struct UpstreamFeatures {
 // the other suffix, binds it, and then deletes the old one. So outdated bindings disappear, and no
 // message is missed.
 //
-// Deleting the upstream exchange deletes its bindings. Warren then cancels the link's consumer. For
-// other servers, the link sends its bindings again every few seconds.
+// Deleting the upstream exchange deletes its bindings. Warren then cancels the link's consumer. It
+// also reports single bindings that were removed, which the link restores. For other servers, the
+// link sends its bindings again every few seconds.
 class ExchangeLink final : public links::LinkLogic {
  public:
   enum class Purpose : uint8_t {
@@ -74,6 +75,8 @@ class ExchangeLink final : public links::LinkLogic {
   void SendBinding(const UpstreamBinding& binding);
   bool Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
   void Retire();
+  void BindQueue();
+  void RestoreBindings();
   void CheckUpstream();
   void RepeatBindings();
 
@@ -88,8 +91,9 @@ class ExchangeLink final : public links::LinkLogic {
   Origin origin_;
   std::string queue_;
   char suffix_ = 'A';
-  bool is_bound_ = false;            // The set-up has sent the bindings.
-  std::set<UpstreamBinding> bound_;  // The bindings that were sent to the upstream server.
+  bool is_bound_ = false;               // The set-up has sent the bindings.
+  std::set<UpstreamBinding> bound_;     // The bindings that were sent to the upstream server.
+  std::multiset<std::string> unbound_;  // The keys that this link has unbound, until their reports.
   UpstreamBinding last_repeated_;
   bool is_checking_ = false;                         // CheckUpstream() waits for an answer.
   std::optional<base::MonotonicTime> shared_since_;  // The upstream queue has another consumer.

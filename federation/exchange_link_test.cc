@@ -265,6 +265,36 @@ TEST_F(ExchangeLinkTest, WarrenReportsTheDeletionOfTheUpstreamExchangeAtOnce) {
   EXPECT_TRUE(link.run->IsOver());  // The next attempt binds it.
 }
 
+TEST_F(ExchangeLinkTest, ARemovedUpstreamBindingIsRestoredWithinASecond) {
+  west_.Bind("x", "q", "k");
+  auto& link = west_.LinkExchange(&east_, "x", {});
+  TestCluster::Pass({&west_}, absl::Seconds(10));
+  const auto binding = east_.BindingsFrom("x").at(0);
+  east_.client->Call<amqp::ExchangeUnbindOk>(
+      1, amqp::ExchangeUnbind{.destination = binding->destination,
+                              .source = "x",
+                              .routing_key = "k",
+                              .arguments = amqp::TableView(binding->arguments.bytes())});
+  ASSERT_THAT(east_.BindingsFrom("x"), IsEmpty());
+  Run();
+  TestCluster::Pass({&west_}, absl::Seconds(1));
+  Publish("k");
+  EXPECT_EQ(west_.server.Ready("q"), 1u);
+  EXPECT_FALSE(link.run->failure);
+}
+
+// The internal exchange is deleted with its last binding.
+TEST_F(ExchangeLinkTest, UnbindingTheUpstreamQueueFailsTheLinkWithinASecond) {
+  auto& link = west_.LinkExchange(&east_, "x", {});
+  TestCluster::Pass({&west_}, absl::Seconds(10));
+  east_.client->Call<amqp::QueueUnbindOk>(
+      1,
+      amqp::QueueUnbind{.queue = "federation: x -> west", .exchange = "federation: x -> west A"});
+  Run();
+  TestCluster::Pass({&west_}, absl::Seconds(1));
+  EXPECT_TRUE(link.run->failure);  // The next attempt declares and binds it.
+}
+
 TEST_F(ExchangeLinkTest, BindsAgainWithinSecondsAtOtherBrokers) {
   links::testing::ImitateRabbitMq(&east_.server);
   west_.Bind("x", "q", "k");
@@ -335,7 +365,18 @@ TEST_F(ExchangeLinkTest, ClustersWithTheSameNameAreReported) {
   link.run->Pass(absl::Seconds(4));  // Until its first check.
   TestCluster twin("west");
   twin.DeclareExchange("x");
-  twin.LinkExchange(&east_, "x", {});
+  twin.LinkExchange(&east_, "x",
+                    {});  // Its set-up deletes the internal exchange of the first link.
+  link.run->Run();
+  link.run->Pass(absl::Seconds(1));
+  ASSERT_TRUE(link.run->failure);
+  EXPECT_THAT(link.run->failure->ToString(), HasSubstr("does another cluster have the same name?"));
+}
+
+TEST_F(ExchangeLinkTest, AnotherConsumerOfTheUpstreamQueueIsReported) {
+  auto& link = west_.LinkExchange(&east_, "x", {});
+  east_.client->Call<amqp::BasicConsumeOk>(
+      1, amqp::BasicConsume{.queue = "federation: x -> west", .consumer_tag = "other"});
   const auto pass = [&link](int seconds) {
     for (int i = 0; i < seconds; ++i) link.run->Pass(absl::Seconds(1));
   };
@@ -343,7 +384,7 @@ TEST_F(ExchangeLinkTest, ClustersWithTheSameNameAreReported) {
   EXPECT_EQ(link.run->logic().Problem(), "");
   pass(20);
   EXPECT_THAT(link.run->logic().Problem(), HasSubstr("does another cluster have the same name?"));
-  twin.incoming.clear();
+  east_.client->Call<amqp::BasicCancelOk>(1, amqp::BasicCancel{.consumer_tag = "other"});
   pass(10);
   EXPECT_EQ(link.run->logic().Problem(), "");
 }

@@ -15,6 +15,7 @@ namespace {
 namespace client = amqp::client;
 
 constexpr absl::Duration kGetInterval = absl::Milliseconds(100);  // While the queue is empty.
+constexpr size_t kRemovedBindingsMax = 4096;  // The periodic repetition restores further ones.
 constexpr char kStreamOffset[] = "x-stream-offset";
 
 std::optional<int64_t> NumberInHeader(const client::DeliveryView& message, std::string_view name) {
@@ -44,6 +45,11 @@ SourceConsumer::SourceConsumer(LinkRun* run, Options options,
     if (!options_.exchange.empty()) arguments.Set(broker::kLinkExchangeArgument, options_.exchange);
   }
   channel_->OnClosed([this](const absl::Status& why) { run_->Fail(why); });
+  channel_->OnReturn([this](const client::ReturnedView& report) {
+    if (report.code != broker::kBindingReportCode || removed_.size() >= kRemovedBindingsMax) return;
+    removed_.emplace_back(std::string(report.exchange), std::string(report.text),
+                          std::string(report.routing_key));
+  });
   channel_->OnConsumerCancelled([this](std::string_view) {
     const std::string exchange =
         options_.exchange.empty() ? "" : absl::StrCat(" or the exchange '", options_.exchange, "'");

@@ -4,6 +4,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "amqp/client/channel.h"
 #include "base/callback.h"
@@ -69,6 +71,11 @@ class SourceConsumer {
   bool is_changing() const { return is_changing_; }
   // Returns true if the source cancels the consumer when Options::exchange is deleted.
   bool WatchesExchange() const { return is_warren_ && is_consuming(); }
+  // Returns the bindings that the source has reported as removed since the last call, without their
+  // kinds and arguments. Only Warren reports them; see broker::kBindingReportCode.
+  std::vector<amqp::client::BindingSpec> TakeRemovedBindings() {
+    return std::exchange(removed_, {});
+  }
   bool IsDone() const { return settled_ == options_.messages_max && settled_tags_.empty(); }
   uint64_t taken() const { return taken_; }
   uint64_t settled() const { return settled_; }
@@ -98,6 +105,7 @@ class SourceConsumer {
   bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
 
   bool sees_many_returns_ = false;
+  std::vector<amqp::client::BindingSpec> removed_;
 
   base::IntervalSet unacknowledged_;  // Delivery tags.
   base::IntervalSet settled_tags_;    // The part of them that may be acknowledged.

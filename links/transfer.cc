@@ -250,6 +250,11 @@ bool Transfer::IsRebindDue() {
   return true;
 }
 
+std::vector<client::BindingSpec> Transfer::TakeRemovedBindings() {
+  if (is_draining_) return {};
+  return source_.TakeRemovedBindings();
+}
+
 // ---- Status -------------------------------------------------------------------------------------
 
 std::string Transfer::Problem() const {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 
@@ -57,9 +58,11 @@ class Transfer {
   void Start();
   // While this is false, the transfer takes no further messages, but forwards those that it has.
   void SetWanted(bool is_wanted);
-  // Returns true when the link should send its bindings again. They are lost when the source
-  // exchange is deleted, and only Warren reports that. Call about once a second.
+  // Returns true when the link should send its bindings again. They can be removed, or lost with
+  // the source exchange, and only Warren reports that. Call about once a second.
   bool IsRebindDue();
+  // See SourceConsumer. Returns none while the link stops: its successor may have removed them.
+  std::vector<amqp::client::BindingSpec> TakeRemovedBindings();
   const SourceConsumer& source() const { return source_; }
   uint32_t other_consumers() const { return other_consumers_; }  // At the latest count.
 

@@ -215,10 +215,21 @@ void ShovelLogic::OnWake() {
   if (finish_at_ && run_->Now() >= *finish_at_) {
     return transfer_->Drain([this] { run_->Finish(); });
   }
-  if (keys_.source.exchange && !commands_->is_busy() && transfer_->IsRebindDue()) {
+  if (keys_.source.exchange && !commands_->is_busy() &&
+      (HasLostBinding() || transfer_->IsRebindDue())) {
     commands_->Bind(Binding(), Then([](const Reply&) {}));
   }
   run_->WakeAt(run_->Now() + kTick);
+}
+
+bool ShovelLogic::HasLostBinding() {
+  for (const client::BindingSpec& removed : transfer_->TakeRemovedBindings()) {
+    if (removed.source != *keys_.source.exchange || removed.routing_key != Binding().routing_key)
+      continue;
+    run_->log().Warning("link.binding_removed", {{"exchange", removed.source}});
+    return true;
+  }
+  return false;
 }
 
 // This worker's share of the limit.

@@ -69,6 +69,7 @@ class ShovelLogic final : public links::LinkLogic {
   void StartTransfer(const Reply& queue);
   links::Transfer::Options TransferOptions() const;
   std::unique_ptr<links::MessageSink> MakeSink(links::MessageSink::Events events);
+  bool HasLostBinding();
   uint32_t OwnRate() const;
 
   bool Prepare(const amqp::client::DeliveryView& message, amqp::client::Message* outgoing);

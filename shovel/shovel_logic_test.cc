@@ -406,6 +406,19 @@ TEST_F(ExchangeShovelTest, WarrenReportsTheDeletionOfTheExchangeAtOnce) {
   EXPECT_TRUE(run->IsOver());
 }
 
+TEST_F(ExchangeShovelTest, ARemovedBindingIsRestoredWithinASecond) {
+  const auto run = Start(kFromExchange);
+  for (int i = 0; i < 10; ++i) run->Pass(absl::Seconds(1));
+  OnChannel(&source_, [&](client::Channel& channel) {
+    channel.Unbind({"x", QueueOf(*run), ""}, nullptr);
+  });
+  run->Run();
+  run->Pass(absl::Seconds(1));
+  Publish("x", "", 2);
+  run->Run();
+  EXPECT_EQ(destination_.Ready("out"), 2);
+}
+
 TEST_F(ExchangeShovelTest, BindsAgainWithinSecondsAtOtherBrokers) {
   links::testing::ImitateRabbitMq(&source_);
   const auto run = Start(kFromExchange);

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
-#include "broker/clients/exchange_watchers.h"
 #include "broker/clients/stream_selection.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/reply_to.h"
@@ -277,17 +276,6 @@ void ClientChannel::CheckConsumers() {
       [this](const std::vector<Consumer*>& refused) {
         for (Consumer* const consumer : refused) subscriber_.Revoke(*consumer);
       });
-}
-
-void ClientChannel::OnExchangeDeleted(const cluster::Exchange& exchange) {
-  if (exchange.vhost != client_.vhost()) return;
-  std::vector<Consumer*> ended;
-  for (const auto& [tag, consumer] : subscriber_.consumers()) {
-    if (consumer->started() && consumer->options().exchange == exchange.name) {
-      ended.push_back(consumer.get());
-    }
-  }
-  for (Consumer* const consumer : ended) subscriber_.Revoke(*consumer);
 }
 
 // ---- Deliveries ---------------------------------------------------------------------------------

@@ -12,6 +12,7 @@
 #include "base/duration_sampler.h"
 #include "broker/clients/client_context.h"
 #include "broker/clients/declarer.h"
+#include "broker/clients/exchange_watchers.h"
 #include "broker/clients/transactions.h"
 #include "broker/consuming/subscriber.h"
 #include "broker/publishing/publisher.h"
@@ -103,6 +104,7 @@ class ClientChannel : public Publisher::Listener,
 
   void CheckConsumers();  // Ends the consumers that may no longer read their queues.
   void OnExchangeDeleted(const cluster::Exchange& exchange);  // See kLinkExchangeArgument.
+  void OnBindingsRemoved(const RemovedBindings& removed);
   // Cancels a running consumer, and requeues its messages. Returns false if there is none.
   bool Evict(std::string_view tag);
   void OnReply(const ReplyAddress& address, const base::Bytes& content);
@@ -120,6 +122,7 @@ class ClientChannel : public Publisher::Listener,
   virtual void OnEvicted(const std::string& tag) {
     OnCancelledByBroker(tag, ConsumerEnd::kCancelled);
   }
+  virtual void ReportRemovedBinding(const cluster::Binding& /*binding*/) {}  // To a link.
   virtual void OnHeldTooLong() {}
   virtual void OnQueuesDeleted() {}
 

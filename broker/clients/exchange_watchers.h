@@ -2,7 +2,10 @@
 #pragma once
 
 #include <span>
+#include <string>
 #include <vector>
+
+#include "absl/container/flat_hash_map.h"
 
 #include "cluster/catalog/change.h"
 
@@ -10,8 +13,11 @@ namespace warren::broker {
 
 class ClientChannel;
 
-// Tells these channels about deleted exchanges. The cost of a deletion does not depend on the
-// number of other clients.
+// Removed bindings, by the name of the queue whose link may depend on them; see kBindingReportCode.
+using RemovedBindings = absl::flat_hash_map<std::string, std::vector<const cluster::Binding*>>;
+
+// Tells these channels about deleted exchanges and removed bindings. The cost does not depend on
+// the number of other clients.
 //
 // Thread safety: its shard only.
 class ExchangeWatchers {

@@ -26,6 +26,12 @@ inline constexpr std::string_view kLinkIdleArgument = "x-warren-link-idle";
 // deleted after basic.consume-ok. So a link creates its bindings after its consumer.
 inline constexpr std::string_view kLinkExchangeArgument = "x-warren-link-exchange";
 
+// A binding report is a basic.return with this reply code and an empty body. A consumer with
+// kLinkExchangeArgument gets one when a binding was removed that led to its queue, or to an
+// exchange with the name of that queue, a space and one character. `exchange` is the source of the
+// binding, `routing_key` its key, and the reply text its destination.
+inline constexpr uint16_t kBindingReportCode = 404;
+
 // A refusal report is a basic.return with this reply code and an empty body. It directly precedes
 // the basic.nack of a message. Its reply text gives the reason.
 inline constexpr uint16_t kRefusalReportCode = 506;

@@ -122,6 +122,7 @@ class Channel final : public ClientChannel, private UnfinishedBodies::Receiver {
   void Handle(const amqp::BasicRecover& method);
   void Handle(const amqp::BasicRecoverAsync& method);
   void OnCancelledByBroker(const std::string& tag, ConsumerEnd why) override;
+  void ReportRemovedBinding(const cluster::Binding& binding) override;
   void OnEvicted(const std::string& tag) override;
   void OnHeldTooLong() override;
 

@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "amqp/properties.h"
+#include "broker/ports/link_extensions.h"
 #include "protocols/amqp091/channel.h"
 
 namespace warren::broker::amqp091 {
@@ -61,6 +63,15 @@ void Channel::OnEvicted(const std::string& tag) {
   method_ = {};
   Refuse(ReplyCode::kPreconditionFailed,
          absl::StrCat("consumer '", tag, "' was cancelled by an operator"));
+}
+
+void Channel::ReportRemovedBinding(const cluster::Binding& binding) {
+  if (!connection_.is_link() || state_ != State::kOpen) return;
+  Send(amqp::BasicReturn{.reply_code = kBindingReportCode,
+                         .reply_text = binding.destination,
+                         .exchange = binding.source,
+                         .routing_key = binding.key});
+  WriteContent(amqp::Properties().Encode(), base::Bytes());
 }
 
 void Channel::OnHeldTooLong() {

@@ -167,6 +167,19 @@ class PairTest(ShovelTest):
         self.near.ctl("delete_shovel", "s")
         await_that(lambda: not own_queues(), "the queue is deleted")
 
+    def test_a_removed_binding_is_restored(self):
+        def bound():
+            return [row["destination_name"] for row in self.near.rows("list_bindings")
+                    if row["source_name"] == "amq.topic"]
+
+        self.start(src_queue=None, src_exchange="amq.topic", src_exchange_key="k")
+        queue, = bound()
+        self.near.default_client.ask("queue.unbind", {"queue": queue, "exchange": "amq.topic", "routing-key": "k"})
+        self.near.await_log("link.binding_removed")
+        await_that(bound, "the binding is restored")
+        self.near.default_client.publish("amq.topic", "k", b"after")
+        self.assertEqual(self.get(self.far.default_client, "out").body, b"after")
+
     def test_shows_why_it_does_not_run(self):
         self.shovel("amqp://", f"amqp://nobody:secret@127.0.0.1:{self.far.port}")
         row = self.await_status(state="terminated", termination_reason="refused")
