@@ -109,11 +109,11 @@ def a_node_catches_up_on_the_largest_message(stage):
 
 
 @case(nodes=3, settings={"max_message_size": 64 << 20})
-def very_large_messages_stop_nobody(stage):
+def others_wait_no_longer_than_a_very_large_message(stage):
     """While a client publishes and receives messages of 64 MiB, other clients are served and no node loses its lease.
 
-    Another client shares the log with such a message. So on a slow machine it may wait longer than a second, but not
-    longer than the large message waits for its confirm."""
+    Another client shares the log with such a message, so its wait depends on the speed of the machine. The limit is
+    the time that the slowest large message needs for its confirm, but at least a second."""
     cluster = stage.cluster
     confirms = stage.seconds["large_confirm"]
     with stage.others_are_served(within=math.inf):
