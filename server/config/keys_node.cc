@@ -165,7 +165,7 @@ void AddPluginKeys(Keys* keys) {
       {"warren.plugins.$name", "Plugins",
        "true: enable the plugin with this name, such as rabbitmq_stomp, unless an operator has "
        "disabled it with rabbitmq-plugins. The file enabled_plugins next to the configuration file "
-       "has the same effect for the plugins of protocols."},
+       "has the same effect."},
       "true, for a plugin that `rabbitmq-plugins list` shows",
       [](const KeyNames& names, std::string_view value, Config* config) {
         if (value != "true" || base::FindPlugin(names[0]) == nullptr) return false;

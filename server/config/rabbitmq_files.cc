@@ -10,7 +10,6 @@
 #include "absl/strings/str_join.h"
 
 #include "base/plugins.h"
-#include "server/config/protocols.h"
 #include "server/config/text_file.h"
 
 namespace warren::server {
@@ -55,8 +54,10 @@ std::vector<Remark> ReadRabbitMqFiles(const std::string& folder, const std::stri
       plugins_file.empty() ? absl::StrCat(folder, "/enabled_plugins") : plugins_file;
   std::vector<std::string> unknown;
   for (const std::string& name : PluginsIn(ReadTextFile(plugins).text)) {
-    if (base::FindPlugin(name) == nullptr) unknown.push_back(name);
-    if (std::ranges::count(AllProtocols(), name, &ProtocolEntry::plugin) == 0) continue;
+    if (base::FindPlugin(name) == nullptr) {
+      unknown.push_back(name);
+      continue;
+    }
     settings->push_back(
         {"warren.plugins." + name, "true", {.kind = OriginKind::kFile, .file = plugins}});
   }

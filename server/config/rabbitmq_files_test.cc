@@ -53,6 +53,15 @@ TEST_F(RabbitMqFilesTest, ErlangTermsHaveNoEffect) {
   EXPECT_THAT(Warnings(), ElementsAre(expected));
 }
 
+TEST_F(RabbitMqFilesTest, EveryListedPluginIsEnabled) {
+  Write("enabled_plugins", "[rabbitmq_stream_management,rabbitmq_web_stomp,rabbitmq_top].\n");
+  const Assembled loaded = LoadConfig({.default_files = {(folder_ / "rabbitmq.conf").string()},
+                                       .state_folder = folder_.string(),
+                                       .environment = {}});
+  EXPECT_THAT(loaded.config.plugins,
+              ElementsAre("rabbitmq_stream_management", "rabbitmq_web_stomp"));
+}
+
 TEST_F(RabbitMqFilesTest, UnknownPluginsAreNamed) {
   const std::string text = ": Warren does not have the plugins rabbitmq_mqtt, rabbitmq_top";
   const std::string plugins = "[rabbitmq_management,rabbitmq_mqtt, rabbitmq_top].\n";

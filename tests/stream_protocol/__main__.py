@@ -427,6 +427,14 @@ class NodeTest(Case):
         node.ctl("set_disk_free_limit", "1MB")
         self.assertEqual(publisher.confirms(1), [2])
 
+    def test_the_management_plugin_in_enabled_plugins_enables_the_protocol(self):
+        port = free_port()
+        node = Node(settings={"stream.listeners.tcp.default": f"127.0.0.1:{port}"}, management=True)
+        (node.folder / "enabled_plugins").write_text("[rabbitmq_stream_management].\n")
+        self.enterContext(node)
+        self.assertEqual(self.socket(port).handshake(node.login), OK)
+        self.assertEqual(node.api("GET", "/stream/connections")[0], 200)
+
     def test_limits_timeouts_and_the_plugin_apply(self):
         node = self.enterContext(Node(settings={"max_message_size": 2000}, streams=True))
         client = self.connect_to(node)
