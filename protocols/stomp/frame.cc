@@ -70,6 +70,10 @@ FrameParser::Result FrameParser::ParseHead(std::string_view input, size_t* at,
                                            uint64_t frame_bytes_max) {
   Result result = Result::kNeedsMore;
   while (result == Result::kNeedsMore && *at < input.size()) {
+    if (size_ == 0 && input[*at] == '\0') {
+      ++*at;
+      continue;
+    }
     const std::string_view part = input.substr(*at, input.find('\n', *at) - *at);
     const bool is_complete = *at + part.size() < input.size();
     *at += part.size() + (is_complete ? 1 : 0);

@@ -35,7 +35,8 @@ class FrameParser {
     kFrame,      // Call Take().
     kMalformed,  // See error(). The parser cannot continue.
   };
-  // Continues at `*at`, and advances it. Skips line ends between frames, which are heartbeats.
+  // Continues at `*at`, and advances it. Between frames, skips line ends, which are heartbeats, and
+  // NULs, which some clients send after a frame.
   Result Parse(const base::Bytes& input, size_t* at, uint64_t frame_bytes_max);
 
   const Frame& frame() const { return frame_; }  // As far as it has arrived.

@@ -45,6 +45,16 @@ TEST(StompFrameTest, ResultDoesNotDependOnHowTheBytesArrive) {
   }
 }
 
+TEST(StompFrameTest, NulsBetweenFramesAreSkipped) {
+  const std::string text = "\0SEND\n\na\0\0\n\0\0\r\n\0SEND\ncontent-length:1\n\nb\0\0"s;
+  for (size_t piece = 1; piece <= text.size(); ++piece) {
+    const Parsed parsed = ParseAll(text, piece);
+    EXPECT_EQ(parsed.error, "") << piece;
+    ASSERT_EQ(parsed.frames.size(), 2u) << piece;
+    EXPECT_EQ(parsed.frames[1].body.view(), "b");
+  }
+}
+
 TEST(StompFrameTest, ConnectHasNoEscapes) {
   EXPECT_EQ(ParseAll("CONNECT\npasscode:a\\tb\n\n\0"s).frames.at(0).Get("passcode"), "a\\tb");
 }
