@@ -29,12 +29,20 @@ constexpr auto kErrorCounters = std::to_array<std::pair<Code, uint64_t Counters:
     {Code::kPublisherDoesNotExist, &Counters::error_publisher_does_not_exist},
 });
 
-// Without a configured limit, a frame may hold one message of the maximum size.
-uint32_t FrameLimitOf(const Config& config, const ClientConfig& clients) {
+// A Publish frame may have this size, whatever was negotiated and however small messages must be.
+constexpr uint32_t kToleratedPublishBytes = 16 << 20;
+// Smaller incomplete frames do not count as unfinished bodies.
+constexpr size_t kUncountedFrameBytes = 1 << 20;
+
+// Returns the size of a frame with one message of the maximum size.
+uint32_t FrameOfLargestMessage(const ClientConfig& clients) {
   constexpr uint64_t kOverheadBytes = 64 << 10;
-  if (config.frame_bytes_max != 0) return config.frame_bytes_max;
   return static_cast<uint32_t>(
       std::min<uint64_t>(clients.message_bytes_max + kOverheadBytes, INT32_MAX));
+}
+
+uint32_t FrameLimitOf(const Config& config, const ClientConfig& clients) {
+  return config.frame_bytes_max != 0 ? config.frame_bytes_max : FrameOfLargestMessage(clients);
 }
 
 }  // namespace
@@ -57,7 +65,7 @@ Connection::Connection(const ClientPlatform* platform, uint64_t id, Peer peer, c
       config_(*config),
       frame_bytes_max_(FrameLimitOf(*config, *platform->config)) {}
 
-Connection::~Connection() = default;
+Connection::~Connection() { platform().unfinished->End(&unfinished_); }
 
 // ---- Input --------------------------------------------------------------------------------------
 
@@ -70,11 +78,12 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
   Taken taken = {.consumed = 0, .wanted = 0};
   while (taken.consumed < bytes.size() && WantsToRead()) {
     const std::string_view rest = bytes.view().substr(taken.consumed);
-    const uint32_t limit = session_ == nullptr ? config_.first_frame_bytes_max : frame_bytes_max_;
+    const uint32_t limit = LimitOfFrame(rest);
     const FrameResult parsed = ParseFrame(rest, limit);
     if (parsed.status == FrameStatus::kNeedMore) {
       // A client that sends a large frame slowly must still be heard.
       taken.wanted = std::min(parsed.size - rest.size(), std::max<size_t>(rest.size(), 64 << 10));
+      CountUnfinished(rest.size());
       break;
     }
     if (parsed.status == FrameStatus::kTooLarge) {
@@ -85,12 +94,33 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
     } else {
       if (parsed.frame.id.key == Key::kPublish && session_ != nullptr) NotePublisher();
       if (is_blocked()) break;
+      platform().unfinished->End(&unfinished_);
+      unfinished_bytes_ = 0;
       if (!ExecuteOrFail(parsed.frame)) waiting_frame_ = bytes.Slice(taken.consumed, parsed.size);
       taken.consumed += parsed.size;
     }
   }
   NoteInput(taken.consumed);
   return is_over_ || taken.consumed == bytes.size() ? Taken{.consumed = bytes.size()} : taken;
+}
+
+// RabbitMQ 4.2 does not enforce the negotiated size, and its Python client publishes larger frames.
+uint32_t Connection::LimitOfFrame(std::string_view begun) const {
+  if (session_ == nullptr) return config_.first_frame_bytes_max;
+  const uint32_t offered = FrameLimitOf(config_, config());
+  if (!MayBeRequest(begun, Key::kPublish)) return offered;
+  return std::max({offered, FrameOfLargestMessage(config()), kToleratedPublishBytes});
+}
+
+void Connection::CountUnfinished(size_t bytes) {
+  if (bytes <= std::max(kUncountedFrameBytes, unfinished_bytes_)) return;
+  const size_t more = bytes - std::exchange(unfinished_bytes_, bytes);
+  platform().unfinished->Grow(&unfinished_, more, *this, this);
+}
+
+void Connection::RefuseUnfinished(const amqp::ReplyError& error) {
+  platform().unfinished->End(&unfinished_);
+  Fail(Code::kFrameTooLarge, error.text);
 }
 
 Execution Connection::Execute(const Frame& frame) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/clients/unfinished_bodies.h"
 #include "protocols/socket_client.h"
 #include "protocols/stream/codec.h"
 #include "protocols/stream/config.h"
@@ -36,7 +37,7 @@ struct StreamUse {
 // read.
 //
 // Thread safety: its shard only.
-class Connection final : public SocketClient {
+class Connection final : public SocketClient, private UnfinishedBodies::Receiver {
  public:
   // `config` must outlive the connection.
   Connection(const ClientPlatform* platform, uint64_t id, Peer peer, const Config* config,
@@ -79,6 +80,9 @@ class Connection final : public SocketClient {
   void Fail(Code code, const std::string& reason);
 
  private:
+  uint32_t LimitOfFrame(std::string_view begun) const;
+  void CountUnfinished(size_t bytes);
+  void RefuseUnfinished(const amqp::ReplyError& error) override;
   Execution Execute(const Frame& frame);
   bool ExecuteOrFail(const Frame& frame);  // Returns false if the frame must wait.
   void End(std::string reason);
@@ -112,7 +116,9 @@ class Connection final : public SocketClient {
   };
 
   const Config& config_;
-  uint32_t frame_bytes_max_;  // Applies after Open. Never 0.
+  uint32_t frame_bytes_max_;  // The negotiated size. Never 0.
+  UnfinishedBodies::BodyId unfinished_ = 0;
+  size_t unfinished_bytes_ = 0;
   amqp::PackedTable client_properties_;
   std::string mechanism_;     // Of the first login, like claimed_user_.
   std::string claimed_user_;  // The name that the client has sent.

@@ -25,6 +25,11 @@ FrameResult ParseFrame(std::string_view bytes, uint32_t frame_bytes_max) {
   return {FrameStatus::kFrame, size, {id, reader.View(size - kFrameHeaderBytes)}};
 }
 
+bool MayBeRequest(std::string_view bytes, Key key) {
+  if (bytes.size() < kSizeFieldBytes + sizeof(Key)) return true;
+  return amqp::WireReader(bytes.substr(kSizeFieldBytes)).Short() == static_cast<uint16_t>(key);
+}
+
 char* PutFrameHeader(char* out, CommandId id, size_t fields_bytes) {
   const size_t stated = kFrameHeaderBytes - kSizeFieldBytes + fields_bytes;
   WARREN_CHECK(stated <= UINT32_MAX);

@@ -36,6 +36,9 @@ struct FrameResult {
 // complete. `frame_bytes_max` limits the value of that field; 0 means no limit. A client must pass
 // 0, because the negotiated limit does not apply to Deliver.
 FrameResult ParseFrame(std::string_view bytes, uint32_t frame_bytes_max);
+// Returns whether the frame that begins with `bytes` is a request with this key, or too short to
+// tell.
+bool MayBeRequest(std::string_view bytes, Key key);
 
 // Writes kFrameHeaderBytes bytes and returns the address after them. Requires: the frame is smaller
 // than 4 GiB.

@@ -151,6 +151,24 @@ TEST_F(StreamSessionTest, ConfirmsRespectTheFrameSize) {
   EXPECT_EQ(other.Next<PublishConfirm>().value().publishing_ids.front(), stream::PublishingId(10));
 }
 
+TEST_F(StreamSessionTest, IncompleteLargeFramesAreLimitedForAllConnections) {
+  broker_.config.unfinished.shard_bytes_max = 3 << 20;
+  const std::string data(2 << 20, 'x');
+  std::string frame;
+  AppendFrame(Entries(1, 1, data), &frame);
+  const std::string_view begun = std::string_view(frame).substr(0, frame.size() - 1);
+  Declare();
+  TestClient idle(&broker_);
+  idle.LogIn();
+  idle.Feed(begun);
+  EXPECT_FALSE(idle.connection().IsOver());
+  client_.Feed(begun);
+  EXPECT_EQ(idle.Next<Close>().value().code, Code::kFrameTooLarge);
+  client_.Feed("x");
+  EXPECT_EQ(CountConfirms(), 1U);
+  EXPECT_EQ(broker_.unfinished_bytes(), 0U);
+}
+
 TEST_F(StreamSessionTest, AClientThatDoesNotReadGetsLittleOutput) {
   broker_.config.output_bytes_high = 10'000;
   broker_.config.output_bytes_max = 20'000;

@@ -134,14 +134,18 @@ class ProtocolTest(Case):
         self.client.socket.sendall(blob(u16(999) + u16(1)))
         self.assertEqual(self.client.next("close").rest[4:6], u16(13))
 
-    @only_warren
-    def test_the_smaller_frame_size_applies(self):
-        for own, limit in ((0, 1 << 20), (1 << 21, 1 << 20), (10_000, 10_000)):
+    def test_a_publish_may_exceed_the_negotiated_frame_size(self):
+        for own in (0, 10_000):
             client = self.connect(frame_max=own)
             client.code("declare_publisher", u8(1), "", self.stream)
-            client.publish(1, {1: blob(bytes(limit - 21))})
-            client.confirms(1)
-            client.socket.sendall(struct.pack(">I", limit + 1))
+            client.publish(1, {number: blob(bytes(10_000)) for number in range(1, 301)})
+            client.confirms(300)
+
+    @only_warren
+    def test_frames_have_a_limit_nevertheless(self):
+        for key, limit in ((2, (16 << 20) + (64 << 10)), (15, 1 << 20)):  # Publish and Metadata.
+            client = self.connect()
+            client.socket.sendall(struct.pack(">IH", limit + 1, key))
             self.assertEqual(client.next("close").rest[4:6], u16(14))
 
     def test_an_idle_connection_gets_heartbeats(self):
