@@ -7,7 +7,6 @@ namespace {
 constexpr char kErlang[] = "it configures the Erlang runtime";
 constexpr char kCluster[] = "Warren's clusters do not need this setting";
 constexpr char kLockNeverExpires[] = "a new node waits for its cluster without a limit";
-constexpr char kStreams[] = "streams are not supported";
 constexpr char kMirrors[] = "mirrored queues do not exist any more, as in RabbitMQ 4";
 constexpr char kOurStorage[] = "storage is configured by warren.storage.*";
 constexpr char kPlugin[] = "the plugin is not supported";
@@ -122,7 +121,7 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
 
       // Queues.
       {"classic_queue.default_version", "there is only one version", {}},
-      {"queue_types.stream.enabled", kStreams, {}},
+      {"queue_types.stream.enabled", "streams cannot be disabled", {"true"}},
       {"queue_types.classic.enabled", "classic queues cannot be disabled", {"true"}},
       {"queue_types.quorum.enabled", "quorum queues cannot be disabled", {"true"}},
       {"exchange_types.local_random.enabled", "x-local-random cannot be disabled", {"true"}},
