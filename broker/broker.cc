@@ -152,7 +152,8 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   WARREN_RETURN_IF_ERROR(StartCatalog());
   // ClusterStateMonitor would do this too late for definitions that need the latest protocol.
   if (cluster::SetClusterSettings raise = {topology()->settings()};
-      ListMembers().size() <= 1 && raise.settings.protocol < node_->identity().protocol_max) {
+      ListMembers().size() <= 1 && !topology()->site().HasStandby() &&
+      raise.settings.protocol < node_->identity().protocol_max) {
     raise.settings.protocol = node_->identity().protocol_max;
     Ask(raise, nullptr);
   }

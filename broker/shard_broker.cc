@@ -277,6 +277,7 @@ void ShardBroker::Tick() {
   count_exchange_->Tick();
   sites_->Tick();
   members_->SetStandbyLags(sites_->LagsTooMuch());
+  members_->SetStandbyProtocol(sites_->ProtocolOfPeer());
   members_->Tick(shared_->alarms.Get().alarms);
   replacer_->Tick();
   remover_->Tick();

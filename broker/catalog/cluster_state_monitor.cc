@@ -19,7 +19,8 @@ void ClusterStateMonitor::Tick(const Alarms& own) {
       }
     }
     FollowProtocol();
-    if (platform_.catalog->leads()) RaiseProtocol(catalog->state());
+    // The standby's only connection may lead to another node than the leader.
+    if (platform_.catalog->leads() || standby_protocol_ != 0) RaiseProtocol(catalog->state());
   }
   if (drained != drained_) {
     drained_ = std::move(drained);
@@ -59,6 +60,11 @@ void ClusterStateMonitor::RaiseProtocol(const cluster::State& state) {
     if (node != self.node) common = std::min(common, platform_.node->ProtocolOf(node));
   }
   if (common <= protocol_) return;
+  if (state.site()->HasStandby() && standby_protocol_ < common) {
+    if (!std::exchange(has_reported_waiting_, true))
+      platform_.logger.Info("cluster.protocol_awaits_standby", {{"version", common}});
+    return;
+  }
   is_raising_ = true;
   cluster::SetClusterSettings command{.settings = state.settings()};
   command.settings.protocol = common;

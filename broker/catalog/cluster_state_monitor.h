@@ -19,7 +19,8 @@ namespace warren::broker {
 // because their messages could be stored on that node. Nodes in maintenance mode lead nothing.
 //
 // During an upgrade, all nodes write the formats of the older program: the cluster uses the latest
-// protocol version that every member supports, including those that are down.
+// protocol version that every member supports, including those that are down. An active site also
+// waits for its standby, which applies the same entries.
 //
 // Thread safety: the catalog's shard only.
 class ClusterStateMonitor {
@@ -42,6 +43,7 @@ class ClusterStateMonitor {
   // version, they send requests without tickets.
   void FollowProtocol();
   void SetStandbyLags(bool lags) { standby_lags_ = lags; }  // For the next Tick().
+  void SetStandbyProtocol(uint32_t version) { standby_protocol_ = version; }  // 0: unknown.
   // A later Tick() writes them to the catalog, when all nodes support streams.
   void Advertise(const cluster::StreamAddresses& addresses) { addresses_ = addresses; }
 
@@ -56,7 +58,9 @@ class ClusterStateMonitor {
   bool standby_lags_ = false;
   bool is_submitting_ = false;
   uint32_t protocol_ = 0;
+  uint32_t standby_protocol_ = 0;
   bool is_raising_ = false;
+  bool has_reported_waiting_ = false;
 };
 
 }  // namespace warren::broker

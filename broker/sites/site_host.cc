@@ -335,6 +335,14 @@ bool SiteHost::LagsTooMuch() const {
          context_.shard->Now() - (is_complete ? news->cut_at : waits_for_standby_since_) > *limit;
 }
 
+uint32_t SiteHost::ProtocolOfPeer() const {
+  uint32_t version = 0;
+  for (const auto& [id, link] : links_) {
+    if (link->peer && !link->has_failed) version = std::max(version, link->peer->protocol);
+  }
+  return version;
+}
+
 SiteStatus SiteHost::GetStatus() const {
   SiteStatus status;
   if (context_.catalog->catalog() == nullptr) return status;

@@ -54,6 +54,8 @@ class SiteHost {
   void OnAnswer(replication::NodeId from, standby::Note note);
   void Tick();
   bool LagsTooMuch() const;  // For the policy standby-max-lag.
+  // Returns the protocol version that the other site uses, or 0 if this node has no connection.
+  uint32_t ProtocolOfPeer() const;
 
  private:
   struct Link {

@@ -66,6 +66,10 @@ struct Site {
 
   bool ServesClients() const { return role == SiteRole::kAlone || role == SiteRole::kActive; }
   bool WaitsForStandby() const { return role != SiteRole::kAlone && !runs_alone; }
+  // Returns whether this cluster is the active site, and has met its standby.
+  bool HasStandby() const {
+    return (role == SiteRole::kActive || role == SiteRole::kHandingOver) && peer_id != 0;
+  }
   friend bool operator==(const Site&, const Site&) = default;
 };
 

@@ -41,6 +41,31 @@ class RestartTest(PairTest):
         sites.west.node.restart()
         self.assertEqual(bodies_of(take(sites.west, "q")), [*numbers(10), b"new"])
 
+    def test_the_active_site_keeps_old_formats_until_its_standby_is_upgraded(self):
+        sites = self.enterContext(Sites(settings={"warren.cluster.protocol_max": 7}))
+        east, west = sites.east.node, sites.west.node
+
+        def upgrade(node):
+            del node.settings["warren.cluster.protocol_max"]
+            node.restart()
+
+        def is_raised(node):
+            return "Protocol between nodes: 7" not in node.ctl("cluster_status")
+
+        upgrade(east)
+        declare(sites.east, "q", QUORUM)
+        publish(sites.east, "q", numbers(10))
+        await_that(lambda: is_raised(east) or "cluster.protocol_awaits_standby" in east.log(), east.log)
+        self.assertFalse(is_raised(east))
+        sites.await_copy()
+        self.assertFalse(is_raised(east))
+        upgrade(west)
+        await_that(lambda: is_raised(east), east.log)
+        publish(sites.east, "q", numbers(10, 20))
+        sites.await_copy()
+        sites.switchover()
+        self.assertEqual(bodies_of(take(sites.west, "q")), numbers(20))
+
 
 class PairingTest(PairTest):
     def test_a_wrong_secret_gets_nothing(self):
