@@ -131,7 +131,7 @@ class LinkRunnerImpl final : public LinkRunner,
 
   // Returns false if there is no further attempt.
   bool RetryLater(const absl::Status& why, std::optional<End> end) {
-    const absl::Duration lasted = platform_.clock->WallNow() - status_.since;
+    const absl::Duration lasted = platform_.clock->Now() - state_since_;
     if (status_.state == LinkState::kRunning && lasted > kStableAfter) ForgetFailures();
     ++status_.failures;
     status_.last_error = std::string(why.message());
@@ -174,6 +174,7 @@ class LinkRunnerImpl final : public LinkRunner,
     if (is_retry || (state == status_.state && status_.since != absl::Time())) return;
     status_.state = state;
     status_.since = platform_.clock->WallNow();
+    state_since_ = platform_.clock->Now();
     if (platform_.changed != nullptr) platform_.changed(status(), LinkChange::kState);
   }
 
@@ -183,6 +184,7 @@ class LinkRunnerImpl final : public LinkRunner,
   const std::shared_ptr<LinkProgress> progress_;
   const std::unique_ptr<Timer> retry_;
   LinkStatus status_;
+  base::MonotonicTime state_since_;
   std::shared_ptr<ConnectedRun> run_;  // Null between two attempts.
   base::MonotonicTime next_log_;
   absl::Duration log_interval_ = kLogIntervalMin;
