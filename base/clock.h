@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 
 #include "absl/time/time.h"
 
@@ -18,6 +19,8 @@ class Clock {
 
   virtual MonotonicTime Now() const = 0;   // For timeouts and durations. Never goes backwards.
   virtual absl::Time WallNow() const = 0;  // For display and records. An operator can set it back.
+  // Like Now(), but it also advances while the machine is suspended. For the age of messages.
+  virtual absl::Duration Uptime() const { return Now().SinceZero(); }
 };
 
 // The system's clocks. The monotonic clock stops while the system is suspended.
@@ -25,6 +28,29 @@ class SystemClock final : public Clock {
  public:
   MonotonicTime Now() const override;
   absl::Time WallNow() const override;
+  absl::Duration Uptime() const override;
+};
+
+// The clocks of a machine, except that WallNow() can follow the wall clock of a cluster.
+class AgreedClock final : public Clock {
+ public:
+  explicit AgreedClock(const Clock* machine) : machine_(*machine) {}  // Borrows `machine`.
+
+  MonotonicTime Now() const override { return machine_.Now(); }
+  absl::Time WallNow() const override;
+  absl::Duration Uptime() const override { return machine_.Uptime(); }
+  const Clock& machine() const { return machine_; }
+
+  // WallNow() returns `zero` + Uptime() from now on; without `zero`, the time of the machine.
+  void Follow(std::optional<absl::Time> zero) {
+    zero_us_ = zero ? absl::ToUnixMicros(*zero) : kUnset;
+  }
+
+ private:
+  static constexpr int64_t kUnset = INT64_MIN;
+
+  const Clock& machine_;
+  std::atomic<int64_t> zero_us_{kUnset};
 };
 
 // A clock that changes only when a test advances it.

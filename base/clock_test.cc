@@ -1,5 +1,6 @@
 #include "base/clock.h"
 
+#include <chrono>
 #include <type_traits>
 
 #include "absl/time/clock.h"
@@ -56,11 +57,23 @@ TEST(SystemClockTest, ReadsTheMachinesClocks) {
   const MonotonicTime second = clock.Now();
   EXPECT_LE(first, second);
   EXPECT_GT(first, MonotonicTime());
-  const absl::Time before = absl::Now();
+  const absl::Time before = absl::FromChrono(std::chrono::system_clock::now());
   const absl::Time between = clock.WallNow();
-  const absl::Time after = absl::Now();
+  const absl::Time after = absl::FromChrono(std::chrono::system_clock::now());
   EXPECT_LE(before, between);
   EXPECT_LE(between, after);
+}
+
+TEST(AgreedClockTest, FollowsTheGivenClockAndIgnoresStepsOfTheMachine) {
+  ManualClock machine(absl::FromUnixSeconds(100));
+  AgreedClock clock(&machine);
+  EXPECT_EQ(clock.WallNow(), absl::FromUnixSeconds(100));
+  clock.Follow(absl::FromUnixSeconds(500));
+  machine.Advance(absl::Seconds(2));
+  machine.StepWall(absl::Seconds(30));
+  EXPECT_EQ(clock.WallNow(), absl::FromUnixSeconds(502));
+  clock.Follow(std::nullopt);
+  EXPECT_EQ(clock.WallNow(), absl::FromUnixSeconds(132));
 }
 
 }  // namespace

@@ -165,6 +165,12 @@ absl::Status Broker::Start(replication::NodeConfig node) {
   return absl::OkStatus();
 }
 
+absl::Duration Broker::ClockCorrection() {
+  absl::Duration correction;
+  node_->Do(core_->catalog().shard(), [&](Shard& shard) { correction = shard.ClockCorrection(); });
+  return correction;
+}
+
 // Waits until each shard has processed all earlier tasks.
 void Broker::AwaitShards() {
   for (ShardNo shard = 0; shard < shards(); ++shard) node_->Do(shard, [](Shard&) {});

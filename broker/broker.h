@@ -111,6 +111,8 @@ class Broker {
 
   // Runs the task on the catalog's shard; see broker/sites/site_host.h.
   void WithSites(absl::FunctionRef<void(SiteHost&)> task);
+  // Returns the cluster's wall clock minus its log clock. Must not be called on a shard.
+  absl::Duration ClockCorrection();
 
   // ---- Partition handling; see cluster/partitions/
 

@@ -228,7 +228,9 @@ api::StandbyStatus StatusWith(const Context& context, const Prospect& prospect,
   }
   std::vector<replication::GroupId> uncut;
   if (cut) {
-    status.set_last_cut_us(static_cast<int64_t>(cut->time.value()));
+    const absl::Duration correction = context.broker.ClockCorrection();
+    status.set_last_cut_us(static_cast<int64_t>(cut->time.value()) +
+                           absl::ToInt64Microseconds(correction));
     uncut = cut->incomplete;
   } else {
     for (const broker::QueuePointer& copy : prospect.copies) uncut.push_back(copy->copy_of->source);

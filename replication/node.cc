@@ -97,6 +97,7 @@ class Node::Ports final : public ShardPorts {
     node_->shards_[shard % node_->shards_.size()]->Post(std::move(item));
   }
   void Read(ReadJob job) override { reader_->Read(std::move(job)); }
+  void SetLogClock(absl::Time zero) override { node_->watch_->SetLogClock(zero); }
 
  private:
   Node* const node_;
@@ -106,6 +107,7 @@ class Node::Ports final : public ShardPorts {
 
 Node::Node(NodeConfig config, NodePlatform platform)
     : config_(std::move(config)), platform_(std::move(platform)) {
+  if (platform_.agreed_clock != nullptr) platform_.clock = platform_.agreed_clock;
   if (platform_.clock == nullptr) platform_.clock = &system_clock_;
   if (!platform_.failed) platform_.failed = StopTheProcess;
   config_.log.directory = config_.directory;
@@ -164,6 +166,7 @@ absl::Status Node::Start() {
   if (!recovery_.whole) {
     platform_.logger.Error("log.not_whole", {{"why", recovery_.why_not_whole}});
   }
+  MakeWatch();
   WARREN_RETURN_IF_ERROR(StartShards());
   WARREN_RETURN_IF_ERROR(RecoverGroups());
   WARREN_ASSIGN_OR_RETURN(transport_, platform_.transport(identity_, dispatcher_.get()));
@@ -179,6 +182,38 @@ absl::Status Node::Start() {
   return absl::OkStatus();
 }
 
+void Node::MakeWatch() {
+  clock_file_ = std::make_unique<ClockFile>(files_.get(), config_.directory, platform_.logger);
+  base::AgreedClock* const agreed = platform_.agreed_clock;
+  LivenessMonitor::Platform watch;
+  watch.self = identity_.node;
+  watch.incarnation = identity_.incarnation;
+  watch.clock = agreed == nullptr ? platform_.clock : &agreed->machine();
+  watch.stored_clock = clock_file_->Load();
+  watch.store_clock = [this](const ClockRecord& record) { clock_file_->Store(record); };
+  watch.protocol_max = config_.protocol_max;
+  watch.logger = platform_.logger;
+  watch.tell = [this](const NodeChanged& item) { dispatcher_->PostToAll(item); };
+  watch.reach = [this](const ReachChanged& item) { dispatcher_->PostToAll(item); };
+  watch.clock_changed = [this, agreed](const ClockChanged& item) {
+    if (agreed != nullptr) agreed->Follow(item.clocks.wall);
+    dispatcher_->PostToAll(item);
+  };
+  watch.lease = [this](bool holds) {
+    if (holds) {
+      platform_.logger.Info("node.lease_held", {});
+    } else {
+      platform_.logger.Warning("node.lease_lost", {});
+    }
+  };
+  watch.progress = [this] {
+    std::vector<uint64_t> progress;
+    for (const auto& shard : shards_) progress.push_back(shard->progress());
+    return progress;
+  };
+  watch_ = std::make_unique<LivenessMonitor>(config_.liveness, std::move(watch));
+}
+
 absl::Status Node::StartShards() {
   while (readers_.size() < std::min<size_t>(config_.shards, kReadersMax)) {
     readers_.push_back(std::make_unique<EntryReader>(
@@ -190,6 +225,7 @@ absl::Status Node::StartShards() {
   shard_platform.self = identity_.node;
   shard_platform.incarnation = identity_.incarnation;
   shard_platform.clock = platform_.clock;
+  shard_platform.own_clocks = watch_->OwnClocks();
   shard_platform.log = split_log_.get();
   shard_platform.removed_groups = &removed_groups_;
   shard_platform.logger = platform_.logger;
@@ -207,27 +243,6 @@ absl::Status Node::StartShards() {
         config_.host, shard_platform,
         platform_.waiters.empty() ? nullptr : platform_.waiters[shard]));
   }
-  LivenessMonitor::Platform watch;
-  watch.self = identity_.node;
-  watch.incarnation = identity_.incarnation;
-  watch.clock = platform_.clock;
-  watch.logger = platform_.logger;
-  watch.tell = [this](const NodeChanged& item) { dispatcher_->PostToAll(item); };
-  watch.reach = [this](const ReachChanged& item) { dispatcher_->PostToAll(item); };
-  watch.clock_changed = [this](const ClockChanged& item) { dispatcher_->PostToAll(item); };
-  watch.lease = [this](bool holds) {
-    if (holds) {
-      platform_.logger.Info("node.lease_held", {});
-    } else {
-      platform_.logger.Warning("node.lease_lost", {});
-    }
-  };
-  watch.progress = [this] {
-    std::vector<uint64_t> progress;
-    for (const auto& shard : shards_) progress.push_back(shard->progress());
-    return progress;
-  };
-  watch_ = std::make_unique<LivenessMonitor>(config_.liveness, std::move(watch));
   dispatcher_->SetTargets(&shards_, watch_.get());
   for (const auto& shard : shards_) shard->Start();
   return absl::OkStatus();
@@ -264,6 +279,8 @@ absl::Status Node::RecoverGroups() {
 void Node::Stop() {
   // Stop the components that send before those that receive.
   if (watch_ != nullptr) watch_->Stop();
+  clock_file_.reset();  // While the log still locks the directory.
+  if (platform_.agreed_clock != nullptr) platform_.agreed_clock->Follow(std::nullopt);
   open_transport_ = nullptr;
   if (transport_ != nullptr) transport_->Stop();
   for (const auto& shard : shards_) shard->Stop();

@@ -22,6 +22,7 @@
 #include "replication/host/entry_reader.h"
 #include "replication/host/identity.h"
 #include "replication/host/liveness_monitor.h"
+#include "replication/host/machine_clock.h"
 #include "replication/host/removed_groups.h"
 #include "replication/host/shard.h"
 #include "replication/host/shard_thread.h"
@@ -73,6 +74,8 @@ struct DeclareOptions {
 
 struct NodePlatform {
   const base::Clock* clock = nullptr;  // Null: the system's clock.
+  // If it is set, it replaces `clock`, and the node makes it follow the cluster's wall clock.
+  base::AgreedClock* agreed_clock = nullptr;
   base::Logger logger;
   TransportFactory transport;              // OverGrpc(), or InProcessHub::Join.
   DeadLetterSink* dead_letters = nullptr;  // Null: dead letters are dropped.
@@ -148,6 +151,7 @@ class Node final : public ShardedNode {
  private:
   Node(NodeConfig config, NodePlatform platform);
   absl::Status Start();
+  void MakeWatch();
   absl::Status StartShards();
   absl::Status RecoverGroups();
   void Stop();
@@ -161,6 +165,7 @@ class Node final : public ShardedNode {
   log::Recovery recovery_;
   std::unique_ptr<Dispatcher> dispatcher_;
   std::unique_ptr<log::PosixFileSystem> files_;
+  std::unique_ptr<ClockFile> clock_file_;
   std::unique_ptr<log::ThreadedLog> log_;
   std::unique_ptr<log::MemoryLog> memory_log_;
   std::unique_ptr<log::SplitLog> split_log_;  // Combines log_ and memory_log_.

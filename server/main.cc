@@ -122,7 +122,7 @@ class ProcessLog {
     return absl::OkStatus();
   }
   base::Logger logger() const { return base::Logger(pipeline_.get()); }
-  const base::Clock& clock() const { return clock_; }
+  base::AgreedClock& clock() { return clock_; }
   AuditLog* audit() const { return audit_.get(); }
   LineBuffer* lines() const { return &sink_->lines(); }
 
@@ -155,7 +155,8 @@ class ProcessLog {
     return audit_->Reopen(settings);
   }
 
-  base::SystemClock clock_;
+  base::SystemClock machine_clock_;
+  base::AgreedClock clock_{&machine_clock_};
   absl::Mutex mutex_;
   LogSettings settings_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<ServerLog> sink_;
@@ -165,6 +166,7 @@ class ProcessLog {
 
 ServerPlatform PlatformOf(ProcessLog& log) {
   return {.clock = &log.clock(),
+          .agreed_clock = &log.clock(),
           .log = log.logger(),
           .version = kVersion,
           .log_lines = log.lines(),

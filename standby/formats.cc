@@ -100,7 +100,13 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   }
   void Of(Ref<Refusal> v) { All(v.why); }
   void Of(Ref<Start> v) { All(v.positions, v.skipped); }
-  void Of(Ref<Batch> v) { All(v.now, v.bytes_behind, v.items); }
+  void Of(Ref<Batch> v) {
+    All(v.now, v.bytes_behind, v.items);
+    if (!io().HasTail(v.clock_correction_us != 0 || v.acknowledged != 0)) return;
+    auto correction = static_cast<uint64_t>(v.clock_correction_us);
+    All(correction, v.acknowledged);
+    if constexpr (Io::kReads) v.clock_correction_us = static_cast<int64_t>(correction);
+  }
   void Of(Ref<Progress> v) { All(v.batches, v.cut); }
   void Of(Ref<HandOver> v) { All(v.timeout_us); }
   void Of(Ref<QueueDigest> v) { All(v.queue, v.index, v.digest); }

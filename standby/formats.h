@@ -50,9 +50,12 @@ struct Start {  // From the reader.
   std::vector<GroupId> skipped{};  // It wants no pieces of these queues.
 };
 struct Batch {
-  raft::LogTime now{};        // The clock of the cuts, when the batch was sent.
+  raft::LogTime now{};        // The source's log clock, which the cuts use, when it was sent.
   uint64_t bytes_behind = 0;  // An estimate of what the source has not sent yet.
   std::vector<Item> items{};
+  // Both are 0 before kProtocolUpgradingMachines.
+  int64_t clock_correction_us = 0;  // For a backup: the source's wall clock minus `now`.
+  uint64_t acknowledged = 0;        // For a standby: the last Progress::batches that has arrived.
 };
 struct Progress {            // From the reader. Without it, the source stops after a few megabytes.
   uint64_t batches = 0;      // It has stored the first ones of this connection.

@@ -22,6 +22,7 @@ constexpr uint64_t kGenerationStepMax = uint64_t{1} << 24;
 constexpr size_t kCallBytes = size_t{2} << 20;
 constexpr size_t kStepsPerBatch = 2000;
 constexpr uint64_t kBatchesPerProgress = 4;
+constexpr absl::Duration kSiteClockErrorMax = absl::Seconds(1);
 
 }  // namespace
 
@@ -118,6 +119,7 @@ void FlowFollower::OnOpened(GroupId source, const absl::StatusOr<CopyAnswer>& an
   for (const auto& [queue, position] : receiver_->OnConnected()) {
     start.positions.push_back({queue, position});
   }
+  probe_ = Probe{.batches = 0, .at = context_.shard->Now()};
   active_.send(std::move(start));
 }
 
@@ -130,12 +132,32 @@ void FlowFollower::OnMessage(standby::Message message) {
   auto* const batch = std::get_if<standby::Batch>(&message);
   if (batch == nullptr) return;
   bytes_behind_ = batch->bytes_behind;
-  if (const raft::LogTime now = context_.Now(); batch->now > now)
-    clock_behind_ = std::max(clock_behind_, batch->now - now);
+  FollowClock(*batch);
   const uint64_t number = batches_stored_ + unfinished_.size();
   unfinished_.push_back(batch->items.size());
   for (standby::Item& item : batch->items) items_.emplace_back(std::move(item), number);
   Pump();
+}
+
+// Copies have the log times of the active site. So the standby uses that site's log clock;
+// otherwise a failover would change the ages of all messages.
+void FlowFollower::FollowClock(const standby::Batch& batch) {
+  replication::Shard& shard = *context_.shard;
+  const raft::LogTime now = context_.Now();
+  if (batch.now > now) clock_behind_ = std::max(clock_behind_, batch.now - now);
+  // The delay of the batch makes the other clock seem later than it is.
+  const absl::Duration behind =
+      absl::Microseconds(batch.now.value()) - absl::Microseconds(now.value());
+  absl::Duration delay_max = absl::InfiniteDuration();
+  if (probe_ && batch.acknowledged >= probe_->batches) {
+    delay_max = shard.Now() - probe_->at;
+    probe_.reset();
+  }
+  const bool differs = behind > kSiteClockErrorMax || behind + delay_max < -kSiteClockErrorMax;
+  if (!differs || shard.protocol() < replication::kProtocolUpgradingMachines) return;
+  context_.logger.Info("standby.clock_moved", {{"by", absl::FormatDuration(behind)}});
+  shard.MoveClusterTime(behind);
+  clock_behind_ = 0;
 }
 
 void FlowFollower::Pump() {
@@ -194,6 +216,8 @@ void FlowFollower::FinishItem(uint64_t batch) {
 }
 
 void FlowFollower::SendProgress() {
+  if (!probe_ && batches_stored_ > batches_reported_)
+    probe_ = Probe{.batches = batches_stored_, .at = context_.shard->Now()};
   batches_reported_ = batches_stored_;
   active_.send(standby::Progress{batches_stored_, recorded_});
 }

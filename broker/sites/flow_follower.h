@@ -57,6 +57,7 @@ class FlowFollower {
 
   void OpenCopies();
   void OnOpened(GroupId source, const absl::StatusOr<standby::CopyAnswer>& answer);
+  void FollowClock(const standby::Batch& batch);
   void Pump();
   void Take(standby::Item& item, uint64_t batch);
   void FollowDefinitions();
@@ -91,6 +92,12 @@ class FlowFollower {
   uint64_t bytes_behind_ = 0;
   // How far this site's clock is behind the other one, at least. It must not hide a lag.
   uint64_t clock_behind_ = 0;
+  // A batch that acknowledges `batches` was sent after `at`.
+  struct Probe {
+    uint64_t batches = 0;
+    base::MonotonicTime at;
+  };
+  std::optional<Probe> probe_;
 
   cluster::Mirror wanted_;
   bool is_wanted_complete_ = false;

@@ -218,6 +218,13 @@ void FlowGateway::TakeItems() {
 void FlowGateway::SendBatch() {
   if (batch_.items.empty()) return;
   batch_.now = context_.Now();
+  if (context_.shard->protocol() >= replication::kProtocolUpgradingMachines) {
+    if (is_for_standby()) {
+      batch_.acknowledged = batches_stored_;
+    } else {
+      batch_.clock_correction_us = absl::ToInt64Microseconds(context_.shard->ClockCorrection());
+    }
+  }
   batch_.bytes_behind = BytesBehind() - batch_bytes_ - unstored_bytes_;
   unstored_bytes_ += unstored_.emplace_back(std::exchange(batch_bytes_, 0));
   reader_.send(std::exchange(batch_, {}));

@@ -1,16 +1,12 @@
 #include "broker/sites/site_context.h"
 
-#include <algorithm>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
 
 namespace warren::broker {
 
-raft::LogTime SiteContext::Now() const {
-  const int64_t wall = std::max<int64_t>(absl::ToUnixMicros(shard->clock().WallNow()), 1);
-  return shard->ClusterTime(shard->Now()).value_or(raft::LogTime(static_cast<uint64_t>(wall)));
-}
+raft::LogTime SiteContext::Now() const { return shard->EstimatedTime(); }
 
 void SiteContext::Put(cluster::Site next, base::Callback<void(absl::Status)> done) const {
   next.version = site().version + 1;

@@ -29,7 +29,7 @@ struct SiteContext {
 
   const cluster::State& state() const { return catalog->catalog()->state(); }
   const cluster::Site& site() const { return *state().site(); }
-  raft::LogTime Now() const;  // The cluster's clock.
+  raft::LogTime Now() const;  // The cluster's log clock.
 
   // Submits the record as the successor of the current one, from which it must be derived. `done`
   // receives an error if the record has changed meanwhile, or if the outcome is unknown.

@@ -351,15 +351,15 @@ SiteStatus SiteHost::GetStatus() const {
   status.site.secret.clear();
   const std::optional<FlowSource::News>& news = context_.source->news();
   if (site.role == SiteRole::kStandby && site.cut) {
-    status.cut = absl::FromUnixMicros(static_cast<int64_t>(site.cut->time.value()));
+    status.cut = context_.shard->WallTimeOf(raft::LogTime(site.cut->time.value()));
     status.incomplete = site.cut->incomplete;
     // The clocks of the sites may differ.
-    const absl::Time time = absl::FromUnixMicros(static_cast<int64_t>(context_.Now().value()));
+    const absl::Time time = context_.shard->WallTimeOf(context_.Now());
     status.lag =
         std::max(time - *status.cut, has_begun_ ? now - cut_changed_at_ : absl::Duration());
     status.lag_bytes = site.cut->bytes_behind;
   } else if (FeedsStandby(site.role) && news) {
-    status.cut = absl::FromUnixMicros(static_cast<int64_t>(news->cut.time.value()));
+    status.cut = context_.shard->WallTimeOf(news->cut.time);
     status.incomplete = news->cut.incomplete;
     status.lag = now - news->cut_at;
     status.lag_bytes = news->bytes_behind;

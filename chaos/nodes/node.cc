@@ -8,6 +8,7 @@
 #include "chaos/nodes/describe.h"
 #include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
+#include "replication/host/machine_clock.h"
 #include "replication/log/disk/testing/simulated_env.h"
 
 namespace warren::node_sim {
@@ -120,6 +121,9 @@ void Node::OpenShards() {
   platform.self = id_;
   platform.incarnation = Incarnation(life_);
   platform.clock = &clock_;
+  const replication::ClockChoice clocks(replication::ReadClocks(clock_), clock_file_, clock_.Now(),
+                                        setup_.liveness.clock_bug);
+  platform.own_clocks = clocks.own();
   platform.log = process_->split_log.get();
   platform.ports = this;
   platform.removed_groups = process_->removed_groups.get();
@@ -133,8 +137,8 @@ void Node::OpenShards() {
     platform.shard = shard;
     process_->shards[shard].shard = std::make_unique<replication::Shard>(setup_.host, platform);
   }
-  process_->liveness = std::make_unique<replication::Liveness>(
-      setup_.liveness, id_, Incarnation(life_), clock_.WallNow() - clock_.Now().SinceZero());
+  process_->liveness =
+      std::make_unique<replication::Liveness>(setup_.liveness, id_, Incarnation(life_), clocks);
 }
 
 absl::Status Node::RecoverGroups(const log::Recovery& recovery) {
@@ -203,6 +207,7 @@ void Node::LoseLog() {
 void Node::StepWall(absl::Duration by) {
   SyncClock();
   clock_.StepWall(by);
+  if (IsUp() && !paused_) ReadClocks();
 }
 
 void Node::FillDisk(uint64_t bytes_free) {

@@ -113,6 +113,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   size_t message_bytes_max() const override { return setup_.message_bytes_max; }
   void SendToShard(ShardNo shard, replication::ShardItem item) override;
   void Read(replication::ReadJob job) override;
+  void SetLogClock(absl::Time zero) override;
 
   void OnCompleted(std::span<const log::Completion> completions) override;
   void OnRetirementNear(std::span<const raft::GroupId> groups) override;
@@ -172,6 +173,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   // node_watch.cc
   void Tell(const replication::NodeChanged& item);
   void NotifyChanges();
+  void ReadClocks();
 
   const NodeId id_;
   const NodeSetup& setup_;
@@ -182,6 +184,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   base::Rng secrets_;  // For the log's random numbers.
   int64_t drift_ppm_ = 0;
   base::ManualClock clock_;
+  replication::ClockRecord clock_file_;
   LogEar ear_;
   base::LogPipeline pipeline_;
   std::unique_ptr<log::SimulatedDisk> disk_;

@@ -5,6 +5,7 @@
 
 #include "chaos/nodes/node.h"
 #include "fmt/format.h"
+#include "replication/host/machine_clock.h"
 #include "replication/liveness/heartbeat.h"
 #include "replication/wire/envelope.h"
 
@@ -92,11 +93,20 @@ void Node::OnDisconnected(NodeId peer, StreamClass stream, const absl::Status& w
 
 void Node::Tell(const NodeChanged& item) { PostToAll(item); }
 
+void Node::SetLogClock(absl::Time zero) { process_->liveness->clock().SetLog(zero); }
+
+void Node::ReadClocks() {
+  replication::ClockChoice& choice = process_->liveness->clock();
+  choice.Read(replication::ReadClocks(clock_), clock_.Now());
+  clock_file_ = choice.TakeRecord(clock_.Now()).value_or(clock_file_);
+}
+
 void Node::NotifyChanges() {
+  ReadClocks();
   replication::Liveness& liveness = *process_->liveness;
   const base::MonotonicTime now = clock_.Now();
   const replication::Liveness::Changes changes = liveness.Advance(now);
-  if (changes.clock.has_value()) PostToAll(replication::ClockChanged{.zero = *changes.clock});
+  if (changes.clock.has_value()) PostToAll(replication::ClockChanged{.clocks = *changes.clock});
   std::vector<uint64_t> progress;
   for (const ShardSlot& slot : process_->shards) progress.push_back(slot.progress);
   auto beats = liveness.TakeBeats(now, progress);

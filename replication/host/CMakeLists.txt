@@ -12,6 +12,7 @@ warren_library(
     group_output.cc
     group_requests.cc
     group_spec.cc
+    group_time.cc
     group_upkeep.cc
     relay.cc
     request_gate.cc
@@ -24,6 +25,7 @@ warren_library(
     shard_send.cc
     shard_thread.cc
     liveness_monitor.cc
+    machine_clock.cc
     write_queue.cc
   APART group_spec.cc
   DEPS
@@ -51,6 +53,7 @@ warren_test(
     identity_test.cc
     group_request_client_test.cc
     log_clock_test.cc
+    machine_clock_test.cc
     shard_test.cc
     liveness_monitor_test.cc
     work_list_test.cc

@@ -418,24 +418,6 @@ raft::ReadId Group::TakeReadyRead() {
 
 // ---- State
 
-raft::LogTime Group::Clock() const {
-  if (base::IsPlanted<HostBug::kWallClockInLog>(bug_)) return WallTime();
-  const base::MonotonicTime now = ports_->clock().Now();
-  return log_clock_.Read(now, ports_->ClusterTime(now));
-}
-
-void Group::StartLogClock() {
-  const base::MonotonicTime now = ports_->clock().Now();
-  // A new log has no time yet, and may be created before the cluster's clock is known.
-  const bool is_new = applied_.time == raft::LogTime();
-  log_clock_.Start(is_new ? ports_->ClusterTime(now).value_or(WallTime()) : applied_.time, now);
-}
-
-raft::LogTime Group::WallTime() const {
-  const int64_t now = absl::ToUnixMicros(ports_->clock().WallNow());
-  return raft::LogTime(static_cast<uint64_t>(std::max<int64_t>(now, 1)));
-}
-
 NodeId Group::leader() const { return core_.has_value() ? core_->leader() : NodeId(); }
 
 raft::NodeSet Group::Members() const {
@@ -480,7 +462,7 @@ raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
   const base::MonotonicTime now = ports_->clock().Now();
   const raft::LogTime time = base::IsPlanted<HostBug::kWallClockInLog>(bug_)
                                  ? WallTime()
-                                 : log_clock_.Stamp(now, ports_->ClusterTime(now));
+                                 : log_clock_.Stamp(now, ports_->ClusterTime());
   const raft::StepResult result =
       Step(raft::Propose{.payloads = bytes, .clock = time, .crcs = crcs});
   if (gate_ != nullptr && gate_->IsWaitingForMachine() && result.outcome == raft::Outcome::kDone) {

@@ -183,6 +183,7 @@ class Group final : public GroupHandle {
   // ---- GroupHandle, for the machine
 
   bool TakesMessages() const override { return ports_->TakesMessages(); }
+  std::optional<Times> ReadTimes() const override;
   uint32_t protocol() const override { return ports_->protocol(); }
   raft::StepResult Propose(std::span<const SealedPayload> payloads) override;
   // Proposes an entry with this time instead of the current one, or with the time of the previous

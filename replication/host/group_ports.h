@@ -47,8 +47,12 @@ class GroupPorts {
   virtual NodeId self() const = 0;
   virtual Incarnation incarnation() const = 0;
   virtual const base::Clock& clock() const = 0;
-  // Returns the cluster's clock, or nothing until enough nodes are known: liveness/clock_choice.h.
-  virtual std::optional<raft::LogTime> ClusterTime(base::MonotonicTime now) const = 0;
+  // Returns the cluster's log clock, or nothing until enough nodes are known. See
+  // liveness/clock_choice.h.
+  virtual std::optional<raft::LogTime> ClusterTime() const = 0;
+  virtual raft::LogTime EstimatedTime() const = 0;  // ClusterTime(), or else the node's own.
+  // Returns the cluster's wall clock minus its log clock.
+  virtual absl::Duration ClockCorrection() const = 0;
   virtual log::LogStore& log() = 0;
   // Returns a logger for lines about this group. It adds the queue's name, if known.
   virtual base::Logger LoggerOf(GroupId group) const = 0;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/thread_name.h"
+#include "replication/host/machine_clock.h"
 #include "replication/liveness/heartbeat.h"
 #include "replication/wire/envelope.h"
 
@@ -13,6 +14,7 @@ namespace warren::replication {
 namespace {
 
 constexpr size_t kItemsMax = 16'384;
+constexpr absl::Duration kLoggedStepMin = absl::Seconds(1);
 
 }  // namespace
 
@@ -21,7 +23,8 @@ LivenessMonitor::LivenessMonitor(const LivenessConfig& config, Platform platform
       mailbox_(kItemsMax),
       logged_{.reached = {}, .timeout_factor = config.timeout_factor},
       liveness_(config, platform_.self, platform_.incarnation,
-                platform_.clock->WallNow() - platform_.clock->Now().SinceZero()) {}
+                ClockChoice(ReadClocks(*platform_.clock), platform_.stored_clock,
+                            platform_.clock->Now(), config.clock_bug)) {}
 
 LivenessMonitor::~LivenessMonitor() { Stop(); }
 
@@ -35,6 +38,10 @@ void LivenessMonitor::Stop() {
   stopping_ = true;
   mailbox_.Interrupt();
   thread_.join();
+  const absl::MutexLock lock(&mutex_);
+  const base::MonotonicTime now = platform_.clock->Now();
+  liveness_.clock().Read(ReadClocks(*platform_.clock), now);
+  platform_.store_clock(liveness_.clock().Record(now));
 }
 
 // ---- From other threads
@@ -55,6 +62,17 @@ void LivenessMonitor::SetPeers(const std::vector<PeerAddress>& peers, std::vecto
   }
   if (voters.empty()) voters = nodes;
   Post(Peers{.nodes = std::move(nodes), .voters = std::move(voters)});
+}
+
+void LivenessMonitor::SetLogClock(absl::Time zero) {
+  const absl::MutexLock lock(&mutex_);
+  liveness_.clock().SetLog(zero);
+  Post(WakeUp());
+}
+
+ClusterClocks LivenessMonitor::OwnClocks() {
+  const absl::MutexLock lock(&mutex_);
+  return liveness_.clock().own();
 }
 
 std::string LivenessMonitor::NameOf(NodeId node) const {
@@ -181,7 +199,9 @@ void LivenessMonitor::NotifyChanges() {
   {
     const absl::MutexLock lock(&mutex_);
     const base::MonotonicTime now = platform_.clock->Now();
+    liveness_.clock().Read(ReadClocks(*platform_.clock), now);
     changes = liveness_.Advance(now);
+    if (const auto record = liveness_.clock().TakeRecord(now)) platform_.store_clock(*record);
     beats = liveness_.TakeBeats(now, progress);
     if (changes.reach) connectivity = liveness_.connectivity();
     const auto add = [&news, this](const std::vector<NodeId>& nodes,
@@ -194,7 +214,7 @@ void LivenessMonitor::NotifyChanges() {
     add(changes.trusted, NodeNews::kTrusted);
     add(changes.suspected, NodeNews::kSuspected);
   }
-  if (changes.clock.has_value()) platform_.clock_changed({.zero = *changes.clock});
+  NotifyClocks(changes.clock);
   for (const NodeChanged& each : news) {
     Log(each);
     platform_.tell(each);
@@ -205,7 +225,44 @@ void LivenessMonitor::NotifyChanges() {
   }
   if (changes.lease.has_value()) platform_.lease(*changes.lease);
   if (changes.matrix || changes.reach) changed_.Emit();
+  Send(std::move(beats));
+}
+
+void LivenessMonitor::NotifyClocks(const std::optional<ClusterClocks>& chosen) {
+  if (chosen) {
+    platform_.clock_changed({.clocks = *chosen});
+    cluster_wall_ = chosen->wall;
+  }
+  const absl::Time own = OwnClocks().wall;
+  const absl::Duration step = own - std::exchange(own_wall_, own).value_or(own);
+  if (absl::AbsDuration(step) > kLoggedStepMin) {
+    platform_.logger.Warning(
+        "node.clock_stepped",
+        {{"by", absl::FormatDuration(absl::Trunc(step, absl::Milliseconds(1)))}});
+  }
+  const absl::Duration ahead = own - cluster_wall_.value_or(own);
+  const bool differs = absl::AbsDuration(ahead) > kLoggedStepMin;
+  if (std::exchange(does_clock_differ_, differs) == differs) return;
+  if (differs) {
+    platform_.logger.Warning(
+        "node.clock_differs",
+        {{"ahead", absl::FormatDuration(absl::Trunc(ahead, absl::Milliseconds(1)))}});
+  } else {
+    platform_.logger.Info("node.clock_agrees", {});
+  }
+}
+
+// The format depends on the peer's version, not on the cluster's: a starting node must compare
+// clocks before it can read the catalog.
+void LivenessMonitor::Send(std::vector<std::pair<NodeId, Heartbeat>> beats) {
+  if (beats.empty()) return;
+  const std::vector<StreamStats> streams = transport_->GetStats();
   for (auto& [peer, beat] : beats) {
+    const auto supports_details = [this, node = peer](const StreamStats& each) {
+      return each.peer == node && each.stream == StreamClass::kControl && each.connected &&
+             std::min(each.protocol_max, platform_.protocol_max) >= kProtocolUpgradingMachines;
+    };
+    if (std::ranges::none_of(streams, supports_details)) beat.clock_details.reset();
     transport_->Send(
         peer, StreamClass::kControl,
         Wrap(EnvelopeKind::kBeat, raft::GroupId(), 0, base::BytesChain(EncodeBeat(beat))));

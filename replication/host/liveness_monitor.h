@@ -4,8 +4,10 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -18,6 +20,7 @@
 #include "base/signal.h"
 #include "replication/host/shard_item.h"
 #include "replication/liveness/liveness.h"
+#include "replication/protocol/versions.h"
 #include "replication/transport/transport.h"
 
 namespace warren::replication {
@@ -31,13 +34,17 @@ class LivenessMonitor {
   struct Platform {
     NodeId self;
     Incarnation incarnation;
-    const base::Clock* clock = nullptr;
+    const base::Clock* clock = nullptr;  // The machine's.
     base::Logger logger;
     std::function<void(NodeChanged)> tell;  // Reports a change of one node to all shards.
     std::function<void(ReachChanged)> reach;
     std::function<void(ClockChanged)> clock_changed;
     std::function<void(bool)> lease;  // Called when this node gains or loses its lease.
     std::function<std::vector<uint64_t>()> progress;  // Returns a progress counter for each shard.
+    ClockRecord stored_clock = {};
+    // Must not wait for the disk.
+    std::function<void(const ClockRecord&)> store_clock = [](const ClockRecord&) {};
+    uint32_t protocol_max = kProtocolMax;  // This node's.
   };
 
   LivenessMonitor(const LivenessConfig& config, Platform platform);
@@ -48,6 +55,7 @@ class LivenessMonitor {
 
   // `peers` may include this node. If `voters` is empty, all peers vote.
   void SetPeers(const std::vector<PeerAddress>& peers, std::vector<NodeId> voters);
+  void SetLogClock(absl::Time zero);  // See ClockChoice::SetLog().
   void OnBeat(NodeId from, const base::Bytes& body);
   void OnConnected(NodeId peer, StreamClass stream);
   void OnStreamLost(NodeId peer, StreamClass stream);
@@ -58,6 +66,7 @@ class LivenessMonitor {
   // Returns the reachability of all nodes as of the last change.
   Matrix view() const;
   bool HoldsLease() const;
+  ClusterClocks OwnClocks();
   base::Signal& changed() { return changed_; }  // For changes of view() and HoldsLease().
 
  private:
@@ -92,6 +101,8 @@ class LivenessMonitor {
   void NotifyChanges();
   void Log(const Connectivity& now);
   void Log(const NodeChanged& change);
+  void NotifyClocks(const std::optional<ClusterClocks>& chosen);
+  void Send(std::vector<std::pair<NodeId, Heartbeat>> beats);
 
   const Platform platform_;
   Transport* transport_ = nullptr;
@@ -102,6 +113,10 @@ class LivenessMonitor {
   std::vector<NodeId> peers_;  // Used by the thread only.
   // Used by the thread only. Errors of the control streams.
   absl::flat_hash_map<NodeId, std::string> why_broken_;
+  // Used by the thread only. The zeros of the wall clocks, as they were last logged.
+  std::optional<absl::Time> own_wall_;
+  std::optional<absl::Time> cluster_wall_;
+  bool does_clock_differ_ = false;
   std::atomic<bool> stopping_ = false;
   mutable absl::Mutex mutex_;
   Liveness liveness_ ABSL_GUARDED_BY(mutex_);

@@ -46,6 +46,7 @@ class ShardPorts {
   // `shard` is another shard of this node.
   virtual void SendToShard(ShardNo shard, ShardItem item) = 0;
   virtual void Read(ReadJob job) = 0;
+  virtual void SetLogClock(absl::Time /*zero*/) {}  // See ClockChoice::SetLog().
 };
 
 struct ShardPlatform {
@@ -54,6 +55,7 @@ struct ShardPlatform {
   NodeId self;
   Incarnation incarnation;
   const base::Clock* clock = nullptr;
+  ClusterClocks own_clocks = {};  // The node's, at its start.
   log::LogStore* log = nullptr;
   ShardPorts* ports = nullptr;
   RemovedGroups* removed_groups = nullptr;
@@ -162,6 +164,13 @@ class Shard final : public GroupPorts, public SessionHost {
   // Sets the version of formats that this shard writes: all nodes must support it.
   void UseProtocol(uint32_t version) { protocol_ = version; }
 
+  // Moves the log clock of all nodes, soon. Messages expire accordingly.
+  void MoveClusterTime(absl::Duration by) { platform_.ports->SetLogClock(clocks_.log + by); }
+  // Returns the time that the cluster's wall clock, as it is set now, gives to a log time.
+  absl::Time WallTimeOf(raft::LogTime time) const {
+    return absl::UnixEpoch() + absl::Microseconds(time.value()) + ClockCorrection();
+  }
+
   // Returns whether the node's own heartbeats arrive. Trusts() also holds for nodes that are
   // reached through another node.
   bool Hears(NodeId node) const;
@@ -189,7 +198,9 @@ class Shard final : public GroupPorts, public SessionHost {
 
   const Connectivity& connectivity() const override { return connectivity_; }
   const base::Clock& clock() const override { return *platform_.clock; }
-  std::optional<raft::LogTime> ClusterTime(base::MonotonicTime now) const override;
+  std::optional<raft::LogTime> ClusterTime() const override;
+  raft::LogTime EstimatedTime() const override;
+  absl::Duration ClockCorrection() const override { return clocks_.wall - clocks_.log; }
   log::LogStore& log() override { return *platform_.log; }
   base::Logger LoggerOf(GroupId group) const override { return label_(platform_.logger, group); }
   bool SendRaft(GroupId group, raft::Message& message) override;
@@ -337,8 +348,8 @@ class Shard final : public GroupPorts, public SessionHost {
   Connectivity connectivity_;
   raft::NodeSet reached_;  // Directly or through another node.
   Relay relay_;
-  // The zero of the cluster's clock, in microseconds since 1970.
-  std::optional<int64_t> clock_zero_;
+  ClusterClocks clocks_ = platform_.own_clocks;
+  bool are_clocks_chosen_ = false;
   FetchRateLimiter fetch_budget_;
   size_t waiting_bytes_ = 0;
   // Set when the disk becomes short of space.

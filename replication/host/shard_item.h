@@ -11,6 +11,7 @@
 
 #include "raft/types.h"
 #include "replication/host/group_ports.h"
+#include "replication/liveness/clock_choice.h"
 #include "replication/liveness/connectivity.h"
 #include "replication/protocol/message.h"
 #include "replication/protocol/types.h"
@@ -54,9 +55,8 @@ struct NodeChanged {
 struct ReachChanged {
   Connectivity connectivity;
 };
-// The zero of the clock for log entries; see liveness/clock_choice.h.
 struct ClockChanged {
-  absl::Time zero;
+  ClusterClocks clocks;
 };
 // Any other work: for users of the library, operators and replica placement.
 using ShardTask = absl::AnyInvocable<void(Shard&)>;

@@ -346,15 +346,19 @@ void Shard::SendRemovalNotices(NodeId node) {
   }
 }
 
-std::optional<raft::LogTime> Shard::ClusterTime(base::MonotonicTime now) const {
-  if (!clock_zero_) return std::nullopt;
-  const int64_t time = *clock_zero_ + absl::ToInt64Microseconds(now.SinceZero());
+std::optional<raft::LogTime> Shard::ClusterTime() const {
+  return are_clocks_chosen_ ? std::optional(EstimatedTime()) : std::nullopt;
+}
+
+raft::LogTime Shard::EstimatedTime() const {
+  const int64_t time = absl::ToUnixMicros(clocks_.log + platform_.clock->Uptime());
   return raft::LogTime(static_cast<uint64_t>(std::max<int64_t>(time, 1)));
 }
 
 void Shard::On(const ClockChanged& item) {
-  clock_zero_ = absl::ToUnixMicros(item.zero);
-  // Deadlines were computed with the previous clock.
+  clocks_ = item.clocks;
+  are_clocks_chosen_ = true;
+  // Deadlines were computed with the previous clock, or before the machine was suspended.
   for (auto& [id, slot] : groups_) {
     if (slot.deadline.has_value()) SetDeadline(slot, *slot.deadline);
   }

@@ -1,52 +1,103 @@
-// ClockChoice: the clock for the times in log entries.
+// ClockChoice: the two clocks on which the nodes of a cluster agree.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
-#include <vector>
+#include <span>
 
 #include "absl/time/time.h"
 
+#include "base/monotonic_time.h"
+#include "replication/liveness/config.h"
+#include "replication/liveness/heartbeat.h"
+
 namespace warren::replication {
 
-// Chooses this node's current time from its own clock and the clocks that its peers report in their
-// heartbeats. A jump of a wall clock must not change the time by which messages expire and
-// consumers time out:
-//   - each node reads its wall clock once, when the process starts, and continues with its
-//     monotonic clock;
-//   - a node whose clock differs from the median by more than a second uses the median.
+// A clock is represented by its *zero*: the time that it showed when base::Clock::Uptime() was
+// zero. The zero of a clock changes only when the clock is set.
+struct ClusterClocks {
+  absl::Time log;   // For log entries. It measures ages, and ignores steps of wall clocks.
+  absl::Time wall;  // For people and clients.
+  friend bool operator==(const ClusterClocks&, const ClusterClocks&) = default;
+};
+
+// The clocks of this machine.
+struct ClockReading {
+  absl::Time wall = absl::UnixEpoch();  // The zero.
+  absl::Duration suspended = {};        // Uptime minus monotonic time.
+};
+
+// A node stores this record, so that its log clock continues after a restart.
+struct ClockRecord {
+  absl::Duration correction = {};          // The machine's wall clock minus the log clock.
+  absl::Time reached = absl::UnixEpoch();  // The log clock has shown this time.
+  friend bool operator==(const ClockRecord&, const ClockRecord&) = default;
+};
+
+// The clocks in a peer's heartbeat. The peer has read them between `asked_at` and `heard_at`.
+struct PeerClock {
+  absl::Time log;
+  std::optional<ClockDetails> details;
+  base::MonotonicTime asked_at;  // When this node sent the heartbeat that the peer acknowledges.
+  base::MonotonicTime heard_at;
+};
+
+// Chooses both clocks from those of this node and of the other voters (docs/decisions/0047).
 //
-// A clock is represented by its *zero*: the time that it showed when this node's monotonic clock
-// was zero. The zero of a clock does not change while time passes.
+// The *wall clock* is the median of the machines' wall clocks.
+//
+// The *log clock* starts at the machine's wall clock minus the stored correction, so downtime
+// counts. Then it advances with the uptime. It has a *generation*, which is 0 until the node has
+// compared it with the other nodes. A node uses the median of the highest generation. So running
+// nodes outrank starting ones, whose wall clocks may have been set meanwhile.
+//
+// A node keeps its own clock while it is within a second of the median.
 //
 // Thread safety: a plain value.
 class ClockChoice {
  public:
-  explicit ClockChoice(absl::Time own) : own_(own) {}
+  ClockChoice() = default;
+  ClockChoice(const ClockReading& first, const ClockRecord& stored, base::MonotonicTime now,
+              ClockBug bug = ClockBug::kNone);
 
-  absl::Time own() const { return own_; }
+  // Call before Choose() and Stamp().
+  void Read(const ClockReading& reading, base::MonotonicTime now);
+  // Sets the log clock of the whole cluster, by starting a generation.
+  void SetLog(absl::Time zero);
 
-  // `heard` are the known clocks of the `voters`, including this node's if it votes. Returns the
-  // clock to use from now on if it has changed. Returns nothing while the clocks of a majority are
-  // unknown: a node that has just started cannot know whether its clock is right.
-  std::optional<absl::Time> Choose(std::vector<absl::Time> heard, size_t voters);
+  struct Voters {
+    std::span<const PeerClock> heard;  // Without this node.
+    size_t count = 0;
+    bool includes_self = false;
+  };
+  // Returns the clocks if they have changed, or if the machine was suspended. Returns nothing while
+  // the clocks of a majority are unknown.
+  std::optional<ClusterClocks> Choose(const Voters& voters, base::MonotonicTime now);
+
+  void Stamp(Heartbeat* beat, base::MonotonicTime now) const;
+  ClusterClocks own() const { return {.log = log_, .wall = machine_.wall}; }
+
+  ClockRecord Record(base::MonotonicTime now) const;
+  // Returns Record() if it must be stored: after a step, and every ten minutes.
+  std::optional<ClockRecord> TakeRecord(base::MonotonicTime now);
 
  private:
-  const absl::Time own_;
-  std::optional<absl::Time> chosen_;
-};
+  absl::Duration UptimeAt(base::MonotonicTime at) const {
+    return at.SinceZero() + machine_.suspended;
+  }
+  absl::Time ChooseLog(const Voters& voters, base::MonotonicTime now);
+  absl::Time ChooseWall(const Voters& voters) const;
 
-// Estimates a peer's clock. A heartbeat arrives some time after the peer has read its clock, so the
-// peer's clock seems to be late by that time. The heartbeat with the shortest delay gives the best
-// estimate.
-class PeerClock {
- public:
-  void Hear(absl::Time zero);
-  void Forget() { zero_.reset(); }
-  const std::optional<absl::Time>& zero() const { return zero_; }
-
- private:
-  std::optional<absl::Time> zero_;
+  ClockBug bug_ = ClockBug::kNone;
+  ClockReading machine_;
+  absl::Time log_ = absl::UnixEpoch();
+  uint64_t generation_ = 0;
+  ClockRecord stored_;
+  std::optional<ClusterClocks> chosen_;
+  std::optional<base::MonotonicTime> first_chosen_at_;
+  std::optional<base::MonotonicTime> resumed_at_;  // Earlier comparisons with peers are invalid.
+  bool has_resumed_ = false;                       // Not reported yet.
 };
 
 }  // namespace warren::replication

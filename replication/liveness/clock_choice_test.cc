@@ -1,5 +1,7 @@
 #include "replication/liveness/clock_choice.h"
 
+#include <vector>
+
 #include "gtest/gtest.h"
 
 namespace warren::replication {
@@ -8,48 +10,119 @@ namespace {
 constexpr absl::Time kTrue = absl::FromUnixSeconds(1'700'000'000);
 constexpr absl::Duration kJump = absl::Hours(24 * 90);
 
-TEST(ClockChoiceTest, SingleNodeUsesItsOwnClock) {
-  ClockChoice clock(kTrue);
-  EXPECT_EQ(clock.Choose({kTrue}, 1), kTrue);
-  EXPECT_EQ(clock.Choose({kTrue}, 1), std::nullopt) << "nothing has changed";
-}
+class ClockChoiceTest : public ::testing::Test {
+ protected:
+  void Start(absl::Time wall, const ClockRecord& stored = {}) {
+    clock_ = ClockChoice({.wall = wall}, stored, now_);
+  }
+  void Step(absl::Time wall) { clock_.Read({.wall = wall}, now_); }
 
-TEST(ClockChoiceTest, NoClockIsChosenWithoutAMajority) {
-  ClockChoice clock(kTrue + kJump);
-  EXPECT_EQ(clock.Choose({}, 0), std::nullopt);
-  EXPECT_EQ(clock.Choose({kTrue + kJump}, 3), std::nullopt);
-  EXPECT_EQ(clock.Choose({kTrue + kJump, kTrue}, 4), std::nullopt);
-  EXPECT_EQ(clock.Choose({kTrue + kJump, kTrue}, 3), kTrue);
-}
+  // A peer whose clocks have these zeros. Its heartbeat has taken `delay` in each direction.
+  PeerClock PeerWith(absl::Time log, absl::Time wall, uint64_t generation = 1,
+                     absl::Duration delay = {}) const {
+    const absl::Duration sent = now_.SinceZero() - delay;
+    return {.log = log + sent,
+            .details = ClockDetails{.wall = wall + sent, .generation = generation},
+            .asked_at = now_ - 2 * delay,
+            .heard_at = now_};
+  }
+  PeerClock OlderVersion(absl::Time log) const {
+    PeerClock peer = PeerWith(log, log);
+    peer.details.reset();
+    return peer;
+  }
+  std::optional<ClusterClocks> Choose(const std::vector<PeerClock>& heard, size_t voters) {
+    return clock_.Choose({.heard = heard, .count = voters, .includes_self = true}, now_);
+  }
+  static ClusterClocks Clocks(absl::Time log, absl::Time wall) { return {log, wall}; }
 
-TEST(ClockChoiceTest, DeviatingClockIsNotUsed) {
+  base::MonotonicTime now_{absl::Hours(1)};
+  ClockChoice clock_{{.wall = kTrue}, {}, now_};
+};
+
+TEST_F(ClockChoiceTest, AStepOfASingleNodeMovesOnlyTheWallClock) {
+  EXPECT_EQ(Choose({}, 1), Clocks(kTrue, kTrue));
+  EXPECT_EQ(Choose({}, 1), std::nullopt) << "nothing has changed";
   for (const absl::Duration jump : {kJump, -kJump}) {
-    ClockChoice wrong(kTrue + jump);
-    EXPECT_EQ(wrong.Choose({kTrue + jump, kTrue, kTrue + absl::Milliseconds(1)}, 3),
-              jump > absl::ZeroDuration() ? kTrue + absl::Milliseconds(1) : kTrue);
-    ClockChoice right(kTrue);
-    EXPECT_EQ(right.Choose({kTrue, kTrue + jump, kTrue + absl::Milliseconds(1)}, 3), kTrue);
+    Step(kTrue + jump);
+    EXPECT_EQ(Choose({}, 1), Clocks(kTrue, kTrue + jump));
   }
 }
 
-TEST(ClockChoiceTest, SmallDifferencesAreIgnored) {
-  ClockChoice clock(kTrue);
-  const absl::Time near = kTrue + absl::Milliseconds(900);
-  EXPECT_EQ(clock.Choose({kTrue, near, near}, 3), kTrue);
-  const absl::Time far = kTrue + absl::Milliseconds(1100);
-  EXPECT_EQ(clock.Choose({kTrue, far, far}, 3), far);
-  EXPECT_EQ(clock.Choose({kTrue, far + absl::Milliseconds(5), far}, 3), std::nullopt);
+TEST_F(ClockChoiceTest, NoClockIsChosenWithoutAMajority) {
+  Start(kTrue + kJump);
+  EXPECT_EQ(Choose({}, 3), std::nullopt);
+  EXPECT_EQ(Choose({PeerWith(kTrue, kTrue, 0)}, 4), std::nullopt);
+  EXPECT_EQ(Choose({PeerWith(kTrue, kTrue, 0)}, 3), Clocks(kTrue, kTrue));
 }
 
-TEST(PeerClockTest, DelayedBeatsDoNotMakeAClockLate) {
-  PeerClock peer;
-  peer.Hear(kTrue - absl::Seconds(3));
-  peer.Hear(kTrue);
-  for (int beat = 0; beat < 20; ++beat) peer.Hear(kTrue - absl::Seconds(5));
-  EXPECT_GE(*peer.zero(), kTrue - absl::Milliseconds(2));
-  peer.Forget();
-  peer.Hear(kTrue - absl::Seconds(5));
-  EXPECT_EQ(*peer.zero(), kTrue - absl::Seconds(5));
+TEST_F(ClockChoiceTest, TheWallClockFollowsOnlyAMajority) {
+  const PeerClock right = PeerWith(kTrue, kTrue);
+  const PeerClock stepped = PeerWith(kTrue, kTrue - kJump);
+  EXPECT_EQ(Choose({right, right}, 3), Clocks(kTrue, kTrue));
+  EXPECT_EQ(Choose({right, stepped}, 3), std::nullopt);
+  EXPECT_EQ(Choose({stepped}, 3), std::nullopt);
+  Step(kTrue + kJump);
+  EXPECT_EQ(Choose({right, right}, 3), std::nullopt);
+  EXPECT_EQ(Choose({stepped, stepped}, 3), Clocks(kTrue, kTrue - kJump));
+}
+
+TEST_F(ClockChoiceTest, SmallDifferencesAndDelaysMoveNoClock) {
+  const absl::Time near = kTrue + absl::Milliseconds(900);
+  EXPECT_EQ(Choose({PeerWith(near, near), PeerWith(near, near)}, 3), Clocks(kTrue, kTrue));
+  const PeerClock slow = PeerWith(kTrue, kTrue, 1, absl::Seconds(20));
+  EXPECT_EQ(Choose({slow, slow}, 3), std::nullopt);
+  const absl::Time far = kTrue + absl::Milliseconds(1100);
+  EXPECT_EQ(Choose({PeerWith(far, far), PeerWith(far, far)}, 3), Clocks(far, far));
+}
+
+TEST_F(ClockChoiceTest, TheLogClockContinuesAfterARestartAndCountsTheDowntime) {
+  Choose({}, 1);
+  ASSERT_TRUE(clock_.TakeRecord(now_).has_value());
+  EXPECT_EQ(clock_.TakeRecord(now_), std::nullopt);
+  Step(kTrue + kJump);
+  const ClockRecord stored = clock_.TakeRecord(now_).value();
+  Start(kTrue + kJump + absl::Hours(5), stored);
+  EXPECT_EQ(Choose({}, 1)->log, kTrue + absl::Hours(5));
+}
+
+TEST_F(ClockChoiceTest, AMachineThatStartsIn1970ContinuesTheLogClock) {
+  Choose({}, 1);
+  Start(absl::UnixEpoch(), clock_.Record(now_));
+  EXPECT_EQ(Choose({}, 1), Clocks(kTrue, absl::UnixEpoch()));
+}
+
+TEST_F(ClockChoiceTest, OneRunningNodeOutranksAMajorityOfNewOnes) {
+  const absl::Time log = kTrue - kJump;
+  EXPECT_EQ(Choose({PeerWith(kTrue, kTrue, 0)}, 3), Clocks(kTrue, kTrue));
+  EXPECT_EQ(Choose({PeerWith(kTrue, kTrue, 0), PeerWith(log, kTrue)}, 3), Clocks(log, kTrue));
+  EXPECT_EQ(clock_.Record(now_).correction, kJump);
+  EXPECT_EQ(Choose({PeerWith(kTrue, kTrue, 0), PeerWith(kTrue, kTrue, 0)}, 3), std::nullopt);
+}
+
+TEST_F(ClockChoiceTest, AnUpgradedNodeKeepsTheLogClockOfTheOlderOnes) {
+  const absl::Time log = kTrue - kJump;
+  EXPECT_EQ(Choose({OlderVersion(log), OlderVersion(log)}, 3), Clocks(log, kTrue));
+  EXPECT_EQ(clock_.Record(now_).correction, kJump);
+}
+
+TEST_F(ClockChoiceTest, ALaterGenerationOutranksAMajority) {
+  const PeerClock right = PeerWith(kTrue, kTrue);
+  Choose({right, right}, 3);
+  clock_.SetLog(kTrue + kJump);
+  EXPECT_EQ(Choose({right, right}, 3), Clocks(kTrue + kJump, kTrue));
+  EXPECT_EQ(Choose({right, PeerWith(kTrue - kJump, kTrue, 3)}, 3), Clocks(kTrue - kJump, kTrue));
+}
+
+TEST_F(ClockChoiceTest, ASuspensionIsNotCountedTwice) {
+  Choose({PeerWith(kTrue, kTrue)}, 2);
+  // The peers have sent these heartbeats before the suspension.
+  const PeerClock stale = PeerWith(kTrue, kTrue);
+  now_ = now_ + absl::Milliseconds(1);
+  clock_.Read({.wall = kTrue, .suspended = absl::Hours(8)}, now_);
+  EXPECT_EQ(Choose({stale, stale}, 3), Clocks(kTrue, kTrue)) << "timers must be set again";
+  const PeerClock fresh = PeerWith(kTrue + absl::Hours(8), kTrue + absl::Hours(8));
+  EXPECT_EQ(Choose({fresh, fresh}, 3), std::nullopt);
 }
 
 }  // namespace

@@ -11,6 +11,13 @@ namespace warren::replication {
 
 inline constexpr uint32_t kTimeoutFactorMax = 256;
 
+// Mistakes in ClockChoice that can be switched on to verify that the tests find them.
+enum class ClockBug : uint8_t {
+  kNone,
+  kStepIgnored,          // The wall clock is read only at the start.
+  kCorrectionForgotten,  // After a restart, the log clock begins at the wall clock.
+};
+
 // `suspect_after` and `lease` must be equal on all nodes: a node's lease is valid only if the other
 // nodes wait long enough before they suspect it. To change them, use `timeout_factor`.
 struct LivenessConfig {
@@ -34,6 +41,8 @@ struct LivenessConfig {
   // A node raises its factor up to this value while heartbeats are answered too late. From
   // `timeout_factor` to kTimeoutFactorMax.
   uint32_t timeout_factor_max = kTimeoutFactorMax;
+
+  ClockBug clock_bug = ClockBug::kNone;
 
   // Returns all faults of the configuration, not only the first one.
   std::vector<std::string> Faults() const;

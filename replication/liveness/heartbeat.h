@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -25,6 +26,14 @@ struct PeerView {
   friend bool operator==(const PeerView&, const PeerView&) = default;
 };
 
+// Only for peers that support kProtocolUpgradingMachines. See clock_choice.h.
+struct ClockDetails {
+  absl::Time wall;          // The wall clock of the sender's machine.
+  uint64_t generation = 0;  // Of the sender's log clock.
+  friend bool operator==(const ClockDetails&, const ClockDetails&) = default;
+};
+inline constexpr uint64_t kClockGenerationMax = uint64_t{1} << 62;
+
 struct Heartbeat {
   NodeId from;
   Incarnation incarnation;
@@ -38,8 +47,9 @@ struct Heartbeat {
   std::vector<uint64_t> shard_progress;
   std::vector<PeerView> sees;  // All peers of the sender, ordered by id.
   bool holds_lease = false;
-  // The sender's clock when it sent the heartbeat, in microseconds; see clock_choice.h.
+  // The sender's log clock when it sent the heartbeat, in microseconds; see clock_choice.h.
   absl::Time clock = absl::UnixEpoch();
+  std::optional<ClockDetails> clock_details = {};
   // The sender's lease for this heartbeat is multiplied by this factor. The receiver must multiply
   // the time until it suspects the sender by at least as much.
   uint32_t timeout_factor = 1;

@@ -15,6 +15,7 @@ namespace {
 
 constexpr uint8_t kVersion = 3;
 constexpr uint8_t kHoldsLease = 1;
+constexpr uint8_t kHasClockDetails = 8;
 constexpr uint64_t kIncarnationMax = std::numeric_limits<int64_t>::max();
 // Limit for durations: more than a hundred years.
 constexpr uint64_t kAgeMillisecondsMax = uint64_t{1} << 42;
@@ -60,8 +61,9 @@ const char* ReadNumbers(base::Reader* reader, Heartbeat* beat) {
   const auto timeout_factor = reader->Varint64();
   const auto wanted_factor = reader->Varint64();
   if (!reader->ok()) return "truncated";
-  if ((*flags & ~kHoldsLease) != 0) return "unknown flags";
+  if ((*flags & ~(kHoldsLease | kHasClockDetails)) != 0) return "unknown flags";
   beat->holds_lease = (*flags & kHoldsLease) != 0;
+  if ((*flags & kHasClockDetails) != 0) beat->clock_details = ClockDetails();
   if (*clock > kClockMax) return "the clock is out of range";
   if (*wanted_factor < 1 || *wanted_factor > *timeout_factor ||
       *timeout_factor > kTimeoutFactorMax) {
@@ -116,16 +118,26 @@ const char* ReadPeers(base::Reader* reader, std::vector<PeerView>* peers) {
   return nullptr;
 }
 
+const char* ReadClockDetails(base::Reader* reader, ClockDetails* details) {
+  const auto wall = reader->Fixed64();
+  const auto generation = reader->Varint64();
+  if (!reader->ok()) return "truncated";
+  if (*wall > kClockMax || *generation > kClockGenerationMax) return "the clock is out of range";
+  *details = {.wall = absl::FromUnixMicros(static_cast<int64_t>(*wall)), .generation = *generation};
+  return nullptr;
+}
+
 }  // namespace
 
 base::Bytes EncodeBeat(const Heartbeat& beat) {
   WARREN_CHECK(FaultOfNumbers(beat) == nullptr);
   WARREN_CHECK(beat.shard_progress.size() <= kBeatShardsMax && beat.sees.size() <= kBeatPeersMax);
-  base::BytesBuilder out(kFixedPartBytes + 8 * base::kVarint64BytesMax +
+  base::BytesBuilder out(kFixedPartBytes + 10 * base::kVarint64BytesMax +
                          beat.shard_progress.size() * base::kVarint64BytesMax +
                          beat.sees.size() * (sizeof(uint64_t) + 2 * base::kVarint64BytesMax));
   base::PutFixed8(&out, kVersion);
-  base::PutFixed8(&out, beat.holds_lease ? kHoldsLease : 0);
+  base::PutFixed8(&out, static_cast<uint8_t>((beat.holds_lease ? kHoldsLease : 0) |
+                                             (beat.clock_details ? kHasClockDetails : 0)));
   base::PutFixed64(&out, beat.from.value());
   base::PutFixed64(&out, ToClock(beat.clock));
   base::PutVarint64(&out, beat.incarnation.value());
@@ -146,6 +158,10 @@ base::Bytes EncodeBeat(const Heartbeat& beat) {
         &out, ToAge(peer.since) << 2 | (peer.holds_lease ? 2 : 0) | (peer.reachable ? 1 : 0));
     base::PutVarint64(&out, peer.incarnation.value());
   }
+  if (beat.clock_details) {
+    base::PutFixed64(&out, ToClock(beat.clock_details->wall));
+    base::PutVarint64(&out, beat.clock_details->generation);
+  }
   return out.Freeze();
 }
 
@@ -161,6 +177,8 @@ absl::StatusOr<Heartbeat> DecodeBeat(std::string_view bytes) {
   const char* fault = ReadNumbers(&reader, &beat);
   if (fault == nullptr) fault = ReadShards(&reader, &beat.shard_progress);
   if (fault == nullptr) fault = ReadPeers(&reader, &beat.sees);
+  if (fault == nullptr && beat.clock_details)
+    fault = ReadClockDetails(&reader, &*beat.clock_details);
   if (fault == nullptr && !reader.AtEnd()) fault = "followed by other bytes";
   if (fault != nullptr) return NoBeat(bytes, fault);
   return beat;

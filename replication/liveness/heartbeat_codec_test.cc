@@ -156,5 +156,16 @@ TEST(BeatCodecTest, DecodedBeatsHaveAUniqueEncoding) {
   EXPECT_GT(taken, 1000u);
 }
 
+TEST(BeatCodecTest, ClockDetailsFollowTheOtherFields) {
+  Heartbeat beat;
+  beat.from = NodeId(1);
+  beat.incarnation = Incarnation(1);
+  beat.number = 1;
+  beat.clock_details = ClockDetails{.wall = absl::FromUnixSeconds(5), .generation = 3};
+  const base::Bytes bytes = EncodeBeat(beat);
+  EXPECT_TRUE(DecodeBeat(bytes.view()).value() == beat);
+  EXPECT_FALSE(DecodeBeat(bytes.view().substr(0, bytes.size() - 1)).ok());
+}
+
 }  // namespace
 }  // namespace warren::replication

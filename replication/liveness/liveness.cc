@@ -44,7 +44,7 @@ MonotonicTime Peer::ReachedUntil(const LivenessConfig& config) const {
 }
 
 Liveness::Liveness(const LivenessConfig& config, NodeId self, Incarnation incarnation,
-                   absl::Time clock)
+                   const ClockChoice& clock)
     : config_(config),
       self_(self),
       incarnation_(incarnation),
@@ -94,7 +94,7 @@ std::vector<std::pair<NodeId, Heartbeat>> Liveness::TakeBeats(
       beat.sees = OwnRow();
       beat.sees.resize(std::min(beat.sees.size(), kBeatPeersMax));
       beat.holds_lease = HoldsLease(now_);
-      beat.clock = clock_.own() + now_.SinceZero();
+      clock_.Stamp(&beat, now_);
       beat.timeout_factor = connectivity_.timeout_factor;
       beat.wanted_factor = std::min(wanted_factor_.value(), beat.timeout_factor);
     }
@@ -118,13 +118,12 @@ void Liveness::OnBeat(const Heartbeat& beat, MonotonicTime now) {
     peer->incarnation = beat.incarnation;
     peer->heard_number = 0;
     peer->sent.ForgetAcknowledgements();
-    peer->clock.Forget();
+    peer->clock.reset();
     peer->next_beat_at = now_;
   }
   // An old heartbeat proves neither that its sender is alive now, nor which nodes it reaches.
   if (beat.number <= peer->heard_number) return;
   peer->heard_number = beat.number;
-  peer->clock.Hear(beat.clock - now_.SinceZero());
   // A returning peer gets a heartbeat immediately, so that it soon learns that it is reached.
   if (!peer->Trusted()) peer->next_beat_at = now_;
   if (beat.echo_incarnation == incarnation_) OnAcknowledged(*peer, beat);
@@ -139,6 +138,10 @@ void Liveness::OnAcknowledged(Peer& peer, const Heartbeat& beat) {
   const absl::Duration lease_left = LeaseEnd() - now_;
   const std::optional<SentBeats::Delay> delay = peer.sent.Acknowledge(beat.echo_number, now_);
   if (!delay.has_value()) return;
+  peer.clock = PeerClock{.log = beat.clock,
+                         .details = beat.clock_details,
+                         .asked_at = now_ - delay->round_trip,
+                         .heard_at = now_};
   peer.round_trip += (delay->round_trip - peer.round_trip) / kRoundTripPart;
   // The cluster has done without this node while it was suspended. Longer timeouts would only have
   // delayed that.
@@ -350,17 +353,14 @@ std::vector<Route> Liveness::ChooseRoutes() const {
   return routes;
 }
 
-std::optional<absl::Time> Liveness::ChooseClock() {
-  std::vector<absl::Time> heard;
+std::optional<ClusterClocks> Liveness::ChooseClock() {
+  std::vector<PeerClock> heard;
   for (const NodeId voter : voters_) {
     const Peer* const peer = Find(voter);
-    if (voter == self_) {
-      heard.push_back(clock_.own());
-    } else if (peer != nullptr && peer->clock.zero()) {
-      heard.push_back(*peer->clock.zero());
-    }
+    if (peer != nullptr && peer->Trusted() && peer->clock) heard.push_back(*peer->clock);
   }
-  return clock_.Choose(std::move(heard), voters_.size());
+  const bool votes = std::ranges::binary_search(voters_, self_);
+  return clock_.Choose({.heard = heard, .count = voters_.size(), .includes_self = votes}, now_);
 }
 
 std::vector<PeerView> Liveness::OwnRow() const {

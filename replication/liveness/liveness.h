@@ -63,10 +63,9 @@ namespace warren::replication {
 // clock; an earlier time than before counts as the latest one. Thread safety: one thread at a time.
 class Liveness {
  public:
-  // Requires: `config` has no faults, `self` is set, and `incarnation` is not 0. `clock` is the
-  // time that the wall clock showed when the monotonic clock was zero.
+  // Requires: `config` has no faults, `self` is set, and `incarnation` is not 0.
   Liveness(const LivenessConfig& config, NodeId self, Incarnation incarnation,
-           absl::Time clock = absl::UnixEpoch());
+           const ClockChoice& clock = ClockChoice());
 
   // Sets the nodes, and the voters, whose majority is needed for the lease. Both may include this
   // node. The state of remaining peers is kept. A new peer is neither trusted nor suspected at
@@ -100,10 +99,9 @@ class Liveness {
     // Set if the lease was gained or lost. If it was lost and regained between two calls, this call
     // reports the loss, and the next one that the lease is held.
     std::optional<bool> lease;
-    bool reach = false;   // The result of connectivity() has changed.
-    bool matrix = false;  // The result of view() has changed, apart from durations.
-    // Set if log entries must use another clock. Clocks are represented as in clock_choice.h.
-    std::optional<absl::Time> clock;
+    bool reach = false;                  // The result of connectivity() has changed.
+    bool matrix = false;                 // The result of view() has changed, apart from durations.
+    std::optional<ClusterClocks> clock;  // See ClockChoice::Choose().
     friend bool operator==(const Changes&, const Changes&) = default;
   };
   Changes Advance(MonotonicTime now);
@@ -119,6 +117,8 @@ class Liveness {
   Incarnation IncarnationOf(NodeId node) const;
   // Durations are as of the latest time that was passed in.
   Matrix view() const;
+  // The caller passes in the readings of the machine's clocks, and stores the records.
+  ClockChoice& clock() { return clock_; }
 
  private:
   void Notice(MonotonicTime now);
@@ -133,7 +133,7 @@ class Liveness {
   absl::Duration EstimateRoundTrip() const;
   std::vector<Route> ChooseRoutes() const;
   void AdvanceLease(Changes* changes);
-  std::optional<absl::Time> ChooseClock();
+  std::optional<ClusterClocks> ChooseClock();
   std::vector<PeerView> OwnRow() const;
   Peer* Find(NodeId node);
   const Peer* Find(NodeId node) const;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "base/monotonic_time.h"
 #include "replication/liveness/clock_choice.h"
@@ -23,10 +24,10 @@ struct Peer {
   SentBeats sent;
   PublishedRow row;
 
-  Incarnation incarnation;    // 0 until the first heartbeat.
-  uint64_t heard_number = 0;  // The highest heartbeat number of that incarnation.
-  bool restarted = false;     // Not reported yet.
-  PeerClock clock;            // The clock of that incarnation.
+  Incarnation incarnation;         // 0 until the first heartbeat.
+  uint64_t heard_number = 0;       // The highest heartbeat number of that incarnation.
+  bool restarted = false;          // Not reported yet.
+  std::optional<PeerClock> clock;  // Of that incarnation.
 
   uint32_t wanted_factor = 1;  // From its last heartbeat.
   MonotonicTime heard_at = kLongAgo;

@@ -35,6 +35,8 @@ class MessageWriter {
  public:
   static constexpr bool kReads = false;
 
+  // For fields at the end that earlier versions lack. Returns whether they follow.
+  static bool HasTail(bool is_needed) { return is_needed; }
   void Byte(uint8_t value) { base::PutFixed8(&head_, value); }
   void Number(uint64_t value) { base::PutVarint64(&head_, value); }
   template <typename Integer>
@@ -128,6 +130,7 @@ class MessageParser {
     if (fault_ == nullptr) fault_ = fault;
     reader_ = base::Reader("");
   }
+  bool HasTail(bool /*is_needed*/) const { return ok() && !reader_.AtEnd(); }
   void ExpectEnd() {
     if (ok() && !reader_.AtEnd()) Fail("followed by other bytes");
   }

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 
 #include "base/interval_set.h"
 #include "raft/event.h"
@@ -32,6 +33,13 @@ class GroupHandle {
   virtual raft::NodeSet Members() const = 0;  // Voters and learners.
   // Returns the log time for the next proposal. Advances while this member leads.
   virtual raft::LogTime Clock() const = 0;
+  struct Times {
+    raft::LogTime log;     // Clock().
+    absl::Time wall;       // The cluster's wall clock at the same moment.
+    bool is_slow = false;  // The log is ahead, so its time advances a tenth slower.
+  };
+  // Returns nothing while the clocks of the cluster are unknown.
+  virtual std::optional<Times> ReadTimes() const { return std::nullopt; }
 
   // Appends one entry for each payload if this member leads; all of them or none. Returns kBusy if
   // the group or the node has too many pending writes.

@@ -255,9 +255,10 @@ class NodeAdmin final : public api::NodeAdmin::Service {
                             grpc::ServerWriter<api::MergedDefinition>* writer) override {
     const MemberList member_list = admin_.context().Nodes();
     const std::shared_ptr<const cluster::Healing> healing = admin_.broker().healing();
+    const absl::Duration correction = admin_.broker().ClockCorrection();
     for (const cluster::HealingRecord& record : healing->history()) {
       const std::string healed =
-          ToText(absl::FromUnixMicros(static_cast<int64_t>(record.decided.value())));
+          ToText(absl::FromUnixMicros(static_cast<int64_t>(record.decided.value())) + correction);
       const grpc::Status written =
           WriteAll(writer, record.fates, [&](const cluster::AdoptionResult& fate) {
             api::MergedDefinition row;

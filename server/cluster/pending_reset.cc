@@ -31,7 +31,7 @@ constexpr char kName[] = "fresh-start";
 constexpr char kFirstLine[] = "warren fresh start 1";
 constexpr size_t kFileBytesMax = size_t{1} << 20;
 // All files of a node except the lock file, which is in use. Other files in the directory are kept.
-constexpr std::array kFiles = {"identity", "peers", "reserve", "own_definitions"};
+constexpr std::array kFiles = {"identity", "peers", "reserve", "own_definitions", "clock"};
 constexpr std::array kFolders = {"log", "store", "streams"};
 // An answer requires two entries of the catalog.
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(15);

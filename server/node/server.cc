@@ -134,6 +134,7 @@ absl::Status RunningServer::OpenBroker() {
   shards_ = std::vector<ShardPart>(config_.node.shards);
   replication::NodePlatform node;
   node.clock = platform_.clock;
+  node.agreed_clock = platform_.agreed_clock;
   node.logger = platform_.log;
   node.failed = platform_.failed;
   node.transport = broker::StandaloneTransport();

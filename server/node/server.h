@@ -24,6 +24,7 @@ class AuditLog;
 
 struct ServerPlatform {
   const base::Clock* clock = nullptr;
+  base::AgreedClock* agreed_clock = nullptr;  // Null, or `clock`. See replication::NodePlatform.
   base::Logger log;
   std::string version;
   std::shared_ptr<const SettingsInForce> settings = std::make_shared<const SettingsInForce>();

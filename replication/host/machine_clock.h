@@ -1,0 +1,51 @@
+// Reads the clocks of the machine for ClockChoice, and stores its records.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+
+#include "base/clock.h"
+#include "base/logging.h"
+#include "base/notification.h"
+#include "replication/liveness/clock_choice.h"
+#include "replication/log/disk/file_system.h"
+
+namespace warren::replication {
+
+ClockReading ReadClocks(const base::Clock& machine);
+
+// The file `clock` of a data directory: docs/formats/clock.md. A thread of its own writes it,
+// because heartbeats must not wait for the disk. Errors are logged, and writes are repeated.
+//
+// Thread safety: any thread.
+class ClockFile {
+ public:
+  ClockFile(log::FileSystem* files, std::string directory,
+            base::Logger logger);  // Borrows `files`.
+  ~ClockFile();                    // Waits for one attempt to write the latest record.
+  ClockFile(const ClockFile&) = delete;
+  ClockFile& operator=(const ClockFile&) = delete;
+
+  // Returns a record without a correction if the file is missing or damaged.
+  ClockRecord Load() const;
+  void Store(const ClockRecord& record);  // Does not wait.
+
+ private:
+  void Work();
+  bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stops_ || next_; }
+
+  log::FileSystem* const files_;
+  const std::string directory_;
+  const base::Logger logger_;
+  absl::Mutex mutex_;
+  std::optional<ClockRecord> next_ ABSL_GUARDED_BY(mutex_);
+  bool stops_ ABSL_GUARDED_BY(mutex_) = false;
+  base::Notification stopped_;
+  std::thread thread_;
+};
+
+}  // namespace warren::replication

@@ -1,0 +1,32 @@
+#include "replication/host/machine_clock.h"
+
+#include <string>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+#include "replication/log/disk/replace_file.h"
+#include "replication/log/disk/testing/simulated_disk.h"
+#include "tests/support/status_matchers.h"
+
+namespace warren::replication {
+namespace {
+
+TEST(ClockFileTest, KeepsTheLatestRecordAndIgnoresADamagedOne) {
+  log::SimulatedDisk disk{{}};
+  ASSERT_THAT(disk.CreateDirectories("/data"), ::warren::testing::IsOk());
+  const auto load = [&disk] { return ClockFile(&disk, "/data", {}).Load(); };
+  EXPECT_EQ(load(), ClockRecord());
+
+  const ClockRecord record{.correction = absl::Hours(-1), .reached = absl::FromUnixSeconds(7)};
+  ClockFile(&disk, "/data", {}).Store(record);
+  EXPECT_EQ(load(), record);
+
+  std::string text = log::ReadSmallFile(&disk, "/data/clock", 256).value();
+  text[text.find("36")] = '4';
+  ASSERT_THAT(log::ReplaceFile(&disk, "/data", "clock", text), ::warren::testing::IsOk());
+  EXPECT_EQ(load(), ClockRecord());
+}
+
+}  // namespace
+}  // namespace warren::replication
