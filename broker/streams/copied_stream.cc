@@ -66,6 +66,19 @@ absl::Status CopiedStream::Restore(std::string_view state) {
   return absl::OkStatus();
 }
 
+std::string CopiedStream::StateLaterBy(queue::Span shift) const {
+  Image image = *Decode<Image>(machine_.TakeSnapshot());
+  image.now = image.now + shift;
+  for (Segment& segment : image.segments) {
+    segment.first_time = segment.first_time + shift;
+    segment.last_time = segment.last_time + shift;
+  }
+  ChunkTimes clock = machine_.chunk_times();
+  clock.Shift(static_cast<int64_t>(shift / queue::kMillisecond));
+  image.clock = clock.periods();
+  return std::string(Encode(image).view());
+}
+
 base::IntervalSet CopiedStream::Live(raft::Index applied) const {
   return machine_.segments().KeptUpTo(std::max(applied, machine_.segments().last_chunk().index));
 }

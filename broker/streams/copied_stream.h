@@ -26,6 +26,10 @@ class CopiedStream final : public standby::CopiedMachine {
   void TakeOver(std::span<const raft::Entry> held, const standby::TakeOverOptions& options,
                 const OtherLog& log) override;
 
+  // Returns State() for a log whose entries have later times. Clients see the same times.
+  // Requires: `shift` consists of whole milliseconds.
+  std::string StateLaterBy(queue::Span shift) const;
+
  private:
   Machine machine_;
 };

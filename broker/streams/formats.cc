@@ -108,6 +108,8 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
         v.offsets, v.attendance);
   }
   void Of(Ref<Expelled> v) { All(v.node, v.incarnation); }
+  void Of(Ref<ClockSetting> v) { All(v.logged, v.shown, v.is_slow); }
+  void Of(Ref<ClockPeriod> v) { All(v.after, v.floor, v.setting); }
   void Of(Ref<RecordHead> v) { All(v.offset, v.content); }
   void Of(Ref<Record> v) { All(v.head, v.change); }
   void Of(Ref<Segment> v) { All(v.first, v.first_time, v.last_time, v.bytes, v.gap); }
@@ -117,6 +119,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     All(v.config, v.now, v.end, v.last_chunk, v.segments, v.bytes_after_last_chunk, v.batches,
         v.refused_batches, v.publishers, v.offsets, v.producers, v.groups_version, v.attendants,
         v.members);
+    if (io().HasTail(!v.clock.empty())) Of(v.clock);
   }
 };
 

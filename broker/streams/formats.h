@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/identity.h"
 #include "broker/ports/stream_handle.h"
+#include "broker/streams/chunk_times.h"
 #include "queue/command.h"
 #include "queue/effect.h"
 #include "raft/types.h"
@@ -151,7 +152,8 @@ struct Expelled {  // Removes the consumers of the node's incarnations up to thi
   NodeId node;
   Incarnation incarnation;
 };
-using Change = std::variant<queue::Tick, Appended, Expelled, queue::Configure, queue::Remove>;
+using Change =
+    std::variant<queue::Tick, Appended, Expelled, queue::Configure, queue::Remove, ClockSetting>;
 
 // The start of each entry, which is all that readers decode.
 struct RecordHead {
@@ -204,6 +206,7 @@ struct Image {
   uint64_t groups_version = 1;
   std::vector<Attendant> attendants = {};
   std::vector<GroupMember> members = {};
+  std::vector<ClockPeriod> clock = {};
 };
 
 // ---- Encoding -----------------------------------------------------------------------------------

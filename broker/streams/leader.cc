@@ -1,6 +1,7 @@
 #include "broker/streams/leader.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -16,6 +17,8 @@ namespace {
 // before it is suspected; the delay only avoids handovers after short interruptions.
 constexpr queue::Span kExpelAfter = 5 * queue::kSecond;
 constexpr queue::Span kHousekeepingRetry = 20 * queue::kMillisecond;
+// The times of chunks may differ from the cluster's wall clock by this much.
+constexpr int64_t kChunkTimeErrorMaxMs = 500;
 
 // The checksum of the data was computed on the publisher's node.
 bool IsValid(const AppendCall& call, bool is_local) {
@@ -83,6 +86,7 @@ void Leader::Append(const Asker& asker, AppendCall call) {
   if (call.previous > last) return ask_again("an earlier batch is missing");
   if (call.content.entries > 0 && !group_->TakesMessages()) return ask_again("the disk is full");
   if (!IsValid(call, asker.node == group_->self())) return ask_again("the batch is damaged");
+  if (call.content.entries > 0 && !FollowWallClock()) return ask_again("the leader is busy");
 
   AppendResult result;
   Record record = RemoveDuplicates(std::move(call), &result);
@@ -92,6 +96,24 @@ void Leader::Append(const Asker& asker, AppendCall call) {
   duplicates_->Note(batch);
   const bool is_early = base::IsPlanted<PlantedBug::kStreamConfirmedEarly>(bug_);
   AnswerInOrder({is_early ? raft::Index() : proposed_, asker, AnswerOf(result)});
+}
+
+// Proposes a ClockSetting if the next chunk needs one. Returns false if the chunk must wait.
+bool Leader::FollowWallClock() {
+  const std::optional<replication::GroupHandle::Times> now = group_->ReadTimes();
+  if (!now) return true;
+  const ClockSetting setting = {.logged = TimestampOf(now->log),
+                                .shown = {absl::ToUnixMillis(now->wall)},
+                                .is_slow = now->is_slow};
+  const int64_t error = clock_setting_.ShownAt(setting.logged).ms - setting.shown.ms;
+  if (std::abs(error) <= kChunkTimeErrorMaxMs) return true;
+  if (group_->protocol() < replication::kProtocolUpgradingMachines) {
+    // A version without streams means that the node has not read the version from the catalog yet.
+    return group_->protocol() >= replication::kProtocolStreams;
+  }
+  if (!Propose({.head = {.offset = next_}, .change = setting}, nullptr)) return false;
+  clock_setting_ = setting;
+  return true;
 }
 
 // A batch of duplicates still becomes an entry, so it is confirmed after the originals.

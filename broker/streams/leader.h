@@ -52,6 +52,7 @@ class Leader {
   }
   void AnswerInOrder(Pending pending);
   void Answer(Pending pending);
+  bool FollowWallClock();
   raft::LogTime ExpulsionOf(const Attendant& attendant) const;
   std::optional<raft::LogTime> NextHousekeeping() const;
 
@@ -59,6 +60,7 @@ class Leader {
   const Machine& machine_;
   const PlantedBug bug_;
   const raft::LogTime since_;
+  ClockSetting clock_setting_ = machine_.chunk_times().setting();  // As last proposed.
   raft::Index proposed_;  // The last entry that this leader has proposed.
   stream::Offset next_;   // Includes the proposed entries, like duplicates_.
   // Null before the first batch, and after a failed proposal has made it wrong.

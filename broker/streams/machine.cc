@@ -13,6 +13,10 @@ absl::StatusOr<Machine> Machine::Restore(const base::Bytes& snapshot) {
   Machine machine(image->config.config);
   machine.now_ = image->now;
   machine.segments_ = Segments(*image);
+  if (!std::ranges::is_sorted(image->clock, {}, &ClockPeriod::after)) {
+    return absl::DataLossError("the clock in the snapshot of a stream is invalid");
+  }
+  machine.chunk_times_ = ChunkTimes(image->clock);
   WARREN_RETURN_IF_ERROR(machine.duplicates_.Restore(*image));
   machine.offsets_.SetAll(image->offsets);
   machine.groups_ = ConsumerGroups(*image);
@@ -22,6 +26,7 @@ absl::StatusOr<Machine> Machine::Restore(const base::Bytes& snapshot) {
 base::Bytes Machine::TakeSnapshot() const {
   Image image = {.config = {config_}, .now = now_, .offsets = offsets_.List()};
   segments_.AddTo(&image);
+  image.clock = chunk_times_.periods();
   duplicates_.AddTo(&image);
   groups_.AddTo(&image);
   return Encode(image);
@@ -36,6 +41,9 @@ bool Machine::Apply(const raft::Entry& entry, const Record& record, PlantedBug b
 }
 
 bool Machine::Apply(const EntryFacts& entry, const Record& record, PlantedBug bug) {
+  if (const auto* const setting = std::get_if<ClockSetting>(&record.change)) {
+    chunk_times_.Set(*setting, LastChunkTime());
+  }
   now_ = std::max(now_, entry.time);
   if (const auto* const batch = std::get_if<Appended>(&record.change)) {
     duplicates_.Note(*batch);
@@ -51,6 +59,14 @@ bool Machine::Apply(const EntryFacts& entry, const Record& record, PlantedBug bu
   return segments_.Retain(now_, config_, bug);
 }
 
+// Returns a log time. If retention has deleted all chunks, returns the latest possible one.
+stream::Timestamp Machine::LastChunkTime() const {
+  StreamStatus status;
+  segments_.AddTo(&status);
+  if (segments_.has_chunks() || status.next == stream::Offset()) return status.last_time;
+  return TimestampOf(now_ - std::min(now_.value(), config_.stream->max_age.value_or(0)));
+}
+
 std::optional<uint64_t> Machine::FindTracked(const TrackedCall& call) const {
   return call.what == StreamHandle::Tracked::kOffset ? offsets_.Find(call.reference)
                                                      : duplicates_.LastId(call.reference);
@@ -59,6 +75,10 @@ std::optional<uint64_t> Machine::FindTracked(const TrackedCall& call) const {
 StreamStatus Machine::GetStatus() const {
   StreamStatus status;
   segments_.AddTo(&status);
+  if (segments_.has_chunks()) {
+    status.first_time = chunk_times_.Shown(status.first_time);
+    status.last_time = chunk_times_.Shown(status.last_time);
+  }
   status.consumers = groups_.CountConsumers();
   return status;
 }

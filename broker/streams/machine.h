@@ -31,6 +31,7 @@ class Machine {
   const queue::QueueConfig& config() const { return config_; }
   raft::LogTime now() const { return now_; }
   const Segments& segments() const { return segments_; }
+  const ChunkTimes& chunk_times() const { return chunk_times_; }
   const Duplicates& duplicates() const { return duplicates_; }
   const ConsumerGroups& groups() const { return groups_; }
   std::optional<uint64_t> FindTracked(const TrackedCall& call) const;
@@ -41,9 +42,12 @@ class Machine {
   size_t MemoryBytes() const;
 
  private:
+  stream::Timestamp LastChunkTime() const;
+
   queue::QueueConfig config_;
   raft::LogTime now_;
   Segments segments_;
+  ChunkTimes chunk_times_;
   Duplicates duplicates_;
   RecentValues<kReferencesMax> offsets_;
   ConsumerGroups groups_;

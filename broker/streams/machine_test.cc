@@ -160,5 +160,58 @@ TEST_F(StreamMachineTest, NoPrefixOfASnapshotIsAccepted) {
   }
 }
 
+TEST_F(StreamMachineTest, ChunksKeepTheirTimesAndRetentionIgnoresAStepForward) {
+  machine_ = Machine(ConfigOf({.max_age = 60 * kSecond}));
+  AppendChunk();
+  now_ = now_ + kSecond;
+  Apply(ClockSetting{.logged = {1'001'000}, .shown = {9'000'000}});
+  AppendChunk();
+  const StreamStatus status = machine_.GetStatus();
+  EXPECT_EQ(status.messages(), 20u);
+  EXPECT_EQ(status.first_time.ms, 1'000'000);
+  EXPECT_EQ(status.last_time.ms, 9'000'000);
+
+  ChunkTimes clock = machine_.chunk_times();
+  EXPECT_EQ(clock.FirstLogged({1'000'000}).ms, 1'000'000);
+  EXPECT_EQ(clock.FirstLogged({5'000'000}).ms, 1'000'001);
+  EXPECT_EQ(clock.FirstLogged({9'000'001}).ms, 1'001'001);
+  clock.Shift(500'000);
+  EXPECT_EQ(clock.Shown({1'500'000}).ms, 1'000'000);
+  EXPECT_EQ(clock.Shown({1'501'000}).ms, 9'000'000);
+}
+
+TEST_F(StreamMachineTest, TimesDoNotDecreaseAfterAStepBackEvenIfAllChunksAreDeleted) {
+  for (const uint64_t idle : {1 * kSecond, 61 * kSecond}) {
+    machine_ = Machine(ConfigOf({.max_age = 60 * kSecond}));
+    AppendChunk();
+    const int64_t first = machine_.GetStatus().last_time.ms;
+    now_ = now_ + idle;
+    Apply(queue::Tick());
+    Apply(ClockSetting{.logged = TimestampOf(now_), .shown = {first - 20'000}});
+    AppendChunk();
+    EXPECT_GE(machine_.GetStatus().last_time.ms, first);
+    now_ = now_ + 30 * kSecond;
+    AppendChunk();
+    EXPECT_EQ(machine_.GetStatus().last_time.ms, first + 10'000);
+  }
+}
+
+TEST_F(StreamMachineTest, AStreamWithoutChunksFollowsAStepBackAtOnce) {
+  Apply(ClockSetting{.logged = TimestampOf(now_), .shown = {5000}});
+  AppendChunk();
+  EXPECT_EQ(machine_.GetStatus().last_time.ms, 5000);
+}
+
+TEST(ChunkTimesTest, ManyStepsNeedLimitedMemoryAndKeepTheOrder) {
+  constexpr int64_t kSteps = 3000;
+  ChunkTimes clock;
+  for (int64_t i = 1; i <= kSteps; ++i) {
+    clock.Set({.logged = {10 * i}, .shown = {20 * i + i % 7 * 100}, .is_slow = i % 2 == 0},
+              {10 * i - 5});
+  }
+  EXPECT_EQ(clock.periods().size(), ChunkTimes::kPeriodsMax);
+  for (int64_t ms = 1; ms < 10 * kSteps; ++ms) ASSERT_LE(clock.Shown({ms - 1}), clock.Shown({ms}));
+}
+
 }  // namespace
 }  // namespace warren::broker::streams

@@ -17,10 +17,10 @@ constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 constexpr absl::Duration kSweepInterval = absl::Milliseconds(500);
 constexpr uint32_t kAnswerBytesMax = 1 << 20;
 
-StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record) {
+StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record, const ChunkTimes& clock) {
   return {.header = {.entries = record.content.entries,
                      .records = record.content.records,
-                     .timestamp = TimestampOf(entry.time),
+                     .timestamp = clock.Shown(TimestampOf(entry.time)),
                      .epoch = entry.id.term.value(),
                      .first_offset = record.offset,
                      .crc = record.content.crc},
@@ -113,7 +113,7 @@ void ReadService::Answer(const Reading& reading, std::span<const raft::Entry> en
     std::optional<RecordHead> record = HeadOf(entry);
     if (!record || record->content.records == 0) continue;
     if (!call.filter_values.empty() && !matcher.MayMatch(record->content.filter.view())) continue;
-    result.chunks.push_back(ChunkOf(entry, *std::move(record)));
+    result.chunks.push_back(ChunkOf(entry, *std::move(record), chunk_times_));
   }
   reading.asker.Answer(group_, EncodeChunks(std::move(result)), group_->leader());
 }

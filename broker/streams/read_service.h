@@ -22,12 +22,17 @@ namespace warren::broker::streams {
 class ReadService {
  public:
   // All pointers must outlive it.
-  ReadService(replication::Group* group, const Segments* segments, const base::Clock* clock,
-              PlantedBug bug)
-      : group_(group), segments_(*segments), clock_(*clock), bug_(bug) {}
+  ReadService(replication::Group* group, const Segments* segments, const ChunkTimes* chunk_times,
+              const base::Clock* clock, PlantedBug bug)
+      : group_(group),
+        segments_(*segments),
+        chunk_times_(*chunk_times),
+        clock_(*clock),
+        bug_(bug) {}
 
   void Read(const Asker& asker, ReadCall call);
   // Searches by bisection, which takes one read for each bit of the number of entries in a segment.
+  // A time in `start` is a log time.
   void Locate(const Asker& asker, const stream::OffsetSpec& start);
 
   void OnApplied(const raft::Entry& entry);
@@ -69,6 +74,7 @@ class ReadService {
 
   replication::Group* const group_;
   const Segments& segments_;
+  const ChunkTimes& chunk_times_;
   const base::Clock& clock_;
   const PlantedBug bug_;
   uint64_t last_tag_ = 0;

@@ -10,7 +10,7 @@ Replica::Replica(replication::Group* group, const base::Clock* clock, PlantedBug
     : group_(group),
       bug_(bug),
       machine_(queue::QueueConfig()),
-      reads_(group, &machine_.segments(), clock, bug) {}
+      reads_(group, &machine_.segments(), &machine_.chunk_times(), clock, bug) {}
 
 std::string Replica::InitialState(const queue::QueueConfig& config) {
   return std::string(Machine(config).TakeSnapshot().view());
@@ -110,7 +110,11 @@ void Replica::AnswerQueries() {
     if (auto* const tracked = std::get_if<TrackedCall>(&query.call)) {
       leader_->FindTracked(query.asker, std::move(*tracked));
     } else {
-      reads_.Locate(query.asker, std::get<LocateCall>(query.call).start);
+      stream::OffsetSpec start = std::get<LocateCall>(query.call).start;
+      if (auto* const time = std::get_if<stream::Timestamp>(&start)) {
+        *time = machine_.chunk_times().FirstLogged(*time);
+      }
+      reads_.Locate(query.asker, start);
     }
   }
   if (queries_.empty() || queries_.back().read != next_read_) return;
