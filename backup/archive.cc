@@ -155,7 +155,8 @@ absl::StatusOr<std::vector<std::string>> Archive::NameHiddenSeries(const Manifes
     if (other->is_partial) what = "has the messages of another rejoin";
     if (is_own) what = "is earlier, and may have the missing messages";
     warnings.push_back(absl::StrCat("series ", series, " of ", path(), " ", what,
-                                    "; to restore it, use --time ", ToText(other->last)));
+                                    "; to restore it, use --time ",
+                                    ToText(other->Shown(other->last))));
   }
   return warnings;
 }
@@ -223,6 +224,7 @@ absl::Status Archive::WriteManifest(const Manifest& manifest, Store::IfExists ru
   base::PutLengthPrefixed(&body, manifest.cluster);
   PutPositions(manifest.start, &body);
   PutPositions(manifest.positions, &body);
+  manifest.clock.AppendTo(&body);
   Sealed sealed{.id = manifest.id,
                 .previous = manifest.checksum,
                 .body = base::Bytes::Adopt(std::move(body))};
@@ -244,6 +246,7 @@ absl::StatusOr<Manifest> Archive::ReadManifest(uint64_t series) const {
   manifest.cluster = in.LengthPrefixed().value_or("");
   manifest.start = ReadPositions(in);
   manifest.positions = ReadPositions(in);
+  manifest.clock = ClockHistory::Read(in);
   if (!in.AtEnd()) return absl::DataLossError(PathOf(series, 0) + " is damaged");
   return manifest;
 }

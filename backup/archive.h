@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+#include "backup/clock_history.h"
 #include "backup/store.h"
 #include "base/bytes.h"
 #include "base/secret.h"
@@ -34,8 +35,10 @@ struct Manifest {
   bool is_partial = false;
   standby::Positions start{};
   standby::Positions positions{};  // After the last file.
+  ClockHistory clock{};            // All stored times are log times.
 
   bool IsUsable() const { return first != raft::LogTime(); }
+  raft::LogTime Shown(raft::LogTime logged) const { return clock.Shown(logged); }
 };
 
 struct FlowFile {

@@ -43,6 +43,8 @@ class CopyFiller final : public QueueFiller {
     if (!outline.has_contents) return absl::OkStatus();
     entries_.push_back(entry);
     entries_.back().payload = base::Bytes::Copy(entry.payload.view());  // Frees its frame.
+    entries_.back().time =
+        raft::LogTime(queue::Shifted(queue::Time(entry.time.value()), to_.clock_shift_us).value());
     bytes_ += entry.payload.size() + kOverheadBytes;
     return absl::OkStatus();
   }
@@ -60,7 +62,9 @@ class CopyFiller final : public QueueFiller {
     if (through_ == last_) return absl::OkStatus();
     standby::Piece piece = NewPiece(standby::Piece::Kind::kSnapshot, last_);
     piece.live = live_;
-    piece.state = to_.queue->machine->State();
+    const standby::CopiedMachine& machine = *to_.queue->machine;
+    piece.state =
+        to_.clock_shift_us == 0 ? machine.State() : machine.ShiftedState(to_.clock_shift_us);
     return Store(std::move(piece));
   }
 
@@ -135,7 +139,8 @@ class Appender final : public QueueFiller {
     WARREN_RETURN_IF_ERROR(opened.Open(entry.payload));
     WARREN_RETURN_IF_ERROR(queue::DecodeCommandInto(opened.command(), command));
     const auto* const publish = std::get_if<queue::Publish>(&command);
-    const auto now = static_cast<uint64_t>(absl::ToUnixMicros(base::SystemClock().WallNow()));
+    const auto now = static_cast<uint64_t>(absl::ToUnixMicros(
+        base::SystemClock().WallNow() - absl::Microseconds(to_.clock_correction_us)));
     const auto until = [now](queue::Time time) { return std::max(time.value(), now) - now; };
     const queue::EntryIndex index(entry.id.index.value());
     while (next_ < wanted_.size() && wanted_[next_].position.entry == index) {

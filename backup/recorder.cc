@@ -153,6 +153,10 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
 }
 
 absl::Status Recorder::Note(const standby::Batch& batch) {
+  // The clock was set after the last cut.
+  const raft::LogTime from =
+      manifest_.last == raft::LogTime() ? manifest_.last : manifest_.last + 1;
+  if (manifest_.clock.Note(from, batch.clock_correction_us)) has_news_ = true;
   for (const standby::Item& item : batch.items) {
     if (const auto* const end = std::get_if<standby::RoundEnd>(&item)) {
       if (end->is_safe) OnCut(*end, batch.now);

@@ -62,6 +62,25 @@ absl::Status PauseLink(cluster::Step& step) {
   return absl::OkStatus();
 }
 
+// The log times of one cluster keep their order even if its wall clock was set back.
+bool EndsEarlier(const Manifest& series, const Manifest& other, raft::LogTime until) {
+  if (series.Shown(series.last) >= until) return false;
+  return series.cluster == other.cluster ? series.last < other.last
+                                         : series.Shown(series.last) < other.Shown(other.last);
+}
+
+// Returns how far the log clock of the node's cluster is ahead of that of the backup's cluster. It
+// is rounded, so that a repeated restore gets the same result from another node.
+int64_t ClockShiftOf(const Manifest& manifest, const RestoreReply& node) {
+  const absl::Duration ahead = absl::Microseconds(manifest.clock.correction_us()) -
+                               absl::Microseconds(node.clock_correction_us());
+  const int64_t rounded =
+      absl::ToInt64Microseconds(absl::Floor(ahead + absl::Milliseconds(500), absl::Seconds(1)));
+  // In the same cluster, the difference is a step after the backup, which is no age. A positive one
+  // is kept, because another cluster may have imported the id.
+  return node.cluster() == manifest.cluster ? std::max<int64_t>(rounded, 0) : rounded;
+}
+
 }  // namespace
 
 absl::StatusOr<Manifest> ChooseSeries(const Archive& archive, std::optional<raft::LogTime> time) {
@@ -74,17 +93,19 @@ absl::StatusOr<Manifest> ChooseSeries(const Archive& archive, std::optional<raft
     absl::StatusOr<Manifest> manifest = archive.ReadManifest(series);
     if (!manifest.ok()) later_fault = manifest.status();
     if (!manifest.ok() || !manifest->IsUsable() || manifest->is_being_deleted) continue;
-    earliest = std::min(earliest, manifest->first);
-    if (manifest->first > until || (best && manifest->last < std::min(best->last, until))) continue;
+    earliest = std::min(earliest, manifest->Shown(manifest->first));
+    if (manifest->Shown(manifest->first) > until || (best && EndsEarlier(*manifest, *best, until)))
+      continue;
     best = *std::move(manifest);
     later_fault = absl::OkStatus();
   }
-  if (best && (later_fault.ok() || until <= best->last)) return *std::move(best);
+  if (best && (later_fault.ok() || until <= best->Shown(best->last))) return *std::move(best);
   if (!later_fault.ok()) {
     return absl::Status(
         later_fault.code(),
-        absl::StrCat(later_fault.message(),
-                     best ? "; for an earlier series, use --time " + ToText(best->last) : ""));
+        absl::StrCat(
+            later_fault.message(),
+            best ? "; for an earlier series, use --time " + ToText(best->Shown(best->last)) : ""));
   }
   return absl::NotFoundError(earliest == raft::LogTime(UINT64_MAX)
                                  ? archive.path() + " contains no finished backup"
@@ -99,14 +120,15 @@ Restore::Restore(const Archive* archive, RestoreOptions options, StepFn execute)
 
 absl::Status Restore::Plan() {
   WARREN_ASSIGN_OR_RETURN(manifest_, ChooseSeries(archive_, options_.time));
-  WARREN_RETURN_IF_ERROR(execute_({}).status());  // The node may refuse all restores.
+  WARREN_ASSIGN_OR_RETURN(const RestoreReply node, execute_({}));  // It may refuse all restores.
   replay_.emplace(&manifest_, [this](const cluster::Queue& queue) {
     return queue.vhost == options_.vhost.value_or(queue.vhost) &&
            queue.name == options_.queue.value_or(queue.name);
   });
   FlowReader reader(&archive_, &manifest_, options_.progress, "reading");
-  const absl::Status status =
-      replay_->Run(&reader, std::min(manifest_.last, options_.time.value_or(manifest_.last)));
+  const absl::Status status = replay_->Run(
+      &reader, std::min(manifest_.last,
+                        options_.time ? manifest_.clock.Logged(*options_.time) : manifest_.last));
   if (!status.ok() && replay_->sent_at() >= manifest_.first)
     return {status.code(), absl::StrCat(status.message(), "; it is intact up to --time ", time())};
   WARREN_RETURN_IF_ERROR(status);
@@ -122,13 +144,25 @@ absl::Status Restore::Plan() {
                        : "vhost '" + *options_.vhost + "'",
         "; choose another --time", hidden.empty() ? "" : "\n", absl::StrJoin(hidden, "\n")));
   }
-  now_ = raft::LogTime(static_cast<uint64_t>(absl::ToUnixMicros(base::SystemClock().WallNow())));
+  CompareClocks(node);
   int row = 0;
   for (const ReplayedQueue& queue : replay_->queues())
     WARREN_RETURN_IF_ERROR(PlanQueue(queue, report_.mutable_queues(row++)));
   if (options_.appends) NameRestoredEarlier();
   warnings_.insert(warnings_.end(), hidden.begin(), hidden.end());
   return absl::OkStatus();
+}
+
+void Restore::CompareClocks(const RestoreReply& node) {
+  clock_shift_us_ = ClockShiftOf(manifest_, node);
+  clock_correction_us_ = node.clock_correction_us() + clock_shift_us_;
+  now_ = raft::LogTime(static_cast<uint64_t>(absl::ToUnixMicros(
+      base::SystemClock().WallNow() - absl::Microseconds(clock_correction_us_))));
+  const absl::Duration moved = absl::Microseconds(manifest_.clock.MovedBackUs(replay_->sent_at()));
+  if (moved == absl::ZeroDuration()) return;
+  warnings_.push_back(
+      absl::StrCat("the cluster's clock was set back by ", absl::FormatDuration(moved),
+                   " after this cut; --time and this report use the corrected clock"));
 }
 
 // Appending to a queue that this restore has filled would duplicate messages after an interruption.
@@ -155,6 +189,8 @@ absl::Status Restore::PlanQueue(const ReplayedQueue& queue, admin::v1::BackupRep
                                        queue.source.value(), " --time ", time()));
   if (options_.restarts_ttl) job.to.ttl_extension_us = now_ - std::min(now_, replay_->cut().time);
   WARREN_ASSIGN_OR_RETURN(const RestoreReply found, execute_(job.to.step));
+  job.to.clock_correction_us = clock_correction_us_;
+  job.to.clock_shift_us = clock_shift_us_;
   job.state = found.state();
   job.appends = manifest_.is_partial || (options_.appends && !job.IsOwn());
 

@@ -40,7 +40,8 @@ class Restore {
   const admin::v1::BackupReport& report() const { return report_; }
   const std::vector<std::string>& warnings() const { return warnings_; }
   const std::vector<std::string>& obstacles() const { return obstacles_; }
-  std::string time() const { return ToText(replay_->sent_at()); }  // For a second Restore.
+  // For a second Restore.
+  std::string time() const { return ToText(manifest_.Shown(replay_->sent_at())); }
 
  private:
   struct Job {
@@ -56,6 +57,7 @@ class Restore {
   };
 
   absl::Status PlanQueue(const ReplayedQueue& queue, admin::v1::BackupReport::Queue* row);
+  void CompareClocks(const admin::v1::RestoreReply& node);
   void NameRestoredEarlier();
   void CountExpired(Job& job);
   absl::Status AddDefinitions(const std::vector<cluster::Step>& all);
@@ -71,7 +73,9 @@ class Restore {
   const StepFn execute_;
   Manifest manifest_;
   std::optional<Replay> replay_;
-  raft::LogTime now_;
+  raft::LogTime now_;                // By the log clock of the backup's cluster.
+  int64_t clock_correction_us_ = 0;  // See Destination.
+  int64_t clock_shift_us_ = 0;
   std::vector<Job> jobs_;
   admin::v1::BackupReport report_;
   std::vector<std::string> warnings_;

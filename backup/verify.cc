@@ -81,8 +81,8 @@ admin::v1::SeriesReport::Series RowOf(const Manifest& manifest) {
   row.set_files(manifest.files);
   row.set_bytes(manifest.bytes);
   if (manifest.IsUsable()) {
-    row.set_first(ToText(manifest.first));
-    row.set_last(ToText(manifest.last));
+    row.set_first(ToText(manifest.Shown(manifest.first)));
+    row.set_last(ToText(manifest.Shown(manifest.last)));
   }
   return row;
 }
@@ -90,11 +90,12 @@ admin::v1::SeriesReport::Series RowOf(const Manifest& manifest) {
 admin::v1::BackupReport ReportOf(const Manifest& manifest, const Replay& replay) {
   admin::v1::BackupReport report;
   report.set_series(manifest.series);
-  report.set_cut(ToText(replay.cut().time));
-  report.set_cut_us(replay.cut().time.value());
+  const raft::LogTime cut = manifest.Shown(replay.cut().time);
+  report.set_cut(ToText(cut));
+  report.set_cut_us(cut.value());
   if (const std::optional<raft::LogTime> previous = replay.previous_cut()) {
-    report.set_acknowledged_until(ToText(*previous));
-    report.set_acknowledged_until_us(previous->value());
+    report.set_acknowledged_until(ToText(manifest.Shown(*previous)));
+    report.set_acknowledged_until_us(manifest.Shown(*previous).value());
   }
   for (const ReplayedQueue& queue : replay.queues()) {
     admin::v1::BackupReport::Queue& row = *report.add_queues();

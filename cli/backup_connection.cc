@@ -63,9 +63,10 @@ std::string ProgressOf(const backup::Recorder& recorder) {
   const backup::Manifest& manifest = recorder.manifest();
   return absl::StrFormat(
       "series %d: %.1f MB written, %s", manifest.series, static_cast<double>(manifest.bytes) / 1e6,
-      manifest.IsUsable() ? "following; last cut at " + backup::ToText(manifest.last)
-                          : absl::StrFormat("at least %.1f MB to read",
-                                            static_cast<double>(recorder.bytes_behind()) / 1e6));
+      manifest.IsUsable()
+          ? "following; last cut at " + backup::ToText(manifest.Shown(manifest.last))
+          : absl::StrFormat("at least %.1f MB to read",
+                            static_cast<double>(recorder.bytes_behind()) / 1e6));
 }
 
 absl::Status NotConnected(const Node& node, const backup::Recorder& recorder,
@@ -73,9 +74,9 @@ absl::Status NotConnected(const Node& node, const backup::Recorder& recorder,
   const backup::Manifest& manifest = recorder.manifest();
   return {why.code(),
           absl::StrCat("the backup is not connected to node ", node.ToText(), ": ", why.message(),
-                       manifest.IsUsable()
-                           ? "; nothing was stored since " + backup::ToText(manifest.last)
-                           : "; it has stored nothing that can be restored")};
+                       manifest.IsUsable() ? "; nothing was stored since " +
+                                                 backup::ToText(manifest.Shown(manifest.last))
+                                           : "; it has stored nothing that can be restored")};
 }
 
 struct FlowEnd {

@@ -29,6 +29,10 @@ class AcceptedTimes {
   void DropBefore(OrderKey key);
   Time AtOrBefore(OrderKey key) const;  // 0 if no sample is at or below the key.
 
+  void ShiftTimes(int64_t shift_us) {
+    for (Sample& sample : samples_) sample.time = Shifted(sample.time, shift_us);
+  }
+
   void AppendTo(std::string* out) const;
   static absl::StatusOr<AcceptedTimes> Read(base::Reader& reader);  // DATA_LOSS
   size_t HeapBytes() const { return samples_.capacity() * sizeof(Sample); }

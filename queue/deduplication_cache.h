@@ -41,6 +41,7 @@ class DeduplicationCache {
   // O(removed ids).
   void Shrink(const DeduplicationConfig& config);
   void Clear() { ids_.Clear(); }
+  void ShiftTimes(int64_t shift_us) { ids_.ShiftTimes(shift_us); }
 
   size_t size() const { return ids_.size(); }
   bool empty() const { return ids_.empty(); }

@@ -81,6 +81,26 @@ void Machine::MoveToOtherLog(const Move& move) {
   state_ = std::make_unique<QueueState>(std::move(image), PlantedBug::kNone);
 }
 
+Snapshot Machine::TakeShiftedSnapshot(int64_t shift_us) const {
+  QueueImage image = state_->TakeImage();
+  for (Time* const time : {&image.now, &image.last_used, &image.expiry_reported}) {
+    *time = Shifted(*time, shift_us);
+  }
+  image.messages.ShiftTimes(shift_us);
+  if (image.delayed_messages->live() > 0) image.delayed_messages.Make().ShiftTimes(shift_us);
+  for (RetrySchedule* const schedule : {&image.retrying, &image.delayed}) {
+    const RetrySchedule old = std::exchange(*schedule, {});
+    for (const auto& [key, due] : old.by_key()) schedule->Add(key, Shifted(due, shift_us));
+  }
+  DeadLetterQueue& dead = image.dead_letters;
+  auto letters = dead.letters();
+  for (auto& [number, letter] : letters) letter.due = Shifted(letter.due, shift_us);
+  WARREN_CHECK(dead.Restore(std::move(letters), dead.line(), dead.next_number()));
+  image.producers.ShiftTimes(shift_us);
+  image.deduplication.ShiftTimes(shift_us);
+  return Snapshot(std::make_shared<const QueueImage>(std::move(image)));
+}
+
 uint64_t Machine::Digest() const { return Hash(EncodeQueueImage(state_->TakeImage())); }
 
 EntryIndex Machine::applied() const { return state_->applied(); }

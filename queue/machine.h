@@ -91,6 +91,9 @@ class Machine {
     bool marks_as_delivered = false;  // Each message then counts as acquired at least once.
   };
   void MoveToOtherLog(const Move& move);
+  // Returns the state for a log whose clock is `shift_us` ahead, so that all ages stay the same.
+  // Costs O(messages). Requires: no session.
+  Snapshot TakeShiftedSnapshot(int64_t shift_us) const;
 
   // A hash of the state. If the digests of two replicas differ at the same index, the replicas have
   // diverged.

@@ -178,6 +178,21 @@ TEST(MachineDeduplicationTest, RememberedIdIsADuplicate) {
   EXPECT_EQ(queue.counts().deduplication_ids, 2u);
 }
 
+TEST(MachineDeduplicationTest, AShiftedSnapshotEqualsTheStateOfALaterQueue) {
+  constexpr int64_t kShift = 3600 * kSecond;
+  MachineFixture early(Deduplicating());
+  MachineFixture late(Deduplicating());
+  late.AdvanceWithoutTick(kShift);
+  for (MachineFixture* const queue : {&early, &late}) {
+    queue->Publish(
+        {{.ttl = 5 * kSecond}, {.delay = kSecond}, {.producer = From("p", 1)}, {.id = "a"}});
+  }
+  EXPECT_EQ(early.machine().TakeShiftedSnapshot(kShift).Serialize(),
+            late.machine().TakeSnapshot().Serialize());
+  EXPECT_EQ(late.machine().TakeShiftedSnapshot(-kShift).Serialize(),
+            early.machine().TakeSnapshot().Serialize());
+}
+
 TEST(MachineDeduplicationTest, WithoutConfigurationIdsAreIgnored) {
   MachineFixture queue;
   queue.Publish({{.id = "a"}, {.id = "a"}});

@@ -63,6 +63,15 @@ void MessageTable::Rewrite(absl::FunctionRef<void(MessageRecord&)> change) {
   open_ = rewritten(open_, 0);
 }
 
+void MessageTable::ShiftTimes(int64_t shift_us) {
+  Rewrite(
+      [shift_us](MessageRecord& record) { record.expires = Shifted(record.expires, shift_us); });
+  accepted_.ShiftTimes(shift_us);
+  ExpiryWatch shifted;
+  for (const auto& [chunk, bound] : watch_.bounds()) shifted.Set(chunk, Shifted(bound, shift_us));
+  watch_ = std::move(shifted);
+}
+
 MessageTable::Place MessageTable::PlaceIn(const SealedChunk& chunk, uint64_t offset) {
   // The chunk lacks messages at its start that were dropped while it was open.
   const uint64_t skip = kChunkKeys - chunk.fields->size();

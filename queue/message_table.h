@@ -69,6 +69,7 @@ class MessageTable {
   // Lets `change` modify the position of each message, and postpone its expiry. Includes released
   // messages whose chunk still exists. O(messages).
   void Rewrite(absl::FunctionRef<void(MessageRecord&)> change);
+  void ShiftTimes(int64_t shift_us);  // O(messages).
 
   // Removes messages. Each key may be released only once.
   void Release(KeyRange keys);

@@ -64,6 +64,8 @@ class ProducerTable {
   // When ExpireDue() should be called next.
   std::optional<Time> NextDeadline(const ProducerLimits& limits) const;
 
+  void ShiftTimes(int64_t shift_us) { producers_.ShiftTimes(shift_us); }
+
   size_t size() const { return producers_.size(); }
   bool empty() const { return producers_.empty(); }
   size_t CountLive(Time now, const ProducerLimits& limits) const;  // O(expired).

@@ -87,6 +87,9 @@ class TimedIds {
     free_ = slot;
   }
 
+  void ShiftTimes(int64_t shift_us) {
+    for (Node& node : nodes_) node.entry.at = Shifted(node.entry.at, shift_us);
+  }
   void Clear() { *this = TimedIds(); }
 
   // Does not include memory that the values own. The size of the index is estimated; its nodes are

@@ -37,6 +37,15 @@ constexpr Time After(Time time, Span span) {
   return span > UINT64_MAX - time.value() ? Time(UINT64_MAX) : time + span;
 }
 
+// Returns the time on a clock that is `shift_us` ahead. 0 stays "none", and no other time becomes
+// 0.
+constexpr Time Shifted(Time time, int64_t shift_us) {
+  if (time == Time()) return time;
+  if (shift_us >= 0) return After(time, static_cast<Span>(shift_us));
+  const Span back = 0 - static_cast<Span>(shift_us);
+  return time.value() > back ? time - back : Time(1);
+}
+
 // Identifies the session between a shard and this queue. The shard's node chooses an id that is not
 // reused, for example from its node id, incarnation and a counter.
 using SessionId = base::Identity<struct SessionIdTag>;

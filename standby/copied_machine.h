@@ -45,6 +45,9 @@ class CopiedMachine {
   // The same states and digests as those of the source's replicas.
   virtual absl::Status Restore(std::string_view state) = 0;
   virtual std::string State() const = 0;
+  // Returns State() for a log whose clock is ahead by `shift_us`, which must be whole milliseconds.
+  // Ages, and the times that clients see, stay the same. Requires: TakeOver() was called.
+  virtual std::string ShiftedState(int64_t shift_us) const = 0;
   virtual uint64_t Digest() const = 0;
   virtual void Clear() = 0;  // Keeps only the configuration.
 

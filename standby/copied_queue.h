@@ -17,6 +17,9 @@ class CopiedQueue final : public CopiedMachine {
   void Apply(const raft::Entry& outline) override { replica_.Apply(outline); }
   absl::Status Restore(std::string_view state) override { return replica_.Restore(state); }
   std::string State() const override { return machine().TakeSnapshot().Serialize(); }
+  std::string ShiftedState(int64_t shift_us) const override {
+    return machine().TakeShiftedSnapshot(shift_us).Serialize();
+  }
   uint64_t Digest() const override { return machine().Digest(); }
   void Clear() override;
   base::IntervalSet Live(Index) const override { return machine().LiveEntries(); }

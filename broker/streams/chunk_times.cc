@@ -33,7 +33,7 @@ void ChunkTimes::Shift(int64_t ms) {
   if (periods_.empty() || periods_.front().after.ms > 0)
     periods_.insert(periods_.begin(), ClockPeriod());
   for (ClockPeriod& period : periods_) {
-    if (period.after.ms > 0) period.after.ms = BoundedMs(period.after) + ms;
+    if (period.after.ms > 0) period.after.ms = std::max<int64_t>(BoundedMs(period.after) + ms, 1);
     period.setting.logged.ms = BoundedMs(period.setting.logged) + ms;
   }
 }

@@ -44,7 +44,7 @@ class ChunkTimes {
 
   // No chunk so far has a later log time than `last_chunk`.
   void Set(const ClockSetting& setting, stream::Timestamp last_chunk);
-  // Keeps the times of all chunks when their log times are increased by `ms`.
+  // Keeps the times of all chunks when their log times change by `ms`.
   void Shift(int64_t ms);
 
   stream::Timestamp Shown(stream::Timestamp log_time) const;

@@ -66,15 +66,23 @@ absl::Status CopiedStream::Restore(std::string_view state) {
   return absl::OkStatus();
 }
 
-std::string CopiedStream::StateLaterBy(queue::Span shift) const {
+std::string CopiedStream::ShiftedState(int64_t shift_us) const {
   Image image = *Decode<Image>(machine_.TakeSnapshot());
-  image.now = image.now + shift;
+  const auto shift = [shift_us](raft::LogTime& time) {
+    time = raft::LogTime(queue::Shifted(queue::Time(time.value()), shift_us).value());
+  };
+  shift(image.now);
   for (Segment& segment : image.segments) {
-    segment.first_time = segment.first_time + shift;
-    segment.last_time = segment.last_time + shift;
+    shift(segment.first_time);
+    shift(segment.last_time);
   }
+  const std::string encoded = std::exchange(image.producers, {});
+  base::Reader reader(encoded);
+  queue::ProducerTable producers = *queue::ProducerTable::Read(reader);
+  producers.ShiftTimes(shift_us);
+  producers.AppendTo(&image.producers);
   ChunkTimes clock = machine_.chunk_times();
-  clock.Shift(static_cast<int64_t>(shift / queue::kMillisecond));
+  clock.Shift(shift_us / 1000);
   image.clock = clock.periods();
   return std::string(Encode(image).view());
 }

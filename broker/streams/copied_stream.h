@@ -26,9 +26,7 @@ class CopiedStream final : public standby::CopiedMachine {
   void TakeOver(std::span<const raft::Entry> held, const standby::TakeOverOptions& options,
                 const OtherLog& log) override;
 
-  // Returns State() for a log whose entries have later times. Clients see the same times.
-  // Requires: `shift` consists of whole milliseconds.
-  std::string StateLaterBy(queue::Span shift) const;
+  std::string ShiftedState(int64_t shift_us) const override;
 
  private:
   Machine machine_;

@@ -65,9 +65,12 @@ class BackupAdmin final : public api::BackupAdmin::Service {
     bool has_actions = false;
     for (api::RestoreStep step; status.ok() && stream->Read(&step);) {
       has_actions = has_actions || step.action_case() != api::RestoreStep::ACTION_NOT_SET;
-      const auto reply = operations::ExecuteRestoreStep(context, step, auditor.get());
+      auto reply = operations::ExecuteRestoreStep(context, step, auditor.get());
       status = reply.status();
-      if (reply.ok() && !stream->Write(*reply)) break;
+      if (!reply.ok()) break;
+      reply->set_cluster(HistoryOfGroups(*admin_.broker().topology()));
+      reply->set_clock_correction_us(absl::ToInt64Microseconds(admin_.broker().ClockCorrection()));
+      if (!stream->Write(*reply)) break;
     }
     if (call->IsCancelled()) status.Update(absl::CancelledError("the client has gone"));
     return has_actions ? admin_.Done(*call, {.event = "backup.restored"}, status) : ToGrpc(status);
