@@ -55,7 +55,8 @@ absl::StatusOr<std::unique_ptr<Backends>> Backends::Create(Settings settings,
     WARREN_ASSIGN_OR_RETURN(all->ldap_, ldap::Backend::Create(servers.ldap, log));
   }
   if (all->settings_.Uses(Kind::kOauth)) {
-    WARREN_ASSIGN_OR_RETURN(all->oauth_, oauth::Backend::Create(servers.oauth, &all->client_, log));
+    WARREN_ASSIGN_OR_RETURN(all->oauth_,
+                            oauth::Backend::Create(servers.oauth, &all->client_, log, clock));
   }
   return all;
 }

@@ -35,8 +35,7 @@ struct PendingLogins {
 broker::Login Undecided(const char* why) { return {.why_not = why, .is_error = true}; }
 
 void VerifyAll(PendingLogins logins, const Verifier& verifier, Verifier::Attempt attempt,
-               PendingLogins* waiting) {
-  const base::SystemClock clock;
+               const base::Clock& clock, PendingLogins* waiting) {
   for (PendingLogins::Entry& entry : logins.all) {
     std::optional<broker::Login> login =
         verifier.Verify(entry.token.Reveal(), attempt, clock.WallNow());
@@ -62,14 +61,18 @@ struct Backend::Shared {
   bool is_stopped = false;
 };
 
-Backend::Backend(net::HttpClient* http, base::Logger log)
-    : http_(http), log_(std::move(log)), shared_(std::make_shared<Shared>()) {}
+Backend::Backend(net::HttpClient* http, base::Logger log, const base::Clock* clock)
+    : http_(http),
+      log_(std::move(log)),
+      clock_(clock == nullptr ? system_clock_ : *clock),
+      shared_(std::make_shared<Shared>()) {}
 
 Backend::~Backend() { Stop(); }
 
 absl::StatusOr<std::shared_ptr<Backend>> Backend::Create(Settings settings, net::HttpClient* http,
-                                                         base::Logger log) {
-  std::shared_ptr<Backend> backend(new Backend(http, std::move(log)));
+                                                         base::Logger log,
+                                                         const base::Clock* clock) {
+  std::shared_ptr<Backend> backend(new Backend(http, std::move(log), clock));
   WARREN_RETURN_IF_ERROR(backend->Reload(std::move(settings)));
   return backend;
 }
@@ -137,9 +140,10 @@ void Backend::Work() {
     const bool has_download_ended = std::exchange(shared.has_download_ended, false);
     lock.unlock();
     if (has_download_ended) {
-      VerifyAll(std::exchange(waiting, {}), *verifier, Verifier::Attempt::kAfterDownload, &waiting);
+      VerifyAll(std::exchange(waiting, {}), *verifier, Verifier::Attempt::kAfterDownload, clock_,
+                &waiting);
     }
-    VerifyAll(std::move(arrived), *verifier, Verifier::Attempt::kFirst, &waiting);
+    VerifyAll(std::move(arrived), *verifier, Verifier::Attempt::kFirst, clock_, &waiting);
     if (!is_stopped) verifier->RefreshKeys();
   }
   for (PendingLogins::Entry& entry : waiting.all) entry.done(Undecided("the node is stopping"));

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 
 #include "auth/oauth/settings.h"
+#include "base/clock.h"
 #include "base/logging.h"
 #include "broker/access/authenticator.h"
 #include "net/http/http_client.h"
@@ -22,9 +23,11 @@ class BrowserLogin;
 // Thread safety: any thread.
 class Backend : public broker::AuthBackend {
  public:
-  // Checks the settings and reads the key files. Contacts no server. Borrows `http` until Stop().
+  // Checks the settings and reads the key files. Contacts no server. Borrows `http` and `clock`
+  // until Stop(). Without `clock`, tokens expire by the machine's clock.
   static absl::StatusOr<std::shared_ptr<Backend>> Create(Settings settings, net::HttpClient* http,
-                                                         base::Logger log);
+                                                         base::Logger log,
+                                                         const base::Clock* clock = nullptr);
   ~Backend() override;
 
   // Applies to later logins. An error keeps the old settings.
@@ -38,11 +41,13 @@ class Backend : public broker::AuthBackend {
 
  private:
   struct Shared;
-  Backend(net::HttpClient* http, base::Logger log);
+  Backend(net::HttpClient* http, base::Logger log, const base::Clock* clock);
   void Work();
 
   net::HttpClient* const http_;
   const base::Logger log_;
+  const base::SystemClock system_clock_ = {};
+  const base::Clock& clock_;
   const std::shared_ptr<Shared> shared_;  // With downloads, which may end after the backend.
   std::thread thread_;                    // Guarded by the mutex of `shared_`.
 };

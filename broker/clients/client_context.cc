@@ -15,6 +15,9 @@
 namespace warren::broker {
 namespace {
 
+// A credential expires by the wall clock, which may be set while the client is connected.
+constexpr absl::Duration kCheckExpiryEvery = absl::Seconds(30);
+
 amqp::ReplyError NotAllowed(const std::string& text) {
   return amqp::Refuse(amqp::ReplyCode::kNotAllowed, text);
 }
@@ -130,10 +133,10 @@ void ClientContext::LogInAs(PrincipalPointer principal) {
 }
 
 void ClientContext::SetDeadlinesOfPrincipal() {
-  expires_at_ = check_permissions_at_ = std::nullopt;
+  check_expiry_at_ = check_permissions_at_ = std::nullopt;
   if (const auto expiry = principal_->expiry()) {
-    constexpr absl::Duration kLongest = absl::Hours(24 * 366 * 10);  // Prevents an overflow.
-    expires_at_ = platform_.now() + std::min(*expiry - platform_.wall_now(), kLongest);
+    check_expiry_at_ =
+        platform_.now() + std::min(*expiry - platform_.wall_now(), kCheckExpiryEvery);
   }
   if (const auto every = principal_->check_interval()) {
     check_permissions_at_ = platform_.now() + *every;
@@ -365,15 +368,20 @@ void ClientContext::CheckChannelsAt(base::MonotonicTime at) {
 
 std::optional<base::MonotonicTime> ClientContext::Deadline() const {
   if (login_ != nullptr) return login_->answer_at;
-  return Earlier(Earlier(expires_at_, check_permissions_at_), check_channels_at_);
+  return Earlier(Earlier(check_expiry_at_, check_permissions_at_), check_channels_at_);
 }
 
 void ClientContext::OnTime(base::MonotonicTime now) {
   constexpr absl::Duration kCheckEvery = absl::Seconds(1);  // A channel may hold many messages.
   if (login_ != nullptr && login_->answer_at && now >= *login_->answer_at) AnswerLogin();
-  if (expires_at_ && now >= *expires_at_) {
-    expires_at_.reset();
-    Disconnect("credential expired");
+  if (check_expiry_at_ && now >= *check_expiry_at_) {
+    const absl::Duration left =
+        principal_->expiry().value_or(absl::InfiniteFuture()) - platform_.wall_now();
+    check_expiry_at_ = now + std::min(left, kCheckExpiryEvery);
+    if (left <= absl::ZeroDuration()) {
+      check_expiry_at_.reset();
+      Disconnect("credential expired");
+    }
   }
   if (check_permissions_at_ && now >= *check_permissions_at_) {
     check_permissions_at_ = now + principal_->check_interval().value_or(kCheckEvery);

@@ -164,7 +164,7 @@ class ClientContext : public Client {
   std::string vhost_;
   std::string mechanism_;
   std::unique_ptr<PendingLogin> login_;
-  std::optional<base::MonotonicTime> expires_at_;
+  std::optional<base::MonotonicTime> check_expiry_at_;
   std::optional<base::MonotonicTime> check_permissions_at_;
   std::optional<base::MonotonicTime> check_channels_at_;
   Channels channels_;

@@ -11,7 +11,8 @@ namespace warren::broker::testing {
 
 class FakeBackend::User final : public Principal {
  public:
-  User(FakeBackend* backend, std::string name) : backend_(*backend), name_(std::move(name)) {}
+  User(FakeBackend* backend, std::string name)
+      : backend_(*backend), name_(std::move(name)), expiry_(backend->expiry) {}
 
   const std::string& name() const override { return name_; }
   std::vector<std::string> Tags(const Topology& topology) const override {
@@ -20,7 +21,7 @@ class FakeBackend::User final : public Principal {
   bool IsDeleted(const Topology& topology) const override {
     return topology.FindUser(name_) == nullptr;
   }
-  std::optional<absl::Time> expiry() const override { return backend_.expiry; }
+  std::optional<absl::Time> expiry() const override { return expiry_; }
   uint64_t version() const override { return backend_.version; }
   Decision Decide(const AccessRequest& request, const Topology& topology,
                   cluster::AccessRules*) const override {
@@ -40,6 +41,7 @@ class FakeBackend::User final : public Principal {
  private:
   FakeBackend& backend_;
   const std::string name_;
+  const std::optional<absl::Time> expiry_;
 };
 
 PrincipalPointer FakeBackend::PrincipalOf(std::string user) {

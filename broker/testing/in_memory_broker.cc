@@ -29,7 +29,7 @@ InMemoryBroker::InMemoryBroker(std::string cluster) {
   platform_.exchange_watchers = &exchange_watchers_;
   platform_.latencies = &latencies_;
   platform_.post = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); };
-  platform_.wall_now = [this] { return absl::UnixEpoch() + (now - base::MonotonicTime()); };
+  platform_.wall_now = [this] { return wall_zero + now.SinceZero(); };
   platform_.registry = &registry;
   platform_.replies = &replies;
   platform_.router = &router;

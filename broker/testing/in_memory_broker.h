@@ -95,6 +95,7 @@ class InMemoryBroker {
   MessageRouter router{cluster::NodeId(1), &history};
   Counters counters;
   base::MonotonicTime now{absl::Hours(1)};
+  absl::Time wall_zero = absl::UnixEpoch();  // The wall clock when `now` is zero.
 
  private:
   void BeginDeadLetters();

@@ -149,6 +149,19 @@ TEST_F(LateBackendTest, ConnectionEndsWhenItsCredentialsExpire) {
   EXPECT_THAT(std::string(other.Expect<amqp::ConnectionClose>(0).reply_text), HasSubstr("expired"));
 }
 
+TEST_F(LateBackendTest, CredentialsExpireByTheCorrectedClock) {
+  backend_.answers_late = false;
+  backend_.expiry = broker_.platform().wall_now() + absl::Minutes(1);
+  testing::TestClient other(&broker_);
+  ASSERT_TRUE(other.Open());
+  broker_.wall_zero -= absl::Hours(1);
+  broker_.Pass(absl::Minutes(2));
+  EXPECT_TRUE(other.HearsNothing());
+  broker_.wall_zero += absl::Hours(1);
+  broker_.Pass(absl::Seconds(30));
+  EXPECT_THAT(std::string(other.Expect<amqp::ConnectionClose>(0).reply_text), HasSubstr("expired"));
+}
+
 TEST_F(LateBackendTest, UpdateSecretReplacesCredentialsThatExpire) {
   backend_.answers_late = false;
   backend_.expiry = broker_.platform().wall_now() + absl::Minutes(1);
