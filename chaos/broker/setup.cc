@@ -129,6 +129,8 @@ BrokerSetup DrawSetup(uint64_t seed) {
   DrawFaults(rng, setup);
   DrawPartitions(rng, setup);
   if (rng.OneIn(2)) setup.every[static_cast<size_t>(FaultKind::kLateRequests)] = Seconds(3);
+  // Drawn last, so that it does not change the other choices of recorded seeds.
+  if (rng.OneIn(4)) setup.every[static_cast<size_t>(FaultKind::kClockAll)] = Seconds(3);
   return setup;
 }
 

@@ -218,6 +218,12 @@ void World::Schedule(node_sim::FaultKind kind) {
     if (!is_disturbed_) return;
     timeline_.Trace([&] { return fmt::format("-- {} --", node_sim::kFaultNames[index]); });
     faults_.Strike(kind);
+    // Only after a restart of all nodes does a forgotten step count as age.
+    const bool crashes =
+        setup_.every[static_cast<size_t>(node_sim::FaultKind::kCrash)] != Duration(0);
+    if (kind == node_sim::FaultKind::kClockAll && crashes && rng_.OneIn(2)) {
+      faults_.Strike(node_sim::FaultKind::kBlackout);
+    }
     Schedule(kind);
   });
 }

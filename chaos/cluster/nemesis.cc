@@ -68,11 +68,17 @@ void Nemesis::Strike(FaultKind kind) {
 }
 
 // Changes a clock by seconds. The clock of one node alternates between correct and 90 days ahead;
-// the other nodes can always detect that.
+// the other nodes can always detect that. Sometimes all clocks are set at once.
 void Nemesis::StepClock() {
   Node* const node = faults_.Pick();
   if (node == nullptr) return;
   const auto by = static_cast<int64_t>(rng_.Below(6000));
+  if (by % 2 == 0) {
+    faults_.StepAll();
+    // Only after a restart of all nodes does a forgotten step count as age.
+    if (world_->setup().Has(FaultKind::kCrash)) Strike(FaultKind::kBlackout);
+    return;
+  }
   if (node->id() != frail_ || world_->setup().nodes == 1) {
     return node->StepWall(absl::Milliseconds(by - 3000));
   }

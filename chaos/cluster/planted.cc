@@ -10,6 +10,8 @@ void Plant(PlantedBug bug, ClusterSetup& setup) {
   const auto number = static_cast<size_t>(bug);
   if (bug == PlantedBug::kFixedConnectLimit) {
     setup.network.connect_bug = replication::ConnectBug::kFixedLimit;
+  } else if (bug == PlantedBug::kClockCorrectionForgotten) {
+    setup.liveness.clock_bug = replication::ClockBug::kCorrectionForgotten;
   } else if (number <= kSessionBugs) {
     setup.queues.planted_bug = setup.session.planted_bug = static_cast<SessionPlantedBug>(number);
   } else {

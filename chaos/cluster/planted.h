@@ -10,7 +10,7 @@
 namespace warren::cluster_sim {
 
 // The values of replication::SessionPlantedBug, then those of HostBug, in the same order, then
-// that of ConnectBug.
+// those of ConnectBug and ClockBug.
 enum class PlantedBug : uint8_t {
   kNone,
   kStaleSettleAccepted,
@@ -30,8 +30,9 @@ enum class PlantedBug : uint8_t {
   kRequestWithoutTicket,
   kTicketUsedAgain,
   kFixedConnectLimit,
+  kClockCorrectionForgotten,
 };
-inline constexpr std::array<std::string_view, 18> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 19> kPlantedBugNames = {
     "none",
     "stale-settle-accepted",
     "publish-applied-twice",
@@ -50,6 +51,7 @@ inline constexpr std::array<std::string_view, 18> kPlantedBugNames = {
     "request-without-ticket",
     "ticket-used-again",
     "fixed-connect-limit",
+    "clock-correction-forgotten",
 };
 
 // Enables the bug in the setup.

@@ -84,6 +84,9 @@ ALL = {
     "planted/named": Planted("lease-lost-on-attach", "named/rabbitmq-15473", r"^(disordered|duplicated): ", lasts=20),
     "planted/hostile": Planted("unfinished-unlimited", "messages_without_an_end", 
                                r"^the memory of n0 has grown|^n0 failed another client.*no confirm"),
+    "planted/clock-ignored": Planted("clock-step-ignored", "wall_clocks_are_corrected", r"follow the clock"),
+    "planted/clock-forgotten": Planted("clock-correction-forgotten", "wall_clocks_are_corrected",
+                                       r"^a step of the clock has deleted messages"),
     "planted/soak": Planted("descriptor-leaked", "soak", r"^growth: .*files of", lasts=60),
     "planted/soak-slowdown": Planted("slower-with-age", "soak", r"^slowdown: \d", lasts=80),
 }

@@ -81,6 +81,8 @@ void Faults::StrikeNode(FaultKind kind, Node& node) {
       return;
     case FaultKind::kClockStep:
       return node.StepWall(absl::Milliseconds(static_cast<int64_t>(rng_.Below(6000)) - 3000));
+    case FaultKind::kClockAll:
+      return StepAll();
     case FaultKind::kClockFar:
       return StepFar(node);
     default:
@@ -128,6 +130,16 @@ void Faults::StrikeData(FaultKind kind, Node& node) {
 void Faults::StepFar(Node& node) {
   constexpr absl::Duration kFar = absl::Hours(24 * 90);
   node.StepWall(std::exchange(is_far_ahead_, !is_far_ahead_) ? -kFar : kFar);
+}
+
+// A node cannot distinguish a step during its downtime from a longer downtime.
+void Faults::StepAll() {
+  const auto runs = [](const auto& node) {
+    return node->IsGone() || (node->IsUp() && !node->IsPaused());
+  };
+  if (!std::ranges::all_of(nodes_, runs)) return;
+  const absl::Duration by = absl::Hours(rng_.OneIn(2) ? 1 : -1);
+  for (const auto& node : nodes_) node->StepWall(by);
 }
 
 // ---- Links

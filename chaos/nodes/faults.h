@@ -33,6 +33,7 @@ enum class FaultKind : uint8_t {
   kFailedWrite,
   kFailedSync,
   kClockStep,  // A wall clock is set forward or back by seconds.
+  kClockAll,   // All wall clocks are set forward or back by an hour. Only while all nodes run.
   // The following ones hit only kFrailNode.
   kClockFar,  // A wall clock is set 90 days ahead, or back again.
   // Damage of a log segment or a stream file, in the order of `Damage`.
@@ -42,12 +43,12 @@ enum class FaultKind : uint8_t {
   kCutFile,  // The segment loses its end.
   kLostLog,  // The node loses its log, but not its identity. Only if all other replicas can vote.
 };
-inline constexpr std::array<std::string_view, 25> kFaultNames = {
-    "crash",       "power_loss",    "blackout",    "pause",      "partition",
-    "one_way",     "break",         "slow_link",   "partial",    "mute",
-    "flap",        "late_requests", "stall",       "slow_disk",  "full_disk",
-    "failed_read", "failed_write",  "failed_sync", "clock_step", "clock_far",
-    "bit_flip",    "garbage",       "stale",       "cut_file",   "lost_log",
+inline constexpr std::array<std::string_view, 26> kFaultNames = {
+    "crash",      "power_loss", "blackout",  "pause",       "partition",    "one_way",
+    "break",      "slow_link",  "partial",   "mute",        "flap",         "late_requests",
+    "stall",      "slow_disk",  "full_disk", "failed_read", "failed_write", "failed_sync",
+    "clock_step", "clock_all",  "clock_far", "bit_flip",    "garbage",      "stale",
+    "cut_file",   "lost_log",
 };
 inline constexpr size_t kFaults = kFaultNames.size();
 
@@ -67,7 +68,8 @@ class Faults {
   const std::array<uint64_t, kFaults>& counts() const { return counts_; }
   // Sets the node's wall clock 90 days ahead, and back again at the next call.
   void StepFar(Node& node);
-  Node* Pick();  // Returns a running node that is not paused; null if there is none.
+  void StepAll();  // See FaultKind::kClockAll.
+  Node* Pick();    // Returns a running node that is not paused; null if there is none.
   // Restarts the node after some time, unless it is already running.
   void RestartLater(Node& node);
 

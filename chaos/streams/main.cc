@@ -4,10 +4,12 @@
 int main(int argc, char** argv) {
   using namespace warren;  // NOLINT(google-build-using-namespace): the whole of main().
   std::vector<std::string_view> bugs;
-  bugs.reserve(stream_sim::kPlantedBugs.size());
+  bugs.reserve(stream_sim::kPlantedBugs.size() + 2);
   for (const broker::PlantedBug bug : stream_sim::kPlantedBugs) {
     bugs.push_back(broker::kPlantedBugNames[static_cast<size_t>(bug)]);
   }
+  // In the order of replication::ClockBug.
+  bugs.insert(bugs.end(), {"clock-step-ignored", "clock-correction-forgotten"});
   seed_runs::SeedProgram program;
   program.name = "warren-stream-sim";
   program.command = "sim streams";
@@ -17,7 +19,12 @@ int main(int argc, char** argv) {
   program.faults = node_sim::kFaultNames;
   static constexpr auto kSetupOf = [](const seed_runs::SeedChoice& choice) {
     stream_sim::RunSetup setup = stream_sim::DrawSetup(choice.seed);
-    setup.cluster.broker.planted_bug = stream_sim::kPlantedBugs[choice.bug];
+    if (choice.bug < stream_sim::kPlantedBugs.size()) {
+      setup.cluster.broker.planted_bug = stream_sim::kPlantedBugs[choice.bug];
+    } else {
+      setup.cluster.liveness.clock_bug =
+          static_cast<replication::ClockBug>(choice.bug - stream_sim::kPlantedBugs.size() + 1);
+    }
     seed_runs::DisableFaults(choice, node_sim::kFaultNames, setup.cluster.every);
     return setup;
   };

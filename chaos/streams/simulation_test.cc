@@ -74,6 +74,30 @@ TEST(StreamSimTest, FindsEachPlantedBug) {
   }
 }
 
+TEST(StreamSimTest, FindsEachPlantedBugOfClocks) {
+  const std::pair<replication::ClockBug, std::string> bugs[] = {
+      {replication::ClockBug::kStepIgnored, "ChunkTimesFollowTheClock"},
+      {replication::ClockBug::kCorrectionForgotten, "LogTimeIsReal"}};
+  for (const auto& [bug, rule] : bugs) {
+    bool is_found = false;
+    for (uint64_t seed = 1; seed <= 10 && !is_found; ++seed) {
+      RunSetup setup = WithoutFaults(seed);
+      setup.cluster.chaos = Seconds(8);
+      setup.cluster.every[static_cast<size_t>(FaultKind::kClockAll)] = Seconds(2);
+      if (bug == replication::ClockBug::kCorrectionForgotten) {
+        setup.cluster.every[static_cast<size_t>(FaultKind::kBlackout)] = Seconds(4);
+      }
+      setup.cluster.liveness.clock_bug = bug;
+      is_found = ViolationOf(Simulate(setup)).starts_with(rule);
+      setup.cluster.liveness.clock_bug = replication::ClockBug::kNone;
+      if (is_found) {
+        EXPECT_EQ(ViolationOf(Simulate(setup)), "") << "seed " << seed;
+      }
+    }
+    EXPECT_TRUE(is_found) << rule;
+  }
+}
+
 // Three nodes with one stream, which the first node leads.
 class SimulatedStreamTest : public testing::Test {
  protected:

@@ -1,6 +1,7 @@
 #include "chaos/streams/stream_book.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -9,6 +10,13 @@
 #include "fmt/format.h"
 
 namespace warren::stream_sim {
+namespace {
+
+// More than the length of a run, and less than the large steps of clocks.
+constexpr Duration kClockErrorMax = Seconds(600);
+constexpr Duration kStepNoticedAfter = Seconds(5);
+
+}  // namespace
 
 std::string DrawBody(base::Rng& rng, MessageId message) {
   return std::string(rng.Below(rng.OneIn(50) ? 8000 : 300), '.') + fmt::format("#{}", message);
@@ -34,7 +42,9 @@ void StreamBook::Violated(std::string rule, std::string_view details) const {
 // ---- Clients ------------------------------------------------------------------------------------
 
 MessageId StreamBook::Publish(uint64_t sender, std::optional<std::string> filter_value) {
-  messages_.push_back({.sender = sender, .filter_value = std::move(filter_value)});
+  messages_.push_back({.sender = sender,
+                       .filter_value = std::move(filter_value),
+                       .published = world_->timeline().now()});
   return messages_.size() - 1;
 }
 
@@ -128,13 +138,34 @@ void StreamBook::LookAt(Node& node) {
     Violated("DigestsAreEqual",
              fmt::format("n{} differs after entry {}", node.id().value(), index.value()));
   }
+  if (status->next > end_) growths_[status->next] = {world_->timeline().now(), log_time_};
   end_ = std::max(end_, status->next);
+  LookAtClocks(replica);
   if (status->first <= first_) return;
   first_ = status->first;
   deleted_by_[first_] = replica.last_applied().time;
   if (setup_.max_age || status->bytes >= setup_.max_bytes.value_or(UINT64_MAX)) return;
   Violated("RetentionKeeps", fmt::format("the offsets before {} are deleted, and {} bytes remain",
                                          first_.value(), status->bytes));
+}
+
+void StreamBook::LookAtClocks(const replication::Group& replica) {
+  const Time now = world_->timeline().now();
+  std::vector<Duration> walls;
+  for (const auto& node : world_->nodes()) {
+    walls.emplace_back(absl::ToUnixMicros(node->clock().WallNow() - node->clock().Uptime()));
+  }
+  std::ranges::sort(walls);
+  const Duration median = walls[(walls.size() - 1) / 2];
+  if (wall_zeros_.empty() || wall_zeros_.rbegin()->second != median) wall_zeros_[now] = median;
+
+  if (replica.last_applied().time <= log_time_) return;
+  log_time_ = replica.last_applied().time;
+  const Duration zero = Duration(static_cast<int64_t>(log_time_.value())) - now.time_since_epoch();
+  if (!log_zero_) log_zero_ = zero;
+  if (std::chrono::abs(zero - *log_zero_) <= kClockErrorMax) return;
+  Violated("LogTimeIsReal",
+           fmt::format("ages are wrong by {} s", (zero - *log_zero_) / Seconds(1)));
 }
 
 // A reader may get its answer during the pass in which a replica has changed.
@@ -147,6 +178,7 @@ void StreamBook::LookAtAll() {
 void StreamBook::CheckHistory() const {
   CheckLosses();
   CheckAges();
+  CheckChunkTimes();
   std::map<uint64_t, MessageId> latest;
   for (const auto& [offset, id] : stored_) {
     const MessageId before = std::exchange(latest[messages_[id].sender], id);
@@ -175,10 +207,38 @@ void StreamBook::CheckAges() const {
   for (const auto& [offset, chunk] : chunks_) {
     const auto deleted = deleted_by_.upper_bound(offset);
     if (deleted == deleted_by_.end()) return;
-    const Duration age(static_cast<int64_t>(deleted->second.value()) - chunk.timestamp.ms * 1000);
+    const Duration age(
+        static_cast<int64_t>(deleted->second - growths_.upper_bound(offset)->second.after));
     if (age > *setup_.max_age) continue;
     return Violated("RetentionKeeps", fmt::format("offset {} was deleted after {} ms",
                                                   offset.value(), age.count() / 1000));
+  }
+}
+
+// A chunk has a time that the majority's clock showed shortly before it was stored, or the time of
+// an earlier chunk.
+void StreamBook::CheckChunkTimes() const {
+  stream::Timestamp previous = {};
+  for (const auto& [offset, chunk] : chunks_) {
+    if (chunk.timestamp < std::exchange(previous, chunk.timestamp)) {
+      return Violated("ChunkTimesNeverDecrease", fmt::format("offset {}", offset.value()));
+    }
+    const auto message = stored_.find(offset);
+    const auto growth = growths_.upper_bound(offset);
+    if (message == stored_.end() || growth == growths_.end()) continue;
+    const Time published = messages_[message->second].published;
+    Duration earliest = Duration::max();
+    Duration latest = Duration::min();
+    for (auto at = wall_zeros_.begin(); at != wall_zeros_.upper_bound(growth->second.at); ++at) {
+      earliest =
+          at->first + kStepNoticedAfter < published ? at->second : std::min(earliest, at->second);
+      latest = std::max(latest, at->second);
+    }
+    const Duration zero = Milliseconds(chunk.timestamp.ms) - published.time_since_epoch();
+    if (zero >= earliest - kClockErrorMax && zero <= latest + kClockErrorMax) continue;
+    return Violated("ChunkTimesFollowTheClock",
+                    fmt::format("the time of offset {} is wrong by {} s", offset.value(),
+                                (zero - (zero < earliest ? earliest : latest)) / Seconds(1)));
   }
 }
 

@@ -87,6 +87,11 @@ class StreamBook {
     std::optional<std::string> filter_value = {};
     bool is_confirmed = false;
     std::optional<Offset> offset = {};
+    Time published = {};
+  };
+  struct Growth {  // A replica has applied new chunks.
+    Time at;
+    raft::LogTime after;  // Their log times are not earlier.
   };
   struct Skip {  // A reader has not received these offsets, although the stream had them.
     Offset first;
@@ -104,6 +109,8 @@ class StreamBook {
   std::optional<Offset> FindWanted(const Skip& skip) const;
   void CheckLosses() const;
   void CheckAges() const;
+  void LookAtClocks(const replication::Group& replica);
+  void CheckChunkTimes() const;
 
   World* const world_;
   const StreamSetup setup_;
@@ -119,6 +126,11 @@ class StreamBook {
   Offset first_;  // The highest first offset and the highest next offset of all replicas so far.
   Offset end_;
   std::map<Offset, raft::LogTime> deleted_by_;  // The earlier offsets were deleted by this time.
+  std::map<Offset, Growth> growths_;            // By the offset after their chunks.
+  raft::LogTime log_time_;                      // Of the latest entry that any replica has applied.
+  std::optional<Duration> log_zero_;            // Log time minus simulated time.
+  // The median of the wall clocks minus simulated time, from each of its steps on.
+  std::map<Time, Duration> wall_zeros_;
   std::map<NodeId, raft::Index> applied_;
   std::map<raft::Index, uint64_t> digests_;
 

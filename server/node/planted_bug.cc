@@ -51,6 +51,9 @@ void PlantBug(std::string_view name, broker::BrokerConfig* broker, replication::
   node->queues.planted_bug = session;
   if (name == "request-without-ticket")
     node->host_bug = replication::HostBug::kRequestWithoutTicket;
+  replication::ClockBug& clock = node->liveness.clock_bug;
+  if (name == "clock-step-ignored") clock = replication::ClockBug::kStepIgnored;
+  if (name == "clock-correction-forgotten") clock = replication::ClockBug::kCorrectionForgotten;
   if (base::kHasPlantedBugs && name == "late-backend") {
     broker->auth_chains = [make = broker->auth_chains](const broker::TopologyFn& topology) {
       broker::AuthChains chains = make(topology);
