@@ -84,14 +84,15 @@ void MessageConsumer::StorePosition() {
 }
 
 std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message) {
-  while (const StreamChunk* const chunk = subscription_->Peek()) {
-    const std::pair place(chunk->header.first_offset, chunk->data.data());
-    if (std::exchange(records_of_, place) != place) records_ = {place.first, chunk->data.view()};
+  while (const StreamChunk* const chunk = subscription_->Peek(next_)) {
+    const std::string_view data = chunk->data.view();
+    const std::tuple place(chunk->header.first_offset, data.data(), data.size());
+    if (std::exchange(records_of_, place) != place) records_ = {chunk->header.first_offset, data};
     const std::optional<stream::Record> record = records_.Next();
     if (!record) {
       subscription_->Next();
     } else if (record->offset >= next_) {
-      *message = chunk->data.Slice(static_cast<size_t>(record->message.data() - place.second),
+      *message = chunk->data.Slice(static_cast<size_t>(record->message.data() - data.data()),
                                    record->message.size());
       return record;
     }

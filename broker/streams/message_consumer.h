@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <tuple>
 #include <vector>
 
 #include "base/interval_set.h"
@@ -53,8 +54,8 @@ class MessageConsumer final : private StreamSubscription::Listener {
   StreamSelection selection_;
   std::unique_ptr<Subscription> subscription_;  // Null after Cancel().
   bool is_attached_ = false;
-  // The chunk stays in the subscription, which may drop it and read it again at another address.
-  std::pair<stream::Offset, const char*> records_of_;
+  // The chunk stays in the subscription, which may replace it by a part or a copy.
+  std::tuple<stream::Offset, const char*, size_t> records_of_;
   stream::RecordReader records_{stream::Offset(), ""};
   stream::Offset next_;  // Earlier messages of a chunk are skipped.
   uint64_t credit_ = 0;

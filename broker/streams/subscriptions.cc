@@ -18,6 +18,27 @@ constexpr size_t kMembersMax = 1024;  // Of one shard. They are part of the stre
 
 size_t MemoryOf(const StreamChunk& chunk) { return sizeof(chunk) + chunk.data.size(); }
 
+// Returns a copy of the entries from the one with the message `from` on, as far as they fit.
+std::optional<StreamChunk> PartOf(const StreamChunk& chunk, stream::Offset from, size_t bytes_max) {
+  stream::ChunkHeader header;
+  header.first_offset = chunk.header.first_offset;
+  size_t skipped = 0;
+  size_t bytes = 0;
+  stream::EntryReader reader(chunk.data.view());
+  while (const std::optional<stream::Entry> entry = reader.Next()) {
+    if (header.first_offset + entry->records() <= from && bytes == 0) {
+      header.first_offset = header.first_offset + entry->records();
+      skipped += entry->EncodedSize();
+      continue;
+    }
+    if (sizeof(StreamChunk) + bytes + entry->EncodedSize() > bytes_max) break;
+    header.records += entry->records();
+    bytes += entry->EncodedSize();
+  }
+  if (bytes == 0) return std::nullopt;
+  return StreamChunk{header, base::Bytes::Copy(chunk.data.view().substr(skipped, bytes))};
+}
+
 }  // namespace
 
 // ---- One subscription ---------------------------------------------------------------------------
@@ -66,52 +87,81 @@ void Subscription::Stop() {
 
 void Subscription::StopReading() {
   start_.End();
-  DropChunks();
+  KeepOnly(0);
   owner_.caller_.GiveUp(std::exchange(reading_, {}));
   next_read_.reset();
   unread_ = {};
 }
 
-const StreamChunk* Subscription::Peek() {
+const StreamChunk* Subscription::Peek(stream::Offset wanted) {
+  wanted_ = wanted;
   if (!chunks_.empty()) return &chunks_.front().chunk;
   Read();
   return nullptr;
 }
 
 std::optional<StreamChunk> Subscription::Next() {
-  if (Peek() == nullptr) return std::nullopt;
-  StreamChunk chunk = std::move(chunks_.front().chunk);
-  chunks_.PopFront();
-  Release(MemoryOf(chunk));
-  unread_ = chunk.header.next_offset();
+  std::optional<StreamChunk> chunk;
+  if (!chunks_.empty()) {
+    chunk = std::move(chunks_.front().chunk);
+    chunks_.PopFront();
+    Release(MemoryOf(*chunk));
+    unread_ = chunk->header.next_offset();
+  }
   Read();
   return chunk;
 }
 
 void Subscription::Hold(std::vector<StreamChunk> chunks) {
-  std::erase_if(chunks, [this](const auto& each) { return each.header.first_offset < unread_; });
-  if (chunks.empty()) return;
   ShardState& shard = owner_.shard_;
-  if (!chunks_.empty()) shard.holders.erase(holder_);
-  holder_ = shard.holders.insert(shard.holders.end(), this);
-  for (StreamChunk& chunk : chunks) {
-    chunks_bytes_ += MemoryOf(chunk);
-    shard.held_bytes += MemoryOf(chunk);
-    chunks_.PushBack({std::move(chunk), next_read_->from});
+  const size_t held_before = chunks_.size();
+  const stream::Offset end = chunks_.empty() ? unread_ : chunks_.back().chunk.header.next_offset();
+  for (size_t i = 0; i < chunks.size(); ++i) {
+    if (chunks[i].header.next_offset() <= end) continue;
+    chunks_bytes_ += MemoryOf(chunks[i]);
+    shard.held_bytes += MemoryOf(chunks[i]);
+    chunks_.PushBack({std::move(chunks[i]), next_read_->from + i});
   }
+  if (chunks_.size() == held_before) return;
+  if (held_before > 0) shard.holders.erase(holder_);
+  holder_ = shard.holders.insert(shard.holders.end(), this);
+  MakeRoom();
+}
+
+// The shares add up to half of the limit. The other half is for the latest reads.
+void Subscription::MakeRoom() {
+  ShardState& shard = owner_.shard_;
+  const size_t share = kHeldBytesMax / 2 / shard.holders.size();
   while (shard.held_bytes > kHeldBytesMax && shard.holders.front() != this) {
-    shard.holders.front()->DropChunks();
+    Subscription* const oldest = shard.holders.front();
+    shard.holders.splice(shard.holders.end(), shard.holders, oldest->holder_);
+    if (oldest->chunks_bytes_ > share) oldest->KeepOnly(share);
   }
 }
 
-// Its listener knows that there were chunks, so it will call Next() or Peek() again.
-void Subscription::DropChunks() {
+// Copies the chunks that stay, because each of them would keep all data of its read in memory. The
+// listener knows that there were chunks, so it will call Next() or Peek() again.
+void Subscription::KeepOnly(size_t bytes_max) {
   if (chunks_.empty()) return;
   owner_.caller_.GiveUp(std::exchange(reading_, {}));
-  next_read_->from = chunks_.front().read_from;
   next_read_->bytes_max = kReadBytesMin;
-  chunks_ = {};
-  Release(chunks_bytes_);
+  size_t bytes = 0;
+  for (Held& held : std::exchange(chunks_, {})) {
+    const size_t room = bytes_max - bytes;
+    if (MemoryOf(held.chunk) <= room) {
+      bytes += MemoryOf(held.chunk);
+      held.chunk.data = base::Bytes::Copy(held.chunk.data.view());
+      chunks_.PushBack(std::move(held));
+      continue;
+    }
+    next_read_->from = held.read_from;
+    if (auto part = wanted_ ? PartOf(held.chunk, *wanted_, room) : std::nullopt) {
+      bytes += MemoryOf(*part);
+      chunks_.PushBack({*std::move(part), held.read_from});
+    }
+    break;
+  }
+  Release(chunks_bytes_ - bytes);
 }
 
 void Subscription::Release(size_t bytes) {

@@ -17,8 +17,8 @@ namespace warren::broker::streams {
 class Subscriptions;
 
 // Asks the leader where to start, and then reads from the local replica or any other one. At most
-// one read is pending. If the subscriptions of a shard hold too many chunks, the one that has
-// waited longest drops its chunks, and reads them again when it needs them.
+// one read is pending. If the subscriptions of a shard hold too many chunks, those that have waited
+// longest keep only their share of the memory, and read the rest again when they need it.
 class Subscription final : public StreamSubscription {
  public:
   Subscription(Subscriptions* owner, Listener* listener, std::optional<ConsumerGroupName> group);
@@ -28,20 +28,23 @@ class Subscription final : public StreamSubscription {
   void Stop() override;
   std::optional<StreamChunk> Next() override;
   stream::Offset last_chunk() const override { return last_chunk_; }
-  // Returns the chunk that Next() would return, or null. Valid until the end of this turn.
-  const StreamChunk* Peek();
+  // Returns the chunk that Next() would return, or null. Valid until the end of this turn. For a
+  // consumer of single messages that needs none before `wanted`: from now on, a chunk may be
+  // replaced by a part of it, which has no CRC. The whole chunk then follows again.
+  const StreamChunk* Peek(stream::Offset wanted);
 
  private:
   friend class Subscriptions;
 
   struct Held {
     StreamChunk chunk;
-    raft::Index read_from;
+    raft::Index read_from;  // At or before the chunk's entry.
   };
 
   void StopReading();
   void Hold(std::vector<StreamChunk> chunks);
-  void DropChunks();
+  void MakeRoom();
+  void KeepOnly(size_t bytes_max);
   void Release(size_t bytes);
   void Read();
   void OnRead(absl::StatusOr<ReadResult> result);
@@ -61,6 +64,7 @@ class Subscription final : public StreamSubscription {
   size_t chunks_bytes_ = 0;
   std::list<Subscription*>::iterator holder_;  // Valid while it holds chunks.
   stream::Offset unread_;                      // Earlier chunks were returned before.
+  std::optional<stream::Offset> wanted_;       // See Peek().
   stream::Offset last_chunk_;
   Lifetime start_;  // Of the latest Start().
 

@@ -98,6 +98,22 @@ class StreamTest(unittest.TestCase):
                 self.assertTrue(reader.next().body == body)
                 reader.say("basic.ack", {"delivery-tag": number})
 
+    def test_many_consumers_do_not_read_their_chunks_again_and_again(self):
+        node = self.enterContext(Node())
+        declare(node, "s")
+        sent = [b"%5000d" % number for number in range(2000)]
+        node.client().publish_confirmed("s", sent)
+        readers = [subscribe(node, "s", start=4 * number, prefetch=1) for number in range(400)]
+
+        def bytes_read():
+            return int(pathlib.Path(f"/proc/{node.group.process.pid}/io").read_text().split()[1])
+        before = bytes_read()
+        for step in range(30):
+            for number, reader in enumerate(readers):
+                self.assertTrue(reader.next().body == sent[4 * number + step])
+                reader.say("basic.ack", {"delivery-tag": step + 1})
+        self.assertLess((bytes_read() - before) / (400 * 30 * 5000), 15)
+
     def test_a_producer_sequence_is_stored_once(self):
         node = self.enterContext(Node())
         declare(node, "s")
