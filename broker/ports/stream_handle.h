@@ -58,7 +58,7 @@ class StreamSubscription {
     virtual ~Listener() = default;
     // Only for members of a group. The first call says that the stream has added the member. After
     // `true`, call Start(). After a later `false`, call Stop() when the client has stopped: the
-    // next member waits for that.
+    // next member waits for that, unless this node is cut off from the stream.
     virtual void OnTurn(bool /*is_active*/) {}
     // Start() has found the first wanted message, at `first`. Next() may be called.
     virtual void OnStarted(stream::Offset first) = 0;

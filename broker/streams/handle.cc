@@ -48,6 +48,8 @@ class Handle final : public ShardHandle, public StreamHandle {
   bool IsQuiet() const override { return writer_.IsQuiet() && subscriptions_.empty(); }
   void Close() override { writer_.End(); }
   bool CanDestroy() const override { return caller_.IsQuiet() && subscriptions_.empty(); }
+  bool IsUnavailable() const override { return subscriptions_.MayBeCutOff(); }
+  void GiveUpIfAway() override { subscriptions_.CheckReach(); }
 
   // ---- Publishing
 

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
+
+#include "raft/quorum.h"
 
 namespace warren::broker::streams {
 namespace {
@@ -15,6 +18,9 @@ constexpr absl::Duration kRenewAfter = absl::Seconds(30);
 // A lost call is repeated less and less often until its timeout, which delays the next chunk.
 constexpr std::chrono::minutes kReadTimeoutMax(8);
 constexpr size_t kMembersMax = 1024;  // Of one shard. They are part of the stream's snapshots.
+// A node stops reaching a leader before the leader suspects it. The leader then waits for longer
+// than this many checks take: kExpelAfter in leader.cc.
+constexpr uint32_t kChecksUntilCutOff = 2;
 
 size_t MemoryOf(const StreamChunk& chunk) { return sizeof(chunk) + chunk.data.size(); }
 
@@ -202,8 +208,8 @@ void Subscription::OnRead(absl::StatusOr<ReadResult> result) {
 void Subscription::OnRole(const WatchResult::Role* role) {
   if (role == nullptr && !is_active_) return;  // It has not been added yet.
   if (role != nullptr && role->role == GroupRole::kRefused) return EndWith(End::kRefused);
-  const bool has_turn =
-      role != nullptr && role->role != GroupRole::kWaiting && role->turn > released_;
+  const bool has_turn = role != nullptr && role->role != GroupRole::kWaiting &&
+                        role->turn > std::max(released_, revoked_);
   const bool is_new = has_turn && std::exchange(turn_, role->turn) != role->turn;
   const bool is_active = has_turn && role->role == GroupRole::kActive;
   // A turn that ends before the listener has heard of it is given up at once.
@@ -211,6 +217,14 @@ void Subscription::OnRole(const WatchResult::Role* role) {
   if (std::exchange(is_active_, is_active) != is_active || (is_new && is_active)) {
     listener_->OnTurn(is_active);
   }
+}
+
+// The turn is given up as usual, when the listener calls Stop().
+void Subscription::OnCutOff() {
+  revoked_ = turn_;
+  if (is_active_ != true) return;
+  is_active_ = false;
+  listener_->OnTurn(false);
 }
 
 void Subscription::EndWith(End why) {
@@ -243,10 +257,8 @@ void Subscriptions::Remove(Subscription* subscription) {
   if (all_.erase(subscription->id_) == 0) return;
   members_ -= subscription->group_ ? 1 : 0;
   writer_.OnAttendanceChanged();
-  if (!all_.empty()) return;
-  watch_.End();
-  caller_.GiveUp(watching_);
-  is_watching_ = false;
+  if (members_ == 0) failed_checks_ = 0;
+  all_.empty() ? StopWatching() : Watch();
 }
 
 void Subscriptions::EndLater(Subscription* subscription, StreamSubscription::End why) {
@@ -274,9 +286,53 @@ Attendance Subscriptions::GetAttendance() const {
   return attendance;
 }
 
+// The local replica knows the voters. The catalog also names members that are still being added.
+bool Subscriptions::ReachesMajority() const {
+  replication::Shard& shard = *caller_.context().shard;
+  const replication::Connectivity& network = shard.connectivity();
+  const auto is_reached = [&](NodeId node) {
+    return node == shard.self() || network.reached.Contains(node) ||
+           std::ranges::count(network.routes, node, &replication::Route::to) > 0;
+  };
+  const auto has_majority = [&](const auto& nodes) {
+    const auto reached = std::count_if(nodes.begin(), nodes.end(), is_reached);
+    return static_cast<size_t>(reached) >= raft::MajorityOf(nodes.size());
+  };
+  const replication::Group* const replica = shard.Find(caller_.queue()->group);
+  if (replica != nullptr && replica->IsRunning() &&
+      replica->core()->membership().IsVoter(shard.self())) {
+    return has_majority(replica->core()->membership().voters);
+  }
+  return has_majority(caller_.queue()->members);
+}
+
+// A replaced leader on the same side of a partition still states the old roles. So the shard does
+// not watch while it is cut off.
+void Subscriptions::CheckReach() {
+  if (members_ == 0 || ReachesMajority()) {
+    failed_checks_ = 0;
+    return Watch();
+  }
+  if (failed_checks_ == kChecksUntilCutOff || ++failed_checks_ < kChecksUntilCutOff) return;
+  StopWatching();
+  version_ = 0;
+  std::vector<MemberId> ids;
+  for (const auto& [id, each] : all_) ids.push_back(id);
+  for (const MemberId id : ids) {  // A listener may destroy other subscriptions.
+    if (const auto found = all_.find(id); found != all_.end()) found->second->OnCutOff();
+  }
+}
+
+void Subscriptions::StopWatching() {
+  watch_.End();
+  caller_.GiveUp(watching_);
+  is_watching_ = false;
+}
+
 // Waits for the latest attendance first, so that the answer shows whether the stream has it.
 void Subscriptions::Watch() {
-  if (all_.empty() || is_ended_ || std::exchange(is_watching_, true)) return;
+  if (all_.empty() || is_ended_ || failed_checks_ == kChecksUntilCutOff) return;
+  if (std::exchange(is_watching_, true)) return;
   writer_.CatchUp(watch_.Guard([this](CaughtUp) {
     auto on_answer = [this](const absl::StatusOr<WatchResult>& result) {
       is_watching_ = false;

@@ -49,6 +49,7 @@ class Subscription final : public StreamSubscription {
   void Read();
   void OnRead(absl::StatusOr<ReadResult> result);
   void OnRole(const WatchResult::Role* role);  // Null: the stream does not know the member.
+  void OnCutOff();
   void EndWith(End why);
 
   Subscriptions& owner_;
@@ -70,12 +71,14 @@ class Subscription final : public StreamSubscription {
 
   raft::Index turn_;               // The latest one that the listener has had.
   raft::Index released_;           // See Attendance::Member.
+  raft::Index revoked_;            // The last turn that has ended because the node was cut off.
   std::optional<bool> is_active_;  // As last told to the listener.
   Lifetime lifetime_;
 };
 
 // Tells the stream about the shard's consumers, and watches for the turns of those in groups. The
 // stream removes the consumers of an unreachable node; they are added again when it is back.
+// It cannot tell that node, so the node ends the turns of its consumers by itself, and sooner.
 //
 // Thread safety: owned by one shard.
 class Subscriptions {
@@ -88,6 +91,10 @@ class Subscriptions {
   void End();      // The stream was deleted.
   void OnMoved();  // A replica at which reads wait may have been removed.
   bool empty() const { return all_.empty(); }
+  // Ends all turns if the node is cut off from the stream. Call about once a second.
+  void CheckReach();
+  // Returns whether CheckReach() has something to do.
+  bool MayBeCutOff() const { return members_ > 0 && (failed_checks_ > 0 || !ReachesMajority()); }
 
  private:
   friend class Subscription;
@@ -95,7 +102,9 @@ class Subscriptions {
   void Add(Subscription* subscription);
   void Remove(Subscription* subscription);
   void EndLater(Subscription* subscription, StreamSubscription::End why);
+  bool ReachesMajority() const;
   void Watch();
+  void StopWatching();
   void OnWatched(const WatchResult& result);
 
   Caller& caller_;
@@ -104,6 +113,7 @@ class Subscriptions {
   absl::btree_map<MemberId, Subscription*> all_;
   size_t members_ = 0;
   bool is_ended_ = false;
+  uint32_t failed_checks_ = 0;  // Consecutive ones; see CheckReach().
   uint64_t version_ = 0;
   Lifetime watch_;
   replication::RequestId watching_;

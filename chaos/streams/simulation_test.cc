@@ -3,6 +3,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "gtest/gtest.h"
 
@@ -169,6 +171,73 @@ TEST_F(SimulatedStreamTest, StreamWritesNothingAfterItsLastMessageHasExpired) {
   world_.timeline().Run(Seconds(5));
   EXPECT_EQ(replica().Digest(), digest);
   EXPECT_EQ(replica().machine().GetStatus().bytes, 0u);
+}
+
+// Records the turns of a member of a group, and gives them up at once.
+class TurnRecorder final : public broker::StreamSubscription::Listener {
+ public:
+  TurnRecorder(std::string name, std::vector<std::string>* turns)
+      : name_(std::move(name)), turns_(*turns) {}
+  void OnTurn(bool is_active) override {
+    turns_.push_back(name_ + (is_active ? " starts" : " waits"));
+    if (!is_active) subscription->Stop();
+  }
+  void OnStarted(Offset) override {}
+  void OnChunks() override {}
+  void OnEnd(broker::StreamSubscription::End) override { turns_.push_back(name_ + " ends"); }
+
+  std::shared_ptr<broker::QueueHandle> handle;
+  std::unique_ptr<broker::StreamSubscription> subscription;
+
+ private:
+  const std::string name_;
+  std::vector<std::string>& turns_;
+};
+
+// The parameter is the node of the active member: the leader's, or a follower's.
+class CutOffMemberTest : public SimulatedStreamTest, public testing::WithParamInterface<size_t> {
+ protected:
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(Declare({.name = "s", .segment_bytes = 1000}));
+    Join(*world_.nodes()[GetParam()], &old_);
+    Join(*world_.nodes()[2], &new_);
+    ASSERT_EQ(std::exchange(turns_, {}), (std::vector<std::string>{"old starts", "new waits"}));
+    const NodeId alone = world_.nodes()[GetParam()]->id();
+    for (const auto& node : world_.nodes()) {
+      if (node->id() == alone) continue;
+      world_.network().Cut(alone, node->id());
+      world_.network().Cut(node->id(), alone);
+    }
+  }
+  void Join(Node& node, TurnRecorder* member) {
+    const size_t turns = turns_.size();
+    node.Do(0, [this, &node, member](replication::Shard&) {
+      member->handle = world_.ProcessOn(node.id())->core().on(0).handles().Open(queue_);
+      member->subscription =
+          member->handle->AsStream()->Subscribe(member, broker::ConsumerGroupName{"g", {}});
+    });
+    ASSERT_TRUE(Await([&] { return turns_.size() > turns; }));
+  }
+
+  std::vector<std::string> turns_;
+  TurnRecorder old_{"old", &turns_};
+  TurnRecorder new_{"new", &turns_};
+};
+INSTANTIATE_TEST_SUITE_P(Nodes, CutOffMemberTest, testing::Values(size_t{0}, size_t{1}));
+
+TEST_P(CutOffMemberTest, StopsBeforeItsSuccessorStarts) {
+  ASSERT_TRUE(Await([this] { return !turns_.empty() && turns_.back() == "new starts"; }));
+  world_.network().HealAll();
+  ASSERT_TRUE(Await([this] { return replica().machine().GetTracking().members.size() == 2; }));
+  world_.timeline().Run(Seconds(10));
+  EXPECT_EQ(turns_, (std::vector<std::string>{"old waits", "new starts"}));
+}
+
+TEST_P(CutOffMemberTest, GetsANewTurnAfterAShortPartition) {
+  ASSERT_TRUE(Await([this] { return !turns_.empty(); }));
+  world_.network().HealAll();
+  world_.timeline().Run(Seconds(10));
+  EXPECT_EQ(turns_, (std::vector<std::string>{"old waits", "old starts"}));
 }
 
 // A client that subscribes and unsubscribes leaves a waiting read behind each time.
