@@ -20,9 +20,13 @@ struct StreamStatus {
   stream::Offset last_chunk;  // The offset of the first message in the last chunk.
   stream::Timestamp first_time;
   stream::Timestamp last_time;
-  uint64_t bytes = 0;
+  uint64_t bytes = 0;  // Of the chunks. Retention compares this with its limit.
   uint64_t segments = 0;
   uint64_t consumers = 0;  // Of all nodes and protocols.
+
+  // ---- Only in the status of a local replica, not in answers
+  // All else in the log entries that it keeps, such as stored offsets and publishers' names.
+  uint64_t other_bytes = 0;
 
   uint64_t messages() const { return next - first; }
 };

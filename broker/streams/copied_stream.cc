@@ -31,6 +31,18 @@ std::optional<Outlined> OpenOutline(const raft::Entry& outline) {
   return Outlined{entry, *std::move(record)};
 }
 
+// Returns the entries of the other log that are between the same chunks.
+base::IntervalSet HolesIn(const standby::CopiedMachine::OtherLog& log, const Image& image) {
+  base::IntervalSet holes;
+  for (const base::IntervalSet::Run& hole : image.holes.Runs()) {
+    if (hole.first > image.last_chunk.index.value()) break;
+    const raft::Index before = log.entry_of(raft::Index(hole.first - 1));
+    const raft::Index after = log.entry_of(raft::Index(hole.last + 1));
+    if (before + 1 < after) holes.InsertRange(before.value() + 1, after.value() - 1);
+  }
+  return holes;
+}
+
 queue::QueueConfig DefaultStreamConfig() {
   queue::QueueConfig config;
   config.stream.emplace();
@@ -100,6 +112,7 @@ void CopiedStream::TakeOver(std::span<const raft::Entry> held, const standby::Ta
     machine_.Apply(opened->entry, opened->record);
   }
   Image image = *Decode<Image>(machine_.TakeSnapshot());
+  image.holes = HolesIn(log, image);
   // The other log may have chunks after the last one, from a piece that was not stored completely.
   if (!image.segments.empty()) image.segments.back().gap = image.last_chunk.index + 1;
   for (Segment& segment : image.segments) {

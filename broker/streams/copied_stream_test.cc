@@ -52,6 +52,25 @@ TEST_F(CopiedStreamTest, TakeOverAddsHeldChunksButNoHeldOffsets) {
   EXPECT_EQ(copy_.machine().GetTracking().offsets.at(0).value, 2u);
 }
 
+TEST_F(CopiedStreamTest, TakeOverKeepsNothingOfTheOtherLogWhereTheSourceHasAHole) {
+  const auto apply = [this](uint64_t index, const Record& record) {
+    raft::Entry entry{
+        .id = {raft::Index(index), raft::Term(1)}, .time = {}, .payload = Encode(record)};
+    entry.payload = copy_.OutlineOf(entry).value().payload;
+    copy_.Apply(entry);
+  };
+  Appended batch;
+  batch.offsets.assign(400, {std::string(200, 'x'), 1});
+  apply(5, {{}, queue::Upgrade{kSecondVersion}});
+  apply(10, {{stream::Offset(0), {.entries = 1, .records = 1}}, Appended()});
+  apply(20, {{stream::Offset(1)}, batch});
+  apply(40, {{stream::Offset(1), {.entries = 1, .records = 1}}, Appended()});
+  TakeOver({});
+  const Segments& segments = copy_.machine().segments();
+  EXPECT_EQ(segments.LastKeptFrom(raft::Index(1)), raft::Index(1));
+  EXPECT_EQ(segments.FirstKeptFrom(raft::Index(2)), raft::Index(4));
+}
+
 TEST_F(CopiedStreamTest, ReadersSkipTheEntriesAfterTheLastChunkOfTheOtherLog) {
   copy_.Apply(NextOutline(5));
   TakeOver({NextOutline(3)});

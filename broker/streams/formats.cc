@@ -14,7 +14,12 @@ using replication::codec_internal::For;
 using replication::codec_internal::MessageParser;
 using replication::codec_internal::MessageWriter;
 
-constexpr uint8_t kFormatVersion = 1;
+// Returns the earliest version that can express the value.
+template <typename T>
+uint32_t VersionOf(const T&) {
+  return kFirstVersion;
+}
+uint32_t VersionOf(const Image& image) { return image.version; }
 
 template <typename Io>
 class Fields : public FieldCodec<Fields<Io>, Io> {
@@ -26,7 +31,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   template <typename T>
   using Ref = For<Io, T>&;
 
-  explicit Fields(Io* io) : Base(io) {}
+  Fields(Io* io, uint32_t version) : Base(io), version_(version) {}
 
   void Of(Ref<GroupRole> value) { io().Choice(value, GroupRole::kRefused); }
   void Of(Ref<stream::NamedOffset> value) { io().Choice(value, stream::NamedOffset::kNext); }
@@ -34,6 +39,16 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     auto ms = static_cast<uint64_t>(value.ms);
     io().Number(ms);
     if constexpr (Io::kReads) value.ms = static_cast<int64_t>(ms);
+  }
+  void Of(Ref<base::IntervalSet> set) {
+    std::string bytes;
+    if constexpr (!Io::kReads) bytes = set.Serialize();
+    Of(bytes);
+    if constexpr (Io::kReads) {
+      absl::StatusOr<base::IntervalSet> read = base::IntervalSet::Deserialize(bytes);
+      if (!read.ok()) return io().Fail("invalid set");
+      set = *std::move(read);
+    }
   }
 
   // ---- Parts
@@ -93,6 +108,12 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
 
   void Of(Ref<queue::Tick>) {}
   void Of(Ref<queue::Remove>) {}
+  void Of(Ref<queue::Upgrade> v) {
+    Of(v.version);
+    if constexpr (Io::kReads) {
+      if (v.version != kSecondVersion) io().Fail("unknown version");
+    }
+  }
   void Of(Ref<queue::Configure> v) {
     std::string bytes;
     if constexpr (!Io::kReads) queue::EncodeCommand(v, &bytes);
@@ -112,15 +133,28 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<ClockPeriod> v) { All(v.after, v.floor, v.setting); }
   void Of(Ref<RecordHead> v) { All(v.offset, v.content); }
   void Of(Ref<Record> v) { All(v.head, v.change); }
-  void Of(Ref<Segment> v) { All(v.first, v.first_time, v.last_time, v.bytes, v.gap); }
+  void Of(Ref<Segment> v) {
+    All(v.first, v.first_time, v.last_time, v.bytes, v.gap);
+    Since2(v.other_bytes);
+  }
   void Of(Ref<Attendant> v) { All(v.writer, v.node, v.incarnation, v.consumers); }
   void Of(Ref<GroupMember> v) { All(v.writer, v.group, v.role); }
   void Of(Ref<Image> v) {
     All(v.config, v.now, v.end, v.last_chunk, v.segments, v.bytes_after_last_chunk, v.batches,
         v.refused_batches, v.publishers, v.offsets, v.producers, v.groups_version, v.attendants,
         v.members);
+    Since2(v.holes, v.debt_bytes);
+    if constexpr (Io::kReads) v.version = version_;
     if (io().HasTail(!v.clock.empty())) Of(v.clock);
   }
+
+ private:
+  template <typename... Values>
+  void Since2(Values&... values) {
+    if (version_ >= kSecondVersion) All(values...);
+  }
+
+  const uint32_t version_;
 };
 
 }  // namespace
@@ -128,17 +162,19 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
 template <typename T>
 base::Bytes Encode(const T& value) {
   MessageWriter out;
-  out.Byte(kFormatVersion);
-  Fields(&out).Of(value);
+  const uint32_t version = VersionOf(value);
+  out.Byte(static_cast<uint8_t>(version));
+  Fields(&out, version).Of(value);
   return out.Finish().Flatten();
 }
 
 template <typename T>
 std::optional<T> Decode(const base::Bytes& bytes) {
   MessageParser in(bytes);
-  if (in.Byte() != kFormatVersion) return std::nullopt;
+  const uint32_t version = in.Byte();
+  if (version < kFirstVersion || version > kSecondVersion) return std::nullopt;
   T value{};
-  Fields(&in).Of(value);
+  Fields(&in, version).Of(value);
   if (!std::is_same_v<T, RecordHead>) in.ExpectEnd();
   return in.ok() ? std::optional(std::move(value)) : std::nullopt;
 }

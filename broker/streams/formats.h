@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/identity.h"
+#include "base/interval_set.h"
 #include "broker/ports/stream_handle.h"
 #include "broker/streams/chunk_times.h"
 #include "queue/command.h"
@@ -29,6 +30,11 @@ using WriterId = base::Identity<struct WriterIdTag>;
 using BatchNumber = base::Ordinal<struct BatchNumberTag>;
 // Identifies a subscription within its shard.
 using MemberId = base::Identity<struct MemberIdTag>;
+
+// A stream has the first version of its rules until it applies a queue::Upgrade. Leaders propose
+// that from replication::kProtocolUpgradingMachines on.
+inline constexpr uint32_t kFirstVersion = 1;
+inline constexpr uint32_t kSecondVersion = 2;
 
 // The parts of a chunk that do not depend on its place in the stream. May have no entries.
 struct Content {
@@ -152,8 +158,8 @@ struct Expelled {  // Removes the consumers of the node's incarnations up to thi
   NodeId node;
   Incarnation incarnation;
 };
-using Change =
-    std::variant<queue::Tick, Appended, Expelled, queue::Configure, queue::Remove, ClockSetting>;
+using Change = std::variant<queue::Tick, Appended, Expelled, queue::Configure, queue::Remove,
+                            ClockSetting, queue::Upgrade>;
 
 // The start of each entry, which is all that readers decode.
 struct RecordHead {
@@ -175,6 +181,7 @@ struct Segment {
   uint64_t bytes = 0;  // Of its chunks.
   // If it is set, the entries from here to the next segment have no messages, and are not kept.
   std::optional<raft::Index> gap = {};
+  uint64_t other_bytes = 0;  // See StreamStatus. Only in the second version.
 };
 
 struct Attendant {
@@ -191,6 +198,7 @@ struct GroupMember {
 };
 
 struct Image {
+  uint32_t version = kFirstVersion;
   queue::Configure config = {};
   raft::LogTime now = {};
   Position end = {};
@@ -207,6 +215,9 @@ struct Image {
   std::vector<Attendant> attendants = {};
   std::vector<GroupMember> members = {};
   std::vector<ClockPeriod> clock = {};
+  // ---- Only in the second version
+  base::IntervalSet holes = {};  // See Segments, also for the next one.
+  uint64_t debt_bytes = 0;
 };
 
 // ---- Encoding -----------------------------------------------------------------------------------

@@ -59,6 +59,7 @@ Leader::Leader(replication::GroupHandle* group, const Machine* machine, PlantedB
       machine_(*machine),
       bug_(bug),
       since_(group->Clock()),
+      has_upgraded_(machine->version() >= kSecondVersion),
       next_(machine->segments().end().offset) {
   if (base::IsPlanted<PlantedBug::kStreamOffsetsReused>(bug_)) {
     next_ = machine->segments().last_chunk().offset;
@@ -86,6 +87,8 @@ void Leader::Append(const Asker& asker, AppendCall call) {
   if (call.previous > last) return ask_again("an earlier batch is missing");
   if (call.content.entries > 0 && !group_->TakesMessages()) return ask_again("the disk is full");
   if (!IsValid(call, asker.node == group_->self())) return ask_again("the batch is damaged");
+  const bool may_upgrade = group_->protocol() >= replication::kProtocolUpgradingMachines;
+  if (may_upgrade && !Upgrade()) return ask_again("the leader is busy");
   if (call.content.entries > 0 && !FollowWallClock()) return ask_again("the leader is busy");
 
   AppendResult result;
@@ -160,6 +163,14 @@ Record Leader::RemoveDuplicates(AppendCall call, AppendResult* result) {
   if (!is_dropped.empty()) call.content = Without(is_dropped, call.content);
   return {.head = {.offset = next_, .content = std::move(call.content)},
           .change = std::move(batch)};
+}
+
+// Waits for the first batch, so that an idle stream writes nothing.
+bool Leader::Upgrade() {
+  if (has_upgraded_) return true;
+  const Record record = {.head = {.offset = next_}, .change = queue::Upgrade{kSecondVersion}};
+  has_upgraded_ = Propose(record, nullptr);
+  return has_upgraded_;
 }
 
 // Refuses the request of `asker`, if any, when it fails.

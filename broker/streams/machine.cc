@@ -11,6 +11,7 @@ absl::StatusOr<Machine> Machine::Restore(const base::Bytes& snapshot) {
   const std::optional<Image> image = Decode<Image>(snapshot);
   if (!image) return absl::DataLossError("the snapshot of a stream is invalid");
   Machine machine(image->config.config);
+  machine.version_ = image->version;
   machine.now_ = image->now;
   machine.segments_ = Segments(*image);
   if (!std::ranges::is_sorted(image->clock, {}, &ClockPeriod::after)) {
@@ -24,7 +25,7 @@ absl::StatusOr<Machine> Machine::Restore(const base::Bytes& snapshot) {
 }
 
 base::Bytes Machine::TakeSnapshot() const {
-  Image image = {.config = {config_}, .now = now_, .offsets = offsets_.List()};
+  Image image = {.version = version_, .config = {config_}, .now = now_, .offsets = offsets_.List()};
   segments_.AddTo(&image);
   image.clock = chunk_times_.periods();
   duplicates_.AddTo(&image);
@@ -54,6 +55,8 @@ bool Machine::Apply(const EntryFacts& entry, const Record& record, PlantedBug bu
     groups_.Expel(*expelled, entry.index);
   } else if (const auto* const configure = std::get_if<queue::Configure>(&record.change)) {
     config_ = configure->config;
+  } else if (std::holds_alternative<queue::Upgrade>(record.change)) {
+    Upgrade();
   }
   segments_.Add(entry, record.head, config_);
   return segments_.Retain(now_, config_, bug);
@@ -65,6 +68,11 @@ stream::Timestamp Machine::LastChunkTime() const {
   segments_.AddTo(&status);
   if (segments_.has_chunks() || status.next == stream::Offset()) return status.last_time;
   return TimestampOf(now_ - std::min(now_.value(), config_.stream->max_age.value_or(0)));
+}
+
+void Machine::Upgrade() {
+  version_ = kSecondVersion;
+  segments_.Upgrade();
 }
 
 std::optional<uint64_t> Machine::FindTracked(const TrackedCall& call) const {
@@ -91,7 +99,7 @@ queue::Counts Machine::GetCounts() const {
   const StreamStatus status = GetStatus();
   queue::Counts counts;
   counts.ready = counts.persistent = status.messages();
-  counts.ready_bytes = counts.persistent_bytes = status.bytes;
+  counts.ready_bytes = counts.persistent_bytes = status.bytes + status.other_bytes;
   counts.consumers = status.consumers;
   return counts;
 }

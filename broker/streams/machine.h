@@ -28,6 +28,7 @@ class Machine {
   bool Apply(const EntryFacts& entry, const Record& record, PlantedBug bug = PlantedBug::kNone);
   uint64_t Digest() const;
 
+  uint32_t version() const { return version_; }
   const queue::QueueConfig& config() const { return config_; }
   raft::LogTime now() const { return now_; }
   const Segments& segments() const { return segments_; }
@@ -43,7 +44,9 @@ class Machine {
 
  private:
   stream::Timestamp LastChunkTime() const;
+  void Upgrade();
 
+  uint32_t version_ = kFirstVersion;
   queue::QueueConfig config_;
   raft::LogTime now_;
   Segments segments_;

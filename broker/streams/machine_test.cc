@@ -123,6 +123,65 @@ TEST_F(StreamMachineTest, ConsumersNeitherDisplaceMessagesNorFillTheDisk) {
   EXPECT_EQ(machine_.segments().FirstKeptFrom(first + 1), index_);
 }
 
+TEST_F(StreamMachineTest, OnlyAnUpgradeChangesTheVersionOfSnapshots) {
+  AppendChunk();
+  EXPECT_EQ(machine_.TakeSnapshot().view().front(), 1);
+  Apply(queue::Upgrade{kSecondVersion});
+  EXPECT_EQ(machine_.TakeSnapshot().view().front(), 2);
+  EXPECT_FALSE(Decode<Record>(Encode(Record{.head = {}, .change = queue::Upgrade{3}})));
+}
+
+TEST_F(StreamMachineTest, StoredOffsetsBetweenChunksTakeLittleSpaceAndAreReported) {
+  machine_ = Machine(ConfigOf({.max_age = {}, .segment_bytes = 10'000}, 100'000));
+  Apply(queue::Upgrade{kSecondVersion});
+  Appended batch;
+  batch.offsets.assign(20, {std::string(200, 'x'), 1});
+  base::IntervalSet of_offsets;
+  for (int i = 0; i < 300; ++i) {
+    AppendChunk();
+    Apply(batch);
+    of_offsets.Insert(index_.value());
+  }
+  of_offsets.IntersectWith(machine_.segments().KeptUpTo(index_));
+  const StreamStatus status = machine_.GetStatus();
+  EXPECT_EQ(status.messages(), 1000u);
+  EXPECT_GT(of_offsets.size(), 0u);
+  EXPECT_LT(of_offsets.size(), 10u);
+  EXPECT_EQ((machine_.GetCounts().ready_bytes - status.bytes) / 4000, of_offsets.size());
+}
+
+TEST(StreamSegmentsTest, TheNumberOfHolesStopsGrowing) {
+  const queue::QueueConfig config = ConfigOf({});
+  Image image = {.version = kSecondVersion};
+  raft::Index index(1);
+  image.segments.push_back({.first = {index, {}}, .first_time = {}, .last_time = {}});
+  for (int i = 0; i < 270'000; ++i, index = index + 2) image.holes.Insert(index.value() + 1);
+  image.last_chunk.index = index;
+  Segments segments(image);
+  for (int i = 0; i < 3000; ++i) {
+    index = index + 2;
+    segments.Add({index - 1, {}, 1000, 0}, {}, config);
+    segments.Add({index, {}, 100, 50}, {{}, {.entries = 1, .records = 1}}, config);
+  }
+  segments.AddTo(&image);
+  EXPECT_GT(image.holes.size(), 270'000u);
+  EXPECT_LT(image.holes.size(), 271'000u);
+  StreamStatus status;
+  segments.AddTo(&status);
+  EXPECT_GT(status.other_bytes, 2'000'000u);
+}
+
+TEST_F(StreamMachineTest, AnOffsetAfterEachChunkLeavesNoHoles) {
+  Apply(queue::Upgrade{kSecondVersion});
+  Appended batch;
+  batch.offsets.push_back({std::string(100, 'x'), 1});
+  for (int i = 0; i < 1000; ++i) {
+    AppendChunk();
+    Apply(batch);
+  }
+  EXPECT_EQ(machine_.segments().KeptUpTo(index_).size(), 2000u);
+}
+
 TEST_F(StreamMachineTest, StoredOffsetsTakeNoOffsetsAndTheOldestAreForgotten) {
   Appended batch;
   for (size_t i = 0; i <= kReferencesMax; ++i) batch.offsets.push_back({std::to_string(i), i});

@@ -16,6 +16,7 @@ constexpr absl::Duration kWaitMax = absl::Minutes(2);
 constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 constexpr absl::Duration kSweepInterval = absl::Milliseconds(500);
 constexpr uint32_t kAnswerBytesMax = 1 << 20;
+constexpr size_t kReadsPerAnswerMax = 64;
 
 StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record, const ChunkTimes& clock) {
   return {.header = {.entries = record.content.entries,
@@ -44,8 +45,29 @@ void ReadService::Read(const Asker& asker, ReadCall call) {
   call.bytes_max = std::min(call.bytes_max, kAnswerBytesMax);
   if (!HasChunksFrom(call.from)) return Wait(asker, std::move(call));
   call.from = segments_.FirstKeptFrom(call.from);
-  group_->ReadRange(++last_tag_, call.from, segments_.LastKeptFrom(call.from), call.bytes_max);
-  readings_.emplace(last_tag_, Reading{asker, std::move(call)});
+  const raft::Index from = call.from;
+  ReadFrom(from, {asker, std::move(call)});
+}
+
+void ReadService::ReadFrom(raft::Index index, Reading reading) {
+  group_->ReadRange(++last_tag_, index, segments_.LastKeptFrom(index),
+                    reading.call.bytes_max - reading.bytes);
+  readings_.emplace(last_tag_, std::move(reading));
+}
+
+// A read of the log ends at a hole. A stream with many holes must not cost a round trip for each.
+void ReadService::Continue(Reading reading, const std::vector<raft::Entry>& entries) {
+  const raft::Index next = entries.back().id.index + 1;
+  const bool is_at_hole = HasChunksFrom(next) && !segments_.Keeps(next);
+  if (!is_at_hole && reading.entries.empty()) return Answer(reading, entries);
+  for (const raft::Entry& entry : entries) {
+    reading.bytes += entry.payload.size();
+    reading.entries.push_back(entry);
+  }
+  const bool has_room =
+      reading.bytes < reading.call.bytes_max && ++reading.reads < kReadsPerAnswerMax;
+  if (!is_at_hole || !has_room) return Answer(reading, reading.entries);
+  ReadFrom(segments_.FirstKeptFrom(next), std::move(reading));
 }
 
 void ReadService::Wait(const Asker& asker, ReadCall call) {
@@ -122,11 +144,12 @@ void ReadService::OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::En
   if (auto search = searches_.extract(tag)) return OnProbed(search.mapped(), entries);
   auto reading = readings_.extract(tag);
   if (reading.empty()) return;
-  if (entries.ok()) return Answer(reading.mapped(), *entries);
+  if (entries.ok()) return Continue(std::move(reading.mapped()), *entries);
   OnUnreadable(std::move(reading.mapped()), entries.status());
 }
 
 void ReadService::OnUnreadable(Reading reading, const absl::Status& why) {
+  if (!reading.entries.empty()) return Answer(reading, reading.entries);
   const bool was_deleted = !segments_.Keeps(reading.call.from);
   if (was_deleted) return Read(reading.asker, std::move(reading.call));
   reading.asker.Refuse(group_, absl::StatusCode::kUnavailable, std::string(why.message()));
@@ -153,7 +176,12 @@ void ReadService::Bisect(Search search) {
   Probe(search);
 }
 
-void ReadService::Probe(const Search& search) {
+void ReadService::Probe(Search search) {
+  search.probe = segments_.SkipHole(search.probe);
+  if (search.probe >= search.range.to.index) {
+    search.range.to.index = search.middle;
+    return Bisect(search);
+  }
   group_->ReadRange(++last_tag_, search.probe, search.probe, /*bytes_max=*/1);
   searches_.emplace(last_tag_, search);
 }
@@ -167,9 +195,9 @@ void ReadService::OnProbed(Search search, const absl::StatusOr<std::vector<raft:
   const std::optional<RecordHead> record = HeadOf(entries->front());
   if (!record) {
     search.probe = search.probe + 1;
-    if (search.probe < search.range.to.index) return Probe(search);
-    search.range.to.index = search.middle;
-  } else if (IsAtOrAfter(entries->front(), *record, search.start)) {
+    return Probe(search);
+  }
+  if (IsAtOrAfter(entries->front(), *record, search.start)) {
     search.range.to = {.index = search.middle, .offset = record->offset};
   } else {
     search.range.from = search.probe + 1;

@@ -46,6 +46,9 @@ class ReadService {
   struct Reading {
     Asker asker;
     ReadCall call;
+    std::vector<raft::Entry> entries = {};  // Those before the holes that it has passed.
+    size_t bytes = 0;
+    size_t reads = 0;
   };
   struct Search {
     Asker asker;
@@ -66,10 +69,12 @@ class ReadService {
   }
   void Wait(const Asker& asker, ReadCall call);
   void SweepWaiting(base::MonotonicTime now);
+  void ReadFrom(raft::Index index, Reading reading);
+  void Continue(Reading reading, const std::vector<raft::Entry>& entries);
   void Answer(const Reading& reading, std::span<const raft::Entry> entries);
   void OnUnreadable(Reading reading, const absl::Status& why);
   void Bisect(Search search);
-  void Probe(const Search& search);
+  void Probe(Search search);
   void OnProbed(Search search, const absl::StatusOr<std::vector<raft::Entry>>& entries);
 
   replication::Group* const group_;

@@ -12,14 +12,39 @@ constexpr uint64_t kSegmentsPerSize = 1024;
 // A segment covers at most this part of max_age. Otherwise a slow stream would keep old messages
 // until a segment is full.
 constexpr uint64_t kSegmentsPerAge = 4;
-// A gap begins after this many bytes without a chunk, times the number of segments, because each
-// gap adds a segment.
+// In the first version, a gap begins after this many bytes without a chunk, times the number of
+// segments, because each gap adds a segment.
 constexpr uint64_t kBytesBeforeGap = 4096;
+// Each chunk pays for one stored offset, and for a part of its own size.
+constexpr uint64_t kPaidBytesPerChunk = 128;
+constexpr uint64_t kChunkBytesPerPaidByte = 16;
+constexpr uint64_t kDebtBytesMax = 64 << 10;
+
+// Each hole takes up to 4 bytes in the state. The first 262,144 may have any size. To get a million
+// more, which is a third of the state's limit, readers must write 5 TB.
+uint64_t HoleBytesMin(uint64_t holes) {
+  constexpr uint64_t kHolesOfAnySize = 1 << 18;
+  const uint64_t steps = (holes - std::min(holes, kHolesOfAnySize)) / 256;
+  return steps * steps;
+}
+
+uint64_t CountHolesBefore(const base::IntervalSet& holes, uint64_t end) {
+  uint64_t count = 0;
+  for (const base::IntervalSet::Run& hole : holes.Runs()) {
+    if (hole.first >= end) break;
+    ++count;
+  }
+  return count;
+}
 
 }  // namespace
 
 Segments::Segments(const Image& image)
-    : list_(image.segments),
+    : has_second_version_(image.version >= kSecondVersion),
+      list_(image.segments),
+      holes_(image.holes),
+      hole_count_(CountHolesBefore(holes_, UINT64_MAX)),
+      debt_bytes_(image.debt_bytes),
       bytes_after_last_chunk_(image.bytes_after_last_chunk),
       last_chunk_(image.last_chunk),
       end_(image.end) {
@@ -30,14 +55,12 @@ void Segments::Add(const EntryFacts& entry, const RecordHead& record,
                    const queue::QueueConfig& config) {
   const Position here = {.index = entry.index, .offset = record.offset};
   end_ = {.index = here.index + 1, .offset = here.offset + record.content.records};
+  const bool has_open_segment = !list_.empty() && !list_.back().gap;
   if (record.content.records == 0) {
-    if (list_.empty() || list_.back().gap) return;
-    bytes_after_last_chunk_ += entry.payload_bytes;
-    if (bytes_after_last_chunk_ > kBytesBeforeGap * list_.size()) {
-      list_.back().gap = last_chunk_.index + 1;
-    }
+    if (has_open_segment) AddWithoutChunk(entry);
     return;
   }
+  if (has_open_segment && has_second_version_) SettleBefore(entry.index);
   if (list_.empty() || IsFull(list_.back(), entry.time, *config.stream)) {
     list_.push_back({.first = here, .first_time = entry.time, .last_time = entry.time});
   }
@@ -47,6 +70,33 @@ void Segments::Add(const EntryFacts& entry, const RecordHead& record,
   bytes_ += bytes;
   bytes_after_last_chunk_ = 0;
   last_chunk_ = here;
+  if (!has_second_version_) return;
+  list_.back().other_bytes += std::max(entry.payload_bytes, bytes) - bytes;
+  debt_bytes_ -= std::min(debt_bytes_, kPaidBytesPerChunk + bytes / kChunkBytesPerPaidByte);
+}
+
+void Segments::AddWithoutChunk(const EntryFacts& entry) {
+  bytes_after_last_chunk_ += entry.payload_bytes;
+  if (!has_second_version_) {
+    if (bytes_after_last_chunk_ > kBytesBeforeGap * list_.size()) {
+      list_.back().gap = last_chunk_.index + 1;
+    }
+    return;
+  }
+  if (!EndsInHole()) {
+    const bool is_paid = debt_bytes_ + bytes_after_last_chunk_ <= kDebtBytesMax;
+    if (is_paid || bytes_after_last_chunk_ < HoleBytesMin(hole_count_)) return;
+    ++hole_count_;
+  }
+  holes_.InsertRange(last_chunk_.index.value() + 1, entry.index.value());
+  bytes_after_last_chunk_ = 0;
+}
+
+// From now on, the entries before this chunk stay as long as their segment, or are gone.
+void Segments::SettleBefore(raft::Index chunk) {
+  if (EndsInHole()) holes_.InsertRange(last_chunk_.index.value() + 1, chunk.value() - 1);
+  list_.back().other_bytes += bytes_after_last_chunk_;
+  debt_bytes_ = std::min(debt_bytes_ + bytes_after_last_chunk_, kDebtBytesMax);
 }
 
 bool Segments::IsFull(const Segment& last, raft::LogTime now,
@@ -64,17 +114,25 @@ bool Segments::Keeps(raft::Index index) const {
   const auto next = After(index);
   if (next == list_.begin()) return false;
   const std::optional<raft::Index> gap = std::prev(next)->gap;
-  return !gap || index < *gap;
+  return (!gap || index < *gap) && !holes_.Contains(index.value());
 }
 
 raft::Index Segments::FirstKeptFrom(raft::Index index) const {
+  index = SkipHole(index);
   return Keeps(index) ? index : After(index)->first.index;
+}
+
+raft::Index Segments::SkipHole(raft::Index index) const {
+  if (!holes_.Contains(index.value())) return index;
+  return raft::Index(holes_.NextRun(index.value())->last + 1);
 }
 
 raft::Index Segments::LastKeptFrom(raft::Index index) const {
   const auto with_gap = std::find_if(std::prev(After(index)), list_.end(),
                                      [](const Segment& each) { return each.gap.has_value(); });
-  return with_gap == list_.end() ? last_chunk_.index : *with_gap->gap - 1;
+  const raft::Index last = with_gap == list_.end() ? last_chunk_.index : *with_gap->gap - 1;
+  const std::optional<base::IntervalSet::Run> hole = holes_.NextRun(index.value());
+  return hole ? std::min(last, raft::Index(hole->first - 1)) : last;
 }
 
 // Raft's own entries after the last one of the stream stay too, because the next chunk may belong
@@ -85,6 +143,7 @@ base::IntervalSet Segments::KeptUpTo(raft::Index last) const {
     const raft::Index next = i + 1 < list_.size() ? list_[i + 1].first.index : last + 1;
     kept.InsertRange(list_[i].first.index.value(), list_[i].gap.value_or(next).value() - 1);
   }
+  kept.Subtract(holes_);
   return kept;
 }
 
@@ -102,6 +161,8 @@ bool Segments::Retain(raft::LogTime now, const queue::QueueConfig& config, Plant
   }
   if (kept == list_.begin()) return false;
   list_.erase(list_.begin(), kept);
+  hole_count_ -= CountHolesBefore(holes_, first().index.value());
+  holes_.EraseRange(0, first().index.value());
   return true;
 }
 
@@ -143,12 +204,16 @@ void Segments::AddTo(StreamStatus* status) const {
   status->bytes = bytes_;
   status->segments = list_.size();
   if (!has_chunks()) return;
+  status->other_bytes = list_.back().gap ? 0 : bytes_after_last_chunk_;
+  for (const Segment& segment : list_) status->other_bytes += segment.other_bytes;
   status->first_time = TimestampOf(list_.front().first_time);
   status->last_time = TimestampOf(list_.back().last_time);
 }
 
 void Segments::AddTo(Image* image) const {
   image->segments = list_;
+  image->holes = holes_;
+  image->debt_bytes = debt_bytes_;
   image->bytes_after_last_chunk = bytes_after_last_chunk_;
   image->last_chunk = last_chunk_;
   image->end = end_;

@@ -23,7 +23,11 @@ struct EntryFacts {
 
 // The log of a stream is divided into segments, which are only positions and sums; they do not
 // correspond to files. Each begins with a chunk. Entries without messages, such as stored offsets,
-// do not count towards the limits. A few of them stay between the chunks; more leave a gap.
+// do not count towards the limits, and the snapshot has all that they say. Some of them stay
+// between the chunks, because consecutive entries are cheaper to store and to read. Each chunk pays
+// for a few. If the entries after a chunk would cause too much debt, none of them stays: they are a
+// hole. The first version has no holes. It ends the segment with a gap instead, and much later.
+// Holes are part of the snapshot, so a stream that has very many makes only ever larger ones.
 //
 //       deleted   | segment   | segment | segment      |
 //                 first()                  last_chunk() end()
@@ -37,6 +41,7 @@ class Segments {
   Segments() = default;
   explicit Segments(const Image& image);
 
+  void Upgrade() { has_second_version_ = true; }
   void Add(const EntryFacts& entry, const RecordHead& record, const queue::QueueConfig& config);
   // Returns whether it has deleted a segment.
   bool Retain(raft::LogTime now, const queue::QueueConfig& config, PlantedBug bug);
@@ -50,8 +55,10 @@ class Segments {
 
   bool Keeps(raft::Index index) const;
   raft::Index FirstKeptFrom(raft::Index index) const;  // Requires: index <= last_chunk().index.
-  // Returns the last entry before the next gap, at most the last chunk. Requires: Keeps(index).
+  // Returns the last entry before the next gap or hole, at most the last chunk. Requires:
+  // Keeps(index).
   raft::Index LastKeptFrom(raft::Index index) const;
+  raft::Index SkipHole(raft::Index index) const;  // Returns `index` if it is in no hole.
   base::IntervalSet KeptUpTo(raft::Index last) const;
 
   // A consumer starts at the first entry in [from, to] for which IsAtOrAfter() holds, or at `to`.
@@ -63,14 +70,21 @@ class Segments {
 
   void AddTo(StreamStatus* status) const;
   void AddTo(Image* image) const;
-  size_t MemoryBytes() const { return list_.capacity() * sizeof(Segment); }
+  size_t MemoryBytes() const { return list_.capacity() * sizeof(Segment) + holes_.MemoryBytes(); }
 
  private:
+  void AddWithoutChunk(const EntryFacts& entry);
+  void SettleBefore(raft::Index chunk);
+  bool EndsInHole() const { return holes_.Contains(last_chunk_.index.value() + 1); }
   bool IsFull(const Segment& last, raft::LogTime now, const queue::StreamConfig& config) const;
   // Returns the first segment that begins after the entry.
   std::vector<Segment>::const_iterator After(raft::Index index) const;
 
+  bool has_second_version_ = false;
   std::vector<Segment> list_;
+  base::IntervalSet holes_;  // Each begins after a chunk, and ends before the next one.
+  uint64_t hole_count_ = 0;
+  uint64_t debt_bytes_ = 0;
   uint64_t bytes_ = 0;
   uint64_t bytes_after_last_chunk_ = 0;
   Position last_chunk_;

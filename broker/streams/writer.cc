@@ -185,24 +185,34 @@ void Writer::Flush() {
 
 void Writer::Seal() {
   if (state_ != State::kWorking || !HasUnsent()) return;
-  ShardState& shard = *platform_.shard;
-  AppendCall& call = open_.call;
-  call.writer = shard.writer;
-  call.incarnation = caller_.context().shard->incarnation();
-  call.number = shard.last_batch = shard.last_batch + 1;
+  SealTracking();
+  if (!builder_) return;
+  stream::BuiltChunk built = builder_->Finish();
+  builder_.reset();
+  last_chunk_bytes_ =
+      std::min(open_.bytes, kChunkSizeFactor * caller_.context().session.batch_bytes_max);
+  open_.call.content = {built.header.entries, built.header.records, built.header.crc,
+                        std::move(built.filter), std::move(built.data)};
+  Add(std::exchange(open_, {}));
+}
+
+// If there are messages, their batch follows, and keeps the bytes and the waiting calls.
+void Writer::SealTracking() {
+  if (!HasTracking()) return;
+  Batch batch = builder_ ? Batch() : std::exchange(open_, {});
   for (const auto& [name, offset] : std::exchange(offsets_, {})) {
-    call.offsets.push_back({name, offset});
+    batch.call.offsets.push_back({name, offset});
   }
-  if (std::exchange(has_attendance_changed_, false)) call.attendance = platform_.attendance();
-  if (builder_) {
-    stream::BuiltChunk built = builder_->Finish();
-    builder_.reset();
-    last_chunk_bytes_ =
-        std::min(open_.bytes, kChunkSizeFactor * caller_.context().session.batch_bytes_max);
-    call.content = {built.header.entries, built.header.records, built.header.crc,
-                    std::move(built.filter), std::move(built.data)};
-  }
-  sent_.PushBack(std::exchange(open_, {}));
+  if (std::exchange(has_attendance_changed_, false)) batch.call.attendance = platform_.attendance();
+  Add(std::move(batch));
+}
+
+void Writer::Add(Batch batch) {
+  ShardState& shard = *platform_.shard;
+  batch.call.writer = shard.writer;
+  batch.call.incarnation = caller_.context().shard->incarnation();
+  batch.call.number = shard.last_batch = shard.last_batch + 1;
+  sent_.PushBack(std::move(batch));
   Send(sent_.size() - 1);
 }
 

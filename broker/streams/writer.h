@@ -15,7 +15,8 @@
 
 namespace warren::broker::streams {
 
-// A batch has messages, stored offsets and the shard's consumers, and becomes one log entry. A full
+// A batch becomes one log entry. It has either messages, or stored offsets and the shard's
+// consumers, because an entry with messages stays until retention deletes it. A full
 // batch is sent at once. A smaller batch is sent at the end of the turn, or when the earlier
 // batches are answered; from a quarter of the full size, when at most two are left. So chunks grow
 // with the load, and a single message does not wait.
@@ -79,9 +80,8 @@ class Writer {
     queue::Refusal reason = queue::Refusal::kNone;
   };
 
-  bool HasUnsent() const {
-    return builder_.has_value() || !offsets_.empty() || has_attendance_changed_;
-  }
+  bool HasTracking() const { return !offsets_.empty() || has_attendance_changed_; }
+  bool HasUnsent() const { return builder_.has_value() || HasTracking(); }
   bool HasRoom() const;
   // Returns the position of the new entry in the open batch, or nullopt if it is refused.
   std::optional<uint32_t> MakeRoom(QueuePublisher* publisher, PublishTicket ticket, size_t bytes);
@@ -89,6 +89,8 @@ class Writer {
   void Count(size_t bytes);
   void FlushLater();
   void Flush();
+  void SealTracking();
+  void Add(Batch batch);
   void Send(size_t position);
   void OnResult(BatchNumber number, absl::StatusOr<AppendResult> result);
   void Probe(base::GrowingTimeout timeout);

@@ -38,7 +38,17 @@ std::optional<uint64_t> BytesInLog(Node& node, replication::GroupId group) {
   uint64_t bytes = 0;
   raft::Index next(found->live.First().value_or(found->base.id.index.value() + 1));
   while (next <= found->last.index) {
-    const auto entries = node.log().Read(group, next, found->last.index, SIZE_MAX);
+    raft::Index last = found->last.index;
+    if (next <= found->base.id.index) {  // Only live entries are left there.
+      const std::optional<base::IntervalSet::Run> run = found->live.NextRun(next.value());
+      if (!run) {
+        next = found->base.id.index + 1;
+        continue;
+      }
+      next = raft::Index(run->first);
+      last = raft::Index(run->last);
+    }
+    const auto entries = node.log().Read(group, next, last, SIZE_MAX);
     if (!entries.ok()) return std::nullopt;
     for (const raft::Entry& entry : *entries) bytes += entry.payload.size();
     next = entries->back().id.index + 1;

@@ -1,13 +1,19 @@
 """Streams over AMQP 0-9-1 on real nodes: failures, retention and links."""
 
+import contextlib
 import json
 import pathlib
 import unittest
 
 from tests.harness import runner
 from tests.harness.amqp.wire import Value
+from tests.harness.sites import Sites
+from tests.harness.stream_app import StreamApp, entry
+from tests.harness.stream_client import blob, encode, u16, u64
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
+
+SMALL_LOG = {"warren.storage.segment_size": "5MiB", "warren.storage.segments_kept": 1, "max_message_size": "100KB"}
 
 
 def table(fields):
@@ -41,6 +47,10 @@ def take(client, count):
     return [client.next().body for _ in range(count)]
 
 
+def store_offsets(client, stream, names):
+    client.socket.sendall(b"".join(blob(u16(10) + u16(1) + encode(name, stream, u64(0))) for name in names))
+
+
 class StreamTest(unittest.TestCase):
     def test_consumers_continue_when_the_leader_is_killed(self):
         nodes = self.enterContext(Cluster("abcd"))
@@ -70,9 +80,41 @@ class StreamTest(unittest.TestCase):
         node.client().publish_confirmed("s", [b"new"])
         self.assertEqual(subscribe(node, "s").next().properties["headers"], table({"x-stream-offset": 10}))
 
+    def test_stored_offsets_do_not_fill_the_disk(self):
+        node = self.enterContext(Node(settings=SMALL_LOG, streams=True))
+        declare(node, "s", **{"x-max-length-bytes": 100_000, "x-stream-max-segment-size-bytes": 10_000})
+        client = self.enterContext(contextlib.closing(StreamApp(node)))
+        client.declare_publisher(1, "s")
+        names = [f"{number:250}" for number in range(200)]
+        for number in range(400):  # 20 MB of offsets, most of them in the same turn as a message.
+            store_offsets(client, "s", names)
+            client.append(1, number, entry(b"%d" % number))
+        self.assertLess(sum(path.stat().st_size for path in pathlib.Path(node.data, "streams").glob("*")), 1 << 20)
+        node.restart()
+        for start in (0, 1, 199, 399):
+            self.assertEqual(take(subscribe(node, "s", start), 400 - start), bodies(start, 400))
+        self.assertEqual(len(node.rows("list_stream_tracking", "s")), 200)
+
+    def test_a_standby_takes_over_a_stream_that_has_dropped_stored_offsets(self):
+        sites = self.enterContext(Sites(settings=SMALL_LOG, streams=True, paired=False))
+        declare(sites.east.node, "s")
+        client = self.enterContext(contextlib.closing(StreamApp(sites.east.node)))
+        client.declare_publisher(1, "s")
+        for number in range(300):
+            if number == 100:
+                sites.pair()
+            store_offsets(client, "s", [f"{each:250}" for each in range(number % 3 * 150)])
+            client.append(1, number, entry(b"%d" % number))
+        sites.await_copy()
+        self.assertNotIn("standby.copy_differs", sites.west.node.log())
+        sites.switchover()
+        sites.west.node.client().publish_confirmed("s", bodies(300, 301))
+        sites.west.node.restart()
+        for start in (0, 101, 299):
+            self.assertEqual(take(subscribe(sites.west.node, "s", start), 301 - start), bodies(start, 301))
+
     def test_a_stream_that_has_lost_a_file_gets_a_second_replica(self):
-        small_log = {"warren.storage.segment_size": "5MiB", "warren.storage.segments_kept": 1, "max_message_size": "100KB"}
-        nodes = self.enterContext(Cluster("abc", small_log))
+        nodes = self.enterContext(Cluster("abc", SMALL_LOG))
         declare(nodes["a"], "s", **{"x-initial-cluster-size": 1})
         nodes["a"].client().publish_confirmed("s", [bytes(80_000)] * 250 + [b"last"])
         folder = pathlib.Path(nodes["a"].data, "streams")
