@@ -94,6 +94,8 @@ void ShardBroker::AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const {
     if (const std::optional<StreamStatus> stream = type->stream_status(*group.machine())) {
       sums->stream_messages += counts.ready;
       sums->stream_segments += stream->segments;
+      sums->stream_forgotten_offsets += stream->forgotten_offsets;
+      sums->stream_forgotten_publishers += stream->forgotten_publishers;
     }
     sums->oldest_age = std::max(sums->oldest_age, AgeOf(group, counts.oldest_ready));
     return 0;

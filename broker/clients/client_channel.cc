@@ -128,7 +128,8 @@ Refusal ClientChannel::CheckConsumer(const Topology& topology, const cluster::Qu
   options->wants_positions = positions != nullptr && positions->AsBool().value_or(false);
   if (Refusal refusal = ReadLinkArguments(topology, arguments, options)) return refusal;
   if (queue.traits().is_stream) {
-    if (Refusal refusal = SelectFromStream(queue, arguments, platform_, options)) return refusal;
+    Refusal refusal = SelectFromStream(queue, arguments, platform_, client_.user(), options);
+    if (refusal) return refusal;
   }
   if (!queue.traits().has_channel_prefetch && subscriber_.limit() > 0) {
     return Refuse(ReplyCode::kNotImplemented, NameInVhost(queue) + " does not support global qos");

@@ -12,7 +12,8 @@
 namespace warren::broker {
 
 cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table& arguments,
-                                  const ClientPlatform& platform, Consumer::Options* options) {
+                                  const ClientPlatform& platform, std::string_view user,
+                                  Consumer::Options* options) {
   using amqp::Refuse;
   using amqp::ReplyCode;
   const std::string name =
@@ -48,7 +49,8 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
   if (options->link) {  // It starts again if an operator gives it another offset.
     const uint64_t id = cluster::Fingerprint(absl::StrCat(options->link->id.value()),
                                              offset == nullptr ? "" : offset->ToText());
-    selection.resume_as = absl::StrCat("warren-link-", absl::Hex(id));
+    selection.resume_as = absl::StrCat(std::string(kLinkPositionPrefix), absl::Hex(id));
+    selection.owner = LinkOwner(cluster::Fingerprint(user));
   }
   options->selection = std::make_shared<StreamSelection>(std::move(selection));
   return std::nullopt;

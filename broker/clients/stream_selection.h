@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <string_view>
+
 #include "amqp/table.h"
 #include "broker/consuming/consumer.h"
 #include "broker/ports/platform.h"
@@ -12,6 +14,7 @@ namespace warren::broker {
 // Checks that the consumer can read a stream, and sets `options->selection`. Requires: `arguments`
 // have passed cluster::CheckConsumerArguments(), and the other options are set.
 cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table& arguments,
-                                  const ClientPlatform& platform, Consumer::Options* options);
+                                  const ClientPlatform& platform, std::string_view user,
+                                  Consumer::Options* options);
 
 }  // namespace warren::broker

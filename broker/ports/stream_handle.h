@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/callback.h"
+#include "base/identity.h"
 #include "broker/ports/queue_handle.h"
 #include "broker/ports/stream_status.h"
 #include "stream/chunk.h"
@@ -22,6 +23,18 @@ namespace warren::broker {
 inline constexpr size_t kReferenceBytesMax = 255;  // Names of publishers, offsets and groups.
 inline constexpr size_t kFilterValuesMax = 1024;
 
+// The position of a shovel or a federation link is a stored offset with this prefix and 1 to 16
+// hexadecimal digits. Only the link and operators may change it.
+inline constexpr std::string_view kLinkPositionPrefix = "warren-link-";
+inline bool IsLinkPosition(std::string_view reference) {
+  if (!reference.starts_with(kLinkPositionPrefix)) return false;
+  const std::string_view id = reference.substr(kLinkPositionPrefix.size());
+  return !id.empty() && id.size() <= 16 &&
+         id.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+// The fingerprint of a link's user. None if the user is unknown.
+using LinkOwner = base::Identity<struct LinkOwnerTag>;
+
 // The chunks that a consumer wants.
 struct StreamSelection {
   stream::OffsetSpec start = stream::NamedOffset::kNext;
@@ -31,8 +44,9 @@ struct StreamSelection {
   // ---- Only for QueueHandle::Consume()
   uint32_t properties_bytes_max = UINT32_MAX;  // See amqp10::ToAmqp091::Options.
   // If not empty, the stream stores under this name how far the consumer has acknowledged, and a
-  // later consumer with this name continues there.
+  // later consumer with this name continues there. Requires: IsLinkPosition().
   std::string resume_as = {};
+  LinkOwner owner = {};
 };
 
 // The header states neither a filter nor a trailer.

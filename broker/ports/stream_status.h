@@ -27,6 +27,9 @@ struct StreamStatus {
   // ---- Only in the status of a local replica, not in answers
   // All else in the log entries that it keeps, such as stored offsets and publishers' names.
   uint64_t other_bytes = 0;
+  // The names that it has forgotten because it had too many. Offsets include positions of links.
+  uint64_t forgotten_offsets = 0;
+  uint64_t forgotten_publishers = 0;
 
   uint64_t messages() const { return next - first; }
 };

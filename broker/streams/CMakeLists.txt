@@ -1,7 +1,9 @@
 # A separate library, so that warrenctl can replay a backup without linking the node's storage.
 warren_library(
   NAME broker_stream_machine
-  SOURCES chunk_times.cc consumer_groups.cc copied_stream.cc duplicates.cc formats.cc machine.cc segments.cc
+  SOURCES
+    chunk_times.cc consumer_groups.cc copied_stream.cc duplicates.cc formats.cc link_positions.cc machine.cc
+    segments.cc
   DEPS
     warren::amqp warren::catalog warren::queue warren::replication_protocol warren::standby warren::stream absl::btree
     absl::statusor absl::strings)

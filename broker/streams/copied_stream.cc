@@ -108,7 +108,10 @@ void CopiedStream::TakeOver(std::span<const raft::Entry> held, const standby::Ta
   for (const raft::Entry& outline : held) {
     std::optional<Outlined> opened = OpenOutline(outline);
     if (!opened) continue;
-    if (auto* const batch = std::get_if<Appended>(&opened->record.change)) batch->offsets.clear();
+    if (auto* const batch = std::get_if<Appended>(&opened->record.change)) {
+      batch->offsets.clear();
+      batch->positions.clear();
+    }
     machine_.Apply(opened->entry, opened->record);
   }
   Image image = *Decode<Image>(machine_.TakeSnapshot());

@@ -33,10 +33,10 @@ queue::ProducerVerdict Duplicates::Admit(const queue::ProducerStamp& stamp, raft
   return verdict;
 }
 
-void Duplicates::Note(const Appended& batch) {
+std::vector<TrackedValue> Duplicates::Note(const Appended& batch) {
   batches_.Set(NameOf(batch.writer), batch.number.value());
   if (batch.has_refusals) refused_batches_.Set(NameOf(batch.writer), batch.number.value());
-  publishers_.SetAll(batch.publishers);
+  return publishers_.SetAll(batch.publishers);
 }
 
 size_t Duplicates::MemoryBytes() const {

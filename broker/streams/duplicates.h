@@ -13,7 +13,7 @@
 
 namespace warren::broker::streams {
 
-inline constexpr size_t kReferencesMax = 8192;  // Of publishers, and of stored offsets.
+inline constexpr size_t kReferencesMax = 8192;  // Each of publishers, stored offsets and links.
 
 // Recognises three kinds of repetitions: batches that a shard sends to a new leader, publishing ids
 // of named publishers, and sequences of links and producers. The machine has one for the applied
@@ -32,7 +32,8 @@ class Duplicates {
   // never decreases.
   queue::ProducerVerdict Admit(const queue::ProducerStamp& stamp, raft::LogTime now,
                                const queue::ProducerLimits& limits);
-  void Note(const Appended& batch);  // Everything except its stamps.
+  // Remembers everything except the stamps. Returns the publishers that it has forgotten for that.
+  std::vector<TrackedValue> Note(const Appended& batch);
 
   std::vector<TrackedValue> ListPublishers() const { return publishers_.List(); }
   size_t MemoryBytes() const;

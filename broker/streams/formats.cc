@@ -20,6 +20,14 @@ uint32_t VersionOf(const T&) {
   return kFirstVersion;
 }
 uint32_t VersionOf(const Image& image) { return image.version; }
+uint32_t VersionOf(const Call& call) {
+  const auto* const batch = std::get_if<AppendCall>(&call);
+  return batch == nullptr || batch->positions.empty() ? kFirstVersion : kSecondVersion;
+}
+uint32_t VersionOf(const Record& record) {
+  const auto* const batch = std::get_if<Appended>(&record.change);
+  return batch == nullptr || batch->positions.empty() ? kFirstVersion : kSecondVersion;
+}
 
 template <typename Io>
 class Fields : public FieldCodec<Fields<Io>, Io> {
@@ -54,6 +62,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   // ---- Parts
 
   void Of(Ref<TrackedValue> v) { All(v.reference, v.value); }
+  void Of(Ref<LinkPosition> v) { All(v.reference, v.offset, v.owner); }
   void Of(Ref<ConsumerGroupName> v) { All(v.name, v.partition); }
   void Of(Ref<Attendance::Member> v) { All(v.id, v.group, v.released); }
   void Of(Ref<Attendance> v) { All(v.consumers, v.members); }
@@ -72,6 +81,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<AppendCall> v) {
     All(v.writer, v.incarnation, v.number, v.previous, v.named, v.stamped, v.offsets, v.attendance,
         v.content);
+    Since2(v.positions);
   }
   void Of(Ref<queue::RefusedMessage> v) {
     Of(v.slot);
@@ -127,6 +137,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<Appended> v) {
     All(v.writer, v.node, v.incarnation, v.number, v.has_refusals, v.publishers, v.stamps,
         v.offsets, v.attendance);
+    Since2(v.positions);
   }
   void Of(Ref<Expelled> v) { All(v.node, v.incarnation); }
   void Of(Ref<ClockSetting> v) { All(v.logged, v.shown, v.is_slow); }
@@ -143,7 +154,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     All(v.config, v.now, v.end, v.last_chunk, v.segments, v.bytes_after_last_chunk, v.batches,
         v.refused_batches, v.publishers, v.offsets, v.producers, v.groups_version, v.attendants,
         v.members);
-    Since2(v.holes, v.debt_bytes);
+    Since2(v.holes, v.debt_bytes, v.positions, v.forgotten_offsets, v.forgotten_publishers);
     if constexpr (Io::kReads) v.version = version_;
     if (io().HasTail(!v.clock.empty())) Of(v.clock);
   }

@@ -56,6 +56,12 @@ struct Attendance {
   std::vector<Member> members = {};  // Those that belong to groups, ordered by id.
 };
 
+struct LinkPosition {
+  std::string reference;
+  uint64_t offset = 0;
+  LinkOwner owner = {};
+};
+
 // ---- Calls and their results --------------------------------------------------------------------
 
 // A batch of a shard. The leader stores it once, and only after `previous`.
@@ -78,6 +84,7 @@ struct AppendCall {
   std::vector<TrackedValue> offsets = {};
   std::optional<Attendance> attendance = {};
   Content content = {};
+  std::vector<LinkPosition> positions = {};  // Only in the second version.
 };
 struct AppendResult {
   // The batch was stored before, and the leader no longer knows which of its entries were refused.
@@ -153,6 +160,7 @@ struct Appended {
   std::vector<queue::ProducerStamp> stamps = {};  // Also those of duplicates and refused entries.
   std::vector<TrackedValue> offsets = {};
   std::optional<Attendance> attendance = {};
+  std::vector<LinkPosition> positions = {};  // Only in the second version.
 };
 struct Expelled {  // Removes the consumers of the node's incarnations up to this one.
   NodeId node;
@@ -218,6 +226,9 @@ struct Image {
   // ---- Only in the second version
   base::IntervalSet holes = {};  // See Segments, also for the next one.
   uint64_t debt_bytes = 0;
+  std::vector<LinkPosition> positions = {};  // By owner, and by their last use.
+  uint64_t forgotten_offsets = 0;
+  uint64_t forgotten_publishers = 0;
 };
 
 // ---- Encoding -----------------------------------------------------------------------------------

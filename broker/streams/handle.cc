@@ -81,8 +81,8 @@ class Handle final : public ShardHandle, public StreamHandle {
       ended->OnEnd(*this, why);
     };
     consumers_[number] = std::make_unique<MessageConsumer>(
-        MessageConsumer::Platform{&caller_, &subscriptions_, shard_.get(), this, traffic_.get(),
-                                  end},
+        MessageConsumer::Platform{&caller_, &writer_, &subscriptions_, shard_.get(), this,
+                                  traffic_.get(), end},
         consumer);
     return number;
   }

@@ -87,7 +87,9 @@ void Leader::Append(const Asker& asker, AppendCall call) {
   if (call.previous > last) return ask_again("an earlier batch is missing");
   if (call.content.entries > 0 && !group_->TakesMessages()) return ask_again("the disk is full");
   if (!IsValid(call, asker.node == group_->self())) return ask_again("the batch is damaged");
-  const bool may_upgrade = group_->protocol() >= replication::kProtocolUpgradingMachines;
+  // The sender of positions has learnt the cluster's version, possibly before this node.
+  const bool may_upgrade =
+      !call.positions.empty() || group_->protocol() >= replication::kProtocolUpgradingMachines;
   if (may_upgrade && !Upgrade()) return ask_again("the leader is busy");
   if (call.content.entries > 0 && !FollowWallClock()) return ask_again("the leader is busy");
 
@@ -126,7 +128,8 @@ Record Leader::RemoveDuplicates(AppendCall call, AppendResult* result) {
                     .incarnation = call.incarnation,
                     .number = call.number,
                     .offsets = std::move(call.offsets),
-                    .attendance = std::move(call.attendance)};
+                    .attendance = std::move(call.attendance),
+                    .positions = std::move(call.positions)};
   std::vector<bool> is_dropped;
   const auto drop = [&](size_t entry) {
     is_dropped.resize(call.content.entries);

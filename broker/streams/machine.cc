@@ -1,6 +1,7 @@
 #include "broker/streams/machine.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/crc32c.h"
 #include "base/status_macros.h"
@@ -20,12 +21,21 @@ absl::StatusOr<Machine> Machine::Restore(const base::Bytes& snapshot) {
   machine.chunk_times_ = ChunkTimes(image->clock);
   WARREN_RETURN_IF_ERROR(machine.duplicates_.Restore(*image));
   machine.offsets_.SetAll(image->offsets);
+  for (const LinkPosition& each : image->positions) machine.links_.Set(each);
   machine.groups_ = ConsumerGroups(*image);
+  machine.forgotten_offsets_ = image->forgotten_offsets;
+  machine.forgotten_publishers_ = image->forgotten_publishers;
   return machine;
 }
 
 base::Bytes Machine::TakeSnapshot() const {
-  Image image = {.version = version_, .config = {config_}, .now = now_, .offsets = offsets_.List()};
+  Image image = {.version = version_,
+                 .config = {config_},
+                 .now = now_,
+                 .offsets = offsets_.List(),
+                 .positions = links_.List(),
+                 .forgotten_offsets = forgotten_offsets_,
+                 .forgotten_publishers = forgotten_publishers_};
   segments_.AddTo(&image);
   image.clock = chunk_times_.periods();
   duplicates_.AddTo(&image);
@@ -35,22 +45,20 @@ base::Bytes Machine::TakeSnapshot() const {
 
 uint64_t Machine::Digest() const { return base::Crc32c(TakeSnapshot().view()); }
 
-bool Machine::Apply(const raft::Entry& entry, const Record& record, PlantedBug bug) {
+Machine::Outcome Machine::Apply(const raft::Entry& entry, const Record& record, PlantedBug bug) {
   const EntryFacts facts = {entry.id.index, entry.time, entry.payload.size(),
                             record.head.content.data.size()};
   return Apply(facts, record, bug);
 }
 
-bool Machine::Apply(const EntryFacts& entry, const Record& record, PlantedBug bug) {
+Machine::Outcome Machine::Apply(const EntryFacts& entry, const Record& record, PlantedBug bug) {
   if (const auto* const setting = std::get_if<ClockSetting>(&record.change)) {
     chunk_times_.Set(*setting, LastChunkTime());
   }
   now_ = std::max(now_, entry.time);
+  Outcome outcome;
   if (const auto* const batch = std::get_if<Appended>(&record.change)) {
-    duplicates_.Note(*batch);
-    for (const auto& stamp : batch->stamps) duplicates_.Admit(stamp, now_, config_.producers);
-    offsets_.SetAll(batch->offsets);
-    if (batch->attendance) groups_.Attend(*batch, entry.index);
+    outcome = ApplyBatch(*batch, entry.index);
   } else if (const auto* const expelled = std::get_if<Expelled>(&record.change)) {
     groups_.Expel(*expelled, entry.index);
   } else if (const auto* const configure = std::get_if<queue::Configure>(&record.change)) {
@@ -59,7 +67,27 @@ bool Machine::Apply(const EntryFacts& entry, const Record& record, PlantedBug bu
     Upgrade();
   }
   segments_.Add(entry, record.head, config_);
-  return segments_.Retain(now_, config_, bug);
+  outcome.has_deleted = segments_.Retain(now_, config_, bug);
+  return outcome;
+}
+
+Machine::Outcome Machine::ApplyBatch(const Appended& batch, raft::Index index) {
+  Outcome outcome = {.forgotten_publishers = duplicates_.Note(batch)};
+  for (const auto& stamp : batch.stamps) duplicates_.Admit(stamp, now_, config_.producers);
+  const auto store = [&](const std::string& reference, uint64_t offset, LinkOwner owner) {
+    std::optional<TrackedValue> forgotten = IsInLinks(reference)
+                                                ? links_.Set({reference, offset, owner})
+                                                : offsets_.Set(reference, offset);
+    if (forgotten) outcome.forgotten_offsets.push_back(*std::move(forgotten));
+  };
+  for (const TrackedValue& each : batch.offsets) store(each.reference, each.value, LinkOwner());
+  for (const LinkPosition& each : batch.positions) store(each.reference, each.offset, each.owner);
+  if (batch.attendance) groups_.Attend(batch, index);
+  if (version_ >= kSecondVersion) {
+    forgotten_offsets_ += outcome.forgotten_offsets.size();
+    forgotten_publishers_ += outcome.forgotten_publishers.size();
+  }
+  return outcome;
 }
 
 // Returns a log time. If retention has deleted all chunks, returns the latest possible one.
@@ -73,11 +101,16 @@ stream::Timestamp Machine::LastChunkTime() const {
 void Machine::Upgrade() {
   version_ = kSecondVersion;
   segments_.Upgrade();
+  for (const TrackedValue& each : offsets_.List()) {
+    if (!IsInLinks(each.reference)) continue;
+    links_.Set({each.reference, each.value, LinkOwner()});
+    offsets_.Erase(each.reference);
+  }
 }
 
 std::optional<uint64_t> Machine::FindTracked(const TrackedCall& call) const {
-  return call.what == StreamHandle::Tracked::kOffset ? offsets_.Find(call.reference)
-                                                     : duplicates_.LastId(call.reference);
+  if (call.what != StreamHandle::Tracked::kOffset) return duplicates_.LastId(call.reference);
+  return IsInLinks(call.reference) ? links_.Find(call.reference) : offsets_.Find(call.reference);
 }
 
 StreamStatus Machine::GetStatus() const {
@@ -88,11 +121,17 @@ StreamStatus Machine::GetStatus() const {
     status.last_time = chunk_times_.Shown(status.last_time);
   }
   status.consumers = groups_.CountConsumers();
+  status.forgotten_offsets = forgotten_offsets_;
+  status.forgotten_publishers = forgotten_publishers_;
   return status;
 }
 
 StreamTracking Machine::GetTracking() const {
-  return {duplicates_.ListPublishers(), offsets_.List(), groups_.ListMembers()};
+  StreamTracking tracking = {duplicates_.ListPublishers(), offsets_.List(), groups_.ListMembers()};
+  for (LinkPosition& each : links_.List()) {
+    tracking.offsets.push_back({std::move(each.reference), each.offset});
+  }
+  return tracking;
 }
 
 queue::Counts Machine::GetCounts() const {
@@ -106,7 +145,8 @@ queue::Counts Machine::GetCounts() const {
 
 size_t Machine::MemoryBytes() const {
   return sizeof(*this) + segments_.MemoryBytes() + duplicates_.MemoryBytes() +
-         offsets_.MemoryBytes() + groups_.CountConsumers() * sizeof(GroupMember);
+         offsets_.MemoryBytes() + links_.MemoryBytes() +
+         groups_.CountConsumers() * sizeof(GroupMember);
 }
 
 }  // namespace warren::broker::streams

@@ -2,11 +2,14 @@
 
 #pragma once
 
+#include <vector>
+
 #include "absl/status/statusor.h"
 
 #include "broker/streams/consumer_groups.h"
 #include "broker/streams/duplicates.h"
 #include "broker/streams/formats.h"
+#include "broker/streams/link_positions.h"
 #include "broker/streams/segments.h"
 #include "queue/inspection.h"
 
@@ -23,9 +26,14 @@ class Machine {
   static absl::StatusOr<Machine> Restore(const base::Bytes& snapshot);
   base::Bytes TakeSnapshot() const;
 
-  // `record` is the payload of `entry`. Returns whether retention has deleted entries.
-  bool Apply(const raft::Entry& entry, const Record& record, PlantedBug bug = PlantedBug::kNone);
-  bool Apply(const EntryFacts& entry, const Record& record, PlantedBug bug = PlantedBug::kNone);
+  struct Outcome {
+    bool has_deleted = false;  // Retention has deleted entries.
+    std::vector<TrackedValue> forgotten_offsets = {};
+    std::vector<TrackedValue> forgotten_publishers = {};
+  };
+  // `record` is the payload of `entry`.
+  Outcome Apply(const raft::Entry& entry, const Record& record, PlantedBug bug = PlantedBug::kNone);
+  Outcome Apply(const EntryFacts& entry, const Record& record, PlantedBug bug = PlantedBug::kNone);
   uint64_t Digest() const;
 
   uint32_t version() const { return version_; }
@@ -44,7 +52,11 @@ class Machine {
 
  private:
   stream::Timestamp LastChunkTime() const;
+  Outcome ApplyBatch(const Appended& batch, raft::Index index);
   void Upgrade();
+  bool IsInLinks(std::string_view reference) const {
+    return version_ >= kSecondVersion && IsLinkPosition(reference);
+  }
 
   uint32_t version_ = kFirstVersion;
   queue::QueueConfig config_;
@@ -53,7 +65,11 @@ class Machine {
   ChunkTimes chunk_times_;
   Duplicates duplicates_;
   RecentValues<kReferencesMax> offsets_;
+  LinkPositions links_;  // The first version has them in offsets_.
   ConsumerGroups groups_;
+  // Counted since the upgrade.
+  uint64_t forgotten_offsets_ = 0;
+  uint64_t forgotten_publishers_ = 0;
 };
 
 }  // namespace warren::broker::streams

@@ -191,6 +191,38 @@ TEST_F(StreamMachineTest, StoredOffsetsTakeNoOffsetsAndTheOldestAreForgotten) {
   EXPECT_EQ(machine_.GetStatus().next, stream::Offset(0));
 }
 
+TEST_F(StreamMachineTest, ReadersCannotDisplaceThePositionsOfLinks) {
+  Appended earlier;
+  earlier.offsets.push_back({"warren-link-a", 5});
+  Apply(earlier);
+  Apply(queue::Upgrade{kSecondVersion});
+  Appended batch;
+  batch.positions.push_back({"warren-link-b", 6, LinkOwner(1)});
+  for (size_t i = 0; i <= kReferencesMax; ++i) {
+    batch.offsets.push_back({std::to_string(i), i});
+    batch.positions.push_back({"warren-link-" + std::to_string(i), i, LinkOwner(2)});
+    batch.publishers.push_back({std::to_string(i), i});
+  }
+  Apply(batch);
+  Apply(queue::Tick());
+  EXPECT_EQ(machine_.FindTracked({.reference = "warren-link-a"}), 5u);
+  EXPECT_EQ(machine_.FindTracked({.reference = "warren-link-b"}), 6u);
+  EXPECT_EQ(machine_.FindTracked({.reference = "warren-link-2"}), std::nullopt);
+  EXPECT_EQ(machine_.GetStatus().forgotten_offsets, 1u + 3u);
+  EXPECT_EQ(machine_.GetStatus().forgotten_publishers, 1u);
+}
+
+TEST_F(StreamMachineTest, ALinkHasOnePositionWhetherItsOwnerIsKnownOrNot) {
+  Apply(queue::Upgrade{kSecondVersion});
+  for (uint64_t offset = 0; offset < 4; ++offset) {
+    Appended batch;
+    batch.positions.push_back({"warren-link-a", offset, LinkOwner(offset % 2)});
+    Apply(batch);
+    ASSERT_EQ(machine_.GetTracking().offsets.size(), 1u);
+    EXPECT_EQ(machine_.FindTracked({.reference = "warren-link-a"}), offset);
+  }
+}
+
 TEST_F(StreamMachineTest, TheNextMemberWaitsUntilTheActiveOneHasReleasedItsTurn) {
   Attend(1, {Member(1)});
   const raft::Index turn = index_;

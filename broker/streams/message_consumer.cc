@@ -79,8 +79,8 @@ void MessageConsumer::Settle(queue::Verdict verdict, queue::KeyRange keys) {
 
 void MessageConsumer::StorePosition() {
   if (selection_.resume_as.empty()) return;
-  platform_.handle->AsStream()->StoreOffset(
-      selection_.resume_as, stream::Offset(unacknowledged_.First().value_or(next_.value())));
+  platform_.writer->StorePosition(
+      {selection_.resume_as, unacknowledged_.First().value_or(next_.value()), selection_.owner});
 }
 
 std::optional<stream::Record> MessageConsumer::NextRecord(base::Bytes* message) {

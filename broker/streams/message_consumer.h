@@ -21,6 +21,7 @@ class MessageConsumer final : private StreamSubscription::Listener {
  public:
   struct Platform {
     Caller* caller = nullptr;
+    Writer* writer = nullptr;
     Subscriptions* subscriptions = nullptr;
     ShardState* shard = nullptr;
     QueueHandle* handle = nullptr;

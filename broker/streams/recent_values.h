@@ -3,7 +3,9 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/ports/stream_status.h"
@@ -23,21 +25,41 @@ class RecentValues {
     return slot == Values::kNone ? std::nullopt : std::optional(values_[slot].value);
   }
 
-  // If there are too many names, forgets the one that was set longest ago.
-  void Set(std::string_view name, uint64_t value) {
+  // If there are too many names, forgets the one that was set longest ago, and returns it.
+  std::optional<TrackedValue> Set(std::string_view name, uint64_t value) {
+    std::optional<TrackedValue> forgotten;
     Slot slot = values_.Find(name);
     if (slot == Values::kNone) {
-      if (values_.size() == kNamesMax) values_.Remove(values_.first());
+      if (values_.size() == kNamesMax) forgotten = ForgetOldest();
       slot = values_.Add(name, {});
     } else {
       values_.Renew(slot, {});
     }
     values_.ValueOf(slot) = value;
+    return forgotten;
   }
 
-  void SetAll(const std::vector<TrackedValue>& values) {
-    for (const TrackedValue& each : values) Set(each.reference, each.value);
+  // Returns the forgotten names.
+  std::vector<TrackedValue> SetAll(const std::vector<TrackedValue>& values) {
+    std::vector<TrackedValue> forgotten;
+    for (const TrackedValue& each : values) {
+      if (auto oldest = Set(each.reference, each.value)) forgotten.push_back(*std::move(oldest));
+    }
+    return forgotten;
   }
+
+  TrackedValue ForgetOldest() {  // Requires: size() > 0.
+    const Slot slot = values_.first();
+    TrackedValue oldest = {std::string(values_[slot].id.view()), values_[slot].value};
+    values_.Remove(slot);
+    return oldest;
+  }
+
+  void Erase(std::string_view name) {
+    if (const Slot slot = values_.Find(name); slot != Values::kNone) values_.Remove(slot);
+  }
+
+  size_t size() const { return values_.size(); }
 
   std::vector<TrackedValue> List() const {  // The latest is last.
     std::vector<TrackedValue> list;

@@ -22,10 +22,24 @@ void Replica::Apply(const raft::Entry& entry) {
   // No leader proposes an invalid entry. All members would ignore it in the same way.
   const std::optional<Record> record = Decode<Record>(entry.payload);
   if (!record) return;
-  if (machine_.Apply(entry, *record, bug_)) group_->WantSnapshot();
+  const Machine::Outcome outcome = machine_.Apply(entry, *record, bug_);
+  if (outcome.has_deleted) group_->WantSnapshot();
   if (std::holds_alternative<queue::Remove>(record->change)) group_->Removed();
   reads_.OnApplied(entry);
-  if (leader_) leader_->OnApplied(entry.id.index);
+  if (!leader_) return;
+  LogForgotten(outcome);
+  leader_->OnApplied(entry.id.index);
+}
+
+void Replica::LogForgotten(const Machine::Outcome& outcome) const {
+  for (const TrackedValue& each : outcome.forgotten_offsets) {
+    group_->Log().Warning("queue.offset_forgotten",
+                          {{"reference", each.reference}, {"offset", each.value}});
+  }
+  for (const TrackedValue& each : outcome.forgotten_publishers) {
+    group_->Log().Warning("queue.publisher_forgotten",
+                          {{"reference", each.reference}, {"publishing_id", each.value}});
+  }
 }
 
 replication::StateMachine::Image Replica::TakeImage() {

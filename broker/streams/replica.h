@@ -50,6 +50,7 @@ class Replica final : public replication::StateMachine {
     std::variant<TrackedCall, LocateCall> call;
   };
 
+  void LogForgotten(const Machine::Outcome& outcome) const;
   void AnswerQueries();
   void OnCall(const Asker& asker, Call call);
   void OnQuestion(const Asker& asker, const replication::Question& question);

@@ -128,6 +128,17 @@ void Writer::StoreOffset(std::string_view reference, stream::Offset offset) {
   }
 }
 
+void Writer::StorePosition(const LinkPosition& position) {
+  if (caller_.context().shard->protocol() < replication::kProtocolUpgradingMachines) {
+    return StoreOffset(position.reference, stream::Offset(position.offset));
+  }
+  if (state_ != State::kWorking) return;
+  if (open_.bytes > kChunkSizeFactor * caller_.context().session.batch_bytes_max) Seal();
+  if (positions_.insert_or_assign(position.reference, position).second) {
+    Count(position.reference.size());
+  }
+}
+
 void Writer::OnAttendanceChanged() {
   if (state_ == State::kEnded) return;
   has_attendance_changed_ = true;
@@ -202,6 +213,9 @@ void Writer::SealTracking() {
   Batch batch = builder_ ? Batch() : std::exchange(open_, {});
   for (const auto& [name, offset] : std::exchange(offsets_, {})) {
     batch.call.offsets.push_back({name, offset});
+  }
+  for (const auto& [name, position] : std::exchange(positions_, {})) {
+    batch.call.positions.push_back(position);
   }
   if (std::exchange(has_attendance_changed_, false)) batch.call.attendance = platform_.attendance();
   Add(std::move(batch));
@@ -283,6 +297,7 @@ void Writer::FailAll() {
   if (HasUnsent()) sent_.PushBack(std::exchange(open_, {}));
   builder_.reset();
   offsets_.clear();
+  positions_.clear();
   for (Batch& batch : sent_) {
     if (batch.result) continue;
     caller_.GiveUp(batch.request);

@@ -43,6 +43,7 @@ class Writer {
   void Publish(QueuePublisher* publisher, PublishTicket ticket, queue::NewMessage message,
                const base::BytesChain& content);
   void StoreOffset(std::string_view reference, stream::Offset offset);
+  void StorePosition(const LinkPosition& position);
   void Forget(QueuePublisher* publisher);
   void Seal();  // The next message begins a new batch.
   void OnAttendanceChanged();
@@ -80,7 +81,9 @@ class Writer {
     queue::Refusal reason = queue::Refusal::kNone;
   };
 
-  bool HasTracking() const { return !offsets_.empty() || has_attendance_changed_; }
+  bool HasTracking() const {
+    return !offsets_.empty() || !positions_.empty() || has_attendance_changed_;
+  }
   bool HasUnsent() const { return builder_.has_value() || HasTracking(); }
   bool HasRoom() const;
   // Returns the position of the new entry in the open batch, or nullopt if it is refused.
@@ -107,6 +110,7 @@ class Writer {
   Batch open_;
   std::optional<stream::ChunkBuilder> builder_;  // Set if it has messages.
   absl::btree_map<std::string, uint64_t, std::less<>> offsets_;
+  absl::btree_map<std::string, LinkPosition> positions_;
   bool has_attendance_changed_ = false;
 
   base::Ring<Batch> sent_;

@@ -1,5 +1,6 @@
 #include "protocols/stream/session.h"
 
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -133,6 +134,13 @@ bool Session::On(const StoreOffset& request) {
   if (StorableReference(request.reference).empty()) return true;
   const std::optional<Found> found = OpenStream(request.stream, Right::kRead);
   if (!found || found->code != Code::kOk) return found.has_value();
+  if (IsLinkPosition(request.reference)) {
+    const std::string why = "offset '" + std::string(request.reference) +
+                            "' is the position of a link, and clients cannot change it";
+    platform_.registry->OnChannelError(connection_, 0,
+                                       amqp::Refuse(amqp::ReplyCode::kAccessRefused, why));
+    return true;
+  }
   StreamHandle& stream = *found->handle->AsStream();
   if (awaited_room_ != nullptr) std::exchange(awaited_room_, nullptr)->Forget(this);
   if (!stream.HasRoomFor(this)) {

@@ -175,6 +175,7 @@ class Group final : public GroupHandle {
   bool IsComplete() const { return fetcher_ == nullptr && installs_under_way_ == 0; }
   bool IsRemoved() const { return removed_; }
   GroupView View() const;
+  base::Logger Log() const { return ports_->LoggerOf(id_); }
   const raft::Core* core() const { return core_.has_value() ? &*core_ : nullptr; }
   const StateMachine* machine() const { return machine_.get(); }
   // Call GroupPorts::Touch() after changing the machine.
@@ -204,8 +205,6 @@ class Group final : public GroupHandle {
  private:
   Group(GroupId id, const GroupConfig& config, GroupPorts* ports, const MachineFactory& machines,
         HostBug bug);
-
-  base::Logger Log() const { return ports_->LoggerOf(id_); }
 
   // group.cc: creation, recovery and events.
   absl::Status StartCore(raft::Recovered recovered);

@@ -135,11 +135,17 @@ constexpr std::array<Figure<QueueRow>, 10> kRaftFigures = {{
      [](const QueueRow& row) { return absl::ToDoubleSeconds(row.log.commit_time); }},
 }};
 
-constexpr std::array<Figure<QueueRow>, 2> kStreamFigures = {{
+constexpr std::array<Figure<QueueRow>, 4> kStreamFigures = {{
     {kQueueMetrics, "stream_segments", Type::kCounter, "Segments of the stream.",
      [](const QueueRow& row) { return Number(row.stream->segments); }},
     {kQueueCoarse, "warren_stream_messages", Type::kGauge, "Messages that the stream keeps.",
      [](const QueueRow& row) { return Number(row.stream->messages()); }},
+    {kQueueMetrics, "warren_stream_forgotten_offsets", Type::kGauge,
+     "Stored offsets that the stream has forgotten because it had too many.",
+     [](const QueueRow& row) { return Number(row.stream->forgotten_offsets); }},
+    {kQueueMetrics, "warren_stream_forgotten_publishers", Type::kGauge,
+     "Named publishers that the stream has forgotten because it had too many.",
+     [](const QueueRow& row) { return Number(row.stream->forgotten_publishers); }},
 }};
 
 using operations::StreamLag;

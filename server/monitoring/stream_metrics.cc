@@ -8,6 +8,12 @@ void AddStreamSums(const NodeSnapshot& node, MetricsText* page) {
   page->Gauge("warren_stream_messages",
               "The part of queue_messages_ready that is in streams, and so is no backlog.",
               sums.stream_messages);
+  page->Gauge("warren_stream_forgotten_offsets",
+              "Stored offsets that streams have forgotten because they had too many.",
+              sums.stream_forgotten_offsets);
+  page->Gauge("warren_stream_forgotten_publishers",
+              "Named publishers that streams have forgotten because they had too many.",
+              sums.stream_forgotten_publishers);
   page->Family("stream_consumer_max_offset_lag", MetricsText::Type::kGauge,
                "Most messages that a consumer of a stream has not received yet.");
   if (node.max_offset_lag) page->Value(*node.max_offset_lag);

@@ -180,6 +180,33 @@ class StreamTest(unittest.TestCase):
         source.client().publish_confirmed("s", bodies(900, 901))
         self.assertEqual(take(subscribe(target, "t"), 901), bodies(0, 901))
 
+    def test_readers_cannot_change_the_position_that_a_shovel_has_stored_before_an_upgrade(self):
+        node = self.enterContext(Node(settings={"warren.cluster.protocol_max": 7}, streams=True))
+        declare(node, "s")
+        declare(node, "t")
+        shovel = ("set_parameter", "shovel", "copy", json.dumps({
+            "src-uri": "amqp://", "src-queue": "s", "dest-uri": "amqp://", "dest-queue": "t"}))
+
+        def positions():
+            return {row["name"]: row["tracking_value"] for row in node.rows("list_stream_tracking", "s")
+                    if row["name"].startswith("warren-link-")}
+        node.ctl(*shovel)
+        await_that(positions, "the shovel has stored its position")
+        for part in range(2):
+            node.ctl("clear_parameter", "shovel", "copy")
+            await_that(lambda: counts(node, "s")[1] == 0, "the shovel has stopped")
+            node.settings["warren.cluster.protocol_max"] = None
+            node.restart()
+            node.client().publish_confirmed("s", bodies(part * 10, part * 10 + 10))
+            with contextlib.closing(StreamApp(node)) as reader:
+                reader.store_offset("s", *positions(), 1000)
+                store_offsets(reader, "s", [f"{part}-{number}" for number in range(8192)])
+                reader.store_offset("s", "last", 0)
+            self.assertIn("queue.offset_forgotten", node.log())
+            node.ctl(*shovel)
+            await_that(lambda: list(positions().values()) == [part * 10 + 10], "the shovel has continued")
+        self.assertEqual(take(subscribe(node, "t"), 20), bodies(0, 20))
+
     def test_a_federated_exchange_fills_a_stream(self):
         upstream, downstream = self.enterContext(Node("up")), self.enterContext(Node("down"))
         declare(downstream, "s")
