@@ -37,15 +37,20 @@ bool CountMessages(const base::IntervalSet& present, ReplayedQueue& queue) {
     missing.Subtract(present);
     return missing.empty();
   }
-  const broker::streams::Segments& segments =
-      static_cast<const broker::streams::CopiedStream&>(*queue.machine).machine().segments();
+  const broker::streams::Machine& stream =
+      static_cast<const broker::streams::CopiedStream&>(*queue.machine).machine();
+  const broker::streams::Segments& segments = stream.segments();
   uint64_t first = segments.first().offset.value();
   const uint64_t end = segments.end().offset.value();
   if (queue.after != raft::Index()) first = std::max(first, present.First().value_or(end));
   if (first >= end) return true;
-  queue.messages = end - first;
-  const std::optional<base::IntervalSet::Run> run = present.NextRun(first);
-  return run && run->first <= first && run->last + 1 >= end;
+  base::IntervalSet missing;
+  missing.InsertRange(first, end - 1);
+  missing.Subtract(present);
+  const uint64_t absent = missing.size();
+  missing.Subtract(stream.lost());  // The source does not have them either.
+  queue.messages = end - first - (absent - missing.size());
+  return missing.empty();
 }
 
 }  // namespace

@@ -94,6 +94,7 @@ void ShardBroker::AddTo(QueueSums* sums, uint64_t nodes, Slice* slice) const {
     if (const std::optional<StreamStatus> stream = type->stream_status(*group.machine())) {
       sums->stream_messages += counts.ready;
       sums->stream_segments += stream->segments;
+      sums->stream_lost_messages += stream->lost;
       sums->stream_forgotten_offsets += stream->forgotten_offsets;
       sums->stream_forgotten_publishers += stream->forgotten_publishers;
     }

@@ -52,6 +52,7 @@ struct QueueSums {
   uint64_t short_of_members = 0;  // Queues with too few members; see MissingMembers().
   uint64_t stream_messages = 0;   // The part of `ready` that streams keep.
   uint64_t stream_segments = 0;
+  uint64_t stream_lost_messages = 0;
   uint64_t stream_forgotten_offsets = 0;
   uint64_t stream_forgotten_publishers = 0;
   LogPositions logs;  // Also of the followers on this node.

@@ -23,6 +23,7 @@ warren_library(
     diagnosis/rules/growing_queue.cc
     diagnosis/rules/lagging_link.cc
     diagnosis/rules/lagging_replica.cc
+    diagnosis/rules/lost_messages.cc
     diagnosis/rules/lost_redundancy.cc
     diagnosis/rules/missing_data.cc
     diagnosis/rules/no_consumer.cc

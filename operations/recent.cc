@@ -206,6 +206,17 @@ void PutLinks(const Samples& samples, Window window, Recent* recent) {
   }
 }
 
+void PutLostMessages(const Context& context, Recent* recent) {
+  for (const broker::QueueRow& row : context.broker.ListQueues()) {
+    if (!row.serves || !row.stream || row.stream->lost == 0) continue;
+    Recent::Lost& lost = *recent->add_lost();
+    lost.set_group(row.queue->group.value());
+    lost.set_messages(row.stream->lost);
+    lost.set_first_offset(row.stream->first_lost.value());
+    lost.set_last_offset(row.stream->last_lost.value());
+  }
+}
+
 // These need no samples.
 void PutPresent(const Context& context, Recent* recent) {
   const broker::Totals totals = context.broker.Collect(broker::QueueSums());
@@ -343,6 +354,7 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   recent.set_is_drained(context.host.IsDrained());
   if (!context.host.HasStarted() || !why_stuck.empty()) return absl::OkStatus();
   PutPresent(context, &recent);
+  PutLostMessages(context, &recent);
   const std::shared_ptr<const Samples> of_node = context.reporter.statistics().node_samples();
   *recent.mutable_load() = LoadOf(*of_node);
   PutRoomOfTenMinutes(*of_node, &recent);

@@ -54,6 +54,10 @@ absl::Status ReportStreamReplica(const Context& context, const Question& questio
     replica.set_first_offset(row.stream->first.value());
     replica.set_readers(CountOwnReaders(context, *row.queue));
     replica.set_segments(row.stream->segments);
+    replica.set_lost_messages(row.stream->lost);
+    if (row.stream->lost == 0) continue;
+    replica.set_lost_offsets(
+        absl::StrCat(row.stream->first_lost.value(), "-", row.stream->last_lost.value()));
   }
   return absl::OkStatus();
 }

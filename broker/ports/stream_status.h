@@ -30,6 +30,10 @@ struct StreamStatus {
   // The names that it has forgotten because it had too many. Offsets include positions of links.
   uint64_t forgotten_offsets = 0;
   uint64_t forgotten_publishers = 0;
+  // The part of messages() that was damaged on all replicas, and the first and last offset of it.
+  uint64_t lost = 0;
+  stream::Offset first_lost;
+  stream::Offset last_lost;
 
   uint64_t messages() const { return next - first; }
 };

@@ -10,7 +10,9 @@ warren_library(
 
 warren_library(
   NAME broker_streams
-  SOURCES caller.cc handle.cc leader.cc message_consumer.cc read_service.cc replica.cc subscriptions.cc writer.cc
+  SOURCES
+    caller.cc handle.cc leader.cc loss_recorder.cc message_consumer.cc read_service.cc replica.cc subscriptions.cc
+    writer.cc
   DEPS
     warren::broker_stream_machine
     warren::amqp10_conversion warren::broker_message warren::broker_ports warren::broker_queues warren::queue

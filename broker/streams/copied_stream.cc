@@ -35,9 +35,17 @@ std::optional<Outlined> OpenOutline(const raft::Entry& outline) {
 base::IntervalSet HolesIn(const standby::CopiedMachine::OtherLog& log, const Image& image) {
   base::IntervalSet holes;
   for (const base::IntervalSet::Run& hole : image.holes.Runs()) {
-    if (hole.first > image.last_chunk.index.value()) break;
-    const raft::Index before = log.entry_of(raft::Index(hole.first - 1));
+    if (image.segments.empty() || hole.first > image.last_chunk.index.value()) break;
+    raft::Index before = log.entry_of(raft::Index(hole.first - 1));
     const raft::Index after = log.entry_of(raft::Index(hole.last + 1));
+    // The copy lacks a chunk that its source had lost. Bisection finds the last one that it has.
+    uint64_t low = before < after ? hole.first : image.segments.front().first.index.value();
+    for (uint64_t high = hole.first; low < high;) {
+      const uint64_t middle = low + (high - low) / 2;
+      const raft::Index own = log.entry_of(raft::Index(middle));
+      if (own < after) before = own;
+      own < after ? low = middle + 1 : high = middle;
+    }
     if (before + 1 < after) holes.InsertRange(before.value() + 1, after.value() - 1);
   }
   return holes;

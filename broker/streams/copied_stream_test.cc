@@ -63,9 +63,13 @@ TEST_F(CopiedStreamTest, TakeOverKeepsNothingOfTheOtherLogWhereTheSourceHasAHole
   batch.offsets.assign(400, {std::string(200, 'x'), 1});
   apply(5, {{}, queue::Upgrade{kSecondVersion}});
   apply(10, {{stream::Offset(0), {.entries = 1, .records = 1}}, Appended()});
-  apply(20, {{stream::Offset(1)}, batch});
-  apply(40, {{stream::Offset(1), {.entries = 1, .records = 1}}, Appended()});
-  TakeOver({});
+  apply(15, {{stream::Offset(1), {.entries = 1, .records = 1}}, Appended()});  // It was lost.
+  apply(20, {{stream::Offset(2)}, batch});
+  apply(40, {{stream::Offset(2), {.entries = 1, .records = 1}}, Appended()});
+  const auto entry_of = [](raft::Index source) {
+    return raft::Index(source.value() <= 10 ? 1 : 4);
+  };
+  copy_.TakeOver({}, {}, {.entry_of = entry_of, .last = raft::Index(50)});
   const Segments& segments = copy_.machine().segments();
   EXPECT_EQ(segments.LastKeptFrom(raft::Index(1)), raft::Index(1));
   EXPECT_EQ(segments.FirstKeptFrom(raft::Index(2)), raft::Index(4));

@@ -142,6 +142,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<Expelled> v) { All(v.node, v.incarnation); }
   void Of(Ref<ClockSetting> v) { All(v.logged, v.shown, v.is_slow); }
   void Of(Ref<ClockPeriod> v) { All(v.after, v.floor, v.setting); }
+  void Of(Ref<Lost> v) { All(v.first, v.end); }
   void Of(Ref<RecordHead> v) { All(v.offset, v.content); }
   void Of(Ref<Record> v) { All(v.head, v.change); }
   void Of(Ref<Segment> v) {
@@ -154,7 +155,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     All(v.config, v.now, v.end, v.last_chunk, v.segments, v.bytes_after_last_chunk, v.batches,
         v.refused_batches, v.publishers, v.offsets, v.producers, v.groups_version, v.attendants,
         v.members);
-    Since2(v.holes, v.debt_bytes, v.positions, v.forgotten_offsets, v.forgotten_publishers);
+    Since2(v.holes, v.debt_bytes, v.positions, v.forgotten_offsets, v.forgotten_publishers, v.lost);
     if constexpr (Io::kReads) v.version = version_;
     if (io().HasTail(!v.clock.empty())) Of(v.clock);
   }

@@ -166,8 +166,12 @@ struct Expelled {  // Removes the consumers of the node's incarnations up to thi
   NodeId node;
   Incarnation incarnation;
 };
+struct Lost {  // No replica has the messages from `first` up to before `end`.
+  stream::Offset first;
+  stream::Offset end;
+};
 using Change = std::variant<queue::Tick, Appended, Expelled, queue::Configure, queue::Remove,
-                            ClockSetting, queue::Upgrade>;
+                            ClockSetting, queue::Upgrade, Lost>;
 
 // The start of each entry, which is all that readers decode.
 struct RecordHead {
@@ -229,6 +233,7 @@ struct Image {
   std::vector<LinkPosition> positions = {};  // By owner, and by their last use.
   uint64_t forgotten_offsets = 0;
   uint64_t forgotten_publishers = 0;
+  base::IntervalSet lost = {};  // Offsets.
 };
 
 // ---- Encoding -----------------------------------------------------------------------------------
@@ -239,6 +244,11 @@ base::Bytes Encode(const T& value);
 // Accepts any bytes, and shares their memory. A RecordHead can be decoded from a Record.
 template <typename T>
 std::optional<T> Decode(const base::Bytes& bytes);
+
+// Returns nullopt for the entries of Raft itself, and for lost ones.
+inline std::optional<RecordHead> HeadOf(const raft::Entry& entry) {
+  return entry.type == raft::EntryType::kNormal ? Decode<RecordHead>(entry.payload) : std::nullopt;
+}
 
 // The data of the chunks is not copied.
 replication::MachineParts EncodeChunks(ReadResult result);

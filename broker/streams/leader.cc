@@ -209,6 +209,10 @@ void Leader::FindTracked(const Asker& asker, TrackedCall call) {
   AnswerInOrder({proposed_, asker, std::move(call)});
 }
 
+bool Leader::ProposeLoss(const Lost& lost) {
+  return Upgrade() && Propose({.head = {.offset = next_}, .change = lost}, nullptr);
+}
+
 void Leader::Watch(const Asker& asker, const WatchCall& call) {
   const ConsumerGroups& groups = machine_.groups();
   if (call.version != groups.version()) {

@@ -27,6 +27,7 @@ class Leader {
   void Execute(const Asker& asker, Change change);  // For Configure and Remove.
   void FindTracked(const Asker& asker, TrackedCall call);
   void Watch(const Asker& asker, const WatchCall& call);
+  bool ProposeLoss(const Lost& lost);  // Returns false if it must be called again later.
 
   void OnApplied(raft::Index index);
   void OnNode(NodeId node, replication::NodeNews news, Incarnation incarnation);

@@ -23,6 +23,7 @@ absl::StatusOr<Machine> Machine::Restore(const base::Bytes& snapshot) {
   machine.offsets_.SetAll(image->offsets);
   for (const LinkPosition& each : image->positions) machine.links_.Set(each);
   machine.groups_ = ConsumerGroups(*image);
+  machine.lost_ = image->lost;
   machine.forgotten_offsets_ = image->forgotten_offsets;
   machine.forgotten_publishers_ = image->forgotten_publishers;
   return machine;
@@ -35,7 +36,8 @@ base::Bytes Machine::TakeSnapshot() const {
                  .offsets = offsets_.List(),
                  .positions = links_.List(),
                  .forgotten_offsets = forgotten_offsets_,
-                 .forgotten_publishers = forgotten_publishers_};
+                 .forgotten_publishers = forgotten_publishers_,
+                 .lost = lost_};
   segments_.AddTo(&image);
   image.clock = chunk_times_.periods();
   duplicates_.AddTo(&image);
@@ -65,9 +67,15 @@ Machine::Outcome Machine::Apply(const EntryFacts& entry, const Record& record, P
     config_ = configure->config;
   } else if (std::holds_alternative<queue::Upgrade>(record.change)) {
     Upgrade();
+  } else if (const auto* const lost = std::get_if<Lost>(&record.change)) {
+    const stream::Offset first = std::max(lost->first, segments_.first().offset);
+    if (first < lost->end) lost_.InsertRange(first.value(), lost->end.value() - 1);
   }
   segments_.Add(entry, record.head, config_);
   outcome.has_deleted = segments_.Retain(now_, config_, bug);
+  if (outcome.has_deleted && segments_.first().offset > stream::Offset()) {
+    lost_.EraseRange(0, segments_.first().offset.value() - 1);
+  }
   return outcome;
 }
 
@@ -121,6 +129,9 @@ StreamStatus Machine::GetStatus() const {
     status.last_time = chunk_times_.Shown(status.last_time);
   }
   status.consumers = groups_.CountConsumers();
+  status.lost = lost_.size();
+  status.first_lost = stream::Offset(lost_.First().value_or(0));
+  status.last_lost = stream::Offset(lost_.Last().value_or(0));
   status.forgotten_offsets = forgotten_offsets_;
   status.forgotten_publishers = forgotten_publishers_;
   return status;

@@ -43,6 +43,7 @@ class Machine {
   const ChunkTimes& chunk_times() const { return chunk_times_; }
   const Duplicates& duplicates() const { return duplicates_; }
   const ConsumerGroups& groups() const { return groups_; }
+  const base::IntervalSet& lost() const { return lost_; }  // Offsets; see Lost.
   std::optional<uint64_t> FindTracked(const TrackedCall& call) const;
 
   StreamStatus GetStatus() const;  // Without the leader.
@@ -67,6 +68,7 @@ class Machine {
   RecentValues<kReferencesMax> offsets_;
   LinkPositions links_;  // The first version has them in offsets_.
   ConsumerGroups groups_;
+  base::IntervalSet lost_;
   // Counted since the upgrade.
   uint64_t forgotten_offsets_ = 0;
   uint64_t forgotten_publishers_ = 0;

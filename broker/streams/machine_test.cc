@@ -242,6 +242,17 @@ TEST_F(StreamMachineTest, TheNextMemberFollowsAnExpelledOne) {
   EXPECT_EQ(machine_.GetStatus().consumers, 2u);
 }
 
+TEST_F(StreamMachineTest, LostMessagesAreReportedUntilRetentionHasPassedThem) {
+  machine_ = Machine(ConfigOf({.max_age = {}, .segment_bytes = 1}, 3000));
+  Apply(queue::Upgrade{kSecondVersion});
+  for (int i = 0; i < 3; ++i) AppendChunk();
+  for (int i = 0; i < 2; ++i) Apply(Lost{stream::Offset(0), stream::Offset(20)});
+  for (const uint64_t lost : {20u, 10u, 0u}) {
+    EXPECT_EQ(machine_.GetStatus().lost, lost);
+    AppendChunk();
+  }
+}
+
 TEST_F(StreamMachineTest, NoPrefixOfASnapshotIsAccepted) {
   AppendChunk();
   Attend(1, {Member(1)});

@@ -28,11 +28,6 @@ StreamChunk ChunkOf(const raft::Entry& entry, RecordHead record, const ChunkTime
           .data = std::move(record.content.data)};
 }
 
-// Entries of Raft itself are in the log as well.
-std::optional<RecordHead> HeadOf(const raft::Entry& entry) {
-  return entry.type == raft::EntryType::kNormal ? Decode<RecordHead>(entry.payload) : std::nullopt;
-}
-
 }  // namespace
 
 // ---- Reading ------------------------------------------------------------------------------------

@@ -28,6 +28,11 @@ void Replica::Apply(const raft::Entry& entry) {
   reads_.OnApplied(entry);
   if (!leader_) return;
   LogForgotten(outcome);
+  if (const auto* const lost = std::get_if<Lost>(&record->change)) {
+    group_->Log().Error("queue.messages_lost", {{"messages", lost->end - lost->first},
+                                                {"first_offset", lost->first.value()},
+                                                {"last_offset", lost->end.value() - 1}});
+  }
   leader_->OnApplied(entry.id.index);
 }
 
@@ -115,6 +120,9 @@ void Replica::OnRead(uint64_t tag, absl::StatusOr<std::vector<raft::Entry>> entr
 void Replica::Flush() {
   if (!queries_.empty()) AnswerQueries();
   reads_.Flush();
+  if (!leader_ || group_->lost().empty()) return;
+  if (!losses_) losses_ = std::make_unique<LossRecorder>(group_, &machine_, leader_.get());
+  losses_->Poll();
 }
 
 void Replica::AnswerQueries() {
@@ -143,6 +151,7 @@ void Replica::StartLeading(raft::Term) {
 
 void Replica::StopLeading(NodeId leader) {
   if (leader_) leader_->Stop(leader);
+  losses_.reset();
   leader_.reset();
   for (const Query& query : std::exchange(queries_, {})) {
     query.asker.Refuse(group_, absl::StatusCode::kUnavailable, "is not the leader any more",

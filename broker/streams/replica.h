@@ -6,6 +6,7 @@
 #include <string>
 
 #include "broker/streams/leader.h"
+#include "broker/streams/loss_recorder.h"
 #include "broker/streams/machine.h"
 #include "broker/streams/read_service.h"
 #include "replication/host/group.h"
@@ -59,7 +60,8 @@ class Replica final : public replication::StateMachine {
   const PlantedBug bug_;
   Machine machine_;
   ReadService reads_;
-  std::unique_ptr<Leader> leader_;  // Null while another member leads.
+  std::unique_ptr<Leader> leader_;        // Null while another member leads.
+  std::unique_ptr<LossRecorder> losses_;  // Null unless it leads, and has noticed a loss.
   base::Ring<Query> queries_;
   raft::ReadId next_read_{1};
 };

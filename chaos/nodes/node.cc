@@ -25,9 +25,9 @@ bool IsBeat(const base::Bytes& message) {
 
 // Returns whether a node with damaged data logs this as an error.
 bool IsAboutDamage(std::string_view event) {
-  static constexpr std::array<std::string_view, 7> kEvents = {
-      "log.damage",         "log.incomplete", "log.not_whole",          "log.entry_lost",
-      "group.entries_lost", "log.failed",     "log.stream_file_missing"};
+  static constexpr std::array<std::string_view, 8> kEvents = {
+      "log.damage",         "log.incomplete", "log.not_whole",           "log.entry_lost",
+      "group.entries_lost", "log.failed",     "log.stream_file_missing", "queue.messages_lost"};
   return std::find(kEvents.begin(), kEvents.end(), event) != kEvents.end();
 }
 

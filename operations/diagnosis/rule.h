@@ -23,6 +23,7 @@ RuleFn FindNoMajority, FindNodeDown, FindMissingData, FindBlockedPublishers, Fin
     FindGrowingQueue, FindLaggingLink, FindUnroutableMessages, FindConnectionChurn, FindQueueChurn,
     FindExpiringCertificate, FindUnsafeConfiguration, FindReplacedSite, FindStandbyBehind,
     FindStandbyPolicy;
+RuleFn FindLostMessages;
 
 struct Rule {
   std::string_view kind;  // docs/troubleshooting.md has a section with this name.
@@ -43,6 +44,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"alarm_forecast", FindAlarmForecast},
     {"lagging_replica", FindLaggingReplica},
     {"lost_redundancy", FindLostRedundancy},
+    {"lost_messages", FindLostMessages},
     {"dead_link", FindDeadLink},
     {"stuck_consumer", FindStuckConsumer},
     {"requeue_loop", FindRequeueLoop},

@@ -256,6 +256,14 @@ TEST_F(RuleTest, LinksAreDeadOrLagButPausedOnesAreNeither) {
                                    "warning lagging_link slow"));
 }
 
+TEST_F(RuleTest, LostMessagesAreReportedWithTheirOffsets) {
+  Queue("s");
+  record_->group = cluster::GroupId(7);
+  Report('b', "lost {group: 7 messages: 10 first_offset: 20 last_offset: 29} lost {group: 8}");
+  EXPECT_THAT(Found(), ElementsAre("warning lost_messages s"));
+  EXPECT_THAT(First().evidence, HasSubstr("10 messages between the offsets 20 and 29"));
+}
+
 TEST_F(RuleTest, StalledReplicaCountsOnlyOnARunningNode) {
   Queue("q", "ready: 0 stalled: 3");
   EXPECT_THAT(Found(), ElementsAre("warning lagging_replica q"));

@@ -25,6 +25,9 @@ struct FetchRequest {
 
 // Each requested index up to `last_considered` is either in `entries`, or in `dead`, or not
 // available at this member.
+// FetchAnswer::last_considered of a node that has no replica of the group.
+inline constexpr raft::Index kNoReplica(base::IntervalSet::kPositionMax);
+
 struct FetchAnswer {
   uint64_t number = 0;
   raft::Index last_considered;

@@ -30,8 +30,21 @@ Fetcher::Fetcher(const GroupConfig& config, base::IntervalSet missing, raft::Ind
       bug_(bug),
       timeout_(absl::ToChronoNanoseconds(config.fetch_timeout)),
       lacking_(std::move(missing)) {
-  for (const NodeId node : sources)
+  AddSources(sources);
+}
+
+void Fetcher::AddMissing(base::IntervalSet missing, raft::Index base, raft::TermRuns terms) {
+  missing.Subtract(storing_);
+  lacking_.UnionWith(missing);
+  base_ = base;
+  terms_ = std::move(terms);
+}
+
+void Fetcher::AddSources(const raft::NodeSet& nodes) {
+  for (const NodeId node : nodes) {
+    if (std::ranges::count(sources_, node, &Source::node) > 0) continue;
     sources_.push_back({.node = node, .refused = {}, .busy_until = {}});
+  }
 }
 
 bool Fetcher::Poll(base::MonotonicTime now, TrustsFn trusts) {
@@ -145,7 +158,9 @@ void Fetcher::EndRequest(base::MonotonicTime now, const FetchAnswer& answer) {
     refused.EraseRange(answer.last_considered.value() + 1, base::IntervalSet::kPositionMax);
   }
   for (Source& source : sources_) {
-    if (source.node == asked.node) source.refused.UnionWith(refused);
+    if (source.node != asked.node) continue;
+    source.refused.UnionWith(refused);
+    source.has_replica = answer.last_considered != kNoReplica;
   }
 }
 
@@ -163,6 +178,21 @@ base::IntervalSet Fetcher::Unobtainable() const {
     if (!open.empty()) return {};
   }
   return lacking_;
+}
+
+base::IntervalSet Fetcher::LackedBy(const raft::NodeSet& nodes) const {
+  base::IntervalSet lacked = lacking_;
+  for (const NodeId node : nodes) {
+    const auto source = std::ranges::find(sources_, node, &Source::node);
+    if (source == sources_.end() || !source->has_replica) return {};
+    lacked.IntersectWith(source->refused);
+  }
+  return lacked;
+}
+
+void Fetcher::GiveUp(const base::IntervalSet& indexes) {
+  lacking_.Subtract(indexes);
+  storing_.UnionWith(indexes);
 }
 
 }  // namespace warren::replication

@@ -64,6 +64,14 @@ class Fetcher {
   // Returns the remaining missing entries if every source has reported that it does not have them,
   // otherwise an empty set. The sources are asked again after a while.
   base::IntervalSet Unobtainable() const;
+  // Returns the missing entries that a replica on each of these nodes has reported not to have. A
+  // node without a replica proves nothing, because its replica may have moved.
+  base::IntervalSet LackedBy(const raft::NodeSet& nodes) const;
+  // Adds entries that were damaged later. The other arguments replace those of the constructor.
+  void AddMissing(base::IntervalSet missing, raft::Index base, raft::TermRuns terms);
+  void AddSources(const raft::NodeSet& nodes);
+  // Stops asking for these entries. Call OnStored() when their replacements are stored.
+  void GiveUp(const base::IntervalSet& indexes);
   uint32_t under_way() const { return static_cast<uint32_t>(asked_.size()); }
   uint64_t missing() const { return lacking_.size() + storing_.size(); }
   uint64_t dead() const { return dead_; }
@@ -80,6 +88,7 @@ class Fetcher {
     NodeId node;
     base::IntervalSet refused;  // Entries that this source does not have.
     base::MonotonicTime busy_until;
+    bool has_replica = true;  // According to its last answer.
   };
   // Returns the position of the next source to ask, and the entries that it may have.
   std::optional<size_t> PickSource(base::MonotonicTime now, TrustsFn trusts,
@@ -88,8 +97,8 @@ class Fetcher {
   void EndRequest(base::MonotonicTime now, const FetchAnswer& answer);
 
   const GroupConfig& config_;
-  const raft::Index base_;
-  const raft::TermRuns terms_;
+  raft::Index base_;
+  raft::TermRuns terms_;
   const HostBug bug_;
   base::GrowingTimeout timeout_;
   base::IntervalSet lacking_;  // Wanted or asked.

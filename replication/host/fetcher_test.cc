@@ -67,6 +67,19 @@ class FetcherTest : public ::testing::Test {
   std::vector<Sent> sent_;
 };
 
+TEST_F(FetcherTest, OnlyTheAnswerOfAReplicaProvesThatItLacksAnEntry) {
+  const raft::NodeSet both = {NodeId(2), NodeId(3)};
+  Fetcher fetcher = Make(config_, Set({{10, 10}}));
+  Poll(fetcher);
+  Answer(fetcher, {});
+  Poll(fetcher);
+  EXPECT_TRUE(fetcher.LackedBy(both).empty());
+  Answer(fetcher, {}, {}, kNoReplica.value());
+  EXPECT_TRUE(fetcher.LackedBy(both).empty());
+  EXPECT_TRUE(fetcher.LackedBy({NodeId(2), NodeId(4)}).empty());
+  EXPECT_EQ(fetcher.LackedBy({NodeId(2)}), Set({{10, 10}}));
+}
+
 TEST_F(FetcherTest, EndsWhenAllEntriesAreStored) {
   Fetcher fetcher = Make(config_, Set({{10, 11}}));
   EXPECT_EQ(Poll(fetcher), 1u);

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -171,8 +172,14 @@ class Group final : public GroupHandle {
   size_t waiting_bytes() const { return writes_.waiting_bytes(); }
   bool IsStuck() const { return writes_.IsStuck(); }
   bool IsRunning() const { return core_.has_value() && fault_.ok(); }
-  // Returns false while this replica waits for entries that other members must send.
-  bool IsComplete() const { return fetcher_ == nullptr && installs_under_way_ == 0; }
+  // Returns false while this replica is mending or installs a snapshot. The repair of a running
+  // replica does not count: only reads of the damaged entries wait for it.
+  bool IsComplete() const {
+    return core_.has_value() && installing_ == nullptr && installs_under_way_ == 0;
+  }
+  // The entries of a stream that no member has any more, as far as this replica has noticed them
+  // since its start. They are read as entries without a payload.
+  const base::IntervalSet& lost() const { return lost_; }
   bool IsRemoved() const { return removed_; }
   GroupView View() const;
   base::Logger Log() const { return ports_->LoggerOf(id_); }
@@ -259,6 +266,7 @@ class Group final : public GroupHandle {
   void PollFetches();
   void ChangeFetcher(absl::FunctionRef<void(Fetcher&)> change);
   void OnNothingMissing();
+  void RepeatFailedReads();
   void MaybeAcceptLoss();
   absl::Status AcceptLoss(const log::RecoveredGroup& found);
   void ServeNext(uint64_t number);
@@ -267,6 +275,15 @@ class Group final : public GroupHandle {
   void OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> entries);
   void OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Entry>>& entries);
   bool Repairs(uint64_t number, const absl::Status& status);
+  bool StartRepair(const absl::Status& status);
+
+  // group_lost_chunks.cc: entries of a stream that no member has.
+  static bool IsOnlyVoterOfStream(GroupKind kind, const raft::Membership& members, NodeId self);
+  static bool IsReplacement(const raft::Entry& entry);
+  bool HoldsStream() const;
+  void MaybeSkipLostChunks();
+  void ReplaceLostChunks(const base::IntervalSet& indexes, const raft::TermRuns& terms);
+  void NoteReplacements(std::span<const raft::Entry> entries);
 
   const GroupId id_;
   const GroupConfig& config_;
@@ -292,9 +309,10 @@ class Group final : public GroupHandle {
   WriteQueue writes_;
   std::unique_ptr<Fetcher> fetcher_;     // Null if nothing is missing.
   base::MonotonicTime report_fetch_at_;  // When its progress is logged next.
-  raft::SnapshotRef installing_;         // Stored, but still incomplete.
-  uint32_t installs_under_way_ = 0;      // Not stored yet.
-  struct PendingFetch {                  // A request of another member; its entries are being read.
+  base::IntervalSet lost_;
+  raft::SnapshotRef installing_;     // Stored, but still incomplete.
+  uint32_t installs_under_way_ = 0;  // Not stored yet.
+  struct PendingFetch {              // A request of another member; its entries are being read.
     NodeId from;
     uint64_t bytes_max = 0;
     size_t bytes = 0;
@@ -312,7 +330,7 @@ class Group final : public GroupHandle {
   };
   void StartMachineRead(uint64_t number, const MachineRead& read);
   std::map<uint64_t, MachineRead> machine_reads_;
-  // Reads of both kinds that failed; repeated when nothing is missing.
+  // Reads of both kinds that failed; repeated when missing entries have arrived.
   std::vector<uint64_t> after_repair_;
   uint64_t next_read_ = 1;
   std::vector<raft::ReadReady> confirmed_reads_;  // Until TakeReadyRead() returns them.

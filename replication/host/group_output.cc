@@ -175,6 +175,8 @@ void Group::OnCompleted() {
   ports_->Touch(id_);
   const PendingWrite& write = writes_.OnCompleted();
   if (!write.fetched.empty() && fetcher_ != nullptr) fetcher_->OnStored(write.fetched);
+  // Other entries of the stream may wait for a member that is down.
+  if (!write.fetched.empty() && kind_ == GroupKind::kStream && IsComplete()) RepeatFailedReads();
   if (write.installed == nullptr) return;
   --installs_under_way_;
   // A later installation replaces this one, and all earlier ones wait for it.

@@ -17,29 +17,12 @@ constexpr uint64_t kPlantedReadBatch = 8;
 // A member answers a fetch after this part of fetch_timeout, with the entries that it has read.
 constexpr int kAnswerAfterPart = 4;
 constexpr absl::Duration kReportFetchEvery = absl::Seconds(10);
+// Consumers of a stream repeat their reads, and its repair may wait for a member that is down.
+constexpr size_t kStreamReadsAfterRepairMax = 256;
 
 // A replica without a snapshot has received its state from a leader, so it is not the only member.
 bool IsOnlyMember(const log::RecoveredGroup& found) {
   return found.snapshot != nullptr && found.snapshot->membership.AllMembers().size() <= 1;
-}
-
-// Learners of a stream get their entries from its voters, so they cannot repair the only one.
-bool IsOnlyVoterOfStream(GroupKind kind, const raft::Membership& members, NodeId self) {
-  return kind == GroupKind::kStream && members.AllVoters() == raft::NodeSet{self};
-}
-
-// Returns entries without content for the missing ones. Consumers of a stream skip them.
-std::vector<raft::Entry> EmptyEntriesFor(const log::RecoveredGroup& found) {
-  std::vector<raft::Entry> entries;
-  for (const base::IntervalSet::Run& run : found.missing.Runs()) {
-    for (raft::Index at(run.first); at.value() <= run.last; at = at + 1) {
-      entries.push_back({.id = {.index = at, .term = *found.terms.TermAt(at)},
-                         .time = {},
-                         .type = raft::EntryType::kNormal,
-                         .payload = {}});
-    }
-  }
-  return entries;
 }
 
 }  // namespace
@@ -154,8 +137,9 @@ void Group::ChangeFetcher(absl::FunctionRef<void(Fetcher&)> change) {
 void Group::PollFetches() {
   if (fetcher_ == nullptr || !fault_.ok()) return;
   const base::MonotonicTime now = ports_->clock().Now();
-  ChangeFetcher([this, now](Fetcher& fetcher) {
-    const bool can_ask = fetcher.Poll(now, [this](NodeId node) { return ports_->Trusts(node); });
+  bool can_ask = false;
+  ChangeFetcher([this, now, &can_ask](Fetcher& fetcher) {
+    can_ask = fetcher.Poll(now, [this](NodeId node) { return ports_->Trusts(node); });
     // If the disk is slower than the network, the fetched entries would pile up in memory.
     if (can_ask && !writes_.IsStuck()) ports_->fetch_budget().Wait(id_);
   });
@@ -165,6 +149,7 @@ void Group::PollFetches() {
                {{"fetched", fetcher_->fetched()}, {"missing", fetcher_->missing()}});
   }
   MaybeAcceptLoss();
+  if (!can_ask) MaybeSkipLostChunks();
   if (fetcher_ != nullptr && fetcher_->IsDone()) OnNothingMissing();
 }
 
@@ -185,6 +170,7 @@ void Group::OnFetched(NodeId from, FetchAnswer answer) {
   ChangeFetcher([&](Fetcher& fetcher) {
     entries = fetcher.OnAnswer(ports_->clock().Now(), from, std::move(answer));
   });
+  if (HoldsStream()) NoteReplacements(entries);
   size_t bytes = 0;
   for (const raft::Entry& entry : entries) bytes += raft::AccountedBytes(entry);
   ports_->fetch_budget().OnBytes(ports_->clock().Now(), bytes);
@@ -207,6 +193,10 @@ void Group::OnNothingMissing() {
   if (!core_.has_value()) {
     if (const absl::Status status = StartWithCompleteLog(); !status.ok()) return Fail(status);
   }
+  RepeatFailedReads();
+}
+
+void Group::RepeatFailedReads() {
   for (const uint64_t number : std::exchange(after_repair_, {})) {
     if (const auto load = loads_.find(number); load != loads_.end()) {
       ports_->Read(id_, {.purpose = ReadTag::Purpose::kCatchUp, .number = number},
@@ -332,8 +322,15 @@ void Group::OnServed(uint64_t number, absl::StatusOr<std::vector<raft::Entry>> e
       pending.bytes += raft::AccountedBytes(entry);
       pending.answer.entries.push_back(std::move(entry));
     }
-  } else {
+  } else if (kind_ != GroupKind::kStream || absl::IsDataLoss(entries.status()) ||
+             absl::IsNotFound(entries.status())) {
     pending.unread.PopFirst();  // A read fails only if its first entry is not available.
+    if (kind_ == GroupKind::kStream && IsComplete()) StartRepair(entries.status());
+  } else {
+    // The entry may be readable later. An answer without it would count as proof of its loss.
+    if (!pending.answer.entries.empty()) return AnswerFetch(number);
+    serving_.erase(found);
+    return;
   }
   const bool is_due = ports_->clock().Now() >= pending.answer_by &&
                       !base::IsPlanted<HostBug::kLateFetchDiscarded>(bug_);
@@ -379,18 +376,7 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
   if (absl::IsDataLoss(entries.status()) && IsRunning() &&
       IsOnlyVoterOfStream(kind_, core_->membership(), self())) {
     const auto found = ports_->log().Describe(id_);
-    if (found.ok() && !found->missing.empty() && !writes_.IsStuck()) {
-      Log().Error("group.entries_lost", {{"entries", found->missing.size()},
-                                         {"first", *found->missing.First()},
-                                         {"last", *found->missing.Last()}});
-      for (std::vector<raft::Entry>& piece : CutToSize(EmptyEntriesFor(*found))) {
-        PendingWrite pending;
-        pending.write.group = id_;
-        pending.write.bodies = std::move(piece);
-        writes_.Push(std::move(pending));
-      }
-      Submit();
-    }
+    if (found.ok() && !writes_.IsStuck()) ReplaceLostChunks(found->missing, found->terms);
     entries = absl::UnavailableError(entries.status().message());
   }
   switch (tag.purpose) {
@@ -406,14 +392,23 @@ void Group::OnRead(ReadTag tag, absl::StatusOr<std::vector<raft::Entry>> entries
 // Damage is detected only when entries are read. Requests the lost entries from other members;
 // afterwards the read is repeated.
 bool Group::Repairs(uint64_t number, const absl::Status& status) {
+  const bool is_full = kind_ == GroupKind::kStream && machine_reads_.contains(number) &&
+                       after_repair_.size() >= kStreamReadsAfterRepairMax;
+  if (is_full || !StartRepair(status)) return false;
+  after_repair_.push_back(number);
+  return true;
+}
+
+bool Group::StartRepair(const absl::Status& status) {
   if (!absl::IsDataLoss(status) || core_->membership().AllMembers().size() <= 1) return false;
   const auto found = ports_->log().Describe(id_);
   if (!found.ok() || found->missing.empty()) return false;
-  after_repair_.push_back(number);
   if (fetcher_ == nullptr) {
     Log().Warning("group.damaged",
                   {{"missing", found->missing.size()}, {"why", status.ToString()}});
     StartFetching(found->missing);
+  } else if (kind_ == GroupKind::kStream && IsComplete()) {
+    fetcher_->AddMissing(found->missing, found->base.id.index, found->terms);
   }
   return true;
 }
@@ -426,6 +421,13 @@ void Group::OnLoaded(uint64_t number, const absl::StatusOr<std::vector<raft::Ent
   loads_.erase(found);
   std::span<const raft::Entry> loaded;
   if (entries.ok()) loaded = *entries;
+  if (kind_ == GroupKind::kStream) {
+    // A member that applied a replacement would get another state. It needs the snapshot.
+    const auto lost = std::ranges::find_if(loaded, [this](const raft::Entry& entry) {
+      return IsReplacement(entry) && entry.id.index <= core_->snapshot();
+    });
+    loaded = loaded.first(static_cast<size_t>(lost - loaded.begin()));
+  }
   Step(raft::Loaded{.peer = request.peer, .first = request.first, .entries = loaded});
 }
 
@@ -433,6 +435,7 @@ void Group::OnMachineRead(uint64_t number, absl::StatusOr<std::vector<raft::Entr
   const auto found = machine_reads_.find(number);
   if (found == machine_reads_.end() || machine_ == nullptr) return;
   if (!entries.ok() && core_.has_value() && Repairs(number, entries.status())) return;
+  if (entries.ok() && kind_ == GroupKind::kStream) NoteReplacements(*entries);
   MachineRead read = std::move(machine_reads_.extract(found).mapped());
   if (entries.ok()) {
     for (raft::Entry& entry : *entries) {

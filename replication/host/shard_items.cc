@@ -46,10 +46,9 @@ void Shard::OnEnvelope(NodeId from, const Envelope& envelope) {
       if (!request.ok()) break;
       if (found != nullptr) return found->OnFetch(from, *request);
       // Without an answer, the request would occupy one of the sender's few turns.
-      const raft::Index last(request->indexes.Last().value_or(0));
       return SendFetched(
           from, group,
-          {.number = request->number, .last_considered = last, .dead = {}, .entries = {}});
+          {.number = request->number, .last_considered = kNoReplica, .dead = {}, .entries = {}});
     }
     case EnvelopeKind::kFetched: {
       auto answer = DecodeFetchAnswer(group, envelope.body);

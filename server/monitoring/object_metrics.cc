@@ -135,11 +135,14 @@ constexpr std::array<Figure<QueueRow>, 10> kRaftFigures = {{
      [](const QueueRow& row) { return absl::ToDoubleSeconds(row.log.commit_time); }},
 }};
 
-constexpr std::array<Figure<QueueRow>, 4> kStreamFigures = {{
+constexpr std::array<Figure<QueueRow>, 5> kStreamFigures = {{
     {kQueueMetrics, "stream_segments", Type::kCounter, "Segments of the stream.",
      [](const QueueRow& row) { return Number(row.stream->segments); }},
     {kQueueCoarse, "warren_stream_messages", Type::kGauge, "Messages that the stream keeps.",
      [](const QueueRow& row) { return Number(row.stream->messages()); }},
+    {kQueueMetrics, "warren_stream_lost_messages", Type::kGauge,
+     "Messages of the stream that were damaged on all replicas.",
+     [](const QueueRow& row) { return Number(row.stream->lost); }},
     {kQueueMetrics, "warren_stream_forgotten_offsets", Type::kGauge,
      "Stored offsets that the stream has forgotten because it had too many.",
      [](const QueueRow& row) { return Number(row.stream->forgotten_offsets); }},

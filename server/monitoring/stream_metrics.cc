@@ -8,6 +8,8 @@ void AddStreamSums(const NodeSnapshot& node, MetricsText* page) {
   page->Gauge("warren_stream_messages",
               "The part of queue_messages_ready that is in streams, and so is no backlog.",
               sums.stream_messages);
+  page->Gauge("warren_stream_lost_messages",
+              "Messages of streams that were damaged on all replicas.", sums.stream_lost_messages);
   page->Gauge("warren_stream_forgotten_offsets",
               "Stored offsets that streams have forgotten because they had too many.",
               sums.stream_forgotten_offsets);

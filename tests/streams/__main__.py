@@ -5,7 +5,7 @@ import json
 import pathlib
 import unittest
 
-from tests.harness import runner
+from tests.harness import http_client, runner
 from tests.harness.amqp.wire import Value
 from tests.harness.sites import Sites
 from tests.harness.stream_app import StreamApp, entry
@@ -220,6 +220,100 @@ class StreamTest(unittest.TestCase):
                    "a message arrives", every=0.1)
         message = subscribe(downstream, "s").next()
         self.assertEqual((message.body, len(message.properties["headers"]["x-received-from"].data)), (b"event", 1))
+
+
+class LostChunkTest(unittest.TestCase):
+    """Each message is a chunk, and the first ones are in files."""
+    SENT = [b"<%d>" % number + bytes(80_000) for number in range(200)]
+
+    def start(self, names):
+        nodes = self.enterContext(Cluster(names, SMALL_LOG, metrics=True))
+        if len(nodes) > 1:
+            nodes.await_votes()
+        declare(nodes["a"], "s")
+        client = nodes["a"].client()
+        client.ask("confirm.select", {})
+        for body in self.SENT:
+            client.publish("", "s", body)
+            self.assertEqual(client.next().name, "basic.ack")
+        for node in nodes.values():
+            await_that(lambda: len(list(pathlib.Path(node.data, "streams").glob("*"))) >= 2, "the stream has two files")
+        for node in nodes.values():
+            node.stop()
+        return nodes
+
+    def file_of(self, node, offset):
+        return next(path for path in pathlib.Path(node.data, "streams").iterdir() if b"<%d>" % offset in path.read_bytes())
+
+    def damage(self, node, offset):
+        path = self.file_of(node, offset)
+        path.write_bytes(path.read_bytes().replace(b"<%d>" % offset, b"[%d]" % offset))
+
+    def offsets(self, client, last=199):
+        offsets = []
+        while offsets[-1:] != [last]:
+            offsets.append(client.next().properties["headers"]["x-stream-offset"].data)
+        return offsets
+
+    def await_report(self, nodes, first, last):
+        await_that(lambda: [(row["lost_messages"], row["lost_offsets"]) for row in nodes["a"].rows("stream_status", "s")] ==
+                   [(last - first + 1, f"{first}-{last}")] * len(nodes), "all replicas report the loss")
+
+    def test_a_chunk_that_no_replica_has_is_skipped_and_reported(self):
+        for names in ("abc", "a"):
+            nodes = self.start(names)
+            for node in nodes.values():
+                self.damage(node, 20)
+            nodes.start()
+            for node in nodes.values():
+                self.assertEqual(self.offsets(subscribe(node, "s")), [*range(20), *range(21, 200)])
+            self.await_report(nodes, 20, 20)
+            self.assertIn("first_offset=20 last_offset=20", "".join(node.log() for node in nodes.values()))
+            self.assertIn("between the offsets 20 and 20", nodes["a"].attempt("doctor").stdout)
+            self.assertIn("\nrabbitmq_warren_stream_lost_messages 1\n", "".join(
+                http_client.request(node.metrics_port, "/metrics").body.decode() for node in nodes.values()))
+
+    def test_a_new_replica_and_a_backup_do_without_a_lost_chunk(self):
+        nodes = self.start("abc")
+        for node in nodes.values():
+            self.damage(node, 20)
+        nodes.start()
+        nodes.await_votes()
+        nodes["a"].ctl("delete_replica", "s", nodes["c"].member)
+        nodes["c"].await_log("group.left")
+        nodes["a"].ctl("add_replica", "s", nodes["c"].member)
+        self.await_report(nodes, 20, 20)
+        nodes["a"].ctl("backup", nodes["a"].folder / "backup")
+        other = self.enterContext(Node("other"))
+        other.ctl("restore", nodes["a"].folder / "backup")
+        for node in (nodes["c"], other):
+            self.assertEqual(self.offsets(subscribe(node, "s")), [*range(20), *range(21, 200)])
+
+    def test_a_stream_starts_without_a_file_that_no_replica_has(self):
+        nodes = self.start("abc")
+        for node in nodes.values():
+            self.file_of(node, 0).unlink()
+        nodes.start()
+        offsets = self.offsets(subscribe(nodes["b"], "s"))
+        self.assertEqual(offsets, list(range(offsets[0], 200)))
+        self.await_report(nodes, 0, offsets[0] - 1)
+
+    def test_a_chunk_is_not_skipped_while_a_replica_is_silent(self):
+        nodes = self.start("abc")
+        for name in "ab":
+            self.damage(nodes[name], 20)
+            self.damage(nodes[name], 70 if name == "a" else 80)
+            nodes[name].launch()
+        for name in "ab":
+            nodes[name].await_ready()
+        reader = subscribe(nodes["a"], "s")
+        self.assertEqual(self.offsets(reader, 19), list(range(20)))
+        for name in "ab":
+            nodes[name].await_log("group.damaged")
+            self.assertEqual(self.offsets(subscribe(nodes[name], "s", "last")), [199])
+        self.assertEqual(self.offsets(subscribe(nodes["a"], "s", 65)), list(range(65, 200)))
+        nodes["c"].start()
+        self.assertEqual(self.offsets(reader), list(range(20, 200)))
 
 
 if __name__ == "__main__":
