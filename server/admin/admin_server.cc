@@ -13,8 +13,9 @@
 namespace warren::server {
 namespace {
 
-// There are few operators: limits the number of concurrent calls.
-constexpr int kThreadsMax = 16;
+// Limits the number of concurrent calls; further ones fail. Each HTTP request to another node can
+// cause a call, and a large report takes seconds.
+constexpr int kThreadsMax = 128;
 constexpr std::chrono::seconds kShutdownTimeout(1);
 
 std::vector<std::unique_ptr<grpc::Service>> MakeServices(const AdminContext* admin) {

@@ -10,7 +10,8 @@
 
 namespace warren::server {
 
-inline constexpr size_t kPieceBytes = size_t{1} << 20;
+// Nodes of older versions accept messages of at most 64 KiB.
+inline constexpr size_t kPieceBytes = size_t{60} * 1024;
 
 // Writes the text until its end, or until the client has gone.
 inline void WritePieces(const std::string& text, grpc::ServerWriter<admin::v1::Piece>* writer) {

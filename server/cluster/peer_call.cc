@@ -34,6 +34,7 @@ using replication::PeerAddress;
 constexpr absl::Duration kCallPingInterval = absl::Seconds(1);
 constexpr absl::Duration kCallQuietMin = absl::Seconds(2);
 constexpr absl::Duration kCallWatchInterval = absl::Milliseconds(250);
+// Of one message. A reply can have any number of messages.
 constexpr int kReplyBytesMax = 4 * 1024 * 1024;
 
 // Returns how long the other host's kernel may be silent. It answers after one round trip, and a
@@ -49,14 +50,13 @@ absl::StatusOr<IpAddresses> AddressesOfNode(NameResolver* resolver, const PeerAd
   return resolver->Resolve(to.address);
 }
 
-absl::StatusOr<std::shared_ptr<grpc::Channel>> OpenChannel(const ClusterSettings& settings,
-                                                           const IpAddresses& addresses,
-                                                           grpc::ChannelArguments arguments) {
+absl::StatusOr<std::shared_ptr<grpc::Channel>> OpenChannel(
+    const ClusterSettings& settings, const IpAddresses& addresses,
+    const grpc::ChannelArguments& arguments) {
   replication::PeerCredentials credentials = replication::PlaintextCredentials();
   if (const auto tls = PeerTls(settings); replication::ConnectsWithTls(tls)) {
     WARREN_ASSIGN_OR_RETURN(credentials, replication::TlsCredentials(*tls));
   }
-  arguments.SetMaxReceiveMessageSize(kReplyBytesMax);
   return grpc::CreateCustomChannel(replication::GrpcTarget(addresses), credentials.client,
                                    arguments);
 }
@@ -158,9 +158,12 @@ absl::StatusOr<grpc::Status> ConnectAndCall(const ClusterSettings& settings, con
   const std::shared_ptr<NameResolver> resolver = NameResolver::OfProcess();
   WARREN_ASSIGN_OR_RETURN(const IpAddresses addresses, AddressesOfNode(resolver.get(), to));
   const absl::Duration timeout = question.timeout;
-  grpc::ChannelArguments arguments = replication::ClientArguments(
-      {.handshake = timeout, .ping_interval = kCallPingInterval, .ping_timeout = 2 * timeout},
-      to.name);
+  grpc::ChannelArguments arguments =
+      replication::ClientArguments({.handshake = timeout,
+                                    .ping_interval = kCallPingInterval,
+                                    .ping_timeout = 2 * timeout,
+                                    .reply_bytes_max = kReplyBytesMax},
+                                   to.name);
   DialedSocket socket;
   socket.Attach(HostSilenceLimit(timeout), &arguments);
   const auto channel = OpenChannel(settings, addresses, arguments);

@@ -83,6 +83,16 @@ TEST_F(PeerCallTest, ReportsAreSentInBothDirections) {
   EXPECT_TRUE(echo.is_split_off);
 }
 
+TEST_F(PeerCallTest, MessagesOfAMegabyteAreSentInBothDirections) {
+  ClusterSettings settings;
+  settings.secret = base::Secret("carrot");
+  const cluster::NodeReport own{.name = std::string(size_t{1} << 20, 'n')};
+  const auto echo = AskForReport({.address = node_.Address().address, .timeout = absl::Seconds(60)},
+                                 own, settings);
+  ASSERT_TRUE(echo.ok()) << echo.status();
+  EXPECT_EQ(echo->name.size(), own.name.size());
+}
+
 TEST_F(PeerCallTest, CallsWithoutTheSecretAreRefused) {
   const PeerReply reply = Call("turnip", RelayedTo('b'));
   EXPECT_EQ(reply.status.error_code(), grpc::StatusCode::PERMISSION_DENIED);

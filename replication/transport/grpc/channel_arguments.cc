@@ -17,7 +17,6 @@ constexpr int kLookaheadBytes = 4 * 1024 * 1024;
 constexpr int kWriteBufferBytes = 1024 * 1024;
 // Size of HTTP/2 frames. Large frames cost less, and each connection has only one stream.
 constexpr int kHttpFrameBytes = 1024 * 1024;
-constexpr int kReplyBytesMax = 64 * 1024;
 
 int Milliseconds(absl::Duration duration) {
   return static_cast<int>(std::clamp<int64_t>(absl::ToInt64Milliseconds(duration), 1, 86'400'000));
@@ -64,7 +63,7 @@ grpc::ChannelArguments ClientArguments(const ClientLimits& limits, const std::st
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
   // Without this, gRPC logs an error for each connection to an IP address.
   arguments.SetSslTargetNameOverride(server_name);
-  arguments.SetMaxReceiveMessageSize(kReplyBytesMax);
+  arguments.SetMaxReceiveMessageSize(limits.reply_bytes_max);
   return arguments;
 }
 

@@ -14,6 +14,8 @@ struct ClientLimits {
   absl::Duration handshake;  // The caller must end an attempt that takes longer.
   absl::Duration ping_interval;
   absl::Duration ping_timeout;
+  // Of one received message. Do not set it again in the arguments: gRPC uses the first value.
+  int reply_bytes_max = 64 * 1024;
 };
 
 // `server_name` is sent to the server with TLS (SNI). hello.h checks the name in the certificate.
