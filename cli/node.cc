@@ -23,10 +23,12 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 #include "cli/exit_code.h"
 #include "cli/port_probe.h"
 #include "proto/admin.grpc.pb.h"
+#include "proto/admin_metadata.h"
 
 namespace warren::cli {
 namespace {
@@ -34,6 +36,23 @@ namespace {
 constexpr char kSocket[] = "admin.sock";
 // The interval of checks while a command waits for a node.
 constexpr std::chrono::milliseconds kLookInterval(50);
+
+grpc::ChannelArguments AdminArguments() {
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetMaxReceiveMessageSize(-1);  // A frame of a backup can contain the largest message.
+  // The text of an error is metadata, of which gRPC accepts only 8 KiB by default.
+  arguments.SetInt(GRPC_ARG_MAX_METADATA_SIZE, 16 * 1024 * 1024);
+  return arguments;
+}
+
+std::set<std::string> TrailingValues(const grpc::ClientContext& finished, const char* key) {
+  std::set<std::string> values;
+  for (const auto& [name, value] : finished.GetServerTrailingMetadata()) {
+    if (name == key) values.emplace(value.data(), value.size());
+  }
+  return values;
+}
 
 std::string ThisHost() {
   std::array<char, 256> name = {};
@@ -250,6 +269,20 @@ absl::Status Node::Explained(const grpc::Status& status) const {
                    " did not answer within ", absl::FormatDuration(timeout_)));
 }
 
+void Node::NoteMissing(const grpc::ClientContext& finished, Missing which) {
+  last_missing_ = TrailingValues(finished, admin::v1::kMissingNodeKey);
+  last_silent_ = TrailingValues(finished, admin::v1::kSilentNodeKey);
+  const std::set<std::string>& nodes = which == Missing::kAll ? last_missing_ : last_silent_;
+  missing_nodes_.insert(nodes.begin(), nodes.end());
+}
+
+absl::Status Node::CheckLastReply(Missing which, std::string_view consequence) const {
+  const std::set<std::string>& nodes = which == Missing::kAll ? last_missing_ : last_silent_;
+  if (nodes.empty()) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat(std::string(consequence), ": no answer from ", absl::StrJoin(nodes, ", ")));
+}
+
 // Connects through the folder's descriptor, because the path may be too long for a socket address.
 absl::Status Node::OpenLocal() {
   std::string folder = where_.folder;
@@ -268,10 +301,8 @@ absl::Status Node::OpenLocal() {
   }
   const std::string path = absl::StrCat("/proc/self/fd/", folder_, "/", socket);
   WARREN_ASSIGN_OR_RETURN(process_, ProbeSocket(path, where_.folder));
-  grpc::ChannelArguments arguments;
-  arguments.SetMaxReceiveMessageSize(-1);  // A frame of a backup can contain the largest message.
-  channel_ =
-      grpc::CreateCustomChannel("unix:" + path, grpc::InsecureChannelCredentials(), arguments);
+  channel_ = grpc::CreateCustomChannel("unix:" + path, grpc::InsecureChannelCredentials(),
+                                       AdminArguments());
   return absl::OkStatus();
 }
 
@@ -280,11 +311,8 @@ absl::Status Node::OpenRemote() {
   WARREN_ASSIGN_OR_RETURN(options.pem_root_certs, ReadPem(tls_.authorities, "--tls-ca-cert-file"));
   WARREN_ASSIGN_OR_RETURN(options.pem_cert_chain, ReadPem(tls_.certificate, "--tls-cert-file"));
   WARREN_ASSIGN_OR_RETURN(options.pem_private_key, ReadPem(tls_.key, "--tls-key-file"));
-  grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  arguments.SetMaxReceiveMessageSize(-1);
   channel_ = grpc::CreateCustomChannel(absl::StrCat(where_.host, ":", where_.port),
-                                       grpc::SslCredentials(options), arguments);
+                                       grpc::SslCredentials(options), AdminArguments());
   return absl::OkStatus();
 }
 

@@ -9,7 +9,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -99,7 +101,9 @@ class Node {
     WARREN_RETURN_IF_ERROR(Connect());
     const auto context = NewContext();
     Stub stub(channel_);
-    return Explained((stub.*method)(context.get(), request, reply));
+    const grpc::Status status = (stub.*method)(context.get(), request, reply);
+    NoteMissing(*context, Missing::kSilent);
+    return Explained(status);
   }
 
   // Calls a method with a list of replies, and on_row(row) for each.
@@ -113,8 +117,17 @@ class Node {
     const auto reader = (stub.*method)(context.get(), request);
     Row row;
     while (reader->Read(&row)) on_row(row);
-    return Explained(reader->Finish());
+    const grpc::Status status = reader->Finish();
+    NoteMissing(*context, Missing::kAll);
+    return Explained(status);
   }
+
+  // The nodes whose reports a reply lacks: only those that are running, or all.
+  enum class Missing : uint8_t { kSilent, kAll };
+  // Returns UNAVAILABLE if the last reply lacks such nodes: "`consequence`: no answer from a, b".
+  absl::Status CheckLastReply(Missing which, std::string_view consequence) const;
+  // The nodes that any list has lacked, and the running nodes that any other reply has lacked.
+  const std::set<std::string>& missing_nodes() const { return missing_nodes_; }
 
   // For other kinds of calls.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
@@ -124,6 +137,7 @@ class Node {
  private:
   absl::Status OpenLocal();
   absl::Status OpenRemote();
+  void NoteMissing(const grpc::ClientContext& finished, Missing which);
 
   const NodeAddress where_;
   const TlsPaths tls_;
@@ -135,6 +149,9 @@ class Node {
   bool expects_changes_ = false;
   std::string name_;
   std::shared_ptr<grpc::Channel> channel_;
+  std::set<std::string> missing_nodes_;
+  std::set<std::string> last_missing_;
+  std::set<std::string> last_silent_;
 };
 
 }  // namespace warren::cli

@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 #include "base/spelling.h"
 #include "base/status_macros.h"
@@ -116,6 +117,10 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
   const absl::Status status = run(call);
   if (status.ok()) output.Finish();
   output.Flush();
+  if (!node.missing_nodes().empty()) {
+    output.Warn(absl::StrCat("the result lacks the data of nodes that did not answer: ",
+                             absl::StrJoin(node.missing_nodes(), ", ")));
+  }
   for (const std::string& warning : output.warnings()) *err << "warning: " << warning << "\n";
   if (status.ok()) return call.exit_code();
   *err << "error: " << status.message() << "\n";

@@ -106,6 +106,20 @@ std::string ReadDryRun(const Route& route, Request* request) {
   return "";
 }
 
+// An object that no report contains may be on a missing node. The clients of a node that is down
+// are not listed, but a change must not pass them over.
+void NameMissingNodes(const Route& route, const operations::MissingNodes& missing,
+                      net::HttpResponse* response) {
+  if (!missing.HasAny(Absence::kDown)) return;
+  if (response->status == 404) {
+    const absl::Status known = missing.Check(
+        route.method == "GET" ? Absence::kSilent : Absence::kDown, "the object may exist");
+    if (!known.ok()) *response = Refused(known);
+  }
+  response->headers.Add("x-warren-missing-nodes",
+                        absl::StrJoin(missing.Names(Absence::kDown), ", "));
+}
+
 // Null: the path has no such argument.
 const std::string* FindArgument(const Request& request, std::string_view name) {
   for (const auto& [each, value] : request.arguments) {
@@ -226,15 +240,14 @@ net::HttpResponse Api::Serve(const Route& route, Request& request) const {
   }
   const std::string wrong_range = request.ReadSampleRanges();
   if (!wrong_range.empty()) return BadRequest(wrong_range);
-  std::set<std::string> missing_nodes;
+  operations::MissingNodes missing;
   Context context = context_;
-  context.missing_nodes = &missing_nodes;
+  context.missing = &missing;
+  context.note_missing = [&missing](const operations::MissingNodes& more) { missing.Add(more); };
   context.auditor = request.auditor.get();
   net::HttpResponse response = route.handler(context, request);
   if (request.has_failed_check) return BackendFailed();  // The response would hide objects.
-  if (!missing_nodes.empty()) {
-    response.headers.Add("x-warren-missing-nodes", absl::StrJoin(missing_nodes, ", "));
-  }
+  NameMissingNodes(route, missing, &response);
   response.user = request.caller.user;
   if (route.method != "GET" && !request.is_dry_run) LogChange(request, response);
   return response;

@@ -154,11 +154,30 @@ TEST_F(ApiTest, UnresponsiveNodesAreOmittedAndNamed) {
   host_.AddOther("warren@node4", "nodes { connections: 7 }");
   const Reply reply = Get("/api/overview");
   EXPECT_EQ(reply.status, 200);
-  EXPECT_EQ(reply.body.at("object_totals").at("connections"), 7);
+  EXPECT_FALSE(reply.body.at("object_totals").get_object().contains("connections"));
   EXPECT_EQ(Get("/api/connections").headers.Get("x-warren-missing-nodes"),
             "warren@node2, warren@node3");
   host_.others = {};
   EXPECT_FALSE(Get("/api/connections").headers.Has("x-warren-missing-nodes"));
+}
+
+TEST_F(ApiTest, ASilentNodeFailsChecksAndChangesThatNeedIt) {
+  host_.others = {{.node = "warren@node2", .status = absl::ResourceExhaustedError("")}};
+  EXPECT_EQ(Get("/api/health/checks/alarms").status, 503);
+  EXPECT_EQ(Get("/api/health/checks/local-alarms").status, 200);
+  EXPECT_EQ(Get("/api/connections/other").status, 503);
+  EXPECT_EQ(Delete("/api/connections/username/app").status, 503);
+  EXPECT_EQ(Delete("/api/trace-files/other.log").status, 503);
+  EXPECT_EQ(Get("/api/queues/orders/other").status, 404);  // The catalog knows all queues.
+}
+
+TEST_F(ApiTest, AStartingNodeHasNoClientsAndFailsNoCheck) {
+  host_.others = {
+      {.node = "warren@node2", .status = absl::UnavailableError(""), .is_starting = true}};
+  host_.AddOther("warren@node3", "nodes { connections: 7 }");
+  EXPECT_EQ(Get("/api/overview").body.at("object_totals").at("connections"), 7);
+  EXPECT_EQ(Get("/api/health/checks/alarms").status, 200);
+  EXPECT_EQ(Get("/api/connections/other").status, 404);
 }
 
 TEST_F(ApiTest, BrowsersLogInWithAForm) {

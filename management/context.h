@@ -11,6 +11,7 @@
 namespace warren::management {
 
 namespace api = ::warren::admin::v1;
+using operations::Absence;
 using reports::Question;
 
 class LoginCheck;
@@ -18,7 +19,8 @@ class LoginCheck;
 // A handler must not keep the context after it has returned.
 struct Context : operations::Context {
   const LoginCheck& logins;
-  broker::Auditor* auditor = nullptr;  // That of the request.
+  broker::Auditor* auditor = nullptr;                 // That of the request.
+  const operations::MissingNodes* missing = nullptr;  // In the reports for the request so far.
 
   // Handlers must use this instead of the broker's function, so that the caller is named.
   absl::Status Submit(cluster::Command command) const {

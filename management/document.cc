@@ -48,6 +48,11 @@ Each node answers for the whole cluster. This page is generated from the routes 
 - While a node is down or does not answer, responses lack its connections and the counts of its queues. The response
   header `x-warren-missing-nodes` then lists such nodes, and so does `missing_nodes` in `/api/overview`.
   Events of `/api/live` have the header's text in `missing_nodes`.
+- A *silent* node sends heartbeats, but no report. It has `is_silent` in `/api/nodes`. The queues that it may lead have
+  the state `unknown`, and `object_totals` lacks `connections` and `channels`. `message_stats` and `churn_rates` are
+  empty. The status is 503 for an object that may be on this node, and for health checks that need its report.
+- A change that must reach all nodes, such as closing a user's connections, has the status 503 if a node is silent or
+  down. The other nodes have carried it out.
 - `why_not_ready` in `/api/overview` is present while the answering node refuses clients, and gives the reason.
   `why_not_operable` is the same, but ignores the role of the site. `site_role` is present if the cluster has a standby, or is one.
 

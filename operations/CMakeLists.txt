@@ -48,6 +48,7 @@ warren_library(
     message_mover.cc
     message_scan.cc
     message_search.cc
+    missing_nodes.cc
     node.cc
     node_evacuation.cc
     node_removal.cc

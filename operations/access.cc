@@ -93,11 +93,8 @@ absl::Status ClearOwnAuthCache(const Context& context, const Question&, Report*)
 }
 
 absl::Status ClearAuthCache(const Context& context) {
-  const std::vector<std::string> missing = context.AskAll(Question::CLEAR_AUTH_CACHE).missing;
-  if (missing.empty()) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat("these nodes did not answer, and may still have their cache: ",
-                   absl::StrJoin(missing, ", ")));
+  return context.AskAll(Question::CLEAR_AUTH_CACHE)
+      .missing.Check(Absence::kDown, "some nodes may still have their cache");
 }
 
 absl::StatusOr<std::string> OwnerFor(const Context& context, const broker::Principal& user) {

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/status_macros.h"
 #include "broker/client_id.h"
 #include "broker/ports/connection_name.h"
 #include "operations/recent.h"
@@ -227,27 +228,45 @@ absl::Status CloseOwnConnections(const Context& context, const Question& questio
   return absl::OkStatus();
 }
 
-uint64_t CloseConnections(const Context& context,
-                          absl::FunctionRef<bool(const reports::Connection&)> matches,
-                          const std::string& reason, uint64_t limit) {
+absl::StatusOr<uint64_t> CloseConnections(
+    const Context& context, absl::FunctionRef<bool(const reports::Connection&)> matches,
+    const std::string& reason, uint64_t limit) {
   constexpr int kPidsMax = 10'000;  // In one question.
   Question close;
   close.set_topic(Question::CLOSE_CONNECTIONS);
   close.set_reason(reason);
   uint64_t closed = 0;
+  ClusterReport report = context.AskAll(Question::CONNECTIONS);
   const auto ask = [&] {
-    closed += static_cast<uint64_t>(context.AskAll(close).all.outcomes_size());
+    const ClusterReport done = context.AskAll(close);
+    closed += static_cast<uint64_t>(done.all.outcomes_size());
+    report.missing.Add(done.missing);
     close.clear_pids();
   };
-  const ClusterReport report = context.AskAll(Question::CONNECTIONS);
+  uint64_t room = limit;
   for (const reports::Connection& each : report.all.connections()) {
-    if (limit == 0 || !matches(each)) continue;
-    --limit;
+    if (room == 0 || !matches(each)) continue;
+    --room;
     close.add_pids(each.row().pid());
     if (close.pids_size() == kPidsMax) ask();
   }
   if (!close.pids().empty()) ask();
+  if (closed == limit) return closed;
+  WARREN_RETURN_IF_ERROR(report.missing.Check(
+      Absence::kDown, absl::StrCat("closed ", closed, " connections, but more may be open")));
   return closed;
+}
+
+absl::StatusOr<uint64_t> CloseConnection(const Context& context, const std::string& node,
+                                         const std::string& pid, const std::string& reason) {
+  Question close;
+  close.set_topic(Question::CLOSE_CONNECTIONS);
+  close.set_node(node);
+  close.add_pids(pid);
+  close.set_reason(reason);
+  const ClusterReport report = context.AskAll(close);
+  WARREN_RETURN_IF_ERROR(report.missing.Check(Absence::kDown, "the connection may still be open"));
+  return static_cast<uint64_t>(report.all.outcomes_size());
 }
 
 }  // namespace warren::operations

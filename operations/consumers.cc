@@ -15,12 +15,9 @@ namespace {
 absl::Status NoSuchConsumer(const ClusterReport& report, const std::string& channel,
                             const std::string& tag) {
   const std::string consumer = absl::StrCat("consumer '", tag, "' on channel '", channel, "'");
-  if (report.missing.empty()) {
-    return absl::NotFoundError(absl::StrCat("no ", consumer, "; list_consumers shows them"));
-  }
-  return absl::UnavailableError(
-      absl::StrCat("the ", consumer,
-                   " may be on a node that did not answer: ", absl::StrJoin(report.missing, ", ")));
+  WARREN_RETURN_IF_ERROR(report.missing.Check(
+      Absence::kDown, absl::StrCat("the ", consumer, " may be on another node")));
+  return absl::NotFoundError(absl::StrCat("no ", consumer, "; list_consumers shows them"));
 }
 
 // The end of its last consumer deletes an auto-delete queue, with the messages.

@@ -1,5 +1,6 @@
 #include "operations/context.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <utility>
 
@@ -22,26 +23,59 @@ absl::Status Missing(api::Absent::What kind, const std::string& text) {
   return status;
 }
 
+// Adds the rows of the answer to `all`, or returns why that is not possible.
+absl::Status MergeAnswer(const Host::Answer& answer, Report* all) {
+  if (!answer.status.ok()) return answer.status;
+  Report one;
+  if (!one.ParseFromString(absl::StrJoin(answer.messages, "")))
+    return absl::DataLossError("the answer is no report of this version");
+  all->MergeFrom(one);
+  return absl::OkStatus();
+}
+
+Absence AbsenceOf(const Host::Answer& answer, const MemberList& members) {
+  if (answer.status.ok()) return Absence::kUnreadable;
+  const MemberList::Node* const node = members.Find(answer.node);
+  const bool has_gone = node != nullptr && !node->is_up;
+  return answer.is_starting || has_gone ? Absence::kChanging : Absence::kSilent;
+}
+
+void LogAbsence(const base::Logger& log, const std::string& node, Absence absence,
+                const Question& question, const absl::Status& why) {
+  const std::string& asked = Question::Topic_Name(question.topic());
+  if (absence == Absence::kChanging) {
+    log.Info("admin.node_unavailable", {{"node", node}, {"asked", asked}, {"why", why}});
+  } else {
+    log.Warning("admin.report_missing", {{"node", node}, {"asked", asked}, {"why", why}});
+  }
+}
+
 }  // namespace
 
 ClusterReport Context::AskAll(const Question& question) const {
   ClusterReport report;
-  if (!reporter.Answer(question, &report.all).ok()) report.missing.push_back(name());
-  for (Host::Answer& answer : host.AskOthers(question, node_timeout)) {
-    Report one;
-    if (answer.status.ok() && one.ParseFromString(absl::StrJoin(answer.messages, ""))) {
-      report.all.MergeFrom(one);
-    } else {
-      if (answer.status.ok()) report.unreadable.push_back(answer.node);
-      report.missing.push_back(std::move(answer.node));
-    }
+  const auto is_asked = [&question](const std::string& node) {
+    return question.node().empty() || question.node() == node;
+  };
+  if (const absl::Status own = reporter.Answer(question, &report.all); !own.ok()) {
+    report.missing.Add(name(), Absence::kSilent);
+    LogAbsence(reporter.log(), name(), Absence::kSilent, question, own);
   }
-  if (missing_nodes == nullptr) return report;
-  missing_nodes->insert(report.missing.begin(), report.missing.end());
+  const std::vector<Host::Answer> answers = host.AskOthers(question, node_timeout);
   const MemberList members = Nodes();
-  for (const MemberList::Node& node : members.nodes()) {
-    if (!node.is_up) missing_nodes->insert(node.name);
+  for (const Host::Answer& answer : answers) {
+    const absl::Status merged = MergeAnswer(answer, &report.all);
+    if (merged.ok() || !is_asked(answer.node)) continue;
+    const Absence absence = AbsenceOf(answer, members);
+    report.missing.Add(answer.node, absence);
+    LogAbsence(reporter.log(), answer.node, absence, question, merged);
   }
+  for (const MemberList::Node& node : members.nodes()) {
+    const bool was_called = std::ranges::count(answers, node.name, &Host::Answer::node) > 0;
+    if (was_called || node.record.node == Self() || !is_asked(node.name)) continue;
+    report.missing.Add(node.name, node.is_up ? Absence::kChanging : Absence::kDown);
+  }
+  note_missing(report.missing);
   return report;
 }
 

@@ -14,6 +14,7 @@
 #include "broker/broker.h"
 #include "broker/member_list.h"
 #include "operations/host.h"
+#include "operations/missing_nodes.h"
 
 namespace warren::operations {
 
@@ -29,9 +30,8 @@ inline constexpr char kAbsentPayload[] = "warren.admin.v1.Absent";
 inline constexpr absl::Duration kCommandTimeout = absl::Minutes(1);
 
 struct ClusterReport {
-  Report all;                           // The rows of this node are first.
-  std::vector<std::string> missing;     // Running nodes that did not answer.
-  std::vector<std::string> unreadable;  // Those of them whose answer is no Report.
+  Report all;  // The rows of this node are first.
+  MissingNodes missing;
 };
 
 // One for each request; Reporter::context() makes it. All references are borrowed.
@@ -43,13 +43,14 @@ struct Context {
   const base::Clock& clock;
   Reporter& reporter;
 
-  // If set, AskAll() adds the nodes whose rows are missing, also those that are down.
-  std::set<std::string>* missing_nodes = nullptr;
+  // AskAll() calls it with ClusterReport::missing, so that the interface can name these nodes.
+  std::function<void(const MissingNodes&)> note_missing = [](const MissingNodes&) {};
   std::optional<absl::Duration> node_timeout{};         // See Host::AskOthers().
   absl::Duration time_left = absl::InfiniteDuration();  // Of the caller, when it called.
   std::function<bool()> is_cancelled = [] { return false; };
 
-  // Asks this node and all other running nodes.
+  // Asks this node and all other running nodes, and logs failures. The absence of a row proves
+  // nothing while a node is missing. With Question::node, only that node can be missing.
   ClusterReport AskAll(const Question& question) const;
   ClusterReport AskAll(Question::Topic topic, const reports::SampleRanges& ranges = {}) const;
 

@@ -148,16 +148,17 @@ std::vector<api::CriticalQueue> ListCritical(const Context& context, cluster::No
   api::ListCriticalQueuesRequest request;
   request.set_member(nodes.NameOf(without));
   for (const MemberList::Node& node : nodes.nodes()) {
-    if (!absl::c_linear_search(report.unreadable, node.name)) continue;
+    if (!report.missing.Has(node.name, Absence::kUnreadable)) continue;
     const Host::Answer answer = context.host.Call(node.record.node, "NodeAdmin/ListCriticalQueues",
                                                   request, kCommandTimeout);
     const auto add = [&report](const std::string& row) {
       return report.all.add_critical()->ParseFromString(row);
     };
     if (answer.status.ok() && absl::c_all_of(answer.messages, add))
-      std::erase(report.missing, node.name);
+      report.missing.Remove(node.name);
   }
-  for (const std::string& node : report.missing) *report.all.add_critical() = SilentNodeRow(node);
+  for (const std::string& node : report.missing.Names(Absence::kChanging))
+    *report.all.add_critical() = SilentNodeRow(node);
   // Each replica of a group without a leader reports it.
   std::map<std::tuple<std::string, std::string, std::string>, api::CriticalQueue> unique;
   for (const api::CriticalQueue& row : report.all.critical())

@@ -77,9 +77,11 @@ class Host {
     std::string node;
     absl::Status status{};
     std::vector<std::string> messages{};
+    bool is_starting = false;  // The node has answered that it is starting or stopping.
   };
-  // Sends the question to all other running nodes in parallel. The messages of an answer are the
-  // pieces of a report. Without a timeout, waits seconds, and longer if the nodes have been slow.
+  // Sends the question to all other running nodes in parallel, or only to Question::node. The
+  // messages of an answer are the pieces of a report. Without a timeout, waits seconds, and longer
+  // if the nodes have been slow.
   virtual std::vector<Answer> AskOthers(const reports::Question& question,
                                         std::optional<absl::Duration> timeout) const = 0;
   // Calls a method of one node's admin API, such as "RecoveryAdmin/GoOnAlone".

@@ -119,13 +119,9 @@ struct Unreported {
   std::string why{};
 };
 
-Unreported ExplainUnreported(const Context& context, std::vector<std::string> missing) {
+Unreported ExplainUnreported(const Context& context, const std::vector<std::string>& missing) {
   if (!context.broker.topology()->site().ServesClients())
     return {.state = "unknown", .why = "links run only at the active site"};
-  const MemberList members = context.Nodes();
-  for (const MemberList::Node& node : members.nodes()) {
-    if (!node.is_up) missing.push_back(node.name);
-  }
   const std::string why = missing.empty()
                               ? context.host.WhyNotReady()
                               : absl::StrCat("no answer from ", absl::StrJoin(missing, ", "));
@@ -252,18 +248,23 @@ Report ListLinks(const Context& context, std::string_view component) {
   ClusterReport report = context.AskAll(question);
   const auto add =
       component == shovel::kComponent ? AddUnreportedShovels : AddUnreportedFederationLinks;
-  add(context, ExplainUnreported(context, std::move(report.missing)), &report.all);
+  add(context, ExplainUnreported(context, report.missing.Names(Absence::kDown)), &report.all);
   return std::move(report.all);
 }
 
-bool RestartLink(const Context& context, const links::LinkId& id, const std::string& node) {
+absl::StatusOr<bool> RestartLink(const Context& context, const links::LinkId& id,
+                                 const std::string& node) {
   Question question;
   question.set_topic(Question::RESTART_LINK);
   question.set_node(node);
   question.set_component(id.component);
   question.set_vhost(id.vhost);
   question.set_name(id.name);
-  return !context.AskAll(question).all.outcomes().empty();
+  const ClusterReport report = context.AskAll(question);
+  WARREN_RETURN_IF_ERROR(
+      report.missing.Check(report.all.outcomes().empty() ? Absence::kChanging : Absence::kSilent,
+                           "the link may not have been restarted"));
+  return !report.all.outcomes().empty();
 }
 
 std::shared_ptr<const cluster::Parameter> FindShovel(const Context& context,

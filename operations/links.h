@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 
 #include "operations/context.h"
 #include "operations/samples.h"
@@ -19,7 +19,9 @@ Report ListLinks(const Context& context, std::string_view component);
 // Returns the links of this node; none if their thread is stuck.
 LinkSamples SampleLinks(const Host& host);
 // Returns whether a node runs the link and has restarted it. `node`: only this one; empty: any.
-bool RestartLink(const Context& context, const links::LinkId& id, const std::string& node = "");
+// Returns UNAVAILABLE if a node that may run the link does not answer.
+absl::StatusOr<bool> RestartLink(const Context& context, const links::LinkId& id,
+                                 const std::string& node = "");
 // Returns the definition of a dynamic shovel, or null.
 std::shared_ptr<const cluster::Parameter> FindShovel(const Context& context,
                                                      const std::string& vhost,

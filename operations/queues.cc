@@ -30,13 +30,15 @@ constexpr std::array<std::pair<const char*, uint64_t broker::ExchangeTraffic::*>
                          {"return_unroutable", &broker::ExchangeTraffic::unroutable_returned},
                          {"drop_unroutable", &broker::ExchangeTraffic::unroutable_dropped}}};
 
+constexpr char kUnknownState[] = "unknown";
+
 bool IsAsked(const api::Queue& row, const api::ListQueuesRequest& request,
              const std::string& self) {
   switch (request.which()) {
     case api::ListQueuesRequest::WHICH_ONLINE:
       return !row.leader().empty();
     case api::ListQueuesRequest::WHICH_OFFLINE:
-      return row.leader().empty();
+      return row.leader().empty() && row.state() != kUnknownState;
     case api::ListQueuesRequest::WHICH_LOCAL:
       return row.leader() == self;
     default:
@@ -93,8 +95,9 @@ void PutCounts(const reports::QueueState& state, api::Queue* row) {
   row->set_consumer_utilisation(state.consumer_capacity());
 }
 
-api::Queue ToRow(const cluster::Queue& queue, const reports::QueueState* state,
+api::Queue ToRow(const cluster::Queue& queue, const QueueFigures& figures,
                  const MemberList& nodes) {
+  const reports::QueueState* const state = figures.StateOf(queue);
   api::Queue row;
   row.set_name(queue.name);
   row.set_vhost(queue.vhost);
@@ -111,7 +114,7 @@ api::Queue ToRow(const cluster::Queue& queue, const reports::QueueState* state,
         broker::ConnectionPid(nodes.NameOf(queue.owner->node), queue.owner->connection));
   for (const cluster::NodeId member : queue.members) row.add_members(nodes.NameOf(member));
   for (const std::string& name : OnlineMembers(queue, state, nodes)) row.add_online(name);
-  row.set_state(std::string(StateName(queue, state, nodes)));
+  row.set_state(std::string(StateName(queue, figures, nodes)));
   row.set_pid(broker::ConnectionPid(state == nullptr ? row.members(0) : state->node(),
                                     queue.group.value()));
   if (state == nullptr) return row;
@@ -234,7 +237,16 @@ absl::Status ReportExchangeTraffic(const Context& context, const Question& quest
 const Report& QueueFigures::Fetch(Question::Topic topic) const {
   Question question = question_;
   question.set_topic(topic);
-  return reports_[topic] = context_.AskAll(question).all;
+  ClusterReport report = context_.AskAll(question);
+  missing_.Add(report.missing);
+  if (topic == Question::QUEUES && report.missing.HasAny(Absence::kChanging)) {
+    const MemberList nodes = context_.Nodes();
+    for (const MemberList::Node& node : nodes.nodes()) {
+      if (report.missing.Has(node.name, Absence::kChanging))
+        unknown_leaders_.push_back(node.record.node);
+    }
+  }
+  return reports_[topic] = std::move(report.all);
 }
 
 // During a change of leader, two nodes may report the queue. Either report can be used.
@@ -247,13 +259,18 @@ const reports::QueueState* QueueFigures::StateOf(const cluster::Queue& queue) co
   return found == states_.end() ? nullptr : found->second;
 }
 
+bool QueueFigures::IsUnknown(const cluster::Queue& queue) const {
+  if (StateOf(queue) != nullptr) return false;
+  return std::ranges::find_first_of(queue.members, unknown_leaders_) != queue.members.end();
+}
+
 void QueueFigures::AddTraffic(const cluster::Queue& queue, Counters* sums) const {
   if (!reports_.contains(Question::QUEUE_TRAFFIC)) {
     for (const reports::Traffic& row : Fetch(Question::QUEUE_TRAFFIC).traffic())
       queues_[row.group()].push_back(&row);
   }
   const auto found = queues_.find(queue.group.value());
-  if (found == queues_.end()) return;
+  if (found == queues_.end() || missing_.HasAny(Absence::kSilent)) return;
   for (const auto& counter : kTraffic) CounterNamed(counter.first, sums);
   for (const reports::Traffic* const row : found->second) Add(row->counters(), sums);
 }
@@ -262,6 +279,7 @@ std::optional<double> QueueFigures::RedeliveryRate(const cluster::Queue& queue) 
   if (StateOf(queue) == nullptr || !context_.host.facts().has_statistics) return std::nullopt;
   Counters traffic;
   AddTraffic(queue, &traffic);
+  if (missing_.HasAny(Absence::kSilent)) return std::nullopt;  // Consumers can be on any node.
   return traffic.empty() ? 0 : CounterNamed("redeliver", &traffic).rate();
 }
 
@@ -271,7 +289,7 @@ void QueueFigures::AddTraffic(const cluster::Exchange& exchange, Counters* sums)
       exchanges_[{row.vhost(), row.name()}].push_back(&row);
   }
   const auto found = exchanges_.find({exchange.vhost, exchange.name});
-  if (found == exchanges_.end()) return;
+  if (found == exchanges_.end() || missing_.HasAny(Absence::kSilent)) return;
   for (const reports::Traffic* const row : found->second) Add(row->counters(), sums);
 }
 
@@ -298,9 +316,11 @@ std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
   return names;
 }
 
-std::string_view StateName(const cluster::Queue& queue, const reports::QueueState* state,
+std::string_view StateName(const cluster::Queue& queue, const QueueFigures& figures,
                            const MemberList& nodes) {
+  const reports::QueueState* const state = figures.StateOf(queue);
   if (state != nullptr) return "running";
+  if (figures.IsUnknown(queue)) return kUnknownState;
   if (!queue.traits().is_stream) return "down";
   const size_t online = OnlineMembers(queue, state, nodes).size();
   return online > 0 && 2 * online <= queue.members.size() ? "minority" : "down";
@@ -321,7 +341,7 @@ absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
   const MemberList nodes = context.Nodes();
   vhost->ForEachQueue([&](const broker::QueuePointer& queue) {
     if (!pattern->Matches(queue->name)) return;
-    api::Queue row = ToRow(*queue, figures.StateOf(*queue), nodes);
+    api::Queue row = ToRow(*queue, figures, nodes);
     *row.mutable_effective_policy_definition() = ToTable(vhost->EffectivePolicy(*queue));
     if (request.with_redelivery_rate()) {
       if (const auto rate = figures.RedeliveryRate(*queue)) row.set_redelivery_rate(*rate);

@@ -28,7 +28,11 @@ class QueueFigures {
 
   // Null: the queue has no leader, or the leader's node did not answer.
   const reports::QueueState* StateOf(const cluster::Queue& queue) const;
-  // These add to the sums. They add nothing for objects that were never used.
+  // Returns whether the queue has no state, and a member that may lead it did not answer.
+  bool IsUnknown(const cluster::Queue& queue) const;
+  const MissingNodes& missing() const { return missing_; }  // In the figures fetched so far.
+  // These add to the sums. They add nothing for objects that were never used, or while a node is
+  // silent, because its clients are unknown.
   void AddTraffic(const cluster::Queue& queue, Counters* sums) const;
   void AddTraffic(const cluster::Exchange& exchange, Counters* sums) const;
   void AddTraffic(const broker::VhostView& vhost, Counters* sums) const;
@@ -40,6 +44,8 @@ class QueueFigures {
   const Context& context_;
   const Question question_;
   mutable std::map<Question::Topic, Report> reports_;
+  mutable MissingNodes missing_;
+  mutable std::vector<cluster::NodeId> unknown_leaders_;  // Nodes whose queues are unknown.
   using Rows = absl::InlinedVector<const reports::Traffic*, 1>;
   mutable absl::flat_hash_map<uint64_t, const reports::QueueState*> states_;  // By group.
   mutable absl::flat_hash_map<uint64_t, Rows> queues_;
@@ -50,11 +56,11 @@ class QueueFigures {
 std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
                                        const reports::QueueState* state, const MemberList& nodes);
 
-// Returns "running" or "down". A stream is in "minority" if too few of its members run.
-std::string_view StateName(const cluster::Queue& queue, const reports::QueueState* state,
+// Returns "running", "down" or "unknown". A stream is in "minority" if too few of its members run.
+std::string_view StateName(const cluster::Queue& queue, const QueueFigures& figures,
                            const MemberList& nodes);
 
-// Sorted by name. Queues without a leader are reported as down.
+// Sorted by name. A queue whose state is unknown is neither online nor offline.
 absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
                                                    const api::ListQueuesRequest& request);
 

@@ -253,6 +253,10 @@ absl::Status TransferLeadership(const Context& context, const api::ChangeMemberR
   question.set_name(queue->name);
   question.set_member(node.record.node.value());
   const ClusterReport report = context.AskAll(question);
+  if (report.all.outcomes().empty()) {
+    WARREN_RETURN_IF_ERROR(report.missing.Check(
+        Absence::kChanging, absl::StrCat("the leader of queue '", queue->name, "' is unknown")));
+  }
   absl::Status status =
       absl::UnavailableError(absl::StrCat("queue '", queue->name, "' has no leader"));
   for (const reports::Outcome& outcome : report.all.outcomes()) {

@@ -49,9 +49,10 @@ Reporter::Reporter(broker::Broker* broker, const Host* host, const base::Clock* 
     : broker_(*broker),
       host_(*host),
       clock_(*clock),
+      log_(std::move(log)),
       events_(broker, host->facts().name),
       statistics_(broker, clock),
-      tracers_({.broker = broker, .host = host, .clock = clock, .log = std::move(log)}) {
+      tracers_({.broker = broker, .host = host, .clock = clock, .log = log_}) {
   statistics_.set_link_source([host] { return SampleLinks(*host); });
   statistics_.set_observer(
       [this](std::shared_ptr<const Sample> sample) { events_.Observe(std::move(sample)); });

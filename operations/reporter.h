@@ -27,6 +27,7 @@ class Reporter {
   // The question may come from another node. Adds nothing to the report if it fails.
   absl::Status Answer(const Question& question, Report* report);
 
+  const base::Logger& log() const { return log_; }
   Statistics& statistics() { return statistics_; }  // Has rates after its Start().
   Tracers& tracers() { return tracers_; }
   const ClusterEvents& events() const { return events_; }
@@ -37,6 +38,7 @@ class Reporter {
   broker::Broker& broker_;
   const Host& host_;
   const base::Clock& clock_;
+  const base::Logger log_;
   ClusterEvents events_;
   Statistics statistics_;  // Destroyed before events_, which its thread uses.
   Tracers tracers_;

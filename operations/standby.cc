@@ -202,7 +202,7 @@ api::StandbyStatus GetStandby(const Context& context) {
   Context brief = context;
   brief.node_timeout = kSiteLinkTimeout;
   const ClusterReport report = brief.AskAll(Question::STANDBY);
-  return GetStandby(context, report.all, report.missing.empty());
+  return GetStandby(context, report.all, !report.missing.HasAny(Absence::kChanging));
 }
 
 boost::json::object ToJson(const api::StandbyStatus& status) {

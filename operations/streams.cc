@@ -69,15 +69,15 @@ absl::StatusOr<std::vector<api::StreamReplica>> ListStreamReplicas(const Context
   Question question;
   question.set_topic(Question::STREAM_REPLICA);
   question.set_group(queue->group.value());
-  const Report report = context.AskAll(question).all;
-  const auto& answers = report.stream_replicas();
+  const ClusterReport report = context.AskAll(question);
+  const auto& answers = report.all.stream_replicas();
   const auto leader = std::ranges::find(answers, kWriterRole, &api::StreamReplica::role);
   const MemberList nodes = context.Nodes();
   std::vector<api::StreamReplica> rows;
   for (const cluster::NodeId member : queue->members) {
     api::StreamReplica& row = rows.emplace_back();
     row.set_node(nodes.NameOf(member));
-    row.set_role("noproc");
+    row.set_role(report.missing.Has(row.node(), Absence::kSilent) ? "unknown" : "noproc");
     const auto answer = std::ranges::find(answers, row.node(), &api::StreamReplica::node);
     if (answer == answers.end()) continue;
     row = *answer;
@@ -101,6 +101,8 @@ absl::StatusOr<std::string> RestartStream(const Context& context,
     const QueueFigures figures(context, question);
     const reports::QueueState* const state = figures.StateOf(*queue);
     if (state == nullptr) {
+      WARREN_RETURN_IF_ERROR(figures.missing().Check(
+          Absence::kChanging, absl::StrCat("the leader of stream '", queue->name, "' is unknown")));
       return absl::UnavailableError(absl::StrCat(
           "stream '", queue->name, "' has no leader; it elects one when most of its members run"));
     }

@@ -38,6 +38,10 @@ absl::Status CloseEach(Call& call, const IsWanted& is_wanted, absl::Duration pau
         const bool has_room = request.limit() == 0 || pids.size() < request.limit();
         if (is_wanted(connection) && has_room) pids.push_back(connection.pid());
       }));
+  const bool is_enough = request.limit() != 0 && pids.size() == request.limit();
+  absl::Status missed =
+      is_enough ? absl::OkStatus()
+                : call.node().CheckLastReply(Node::Missing::kAll, "more connections may be open");
   admin::v1::ConnectionsClosed closed;
   for (const std::string& pid : pids) {
     if (&pid != &pids.front()) absl::SleepFor(pause);
@@ -49,10 +53,20 @@ absl::Status CloseEach(Call& call, const IsWanted& is_wanted, absl::Duration pau
     closed.set_connections(closed.connections() + one.connections());
   }
   call.PrintResult(closed);
-  return absl::OkStatus();
+  return missed;
 }
 
 absl::Status CloseAllOfUser(Call& call) {
+  CloseConnectionsRequest request;
+  request.set_user(call.Get("username"));
+  request.set_reason(call.Get("reason"));
+  admin::v1::ConnectionsClosed closed;
+  WARREN_RETURN_IF_ERROR(call.node().Ask(&Connections::CloseConnections, request, &closed));
+  if (closed.connections() > 0) {
+    call.PrintResult(closed);
+    return absl::OkStatus();
+  }
+  // A node of an older version ignores the user.
   const auto is_wanted = [user = call.Get("username")](const admin::v1::Connection& connection) {
     return connection.user() == user;
   };

@@ -273,6 +273,8 @@ absl::Status CheckDeprecatedFeatures(Call& call) {
     return absl::UnavailableError(
         absl::StrCat("clients use deprecated features: ", absl::StrJoin(used, ", ")));
   }
+  WARREN_RETURN_IF_ERROR(
+      call.node().CheckLastReply(Node::Missing::kSilent, "the clients of some nodes are unknown"));
   call.output().Remark("no deprecated features are used");
   return absl::OkStatus();
 }

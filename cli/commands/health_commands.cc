@@ -51,16 +51,24 @@ enum class AlarmScope { kNode, kCluster };
 
 absl::Status CheckAlarms(Call& call, AlarmScope scope) {
   std::vector<std::string> alarms;
-  WARREN_RETURN_IF_ERROR(call.node().Read(
-      &Nodes::ListAlarms, admin::v1::ListAlarmsRequest(), [&](const admin::v1::Alarm& alarm) {
-        if (scope == AlarmScope::kNode && alarm.node() != call.node().ToText()) return;
-        alarms.push_back(
-            absl::StrCat("node ", alarm.node(),
-                         alarm.resource() == "standby_lag"
-                             ? " blocks publishers, because the standby is too far behind"
-                             : " is low on " + alarm.resource()));
-      }));
+  const auto add = [&alarms](const admin::v1::Alarm& alarm) {
+    alarms.push_back(absl::StrCat("node ", alarm.node(),
+                                  alarm.resource() == "standby_lag"
+                                      ? " blocks publishers, because the standby is too far behind"
+                                      : " is low on " + alarm.resource()));
+  };
+  if (scope == AlarmScope::kNode) {  // Must not wait for other nodes.
+    admin::v1::NodeStatus status;
+    WARREN_RETURN_IF_ERROR(
+        call.node().Ask(&Nodes::GetStatus, admin::v1::GetStatusRequest(), &status));
+    for (const admin::v1::Alarm& alarm : status.alarms()) add(alarm);
+  } else {
+    WARREN_RETURN_IF_ERROR(
+        call.node().Read(&Nodes::ListAlarms, admin::v1::ListAlarmsRequest(), add));
+  }
   if (!alarms.empty()) return absl::UnavailableError(absl::StrJoin(alarms, "; "));
+  WARREN_RETURN_IF_ERROR(
+      call.node().CheckLastReply(Node::Missing::kSilent, "the alarms of some nodes are unknown"));
   call.output().Remark(scope == AlarmScope::kNode
                            ? absl::StrCat("node ", call.node().ToText(), " has no alarms")
                            : "no node of the cluster has alarms");
@@ -91,27 +99,34 @@ absl::Status CheckQuorumCritical(Call& call) {
   return absl::UnavailableError(absl::StrCat("this node is needed: ", First(names)));
 }
 
+absl::Status UnknownQueues(const std::vector<std::string>& names) {
+  return absl::UnavailableError(
+      absl::StrCat("the state of ", names.size(), " replicated queues is unknown: ", First(names)));
+}
+
 absl::Status CheckLeaders(Call& call) {
   std::vector<std::string> vhosts = {call.vhost()};
   if (call.Has("across-all-vhosts")) {
     WARREN_ASSIGN_OR_RETURN(vhosts, call.ReadVhosts());
   }
   std::vector<std::string> names;
+  std::vector<std::string> unknown;
   for (const std::string& vhost : vhosts) {
     admin::v1::ListQueuesRequest request;
     request.set_vhost(vhost);
-    request.set_which(admin::v1::ListQueuesRequest::WHICH_OFFLINE);
     request.set_queue_pattern(call.Get("pattern"));
     WARREN_RETURN_IF_ERROR(call.node().Read(
         &admin::v1::QueueAdmin::Stub::ListQueues, request, [&](const admin::v1::Queue& queue) {
-          if (queue.type() == "classic") return;
-          names.push_back(absl::StrCat(queue.name(), " in ", vhost));
+          if (queue.type() == "classic" || !queue.leader().empty()) return;
+          (queue.state() == "unknown" ? unknown : names)
+              .push_back(absl::StrCat(queue.name(), " in ", vhost));
         }));
   }
   if (!names.empty()) {
     return absl::UnavailableError(
         absl::StrCat(names.size(), " replicated queues have no leader: ", First(names)));
   }
+  if (!unknown.empty()) return UnknownQueues(unknown);
   call.output().Remark("all quorum queues and streams have a leader");
   return absl::OkStatus();
 }
@@ -121,6 +136,7 @@ absl::Status CheckLeaders(Call& call) {
 absl::Status CheckNewReplicas(Call& call) {
   WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> vhosts, call.ReadVhosts());
   std::vector<std::string> names;
+  std::vector<std::string> unknown;
   std::vector<admin::v1::ListMembersRequest> incomplete;
   const auto has_this_node = [&call](const auto& nodes) {
     return std::find(nodes.begin(), nodes.end(), call.node().ToText()) != nodes.end();
@@ -129,6 +145,8 @@ absl::Status CheckNewReplicas(Call& call) {
     admin::v1::ListQueuesRequest request;
     request.set_vhost(vhost);
     const auto look = [&](const admin::v1::Queue& queue) {
+      if (queue.state() == "unknown" && has_this_node(queue.members()))
+        unknown.push_back(absl::StrCat(queue.name(), " in ", vhost));
       if (queue.missing_members() == 0) return;
       if (has_this_node(queue.members()) && !has_this_node(queue.online())) {
         return names.push_back(absl::StrCat(queue.name(), " in ", vhost));
@@ -151,6 +169,7 @@ absl::Status CheckNewReplicas(Call& call) {
     return absl::UnavailableError(absl::StrCat(
         names.size(), " replicated queues are still being copied to this node: ", First(names)));
   }
+  if (!unknown.empty()) return UnknownQueues(unknown);
   call.output().Remark("all replicas on this node are complete");
   return absl::OkStatus();
 }

@@ -32,6 +32,8 @@ absl::Status RequireNoClients(Node& node) {
   };
   WARREN_RETURN_IF_ERROR(node.Read(&api::ConnectionAdmin::Stub::ListConnections,
                                    api::ListConnectionsRequest(), add_client));
+  const absl::Status seen = node.CheckLastReply(Node::Missing::kAll, "clients may be connected");
+  if (!seen.ok()) absl::StrAppend(&obstacles, "\n  ", seen.message());
   if (obstacles.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat("this cluster is not ready:", obstacles));
 }

@@ -161,23 +161,22 @@ HttpResponse GetConnection(const Context& context, const Request& request) {
       [](const reports::Connection& found) { return Json(200, json::value(ClientToJson(found))); });
 }
 
-HttpResponse Close(const Context& context, const Request& request,
-                   absl::FunctionRef<bool(const reports::Connection&)> matches) {
+std::string CloseReason(const Request& request) {
   const net::HttpHeaders& headers = request.http.headers;
-  operations::CloseConnections(
-      context, matches,
-      std::string(headers.Has("x-reason") ? headers.Get("x-reason")
-                                          : "Closed via management plugin"));
-  return Empty(204);
+  return std::string(headers.Has("x-reason") ? headers.Get("x-reason")
+                                             : "Closed via management plugin");
+}
+
+HttpResponse AnswerClosing(const absl::StatusOr<uint64_t>& closed) {
+  return closed.ok() ? Empty(204) : Refused(closed.status());
 }
 
 template <auto kFetch>
 HttpResponse DeleteConnection(const Context& context, const Request& request) {
   return WithClient(request, kFetch(context, request), request.IsAdministrator(),
                     [&](const reports::Connection& found) {
-                      return Close(context, request, [&found](const reports::Connection& each) {
-                        return each.row().pid() == found.row().pid();
-                      });
+                      return AnswerClosing(operations::CloseConnection(
+                          context, found.row().node(), found.row().pid(), CloseReason(request)));
                     });
 }
 
@@ -193,8 +192,10 @@ HttpResponse ListUserConnections(const Context& context, const Request& request)
 HttpResponse DeleteUserConnections(const Context& context, const Request& request) {
   const std::string& user = request.Argument("user");
   if (!request.IsAdministrator() && user != request.caller.user) return NotOwner();
-  return Close(context, request,
-               [&user](const reports::Connection& each) { return each.row().user() == user; });
+  const auto matches = [&user](const reports::Connection& each) {
+    return each.row().user() == user;
+  };
+  return AnswerClosing(operations::CloseConnections(context, matches, CloseReason(request)));
 }
 
 HttpResponse ListConnectionChannels(const Context& context, const Request& request) {

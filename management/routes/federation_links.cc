@@ -44,10 +44,10 @@ HttpResponse ListFederationLinks(const Context& context, const Request& request)
 HttpResponse RestartFederationLink(const Context& context, const Request& request) {
   const std::vector<reports::Link> found = FederationLinks(context, request);
   if (found.empty()) return NotFound();
-  operations::RestartLink(context, {.component = federation::kComponent,
-                                    .vhost = request.Argument("vhost"),
-                                    .name = found.front().name()});
-  return Empty(204);
+  const auto restarted = operations::RestartLink(context, {.component = federation::kComponent,
+                                                           .vhost = request.Argument("vhost"),
+                                                           .name = found.front().name()});
+  return restarted.ok() ? Empty(204) : Refused(restarted.status());
 }
 
 }  // namespace

@@ -33,6 +33,12 @@ HttpResponse Failed(std::string_view reason, json::object more = {}) {
   return Json(503, json::value(std::move(more)));
 }
 
+// A check also fails if a missing report hides its result.
+HttpResponse Unknown(const Context& context, std::string_view what) {
+  return Failed(std::string(context.missing->Check(Absence::kChanging, what).message()),
+                {{"missing_nodes", Texts(context.missing->Names(Absence::kChanging))}});
+}
+
 // ---- Alarms -------------------------------------------------------------------------------------
 
 template <typename Alarms>
@@ -45,7 +51,10 @@ HttpResponse JudgeAlarms(const Alarms& alarms, const char* where) {
 }
 
 HttpResponse CheckAlarms(const Context& context, const Request&) {
-  return JudgeAlarms(operations::ListAlarms(context), "in the cluster");
+  const std::vector<api::Alarm> alarms = operations::ListAlarms(context);
+  if (alarms.empty() && context.missing->HasAny(Absence::kSilent))
+    return Unknown(context, "The alarms of some nodes are unknown");
+  return JudgeAlarms(alarms, "in the cluster");
 }
 
 HttpResponse CheckLocalAlarms(const Context& context, const Request&) {
@@ -135,6 +144,7 @@ HttpResponse CheckLeaders(const Context& context, const Request& request, std::s
   const operations::QueueFigures figures(context);
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   json::array queues;
+  bool has_unknown = false;
   std::optional<HttpResponse> refusal;
   cluster::PatternBudget budget = cluster::PatternBudget::ForNames(0);
   topology->ForEachVhost([&](const broker::VhostView& view) {
@@ -148,6 +158,10 @@ HttpResponse CheckLeaders(const Context& context, const Request& request, std::s
         refusal = BadRequest("the regular expression takes too long");
       }
       if (result != cluster::Pattern::Result::kMatch) return;
+      if (figures.IsUnknown(*queue)) {
+        has_unknown = true;
+        return;
+      }
       queues.push_back(json::object{
           {"name", Text(queue->name)},
           {"readable_name",
@@ -157,7 +171,8 @@ HttpResponse CheckLeaders(const Context& context, const Request& request, std::s
     });
   });
   if (refusal) return *std::move(refusal);
-  if (queues.empty()) return Ok();
+  if (queues.empty())
+    return has_unknown ? Unknown(context, "The leaders of some queues are unknown") : Ok();
   return Failed("There are quorum queues without elected leaders", {{"queues", std::move(queues)}});
 }
 

@@ -85,7 +85,7 @@ json::object NodeToJson(const reports::Node& node) {
 }
 
 // Returns the rows by name. A node that is stopped or does not answer has only the fields from the
-// catalog.
+// catalog. A silent node sends heartbeats, so it is running.
 std::map<std::string, json::object> NodeRows(const Context& context, const Request& request) {
   std::map<std::string, json::object> rows;
   const operations::ClusterReport report = context.AskAll(Question::NODE, request.sample_ranges);
@@ -94,11 +94,13 @@ std::map<std::string, json::object> NodeRows(const Context& context, const Reque
   }
   const broker::MemberList members = context.Nodes();
   for (const broker::MemberList::Node& node : members.nodes()) {
-    rows.insert({node.name,
-                 {{"name", Text(node.name)},
-                  {"type", "disc"},
-                  {"running", false},
-                  {"cluster_links", json::array()}}});
+    const bool is_silent = report.missing.Has(node.name, Absence::kSilent);
+    json::object row{{"name", Text(node.name)},
+                     {"type", "disc"},
+                     {"running", is_silent},
+                     {"cluster_links", json::array()}};
+    if (is_silent) row["is_silent"] = true;
+    rows.try_emplace(node.name, std::move(row));
   }
   return rows;
 }

@@ -124,16 +124,18 @@ HttpResponse GetOverview(const Context& context, const Request& request) {
     queues += vhost->queue_count();
     exchanges += vhost->exchange_count();
   }
-  overview["churn_rates"] = ToJson(churn);
-  overview["message_stats"] = ToJson(sums.messages);
+  const bool knows_clients = !context.missing->HasAny(Absence::kSilent);
+  overview["churn_rates"] = knows_clients ? ToJson(churn) : json::object();
+  overview["message_stats"] = knows_clients ? ToJson(sums.messages) : json::object();
   overview["queue_totals"] = ToJson(sums.queues);
-  json::object objects{{"connections", sums.connections},
-                       {"channels", sums.channels},
-                       {"queues", queues},
-                       {"exchanges", exchanges}};
+  json::object objects;
+  if (knows_clients) objects = {{"connections", sums.connections}, {"channels", sums.channels}};
+  objects["queues"] = queues;
+  objects["exchanges"] = exchanges;
   if (sums.queues.consumers) objects["consumers"] = *sums.queues.consumers;
   overview["object_totals"] = std::move(objects);
-  if (!context.missing_nodes->empty()) overview["missing_nodes"] = Texts(*context.missing_nodes);
+  if (context.missing->HasAny(Absence::kDown))
+    overview["missing_nodes"] = Texts(context.missing->Names(Absence::kDown));
   return AnswerObject(request, overview);
 }
 

@@ -143,11 +143,13 @@ json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns
   fields.Put("auto_delete", queue.auto_delete);
   fields.Put("exclusive", queue.owner.has_value());
   fields.Put("arguments", [&] { return cluster::TableToJson(queue.arguments.Unpack()); });
-  fields.Put("node", [&]() -> json::value {
-    if (state != nullptr) return Text(state->node());
-    return Text(queue.members.empty() ? std::string() : nodes_.NameOf(queue.members.front()));
-  });
-  fields.Put("state", operations::StateName(queue, state, nodes_));
+  if (queue.members.size() == 1 || !figures_.IsUnknown(queue)) {
+    fields.Put("node", [&]() -> json::value {
+      if (state != nullptr) return Text(state->node());
+      return Text(queue.members.empty() ? std::string() : nodes_.NameOf(queue.members.front()));
+    });
+  }
+  fields.Put("state", operations::StateName(queue, figures_, nodes_));
   fields.Put("policy", [&] { return TextOrNull(queue.policy); });
   fields.Put("operator_policy", [&] { return TextOrNull(queue.operator_policy); });
   fields.Put("effective_policy_definition", [&] {

@@ -88,10 +88,10 @@ HttpResponse DeleteShovel(const Context& context, const Request& request) {
 
 HttpResponse RestartShovel(const Context& context, const Request& request) {
   if (FindDefinition(context, request) == nullptr) return NotFound();
-  operations::RestartLink(context, {.component = shovel::kComponent,
-                                    .vhost = request.Argument("vhost"),
-                                    .name = request.Argument("name")});
-  return Empty(204);
+  const auto restarted = operations::RestartLink(context, {.component = shovel::kComponent,
+                                                           .vhost = request.Argument("vhost"),
+                                                           .name = request.Argument("name")});
+  return restarted.ok() ? Empty(204) : Refused(restarted.status());
 }
 
 // Pauses a shovel or limits its rate, by changing one key of its definition.

@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
+#include "base/status_macros.h"
 #include "base/text.h"
 #include "management/http/body.h"
 #include "management/list.h"
@@ -45,13 +46,18 @@ std::optional<HttpResponse> ReadPath(const Context& context, const Request& requ
 
 // ---- Traces -------------------------------------------------------------------------------------
 
-// `name` empty: any.
-bool HasTrace(const Context& context, const std::string& vhost, const std::string& name) {
+// `name` empty: any. Returns UNAVAILABLE if only a silent node may have such a trace.
+absl::StatusOr<bool> HasTrace(const Context& context, const std::string& vhost,
+                              const std::string& name) {
   Question question;
   question.set_topic(Question::TRACES);
   question.set_vhost(vhost);
   question.set_name(name);
-  return !context.AskAll(question).all.traces().empty();
+  const operations::ClusterReport report = context.AskAll(question);
+  if (!report.all.traces().empty()) return true;
+  WARREN_RETURN_IF_ERROR(
+      report.missing.Check(Absence::kSilent, "the traces of some nodes are unknown"));
+  return false;
 }
 
 HttpResponse ListTraces(const Context& context, const Request& request) {
@@ -136,11 +142,13 @@ HttpResponse PutTrace(const Context& context, const Request& request) {
   const absl::StatusOr<std::string> owner = operations::OwnerFor(context, *user->principal);
   if (!owner.ok()) return Refused(owner.status());
   trace.set_user(*owner);
-  if (HasTrace(context, trace.vhost(), trace.name()))
-    return BadRequest("a trace with this name already exists in the virtual host");
+  const absl::StatusOr<bool> exists = HasTrace(context, trace.vhost(), trace.name());
+  if (!exists.ok()) return Refused(exists.status());
+  if (*exists) return BadRequest("a trace with this name already exists in the virtual host");
   if (question.node().empty()) question.set_node(context.name());
   const reports::Report report = context.AskAll(question).all;
-  if (report.outcomes().empty()) return BadRequest("the node did not answer in time");
+  if (report.outcomes().empty())
+    return Refused(absl::UnavailableError("the node did not answer in time"));
   if (report.outcomes(0).code() != 0) return BadRequest(WithoutCode(report.outcomes(0).error()));
   const absl::Status traced = SetTracing(context, request.Argument("vhost"), true);
   return traced.ok() ? Empty(201) : Refused(traced);
@@ -154,7 +162,7 @@ HttpResponse DeleteTrace(const Context& context, const Request& request) {
     return NotFound();
   }
   const std::string& vhost = request.Argument("vhost");
-  if (HasTrace(context, vhost, "")) return Empty(204);
+  if (HasTrace(context, vhost, "").value_or(true)) return Empty(204);
   const absl::Status ended = SetTracing(context, vhost, false);
   return ended.ok() ? Empty(204) : Refused(ended);
 }
@@ -220,7 +228,10 @@ HttpResponse DeleteTraceFileOf(const Context& context, const Request& request) {
   if (auto refusal = ReadPath(context, request, Question::DELETE_TRACE_FILE, &question))
     return *std::move(refusal);
   const operations::ClusterReport report = context.AskAll(question);
-  return report.all.outcomes().empty() ? NotFound() : Empty(204);
+  if (report.all.outcomes().empty()) return NotFound();
+  const absl::Status everywhere =
+      report.missing.Check(Absence::kDown, "other nodes may still have a file with this name");
+  return everywhere.ok() ? Empty(204) : Refused(everywhere);
 }
 
 }  // namespace

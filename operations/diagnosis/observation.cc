@@ -20,7 +20,7 @@ using QueuesByGroup = absl::flat_hash_map<uint64_t, ObservedQueue*>;
 Report AskForRecent(const Context& context) {
   const base::MonotonicTime begin = context.clock.Now();
   ClusterReport report = context.AskAll(Question::RECENT);
-  if (report.missing.empty() || context.clock.Now() - begin > absl::Seconds(1))
+  if (!report.missing.HasAny(Absence::kChanging) || context.clock.Now() - begin > absl::Seconds(1))
     return std::move(report.all);
   absl::SleepFor(absl::Seconds(1));
   return context.AskAll(Question::RECENT).all;
@@ -77,6 +77,7 @@ void LookForLeaders(const Context& context, std::vector<ObservedQueue>* queues) 
       if (queue.has_leader) continue;
       broker::QueuePointer now;
       queue.has_leader = figures.StateOf(*queue.record) != nullptr ||
+                         figures.IsUnknown(*queue.record) ||
                          !context.FindQueue(queue.record->vhost, queue.record->name, &now).ok() ||
                          now->group != queue.record->group;
     }
@@ -95,7 +96,7 @@ void AskForFlows(const Context& context, const QueuesByGroup& queues) {
   }
   if (question.growths().empty()) return;
   const ClusterReport report = context.AskAll(question);
-  if (!report.missing.empty()) return;
+  if (report.missing.HasAny(Absence::kChanging)) return;
   std::map<uint64_t, std::vector<const reports::Flow*>> parts;
   for (const reports::Flow& flow : report.all.flows()) parts[flow.group()].push_back(&flow);
   for (const auto& [group, flows] : parts) {

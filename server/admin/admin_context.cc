@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <iterator>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/cord.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+
+#include "proto/admin_metadata.h"
 
 namespace warren::server {
 
@@ -17,11 +20,22 @@ grpc::Status ToGrpc(const absl::Status& status) {
           std::string(status.GetPayload(operations::kAbsentPayload).value_or(absl::Cord()))};
 }
 
-operations::Context AdminContext::For(const grpc::ServerContext& call) const {
+operations::Context AdminContext::For(grpc::ServerContext& call) const {
   operations::Context context = context_;
   context.node_timeout = operations::kCommandTimeout;
   context.time_left = absl::FromChrono(call.deadline()) - absl::Now();
   context.is_cancelled = [&call] { return call.IsCancelled(); };
+  context.note_missing = [&call, named = std::make_shared<operations::MissingNodes>()](
+                             const operations::MissingNodes& missing) {
+    for (const auto& [key, least] :
+         {std::pair(+api::kMissingNodeKey, operations::Absence::kDown),
+          std::pair(+api::kSilentNodeKey, operations::Absence::kSilent)}) {
+      for (const std::string& node : missing.Names(least)) {
+        if (!named->Has(node, least)) call.AddTrailingMetadata(key, node);
+      }
+    }
+    named->Add(missing);
+  };
   return context;
 }
 

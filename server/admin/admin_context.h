@@ -81,8 +81,9 @@ class AdminContext {
   const Platform& platform() const { return platform_; }
   const operations::NodeFacts& facts() const { return context_.host.facts(); }
   const operations::Context& context() const { return context_; }
-  // For operations that ask other nodes or wait: these end with the call.
-  operations::Context For(const grpc::ServerContext& call) const;
+  // For operations that ask other nodes or wait: these end with the call. The call's trailing
+  // metadata names the nodes whose reports were missing.
+  operations::Context For(grpc::ServerContext& call) const;
 
   const CallAudit& calls() const { return calls_; }
   // Publishes an event about this node that names the caller.

@@ -1,3 +1,6 @@
+#include <cstdint>
+#include <optional>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
@@ -47,27 +50,48 @@ class ConnectionAdmin final : public api::ConnectionAdmin::Service {
     if (request->has_vhost()) {
       if (grpc::Status missing = admin_.FindVhost(request->vhost()); !missing.ok()) return missing;
     }
-    const auto matches = [request](const reports::Connection& each) {
-      const api::Connection& row = each.row();
-      if (!request->has_pid())
-        return request->all() || (request->has_vhost() && row.vhost() == request->vhost());
-      return row.name() == request->pid() ||
-             broker::ParseConnectionPid(row.node(), request->pid()) == each.id();
-    };
-    const uint64_t limit = request->limit() == 0 ? UINT64_MAX : request->limit();
-    reply->set_connections(operations::CloseConnections(
-        admin_.For(*call), matches, request->reason(), request->has_pid() ? 1 : limit));
-    if (request->has_pid() && reply->connections() == 0) {
+    const operations::Context context = admin_.For(*call);
+    const absl::StatusOr<uint64_t> closed =
+        request->has_pid() ? CloseOne(context, *request) : CloseMany(context, *request);
+    reply->set_connections(closed.value_or(0));
+    if (request->has_pid() && closed.ok() && *closed == 0) {
       return {grpc::StatusCode::NOT_FOUND, absl::StrCat("no connection ", request->pid())};
     }
     return admin_.Done(*call,
                        {.event = "connection.closed_by_operator",
+                        .user = request->user(),
                         .vhost = request->vhost(),
                         .name = request->pid()},
-                       absl::OkStatus());
+                       closed.status());
   }
 
  private:
+  static absl::StatusOr<uint64_t> CloseOne(const operations::Context& context,
+                                           const api::CloseConnectionsRequest& request) {
+    // A complete pid names its node, so no list of all connections is needed.
+    const MemberList members = context.Nodes();
+    for (const MemberList::Node& node : members.nodes()) {
+      const std::optional<uint64_t> id = broker::ParseConnectionPid(node.name, request.pid());
+      if (id && broker::ConnectionPid(node.name, *id) == request.pid())
+        return operations::CloseConnection(context, node.name, request.pid(), request.reason());
+    }
+    const auto matches = [&request](const reports::Connection& each) {
+      return each.row().name() == request.pid() ||
+             broker::ParseConnectionPid(each.row().node(), request.pid()) == each.id();
+    };
+    return operations::CloseConnections(context, matches, request.reason(), 1);
+  }
+
+  static absl::StatusOr<uint64_t> CloseMany(const operations::Context& context,
+                                            const api::CloseConnectionsRequest& request) {
+    const auto matches = [&request](const reports::Connection& each) {
+      return request.all() || (request.has_vhost() && each.row().vhost() == request.vhost()) ||
+             (request.has_user() && each.row().user() == request.user());
+    };
+    return operations::CloseConnections(context, matches, request.reason(),
+                                        request.limit() == 0 ? UINT64_MAX : request.limit());
+  }
+
   const AdminContext& admin_;
 };
 

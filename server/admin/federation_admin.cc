@@ -33,17 +33,18 @@ class FederationAdmin final : public api::FederationAdmin::Service {
   // The node that runs the link restarts it.
   grpc::Status RestartFederationLink(ServerContext* call, const api::FederationLinkRequest* request,
                                      api::Done*) override {
-    const reports::Report report = operations::ListLinks(admin_.For(*call), federation::kComponent);
+    const operations::Context context = admin_.For(*call);
+    const reports::Report report = operations::ListLinks(context, federation::kComponent);
     for (const reports::Link& link : report.links()) {
       const links::LinkId id = {.component = federation::kComponent,
                                 .vhost = link.federation().vhost(),
                                 .name = link.name()};
-      if (link.federation().id() != request->id() ||
-          !operations::RestartLink(admin_.For(*call), id))
-        continue;
+      if (link.federation().id() != request->id()) continue;
+      const absl::StatusOr<bool> has_restarted = operations::RestartLink(context, id);
+      if (has_restarted.ok() && !*has_restarted) continue;
       return admin_.Done(*call,
                          {.event = "federation.link_restarted", .vhost = id.vhost, .name = id.name},
-                         absl::OkStatus());
+                         has_restarted.status());
     }
     return {grpc::StatusCode::NOT_FOUND,
             absl::StrCat("there is no federation link '", request->id(), "'")};

@@ -295,7 +295,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     return admin_.Done(call, {.event = "node.drained"}, is_serving ? drained : absl::OkStatus());
   }
 
-  absl::Status Heal(const ServerContext& call) const {
+  absl::Status Heal(ServerContext& call) const {
     cluster::BeginHealing begin;
     for (const broker::Broker::MemberView& member : admin_.broker().ListMembers()) {
       if (!member.is_up) {

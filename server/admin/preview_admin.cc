@@ -72,7 +72,7 @@ class PreviewAdmin final : public api::PreviewAdmin::Service {
   }
 
   // Names a missing vhost in the same words as AdminContext::Change().
-  grpc::Status PreviewIn(const grpc::ServerContext& call, const std::string& vhost,
+  grpc::Status PreviewIn(grpc::ServerContext& call, const std::string& vhost,
                          const cluster::Command& command, api::Preview* reply) const {
     if (grpc::Status missing = admin_.FindVhost(vhost); !missing.ok()) return missing;
     return Reply(operations::PreviewCommand(admin_.For(call), command), reply);

@@ -53,7 +53,7 @@ class ReplicaAdmin final : public api::ReplicaAdmin::Service {
   }
 
  private:
-  grpc::Status ChangeMembers(const ServerContext& call, operations::MemberChange change,
+  grpc::Status ChangeMembers(ServerContext& call, operations::MemberChange change,
                              const api::ChangeMembersRequest& request,
                              grpc::ServerWriter<api::ChangedQueue>* writer) const {
     const auto write = [writer](const api::ChangedQueue& row) { return writer->Write(row); };

@@ -33,12 +33,12 @@ class ShovelAdmin final : public api::ShovelAdmin::Service {
     const links::LinkId id = {.component = shovel::kComponent,
                               .vhost = is_dynamic ? request->vhost() : "",
                               .name = request->name()};
-    const bool has_restarted =
+    const absl::StatusOr<bool> has_restarted =
         operations::RestartLink(admin_.For(*call), id, is_dynamic ? "" : admin_.facts().name);
-    if (!has_restarted && !is_dynamic) return NoShovel(*request);
+    if (has_restarted.ok() && !*has_restarted && !is_dynamic) return NoShovel(*request);
     return admin_.Done(
         *call, {.event = "shovel.restarted", .vhost = request->vhost(), .name = request->name()},
-        absl::OkStatus());
+        has_restarted.status());
   }
 
   grpc::Status DeleteShovel(ServerContext* call, const api::ShovelRequest* request,

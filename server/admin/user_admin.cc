@@ -81,9 +81,9 @@ class UserAdmin final : public api::UserAdmin::Service {
     return WriteAll(writer, *steps, [](const api::AccessStep& step) { return step; });
   }
 
-  grpc::Status ClearAuthCache(ServerContext*, const api::ClearAuthCacheRequest*,
+  grpc::Status ClearAuthCache(ServerContext* call, const api::ClearAuthCacheRequest*,
                               api::Done*) override {
-    return ToGrpc(operations::ClearAuthCache(admin_.context()));
+    return ToGrpc(operations::ClearAuthCache(admin_.For(*call)));
   }
 
   grpc::Status HashPassword(ServerContext*, const api::HashPasswordRequest* request,

@@ -79,7 +79,7 @@ grpc::Status RelayService::Call(const relay::v1::RelayedCall& call,
     const absl::MutexLock lock(&mutex_);
     admin = admin_;
   }
-  if (admin == nullptr) return {grpc::StatusCode::UNAVAILABLE, "this node is still starting"};
+  if (admin == nullptr) return {grpc::StatusCode::UNAVAILABLE, kStillStarting};
   grpc::ClientContext passed_on;
   passed_on.set_deadline(deadline);
   PlainCall plain(admin, call.method(), &passed_on);

@@ -20,6 +20,9 @@ namespace warren::server {
 // Sends a message to the caller. Returns false if the caller has gone.
 using SendMessage = absl::FunctionRef<bool(std::string message)>;
 
+// The message of the status UNAVAILABLE while the admin API is closed. Callers recognise it.
+inline constexpr char kStillStarting[] = "this node is still starting";
+
 // Thread safety: any thread.
 class RelayService {
  public:

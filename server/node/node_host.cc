@@ -1,15 +1,21 @@
 #include "server/node/node_host.h"
 
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
 #include "server/admin/certificates.h"
+#include "server/cluster/relay_service.h"
 #include "server/monitoring/node_metrics.h"
 
 namespace warren::server {
 namespace {
+
+// Users wait for the page. The maximum leaves time to answer them before their request fails.
+constexpr std::chrono::seconds kReportTimeout(5);
+constexpr std::chrono::seconds kReportTimeoutMax(40);
 
 std::string FullMethod(std::string_view method) {
   return absl::StrCat("/warren.admin.v1.", base::Text(method));
@@ -53,19 +59,15 @@ operations::Descriptors NodeHost::CountDescriptors() const {
   return {.used = use.open_descriptors, .limit = use.descriptors_max};
 }
 
-NodeHost::Answer NodeHost::Convert(PeerAdminClients::Answer answer, std::string_view asked) const {
+NodeHost::Answer NodeHost::Convert(PeerAdminClients::Answer answer) const {
   const absl::Status status(static_cast<absl::StatusCode>(answer.status.error_code()),
                             answer.status.error_message());
-  if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
-    platform_.log.Info(
-        "admin.node_unavailable",
-        {{"node", answer.from.name}, {"asked", asked}, {"why", std::string(status.message())}});
-  }
   const MemberList nodes(platform_.broker->node().identity().node, facts_.name,
                          platform_.broker->ListMembers());
   return {.node = nodes.NameOf(answer.from.node),
           .status = status,
-          .messages = std::move(answer.messages)};
+          .messages = std::move(answer.messages),
+          .is_starting = absl::IsUnavailable(status) && status.message() == kStillStarting};
 }
 
 std::vector<NodeHost::Answer> NodeHost::AskOthers(const reports::Question& question,
@@ -73,26 +75,39 @@ std::vector<NodeHost::Answer> NodeHost::AskOthers(const reports::Question& quest
   const bool grows = !timeout;
   if (grows) {
     const absl::MutexLock lock(&mutex_);
-    timeout = absl::FromChrono(report_timeout_.limit());
+    const auto found =
+        report_timeouts_.try_emplace(question.topic(), kReportTimeout, kReportTimeoutMax).first;
+    timeout = absl::FromChrono(found->second.limit());
   }
   api::ReportRequest request;
   request.set_question(question.SerializeAsString());
   const base::MonotonicTime asked_at = platform_.clock->Now();
   std::vector<Answer> answers;
-  for (PeerAdminClients::Answer& answer : peer_admins_.AskAll(
-           FullMethod("ReportAdmin/Report"), request.SerializeAsString(), *timeout)) {
+  const std::string method = FullMethod("ReportAdmin/Report");
+  std::vector<PeerAdminClients::Answer> replies;
+  if (question.node().empty()) {
+    replies = peer_admins_.AskAll(method, request.SerializeAsString(), *timeout);
+  } else {
+    const MemberList nodes(platform_.broker->node().identity().node, facts_.name,
+                           platform_.broker->ListMembers());
+    for (const cluster::MemberRecord& member : peer_admins_.Present()) {
+      if (nodes.NameOf(member.node) == question.node())
+        replies.push_back(peer_admins_.Ask(member, method, request.SerializeAsString(), *timeout));
+    }
+  }
+  for (PeerAdminClients::Answer& answer : replies) {
     for (std::string& message : answer.messages) {
       api::Piece piece;
       if (!piece.ParseFromString(message))
         answer.status = {grpc::StatusCode::DATA_LOSS, "the answer is malformed"};
       message = std::move(*piece.mutable_text());
     }
-    answers.push_back(Convert(std::move(answer), reports::Question::Topic_Name(question.topic())));
+    answers.push_back(Convert(std::move(answer)));
   }
   // A call that has timed out counts with the limit, which makes the next one longer.
   const absl::MutexLock lock(&mutex_);
-  if (grows)
-    report_timeout_.OnSuccess(absl::ToChronoNanoseconds(platform_.clock->Now() - asked_at));
+  const absl::Duration took = platform_.clock->Now() - asked_at;
+  if (grows) report_timeouts_.at(question.topic()).OnSuccess(absl::ToChronoNanoseconds(took));
   return answers;
 }
 
@@ -100,10 +115,14 @@ NodeHost::Answer NodeHost::Call(cluster::NodeId node, std::string_view method,
                                 const google::protobuf::Message& request,
                                 absl::Duration timeout) const {
   for (const cluster::MemberRecord& member : peer_admins_.Present()) {
-    if (member.node == node)
-      return Convert(
-          peer_admins_.Ask(member, FullMethod(method), request.SerializeAsString(), timeout),
-          method);
+    if (member.node != node) continue;
+    Answer answer =
+        Convert(peer_admins_.Ask(member, FullMethod(method), request.SerializeAsString(), timeout));
+    if (!answer.status.ok()) {
+      platform_.log.Info("admin.node_unavailable",
+                         {{"node", answer.node}, {"asked", method}, {"why", answer.status}});
+    }
+    return answer;
   }
   return {.node = "",
           .status = absl::UnavailableError("it is not a member of the cluster any more")};

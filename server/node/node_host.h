@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -61,16 +62,16 @@ class NodeHost final : public operations::Host {
               const google::protobuf::Message& request, absl::Duration timeout) const override;
 
  private:
-  Answer Convert(PeerAdminClients::Answer answer, std::string_view asked) const;
+  Answer Convert(PeerAdminClients::Answer answer) const;
 
   const Platform platform_;
   const operations::NodeFacts facts_;
   const base::MonotonicTime began_;
   const PeerAdminClients peer_admins_;
   mutable absl::Mutex mutex_;
-  // Users wait for the page. The maximum leaves time to answer them before their request fails.
-  mutable base::GrowingTimeout report_timeout_ ABSL_GUARDED_BY(mutex_){std::chrono::seconds(5),
-                                                                       std::chrono::seconds(40)};
+  // By topic, because quick answers about one must not shorten the limit of large reports.
+  mutable std::map<reports::Question::Topic, base::GrowingTimeout> report_timeouts_
+      ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace warren::server

@@ -284,6 +284,15 @@ function RunningNode({ node }: { node: Row }) {
   );
 }
 
+const SilentNode = ({ name }: { name: string }) => (
+  <Panel title={`${name} sends heartbeats, but no report`}>
+    <p>
+      Its memory, disk and clients are unknown. The event <code>admin.report_missing</code> in the log of the
+      node that serves this page has the reason.
+    </p>
+  </Panel>
+);
+
 const StoppedNode = ({ name }: { name: string }) => (
   <>
     <Panel title={`${name} does not answer`}>
@@ -327,7 +336,9 @@ export function Node({ name }: { name: string }) {
       </header>
       <Problem error={error ?? diagnosis.error} />
       <Findings of={diagnosis.data?.findings.filter(isAboutNode) ?? []} />
-      {node.running ? <RunningNode node={node} /> : <StoppedNode name={node.name} />}
+      {node.is_silent && <SilentNode name={node.name} />}
+      {node.running && !node.is_silent && <RunningNode node={node} />}
+      {!node.running && <StoppedNode name={node.name} />}
     </>
   );
 }

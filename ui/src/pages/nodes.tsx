@@ -13,6 +13,7 @@ export const refusingNode = signal<string | undefined>(undefined);
 
 export function NodeState({ node }: { node: Row }) {
   if (!node.running) return <Badge tone="bad">not reachable</Badge>;
+  if (node.is_silent) return <Badge tone="warn">unknown</Badge>;
   if (node.mem_alarm) return <Badge tone="bad">memory alarm</Badge>;
   if (node.disk_free_alarm) return <Badge tone="bad">disk alarm</Badge>;
   if (node.being_drained) return <Badge tone="warn">in maintenance</Badge>;
@@ -61,7 +62,7 @@ const NODE_COLUMNS: Column[] = [
     label: "File descriptors",
     field: "fd_used",
     number: true,
-    show: (node) => (node.running ? `${count(node.fd_used)} of ${short(node.fd_total)}` : "–"),
+    show: (node) => (node.fd_total ? `${count(node.fd_used)} of ${short(node.fd_total)}` : "–"),
   },
   { label: "Sockets", field: "sockets_used", number: true, format: count },
   { label: "Process", field: "os_pid", number: true, hidden: true },
