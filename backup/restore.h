@@ -19,6 +19,7 @@ struct RestoreOptions {
   std::optional<std::string> as{};     // Requires: `queue`.
   bool appends = false;
   bool restarts_ttl = false;
+  bool is_of_queues_only = false;  // No users, policies or parameters. Implied by `queue`.
   ProgressFn progress = [](const std::string&) {};
 };
 
@@ -66,7 +67,9 @@ class Restore {
   absl::Status Bind(const std::vector<cluster::Step>& all, bool has_ttl);
   absl::Status TakeOver(bool has_ttl);
   absl::Status Submit(cluster::Batch batch) const;
-  bool IsOfQueuesOnly() const { return options_.queue || manifest_.is_partial; }
+  bool IsOfQueuesOnly() const {
+    return options_.is_of_queues_only || options_.queue || manifest_.is_partial;
+  }
 
   const Archive& archive_;
   const RestoreOptions options_;

@@ -14,6 +14,7 @@ warren_library(
     catalog_changes.cc
     bootstrap_check.cc
     ineffective_settings.cc
+    lost_nodes.cc
     majority_recovery.cc
     maintenance.cc
     local_client.cc

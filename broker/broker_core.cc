@@ -96,6 +96,7 @@ void BrokerCore::BeginQueues(std::function<void()> started) {
                                       .follow = follow,
                                       .check_owner = check_owner,
                                       .started = started,
+                                      .is_superseded = config_.cluster.is_superseded,
                                       .planted_bug = config_.planted_bug});
                      });
 }

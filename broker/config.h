@@ -91,6 +91,9 @@ struct BrokerConfig {
     std::function<void()> waits_for_catalog{};
     // Called repeatedly during this delay. Returns whether to abort the start. May be empty.
     std::function<bool()> gives_up;
+    // Returns whether the cluster has continued without this node. No client can use a queue then,
+    // so unused queues are kept. Called on any shard. May be empty.
+    std::function<bool()> is_superseded{};
     bool IsEnabled() const { return !name.empty(); }
   };
   Cluster cluster;

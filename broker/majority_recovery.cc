@@ -3,9 +3,11 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/status_macros.h"
 #include "broker/await_until.h"
 #include "broker/broker.h"
 #include "broker/catalog/stranded.h"
+#include "broker/lost_nodes.h"
 #include "broker/messages/message_position.h"
 
 namespace warren::broker {
@@ -91,14 +93,31 @@ size_t Broker::ResumeVoting() {
 }
 
 absl::Status Broker::ForgetLost(const std::vector<NodeId>& lost) {
-  for (const NodeId node : lost) {
-    absl::Status forgotten;
+  const auto submit = [this](const cluster::Command& command) {
+    absl::Status status;
     AwaitUntil(kForgetTimeout, [&] {
-      forgotten = Submit(cluster::RemoveMember{node});
-      return forgotten.ok();
+      status = Submit(command);
+      return status.ok();
     });
-    if (!forgotten.ok()) return forgotten;
+    return status;
+  };
+  std::vector<replication::PeerAddress> named;
+  for (const auto& [member, is_up] : ListMembers()) {
+    if (std::ranges::find(lost, member.node) != lost.end())
+      named.push_back({.node = member.node, .name = member.name, .address = member.address});
   }
+  // The record comes first, so that no crash leaves a removed node without it. It stops a node that
+  // returns, but only once that node is no longer a member; see cluster::RecoveryWatch.
+  if (!named.empty()) {
+    cluster::Shared<cluster::GlobalParameter> before;
+    ReadCatalog([&before](const cluster::Catalog& catalog) {
+      const auto& parameters = catalog.state().global_parameters();
+      if (const auto found = parameters.find(kLostNodesParameter); found != parameters.end())
+        before = found->second;
+    });
+    WARREN_RETURN_IF_ERROR(submit(AddLostNodes(before.get(), named)));
+  }
+  for (const NodeId node : lost) WARREN_RETURN_IF_ERROR(submit(cluster::RemoveMember{node}));
   // The queues may have lost their latest messages, and will use their positions again.
   const auto now = absl::ToUnixMicros(platform_.clock->WallNow());
   return Submit(cluster::PutGlobalParameter{

@@ -1,7 +1,9 @@
 #include "cli/backup.h"
 
+#include <algorithm>
 #include <iostream>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "absl/strings/numbers.h"
@@ -13,6 +15,7 @@
 #include "base/clock.h"
 #include "base/status_macros.h"
 #include "cli/backup_connection.h"
+#include "proto/admin.grpc.pb.h"
 #include "proto/backup_admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -64,6 +67,31 @@ void PrintQueue(Output& output, const BackupReport::Queue& row) {
                    row.has_result() && row.result() != "planned" ? ", " + row.result() : ""));
 }
 
+// Returns the names of the queues that cannot have confirmed anything on a superseded node's side,
+// because the other side has too many of their members.
+absl::StatusOr<std::set<std::string>> QueuesOfTheRecoveredSide(Call& call) {
+  std::set<std::string> names;
+  admin::v1::Pong pong;
+  WARREN_RETURN_IF_ERROR(
+      call.node().Ask(&admin::v1::NodeAdmin::Stub::Ping, admin::v1::PingRequest(), &pong));
+  if (pong.continuing_nodes().empty()) return names;
+  const auto add = [&](const admin::v1::Queue& queue) {
+    const auto there = std::ranges::count_if(queue.members(), [&](const std::string& node) {
+      return std::ranges::count(pong.continuing_nodes(), node) > 0;
+    });
+    if (2 * there >= queue.members_size())
+      names.insert(backup::NameOfQueue(queue.vhost(), queue.name()));
+  };
+  WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> vhosts, call.ReadVhosts());
+  for (const std::string& vhost : vhosts) {
+    admin::v1::ListQueuesRequest request;
+    request.set_vhost(vhost);
+    WARREN_RETURN_IF_ERROR(
+        call.node().Read(&admin::v1::QueueAdmin::Stub::ListQueues, request, add));
+  }
+  return names;
+}
+
 // Succeeds only if the series is complete, unless the backup follows.
 absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
                                         backup::RecorderOptions options) {
@@ -76,7 +104,14 @@ absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
   if (follows) return recorder.manifest();
   if (!recorder.manifest().IsUsable())
     return absl::CancelledError("the backup was interrupted; repeat the command to continue it");
-  const std::vector<std::string> incomplete = recorder.IncompleteQueues();
+  std::vector<std::string> incomplete = recorder.IncompleteQueues();
+  if (incomplete.empty()) return recorder.manifest();
+  const auto elsewhere = QueuesOfTheRecoveredSide(call).value_or(std::set<std::string>());
+  std::erase_if(incomplete, [&](const std::string& name) {
+    if (!elsewhere.contains(name)) return false;
+    call.output().Remark(name + " is on the recovered cluster");
+    return true;
+  });
   if (incomplete.empty()) return recorder.manifest();
   return absl::UnavailableError(
       absl::StrCat("the backup has all other queues, but lacks messages of ",
@@ -86,6 +121,7 @@ absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
 absl::StatusOr<backup::RestoreOptions> RestoreOptionsOf(const Call& call) {
   backup::RestoreOptions options{.appends = call.Has("append"),
                                  .restarts_ttl = call.Has("restart-ttl"),
+                                 .is_of_queues_only = call.Has("queues-only"),
                                  .progress = ProgressPrinter(call)};
   if (call.Has("vhost") || call.Has("queue")) options.vhost = call.vhost();
   if (call.Has("queue")) options.queue = call.Get("queue");

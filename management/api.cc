@@ -240,6 +240,11 @@ net::HttpResponse Api::Serve(const Route& route, Request& request) const {
   }
   const std::string wrong_range = request.ReadSampleRanges();
   if (!wrong_range.empty()) return BadRequest(wrong_range);
+  // A superseded node would accept messages and definitions that the cluster never gets.
+  if (route.method != "GET" && route.access != Access::kPublic) {
+    const std::string why = context_.host.DescribeSecondCluster().why_superseded;
+    if (!why.empty()) return Refused(absl::UnavailableError(why));
+  }
   operations::MissingNodes missing;
   Context context = context_;
   context.missing = &missing;

@@ -180,6 +180,12 @@ TEST_F(ApiTest, AStartingNodeHasNoClientsAndFailsNoCheck) {
   EXPECT_EQ(Get("/api/connections/other").status, 404);
 }
 
+TEST_F(ApiTest, ASupersededNodeRefusesChanges) {
+  host_.second_cluster.why_superseded = "the cluster has continued without this node";
+  EXPECT_EQ(Put("/api/queues/orders/new", "{}").status, 503);
+  EXPECT_EQ(Get("/api/queues").status, 200);
+}
+
 TEST_F(ApiTest, BrowsersLogInWithAForm) {
   const Reply reply = Post("/api/login", "username=admin&password=example", "");
   ASSERT_EQ(reply.status, 200);

@@ -34,6 +34,7 @@ warren_library(
     diagnosis/rules/repeated_elections.cc
     diagnosis/rules/replaced_site.cc
     diagnosis/rules/requeue_loop.cc
+    diagnosis/rules/second_cluster.cc
     diagnosis/rules/slow_disk.cc
     diagnosis/rules/standby_behind.cc
     diagnosis/rules/standby_policy.cc

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 
 #include "cluster/catalog/records.h"
+#include "cluster/formation/second_cluster.h"
 #include "links/link_supervisor.h"
 #include "proto/admin.pb.h"
 #include "proto/reports.pb.h"
@@ -68,6 +69,7 @@ class Host {
   virtual std::string WhyNotReady() const = 0;     // Empty: the node is ready for clients.
   virtual std::string WhyNotOperable() const = 0;  // The same, apart from the role of the site.
   virtual std::string WhyStuck() const = 0;        // Empty: all threads make progress.
+  virtual cluster::SecondCluster DescribeSecondCluster() const = 0;
   virtual bool IsPluginEnabled(std::string_view name) const = 0;
   // The shovels and federation links of this node. Null if the node does not serve clients.
   virtual links::LinkSupervisor* links() const = 0;

@@ -352,6 +352,10 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   const std::string why_stuck = context.host.WhyStuck();
   recent.set_why_not_ready(why_stuck.empty() ? context.host.WhyNotOperable() : why_stuck);
   recent.set_is_drained(context.host.IsDrained());
+  const cluster::SecondCluster second = context.host.DescribeSecondCluster();
+  recent.set_why_superseded(second.why_superseded);
+  recent.set_stopped_lost_nodes(second.stopped_nodes);
+  recent.set_serving_lost_nodes(second.serving_nodes);
   if (!context.host.HasStarted() || !why_stuck.empty()) return absl::OkStatus();
   PutPresent(context, &recent);
   PutLostMessages(context, &recent);

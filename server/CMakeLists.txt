@@ -62,6 +62,7 @@ warren_library(
     cluster/peer_call.cc
     cluster/peer_call_service.cc
     cluster/peers_file.cc
+    cluster/recovery_files.cc
     cluster/relay_service.cc
     cluster/seeds.cc
     cluster/background_calls.cc

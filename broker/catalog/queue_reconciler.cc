@@ -377,6 +377,11 @@ void QueueReconciler::Configure(GroupId group) {
 void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditions, DeletedFn done,
                              const std::string& acting_user) {
   if (auto refusal = platform_.catalog->CannotDelete(*queue)) return done(*std::move(refusal));
+  if (conditions.if_unused && platform_.is_superseded && platform_.is_superseded()) {
+    return done(
+        amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
+                     "the cluster has continued without this node, which keeps its queues"));
+  }
   // While a queue does not answer, it is unknown whether it is empty or in use. Without these
   // conditions, the name can be freed for another queue.
   const bool is_conditional = conditions.if_unused || conditions.if_empty;

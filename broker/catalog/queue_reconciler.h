@@ -86,6 +86,7 @@ class QueueReconciler final : public CatalogListener {
     std::function<void(const cluster::ExclusiveOwner&)> check_owner;
     // Called once at the end of the start, successful or not.
     std::function<void()> started;
+    std::function<bool()> is_superseded{};  // See BrokerConfig::Cluster. May be empty.
     PlantedBug planted_bug = PlantedBug::kNone;
   };
   void Begin(Platform platform);

@@ -31,6 +31,8 @@ CommandGroup BackupCommands() {
            .arguments = {target},
            .options = {{"time", "time", "restore this time, such as 2030-01-31T09:30:00Z"},
                        {"queue", "name", "restore only this queue of --vhost, with its bindings"},
+                       {"queues-only", "",
+                        "restore queues with their bindings, but no users, policies or parameters"},
                        {"as", "name", "give the queue this name, and no bindings"},
                        {"append", "",
                         "add the messages to queues that exist; a repetition with the same time "

@@ -167,8 +167,8 @@ Command RecoverMajority() {
       {.name = "recover_majority",
        .help = "Restore service after the permanent loss of a majority of the nodes, or of "
                "a queue's replicas. Lists the queues that can continue on the remaining "
-               "nodes and those that are lost; add --for-good to carry it out. Lost nodes "
-               "must never come back with their old data.",
+               "nodes and those that are lost; add --for-good to carry it out. A named node "
+               "that still runs, or returns, stops serving clients when it reaches the others.",
        .arguments = {{"lost",
                       "names of the lost nodes, separated by commas; omit nodes that were "
                       "forgotten, or have joined again without their data",

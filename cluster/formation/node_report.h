@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,16 @@ struct ReportedMember {
   raft::NodeId node;
   std::string name;
   std::string address;
+  friend bool operator==(const ReportedMember&, const ReportedMember&) = default;
+};
+
+// A state of a cluster's catalog after recover_majority. Ids are never used again, so it remains
+// true that the cluster has continued without the lost nodes, however old the record is.
+struct RecoveryRecord {
+  std::string cluster{};
+  std::vector<ReportedMember> members{};
+  std::vector<ReportedMember> lost{};  // Of all recoveries. None of them is in `members`.
+  friend bool operator==(const RecoveryRecord&, const RecoveryRecord&) = default;
 };
 
 struct NodeReport {
@@ -47,6 +58,9 @@ struct NodeReport {
   bool has_majority = false;  // The node has started, and reaches a majority of its cluster.
   bool has_queues = false;
   bool is_split_off = false;  // See SplitDetector::FindSplit().
+  // See RecoveryWatch. A superseded node reports the record that has superseded it.
+  std::optional<RecoveryRecord> recovery{};
+  bool is_superseded = false;
 };
 
 }  // namespace warren::cluster

@@ -35,6 +35,7 @@ class FakeHost final : public operations::Host {
   std::string WhyNotReady() const override { return why_not_ready; }
   std::string WhyNotOperable() const override { return why_not_ready; }
   std::string WhyStuck() const override { return why_stuck; }
+  cluster::SecondCluster DescribeSecondCluster() const override { return second_cluster; }
   bool IsPluginEnabled(std::string_view) const override { return true; }
   links::LinkSupervisor* links() const override { return nullptr; }
   auth::Backends& backends() const override { return *auth_backends; }
@@ -60,6 +61,7 @@ class FakeHost final : public operations::Host {
   std::vector<api::Listener> listeners;
   std::string why_not_ready;
   std::string why_stuck;
+  cluster::SecondCluster second_cluster;
   std::vector<Answer> others;
 };
 

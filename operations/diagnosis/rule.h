@@ -24,6 +24,7 @@ RuleFn FindNoMajority, FindNodeDown, FindMissingData, FindBlockedPublishers, Fin
     FindExpiringCertificate, FindUnsafeConfiguration, FindReplacedSite, FindStandbyBehind,
     FindStandbyPolicy;
 RuleFn FindLostMessages;
+RuleFn FindSecondCluster;
 
 struct Rule {
   std::string_view kind;  // docs/troubleshooting.md has a section with this name.
@@ -31,6 +32,7 @@ struct Rule {
 };
 // Causes come before their effects.
 inline constexpr auto kRules = std::to_array<Rule>({
+    {"second_cluster", FindSecondCluster},
     {"no_majority", FindNoMajority},
     {"node_down", FindNodeDown},
     {"missing_data", FindMissingData},

@@ -120,6 +120,17 @@ TEST_F(RuleTest, NodeWithoutMajoritySaysSoFirstAndJudgesNoReplicas) {
               ElementsAre("critical no_majority a", "warning node_down b", "warning node_down c"));
 }
 
+TEST_F(RuleTest, BothSidesOfARecoveryReportTheOther) {
+  Report('b', "stopped_lost_nodes: 'd'");
+  EXPECT_THAT(Found(), ElementsAre("warning second_cluster prod"));
+  Report('c', "serving_lost_nodes: 'e'");
+  EXPECT_THAT(Found(), ElementsAre("critical second_cluster prod"));
+  Stop('c', absl::Minutes(1));
+  Report('a', "why_not_ready: 'left behind' why_superseded: 'left behind'");
+  EXPECT_THAT(Found(), ElementsAre("critical second_cluster prod"));
+  EXPECT_THAT(First().next_step, HasSubstr("warrenctl backup"));
+}
+
 TEST_F(RuleTest, MaintenanceIsCriticalOnlyIfNoNodeIsLeft) {
   for (const char node : {'a', 'b'}) Report(node, "why_not_ready: 'maintenance' is_drained: true");
   EXPECT_THAT(Found(), ElementsAre("info node_down a", "info node_down b"));

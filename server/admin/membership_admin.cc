@@ -41,6 +41,9 @@ class MembershipAdmin final : public api::MembershipAdmin::Service {
               "other nodes cannot connect to this node; set warren.cluster.listener, "
               "warren.cluster.address and warren.cluster.secret, then restart it"};
     }
+    // The recovered cluster has the same id, and would answer that the node is already a member.
+    const std::string superseded = admin_.context().host.DescribeSecondCluster().why_superseded;
+    if (!superseded.empty()) return {grpc::StatusCode::FAILED_PRECONDITION, superseded};
     const std::optional<std::string> address = ParseNodeAddress(request->member());
     if (!address) {
       return {grpc::StatusCode::INVALID_ARGUMENT,

@@ -40,6 +40,8 @@ class NodeAdmin final : public api::NodeAdmin::Service {
                          admin_.platform().is_closed_by_operator());
     pong->set_why_stuck(host().WhyStuck());
     pong->set_is_split_off(admin_.platform().is_split_off());
+    for (const cluster::NodeId node : host().DescribeSecondCluster().continuing_nodes)
+      pong->add_continuing_nodes(admin_.context().Nodes().NameOf(node));
     pong->set_id(admin_.broker().node().identity().node.value());
     pong->set_wants_to_stop(stop_advisor_.WantsToStop());
     return grpc::Status::OK;

@@ -2,6 +2,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/status_macros.h"
 #include "replication/transport/grpc/grpc_status.h"
@@ -32,6 +33,16 @@ void PutReportedNode(const cluster::ReportedMember& member, join::v1::Node* node
   node->set_id(member.node.value());
   node->set_name(member.name);
   node->set_address(member.address);
+}
+
+std::vector<cluster::ReportedMember> ReportedNodes(
+    const google::protobuf::RepeatedPtrField<join::v1::Node>& nodes) {
+  std::vector<cluster::ReportedMember> members;
+  for (const join::v1::Node& node : nodes) {
+    members.push_back(
+        {.node = raft::NodeId(node.id()), .name = node.name(), .address = node.address()});
+  }
+  return members;
 }
 
 }  // namespace
@@ -67,6 +78,8 @@ join::v1::Report ToMessage(const cluster::NodeReport& report) {
   message.set_has_majority(report.has_majority);
   message.set_has_queues(report.has_queues);
   message.set_is_split_off(report.is_split_off);
+  if (report.recovery) *message.mutable_recovery() = ToMessage(*report.recovery);
+  message.set_is_superseded(report.is_superseded);
   return message;
 }
 
@@ -78,15 +91,28 @@ cluster::NodeReport FromMessage(const join::v1::Report& message) {
       .address = message.node().address(),
       .is_first = message.is_first(),
       .cluster = message.cluster(),
+      .members = ReportedNodes(message.members()),
       .has_majority = message.has_majority(),
       .has_queues = message.has_queues(),
-      .is_split_off = message.is_split_off()};
+      .is_split_off = message.is_split_off(),
+      .is_superseded = message.is_superseded()};
   if (!report.cluster.empty()) report.stage = ReportStage::kMember;
-  for (const join::v1::Node& member : message.members()) {
-    report.members.push_back(
-        {.node = raft::NodeId(member.id()), .name = member.name(), .address = member.address()});
-  }
+  if (message.has_recovery()) report.recovery = FromMessage(message.recovery());
   return report;
+}
+
+join::v1::Recovery ToMessage(const cluster::RecoveryRecord& record) {
+  join::v1::Recovery message;
+  message.set_cluster(record.cluster);
+  for (const auto& member : record.members) PutReportedNode(member, message.add_members());
+  for (const auto& lost : record.lost) PutReportedNode(lost, message.add_lost());
+  return message;
+}
+
+cluster::RecoveryRecord FromMessage(const join::v1::Recovery& message) {
+  return {.cluster = message.cluster(),
+          .members = ReportedNodes(message.members()),
+          .lost = ReportedNodes(message.lost())};
 }
 
 }  // namespace warren::server

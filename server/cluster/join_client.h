@@ -26,5 +26,7 @@ absl::StatusOr<cluster::NodeReport> AskForReport(const cluster::SeedCall& call,
 
 join::v1::Report ToMessage(const cluster::NodeReport& report);
 cluster::NodeReport FromMessage(const join::v1::Report& message);
+join::v1::Recovery ToMessage(const cluster::RecoveryRecord& record);
+cluster::RecoveryRecord FromMessage(const join::v1::Recovery& message);
 
 }  // namespace warren::server

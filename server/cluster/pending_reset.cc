@@ -20,6 +20,7 @@
 #include "replication/log/disk/posix_file_system.h"
 #include "replication/log/disk/replace_file.h"
 #include "server/cluster/peer_admin_clients.h"
+#include "server/cluster/recovery_files.h"
 
 namespace warren::server {
 namespace {
@@ -31,7 +32,8 @@ constexpr char kName[] = "fresh-start";
 constexpr char kFirstLine[] = "warren fresh start 1";
 constexpr size_t kFileBytesMax = size_t{1} << 20;
 // All files of a node except the lock file, which is in use. Other files in the directory are kept.
-constexpr std::array kFiles = {"identity", "peers", "reserve", "own_definitions", "clock"};
+constexpr auto kFiles = std::to_array<const char*>(
+    {"identity", "peers", "reserve", "own_definitions", "clock", kRecoveredFile, kSupersededFile});
 constexpr std::array kFolders = {"log", "store", "streams"};
 // An answer requires two entries of the catalog.
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(15);

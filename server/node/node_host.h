@@ -35,6 +35,7 @@ class NodeHost final : public operations::Host {
     std::function<std::string()> why_not_ready;
     std::function<std::string()> why_not_operable;
     std::function<std::string()> why_stuck;
+    std::function<cluster::SecondCluster()> second_cluster;
     std::function<links::LinkSupervisor*()> links;
     std::function<operations::LoginCounts()> http_logins;
   };
@@ -51,6 +52,9 @@ class NodeHost final : public operations::Host {
   std::string WhyNotReady() const override { return platform_.why_not_ready(); }
   std::string WhyNotOperable() const override { return platform_.why_not_operable(); }
   std::string WhyStuck() const override { return platform_.why_stuck(); }
+  cluster::SecondCluster DescribeSecondCluster() const override {
+    return platform_.second_cluster();
+  }
   bool IsPluginEnabled(std::string_view name) const override {
     return platform_.plugins->IsEnabled(name);
   }

@@ -9,6 +9,7 @@
 #include "broker/standalone_transport.h"
 #include "server/cluster/formation.h"
 #include "server/cluster/pending_reset.h"
+#include "server/cluster/recovery_files.h"
 #include "server/logging/audit_log.h"
 #include "server/node/data_directory.h"
 #include "server/node/planted_bug.h"
@@ -170,7 +171,8 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
   WARREN_RETURN_IF_ERROR(SavePeers(config_.node.data_dir, formed.peers));
   peers_saver_ = std::make_unique<PeersSaver>(config_.node.data_dir, platform_.log);
   Register(Registration::Role::kMember);
-  seed_watch_ = std::make_unique<SeedWatch>(&config_, Forming(), formed);
+  WARREN_ASSIGN_OR_RETURN(auto recovery, LoadRecoveryFiles(config_.node.data_dir, formed.node));
+  seed_watch_ = std::make_unique<SeedWatch>(&config_, Forming(), formed, std::move(recovery));
   seed_watch_->Start();
   ExplainStartBy([this] { return seed_watch_->WhyNotStarted(); });
   node->cluster = formed.cluster;
@@ -192,7 +194,8 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
                          },
                      .waits = [this](broker::Broker* waiting) { OpenAdminWhileWaiting(waiting); },
                      .waits_for_catalog = [this] { WaitForCatalog(); },
-                     .gives_up = [this] { return restarts_for_reset_.load(); }};
+                     .gives_up = [this] { return restarts_for_reset_.load(); },
+                     .is_superseded = [this] { return seed_watch_->IsSuperseded(); }};
   authenticator_ = std::make_shared<replication::PeerAuthenticator>(SecretsOf(config_.cluster),
                                                                     platform_.clock, platform_.log);
   joining_ = std::make_unique<JoinService>(platform_.log);
@@ -228,10 +231,14 @@ absl::Status RunningServer::Serve() {
   for (const ShardPart& shard : shards_) sockets.push_back(shard.sockets.get());
   ports_.Attach(broker_.get(), std::move(sockets));
   SetFeatures();
-  if (seed_watch_ != nullptr) seed_watch_->AwaitFirstResults();
-  WARREN_RETURN_IF_ERROR(ports_.SetAccepting(true));
+  if (seed_watch_ != nullptr) {
+    seed_watch_->AwaitFirstResults();
+    seed_watch_->Serve([this](const std::string& why) { SetSplit(why); });
+  }
+  absl::Status accepts;
+  client_gate_.IfOpen([&] { accepts = ports_.SetAccepting(true); });
+  WARREN_RETURN_IF_ERROR(accepts);
   WARREN_RETURN_IF_ERROR(OpenSites());
-  if (seed_watch_ != nullptr) seed_watch_->Serve([this](const std::string& why) { SetSplit(why); });
   phase_ = Phase::kServing;
   SwitchStatsd();
   if (!config_.cluster.IsEnabled()) return absl::OkStatus();

@@ -98,9 +98,14 @@ absl::Status RunningServer::OpenSites() {
   const auto set_role = [this](const std::string& why_no_clients) {
     client_gate_.Shut(ClientGate::Reason::kNotActiveSite, why_no_clients);
   };
-  WARREN_ASSIGN_OR_RETURN(sites_, SiteService::Start(config_.standby, {.broker = broker_.get(),
-                                                                       .log = platform_.log,
-                                                                       .serve = set_role}));
+  const auto is_superseded = [this] {
+    return seed_watch_ != nullptr && seed_watch_->IsSuperseded();
+  };
+  WARREN_ASSIGN_OR_RETURN(sites_,
+                          SiteService::Start(config_.standby, {.broker = broker_.get(),
+                                                               .log = platform_.log,
+                                                               .serve = set_role,
+                                                               .is_superseded = is_superseded}));
   client_gate_.IfOpen([this] { links_->SetServing(true); });
   return absl::OkStatus();
 }
@@ -122,6 +127,11 @@ void RunningServer::MakeReporter(broker::Broker* broker) {
           .why_not_ready = [this] { return WhyNotReady(); },
           .why_not_operable = [this] { return WhyNotOperable(); },
           .why_stuck = [this] { return WhyStuck(); },
+          .second_cluster =
+              [this] {
+                return seed_watch_ == nullptr ? cluster::SecondCluster()
+                                              : seed_watch_->DescribeSecondCluster();
+              },
           .links = [this] { return IsServing() ? links_.get() : nullptr; },
           .http_logins =
               [this] { return IsServing() ? management_->logins() : operations::LoginCounts(); }},

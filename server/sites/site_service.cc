@@ -31,25 +31,30 @@ constexpr std::chrono::seconds kListenAgain(1);
 constexpr auto kFrameBytesMax = static_cast<int>(standby::kMessageBytesMax);
 
 template <typename Stream, typename Context>
-FrameStream FramesOf(Stream* stream, Context* context) {
+FrameStream FramesOf(Stream* stream, Context* context, const SiteService::Platform& platform) {
+  const auto may_continue = [context, &platform] {
+    if (!platform.is_superseded()) return true;
+    context->TryCancel();
+    return false;
+  };
   return {.read =
-              [stream](std::string* bytes) {
+              [stream, may_continue](std::string* bytes) {
                 Frame frame;
-                if (!stream->Read(&frame)) return false;
+                if (!stream->Read(&frame) || !may_continue()) return false;
                 *bytes = std::move(*frame.mutable_compressed());
                 return true;
               },
           .write =
-              [stream](std::string bytes) {
+              [stream, may_continue](std::string bytes) {
                 Frame frame;
                 frame.set_compressed(std::move(bytes));
-                return stream->Write(frame);
+                return may_continue() && stream->Write(frame);
               },
           .cancel = [context] { context->TryCancel(); }};
 }
 
-absl::Status Talk(broker::Broker* broker, broker::SiteLinkId id, StreamOutbox* outbox,
-                  const std::string& address, const std::string& secret) {
+absl::Status Talk(const SiteService::Platform& platform, broker::SiteLinkId id,
+                  StreamOutbox* outbox, const std::string& address, const std::string& secret) {
   WARREN_ASSIGN_OR_RETURN(const SiteCredentials own, DeriveSiteCredentials(secret));
   grpc::ChannelArguments arguments;
   arguments.SetSslTargetNameOverride(kSiteCertificateName);
@@ -63,7 +68,7 @@ absl::Status Talk(broker::Broker* broker, broker::SiteLinkId id, StreamOutbox* o
   grpc::ClientContext context;
   SetCancel(outbox, [&context] { context.TryCancel(); });
   const auto stream = stub->Talk(&context);
-  RunStream(broker, id, outbox, FramesOf(stream.get(), &context));
+  RunStream(platform.broker, id, outbox, FramesOf(stream.get(), &context, platform));
   const grpc::Status status = stream->Finish();
   if (status.ok()) return absl::OkStatus();
   if (!absl::StrContains(status.error_message(), "Ssl handshake"))
@@ -101,7 +106,7 @@ absl::StatusOr<broker::FirstRole> FirstRoleOf(const StandbySettings& settings,
 // TLS admits only clients that know the secret.
 class SiteService::Listener final : public site::v1::Sites::Service {
  public:
-  explicit Listener(broker::Broker* broker) : broker_(broker) {}
+  explicit Listener(const Platform* platform) : platform_(*platform) {}
   ~Listener() override {
     if (server_ != nullptr) server_->Shutdown(std::chrono::system_clock::now());
   }
@@ -130,12 +135,13 @@ class SiteService::Listener final : public site::v1::Sites::Service {
 
   grpc::Status Talk(grpc::ServerContext* context,
                     grpc::ServerReaderWriter<Frame, Frame>* stream) override {
-    ServeStream(broker_, FramesOf(stream, context), broker::SiteHost::Peer::kSite);
+    ServeStream(platform_.broker, FramesOf(stream, context, platform_),
+                broker::SiteHost::Peer::kSite);
     return grpc::Status::OK;
   }
 
  private:
-  broker::Broker* const broker_;
+  const Platform& platform_;
   std::unique_ptr<grpc::Server> server_;
 };
 
@@ -233,7 +239,7 @@ void SiteService::Listen(const std::string& secret) {
   listener_.reset();
   if (secret.empty()) return;
   const std::string address = settings_.listener.ToListenText();
-  auto listener = std::make_unique<Listener>(platform_.broker);
+  auto listener = std::make_unique<Listener>(&platform_);
   if (const absl::Status opened = listener->Open(address, secret); !opened.ok()) {
     if (std::exchange(has_reported_failure_, true)) return;
     return platform_.log.Error("standby.listener_failed",
@@ -256,7 +262,7 @@ std::unique_ptr<broker::SiteLink> SiteService::Connect(broker::SiteLinkId id,
   connections_.push_back(
       std::async(std::launch::async, [this, id, address, secret, outbox = made.outbox] {
         base::NameThisThread("site reader");
-        ReportEnd(platform_.broker, id, Talk(platform_.broker, id, outbox.get(), address, secret));
+        ReportEnd(platform_.broker, id, Talk(platform_, id, outbox.get(), address, secret));
       }));
   return std::move(made.link);
 }

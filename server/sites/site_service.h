@@ -33,6 +33,9 @@ class SiteService {
     base::Logger log;
     // Receives why the site serves no clients, or an empty text. First during Start().
     std::function<void(const std::string& why_no_clients)> serve;
+    // A node that its cluster has left behind exchanges nothing with the other site, which must not
+    // follow an abandoned history or count on its copies. Called on any thread.
+    std::function<bool()> is_superseded = [] { return false; };
   };
   static absl::StatusOr<std::unique_ptr<SiteService>> Start(const StandbySettings& settings,
                                                             Platform platform);

@@ -10,6 +10,9 @@ namespace warren::operations {
 void FindNodeDown(const Observation& seen, Findings* found) {
   const bool serves_clients = std::ranges::any_of(
       seen.Reports(), [](const reports::Recent* node) { return node->why_not_ready().empty(); });
+  const bool is_superseded = std::ranges::any_of(
+      seen.Reports(), [](const reports::Recent* node) { return !node->why_superseded().empty(); });
+  if (is_superseded) return;  // The rule second_cluster has the right advice.
   for (const auto& [id, node] : seen.nodes) {
     Finding finding{.severity = node.IsRestarting() ? Severity::kInfo : Severity::kWarning,
                     .object = {.type = "node", .name = node.name}};

@@ -1,0 +1,22 @@
+// The nodes that operators have declared lost with recover_majority.
+#pragma once
+
+#include <vector>
+
+#include "cluster/catalog/command.h"
+#include "cluster/catalog/records.h"
+#include "replication/transport/transport.h"
+
+namespace warren::broker {
+
+// A global parameter, because all versions store those. Its prefix keeps it out of exports and
+// standbys, and lets only administrators change it. Format: docs/formats/recovery.md.
+inline constexpr char kLostNodesParameter[] = "internal_lost_nodes";
+
+// Returns the nodes, oldest first. Skips invalid entries. `list` is the parameter, or null.
+std::vector<replication::PeerAddress> ListLostNodes(const cluster::GlobalParameter* list);
+// Returns the command that adds `more`. The list keeps the latest 256 nodes.
+cluster::PutGlobalParameter AddLostNodes(const cluster::GlobalParameter* before,
+                                         const std::vector<replication::PeerAddress>& more);
+
+}  // namespace warren::broker

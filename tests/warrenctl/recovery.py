@@ -1,0 +1,157 @@
+"""Tests of nodes that return after recover_majority has declared them lost."""
+
+import json
+import pathlib
+import socket
+import tempfile
+
+from tests.harness.amqp import wire
+from tests.harness.waiting import await_that
+from tests.warrenctl import formation
+from tests.warrenctl.queues import QUORUM, messages, publish
+
+SUPERSEDED = "the cluster has continued without this node"
+
+
+class WithRecovery(formation.WithThreeSeeds):
+    def setUp(self):
+        super().setUp()
+        self.a, self.b, self.c = self.cluster()
+        self.saved = self.enterContext(tempfile.TemporaryDirectory())
+
+    def recover(self, node, lost):
+        await_that(lambda: self.says(node, "recover_majority", lost)[0] == 0, f"{lost} are down")
+        node.ctl("recover_majority", lost, "--for-good")
+        node.await_ready()
+
+    def await_service(self, node):
+        await_that(lambda: self.says(node, "check_running")[0] == 0, f"{node.name} serves clients")
+
+    def start(self, *nodes):
+        for node in nodes:
+            node.launch()
+        for node in nodes:
+            node.await_ready()
+
+    def assert_superseded(self, node):
+        self.assertIn(SUPERSEDED, node.ctl("check_running", code=69))
+        with self.assertRaises(ConnectionRefusedError):
+            socket.create_connection(("127.0.0.1", node.port)).close()
+
+    def severity(self, node):
+        rows = json.loads(node.attempt("doctor", "--formatter", "json").stdout)
+        return [row["severity"] for row in rows if row["kind"] == "second_cluster"]
+
+
+class RemovedNodeTest(WithRecovery):
+    def test_recovering_a_removed_node_does_not_stop_its_cluster(self):
+        a, c = self.a, self.c
+        c.kill()
+        await_that(lambda: self.says(a, "forget_cluster_node", "c")[0] == 0, "c is forgotten")
+        c.launch()
+        c.await_log("cluster.node_removed")
+        self.recover(c, "a,b")
+        self.await_reason(c, SUPERSEDED)
+        c.ctl("backup", self.saved)
+        a.restart()  # It asks its seeds before it serves.
+        self.await_service(a)
+        self.b.ctl("check_running")
+
+
+class LostNodesReturnTest(WithRecovery):
+    """The node a has continued without b and c."""
+
+    def setUp(self):
+        super().setUp()
+        publish(self.a, "on a", b"stays")
+        self.a.ctl("add_user", "former", "secret")
+        self.b.kill()
+        self.c.kill()
+        self.recover(self.a, "b,c")
+        self.a.ctl("delete_user", "former")
+
+    def test_the_old_majority_stops_for_good_and_its_messages_are_saved(self):
+        a, b, c = self.a, self.b, self.c
+        a.stop()
+        self.start(b, c)
+        publish(b, "kept", b"only on the old side", **QUORUM)
+        publish(c, "classic", b"only on the old side")
+        declarer = b.client()
+        declarer.ask("queue.declare", {"queue": "auto", "durable": True, "auto-delete": True})
+        client = c.client()
+        client.ask("queue.declare", {"queue": "expires", "durable": True,
+                                     "arguments": {"x-expires": wire.Value("I", 20_000)}})
+        client.ask("basic.consume", {"queue": "expires"})
+        client.ask("basic.qos", {"prefetch-count": 1})
+        client.ask("basic.consume", {"queue": "auto"})
+        declarer.publish_confirmed("auto", [b"delivered", b"waits"])
+        self.assertEqual(client.next().name, "basic.deliver")
+        self.start(a)
+        self.assertEqual(client.next().fields["reply-code"], 320)
+        for node in (b, c):
+            node.await_log("cluster.superseded")
+            self.await_reason(node, SUPERSEDED, "warrenctl backup", "--append")
+        a.await_log("cluster.lost_nodes_returned")
+        self.assertEqual((self.severity(a), self.severity(b)), (["warning"], ["critical"]))
+        self.assertIn("keeps its queues", b.ctl("delete_queue", "classic", "--if-unused", code=64))
+        self.assertIn(SUPERSEDED, b.ctl("join_cluster", self.addresses["a"], "--for-good", code=69))
+
+        for node in (a, b, c):
+            node.kill()
+        self.start(b, c)
+        for node in (b, c):
+            self.assert_superseded(node)
+
+        self.start(a)
+        b.ctl("backup", self.saved)  # The steps of docs/clusters.md.
+        b.ctl("verify_backup", self.saved)
+        self.assertIn("expires", messages(b))  # The backup has waited 30 s for the queue 'on a'.
+        a.ctl("restore", self.saved, "--append", "--queues-only")
+        # Both sides had the first message of 'kept'.
+        self.assertEqual(messages(a), {"kept": 3, "classic": 1, "auto": 2, "expires": 0, "on a": 1})
+        self.assertNotIn("former", a.ctl("list_users"))
+        for node in (b, c):
+            node.stop()
+            node.wipe()
+            self.start(node)
+            self.await_service(node)
+        self.assertEqual(self.members(c), ["a", "b", "c"])
+        await_that(lambda: self.severity(a) == [], "the finding has ended")
+
+    def test_an_old_majority_that_reaches_the_cluster_never_serves(self):
+        self.start(self.b, self.c)
+        for node in (self.b, self.c):
+            self.assert_superseded(node)
+        self.a.ctl("check_running")
+
+    def test_recovering_one_old_node_for_its_backup_does_not_stop_the_cluster(self):
+        a, b = self.a, self.b
+        b.launch()
+        self.await_reason(b, SUPERSEDED)
+        self.recover(b, "a,c")
+        self.assert_superseded(b)
+        b.ctl("backup", self.saved)
+        a.restart()
+        a.await_log("cluster.lost_nodes_returned")
+        a.ctl("restore", self.saved, "--append", "--queues-only")
+        a.ctl("check_running")
+        self.assertEqual(messages(a), {"kept": 2, "on a": 1})
+
+    def test_an_operator_can_choose_the_old_side_and_two_recovered_sides_only_warn(self):
+        a, b, c = self.a, self.b, self.c
+        self.start(b, c)
+        for node in (b, c):
+            node.await_log("cluster.superseded")
+        for node in (a, b, c):
+            node.kill()
+        for node in (b, c):
+            pathlib.Path(node.data, "superseded").unlink()
+        self.start(b, c)
+        self.recover(b, "a")
+        for node in (b, c):
+            await_that(pathlib.Path(node.data, "recovered").exists, f"{node.name} knows of the recovery")
+        self.start(a)
+        for node in (a, b):
+            node.await_log("cluster.lost_nodes_not_stopped")
+            self.await_service(node)
+            self.assertEqual(self.severity(node), ["critical"])
