@@ -4,12 +4,19 @@
 #include <utility>
 
 namespace warren::log {
+namespace {
+
+size_t CachedBytes(const raft::Entry& entry) {
+  return entry.payload.size() + RecentEntries::kEntryOverheadBytes;
+}
+
+}  // namespace
 
 void RecentEntries::Add(GroupState& group, std::vector<raft::Entry> entries, FrameNo frame) {
   if (entries.empty()) return;
   const raft::Index last = entries.back().id.index;
   for (raft::Entry& entry : entries) {
-    bytes_ += raft::AccountedBytes(entry);
+    bytes_ += CachedBytes(entry);
     group.recent().PushBack(std::move(entry));
   }
   turns_.push_back(
@@ -21,7 +28,7 @@ void RecentEntries::Truncate(GroupState& group, raft::Index first, FrameNo frame
   if (ring.empty() || ring.back().id.index < first) return;
   const raft::Index begin = ring[0].id.index;
   const size_t keep = first > begin ? first - begin : 0;
-  for (size_t i = keep; i < ring.size(); ++i) bytes_ -= raft::AccountedBytes(ring[i]);
+  for (size_t i = keep; i < ring.size(); ++i) bytes_ -= CachedBytes(ring[i]);
   ring.Truncate(keep);
   ++group.recent_epoch;
   if (keep == 0) return;
@@ -31,7 +38,7 @@ void RecentEntries::Truncate(GroupState& group, raft::Index first, FrameNo frame
 
 void RecentEntries::Forget(GroupState& group) {
   base::Ring<raft::Entry>& ring = group.recent();
-  for (size_t i = 0; i < ring.size(); ++i) bytes_ -= raft::AccountedBytes(ring[i]);
+  for (size_t i = 0; i < ring.size(); ++i) bytes_ -= CachedBytes(ring[i]);
   ring.Truncate(0);
   ++group.recent_epoch;
 }
@@ -46,7 +53,7 @@ void RecentEntries::Evict(FrameNo written, absl::FunctionRef<GroupState*(GroupNo
     const raft::Index begin = ring[0].id.index;
     if (turn.last < begin) continue;
     const size_t count = std::min<size_t>(turn.last - begin + 1, ring.size());
-    for (size_t i = 0; i < count; ++i) bytes_ -= raft::AccountedBytes(ring[i]);
+    for (size_t i = 0; i < count; ++i) bytes_ -= CachedBytes(ring[i]);
     ring.PopFront(count);
   }
   DropInvalidTurns(find);
@@ -55,7 +62,7 @@ void RecentEntries::Evict(FrameNo written, absl::FunctionRef<GroupState*(GroupNo
 // If groups are destroyed before the cache is full, nothing is evicted, and their turns would pile
 // up. Each valid turn has at least one entry, so a search here removes at least half of all turns.
 void RecentEntries::DropInvalidTurns(absl::FunctionRef<GroupState*(GroupNo)> find) {
-  const size_t entries_max = bytes_ / raft::kEntryOverheadBytes;
+  const size_t entries_max = bytes_ / kEntryOverheadBytes;
   if (turns_.size() <= 2 * entries_max) return;
   std::erase_if(turns_, [find](const Turn& turn) {
     const GroupState* const group = find(turn.group);

@@ -22,6 +22,11 @@ namespace warren::log {
 // Thread safety: a plain value.
 class RecentEntries {
  public:
+  // The memory of an entry apart from its payload: its slot in a ring that may be half empty, its
+  // turn, and the allocations of the payload. For small entries, such as those of the catalog,
+  // this is most of their memory.
+  static constexpr size_t kEntryOverheadBytes = 320;
+
   explicit RecentEntries(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Adds entries at the end of the group's log. They will be written with `frame`.

@@ -15,7 +15,7 @@ class RecentEntriesTest : public ::testing::Test {
 
   GroupState a_{GroupNo(1), raft::GroupId(11)};
   GroupState b_{GroupNo(2), raft::GroupId(12)};
-  RecentEntries recent_{3 * (100 + raft::kEntryOverheadBytes)};
+  RecentEntries recent_{3 * (100 + RecentEntries::kEntryOverheadBytes)};
 };
 
 TEST_F(RecentEntriesTest, OldestEntriesAreDroppedFirst) {
@@ -24,7 +24,7 @@ TEST_F(RecentEntriesTest, OldestEntriesAreDroppedFirst) {
   Evict(2);
   EXPECT_EQ(a_.recent().size(), 0);
   EXPECT_EQ(b_.recent().size(), 2);
-  EXPECT_EQ(recent_.bytes(), 2 * (100 + raft::kEntryOverheadBytes));
+  EXPECT_EQ(recent_.bytes(), 2 * (100 + RecentEntries::kEntryOverheadBytes));
 }
 
 TEST_F(RecentEntriesTest, UnwrittenEntriesAreKept) {
@@ -45,7 +45,7 @@ TEST_F(RecentEntriesTest, ReplacedSuffixDoesNotDropNewEntries) {
   ASSERT_EQ(a_.recent().size(), 4);
   EXPECT_EQ(a_.recent().back().id.term, raft::Term(2));
   Evict(9);
-  EXPECT_LE(recent_.bytes(), 3 * (100 + raft::kEntryOverheadBytes));
+  EXPECT_LE(recent_.bytes(), 3 * (100 + RecentEntries::kEntryOverheadBytes));
 }
 
 TEST_F(RecentEntriesTest, TruncationFreesMemory) {
@@ -72,6 +72,17 @@ TEST_F(RecentEntriesTest, GroupsThatComeAndGoLeaveNothingBehind) {
   Evict(10'001);
   EXPECT_EQ(a_.recent().size(), 0);
   EXPECT_EQ(b_.recent().size(), 2);
+}
+
+TEST_F(RecentEntriesTest, LimitIncludesTheBookkeepingOfSmallEntries) {
+  constexpr size_t kLimit = size_t{1} << 20;
+  RecentEntries recent(kLimit);
+  for (uint64_t index = 1; index <= 20'000; ++index) {
+    recent.Add(a_, MakeEntries(index, index, 1, 40), FrameNo(index));
+    recent.Evict(FrameNo(index), [this](GroupNo) { return &a_; });
+  }
+  // Half of the ring may be empty. A turn takes 32 bytes, and the allocations of a payload 64.
+  EXPECT_LE(a_.recent().size() * (2 * sizeof(raft::Entry) + 32 + 64 + 40), kLimit);
 }
 
 }  // namespace
