@@ -267,6 +267,7 @@ void ShardBroker::CloseConnections() {
 
 void ShardBroker::Tick() {
   handles_->Tick();
+  handles_->ForgetDeleted([this](const cluster::Queue& queue) { return Exists(queue); });
   directory_->Tick();
   replica_reconciler_->Tick();
   flow_source_->Tick();

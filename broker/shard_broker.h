@@ -190,6 +190,8 @@ class ShardBroker {
   void BeginEvents();
   void BeginSites();
   void FollowSite();
+  void WatchCatalog();
+  bool Exists(const cluster::Queue& queue) const;
   void UpdateServerProperties();
 
   SharedState* const shared_;

@@ -123,13 +123,14 @@ void ShardBroker::AddTo(std::vector<CriticalGroup>* rows, replication::NodeId wi
   });
 }
 
+bool ShardBroker::Exists(const cluster::Queue& queue) const {
+  const VhostView* const vhost = topology_->Current()->FindVhost(queue.vhost);
+  const QueuePointer* const now = vhost == nullptr ? nullptr : vhost->FindQueue(queue.name);
+  return now != nullptr && (*now)->group == queue.group;
+}
+
 void ShardBroker::AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice) const {
-  const std::shared_ptr<const Topology>& topology = topology_->Current();
-  handles_->AddTo(rows, slice, [&topology](const cluster::Queue& queue) {
-    const VhostView* const vhost = topology->FindVhost(queue.vhost);
-    const QueuePointer* const now = vhost == nullptr ? nullptr : vhost->FindQueue(queue.name);
-    return now != nullptr && (*now)->group == queue.group;
-  });
+  handles_->AddTo(rows, slice, [this](const cluster::Queue& queue) { return Exists(queue); });
 }
 
 void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {

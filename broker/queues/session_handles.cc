@@ -121,6 +121,13 @@ void SessionHandles::AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice, Exi
   for (const replication::GroupId group : deleted) traffic_.erase(group);
 }
 
+void SessionHandles::ForgetDeleted(ExistsFn exists) {
+  constexpr size_t kSearchedMin = 64;
+  if (traffic_.size() < 2 * traffic_kept_ + kSearchedMin) return;
+  absl::erase_if(traffic_, [&exists](const auto& each) { return !exists(*each.second.queue); });
+  traffic_kept_ = traffic_.size();
+}
+
 void SessionHandles::Tick() {
   LookForAbsences();
   confirms_.Release(/*mark=*/0, {});  // A policy may have changed.

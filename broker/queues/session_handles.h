@@ -72,6 +72,9 @@ class SessionHandles final : public QueueHandles {
   // false.
   using ExistsFn = absl::FunctionRef<bool(const cluster::Queue&)>;
   void AddTo(std::vector<QueueTrafficRow>* rows, Slice* slice, ExistsFn exists);
+  // Removes those counters when they have become many. Call periodically: a node without statistics
+  // never calls AddTo().
+  void ForgetDeleted(ExistsFn exists);
 
  private:
   struct Kept {
@@ -100,6 +103,7 @@ class SessionHandles final : public QueueHandles {
   absl::flat_hash_map<replication::GroupId, Kept> handles_;
   // For all queues that were used here; their counters outlive the handles.
   absl::btree_map<replication::GroupId, Counted> traffic_;
+  size_t traffic_kept_ = 0;       // Its size after the last search for deleted queues.
   std::vector<Idle> newly_idle_;  // Idle since the last Tick(), which sets the time.
   std::deque<Idle>
       idle_;  // The longest idle ones first. Handles that are in use again are skipped.
