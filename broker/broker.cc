@@ -17,6 +17,7 @@
 #include "base/status_macros.h"
 #include "broker/await_until.h"
 #include "broker/limits/alarms.h"
+#include "broker/limits/resource_reader.h"
 #include "broker/standalone_transport.h"
 
 namespace warren::broker {
@@ -121,15 +122,17 @@ Broker::~Broker() {
 
 absl::Status Broker::Start(replication::NodeConfig node) {
   if (platform_.clock == nullptr) platform_.clock = &system_clock_;
+  const auto reader = std::make_shared<ResourceReader>(
+      [directory = node.directory] { return ReadResources(directory); });
   core_ = std::make_unique<BrokerCore>(
       &config_, node.shards,
       CorePlatform{.clock = platform_.clock,
                    .logger = logger_,
                    .random = Random,
                    .read_resources =
-                       [directory = node.directory, bug = config_.planted_bug] {
+                       [reader, directory = node.directory, bug = config_.planted_bug] {
                          AgeIfPlanted(bug, directory);
-                         return ReadResources(directory);
+                         return reader->Read();
                        },
                    .disk = {.directory = node.directory}});
   node.peers = config_.cluster.peers;

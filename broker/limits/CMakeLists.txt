@@ -1,6 +1,6 @@
 warren_library(
   NAME broker_limits
-  SOURCES alarms.cc connection_counts.cc login_throttle.cc memory_in_use.cc resource_monitor.cc
+  SOURCES alarms.cc connection_counts.cc login_throttle.cc memory_in_use.cc resource_monitor.cc resource_reader.cc
   DEPS
     warren::replication absl::btree absl::status absl::statusor absl::strings
     absl::synchronization absl::time)
@@ -8,4 +8,5 @@ warren_library(
 warren_test(
   NAME broker_limits_tests
   SOURCES alarms_test.cc connection_counts_test.cc login_throttle_test.cc memory_in_use_test.cc resource_monitor_test.cc
+    resource_reader_test.cc
   DEPS warren::broker_limits warren::test_support)

@@ -14,6 +14,10 @@
 namespace warren::server {
 namespace {
 
+// For each output. Callers wait for their lines, so that a crash loses none.
+constexpr absl::Duration kLineWaitMax = absl::Milliseconds(100);
+constexpr size_t kWaitingLinesMax = 4096;
+
 // Creates the folder of the log file and returns the file's path.
 absl::StatusOr<std::string> PrepareFile(const LogSettings& settings, const std::string& data_dir) {
   const std::string path = settings.FilePath(data_dir);
@@ -64,6 +68,9 @@ absl::StatusOr<std::unique_ptr<const ServerLog::Outputs>> ServerLog::Make(
     WARREN_ASSIGN_OR_RETURN(outputs->all[1].sink, base::SpdlogSink::Open(config));
     outputs->all[1].settings = settings.file;
   }
+  for (Output& output : outputs->all) {
+    if (output.sink != nullptr) output.writer = std::make_unique<base::BlockingWorker>("log lines");
+  }
   outputs->exchange = settings.exchange;
   for (size_t area = 0; area < kLogAreas.size(); ++area) {
     const auto found = settings.areas.find(std::string(kLogAreas[area].name));
@@ -79,17 +86,34 @@ absl::Status ServerLog::Reopen(const LogSettings& settings) {
   return absl::OkStatus();
 }
 
+void ServerLog::WriteTo(const Output& output, const base::LogRecord& record) {
+  LogLine line = LineOf(record, output.settings.format);
+  line.text.pop_back();  // The sink ends the line.
+  output.writer->Run(
+      [sink = output.sink, line = std::move(line)] {
+        sink->WriteLine(line.level, line.text);
+        sink->Flush();
+      },
+      kLineWaitMax);
+}
+
 void ServerLog::Write(const base::LogRecord& record) {
   const absl::ReaderMutexLock lock(&mutex_);
   if (!Passes(record.level, outputs_->areas[LogAreaOf(record.event)])) return;
   for (const Output& output : outputs_->all) {
     if (output.sink == nullptr || !Passes(record.level, output.settings.level)) continue;
-    if (output.settings.format == LogFormat::kJson) {
-      output.sink->WriteLine(record.level, JsonLine(record));
-    } else {
-      output.sink->Write(record);
+    if (output.writer->pending() >= kWaitingLinesMax) {
+      ++output.dropped;
+      continue;
     }
-    output.sink->Flush();
+    if (const uint64_t dropped = output.dropped.exchange(0); dropped > 0) {
+      const std::string text = absl::StrCat("log.lines_not_written lines=", dropped);
+      WriteTo(output, {.time = record.time,
+                       .level = base::LogLevel::kWarning,
+                       .event = "log.lines_not_written",
+                       .text = text});
+    }
+    WriteTo(output, record);
   }
   const LogOutput& exchange = outputs_->exchange;
   if (exchange.enabled && Passes(record.level, exchange.level)) {

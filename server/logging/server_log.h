@@ -2,6 +2,8 @@
 #pragma once
 
 #include <array>
+#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -10,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 
+#include "base/blocking_worker.h"
 #include "base/logging.h"
 #include "base/spdlog_sink.h"
 #include "server/config/config.h"
@@ -20,6 +23,9 @@ namespace warren::server {
 
 // Console, file and log exchange, each with its own level and format, and a level per category. All
 // settings can be changed at any time. Reopen() also reopens the file, for external log rotation.
+//
+// An output that hangs, such as a file on a frozen disk, delays one caller for a moment. Further
+// lines wait in memory; beyond a limit they are dropped and counted.
 //
 // Thread safety: any thread.
 class ServerLog final : public base::LogSink {
@@ -41,13 +47,17 @@ class ServerLog final : public base::LogSink {
  private:
   struct Output {
     LogOutput settings;
-    std::unique_ptr<base::SpdlogSink> sink;
+    std::shared_ptr<base::SpdlogSink> sink;
+    std::unique_ptr<base::BlockingWorker> writer;
+    mutable std::atomic<uint64_t> dropped = 0;  // Lines, since the last notice.
   };
   struct Outputs {
     std::array<Output, 2> all;  // Outputs without a sink are disabled.
     LogOutput exchange;
     std::array<LevelMin, kLogAreas.size()> areas = {};
   };
+
+  static void WriteTo(const Output& output, const base::LogRecord& record);
 
   explicit ServerLog(std::string data_dir) : data_dir_(std::move(data_dir)) {}
   absl::StatusOr<std::unique_ptr<const Outputs>> Make(const LogSettings& settings) const;

@@ -1,9 +1,14 @@
 #include "server/logging/server_log.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <string>
+#include <utility>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -149,6 +154,34 @@ TEST(LogAreaTest, FirstWordDeterminesTheCategory) {
   EXPECT_EQ(kLogAreas[LogAreaOf("tls.reloaded")].name, "connection");
   EXPECT_EQ(kLogAreas[LogAreaOf("connections.x")].name, "default");
   EXPECT_EQ(kLogAreas[LogAreaOf("nothing")].name, "default");
+}
+
+TEST_F(ServerLogTest, OutputThatHangsBlocksNoCallerAndReportsLostLines) {
+  std::array<int, 2> ends = {};
+  ASSERT_EQ(pipe2(ends.data(), O_CLOEXEC), 0);
+  const int real_error = dup(STDERR_FILENO);
+  dup2(ends[1], STDERR_FILENO);
+  settings_.console.enabled = true;
+  settings_.console_to_stdout = false;
+  settings_.file.enabled = false;
+  Open();
+  const std::string line = "connection.opened " + std::string(200, 'x');
+  for (int count = 0; count < 6000; ++count) Say(base::LogLevel::kInfo, line);
+
+  fcntl(ends[0], F_SETFL, O_NONBLOCK);
+  std::string text;
+  std::array<char, 65'536> buffer = {};
+  for (bool has_last = false; !text.ends_with("connection.last\n");) {
+    const ssize_t bytes = read(ends[0], buffer.data(), buffer.size());
+    if (bytes > 0) text.append(buffer.data(), static_cast<size_t>(bytes));
+    // By then the writer has room again.
+    if (text.size() > 200'000 && !std::exchange(has_last, true)) {
+      Say(base::LogLevel::kInfo, "connection.last");
+    }
+  }
+  dup2(real_error, STDERR_FILENO);
+  for (const int file : {real_error, ends[0], ends[1]}) close(file);
+  EXPECT_THAT(text, HasSubstr("warning log.lines_not_written lines="));
 }
 
 }  // namespace
