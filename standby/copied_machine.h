@@ -56,6 +56,7 @@ class CopiedMachine {
   virtual const queue::QueueConfig& config() const = 0;
   virtual queue::Counts GetCounts() const = 0;
   virtual size_t MemoryBytes() const = 0;
+  virtual uint64_t LiveBytes() const { return 0; }  // Fast and approximate; 0 if unknown.
 
   // Where the contents are after a take-over.
   struct OtherLog {

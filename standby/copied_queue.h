@@ -26,6 +26,7 @@ class CopiedQueue final : public CopiedMachine {
   const queue::QueueConfig& config() const override { return machine().config(); }
   queue::Counts GetCounts() const override { return machine().GetCounts(); }
   size_t MemoryBytes() const override { return machine().MemoryBytes(); }
+  uint64_t LiveBytes() const override { return machine().LiveBytes(); }
   void TakeOver(std::span<const raft::Entry> held, const TakeOverOptions& options,
                 const OtherLog& log) override;
 

@@ -46,6 +46,7 @@ class CopyReplica final : public replication::StateMachine {
   void Apply(const raft::Entry& entry) override;
   Image TakeImage() override;
   bool IsLive(raft::Index index) const override;
+  uint64_t LiveBytes() const override { return machine_->LiveBytes(); }
   absl::Status Restore(std::string_view state) override;
   uint64_t Digest() const override { return machine_->Digest(); }
   void StartLeading(raft::Term term) override;

@@ -32,8 +32,9 @@ struct GroupConfig {
   // its previous snapshot and its log grows. Node limits it to three sixteenths of a log segment.
   size_t state_bytes_max = size_t{12} << 20;
   // A group in memory also takes a snapshot when its log holds this many dead bytes, or as many
-  // dead bytes as live ones if that is more. Only a snapshot frees that memory. Lower values: less
-  // memory, more snapshots.
+  // dead bytes as live ones if that is more. Only a snapshot frees that memory. A group on disk
+  // takes one when its backlog has shrunk by a quarter and by this much, or is gone. Lower values:
+  // less memory, more snapshots.
   size_t dead_bytes_max = size_t{256} << 10;
   // Larger writes are split. Requires: at most an eighth of a log segment.
   size_t write_bytes_max = size_t{1} << 20;

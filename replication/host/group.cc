@@ -195,6 +195,7 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
   applied_ = snapshot->last;
   terms_ = snapshot->terms.empty() ? raft::TermRuns(snapshot->last.id) : snapshot->terms;
   snapshot_at_ = applied_.id.index;
+  live_at_snapshot_ = machine_->LiveBytes();
   recent_.Clear();
   recent_bytes_ = bytes_since_snapshot_ = 0;
   return absl::OkStatus();

@@ -381,7 +381,7 @@ class Group final : public GroupHandle {
   raft::Index snapshot_at_;          // The latest snapshot, durable or being written.
   size_t bytes_since_snapshot_ = 0;  // Bytes applied since then.
   size_t state_bytes_ = 0;           // Size of the latest snapshot's state.
-  uint64_t live_at_snapshot_ = 0;    // Live bytes at that time, for a group in memory.
+  uint64_t live_at_snapshot_ = 0;    // Live bytes at that time.
   // Whether StateMachine::HasClaims() was true at that time; for a group in memory.
   bool claims_at_snapshot_ = false;
   bool wants_snapshot_ = false;  // Take a snapshot regardless of the limits.

@@ -43,9 +43,15 @@ void Group::MaybeSnapshot() {
 }
 
 // The memory of a group in memory is that of its log. A snapshot must free at least as many bytes
-// as remain. On disk, dead entries wait until their segment retires.
+// as remain. On disk, only a shrinking backlog counts: its acknowledgements are too small to cause
+// a snapshot, and the log frees no entry without one.
 bool Group::HoldsMuchDead() const {
-  if (durability_ != Durability::kInMemory) return false;
+  if (durability_ != Durability::kInMemory) {
+    if (live_at_snapshot_ == 0) return false;
+    const uint64_t live = machine_->LiveBytes();
+    const uint64_t least = std::max<uint64_t>(config_.dead_bytes_max, state_bytes_);
+    return live == 0 || live + std::max(live_at_snapshot_ / 4, least) <= live_at_snapshot_;
+  }
   if (claims_at_snapshot_ && !machine_->HasClaims()) return true;
   const uint64_t held = live_at_snapshot_ + bytes_since_snapshot_;
   if (held < config_.dead_bytes_max) return false;
@@ -70,6 +76,7 @@ void Group::TakeSnapshot() {
   wants_snapshot_ = false;
   snapshot_at_ = applied_.id.index;
   bytes_since_snapshot_ = 0;
+  live_at_snapshot_ = machine_->LiveBytes();
   state_bytes_ = snapshot->state.size();
   if (state_bytes_ > config_.state_bytes_max) {
     Log().Error("group.snapshot_too_large",
@@ -77,13 +84,11 @@ void Group::TakeSnapshot() {
     return;
   }
   snapshot->state = AddResults(std::move(snapshot->state), EncodeResults());
-  if (durability_ == Durability::kInMemory) {
-    live_at_snapshot_ = machine_->LiveBytes();
-    claims_at_snapshot_ = machine_->HasClaims();
-  }
+  if (durability_ == Durability::kInMemory) claims_at_snapshot_ = machine_->HasClaims();
   PendingWrite pending;
   pending.write.group = id_;
   pending.write.snapshot = snapshot;
+  pending.write.live_bytes = live_at_snapshot_;
   pending.taken = std::move(snapshot);
   writes_.Push(std::move(pending));
   Submit();

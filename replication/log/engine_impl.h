@@ -96,6 +96,9 @@ class LogEngine::Impl {
   void CarryEntries(GroupState& group, std::vector<raft::Entry> entries, Round& round);
   void CarrySnapshot(GroupState& group, raft::SnapshotRef snapshot, Round& round);
   void Told(GroupState& group, const Round& round);
+  // Call after a change of the group. `stored` is its NeededInStore() before that, and `live_bytes`
+  // the new value of that member, if it is known.
+  void CountFreed(GroupState& group, uint64_t stored, std::optional<uint64_t> live_bytes);
   absl::Status CheckSize(const Write& write) const;
   size_t RecordBytesMax() const { return config_.segment_bytes / 4; }
   // One large write may be pending in addition to queued_bytes_max. If it counted as queued, it
@@ -133,6 +136,9 @@ class LogEngine::Impl {
   bool PrepareNext();
   bool CompactStore();
   bool BeginFreeingSpace();
+  bool IsReclaimDue(base::MonotonicTime now);
+  uint64_t ReclaimBytesMin() const { return config_.segment_bytes / 4; }
+  void CountFiles();                     // Requires files_mutex_. Any thread.
   bool RetirementsNeedTheSpace() const;  // Requires mutex_.
   bool IsRetirementDue() const;          // Requires mutex_.
   bool BeginRetirement();
@@ -218,6 +224,14 @@ class LogEngine::Impl {
     uint64_t user_bytes = 0;  // Bytes written by users until then.
   };
   std::optional<Relief> relief_;  // The last relief.
+  // The estimated size of the entries that have died in the store since the last `reclaim_` began.
+  // A previous process may have left any amount.
+  std::atomic<uint64_t> freed_bytes_ = ReclaimBytesMin();
+  struct Reclaim {
+    base::MonotonicTime since;
+    SegmentNo through;  // The store learns of the dead entries when this segment retires.
+  };
+  std::optional<Reclaim> reclaim_;
 
   std::optional<Retirement> retirement_;
   std::vector<StreamFile> new_files_;  // Written for the oldest segment, which has not retired yet.

@@ -11,6 +11,8 @@ namespace {
 
 constexpr absl::Duration kSpaceInterval = absl::Seconds(1);
 constexpr absl::Duration kFreeSpaceInterval = absl::Seconds(10);
+// A busy log retires its segments within this time, and so frees dead entries without extra writes.
+constexpr absl::Duration kReclaimAfter = absl::Seconds(10);
 // Time for groups to write their snapshots after they were told that a segment will retire.
 constexpr absl::Duration kSnapshotsTake = absl::Seconds(1);
 // Number of groups and entries that a retirement processes while it holds the lock: about a
@@ -71,16 +73,18 @@ bool LogEngine::Impl::PrepareNext() {
 
 // The bytes of dead entries are released only when their segment retires, or when the store
 // receives a newer snapshot of their group with a retiring segment. Publishers, which fill the
-// segments, are blocked while the disk is full. So this function asks all groups for snapshots,
-// makes the writer start the next segment, and retires the segments before it.
+// segments, are blocked while the disk is full, and a quiet node has none. So this function asks
+// all groups for snapshots, makes the writer start the next segment, and retires the segments
+// before it.
 bool LogEngine::Impl::BeginFreeingSpace() {
-  if (!wants_space_ && !short_of_space_) return false;
   const base::MonotonicTime now = platform_.clock->Now();
   if (relief_ && now - relief_->at < kFreeSpaceInterval) return false;
+  const bool reclaims = IsReclaimDue(now);
+  if (!reclaims && !wants_space_ && !short_of_space_) return false;
   std::vector<raft::GroupId> concerned;
   {
     const absl::MutexLock lock(&mutex_);
-    const bool has_news = !relief_ || relief_->user_bytes != stats_.user_bytes;
+    const bool has_news = reclaims || !relief_ || relief_->user_bytes != stats_.user_bytes;
     if (segments_.size() == 0 || !has_news) return false;
     relief_ = {.at = now, .through = segments_.newest(), .user_bytes = stats_.user_bytes};
     for (const auto& [no, group] : groups_.groups()) {
@@ -88,8 +92,28 @@ bool LogEngine::Impl::BeginFreeingSpace() {
     }
   }
   leaves_segment_early_ = true;
+  if (reclaims) {
+    const absl::MutexLock lock(&mutex_);
+    OpenRound().must_sync = true;  // The writer changes the segment only for a round.
+  }
   if (!concerned.empty()) platform_.listener->OnRetirementNear(concerned);
   return true;
+}
+
+// Returns true once if many entries of the store have died, and the store has not learned that in
+// the usual way.
+bool LogEngine::Impl::IsReclaimDue(base::MonotonicTime now) {
+  if (!reclaim_.has_value()) {
+    const absl::MutexLock lock(&mutex_);
+    if (freed_bytes_ < ReclaimBytesMin() || segments_.size() == 0) return false;
+    freed_bytes_ = 0;
+    reclaim_ = {.since = now, .through = segments_.newest()};
+  }
+  if (now - reclaim_->since < kReclaimAfter) return false;
+  const SegmentNo through = std::exchange(reclaim_, std::nullopt)->through;
+  if (store_->GetStats().bytes_on_disk < ReclaimBytesMin()) return false;
+  const absl::MutexLock lock(&mutex_);
+  return segments_.oldest().segment->life.number <= through;
 }
 
 // A retirement needs space before it frees any. So the last free bytes must not become segments,

@@ -136,6 +136,10 @@ absl::Status LogEngine::Impl::Destroy(raft::GroupId id, raft::WriteTicket ticket
   for (const StreamFile& file : group->stream_files.files()) {
     dead_files_.push_back({.file = file, .frame = round.number});
   }
+  if (group->NeededInStore() > 0) {
+    freed_bytes_ +=
+        group->is_stream ? ReclaimBytesMin() : group->live_bytes.value_or(ReclaimBytesMin());
+  }
   groups_.Destroy(*group, round.number);
   At(LogStep::kDestroy, Moment::kAfter);
   return absl::OkStatus();
@@ -165,15 +169,31 @@ void LogEngine::Impl::Told(GroupState& group, const Round& round) {
   if (group.untold_from == FrameNo()) group.untold_from = round.number;
 }
 
+void LogEngine::Impl::CountFreed(GroupState& group, uint64_t stored,
+                                 std::optional<uint64_t> live_bytes) {
+  const std::optional<uint64_t> before = std::exchange(group.live_bytes, live_bytes);
+  if (stored == 0 || group.NeededInStore() >= stored) return;
+  const bool is_known = before.has_value() && live_bytes.has_value();
+  freed_bytes_ += is_known ? *before - std::min(*before, *live_bytes) : ReclaimBytesMin();
+}
+
 void LogEngine::Impl::Carry(GroupState& group, Write write, Round& round) {
   const size_t before = round.bytes();
   const bool is_large = IsLarge(BytesOf(write));
   if (write.hard_state.has_value()) CarryHardState(group, *write.hard_state, round);
-  if (write.install != nullptr) CarryInstall(group, std::move(write.install), round);
+  if (write.install != nullptr) {
+    const uint64_t stored = group.NeededInStore();
+    CarryInstall(group, std::move(write.install), round);
+    CountFreed(group, stored, std::nullopt);
+  }
   if (!write.bodies.empty()) CarryBodies(group, std::move(write.bodies), round);
   if (write.truncate_from.has_value()) CarryTruncate(group, *write.truncate_from, round);
   if (!write.entries.empty()) CarryEntries(group, std::move(write.entries), round);
-  if (write.snapshot != nullptr) CarrySnapshot(group, std::move(write.snapshot), round);
+  if (write.snapshot != nullptr) {
+    const uint64_t stored = group.NeededInStore();
+    CarrySnapshot(group, std::move(write.snapshot), round);
+    CountFreed(group, stored, write.live_bytes);
+  }
   round.completions.push_back({.group = write.group, .ticket = write.ticket});
   round.must_sync = round.must_sync || !write.may_be_lost;
   if (is_large) {

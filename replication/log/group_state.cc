@@ -242,6 +242,11 @@ void GroupState::FinishReplay() {
 
 // ---- Retirement
 
+uint64_t GroupState::NeededInStore() const {
+  const uint64_t live = snapshot_ == nullptr ? 0 : snapshot_->live.Rank(stored_last.value() + 1);
+  return live + (stored_last > base_.id.index ? stored_last - base_.id.index : 0);
+}
+
 GroupRecord GroupState::RecordUpTo(FrameNo retired, FrameNo as_of) const {
   GroupRecord record;
   record.no = no_;

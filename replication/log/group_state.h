@@ -98,12 +98,14 @@ class GroupState {
   // Returns the record for the store after all frames up to `retired` have moved there, without any
   // later entries.
   GroupRecord RecordUpTo(FrameNo retired, FrameNo as_of) const;
+  uint64_t NeededInStore() const;  // The number of needed entries up to `stored_last`.
 
   // The first frame with a change, except new entries, that the store lacks; 0 if there is none.
   FrameNo untold_from;
   raft::EntryId snapshot_in_store;
   raft::Index stored_last;    // The store may contain entries up to here, including replaced ones.
   uint64_t recent_epoch = 0;  // For RecentEntries.
+  std::optional<uint64_t> live_bytes;  // Of the last snapshot; see Write::live_bytes.
   // Unneeded entries below this index in segments may belong to another history.
   raft::Index history_from;
   // Restored entries that are not written yet.

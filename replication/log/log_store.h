@@ -45,6 +45,12 @@ struct Write {
   bool may_be_lost = false;
   // Refuse the write while the disk is nearly full. False for writes that free space.
   bool brings_load = false;
+  // Accept the write although the queue is full, up to twice its limit. For small writes that work
+  // without a disk depends on.
+  bool is_urgent = false;
+  // With `snapshot`: the approximate size of its live entries. A decrease tells the log that it can
+  // free disk space.
+  uint64_t live_bytes = 0;
 };
 
 struct Completion {
