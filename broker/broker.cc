@@ -281,8 +281,12 @@ std::vector<replication::NodeId> Broker::HomeAndOthers() {
   std::vector<replication::NodeId> nodes = {node_->identity().node};
   for (const MemberView& member : ListMembers()) {
     const bool is_other = member.record.node != nodes.front();
-    if (is_other && member.is_up && nodes.size() < kUsual) nodes.push_back(member.record.node);
+    if (is_other && member.is_up) nodes.push_back(member.record.node);
   }
+  const replication::Connectivity disks = node_->connectivity();
+  std::stable_partition(nodes.begin(), nodes.end(),
+                        [&disks](replication::NodeId node) { return !disks.IsStalled(node); });
+  nodes.resize(std::min(nodes.size(), kUsual));
   return nodes;
 }
 

@@ -35,12 +35,13 @@ std::vector<NodeId> WorkingVoters(const replication::Group& group, const Shard& 
   std::vector<NodeId> working = {status.id};
   for (const raft::PeerStatus& peer : status.peers) {
     // The time of the last message is not relevant, because members of an idle group send none.
-    const bool follows = peer.progress.state == raft::ProgressState::kReplicate &&
-                         !peer.progress.amnesiac && !group.stalled().Contains(peer.node);
+    const bool follows =
+        peer.progress.state == raft::ProgressState::kReplicate && !peer.progress.amnesiac;
     if (peer.node != status.id && follows && shard.Trusts(peer.node)) working.push_back(peer.node);
   }
+  const raft::NodeSet stalled = group.stalled();
   std::erase_if(working, [&](NodeId node) {
-    return leaving.Contains(node) || !status.membership.IsVoter(node);
+    return leaving.Contains(node) || stalled.Contains(node) || !status.membership.IsVoter(node);
   });
   return working;
 }

@@ -229,7 +229,7 @@ void ShardBroker::Defer(absl::AnyInvocable<void()> task) {
 // ---- Connections --------------------------------------------------------------------------------
 
 bool ShardBroker::AdmitSocket() {
-  if (!topology_->Current()->site().ServesClients()) return false;
+  if (is_outdated_ || !topology_->Current()->site().ServesClients()) return false;
   if (stopping_ || !shared_->counts.AddSocket(SocketsMax(shared_->config->limits))) return false;
   UpdateServerProperties();
   last_connection_ += shared_->shards.size();
@@ -273,6 +273,7 @@ void ShardBroker::Tick() {
   flow_source_->Tick();
   FollowSite();
   if (shared_->catalog->shard() != number_) return;
+  WatchCatalog();
   shared_->reconciler->Tick();
   resource_monitor_->Tick(shard_->Now());
   count_exchange_->Tick();
@@ -290,6 +291,19 @@ void ShardBroker::OnAllShards(Task task) {
     ShardBroker* const target = shared_->shards[shard];
     shared_->node->Post(shard, [target, task](Shard&) { task(*target); });
   }
+}
+
+// With outdated bindings and permissions, the node would confirm messages that it routes wrongly.
+void ShardBroker::WatchCatalog() {
+  const replication::Group* const catalog = shard_->Find(kCatalogGroup);
+  const bool is_outdated = catalog != nullptr && catalog->IsOutdated();
+  if (is_outdated == is_outdated_) return;
+  is_outdated ? logger_.Error("catalog.outdated") : logger_.Info("catalog.current");
+  OnAllShards([is_outdated](ShardBroker& each) {
+    each.is_outdated_ = is_outdated;
+    each.clients_.DisconnectIf([is_outdated](const Client&) { return is_outdated; },
+                               "the disk of this node hangs, so its definitions are outdated");
+  });
 }
 
 void ShardBroker::SendCountChanges() {

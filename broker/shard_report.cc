@@ -20,7 +20,8 @@ absl::Duration AgeOf(const replication::Group& group, std::optional<queue::Time>
 
 uint64_t VotersOf(const replication::Group& group) {
   if (group.core() == nullptr) return 0;
-  const auto works = [&group](replication::NodeId node) { return !group.stalled().Contains(node); };
+  const raft::NodeSet stalled = group.stalled();
+  const auto works = [&stalled](replication::NodeId node) { return !stalled.Contains(node); };
   const raft::NodeSet& voters = group.core()->membership().voters;
   return static_cast<uint64_t>(std::count_if(voters.begin(), voters.end(), works));
 }
@@ -143,7 +144,8 @@ void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
     row.counts = type->counts(*group->machine());
     row.stream = type->stream_status(*group->machine());
     row.voters = VotersOf(*group);
-    row.stalled.assign(group->stalled().begin(), group->stalled().end());
+    const raft::NodeSet stalled = group->stalled();
+    row.stalled.assign(stalled.begin(), stalled.end());
     row.serves = group->leads();
     if (row.serves) row.memory_bytes = type->memory_bytes(*group->machine());
     if (queue->durability() == cluster::Durability::kInMemory) {

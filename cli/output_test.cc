@@ -84,10 +84,10 @@ TEST(CliOutputTest, NestedFieldsAreIndented) {
   status.add_members()->set_node("warren@a");
   std::ostringstream out;
   Output({}, &out).Show(status);
-  EXPECT_EQ(
-      out.str(),
-      "cluster_name: c\nmembers:\n  node: warren@a\n  running: false\n  has_majority: \n"
-      "  reaches: []\n  in_maintenance: false\n  address: \n  zone: \nalarms: none\nprotocol: 0\n");
+  EXPECT_EQ(out.str(),
+            "cluster_name: c\nmembers:\n  node: warren@a\n  running: false\n  has_majority: \n"
+            "  reaches: []\n  in_maintenance: false\n  address: \n  zone: \n  disk_stalled: \n"
+            "alarms: none\nprotocol: 0\n");
 }
 
 }  // namespace

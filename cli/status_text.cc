@@ -106,6 +106,7 @@ std::string MemberText(const ClusterStatus::Member& member) {
   add("zone", member.zone());
   if (member.running()) {
     add("status", member.in_maintenance() ? "in maintenance" : "running");
+    add("disk", member.disk_stalled() ? "stalled" : "");
     add("has a majority", member.has_majority() ? "yes" : "no");
     add("reaches", absl::StrJoin(member.reaches(), " "));
   } else {

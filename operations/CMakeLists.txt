@@ -21,6 +21,7 @@ warren_library(
     diagnosis/rules/dead_link.cc
     diagnosis/rules/expiring_certificate.cc
     diagnosis/rules/growing_queue.cc
+    diagnosis/rules/hung_disk.cc
     diagnosis/rules/lagging_link.cc
     diagnosis/rules/lagging_replica.cc
     diagnosis/rules/lost_messages.cc

@@ -276,7 +276,9 @@ absl::StatusOr<std::vector<api::NodeLoad>> Rebalance(const Context& context,
                           SelectQueues(context, request.vhost_pattern(), request.queue_pattern()));
   const MemberList member_list = context.Nodes();
   std::vector<NodeId> nodes;
+  const replication::Connectivity disks = context.broker.node().connectivity();
   for (const MemberList::Node& node : member_list.nodes()) {
+    if (disks.IsStalled(node.record.node)) continue;
     if (node.is_up && !node.record.drained) nodes.push_back(node.record.node);
   }
   std::map<cluster::QueueType, std::vector<cluster::Placement>> by_type;

@@ -211,6 +211,8 @@ void Node::MakeWatch() {
     for (const auto& shard : shards_) progress.push_back(shard->progress());
     return progress;
   };
+  watch.log_progress = [this] { return log_->GetProgress(); };
+  watch.probe_log = [this] { log_->Probe(); };
   watch_ = std::make_unique<LivenessMonitor>(config_.liveness, std::move(watch));
 }
 

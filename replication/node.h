@@ -142,6 +142,7 @@ class Node final : public ShardedNode {
 
   std::vector<GroupView> ListGroups();
   bool HoldsLease() const { return watch_->HoldsLease(); }
+  Connectivity connectivity() const { return watch_->connectivity(); }
   // Emitted when the result of Reachability() or HoldsLease() has changed.
   base::Signal& reachability_changed() { return watch_->changed(); }
   log::LogStats LogStatistics() { return split_log_->GetStats(); }

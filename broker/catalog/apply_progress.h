@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 
 #include "absl/container/btree_map.h"
 
@@ -23,9 +24,12 @@ class ApplyProgress {
     raft::Index& applied = nodes_[node].applied;
     applied = std::max(applied, index);
   }
+  // Does not wait for the node any more, until it applies another entry.
+  void GiveUp(replication::NodeId node) { nodes_[node].given_up_at = nodes_[node].applied; }
   bool Covers(raft::Index index, const raft::NodeSet& members) const {
     return std::all_of(nodes_.begin(), nodes_.end(), [&](const auto& each) {
-      const bool counts = each.second.is_trusted && members.Contains(each.first);
+      const bool counts = each.second.is_trusted && members.Contains(each.first) &&
+                          each.second.given_up_at != each.second.applied;
       return !counts || each.second.applied >= index;
     });
   }
@@ -34,6 +38,7 @@ class ApplyProgress {
   struct Node {
     bool is_trusted = false;
     raft::Index applied;
+    std::optional<raft::Index> given_up_at;
   };
   absl::btree_map<replication::NodeId, Node> nodes_;
 };

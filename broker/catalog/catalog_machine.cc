@@ -209,6 +209,10 @@ void CatalogMachine::SendAnswers() {
     if (!spread_.Covers(answer.reply.index, members)) {
       if (group_->Clock() < answer.until) return;
       logger_.Info("catalog.apply_timeout", {{"index", answer.reply.index.value()}});
+      // Such a node disconnects its clients, and must not delay each change until its disk returns.
+      for (const NodeId member : members) {
+        if (group_->IsStalled(member)) spread_.GiveUp(member);
+      }
     }
     Answer(answer.asker, absl::StatusCode::kOk, "",
            replication::MachineAnswer{EncodeCatalogReply(answer.reply)});

@@ -15,7 +15,7 @@ MemberReplacer::Situation MemberReplacer::Look() {
   for (const auto& [node, member] : platform_.catalog->catalog()->state().members()) {
     if (platform_.shard->Trusts(node)) {
       gone_since_.erase(node);
-      if (!member->drained) now.open.push_back(node);
+      if (!member->drained && !platform_.shard->IsStalled(node)) now.open.push_back(node);
     } else if (time - gone_since_.try_emplace(node, time).first->second >= platform_.after) {
       now.lost.push_back(node);
     }

@@ -24,15 +24,17 @@ std::optional<bool> WantsBalance(const amqp::Table& arguments) {
 }  // namespace
 
 // Returns this node and, if the queue may be a quorum queue, others; for queues of other types the
-// catalog uses only the first one. Unavailable and drained nodes are selected only if there are not
-// enough others: they will probably return soon, and then the queue has all its members.
+// catalog uses only the first one. Unavailable, drained and stalled nodes are selected only if
+// there are not enough others: they will probably return soon, and then the queue has all its
+// members.
 std::vector<NodeId> QueueReconciler::Place(const cluster::DeclareQueue& command) const {
   const NodeId self = platform_.shard->self();
   const auto& members = platform_.catalog->catalog()->state().members();
   if (members.size() < 2 || !command.durable || command.exclusive) return {self};
   std::vector<cluster::Place> places = Places();
   const bool balances = WantsBalance(command.arguments).value_or(platform_.balances_homes);
-  const NodeId home = balances ? cluster::LeastBusyHome(self, places) : self;
+  const bool may_leave = balances || platform_.shard->IsStalled(self);
+  const NodeId home = may_leave ? cluster::LeastBusyHome(self, places) : self;
   return cluster::PlaceMembers(home, cluster::GroupSizeOf(command.arguments, {}), std::move(places),
                                platform_.catalog->catalog()->state().next_group().value());
 }
@@ -43,11 +45,12 @@ std::vector<cluster::Place> QueueReconciler::Places() const {
     const auto load = loads_.find(node);
     const Load now = load == loads_.end() ? Load() : load->second;
     const bool is_self = node == platform_.shard->self();
+    const bool is_up = is_self || (platform_.shard->Trusts(node) && !member->drained);
     places.push_back({.node = node,
                       .zone = member->zone,
                       .load = now.members,
                       .homes = now.homes,
-                      .is_open = is_self || (platform_.shard->Trusts(node) && !member->drained)});
+                      .is_open = is_up && !platform_.shard->IsStalled(node)});
   }
   return places;
 }

@@ -28,7 +28,8 @@ std::shared_ptr<const cluster::Queue> ReplicaReconciler::FindQuorumQueue(GroupId
 
 void ReplicaReconciler::CountSteady() {
   shard_->ForEachNode([this](NodeId node, replication::NodeNews, replication::Incarnation) {
-    const bool can_lead = shard_->Hears(node) && !IsDrained(node) && Advantage(node) >= 0;
+    const bool can_lead =
+        shard_->Hears(node) && !shard_->IsStalled(node) && !IsDrained(node) && Advantage(node) >= 0;
     uint32_t& ticks = steady_[node];
     ticks = can_lead ? ticks + 1 : 0;
   });
@@ -185,7 +186,8 @@ size_t ReplicaReconciler::TransferAll(absl::FunctionRef<bool(NodeId)> may_lead) 
     for (const raft::PeerStatus& peer : status.peers) {
       const bool can_lead = peer.node != shard_->self() && !peer.progress.learner &&
                             !peer.progress.amnesiac && shard_->Hears(peer.node) &&
-                            !IsDrained(peer.node) && may_lead(peer.node);
+                            !IsDrained(peer.node) && !group.Avoids(peer.node) &&
+                            may_lead(peer.node);
       if (!can_lead || peer.progress.match < match) continue;
       best = peer.node;
       match = peer.progress.match;

@@ -37,6 +37,10 @@ void ReadService::Read(const Asker& asker, ReadCall call) {
     return asker.Refuse(group_, absl::StatusCode::kUnavailable, "this replica is being repaired",
                         group_->leader());
   }
+  if (!group_->leads() && group_->Avoids(group_->self())) {
+    return asker.Refuse(group_, absl::StatusCode::kUnavailable, "the disk of this replica hangs",
+                        group_->leader());
+  }
   call.bytes_max = std::min(call.bytes_max, kAnswerBytesMax);
   if (!HasChunksFrom(call.from)) return Wait(asker, std::move(call));
   call.from = segments_.FirstKeptFrom(call.from);

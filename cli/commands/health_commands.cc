@@ -268,7 +268,8 @@ CommandGroup HealthCommands() {
                    "could if it were active; see `standby check`.",
            .run = CheckRunning},
           {.name = "check_threads",
-           .help = "Check that the node's event loops and the thread of its links make progress.",
+           .help = "Check that the node's event loops, its log and the thread of its links make "
+                   "progress.",
            .run = CheckThreads},
           {.name = "check_local_alarms",
            .help = "Check that this node has no alarm: memory, disk, or the lag of the standby.",

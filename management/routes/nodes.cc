@@ -93,7 +93,11 @@ std::map<std::string, json::object> NodeRows(const Context& context, const Reque
     if (node.has_started() || node.name() == context.name()) rows[node.name()] = NodeToJson(node);
   }
   const broker::MemberList members = context.Nodes();
+  const replication::Connectivity disks = context.broker.node().connectivity();
   for (const broker::MemberList::Node& node : members.nodes()) {
+    if (const auto row = rows.find(node.name); row != rows.end()) {
+      row->second["disk_stalled"] = disks.IsStalled(node.record.node);
+    }
     const bool is_silent = report.missing.Has(node.name, Absence::kSilent);
     json::object row{{"name", Text(node.name)},
                      {"type", "disc"},

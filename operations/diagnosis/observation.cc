@@ -147,10 +147,13 @@ Observation Observe(const Context& context) {
   const std::shared_ptr<const broker::Topology> topology = context.broker.topology();
   const Report report = AskForRecent(context);
   const MemberList members = context.Nodes();
+  const replication::Connectivity disks = context.broker.node().connectivity();
   for (const MemberList::Node& member : members.nodes()) {
     ObservedNode& node = seen.nodes[member.record.node];
     node.name = member.name;
     node.is_up = member.is_up;
+    if (disks.IsStalled(member.record.node))
+      node.stalled_seconds = disks.LogDelayOf(member.record.node);
     node.unchanged_for =
         seen.time - context.reporter.events().Since(node.name, node.is_up, seen.time);
     for (const reports::Recent& recent : report.recent()) {

@@ -24,6 +24,8 @@ struct ObservedNode {
   // For how long it has been up or down, at least. Infinite if this node takes no samples.
   absl::Duration unchanged_for = absl::InfiniteDuration();
   std::optional<reports::Recent> recent{};  // Unset if it has not answered.
+  uint32_t stalled_seconds =
+      0;  // How long its log has waited for the disk; 0 unless it is stalled.
 
   // Returns whether the node seems to be in the middle of a restart.
   bool IsRestarting() const {

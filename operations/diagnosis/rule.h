@@ -25,6 +25,7 @@ RuleFn FindNoMajority, FindNodeDown, FindMissingData, FindBlockedPublishers, Fin
     FindStandbyPolicy;
 RuleFn FindLostMessages;
 RuleFn FindSecondCluster;
+RuleFn FindHungDisk;
 
 struct Rule {
   std::string_view kind;  // docs/troubleshooting.md has a section with this name.
@@ -35,6 +36,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"second_cluster", FindSecondCluster},
     {"no_majority", FindNoMajority},
     {"node_down", FindNodeDown},
+    {"hung_disk", FindHungDisk},
     {"missing_data", FindMissingData},
     {"replaced_site", FindReplacedSite},
     {"standby_behind", FindStandbyBehind},

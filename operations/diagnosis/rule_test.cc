@@ -282,6 +282,13 @@ TEST_F(RuleTest, StalledReplicaCountsOnlyOnARunningNode) {
   EXPECT_THAT(Found(), ElementsAre("info node_down c"));
 }
 
+TEST_F(RuleTest, HungDiskIsOneFindingWithoutItsEffects) {
+  Queue("q", "ready: 0 stalled: 3");
+  Report('c', "why_not_ready: 'the disk hangs'");
+  Node('c').stalled_seconds = 7;
+  EXPECT_THAT(Found(), ElementsAre("critical hung_disk c"));
+}
+
 TEST_F(RuleTest, OneSlowMomentOfADiskIsNoFinding) {
   Report('a', "syncs {earlier: 20 later: 20} sync_microseconds {earlier: 20000 later: 9000000}");
   Report('b', "syncs {earlier: 20 later: 20} sync_microseconds {earlier: 2000000 later: 2000000}");

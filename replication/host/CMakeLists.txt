@@ -13,6 +13,7 @@ warren_library(
     group_output.cc
     group_requests.cc
     group_spec.cc
+    group_stalled.cc
     group_time.cc
     group_upkeep.cc
     relay.cc

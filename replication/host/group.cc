@@ -218,6 +218,7 @@ raft::StepResult Group::Step(const raft::Event& event) { return core_->Step(even
 void Group::OnRaft(const raft::Message& message) {
   if (!IsRunning()) return;
   ports_->Touch(id_);
+  if (IsStalled(self())) return ReceiveWhileStalled(message);
   Step(raft::Received{message});
   if (message.type == raft::MessageType::kPreVote) CampaignIfAhead(message);
 }
@@ -428,7 +429,7 @@ raft::NodeSet Group::Members() const {
   return found->snapshot->membership.AllMembers();
 }
 
-bool Group::WantsTick() const { return IsRunning() && core_->WantsTick(); }
+bool Group::WantsTick() const { return IsRunning() && (core_->WantsTick() || MustHandOver()); }
 
 std::optional<raft::LogTime> Group::NextDeadline() const {
   return leading_ ? machine_->NextDeadline() : std::nullopt;
@@ -448,9 +449,11 @@ GroupView Group::View() const {
 
 // ---- GroupHandle, for the machine
 
+bool Group::HasRoom() const { return durability_ == Durability::kInMemory || ports_->HasRoom(); }
+
 raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
   if (!IsRunning()) return {.outcome = raft::Outcome::kNoLeader, .first = {}};
-  if (!ports_->HasRoom()) return {.outcome = raft::Outcome::kBusy, .first = {}};
+  if (!HasRoom()) return {.outcome = raft::Outcome::kBusy, .first = {}};
   std::vector<base::Bytes> bytes;
   std::vector<uint32_t> crcs;
   bytes.reserve(payloads.size());
@@ -478,7 +481,7 @@ raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
 
 raft::StepResult Group::ProposeAt(const SealedPayload& payload, raft::LogTime time) {
   if (!IsRunning()) return {.outcome = raft::Outcome::kNoLeader, .first = {}};
-  if (!ports_->HasRoom()) return {.outcome = raft::Outcome::kBusy, .first = {}};
+  if (!HasRoom()) return {.outcome = raft::Outcome::kBusy, .first = {}};
   ports_->Touch(id_);
   return Step(
       raft::Propose{.payloads = {&payload.bytes, 1}, .clock = time, .crcs = {&payload.crc, 1}});

@@ -158,14 +158,22 @@ class Group final : public GroupHandle {
   Durability durability() const { return durability_; }
   // According to the local log; also available while mending.
   raft::NodeSet Members() const override;
+  bool IsStalled(NodeId node) const override { return ports_->connectivity().IsStalled(node); }
   bool leads() const { return leading_; }
   const raft::EntryHead& last_applied() const { return applied_; }
   // Known from the first entry that the machine may have to read, up to last_applied().
   std::optional<raft::Term> TermAt(raft::Index index) const { return terms_.TermAt(index); }
   // The time from proposing to applying a recent entry, measured while this member led.
   absl::Duration commit_time() const { return commit_time_; }
-  // The members that do not catch up; empty unless this replica leads.
-  const raft::NodeSet& stalled() const { return stall_watch_.stalled(); }
+  // The members that do not catch up, or whose disks hang; empty unless this replica leads.
+  raft::NodeSet stalled() const;
+  // Returns whether the node's disk hangs, and a majority of the voters has much faster ones. The
+  // group then does without that member.
+  bool Avoids(NodeId node) const;
+  // Returns whether this replica leads although its group does better without it.
+  bool MustHandOver() const;
+  // Returns whether the disk hangs, and this replica of the catalog cannot follow in memory either.
+  bool IsOutdated() const;
   bool WantsTick() const;
   std::optional<raft::LogTime> NextDeadline() const;
   std::optional<base::MonotonicTime> NextPump() const;  // When Pump() is due without an event.
@@ -227,6 +235,7 @@ class Group final : public GroupHandle {
   void EndLateSnapshots(base::MonotonicTime now);
   void CampaignIfAhead(const raft::Message& message);
   raft::LogTime WallTime() const;
+  bool HasRoom() const;
   void StartLogClock();
 
   // group_members.cc: changes of members, and recovery by an operator.
@@ -240,6 +249,15 @@ class Group final : public GroupHandle {
   void OnTicketRequest(NodeId from, Request request);
   std::string EncodeResults() const;
   absl::Status RestoreResults(std::string_view bytes);
+
+  // group_stalled.cc: members whose disks hang.
+  bool HasFasterMajority(uint32_t than_seconds) const;
+  void HandOver();
+  bool RefusesEntries() const;
+  void ReceiveWhileStalled(const raft::Message& message);
+  void AnnounceCommit();
+  void AskForCommitted();
+  void OnCommittedFetched(FetchAnswer answer);
 
   // group_output.cc: execution of the core's outputs.
   void Leave();
@@ -356,6 +374,16 @@ class Group final : public GroupHandle {
   base::MonotonicTime transfer_until_;  // A transfer of the leadership does not time out before.
   StallWatch stall_watch_;
   base::MonotonicTime watch_members_at_;
+  // While the disk hangs, a replica of the catalog fetches the committed entries that it lacks.
+  struct Lag {
+    NodeId source;
+    raft::Index commit;         // As the source has announced it.
+    raft::Index applied;        // This replica's position,
+    base::MonotonicTime since;  // and when it has got there.
+    uint64_t request = 0;       // The number of the last fetch.
+    base::MonotonicTime ask_at;
+  };
+  std::unique_ptr<Lag> lag_;
   struct LeaderlessAmnesia {
     base::MonotonicTime since;
     bool is_reported = false;

@@ -23,7 +23,7 @@ constexpr uint64_t kPromoteWithin = 64;
 }  // namespace
 
 raft::StepResult Group::TransferLeadership(NodeId to) {
-  if (!IsRunning()) return {.outcome = raft::Outcome::kRefused, .first = {}};
+  if (!IsRunning() || Avoids(to)) return {.outcome = raft::Outcome::kRefused, .first = {}};
   ports_->Touch(id_);
   const bool is_new = leading_ && core_->GetStatus().transferee.IsNone();
   const raft::StepResult result = Step(raft::TransferLeadership{to});
@@ -102,6 +102,7 @@ bool Group::PreventsElections(const raft::ConfigChange& change) const {
   for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
     const bool has_replica = peer.progress.match > raft::Index() && !peer.progress.amnesiac;
     if (has_replica && ports_->Trusts(peer.node)) can_vote.Insert(peer.node);
+    if (Avoids(peer.node)) can_vote.Erase(peer.node);
   }
   raft::NodeSet voters = core_->membership().voters;
   bool removes_working_voter = false;
@@ -121,6 +122,8 @@ bool Group::PreventsElections(const raft::ConfigChange& change) const {
 void Group::WatchMembers(base::MonotonicTime now) {
   if (!leading_ || now < watch_members_at_) return;
   watch_members_at_ = now + kWatchMembersEvery;
+  if (MustHandOver()) HandOver();
+  AnnounceCommit();
   // Not the commit index: that stands still too if a majority is stalled.
   const raft::Index last = core_->last().index;
   for (const raft::PeerStatus& peer : core_->GetStatus().peers) {

@@ -49,7 +49,7 @@ void Group::Pump() {
   MaybePromote();
   TrimMemory();
   if (gate_ != nullptr) gate_->Advance(ports_->clock());
-  if (core_->HasOutput() || removed_) {
+  if (core_->HasOutput()) {
     ports_->Touch(id_);
   } else if (!core_->WantsTick()) {
     core_->ReleaseMemory();
@@ -109,7 +109,10 @@ void Group::Store() {
   const bool changes_members =
       std::any_of(output_.commit.begin(), output_.commit.end(),
                   [](const raft::Entry& entry) { return entry.type != raft::EntryType::kNormal; });
-  if (!output_.must_store && output_.send_after_store.empty() && !changes_members) return;
+  if (!output_.must_store && !changes_members) {
+    // After an answer, the leader would send the refused entries again.
+    if (output_.send_after_store.empty() || RefusesEntries()) return;
+  }
   PendingWrite pending;
   pending.write.group = id_;
   pending.write.hard_state = changes_members ? core_->GetStatus().hard_state : output_.hard_state;
@@ -240,7 +243,8 @@ void Group::Post(raft::Message& message) {
   const NodeId to = message.to;
   const bool snapshot = message.type == raft::MessageType::kSnapshot;
   const bool append = message.type == raft::MessageType::kAppend && !message.entries.empty();
-  const bool sent = ports_->SendRaft(id_, message);
+  // The timeout of a snapshot would grow for as long as the member's disk hangs.
+  const bool sent = !(snapshot && Avoids(to)) && ports_->SendRaft(id_, message);
   if (snapshot && sent) {
     std::erase_if(sent_snapshots_, [to](const SentSnapshot& each) { return each.peer == to; });
     sent_snapshots_.push_back({.peer = to, .at = ports_->clock().Now()});
@@ -283,6 +287,7 @@ void Group::Apply() {
     commit_time_ = ports_->clock().Now() - std::exchange(timed_, {}).proposed;
   }
   Step(raft::Applied{applied_.id.index});
+  AnnounceCommit();
 }
 
 void Group::Become(GroupKind kind, std::string state) {

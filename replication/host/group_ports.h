@@ -78,6 +78,8 @@ class GroupPorts {
   virtual FetchRateLimiter& fetch_budget() = 0;
   // Returns false while too many bytes wait to be written: proposals are then refused.
   virtual bool HasRoom() const = 0;
+  // Returns whether any write of the shard waits because the log accepts no more.
+  virtual bool HasRefusedWrites() const = 0;
   // Returns the version of formats that all nodes can read; see protocol/versions.h.
   virtual uint32_t protocol() const = 0;
   // Returns false while publishers must wait because the disk is short of space.

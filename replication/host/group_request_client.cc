@@ -162,7 +162,7 @@ bool GroupRequestClient::IsMade(const Creating& creating, Waits waits) const {
   if (creating.created.size() < raft::MajorityOf(voters.size())) return false;
   if (waits == Waits::kForAMajority) return true;
   return std::all_of(voters.begin(), voters.end(), [&](NodeId voter) {
-    return creating.created.Contains(voter) || !host_->Trusts(voter);
+    return creating.created.Contains(voter) || !host_->Trusts(voter) || host_->IsStalled(voter);
   });
 }
 

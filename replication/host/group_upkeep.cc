@@ -169,6 +169,9 @@ void Group::OnFetchTurn() {
 }
 
 void Group::OnFetched(NodeId from, FetchAnswer answer) {
+  if (lag_ != nullptr && lag_->source == from && lag_->request == answer.number) {
+    return OnCommittedFetched(std::move(answer));
+  }
   if (fetcher_ == nullptr || !fault_.ok()) return;
   ports_->Touch(id_);
   std::vector<raft::Entry> entries;

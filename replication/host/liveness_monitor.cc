@@ -8,6 +8,7 @@
 #include "base/thread_name.h"
 #include "replication/host/machine_clock.h"
 #include "replication/liveness/heartbeat.h"
+#include "replication/protocol/versions.h"
 #include "replication/wire/envelope.h"
 
 namespace warren::replication {
@@ -124,6 +125,11 @@ Matrix LivenessMonitor::view() const {
   return liveness_.view();
 }
 
+Connectivity LivenessMonitor::connectivity() const {
+  const absl::MutexLock lock(&mutex_);
+  return liveness_.connectivity();
+}
+
 bool LivenessMonitor::HoldsLease() const {
   const absl::MutexLock lock(&mutex_);
   return liveness_.HoldsLease(platform_.clock->Now());
@@ -141,6 +147,7 @@ void LivenessMonitor::Loop() {
     }
     unhandled_ -= items.size();
     items.clear();
+    WatchLog();
     NotifyChanges();
     base::MonotonicTime next;
     {
@@ -188,6 +195,15 @@ void LivenessMonitor::On(const Unreachable& item) {
   why_broken_[item.peer] = item.why;
   const absl::MutexLock lock(&mutex_);
   liveness_.OnUnreachable(item.peer, platform_.clock->Now());
+}
+
+void LivenessMonitor::WatchLog() {
+  if (!platform_.log_progress) return;
+  const log::LogProgress log = platform_.log_progress();
+  absl::ReleasableMutexLock lock(&mutex_);
+  const bool must_probe = liveness_.OnLogSample(log.rounds, log.is_waiting, platform_.clock->Now());
+  lock.Release();
+  if (must_probe) platform_.probe_log();
 }
 
 void LivenessMonitor::NotifyChanges() {
@@ -262,15 +278,39 @@ void LivenessMonitor::Send(std::vector<std::pair<NodeId, Heartbeat>> beats) {
       return each.peer == node && each.stream == StreamClass::kControl && each.connected &&
              std::min(each.protocol_max, platform_.protocol_max) >= kProtocolUpgradingMachines;
     };
-    if (std::ranges::none_of(streams, supports_details)) beat.clock_details.reset();
+    if (std::ranges::none_of(streams, supports_details)) {
+      beat.clock_details.reset();
+      beat.log_delay_seconds = 0;
+    }
     transport_->Send(
         peer, StreamClass::kControl,
         Wrap(EnvelopeKind::kBeat, raft::GroupId(), 0, base::BytesChain(EncodeBeat(beat))));
   }
 }
 
+void LivenessMonitor::LogStalls(const Connectivity& before, const Connectivity& now) const {
+  const base::Logger& log = platform_.logger;
+  for (const auto& [node, seconds] : now.log_delays) {
+    if (!now.IsStalled(node) || before.IsStalled(node)) continue;
+    if (node == platform_.self) {
+      log.Error("disk.stalled", {{"seconds", seconds}});
+    } else {
+      log.Warning("peer.disk_stalled", {{"peer", NameOf(node)}, {"seconds", seconds}});
+    }
+  }
+  for (const auto& [node, seconds] : before.log_delays) {
+    if (!before.IsStalled(node) || now.IsStalled(node)) continue;
+    if (node == platform_.self) {
+      log.Info("disk.resumed", {{"seconds", seconds}});
+    } else if (now.reached.Contains(node)) {
+      log.Info("peer.disk_resumed", {{"peer", NameOf(node)}, {"seconds", seconds}});
+    }
+  }
+}
+
 void LivenessMonitor::Log(const Connectivity& now) {
   const Connectivity before = std::exchange(logged_, now);
+  LogStalls(before, now);
   if (now.timeout_factor > before.timeout_factor) {
     platform_.logger.Warning("node.timeouts_raised", {{"factor", now.timeout_factor}});
   } else if (now.timeout_factor < before.timeout_factor) {

@@ -20,6 +20,7 @@
 #include "base/signal.h"
 #include "replication/host/shard_item.h"
 #include "replication/liveness/liveness.h"
+#include "replication/log/log_store.h"
 #include "replication/protocol/versions.h"
 #include "replication/transport/transport.h"
 
@@ -45,6 +46,9 @@ class LivenessMonitor {
     // Must not wait for the disk.
     std::function<void(const ClockRecord&)> store_clock = [](const ClockRecord&) {};
     uint32_t protocol_max = kProtocolMax;  // This node's.
+    // These two must not wait for the disk. They may be null if the node has no log.
+    std::function<log::LogProgress()> log_progress = nullptr;
+    std::function<void()> probe_log = nullptr;
   };
 
   LivenessMonitor(const LivenessConfig& config, Platform platform);
@@ -65,6 +69,7 @@ class LivenessMonitor {
   std::string NameOf(NodeId node) const;
   // Returns the reachability of all nodes as of the last change.
   Matrix view() const;
+  Connectivity connectivity() const;
   bool HoldsLease() const;
   ClusterClocks OwnClocks();
   base::Signal& changed() { return changed_; }  // For changes of view() and HoldsLease().
@@ -99,6 +104,8 @@ class LivenessMonitor {
   void On(const Unreachable& item);
   void On(const WakeUp&) {}
   void NotifyChanges();
+  void WatchLog();
+  void LogStalls(const Connectivity& before, const Connectivity& now) const;
   void Log(const Connectivity& now);
   void Log(const NodeChanged& change);
   void NotifyClocks(const std::optional<ClusterClocks>& chosen);

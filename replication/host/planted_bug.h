@@ -23,6 +23,7 @@ enum class HostBug : uint8_t {
   kFixedElectionTimeout,  // The election timeout does not grow in a slow network.
   kRequestWithoutTicket,  // Requests that change a group are sent and repeated without a ticket.
   kTicketUsedAgain,       // A leader executes each copy of a request with a ticket.
+  kStalledLeaderStays,    // A leader whose disk hangs does not transfer its leadership.
 };
 
 }  // namespace warren::replication

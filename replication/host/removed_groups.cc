@@ -100,6 +100,7 @@ absl::Status RemovedGroups::Write(base::IntervalSet gone) {
   write.group = kNodeGroup;
   write.hard_state = raft::HardState();  // Not amnesiac: `gone` contains the lost groups.
   write.install = std::move(snapshot);
+  write.is_urgent = true;  // Groups in memory can be created while the disk hangs.
   WARREN_RETURN_IF_ERROR(log_->Submit(std::move(write)));
   version_ = version_ + 1;
   return absl::OkStatus();

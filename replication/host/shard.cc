@@ -346,8 +346,8 @@ void Shard::DestroyRemovedGroups() {
     found->second.group->Flush();
     absl::Status status = platform_.removed_groups->RecordRemoved(id);
     if (status.ok()) status = platform_.log->Destroy(id, {});
-    if (!status.ok()) {  // The log has no room for it now; try again in the next pass.
-      Touch(id);
+    if (!status.ok()) {  // The log has no room for it now; try again at the next tick.
+      stuck_.insert(id);
       continue;
     }
     found->second.group->DeleteSelf();

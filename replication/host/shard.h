@@ -193,6 +193,7 @@ class Shard final : public GroupPorts, public SessionHost {
   base::MonotonicTime Now() const override { return platform_.clock->Now(); }
   bool Trusts(NodeId node) const override;
   bool IsRemoved(NodeId node) const override;
+  bool IsStalled(NodeId node) const override { return connectivity_.IsStalled(node); }
   void Send(NodeId to, GroupId group, SessionMessage message) override;
   void WantsFlush(SessionId session) override { sessions_to_flush_.Add(session); }
 
@@ -213,6 +214,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void ForEachNode(NodeFn tell) const override;
   FetchRateLimiter& fetch_budget() override { return fetch_budget_; }
   bool HasRoom() const override { return waiting_bytes_ < config_.unwritten_bytes_max; }
+  bool HasRefusedWrites() const override { return waiting_bytes_ > 0; }
   uint32_t protocol() const override { return protocol_; }
   bool TakesMessages() const override;
   raft::Output& output() override { return output_; }

@@ -133,6 +133,7 @@ void Shard::OnForUnknownGroup(NodeId from, GroupId group, raft::MessageType type
   if (!from_leader || group == kNodeGroup || group.IsNone()) return;
   auto begun = Group::BeginAmnesiac(group, config_.group, this, platform_.machines, platform_.bug);
   if (begun.ok()) return Add(*std::move(begun));
+  if (IsStalled(self())) return;  // The leader repeats its message until the log has room.
   platform_.logger.Warning("group.create_failed",
                            {{"group", group.value()}, {"why", begun.status().ToString()}});
 }
@@ -372,6 +373,11 @@ void Shard::On(const ReachChanged& item) {
   for (const Route& route : connectivity_.routes) reached.Insert(route.to);
   if (std::exchange(reached_, reached) != reached) {
     for (auto& [id, slot] : groups_) slot.group->OnReach(reached_);
+  }
+  if (connectivity_.own_log_wait >= kLogStalledSeconds) {
+    for (auto& [id, slot] : groups_) {
+      if (slot.group->MustHandOver()) Touch(id);  // It then gets ticks.
+    }
   }
   for (const Route& route : before) {
     if (relay_.FindRoute(route.to) != nullptr) continue;

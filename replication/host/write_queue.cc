@@ -1,5 +1,6 @@
 #include "replication/host/write_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -14,9 +15,21 @@ size_t BytesOf(const log::Write& write) {
   return bytes;
 }
 
+void ReplaceAnswers(std::vector<raft::Message> newer, std::vector<raft::Message>& waiting) {
+  std::erase_if(waiting, [&newer](const raft::Message& old) {
+    return std::ranges::any_of(newer, [&old](const raft::Message& each) {
+      return each.to == old.to && each.type == old.type && each.reject == old.reject;
+    });
+  });
+  for (raft::Message& message : newer) waiting.push_back(std::move(message));
+}
+
 }  // namespace
 
 void WriteQueue::Push(PendingWrite write) {
+  if (!write.writes && !items_.empty() && !items_.back()->write.writes) {
+    return ReplaceAnswers(std::move(write.after), items_.back()->write.after);
+  }
   const size_t bytes = BytesOf(write.write);
   waiting_bytes_ += bytes;
   items_.PushBack(std::make_unique<Item>(Item{.write = std::move(write), .bytes = bytes}));

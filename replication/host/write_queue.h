@@ -35,6 +35,8 @@ struct PendingWrite {
 // delay that.
 class WriteQueue {
  public:
+  // Consecutive items that write nothing become one, with the latest answer of each kind for each
+  // member. Members repeat their questions for as long as the disk takes.
   void Push(PendingWrite write);
   // For a write that the log has already accepted. Requires: no write is waiting.
   void PushSubmitted(PendingWrite write);

@@ -114,5 +114,24 @@ TEST_F(WriteQueueTest, InvalidWriteIsAnError) {
   EXPECT_THAT(queue_.Submit(*log_), StatusIs(absl::StatusCode::kInvalidArgument));
 }
 
+TEST_F(WriteQueueTest, RepeatedAnswersDoNotPileUpBehindAWrite) {
+  queue_.Push(Entries(1, 1));
+  for (uint64_t probe = 1; probe <= 1000; ++probe) {
+    PendingWrite pending = Nothing();
+    raft::Message& answer = pending.after.emplace_back();
+    answer.type = raft::MessageType::kAppendResponse;
+    answer.to = raft::NodeId(1 + probe % 2);
+    answer.index = raft::Index(probe);
+    queue_.Push(std::move(pending));
+    ASSERT_THAT(queue_.Submit(*log_), IsOk());
+  }
+  queue_.OnCompleted();
+  std::vector<uint64_t> answers;
+  for (; queue_.Done() != nullptr; queue_.Pop()) {
+    for (const raft::Message& each : queue_.Done()->after) answers.push_back(each.index.value());
+  }
+  EXPECT_THAT(answers, ElementsAre(999, 1000));
+}
+
 }  // namespace
 }  // namespace warren::replication

@@ -21,6 +21,7 @@ warren_test(
     lease_test.cc
     liveness_model_test.cc
     liveness_test.cc
+    log_watch_test.cc
     published_row_test.cc
     sent_beats_test.cc
     slow_network_test.cc

@@ -47,6 +47,8 @@ struct Heartbeat {
   std::vector<uint64_t> shard_progress;
   std::vector<PeerView> sees;  // All peers of the sender, ordered by id.
   bool holds_lease = false;
+  // See LogWatch::delay_seconds(). Must be 0 for a receiver below protocol version 8.
+  uint32_t log_delay_seconds = 0;
   // The sender's log clock when it sent the heartbeat, in microseconds; see clock_choice.h.
   absl::Time clock = absl::UnixEpoch();
   std::optional<ClockDetails> clock_details = {};

@@ -16,6 +16,7 @@ namespace {
 constexpr uint8_t kVersion = 3;
 constexpr uint8_t kHoldsLease = 1;
 constexpr uint8_t kHasClockDetails = 8;
+constexpr uint8_t kHasLogDelay = 16;
 constexpr uint64_t kIncarnationMax = std::numeric_limits<int64_t>::max();
 // Limit for durations: more than a hundred years.
 constexpr uint64_t kAgeMillisecondsMax = uint64_t{1} << 42;
@@ -61,7 +62,7 @@ const char* ReadNumbers(base::Reader* reader, Heartbeat* beat) {
   const auto timeout_factor = reader->Varint64();
   const auto wanted_factor = reader->Varint64();
   if (!reader->ok()) return "truncated";
-  if ((*flags & ~(kHoldsLease | kHasClockDetails)) != 0) return "unknown flags";
+  if ((*flags & ~(kHoldsLease | kHasClockDetails | kHasLogDelay)) != 0) return "unknown flags";
   beat->holds_lease = (*flags & kHoldsLease) != 0;
   if ((*flags & kHasClockDetails) != 0) beat->clock_details = ClockDetails();
   if (*clock > kClockMax) return "the clock is out of range";
@@ -77,6 +78,11 @@ const char* ReadNumbers(base::Reader* reader, Heartbeat* beat) {
   beat->number = *number;
   beat->echo_incarnation = Incarnation(*echo_incarnation);
   beat->echo_number = *echo_number;
+  if ((*flags & kHasLogDelay) != 0) {
+    const uint64_t seconds = reader->Varint64().value_or(0);
+    if (seconds == 0 || seconds > UINT32_MAX) return "the delay of the log is out of range";
+    beat->log_delay_seconds = static_cast<uint32_t>(seconds);
+  }
   return FaultOfNumbers(*beat);
 }
 
@@ -132,12 +138,13 @@ const char* ReadClockDetails(base::Reader* reader, ClockDetails* details) {
 base::Bytes EncodeBeat(const Heartbeat& beat) {
   WARREN_CHECK(FaultOfNumbers(beat) == nullptr);
   WARREN_CHECK(beat.shard_progress.size() <= kBeatShardsMax && beat.sees.size() <= kBeatPeersMax);
-  base::BytesBuilder out(kFixedPartBytes + 10 * base::kVarint64BytesMax +
+  base::BytesBuilder out(kFixedPartBytes + 11 * base::kVarint64BytesMax +
                          beat.shard_progress.size() * base::kVarint64BytesMax +
                          beat.sees.size() * (sizeof(uint64_t) + 2 * base::kVarint64BytesMax));
   base::PutFixed8(&out, kVersion);
   base::PutFixed8(&out, static_cast<uint8_t>((beat.holds_lease ? kHoldsLease : 0) |
-                                             (beat.clock_details ? kHasClockDetails : 0)));
+                                             (beat.clock_details ? kHasClockDetails : 0) |
+                                             (beat.log_delay_seconds > 0 ? kHasLogDelay : 0)));
   base::PutFixed64(&out, beat.from.value());
   base::PutFixed64(&out, ToClock(beat.clock));
   base::PutVarint64(&out, beat.incarnation.value());
@@ -146,6 +153,7 @@ base::Bytes EncodeBeat(const Heartbeat& beat) {
   base::PutVarint64(&out, beat.echo_number);
   base::PutVarint64(&out, beat.timeout_factor);
   base::PutVarint64(&out, beat.wanted_factor);
+  if (beat.log_delay_seconds > 0) base::PutVarint64(&out, beat.log_delay_seconds);
   base::PutVarint64(&out, beat.shard_progress.size());
   for (const uint64_t progress : beat.shard_progress) base::PutVarint64(&out, progress);
   base::PutVarint64(&out, beat.sees.size());

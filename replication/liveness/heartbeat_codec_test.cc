@@ -167,5 +167,15 @@ TEST(BeatCodecTest, ClockDetailsFollowTheOtherFields) {
   EXPECT_FALSE(DecodeBeat(bytes.view().substr(0, bytes.size() - 1)).ok());
 }
 
+TEST(BeatCodecTest, DelayOfTheLogFollowsTheFactors) {
+  const std::string bytes = FromHex("03 10 0100000000000000 clock 01 01 00 00 01 01 ac02 00 00");
+  const absl::StatusOr<Heartbeat> beat = DecodeBeat(bytes);
+  ASSERT_TRUE(beat.ok()) << beat.status();
+  EXPECT_EQ(beat->log_delay_seconds, 300U);
+  EXPECT_EQ(Encoded(*beat), bytes);
+  EXPECT_THAT(DecodeBeat(FromHex("03 10 0100000000000000 clock 01 01 00 00 01 01 00 00 00")),
+              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("delay")));
+}
+
 }  // namespace
 }  // namespace warren::replication

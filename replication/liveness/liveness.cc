@@ -94,6 +94,7 @@ std::vector<std::pair<NodeId, Heartbeat>> Liveness::TakeBeats(
       beat.sees = OwnRow();
       beat.sees.resize(std::min(beat.sees.size(), kBeatPeersMax));
       beat.holds_lease = HoldsLease(now_);
+      beat.log_delay_seconds = log_.delay_seconds();
       clock_.Stamp(&beat, now_);
       beat.timeout_factor = connectivity_.timeout_factor;
       beat.wanted_factor = std::min(wanted_factor_.value(), beat.timeout_factor);
@@ -130,6 +131,7 @@ void Liveness::OnBeat(const Heartbeat& beat, MonotonicTime now) {
   peer->suspicion.Hear(now_,
                        std::max(SilenceTimeout(), config_.suspect_after * beat.timeout_factor));
   peer->wanted_factor = beat.wanted_factor;
+  peer->log_delay_seconds = beat.log_delay_seconds;
   peer->heard_at = now_;
   rows_changed_ |= peer->row.Update(beat, now_);
 }
@@ -178,6 +180,11 @@ void Liveness::OnUnreachable(NodeId node, MonotonicTime now) {
   if (peer != nullptr) peer->suspicion.FindUnreachable();
 }
 
+bool Liveness::OnLogSample(uint64_t rounds, bool is_waiting, MonotonicTime now) {
+  log_.OnSample(now, rounds, is_waiting);
+  return log_.TakeProbe(/*is_in_doubt=*/!connectivity_.log_delays.empty());
+}
+
 Liveness::Changes Liveness::Advance(MonotonicTime now) {
   Notice(now);
   const bool slept =
@@ -193,6 +200,9 @@ Liveness::Changes Liveness::Advance(MonotonicTime now) {
     }
     const bool reached = now_ < peer.ReachedUntil(config_);
     if (reached) connectivity.reached.Insert(node);
+    if (peer.Trusted() && peer.log_delay_seconds > 0) {
+      connectivity.log_delays[node] = peer.log_delay_seconds;
+    }
     if (reached == peer.reached) continue;
     peer.reached = reached;
     peer.reached_changed_at = now_;
@@ -202,6 +212,8 @@ Liveness::Changes Liveness::Advance(MonotonicTime now) {
   connectivity.routes = ChooseRoutes();
   connectivity.timeout_factor = ChooseFactor();
   connectivity.round_trip = EstimateRoundTrip();
+  if (log_.delay_seconds() > 0) connectivity.log_delays[self_] = log_.delay_seconds();
+  connectivity.own_log_wait = log_.wait_seconds();
   changes.reach = connectivity != connectivity_;
   connectivity_ = std::move(connectivity);
   changes.clock = ChooseClock();

@@ -14,6 +14,7 @@
 #include "replication/liveness/config.h"
 #include "replication/liveness/connectivity.h"
 #include "replication/liveness/heartbeat.h"
+#include "replication/liveness/log_watch.h"
 #include "replication/liveness/matrix.h"
 #include "replication/liveness/peer.h"
 #include "replication/liveness/timeout_factor.h"
@@ -89,6 +90,9 @@ class Liveness {
   // Call when connections to the peer's address are refused by its machine, so the process is not
   // running. Not for connections that the peer itself refuses.
   void OnUnreachable(NodeId peer, MonotonicTime now);
+  // Call at least once a second with the values of log::LogProgress. Returns whether the log must
+  // be probed.
+  bool OnLogSample(uint64_t rounds, bool is_waiting, MonotonicTime now);
 
   // The changes since the previous call, ordered by node.
   struct Changes {
@@ -144,6 +148,7 @@ class Liveness {
 
   ClockChoice clock_;
   TimeoutFactor wanted_factor_;
+  LogWatch log_;
   Connectivity connectivity_;                 // Set by Advance().
   MonotonicTime now_ = kLongAgo;              // The latest time that was passed in.
   MonotonicTime woke_at_ = kLongAgo;          // The end of the last long time without a call.

@@ -30,6 +30,7 @@ struct Peer {
   std::optional<PeerClock> clock;  // Of that incarnation.
 
   uint32_t wanted_factor = 1;  // From its last heartbeat.
+  uint32_t log_delay_seconds = 0;
   MonotonicTime heard_at = kLongAgo;
   absl::Duration round_trip;  // A moving average of SentBeats::Delay::round_trip.
 

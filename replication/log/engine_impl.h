@@ -68,6 +68,8 @@ class LogEngine::Impl {
   // engine_rounds.cc
   bool WriteRound();
   bool Seal();
+  LogProgress GetProgress();
+  void Probe();
 
   // engine_maintenance.cc
   bool Maintain();
@@ -86,7 +88,7 @@ class LogEngine::Impl {
   void DescribeRecovery(const LogScan& scan, Recovery* recovery);
 
   // engine_submit.cc. Require mutex_.
-  absl::Status CheckAdmission(size_t bytes, bool brings_load);
+  absl::Status CheckAdmission(size_t bytes, const Write& write);
   Round& OpenRound();
   void Carry(GroupState& group, Write write, Round& round);
   void CarryHardState(GroupState& group, const raft::HardState& hard_state, Round& round);
@@ -123,6 +125,7 @@ class LogEngine::Impl {
 
   // engine_rounds.cc. For the writer's thread only.
   bool CompleteWhatMayBeLost();
+  bool NextRoundLingers() const;  // Requires mutex_. Any thread.
   bool WriteFrame(std::unique_ptr<Round> round, LogStep step);
   bool MakeRoom(const FrameBuilder& frame);
   bool LeavesSegmentEarly();
@@ -213,6 +216,9 @@ class LogEngine::Impl {
   std::shared_ptr<Segment> ready_;
   bool out_of_space_ = false;  // A segment could not be created.
   bool took_space_ = false;    // Space was used since the last check of the free space.
+  // For GetStats(), which must not wait for files_mutex_.
+  std::atomic<uint64_t> files_bytes_ = 0;
+  std::atomic<uint64_t> files_free_ = 0;
 
   SegmentWriter writer_;
 

@@ -58,6 +58,7 @@ bool LogEngine::Impl::PrepareNext() {
     took_space_ = true;
     ready_ = *std::move(made);
     files_->TrimFree(0);
+    CountFiles();
     At(LogStep::kRecycle, Moment::kAfter);
     return true;
   }
@@ -67,6 +68,11 @@ bool LogEngine::Impl::PrepareNext() {
     Fail(made.status());
   }
   return false;
+}
+
+void LogEngine::Impl::CountFiles() {
+  files_bytes_ = files_->bytes_on_disk();
+  files_free_ = files_->files_free() + (ready_ != nullptr ? 1 : 0);
 }
 
 // ---- Retirement
@@ -216,6 +222,7 @@ bool LogEngine::Impl::FinishRetirement() {
       const std::lock_guard lock(files_mutex_);
       const size_t spare_files = files_->files_free();
       files_->TrimFree(0);
+      CountFiles();
       if (files_->files_free() < spare_files) return true;  // Try again, with their space.
       retires_from_ = platform_.clock->Now() + kSpaceInterval;
       out_of_space_ = true;
@@ -252,6 +259,7 @@ void LogEngine::Impl::Recycle(SegmentNo segment) {
   took_space_ = true;  // By the store.
   files_->Release(segment);
   if (ready_ != nullptr) files_->TrimFree(0);
+  CountFiles();
 }
 
 // Updates the groups: their entries and snapshots are in the store now.

@@ -71,6 +71,10 @@ absl::Status LogEngine::Impl::Open(Recovery* recovery) {
   WARREN_RETURN_IF_ERROR(OpenStreamFiles());
   WARREN_RETURN_IF_ERROR(AddLiveSegments(scan));
   WARREN_RETURN_IF_ERROR(BeginNewSegment(scan));
+  {
+    const std::lock_guard lock(files_mutex_);
+    CountFiles();
+  }
   opened_ = true;
   space_->Look();
   space_at_ = platform_.clock->Now();

@@ -329,20 +329,13 @@ DiskSpace LogEngine::Impl::GetDiskSpace() const {
 
 LogStats LogEngine::Impl::GetStats() {
   const Store::Stats stored = store_->GetStats();
-  uint64_t files_bytes = 0;
-  uint64_t files_free = 0;
-  {
-    const std::lock_guard lock(files_mutex_);
-    files_bytes = files_->bytes_on_disk();
-    files_free = files_->files_free() + (ready_ != nullptr ? 1 : 0);
-  }
   const absl::MutexLock lock(&mutex_);
   LogStats stats = stats_;
   stats.store_bytes_moved = stored.bytes_moved;
   stats.store_bytes_compacted = stored.bytes_compacted;
   stats.segments = segments_.size();
-  stats.segments_free = files_free;
-  stats.bytes_on_disk = files_bytes + stored.bytes_on_disk + stats.stream_bytes_on_disk;
+  stats.segments_free = files_free_;
+  stats.bytes_on_disk = files_bytes_ + stored.bytes_on_disk + stats.stream_bytes_on_disk;
   stats.cache_bytes = recent_.bytes() + recent_of_streams_.bytes();
   stats.groups = groups_.size();
   stats.short_of_space = short_of_space_;

@@ -172,5 +172,89 @@ TEST_F(LogRetirementTest, StateIsUnchangedAfterManyRestarts) {
   }
 }
 
+// A log with a backlog of 200 kB in its store, and without further writes.
+class QuietLogTest : public LogRetirementTest {
+ protected:
+  QuietLogTest() {
+    std::vector<uint64_t> live;
+    for (uint64_t index = 1; index <= 50; ++index) {
+      std::string payload;  // The store must not be able to compress it.
+      while (payload.size() < 4000) payload.push_back(static_cast<char>(rng_.Next()));
+      EXPECT_THAT(log_.Append(7, {MakeEntry(index, 1, payload)}), IsOk());
+      log_.WriteAll();
+      live.push_back(index);
+    }
+    Snapshot(MakeSnapshot(50, 1, live), 200'000);
+    Retire();
+    Idle();
+    full_bytes_ = log_->GetStats().bytes_on_disk;
+  }
+  void Snapshot(raft::SnapshotRef snapshot, uint64_t live_bytes) {
+    Write write = log_.MakeWrite(7);
+    write.snapshot = std::move(snapshot);
+    write.live_bytes = live_bytes;
+    EXPECT_THAT(log_->Submit(std::move(write)), IsOk());
+  }
+  void Consume() {
+    EXPECT_THAT(log_.Append(7, MakeEntries(51, 51, 1)), IsOk());
+    Snapshot(MakeSnapshot(51, 1), 0);
+    log_.WriteAll();
+  }
+  void Idle() {
+    for (int second = 0; second < 30; ++second) {
+      log_.clock.Advance(absl::Seconds(1));
+      log_.MaintainAll();
+      log_.WriteAll();
+    }
+  }
+  bool HasFreedTheBacklog() { return log_->GetStats().bytes_on_disk + 190'000 < full_bytes_; }
+
+  base::Rng rng_{1};
+  uint64_t full_bytes_ = 0;
+};
+
+TEST_F(QuietLogTest, FreesAConsumedBacklog) {
+  Consume();
+  Idle();
+  EXPECT_TRUE(HasFreedTheBacklog());
+}
+
+TEST_F(QuietLogTest, FreesABacklogThatWasConsumedBeforeARestart) {
+  Consume();
+  ASSERT_THAT(log_.Open(), IsOk());
+  Idle();
+  EXPECT_TRUE(HasFreedTheBacklog());
+}
+
+TEST_F(QuietLogTest, FreesTheBacklogOfADestroyedGroup) {
+  ASSERT_THAT(log_->Destroy(kGroup, {}), IsOk());
+  Idle();
+  EXPECT_TRUE(HasFreedTheBacklog());
+}
+
+TEST_F(QuietLogTest, WritesNothingWhileTheBacklogStays) {
+  const uint64_t rounds = log_->GetStats().rounds;
+  Idle();
+  EXPECT_EQ(log_->GetStats().rounds, rounds);
+}
+
+TEST_F(LogRetirementTest, ProbesShowProgressAndLeaveAWholeLog) {
+  ASSERT_THAT(log_.Append(7, MakeEntries(1, 2, 1)), IsOk());
+  log_.WriteAll();
+  for (int probe = 0; probe < 100; ++probe) {  // They fill several segments.
+    const LogProgress before = log_->GetProgress();
+    EXPECT_FALSE(before.is_waiting);
+    log_->Probe();
+    EXPECT_TRUE(log_->GetProgress().is_waiting);
+    log_.WriteAll();
+    log_.MaintainAll();
+    EXPECT_GT(log_->GetProgress().rounds, before.rounds);
+  }
+  ASSERT_THAT(log_.Open(), IsOk());
+  EXPECT_TRUE(log_.recovery.whole);
+  EXPECT_TRUE(log_.recovery.damage.empty());
+  EXPECT_THAT(log_.ReadOne(7, 2), HasSubstr("entry 2"));
+}
+
 }  // namespace
 }  // namespace warren::log

@@ -44,7 +44,9 @@ std::shared_ptr<Segment> LogEngine::Impl::TakeReady() {
   out_of_space_ = false;
   lacks_next_segment_ = false;
   took_space_ = true;
-  return std::exchange(ready_, nullptr);
+  std::shared_ptr<Segment> taken = std::exchange(ready_, nullptr);
+  CountFiles();
+  return taken;
 }
 
 bool LogEngine::Impl::LeavesSegmentEarly() {
@@ -94,15 +96,30 @@ bool LogEngine::Impl::CompleteWhatMayBeLost() {
   return true;
 }
 
+bool LogEngine::Impl::NextRoundLingers() const {
+  if (rounds_.size() != 1) return false;
+  const Round& next = *rounds_.front();
+  return !next.must_sync && !next.closed && next.bytes() < config_.round_bytes_max;
+}
+
+LogProgress LogEngine::Impl::GetProgress() {
+  const absl::MutexLock lock(&mutex_);
+  const uint64_t unsynced = (next_frame_ - 1) - synced_;
+  return {.rounds = stats_.rounds, .is_waiting = unsynced > (NextRoundLingers() ? 1U : 0U)};
+}
+
+void LogEngine::Impl::Probe() {
+  const absl::MutexLock lock(&mutex_);
+  if (failure_.ok() && !short_of_space_) OpenRound().must_sync = true;
+}
+
 bool LogEngine::Impl::WriteRound() {
   std::unique_ptr<Round> round;
   bool lingers = false;
   {
     const absl::MutexLock lock(&mutex_);
     if (!failure_.ok() || rounds_.empty()) return false;
-    const Round& next = *rounds_.front();
-    lingers = rounds_.size() == 1 && !next.must_sync && !next.closed &&
-              next.bytes() < config_.round_bytes_max;
+    lingers = NextRoundLingers();
     if (!lingers) {
       round = std::move(rounds_.front());
       rounds_.pop_front();

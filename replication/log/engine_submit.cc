@@ -35,18 +35,19 @@ bool OnlyCommitChanged(const raft::HardState& before, const raft::HardState& now
 
 }  // namespace
 
-absl::Status LogEngine::Impl::CheckAdmission(size_t bytes, bool brings_load) {
+absl::Status LogEngine::Impl::CheckAdmission(size_t bytes, const Write& write) {
   if (!failure_.ok()) {
     return absl::AbortedError(absl::StrCat("log: stopped after an error: ", failure_.message()));
   }
-  if (brings_load && short_of_space_) {
+  if (write.brings_load && short_of_space_) {
     ++stats_.refused;
     return absl::ResourceExhaustedError(absl::StrCat("log: the disk of ", config_.directory,
                                                      " is nearly full (less than ",
                                                      config_.disk_free_min, " bytes are free)"));
   }
-  const bool is_full = IsLarge(bytes) ? large_write_frame_ > synced_
-                                      : queued_bytes_ + bytes > config_.queued_bytes_max;
+  const size_t bytes_max = config_.queued_bytes_max * (write.is_urgent ? 2 : 1);
+  const bool is_full =
+      IsLarge(bytes) ? large_write_frame_ > synced_ : queued_bytes_ + bytes > bytes_max;
   if (is_full) {
     ++stats_.refused;
     if (!rounds_.empty())
@@ -93,7 +94,7 @@ absl::Status LogEngine::Impl::Create(raft::GroupId id, const raft::Recovered& fi
   write.install = first.snapshot;
   write.entries = first.entries;
   write.ticket = ticket;
-  WARREN_RETURN_IF_ERROR(CheckAdmission(BytesOf(write), /*brings_load=*/false));
+  WARREN_RETURN_IF_ERROR(CheckAdmission(BytesOf(write), write));
   const raft::EntryHead begin =
       first.snapshot == nullptr ? raft::EntryHead() : first.snapshot->last;
   if (first.base != begin)
@@ -121,7 +122,9 @@ absl::Status LogEngine::Impl::Destroy(raft::GroupId id, raft::WriteTicket ticket
   if (group == nullptr) {
     return absl::NotFoundError(absl::StrCat("log: group ", id.value(), " does not exist"));
   }
-  WARREN_RETURN_IF_ERROR(CheckAdmission(64, /*brings_load=*/false));
+  Write deletion;
+  deletion.is_urgent = true;
+  WARREN_RETURN_IF_ERROR(CheckAdmission(BytesOf(deletion), deletion));
   At(LogStep::kDestroy, Moment::kBefore);
   Round& round = OpenRound();
   const size_t before = round.bytes();
@@ -151,7 +154,7 @@ absl::Status LogEngine::Impl::Submit(Write&& write) {
   if (group == nullptr) {
     return absl::NotFoundError(absl::StrCat("log: group ", write.group.value(), " does not exist"));
   }
-  WARREN_RETURN_IF_ERROR(CheckAdmission(BytesOf(write), write.brings_load));
+  WARREN_RETURN_IF_ERROR(CheckAdmission(BytesOf(write), write));
   WARREN_RETURN_IF_ERROR(CheckSize(write));
   WARREN_RETURN_IF_ERROR(CheckWrite(*group, write));
   Carry(*group, std::move(write), OpenRound());

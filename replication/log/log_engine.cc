@@ -39,6 +39,8 @@ absl::StatusOr<RecoveredGroup> LogEngine::Describe(raft::GroupId group) {
 LogStats LogEngine::GetStats() { return impl_->GetStats(); }
 DiskSpace LogEngine::GetDiskSpace() const { return impl_->GetDiskSpace(); }
 void LogEngine::WantDiskSpace(bool wanted) { impl_->WantDiskSpace(wanted); }
+LogProgress LogEngine::GetProgress() { return impl_->GetProgress(); }
+void LogEngine::Probe() { impl_->Probe(); }
 bool LogEngine::WriteRound() { return impl_->WriteRound(); }
 bool LogEngine::Seal() { return impl_->Seal(); }
 bool LogEngine::Maintain() { return impl_->Maintain(); }

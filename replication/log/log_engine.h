@@ -74,6 +74,10 @@ class LogEngine final : public LogStore {
   LogStats GetStats() override;
   DiskSpace GetDiskSpace() const override;
   void WantDiskSpace(bool wanted) override;
+  LogProgress GetProgress();  // Any thread. Does not wait for the disk.
+  // Adds a round even if there is nothing to write, so that GetProgress() shows whether the disk
+  // works. Does nothing while the disk is short of space. Any thread.
+  void Probe();
 
   // Writes and syncs the next round as one frame, and reports its writes as completed. Returns
   // false if nothing was done. Does nothing after a failure; see failure().

@@ -101,6 +101,12 @@ enum class DiskSpace : uint8_t {
   kNone,   // Nothing can be written until there is space for the next segment.
 };
 
+// Two equal samples that wait show that the disk has completed nothing in between.
+struct LogProgress {
+  uint64_t rounds = 0;      // Written and synced.
+  bool is_waiting = false;  // A round is being written, or is ready for that.
+};
+
 struct LogStats {
   uint64_t rounds = 0;  // Frames written, including seals.
   uint64_t seals = 0;
@@ -169,7 +175,7 @@ class LogStore {
   // Returns the current state, including submitted writes.
   virtual absl::StatusOr<RecoveredGroup> Describe(raft::GroupId group) = 0;
 
-  // May wait for the disk.
+  // Does not wait for writes to the disk.
   virtual LogStats GetStats() = 0;
   // Does not wait.
   virtual DiskSpace GetDiskSpace() const { return DiskSpace::kEnough; }

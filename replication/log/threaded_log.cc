@@ -193,6 +193,11 @@ absl::StatusOr<RecoveredGroup> ThreadedLog::Describe(raft::GroupId group) {
 }
 LogStats ThreadedLog::GetStats() { return engine_->GetStats(); }
 
+void ThreadedLog::Probe() {
+  engine_->Probe();
+  threads_->OnSubmitted();
+}
+
 void ThreadedLog::WantDiskSpace(bool wanted) {
   engine_->WantDiskSpace(wanted);
   if (wanted) threads_->WakeMaintenance();

@@ -31,6 +31,8 @@ class GroupHandle {
   virtual GroupId group() const = 0;
   virtual NodeId self() const = 0;
   virtual raft::NodeSet Members() const = 0;  // Voters and learners.
+  // Returns whether the node's disk hangs. The node is still trusted.
+  virtual bool IsStalled(NodeId /*node*/) const { return false; }
   // Returns the log time for the next proposal. Advances while this member leads.
   virtual raft::LogTime Clock() const = 0;
   struct Times {

@@ -18,6 +18,8 @@ class SessionHost {
   virtual bool Trusts(NodeId node) const = 0;
   // Returns whether the node was removed from the cluster.
   virtual bool IsRemoved(NodeId /*node*/) const { return false; }
+  // Returns whether the node's disk hangs. The node is still trusted.
+  virtual bool IsStalled(NodeId /*node*/) const { return false; }
   // Sends a message to the member of `group` on the node `to`, which may be this node. It may be
   // lost.
   virtual void Send(NodeId to, GroupId group, SessionMessage message) = 0;

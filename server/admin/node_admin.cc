@@ -75,6 +75,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     status->set_protocol(admin_.broker().topology()->settings().protocol);
     const MemberList member_list = admin_.context().Nodes();
     const replication::Matrix matrix = admin_.broker().node().Reachability();
+    const replication::Connectivity disks = admin_.broker().node().connectivity();
     for (const MemberList::Node& node : member_list.nodes()) {
       // The catalog has no record of a node that is not clustered.
       const bool is_self = node.record.node == admin_.broker().node().identity().node;
@@ -88,6 +89,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
         return each.observer == node.record.node;
       });
       if (!node.is_up) continue;  // The last report of an unavailable node is outdated.
+      member.set_disk_stalled(disks.IsStalled(node.record.node));
       // A node without peers has no row and needs no majority.
       member.set_has_majority(row == matrix.end() ? member_list.nodes().size() == 1
                                                   : row->holds_lease);

@@ -343,6 +343,10 @@ void AddStorage(const NodeSnapshot& node, MetricsText* page) {
               "Longest time since an event loop or the thread of the links has made progress. "
               "Normally at most 1.",
               static_cast<uint64_t>(absl::ToInt64Seconds(node.loop_silence)));
+  page->Gauge("warren_disk_wait_seconds",
+              "Longest recent wait of the log for the disk, rounded down. From 5 on, the node "
+              "counts as stalled.",
+              uint64_t{node.log_delay_seconds});
   page->Gauge("warren_timeout_factor",
               "Factor by which the cluster has lengthened its timeouts between nodes.",
               node.totals.timeout_factor);

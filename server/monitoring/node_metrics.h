@@ -81,6 +81,7 @@ struct NodeSnapshot {
   // The ages of each queue's oldest message at regular times, in nanoseconds.
   base::Histogram message_ages{};
   std::optional<uint64_t> max_offset_lag{};  // Of the consumers of streams, in the last sample.
+  uint32_t log_delay_seconds = 0;            // See replication::LogWatch.
   absl::Duration loop_silence{};             // See LoopHeartbeats.
   uint64_t audit_lines_written = 0;
   uint64_t audit_lines_dropped = 0;

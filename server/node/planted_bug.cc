@@ -49,6 +49,7 @@ void PlantBug(std::string_view name, broker::BrokerConfig* broker, replication::
   if (name == "lease-lost-on-attach") session = SessionPlantedBug::kLeaseLostOnAttach;
   if (name == "publish-applied-twice") session = SessionPlantedBug::kPublishAppliedTwice;
   node->queues.planted_bug = session;
+  if (name == "stalled-leader-stays") node->host_bug = replication::HostBug::kStalledLeaderStays;
   if (name == "request-without-ticket")
     node->host_bug = replication::HostBug::kRequestWithoutTicket;
   replication::ClockBug& clock = node->liveness.clock_bug;

@@ -17,12 +17,13 @@ struct NodeConfig;
 namespace warren::server {
 
 // The values of `warrend --planted-bug`. The programs of the packages do not have this option.
-inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 12> kPlantedBugNames = {
     "fenced-late",          "confirm-before-quorum",
     "lease-lost-on-attach", "publish-applied-twice",
     "unfinished-unlimited", "descriptor-leaked",
     "slower-with-age",      "request-without-ticket",
     "clock-step-ignored",   "clock-correction-forgotten",
+    "stalled-leader-stays",
     "late-backend",  // Not a bug: adds the users of broker/access/late_backend.h.
 };
 

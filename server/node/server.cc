@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -56,6 +57,21 @@ std::string WhyFenced(cluster::ServiceState service_state) {
     default:
       return "the node is starting";
   }
+}
+
+std::string DiskHangsText(uint32_t seconds) {
+  return absl::StrCat("the disk hangs: a write of the log has waited for ", seconds, " s");
+}
+
+// If all nodes with slow disks were not ready, a slow cluster would become an unreachable one.
+bool ShouldClientsLeave(const replication::Connectivity& disks, uint32_t own_delay_seconds) {
+  constexpr uint32_t kUselessSeconds = 30;  // The requests of clients time out.
+  const auto is_better = [&](replication::NodeId node) {
+    return replication::IsMuchFaster(disks.LogDelayOf(node), own_delay_seconds);
+  };
+  return own_delay_seconds >= kUselessSeconds ||
+         (own_delay_seconds >= replication::kLogStalledSeconds &&
+          std::any_of(disks.reached.begin(), disks.reached.end(), is_better));
 }
 
 }  // namespace
@@ -428,6 +444,9 @@ std::string RunningServer::WhyNotOperable() const {
       break;
   }
   if (broker_->node().GetDiskSpace() == log::DiskSpace::kNone) return "the disk is full";
+  const replication::Connectivity disks = broker_->node().connectivity();
+  const uint32_t delay = disks.LogDelayOf(broker_->node().identity().node);
+  if (ShouldClientsLeave(disks, delay)) return DiskHangsText(delay);
   return client_gate_.WhyShutApartFromSite();
 }
 
@@ -436,7 +455,11 @@ std::string RunningServer::WhyNotLive() const {
 }
 
 std::string RunningServer::WhyStuck() const {
-  return platform_.heartbeats->FindSilent(LoopHeartbeats::kStuckAfter, platform_.clock->Now());
+  std::string why =
+      platform_.heartbeats->FindSilent(LoopHeartbeats::kStuckAfter, platform_.clock->Now());
+  if (!why.empty() || !IsServing()) return why;
+  const uint32_t delay = broker_->node().connectivity().LogDelayOf(broker_->node().identity().node);
+  return delay >= replication::kLogStalledSeconds ? DiskHangsText(delay) : "";
 }
 
 bool RunningServer::IsClosedByOperator() const {

@@ -102,6 +102,8 @@ NodeSnapshot RunningServer::TakeSnapshot() {
   snapshot.totals.queues = CountOwnQueues();
   snapshot.backends = backends_->Counters();
   snapshot.log = broker_->node().LogStatistics();
+  snapshot.log_delay_seconds =
+      broker_->node().connectivity().LogDelayOf(broker_->node().identity().node);
   snapshot.latencies = broker_->CollectLatencies();
   snapshot.load = operations::LoadOf(*reporter_->statistics().node_samples());
   snapshot.site = operations::OwnSiteStatus(reporter_->context());

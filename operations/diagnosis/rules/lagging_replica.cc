@@ -12,7 +12,8 @@ void FindLaggingReplica(const Observation& seen, Findings* found) {
     std::vector<std::string> names;
     for (const uint64_t member : queue.state->stalled()) {
       const auto node = seen.nodes.find(cluster::NodeId(member));
-      if (node != seen.nodes.end() && node->second.is_up) names.push_back(node->second.name);
+      if (node == seen.nodes.end() || !node->second.is_up) continue;
+      if (node->second.stalled_seconds == 0) names.push_back(node->second.name);
     }
     if (names.empty()) continue;
     found->push_back(

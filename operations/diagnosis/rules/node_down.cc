@@ -24,7 +24,8 @@ void FindNodeDown(const Observation& seen, Findings* found) {
                                           : " for at least " + TimeText(node.unchanged_for),
                                       ".");
       finding.next_step = "Start it, or repair the network. If it is lost for good, replace it.";
-    } else if (!node.recent || node.recent->why_not_ready().empty() || !seen.HasMajority()) {
+    } else if (!node.recent || node.recent->why_not_ready().empty() || !seen.HasMajority() ||
+               node.stalled_seconds > 0) {
       continue;
     } else if (node.recent->is_drained()) {
       finding.severity = serves_clients ? Severity::kInfo : Severity::kCritical;
