@@ -131,6 +131,11 @@ BrokerSetup DrawSetup(uint64_t seed) {
   if (rng.OneIn(2)) setup.every[static_cast<size_t>(FaultKind::kLateRequests)] = Seconds(3);
   // Drawn last, so that it does not change the other choices of recorded seeds.
   if (rng.OneIn(4)) setup.every[static_cast<size_t>(FaultKind::kClockAll)] = Seconds(3);
+  if (rng.OneIn(8)) {
+    setup.every[static_cast<size_t>(FaultKind::kHungDisk)] =
+        DrawBetween(rng, Seconds(2), Seconds(8));
+    setup.chaos += Seconds(6);  // The nodes need five seconds to notice it.
+  }
   return setup;
 }
 

@@ -124,6 +124,89 @@ class SteadyPublisher final : public AmqpUser {
   uint64_t confirmed_ = 0;
 };
 
+// Three nodes without other faults.
+class HungDiskSimTest : public ::testing::Test {
+ protected:
+  static BrokerSetup ThreeNodes() {
+    BrokerSetup setup = DrawSetup(1);
+    setup.nodes = 3;
+    setup.every = {};
+    return setup;
+  }
+  void SetUp() override {
+    ASSERT_TRUE(world_.Prepare());
+    world_.timeline().Run(Seconds(20));  // The leaders move to their preferred nodes.
+  }
+  void TearDown() override {
+    const auto& violation = world_.timeline().verdict().first();
+    EXPECT_FALSE(violation.has_value()) << violation->rule << ": " << violation->details;
+  }
+
+  Node* CatalogLeader() {
+    for (const auto& node : world_.nodes()) {
+      if (node->Find(broker::kCatalogGroup)->leads()) return node.get();
+    }
+    return nullptr;
+  }
+  uint64_t SumOfTerms() {
+    uint64_t sum = 0;
+    const auto add = [&sum](const replication::Group& each) { sum += each.core()->term().value(); };
+    for (const auto& node : world_.nodes()) {
+      for (ShardNo no = 0; no < node->shards(); ++no) node->shard(no).ForEachGroup(add);
+    }
+    return sum;
+  }
+  // Returns whether the node has confirmed the exchange within this time, and knows it.
+  bool Declare(Node& node, const std::string& name, Duration within) {
+    cluster::DeclareExchange declare;
+    declare.vhost = "/";
+    declare.name = name;
+    const auto is_done = std::make_shared<bool>(false);
+    World::Submit(*world_.ProcessOn(node.id()), std::move(declare),
+                  [is_done](bool is_ok) { *is_done = is_ok; });
+    return world_.timeline().Run(within, [&is_done] { return *is_done; }) &&
+           world_.CatalogOf(node).FindExchange("/", name) != nullptr;
+  }
+
+  World world_{ThreeNodes(), nullptr};
+};
+
+TEST_F(HungDiskSimTest, ClientsOfTheNodeGoOnAndTheNodeCatchesUp) {
+  Node& hung = *CatalogLeader();
+  SteadyPublisher publisher(&world_);
+  ASSERT_TRUE(publisher.Connect(hung.id()));
+  hung.HangDisk(Seconds(100'000));
+  // More changes than a leader sends without an acknowledgement.
+  for (int number = 0; number < 700; ++number) {
+    ASSERT_TRUE(Declare(hung, "x" + std::to_string(number), Seconds(15))) << number;
+    ASSERT_TRUE(publisher.Publish("quorum-" + std::to_string(number % 3)));
+    world_.timeline().Run(Milliseconds(20));
+  }
+  ASSERT_NE(CatalogLeader(), &hung);
+  const uint64_t terms = SumOfTerms();
+  world_.timeline().Run(Seconds(30));
+  EXPECT_EQ(SumOfTerms(), terms) << "no leader may return to the node";
+
+  hung.HangDisk(Duration(0));
+  EXPECT_TRUE(world_.timeline().Run(Seconds(60), [&] {
+    const replication::Group& catalog = *hung.Find(broker::kCatalogGroup);
+    return !catalog.IsStalled(hung.id()) && catalog.core()->durable() == catalog.core()->commit();
+  }));
+}
+
+TEST_F(HungDiskSimTest, LeadersStayIfAllOrMostDisksHang) {
+  for (const size_t disks : {size_t{3}, size_t{2}}) {
+    const uint64_t terms = SumOfTerms();
+    for (size_t at = 0; at < disks; ++at) {
+      world_.nodes()[at]->HangDisk(Seconds(40) + Milliseconds(700) * static_cast<int64_t>(at));
+    }
+    world_.timeline().Run(Seconds(30));
+    EXPECT_TRUE(world_.nodes()[2]->shard(0).IsStalled(NodeId(1)));
+    world_.timeline().Run(Seconds(70));
+    EXPECT_EQ(SumOfTerms(), terms) << disks;
+  }
+}
+
 // The link of the client's node knew only the members at the time when it was opened.
 TEST(BrokerSimTest, ClientContinuesAfterAllMembersOfItsQueueWereReplaced) {
   BrokerSetup setup = DrawSetup(1);

@@ -85,6 +85,7 @@ void Ending::Run() {
   // No replica can catch up while entries are written faster than they can be read.
   if (world_->setup().disk.read_per_entry != Duration(0)) world_->workload().Stop();
   if (!Await("Settles", Seconds(60), &Ending::UnsettledGroup)) return;
+  if (world_->setup().Has(FaultKind::kHungDisk) && !SurvivesHungDisk()) return;
   world_->workload().Stop();
   if (!Await("SessionsEnd", Seconds(40), &Ending::OpenSession)) return;
   for (const auto& [id, info] : world_->groups()) {
@@ -99,7 +100,52 @@ void Ending::Run() {
   for (const auto& [id, info] : world_->groups()) world_->book(id).CheckNothingLost();
 }
 
+bool Ending::SurvivesHungDisk() {
+  // Damage can end a process at any time, and the group would then have no majority.
+  if (world_->nemesis().MayLose()) return true;
+  for (const auto& [id, info] : world_->groups()) {
+    if (info.is_being_removed || info.wanted.size() < 3) continue;
+    silent_.insert(id);
+    if (hung_ == nullptr) hung_ = world_->LeaderOf(id).node;
+  }
+  if (hung_ == nullptr) return true;
+  hung_->HangDisk(Seconds(100'000));
+  // Earlier stalls of the other nodes count for up to 40 s.
+  if (!Await("LeadersLeaveHungDisk", Seconds(60), &Ending::GroupLedByHungNode)) return false;
+  for (const GroupId id : silent_) {
+    hung_->Do(hung_->ShardOfGroup(id), [this, id](replication::Shard& shard) {
+      const GroupInfo& info = world_->groups().at(id);
+      shard.Ask(id, world_->MembersOf(info), queue::Configure{.config = info.plan.queue},
+                absl::Hours(1), [this, id](const replication::Reply& reply) {
+                  if (reply.code == absl::StatusCode::kOk) silent_.erase(id);
+                });
+    });
+  }
+  if (!Await("CommitsWithoutHungDisk", Seconds(15), &Ending::SilentGroup)) return false;
+  hung_->HangDisk(Duration(0));
+  // The node gets no snapshot while it counts as stalled.
+  const auto is_back = [this] { return !hung_->IsUp() || !hung_->shard(0).IsStalled(hung_->id()); };
+  world_->timeline().Run(Seconds(60), is_back);
+  return world_->timeline().verdict().IsClean();
+}
+
 // ---- Conditions. Each returns an error, or an empty text
+
+std::string Ending::GroupLedByHungNode() const {
+  for (const GroupId id : silent_) {
+    if (world_->LeaderOf(id).node != hung_) continue;
+    return fmt::format("group {} is led by n{}, whose disk hangs{}", id.value(),
+                       hung_->id().value(), DescribeMembers(*world_, id));
+  }
+  return "";
+}
+
+std::string Ending::SilentGroup() const {
+  if (silent_.empty()) return "";
+  return fmt::format("group {} commits nothing while the disk of n{} hangs{}",
+                     silent_.begin()->value(), hung_->id().value(),
+                     DescribeMembers(*world_, *silent_.begin()));
+}
 
 std::string Ending::UnmadeGroup() const {
   for (const auto& [id, info] : world_->groups()) {

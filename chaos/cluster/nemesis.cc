@@ -58,6 +58,8 @@ void Nemesis::Strike(FaultKind kind) {
       return LoseLog();
     case FaultKind::kRemoveGroup:
       return RemoveGroup();
+    case FaultKind::kHungDisk:
+      return faults_.Strike(node_sim::FaultKind::kHungDisk);
     case FaultKind::kClock:
       return StepClock();
     case FaultKind::kLateRequests:

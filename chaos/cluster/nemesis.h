@@ -25,6 +25,7 @@ class Nemesis {
   void Stop() { running_ = false; }
   bool IsDone() const { return !running_ && !worst_moment_.is_under_way(); }
   void OnProcessEnds(Node& node);
+  bool MayLose() const;  // Whether a machine may lose synced data.
 
  private:
   void Schedule(FaultKind kind);
@@ -36,7 +37,6 @@ class Nemesis {
   void Decay();
   void LoseLog();
   void RemoveGroup();
-  bool MayLose() const;  // Whether a machine may lose synced data.
 
   World* const world_;
   base::Rng rng_;

@@ -29,10 +29,11 @@ enum class PlantedBug : uint8_t {
   kFixedElectionTimeout,
   kRequestWithoutTicket,
   kTicketUsedAgain,
+  kStalledLeaderStays,
   kFixedConnectLimit,
   kClockCorrectionForgotten,
 };
-inline constexpr std::array<std::string_view, 19> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 20> kPlantedBugNames = {
     "none",
     "stale-settle-accepted",
     "publish-applied-twice",
@@ -50,6 +51,7 @@ inline constexpr std::array<std::string_view, 19> kPlantedBugNames = {
     "fixed-election-timeout",
     "request-without-ticket",
     "ticket-used-again",
+    "stalled-leader-stays",
     "fixed-connect-limit",
     "clock-correction-forgotten",
 };

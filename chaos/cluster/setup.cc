@@ -216,6 +216,11 @@ ClusterSetup DrawSetup(uint64_t seed) {
   DrawSlowness(rng, setup);
   DrawConnects(rng, setup.network);
   if (rng.OneIn(2)) setup.every[static_cast<size_t>(FaultKind::kLateRequests)] = Seconds(3);
+  if (rng.OneIn(5)) {
+    setup.every[static_cast<size_t>(FaultKind::kHungDisk)] =
+        seed_runs::DrawBetween(rng, Seconds(2), Seconds(10));
+    setup.chaos += Seconds(6);  // The nodes need five seconds to notice it.
+  }
   return setup;
 }
 

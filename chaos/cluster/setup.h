@@ -51,11 +51,12 @@ enum class FaultKind : uint8_t {
   kRemoveGroup,   // A queue is deleted.
   kClock,         // A node's wall clock is changed by seconds or months.
   kLateRequests,  // Requests and their answers arrive late, twice, or both.
+  kHungDisk,      // A disk completes no write for a while.
 };
-inline constexpr std::array<std::string_view, 16> kFaultNames = {
+inline constexpr std::array<std::string_view, 17> kFaultNames = {
     "crash",    "power_loss",   "blackout", "pause",         "partition", "one_way",
     "break",    "slow_link",    "transfer", "members",       "replace",   "decay",
-    "lost_log", "remove_group", "clock",    "late_requests",
+    "lost_log", "remove_group", "clock",    "late_requests", "hung_disk",
 };
 inline constexpr size_t kFaults = kFaultNames.size();
 

@@ -65,5 +65,18 @@ TEST(ClusterSimTest, FindsAPlantedBug) {
   EXPECT_TRUE(found);
 }
 
+TEST(ClusterSimTest, FindsALeaderThatStaysOnAHungDisk) {
+  ClusterSetup setup = DrawSetup(1);
+  setup.nodes = 3;
+  setup.groups = {{.members = {NodeId(1), NodeId(2), NodeId(3)}, .queue = {}}};
+  setup.every = {};
+  setup.every[static_cast<size_t>(FaultKind::kHungDisk)] = Seconds(5);
+  EXPECT_FALSE(Simulate(setup).violation.has_value());
+  Plant(PlantedBug::kStalledLeaderStays, setup);
+  const seed_runs::SeedResult result = Simulate(setup);
+  ASSERT_TRUE(result.violation.has_value());
+  EXPECT_EQ(result.violation->rule, "LeadersLeaveHungDisk");
+}
+
 }  // namespace
 }  // namespace warren::cluster_sim

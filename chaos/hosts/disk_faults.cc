@@ -184,8 +184,12 @@ int SyncSafely(int file, const Sync& sync) {
   const std::shared_ptr<Unsynced> unsynced = Disk::Get().Find(file, /*may_create=*/false);
   const Control* const control = FindControl();
   if (unsynced != nullptr && control != nullptr) {
-    if (const int64_t delay = control->delay_microseconds; delay > 0)
-      usleep(static_cast<useconds_t>(delay));
+    // A shorter delay also applies to a sync that has begun, so that a hung disk can return.
+    constexpr int64_t kStepMicroseconds = 50'000;
+    for (int64_t slept = 0, left = 0; (left = control->delay_microseconds - slept) > 0;) {
+      usleep(static_cast<useconds_t>(std::min(left, kStepMicroseconds)));
+      slept += std::min(left, kStepMicroseconds);
+    }
     if (control->fails != 0) {
       errno = EIO;
       return -1;

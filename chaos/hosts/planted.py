@@ -26,6 +26,7 @@ class Planted:
     member: str
     reason: str
     lasts: float = None
+    fault_lasts: float = 8  # At most.
 
     @property
     def title(self):
@@ -53,7 +54,7 @@ class Planted:
         # Faults come sooner, and affect the leader, so that a short run finds the bug.
         found.schedule.calm = min(found.schedule.calm, 2)
         for fault in found.faults:
-            fault.options.node, fault.options.lasts = "leader", min(fault.options.lasts, 8)
+            fault.options.node, fault.options.lasts = "leader", min(fault.options.lasts, self.fault_lasts)
         with subjects.clusters(found, "warren", types.SimpleNamespace(hosts=None, bin=programs)) as (cluster, fresh):
             played = trial.Trial(found, cluster, _SEED, fresh)
             played.run(self.lasts)
@@ -87,6 +88,7 @@ ALL = {
     "planted/clock-ignored": Planted("clock-step-ignored", "wall_clocks_are_corrected", r"follow the clock"),
     "planted/clock-forgotten": Planted("clock-correction-forgotten", "wall_clocks_are_corrected",
                                        r"^a step of the clock has deleted messages"),
+    "planted/hung-disk": Planted("stalled-leader-stays", "hung-disk", r"^confirm-gap: ", lasts=35, fault_lasts=30),
     "planted/soak": Planted("descriptor-leaked", "soak", r"^growth: .*files of", lasts=60),
     "planted/soak-slowdown": Planted("slower-with-age", "soak", r"^slowdown: \d", lasts=80),
 }

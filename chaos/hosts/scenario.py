@@ -35,6 +35,7 @@ _SCHEDULE = {
     "start-within": Duration(60, "time in which the cluster must form"),
     "heal-within": Duration(60, "time after a fault in which all nodes must serve again"),
     "drain-within": Duration(60, "time at the end in which all messages must be received"),
+    "message-bytes": Count(100, "size of the messages of all loads", at_least=1),
 }
 # Options of every fault.
 _ALL_FAULTS = {

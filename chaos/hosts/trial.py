@@ -74,7 +74,8 @@ class Trial:
                 began, timeout = time.monotonic(), self.scenario.schedule.start_within
                 _start(self.cluster, timeout)
                 self.record = Record()
-                self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record)
+                self._load = load.Load(self.scenario.loads, self.cluster.clusters, self.record,
+                                       self.scenario.schedule.message_bytes)
                 monitor = Monitor(self.cluster.nodes, self.record, on_progress, is_slow=bool(self.scenario.conditions))
                 monitor.start()
                 self._load.start()
@@ -106,7 +107,8 @@ class Trial:
 
     def _take_turns(self, rounds):
         self._load.pause()
-        with contextlib.closing(load.Load(self.scenario.loads, self._fresh.clusters, Record())) as fresh:
+        fresh = load.Load(self.scenario.loads, self._fresh.clusters, Record(), self.scenario.schedule.message_bytes)
+        with contextlib.closing(fresh):
             try:
                 _start(self._fresh, self.scenario.schedule.start_within)
                 fresh.start()

@@ -99,6 +99,8 @@ void Faults::StrikeDisk(FaultKind kind, Node& node) {
     case FaultKind::kSlowDisk:
       node.SlowDown(DrawBetween(rng_, Milliseconds(10), Seconds(1)));
       break;
+    case FaultKind::kHungDisk:
+      return node.HangDisk(DrawBetween(rng_, Seconds(4), Seconds(20)));
     case FaultKind::kFullDisk:
       node.FillDisk(rng_.Below(ground_.setup->log.segment_bytes / 2));
       break;

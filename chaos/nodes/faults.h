@@ -28,6 +28,7 @@ enum class FaultKind : uint8_t {
   kLateRequests,  // Requests and their answers arrive late, twice, or both.
   kStall,         // One stream between two nodes delivers nothing, while the others work.
   kSlowDisk,      // Each operation of a disk takes longer.
+  kHungDisk,      // A disk completes no write for a while.
   kFullDisk,      // A disk has almost no free space.
   kFailedRead,    // The next read, write or sync of the log fails.
   kFailedWrite,
@@ -43,12 +44,12 @@ enum class FaultKind : uint8_t {
   kCutFile,  // The segment loses its end.
   kLostLog,  // The node loses its log, but not its identity. Only if all other replicas can vote.
 };
-inline constexpr std::array<std::string_view, 26> kFaultNames = {
-    "crash",      "power_loss", "blackout",  "pause",       "partition",    "one_way",
-    "break",      "slow_link",  "partial",   "mute",        "flap",         "late_requests",
-    "stall",      "slow_disk",  "full_disk", "failed_read", "failed_write", "failed_sync",
-    "clock_step", "clock_all",  "clock_far", "bit_flip",    "garbage",      "stale",
-    "cut_file",   "lost_log",
+inline constexpr std::array<std::string_view, 27> kFaultNames = {
+    "crash",       "power_loss", "blackout",  "pause",     "partition",   "one_way",
+    "break",       "slow_link",  "partial",   "mute",      "flap",        "late_requests",
+    "stall",       "slow_disk",  "hung_disk", "full_disk", "failed_read", "failed_write",
+    "failed_sync", "clock_step", "clock_all", "clock_far", "bit_flip",    "garbage",
+    "stale",       "cut_file",   "lost_log",
 };
 inline constexpr size_t kFaults = kFaultNames.size();
 

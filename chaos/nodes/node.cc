@@ -164,6 +164,7 @@ void Node::End(Network::EndNotice notice) {
   process_->shards.clear();
   owner_->OnGone(*this);
   process_.reset();
+  HangDisk(Duration(0));
   paused_ = false;
 }
 
@@ -235,6 +236,7 @@ void Node::RepairDisk() {
 void Node::CalmDown() {
   disk_->KeepPower();
   RepairDisk();
+  HangDisk(Duration(0));
   Resume();
 }
 

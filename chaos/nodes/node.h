@@ -71,6 +71,8 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   // Faults of the disk, until RepairDisk().
   void SlowDown(Duration delay) { disk_delay_ = delay; }  // Of each operation.
   void FillDisk(uint64_t bytes_free);
+  // The log completes no write for this time, or until the process ends. 0 ends that.
+  void HangDisk(Duration lasts) { disk_hangs_until_ = timeline_->now() + lasts; }
   // Makes the next operation of this kind on the log's segments fail. If that ends the process, the
   // machine restarts, too: it is unknown what a failed sync has left on the disk.
   void FailDisk(log::DiskOperation operation);
@@ -166,6 +168,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   // node_log.cc
   absl::Status OpenLog(log::Recovery* recovery);
   void KickLog();
+  bool DiskHangs() const { return timeline_->now() < disk_hangs_until_; }
   void Round();
   void KickMaintenance(Duration delay);
   void MaintainForEver();
@@ -198,6 +201,7 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   bool disk_fails_ = false;
   bool disk_is_full_ = false;
   Duration disk_delay_{0};
+  Time disk_hangs_until_;
 };
 
 }  // namespace warren::node_sim

@@ -42,6 +42,7 @@ void Node::KickLog() {
 }
 
 void Node::Round() {
+  if (DiskHangs()) return In(kMaintainEvery, Label(2), [this] { Round(); });
   process_->round_due = false;
   const bool wrote = process_->log->WriteRound();
   if (disk_->is_off() || process_->failed) return;
@@ -49,7 +50,7 @@ void Node::Round() {
   if (wrote) return KickLog();
   // Seals the last frame, unless more data arrives before.
   In(Duration(absl::ToInt64Microseconds(setup_.log.seal_after)), Label(3), [this] {
-    if (!process_->round_due) process_->log->Seal();
+    if (!process_->round_due && !DiskHangs()) process_->log->Seal();
   });
 }
 
@@ -58,6 +59,7 @@ void Node::KickMaintenance(Duration delay) {
   const Duration most = setup_.disk.maintain_max;
   In(delay + disk_delay_ + seed_runs::DrawBetween(rng_, Duration(0), most), Label(4), [this] {
     process_->maintenance_due = false;
+    if (DiskHangs()) return;
     const bool did_something = process_->log->Maintain();
     if (disk_->is_off() || process_->failed) return;
     KickLog();  // There may now be space for a delayed write, or a write waits for a sync.

@@ -105,6 +105,11 @@ void Node::NotifyChanges() {
   ReadClocks();
   replication::Liveness& liveness = *process_->liveness;
   const base::MonotonicTime now = clock_.Now();
+  const log::LogProgress log = process_->log->GetProgress();
+  if (liveness.OnLogSample(log.rounds, log.is_waiting, now)) {
+    process_->log->Probe();
+    KickLog();
+  }
   const replication::Liveness::Changes changes = liveness.Advance(now);
   if (changes.clock.has_value()) PostToAll(replication::ClockChanged{.clocks = *changes.clock});
   std::vector<uint64_t> progress;
