@@ -195,7 +195,7 @@ void SourceConsumer::Acknowledge() {
   uint64_t oldest_up_to = 0;
   while (const std::optional<uint64_t> tag = settled_tags_.First()) {
     if (*tag > last_tag_before_ && is_consuming()) {
-      if (Ungranted() == 0) break;
+      if (Ungranted() == 0 && !is_stuck_) break;  // Only with Demand::kStay can it be stuck here.
       ++granted_;
     }
     settled_tags_.PopFirst();

@@ -51,7 +51,9 @@ class SourceConsumer {
   enum class Demand : uint8_t {
     kNone,  // Cancel the consumer.
     kKeep,  // Keep a consumer that exists, but start none.
-    kStay,  // Keep a consumer that exists, even if acknowledgements must wait for its end.
+    // Keep a consumer that exists, even at `messages_max`. The last acknowledgements then wait only
+    // until the next Tick(). The deliveries that they allow return when the link ends.
+    kStay,
     kTake,
   };
   // Sends acknowledgements, and starts, replaces or cancels the consumer.

@@ -183,7 +183,7 @@ void Transfer::Update() {
 // on their way.
 Demand Transfer::DemandOnSource() const {
   if (options_.when_empty == WhenEmpty::kFinish && !source_.is_warren() && source_.is_consuming()) {
-    if (is_draining_ ? sink_->AwaitsAnswers() : held_ > isolated_.size()) return Demand::kStay;
+    if (is_draining_ ? sink_->AwaitsAnswers() : held_ > 0) return Demand::kStay;
   }
   // With a limit, the last acknowledgements wait until the consumer is cancelled.
   if (!is_wanted_ || (is_draining_ && options_.source.messages_max)) return Demand::kNone;

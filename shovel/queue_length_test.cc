@@ -15,11 +15,14 @@ class QueueLengthTest : public testing::ShovelTest {
       "src-delete-after": "queue-length")";
 
   // The first run takes all 20 messages, and moves a few. Then its node hangs.
-  void StartAndHang() {
-    Declare(&source_, "in");
+  void StartAndHang(const amqp::Table& arguments = {}) {
+    amqp::client::QueueSpec queue("in");
+    queue.arguments = arguments;
+    OnChannel(&source_,
+              [&](amqp::client::Channel& channel) { channel.DeclareQueue(queue, nullptr); });
     Publish("", "in", 20);
     hung_ = Start(kKeys);
-    hung_->Pass(absl::Seconds(2));
+    for (int i = 0; i < 3; ++i) hung_->Pass(absl::Seconds(1));
     ASSERT_EQ(destination_.Ready("out"), 3);
     ASSERT_EQ(source_.Ready("in"), 0);
   }
@@ -46,6 +49,15 @@ TEST_F(QueueLengthTest, TheNextNodeMovesTheMessagesOfTheFailedOneAndNoLaterOnes)
   EXPECT_EQ(source_.Ready("in"), 5);
 }
 
+TEST_F(QueueLengthTest, IncludesMessagesThatWaitForADelayedRetry) {
+  StartAndHang({{"x-queue-type", "quorum"},
+                {"x-delayed-retry-type", "all"},
+                {"x-delayed-retry-min", 10'000}});
+  hung_ = nullptr;
+  const auto next = Start(kKeys);
+  EXPECT_EQ(TakeAll(*next), 20);
+}
+
 TEST_F(QueueLengthTest, AtOtherBrokersTheNextNodeWaitsForTheConsumerOfTheFailedOne) {
   links::testing::ImitateRabbitMq(&source_);
   StartAndHang();
@@ -53,7 +65,7 @@ TEST_F(QueueLengthTest, AtOtherBrokersTheNextNodeWaitsForTheConsumerOfTheFailedO
   for (int i = 0; i < 10; ++i) next->Pass(absl::Seconds(1));
   ASSERT_FALSE(next->is_finished);
   hung_ = nullptr;
-  EXPECT_GE(TakeAll(*next), 20);
+  EXPECT_EQ(TakeAll(*next), 20);  // The first run has acknowledged the messages that it moved.
   EXPECT_EQ(source_.Ready("in"), 0);
 }
 

@@ -147,7 +147,8 @@ void ShovelLogic::SetLimitAndStart(const Reply& queue) {
   if (after.kind != DeleteAfter::Kind::kQueueLength) return StartTransfer(queue);
   if (run_->Supports(End::kSource, broker::kLinksCapability)) {
     return ReclaimAndCount(run_, Consumer(), [this, queue](std::optional<uint64_t> length) {
-      messages_max_ = length;
+      // At an older version of Warren, `length` can lack a message that is being delivered.
+      if (length) messages_max_ = std::max<uint64_t>(*length, queue.messages);
       StartTransfer(queue);
     });
   }

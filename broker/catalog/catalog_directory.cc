@@ -101,8 +101,10 @@ void CatalogDirectory::CountMessages(std::shared_ptr<const cluster::Queue> queue
                const auto* stats = std::get_if<replication::QueueStats>(&reply.answer);
                if (stats != nullptr) {
                  const auto consumers = static_cast<uint32_t>(stats->counts.consumers);
-                 return done(QueueDeclared{
-                     .queue = queue, .messages = stats->counts.ready, .consumers = consumers});
+                 return done(QueueDeclared{.queue = queue,
+                                           .messages = stats->counts.ready,
+                                           .retrying = stats->counts.retrying,
+                                           .consumers = consumers});
                }
                if (is_replicated && reply.code == absl::StatusCode::kDeadlineExceeded &&
                    !HasReachableMajority(*queue, *shard)) {

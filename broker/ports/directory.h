@@ -31,6 +31,7 @@ using ResultFn = base::Callback<void(DirectoryResult<T>)>;
 struct QueueDeclared {
   std::shared_ptr<const cluster::Queue> queue;
   uint64_t messages = 0;  // Ready messages.
+  uint64_t retrying = 0;  // Returned messages that wait for a delayed retry.
   uint32_t consumers = 0;
   bool is_new = false;  // This declaration has created the queue.
 };

@@ -82,6 +82,7 @@ QueueDeclared MachineDirectory::Look(std::shared_ptr<const cluster::Queue> queue
   QueueDeclared declared{.queue = std::move(queue)};
   if (const queue::Machine* machine = handles_->Find(declared.queue->group)) {
     declared.messages = machine->GetCounts().ready;
+    declared.retrying = machine->GetCounts().retrying;
     declared.consumers = static_cast<uint32_t>(machine->GetCounts().consumers);
   }
   return declared;

@@ -91,8 +91,10 @@ void Channel::Handle(const amqp::QueueDeclare& method) {
   const auto answer = [this, no_wait = method.nowait](const QueueDeclared& declared) {
     last_queue_ = declared.queue->name;
     if (no_wait) return;
+    // A link must not take a queue for empty whose messages it has returned itself.
+    const uint64_t messages = declared.messages + (connection_.is_link() ? declared.retrying : 0);
     Send(amqp::QueueDeclareOk{.queue = last_queue_,
-                              .message_count = CountOnWire(declared.messages),
+                              .message_count = CountOnWire(messages),
                               .consumer_count = declared.consumers});
   };
   if (method.passive) {
