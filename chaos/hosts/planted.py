@@ -81,6 +81,7 @@ def _programs_with(bug, programs):
 
 ALL = {
     "planted/partitions": Planted("fenced-late", "fenced_before_the_others_act", r"^n0 was fenced .* after"),
+    "planted/requests": Planted("request-without-ticket", "a_late_request_changes_nothing", r"^a (late|refused) "),
     "planted/jepsen-rabbitmq": Planted("confirm-before-quorum", "jepsen-rabbitmq/partitions", r"^lost: ", lasts=15),
     "planted/named": Planted("lease-lost-on-attach", "named/rabbitmq-15473", r"^(disordered|duplicated): ", lasts=20),
     "planted/hostile": Planted("unfinished-unlimited", "messages_without_an_end", 
