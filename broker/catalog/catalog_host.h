@@ -106,11 +106,15 @@ class CatalogHost final : public CatalogListener {
   void Stop();  // Call before the node is destroyed.
 
   replication::ShardNo shard() const { return shard_; }
-  // The next three functions must be called on the catalog's shard.
+  // The next four functions must be called on the catalog's shard.
   // Returns whether this node leads the catalog's group.
   bool leads() const { return machine_ != nullptr && machine_->leads(); }
   // Returns the last entry of the catalog's log that this node has applied.
   raft::Index applied() const { return machine_ == nullptr ? raft::Index() : machine_->told(); }
+  // Returns the last entry that catalog() includes, which listeners may not know yet.
+  raft::Index state_index() const {
+    return machine_ == nullptr ? raft::Index() : machine_->applied();
+  }
   // Returns null until the group exists.
   const cluster::Catalog* catalog() const {
     return machine_ == nullptr ? nullptr : &machine_->catalog();

@@ -57,6 +57,7 @@ class CatalogMachine final : public replication::StateMachine {
   bool leads() const { return leads_; }
   // The last applied entry that was reported to the listener.
   raft::Index told() const { return told_; }
+  raft::Index applied() const { return applied_; }
   const cluster::Catalog& catalog() const { return *catalog_; }
   // The state of merges after partitions, stored in the same log.
   const cluster::Healing& healing() const { return healing_; }

@@ -115,7 +115,7 @@ void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
   }
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) {
-      if (put->config_changed && MustConfigure(*put->queue)) Configure(put->queue->group);
+      if (put->config_changed) OnConfigChanged(*put->queue);
     } else if (const auto* deleted = std::get_if<cluster::GroupToDelete>(&change)) {
       if (IsResponsibleFor(deleted->tombstone.members)) DeleteGroup(deleted->tombstone);
       DeleteFormerReplica(*platform_.node, deleted->tombstone);
@@ -141,7 +141,7 @@ void QueueReconciler::Note(const cluster::Change& change) {
   } else if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
     if (queues_.SetRecord(gone->queue->group, nullptr) != nullptr) count(*gone->queue, UINT64_MAX);
     deleted_.push_back(gone->queue->group);
-    configured_.erase(gone->queue->group);
+    changed_at_.erase(gone->queue->group);
     // Entries that are replayed at startup were already counted before.
     if (is_current_) ++stats_.queues_gone;
     notify(gone->queue, true);
@@ -343,32 +343,6 @@ void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
       [this, group, was_deleted, finish](const cluster::Outcome& outcome) {
         if (outcome.error && was_deleted) to_delete_.push_back(group);
         finish(outcome.error.has_value());
-      });
-}
-
-// ---- Configuring queues -----------------------------------------------------------------------
-
-// A node whose catalog was outdated may have replaced a newer configuration with its own. So a node
-// that has configured a queue continues to do so when another node has become responsible.
-bool QueueReconciler::MustConfigure(const cluster::Queue& queue) const {
-  return IsResponsibleFor(queue.members) || configured_.contains(queue.group);
-}
-
-// Sends one command at a time, so that an old command does not overtake a new one.
-void QueueReconciler::Configure(GroupId group) {
-  const QueuePointer* queue = queues_.FindRecord(group);
-  // A copy gets the configuration of its source.
-  if (queue == nullptr || (*queue)->copy_of || !queues_.BeginConfiguring(group)) return;
-  if ((*queue)->traits().is_replicated) configured_.insert(group);
-  platform_.shard->Ask(
-      group, (*queue)->members, queue::Configure{.config = (*queue)->config}, kAskTimeout,
-      [this, group](const Reply& reply) {
-        const bool is_outdated = queues_.EndConfiguring(group);
-        const bool lost = reply.code == absl::StatusCode::kDeadlineExceeded;
-        if (reply.code != absl::StatusCode::kOk) {  // Repeated, or the queue was deleted.
-          logger_.Info("queue.configure_failed", {{"group", group.value()}, {"why", reply.text}});
-        }
-        if (lost || is_outdated) RunSoon([this, group] { Configure(group); });
       });
 }
 

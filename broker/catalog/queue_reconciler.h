@@ -123,6 +123,7 @@ class QueueReconciler final : public CatalogListener {
     bool is_empty = false;                     // Nothing was ever received.
     std::optional<queue::QueueConfig> config;  // nullopt if it is unknown at the moment.
     bool was_led = true;                       // False: the group has never had a leader.
+    uint64_t config_version = 0;
   };
 
   // queue_reconciler.cc
@@ -147,13 +148,17 @@ class QueueReconciler final : public CatalogListener {
   void OnNotCreated(GroupId group, const absl::Status& status);
   // Call when the creation has succeeded or failed.
   Creating TakeCreating(GroupId group);
-  bool MustConfigure(const cluster::Queue& queue) const;
-  void Configure(GroupId group);
   void DeleteGroup(cluster::Tombstone tombstone);
   void OnGroupDeleted(const cluster::Tombstone& tombstone, const absl::Status& status);
   void DeleteTombstone(GroupId group);
   void RecordDeleted();
   void RunSoon(absl::AnyInvocable<void()> task);
+
+  // queue_reconciler_configure.cc
+  void OnConfigChanged(const cluster::Queue& queue);
+  bool IsOutdated(const Found& found, const cluster::Queue& queue) const;
+  void Configure(GroupId group, uint64_t version_min = 0);
+  void OnConfigured(GroupId group, const replication::Reply& reply);
 
   // queue_reconciler_start.cc: compares queues and groups, at startup and later.
   void Start();
@@ -188,7 +193,9 @@ class QueueReconciler final : public CatalogListener {
   uint64_t ticks_ = 0;
   std::vector<Found> found_;
   absl::flat_hash_set<GroupId> quarantined_;
-  absl::flat_hash_set<GroupId> configured_;  // Replicated queues that this node has configured.
+  absl::flat_hash_map<GroupId, replication::RequestId> configuring_;
+  // The version of each configuration that this node has left to another node.
+  absl::flat_hash_map<GroupId, uint64_t> changed_at_;
   size_t shards_awaited_ = 0;
   // Queues that are unused or have lost their group. Deleted when there is a majority again.
   std::vector<GroupId> to_delete_;

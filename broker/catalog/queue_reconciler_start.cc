@@ -60,6 +60,7 @@ void QueueReconciler::CollectGroups() {
         each.is_empty = group.Members().empty();
         // The first entry of a log is written when the group is created, all others by leaders.
         each.was_led = group.core() == nullptr || group.core()->last().index > raft::Index(1);
+        each.config_version = group.request_version();
         const QueueMachineType* const type = FindTypeOf(group);
         if (type != nullptr && !IsCopy(type->kind)) each.config = type->config(*group.machine());
       });
@@ -81,8 +82,7 @@ void QueueReconciler::Compare() {
     const QueuePointer* queue = queues_.FindRecord(found.group);
     if (queue == nullptr) {
       HandleUnknown(found);
-    } else if (found.config.has_value() && *found.config != (*queue)->config &&
-               MustConfigure(**queue)) {
+    } else if (IsOutdated(found, **queue) && IsResponsibleFor((*queue)->members)) {
       Configure(found.group);
     } else if (!found.was_led && (*queue)->members.size() > 1 && !(*queue)->has_moved &&
                IsResponsibleFor((*queue)->members)) {

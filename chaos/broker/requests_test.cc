@@ -203,20 +203,54 @@ TEST_F(LateRequestTest, PurgeThatReachedAFailedNodeHasAnUnknownOutcome) {
   EXPECT_THAT(client_.close_text(), ::testing::HasSubstr("the outcome is unknown"));
 }
 
-TEST_F(LateRequestTest, NodeWithAnOldCatalogCorrectsItsConfiguration) {
+TEST_F(LateRequestTest, NodeWithAnOldCatalogCannotRestoreAnOldLimit) {
   Use("quorum-1");
   MakeLeader(3);
   Stall(2, 3);
-  ASSERT_TRUE(SetLimit(100));
+  ASSERT_TRUE(SetLimit(1));
   Stall(1, 2);
   ASSERT_TRUE(world_.Order(
       cluster::PlaceQueue{.group = queue_->group, .members = {NodeId(3), NodeId(2), NodeId(4)}}));
   ASSERT_TRUE(SetLimit(200));
   ASSERT_TRUE(Await([this] { return LimitOn(3) == 200u; }));
+  Publish(3);
   EndStall(2, 3);
-  ASSERT_EQ(LimitOn(3), 100u);
   EndStall(1, 2);
   EXPECT_EQ(LimitOn(3), 200u);
+  EXPECT_EQ(ReadyOn(3), 3u);
+}
+
+// The queue has never had the limit, so its configuration needs no change when n3 takes over.
+TEST_F(LateRequestTest, LimitThatWasClearedMeanwhileIsNotApplied) {
+  Use("quorum-1");
+  MakeLeader(3);
+  Stall(2, 3);
+  ASSERT_TRUE(SetLimit(1));
+  Stall(1, 2);
+  ASSERT_TRUE(world_.Order(cluster::DeletePolicy{.vhost = "/", .name = "limit"}));
+  At(2).Pause();
+  ASSERT_TRUE(Await([this] { return At(3).Find(queue_->group)->request_version() > 0; }));
+  Publish(3);
+  At(2).Resume();
+  EndStall(2, 3);
+  world_.timeline().Run(Seconds(6));  // A request that was lost is repeated.
+  EndStall(1, 2);
+  EXPECT_EQ(LimitOn(3), std::nullopt);
+  EXPECT_EQ(ReadyOn(3), 3u);
+}
+
+// As after recover_majority, which can leave the catalog with fewer entries.
+TEST_F(LateRequestTest, PolicyAppliesAlthoughTheQueueHasAHigherVersion) {
+  Use("quorum-1");
+  At(1).Do(0, [this](Shard& shard) {
+    shard.AskOnce(
+        queue_->group, queue_->members, queue::Configure{queue_->config}, absl::Seconds(30),
+        [this](Reply reply) { reply_ = std::move(reply); },
+        /*version=*/1'000'000);
+  });
+  ASSERT_TRUE(AwaitReply());
+  ASSERT_TRUE(SetLimit(200));
+  EXPECT_TRUE(Await([this] { return LimitOn(3) == 200u; }));
 }
 
 TEST_F(LateRequestTest, LateCreationOnAFormerMemberCannotVote) {

@@ -75,10 +75,10 @@ void Requester::Send(GroupId group, Node& node) {
   node.Do(static_cast<ShardNo>(rng_.Below(node.shards())),
           [this, group, command, timeout, members = world_->MembersOf(info),
            question = std::move(drawn.first)](replication::Shard& shard) {
-            shard.Ask(group, members, question, timeout,
-                      [this, group, command](const replication::Reply& reply) {
-                        OnReply(group, command, reply);
-                      });
+            shard.AskOnce(group, members, question, timeout,
+                          [this, group, command](const replication::Reply& reply) {
+                            OnReply(group, command, reply);
+                          });
           });
 }
 

@@ -490,7 +490,7 @@ raft::StepResult Group::ProposeAt(const SealedPayload& payload, raft::LogTime ti
 void Group::Send(NodeId to, ShardNo shard, SessionMessage message) {
   if (const auto* const reply = std::get_if<Reply>(&message);
       reply != nullptr && gate_ != nullptr) {
-    gate_->OnAnswered({.node = to, .shard = shard, .id = reply->id}, reply->code);
+    gate_->OnAnswered(to, shard, *reply);
   }
   ports_->SendToSession(to, shard, id_, std::move(message));
 }

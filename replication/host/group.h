@@ -163,6 +163,8 @@ class Group final : public GroupHandle {
   const raft::EntryHead& last_applied() const { return applied_; }
   // Known from the first entry that the machine may have to read, up to last_applied().
   std::optional<raft::Term> TermAt(raft::Index index) const { return terms_.TermAt(index); }
+  // The highest Ticket::version of the applied requests.
+  uint64_t request_version() const { return gate_ == nullptr ? 0 : gate_->results().version(); }
   // The time from proposing to applying a recent entry, measured while this member led.
   absl::Duration commit_time() const { return commit_time_; }
   // The members that do not catch up, or whose disks hang; empty unless this replica leads.

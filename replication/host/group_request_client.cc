@@ -39,8 +39,10 @@ GroupRequestClient::GroupRequestClient(SessionHost* host, SendCreateFn send_crea
       send_create_(std::move(send_create)),
       last_id_(host->incarnation().value() << kIdBitsPerIncarnation) {}
 
+// NOLINTNEXTLINE(readability-function-size): most calls omit the last parameters.
 RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Question question,
-                                  absl::Duration timeout, AnswerFn answer, Effect effect) {
+                                  absl::Duration timeout, AnswerFn answer, Effect effect,
+                                  uint64_t version) {
   const RequestId id(++last_id_);
   Asked asked;
   asked.group = group;
@@ -51,6 +53,7 @@ RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Qu
   asked.question = std::move(question);
   asked.answer = std::move(answer);
   asked.effect = effect;
+  asked.version = version;
   asked.sent_as = id;
   asked.until = host_->Now() + timeout;
   AskNext(asked_.emplace(id, std::move(asked)).first->second);
@@ -90,7 +93,8 @@ void GroupRequestClient::SendTo(Asked& asked, NodeId to) {
   Request request{.id = asked.sent_as, .shard = host_->shard(), .what = {}, .ticket = asked.ticket};
   if (asked.effect == Effect::kChangesOnce && asked.ticket.IsNone()) {
     const int64_t left = absl::ToInt64Milliseconds(asked.until - host_->Now());
-    request.what = GetTicket{static_cast<uint32_t>(std::clamp<int64_t>(left, 1, UINT32_MAX))};
+    request.what =
+        GetTicket{static_cast<uint32_t>(std::clamp<int64_t>(left, 1, UINT32_MAX)), asked.version};
   } else {
     request.what = asked.question;
   }

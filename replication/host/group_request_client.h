@@ -40,7 +40,8 @@ class GroupRequestClient {
   // Calls `answer` once. The code DEADLINE_EXCEEDED means that no answer arrived; the request may
   // have been executed.
   RequestId Ask(GroupId group, std::vector<NodeId> members, Question question,
-                absl::Duration timeout, AnswerFn answer, Effect effect = Effect::kRepeatable);
+                absl::Duration timeout, AnswerFn answer, Effect effect = Effect::kRepeatable,
+                uint64_t version = 0);
   // Cancels a request: its callback is never called. Returns whether the request may have changed
   // its group, or may still do so; false for Effect::kRepeatable.
   bool GiveUp(RequestId id);
@@ -63,6 +64,7 @@ class GroupRequestClient {
     Question question;
     AnswerFn answer;
     Effect effect = Effect::kRepeatable;
+    uint64_t version = 0;
     Ticket ticket;
     RequestId sent_as;  // Changes with the ticket, so that answers for earlier ones are ignored.
     NodeId asks;        // The member that was asked last.

@@ -41,7 +41,7 @@ void Group::OnTicketRequest(NodeId from, Request request) {
   }
   const base::MonotonicTime now = ports_->clock().Now();
   if (const auto* const get = std::get_if<GetTicket>(&request.what)) {
-    const auto ticket = Gate().Issue(lead_term_, now, absl::Milliseconds(get->life_ms));
+    const auto ticket = Gate().Issue(lead_term_, now, *get);
     if (!ticket) return answer(RefusalOfRequest(absl::StatusCode::kResourceExhausted, "is busy"));
     Reply issued;
     issued.answer = *ticket;
@@ -62,6 +62,11 @@ void Group::OnTicketRequest(NodeId from, Request request) {
     }
     case RequestGate::Verdict::kVoid:
       return answer(RefusalOfRequest(absl::StatusCode::kAborted, "the ticket is void"));
+    case RequestGate::Verdict::kOutdated: {
+      Reply refusal = RefusalOfRequest(absl::StatusCode::kOutOfRange, "it has a newer version");
+      refusal.answer = NewerVersion{gate_->version()};
+      return answer(std::move(refusal));
+    }
     case RequestGate::Verdict::kForgotten:
       return answer(RefusalOfRequest(absl::StatusCode::kDeadlineExceeded,
                                      "the leader no longer has the result of the request"));

@@ -6,9 +6,10 @@
 namespace warren::replication {
 
 std::optional<Ticket> RequestGate::Issue(raft::Term term, base::MonotonicTime now,
-                                         absl::Duration life) {
+                                         const GetTicket& request) {
   if (issued_.size() >= kTicketsMax) return std::nullopt;
-  const Ticket ticket{.term = term, .number = ++last_number_};
+  const Ticket ticket{.term = term, .number = ++last_number_, .version = request.version};
+  const absl::Duration life = absl::Milliseconds(request.life_ms);
   issued_.emplace(ticket, Issued{.until = now + std::min(life, kTicketLifeMax)});
   return ticket;
 }
@@ -23,7 +24,11 @@ RequestGate::Verdict RequestGate::Admit(NodeId from, const Request& request,
   }
   Issued& issued = found->second;
   if (issued.state != State::kOpen) return Verdict::kPending;
-  // A configuration replaces the previous one, so one that its sender has given up must not follow
+  if (ticket.version != 0 && ticket.version < version()) {
+    issued_.erase(found);
+    return Verdict::kOutdated;
+  }
+  // Even without versions, a configuration that its sender has given up must not follow
   // a newer one. A sender that still waits gets another ticket.
   const bool configures = std::holds_alternative<queue::Configure>(request.what);
   if (issued.until < now || (configures && ticket < last_configure_)) {
@@ -31,6 +36,7 @@ RequestGate::Verdict RequestGate::Admit(NodeId from, const Request& request,
     return Verdict::kVoid;
   }
   if (configures) last_configure_ = ticket;
+  passed_version_ = std::max(passed_version_, ticket.version);
   issued.state = State::kPassed;
   issued.sender = {.node = from, .shard = request.shard, .id = request.id};
   passed_[issued.sender] = ticket;
@@ -44,11 +50,14 @@ void RequestGate::OnProposed(Ticket ticket) {
   passed_.erase(found->second.sender);
 }
 
-void RequestGate::OnAnswered(const Sender& sender, absl::StatusCode code) {
-  const auto passed = passed_.extract(sender);
+void RequestGate::OnAnswered(NodeId to, ShardNo shard, const Reply& reply) {
+  const auto passed = passed_.extract({.node = to, .shard = shard, .id = reply.id});
   const auto found = passed.empty() ? issued_.end() : issued_.find(passed.mapped());
   if (found == issued_.end()) return;
-  if (code == absl::StatusCode::kResourceExhausted || code == absl::StatusCode::kUnavailable) {
+  if (reply.code == absl::StatusCode::kOk) {
+    OnApplied(found->first, reply);  // Without an entry, so only this leader has the result.
+  } else if (reply.code == absl::StatusCode::kResourceExhausted ||
+             reply.code == absl::StatusCode::kUnavailable) {
     found->second.state = State::kOpen;  // The sender repeats the request.
   } else {
     issued_.erase(found);
@@ -58,6 +67,7 @@ void RequestGate::OnAnswered(const Sender& sender, absl::StatusCode code) {
 void RequestGate::EndTerm() {
   issued_.clear();
   passed_.clear();
+  passed_version_ = 0;
 }
 
 void RequestGate::OnApplied(Ticket ticket, const Reply& result) {

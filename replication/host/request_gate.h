@@ -1,6 +1,7 @@
 // RequestGate: lets a group execute each changing request at most once, and never late.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -24,7 +25,7 @@ namespace warren::replication {
 //                    request             the machine proposes             applied
 //   Issue() --> open -------> passed -----------------------> proposed ---------> result
 //                 ^             |
-//                 +--- busy ----+--- any other answer ---> void
+//                 +--- busy ----+--- a refusal ---> void
 //
 // A ticket also becomes void when its sender's timeout or its leader's term ends. A later leader
 // has applied all entries of that term that will ever be committed. So it has the request's result,
@@ -57,20 +58,22 @@ class RequestGate {
   // ---- On the leader, which must have applied all entries of earlier terms
 
   // Returns nothing if too many tickets are in use.
-  std::optional<Ticket> Issue(raft::Term term, base::MonotonicTime now, absl::Duration life);
+  std::optional<Ticket> Issue(raft::Term term, base::MonotonicTime now, const GetTicket& request);
 
   enum class Verdict : uint8_t {
     kExecute,    // Pass the request to the machine.
     kPending,    // The machine has another copy, and will answer that.
     kExecuted,   // results() has the answer.
     kVoid,       // The request was not executed, and this ticket will never execute it.
+    kOutdated,   // The request is refused, because version() is higher than its own.
     kForgotten,  // The request may have been executed, but will not be executed later.
   };
   // Requires: the ticket is not of a later term than the leader's.
   Verdict Admit(NodeId from, const Request& request, base::MonotonicTime now);
+  uint64_t version() const { return std::max(passed_version_, results_.version()); }
   bool IsWaitingForMachine() const { return !passed_.empty(); }
   void OnProposed(Ticket ticket);
-  void OnAnswered(const Sender& sender, absl::StatusCode code);  // For each answer of the machine.
+  void OnAnswered(NodeId to, ShardNo shard, const Reply& reply);  // For each answer of the machine.
   void EndTerm();  // Call when the replica no longer is the leader of its tickets' term.
 
   // ---- On all replicas
@@ -95,6 +98,7 @@ class RequestGate {
   std::map<Ticket, Issued> issued_;
   std::map<Sender, Ticket> passed_;  // The tickets in the state kPassed.
   Ticket last_configure_;
+  uint64_t passed_version_ = 0;  // The highest that the machine has got in this term.
   ResultTable results_;
   std::optional<base::MonotonicTime> sweep_at_;
   Ticket swept_next_;  // The newest result at the last sweep.

@@ -25,8 +25,8 @@ Reply Purged(uint64_t messages) {
 
 class RequestGateTest : public ::testing::Test {
  protected:
-  Ticket Issue(uint64_t term = 2) {
-    return gate_.Issue(raft::Term(term), clock_.Now(), kLife).value();
+  Ticket Issue(uint64_t term = 2, uint64_t version = 0) {
+    return gate_.Issue(raft::Term(term), clock_.Now(), {30'000, version}).value();
   }
   Verdict Admit(Ticket ticket, Question what = queue::Purge()) {
     const Request request{
@@ -34,7 +34,10 @@ class RequestGateTest : public ::testing::Test {
     return gate_.Admit(kSender, request, clock_.Now());
   }
   void Answer(Ticket ticket, absl::StatusCode code) {
-    gate_.OnAnswered({.node = kSender, .id = RequestId(ticket.number)}, code);
+    Reply reply;
+    reply.id = RequestId(ticket.number);
+    reply.code = code;
+    gate_.OnAnswered(kSender, 0, reply);
   }
   Ticket Execute() {
     const Ticket ticket = Issue();
@@ -91,6 +94,27 @@ TEST_F(RequestGateTest, ConfigurationDoesNotFollowANewerOne) {
   EXPECT_EQ(Admit(purge), Verdict::kExecute);
 }
 
+TEST_F(RequestGateTest, LowerVersionIsRefusedEvenWithALaterTicketOfAnotherLeader) {
+  const Ticket newer = Issue(2, /*version=*/20);
+  EXPECT_EQ(Admit(newer), Verdict::kExecute);
+  EXPECT_EQ(Admit(Issue(2, /*version=*/10)), Verdict::kOutdated);
+  gate_.OnProposed(newer);
+  gate_.OnApplied(newer, {});
+  const std::string stored = gate_.results().Encode(/*bytes_max=*/0);
+  gate_ = RequestGate(/*seed=*/1);
+  gate_.Restore(ResultTable::Decode(stored).value());
+  EXPECT_EQ(Admit(Issue(3, /*version=*/10)), Verdict::kOutdated);
+  EXPECT_EQ(Admit(Issue(3, /*version=*/20)), Verdict::kExecute);
+  EXPECT_EQ(Admit(Issue(3)), Verdict::kExecute);
+}
+
+TEST_F(RequestGateTest, SuccessWithoutAnEntryIsRemembered) {
+  const Ticket ticket = Issue();
+  EXPECT_EQ(Admit(ticket), Verdict::kExecute);
+  Answer(ticket, absl::StatusCode::kOk);
+  EXPECT_EQ(Admit(ticket), Verdict::kExecuted);
+}
+
 TEST_F(RequestGateTest, IdleGroupKeepsFewResultsAndNoTimer) {
   const Ticket first = Execute();
   EXPECT_FALSE(gate_.NextDeadline().has_value());
@@ -112,7 +136,7 @@ TEST_F(RequestGateTest, NumbersOfTicketsAndResultsAreLimited) {
   EXPECT_EQ(gate_.results().size(), ResultTable::kResultsMax);
   EXPECT_EQ(Admit(first), Verdict::kForgotten);
   for (size_t i = 0; i < RequestGate::kTicketsMax; ++i) Issue();
-  EXPECT_FALSE(gate_.Issue(raft::Term(2), clock_.Now(), kLife).has_value());
+  EXPECT_FALSE(gate_.Issue(raft::Term(2), clock_.Now(), {}).has_value());
 }
 
 TEST_F(RequestGateTest, SnapshotKnowsWhichResultsDidNotFit) {
@@ -120,7 +144,7 @@ TEST_F(RequestGateTest, SnapshotKnowsWhichResultsDidNotFit) {
   const Ticket last = Execute();
   const Ticket unused = Issue();
   const base::Bytes state =
-      AddResults(SealState(GroupKind::kQueue, "state", kProtocolMax), gate_.results().Encode(50));
+      AddResults(SealState(GroupKind::kQueue, "state", kProtocolMax), gate_.results().Encode(60));
   const absl::StatusOr<KindAndState> opened = OpenState(state);
   ASSERT_TRUE(opened.ok());
   EXPECT_EQ(opened->state(), "state");
@@ -135,11 +159,12 @@ TEST_F(RequestGateTest, SnapshotKnowsWhichResultsDidNotFit) {
 }
 
 TEST(TicketTest, EntryGivesBackItsTicketAndItsPayload) {
-  const Ticket ticket{.term = raft::Term(3), .number = 4};
+  const Ticket ticket{.term = raft::Term(3), .number = 4, .version = 5};
   const SealedPayload plain{.bytes = base::Bytes::Copy("x"), .crc = base::Crc32c("x")};
   EXPECT_EQ(WithTicket({}, plain), plain);
   const SealedPayload payload = WithTicket(ticket, plain);
-  EXPECT_EQ(payload.bytes.view(), std::string("\xFA\3\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0x", 18));
+  EXPECT_EQ(payload.bytes.view(),
+            std::string("\xFA\3\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0\5\0\0\0\0\0\0\0x", 26));
   EXPECT_EQ(TicketOf(GroupKind::kCatalog, payload.bytes), ticket);
   EXPECT_TRUE(TicketOf(GroupKind{64}, payload.bytes).IsNone());
   const raft::Entry entry{

@@ -10,16 +10,18 @@
 namespace warren::replication {
 namespace {
 
-constexpr size_t kBytesPerResultMax = 24;  // For its ticket and its size.
+constexpr size_t kBytesPerResultMax = 32;  // For its ticket and its size.
 
 void PutTicket(std::string* out, Ticket ticket) {
   base::PutVarint64(out, ticket.term.value());
   base::PutFixed64(out, ticket.number);
+  base::PutVarint64(out, ticket.version);
 }
 
 Ticket ReadTicket(base::Reader& reader) {
   const raft::Term term(reader.Varint64().value_or(0));
-  return {.term = term, .number = reader.Fixed64().value_or(0)};
+  const uint64_t number = reader.Fixed64().value_or(0);
+  return {.term = term, .number = number, .version = reader.Varint64().value_or(0)};
 }
 
 std::optional<Reply> DecodeResult(std::string_view bytes) {
@@ -31,6 +33,7 @@ std::optional<Reply> DecodeResult(std::string_view bytes) {
 }  // namespace
 
 void ResultTable::Add(Ticket ticket, const Reply& result) {
+  version_ = std::max(version_, ticket.version);
   Insert(ticket, std::string(EncodeSessionMessage(result).Flatten().view()));
 }
 
@@ -69,6 +72,7 @@ std::string ResultTable::Encode(size_t bytes_max) const {
     base::PutLengthPrefixed(&results, result);
   }
   std::string bytes;
+  base::PutVarint64(&bytes, version_);
   PutTicket(&bytes, forgotten);
   return bytes + results;
 }
@@ -77,6 +81,7 @@ std::optional<ResultTable> ResultTable::Decode(std::string_view bytes) {
   ResultTable table;
   if (bytes.empty()) return table;
   base::Reader reader(bytes);
+  table.version_ = reader.Varint64().value_or(0);
   table.forgotten_ = ReadTicket(reader);
   while (reader.ok() && !reader.AtEnd()) {
     const Ticket ticket = ReadTicket(reader);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -32,6 +33,7 @@ class ResultTable {
   void Forget(Ticket last, size_t kept);
 
   size_t size() const { return results_.size(); }
+  uint64_t version() const { return version_; }  // The highest of all tickets. Never forgotten.
   Ticket newest() const { return results_.empty() ? forgotten_ : results_.rbegin()->first; }
 
   // Returns the table with the newest results that fit into about `bytes_max`. Returns nothing if
@@ -47,6 +49,7 @@ class ResultTable {
   std::map<Ticket, std::string> results_;  // Encoded, because a Reply takes far more memory.
   size_t bytes_ = 0;
   Ticket forgotten_;
+  uint64_t version_ = 0;
 };
 
 }  // namespace warren::replication

@@ -394,7 +394,8 @@ RequestId Shard::Ask(GroupId group, std::vector<NodeId> members, Question questi
   const bool is_command = std::visit(
       [](const auto& what) { return std::is_constructible_v<queue::Command, decltype(what)>; },
       question);
-  if (is_command) {
+  // A late Touch only postpones an expiry. With a ticket, later requests would overtake it.
+  if (is_command && !std::holds_alternative<queue::Touch>(question)) {
     return AskOnce(group, std::move(members), std::move(question), timeout, std::move(answer));
   }
   unfinished_ = true;
@@ -402,15 +403,17 @@ RequestId Shard::Ask(GroupId group, std::vector<NodeId> members, Question questi
                              std::move(answer));
 }
 
+// NOLINTNEXTLINE(readability-function-size): most calls omit the last parameter.
 RequestId Shard::AskOnce(GroupId group, std::vector<NodeId> members, Question question,
-                         absl::Duration timeout, GroupRequestClient::AnswerFn answer) {
+                         absl::Duration timeout, GroupRequestClient::AnswerFn answer,
+                         uint64_t version) {
   using Effect = GroupRequestClient::Effect;
   const bool has_tickets = protocol_ >= kProtocolUpgradingMachines &&
                            !base::IsPlanted<HostBug::kRequestWithoutTicket>(platform_.bug);
   unfinished_ = true;
-  return request_client_.Ask(group, std::move(members), std::move(question), timeout,
-                             std::move(answer),
-                             has_tickets ? Effect::kChangesOnce : Effect::kChangesWithEachCopy);
+  return request_client_.Ask(
+      group, std::move(members), std::move(question), timeout, std::move(answer),
+      has_tickets ? Effect::kChangesOnce : Effect::kChangesWithEachCopy, version);
 }
 
 void Shard::CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done) {

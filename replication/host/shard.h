@@ -134,14 +134,17 @@ class Shard final : public GroupPorts, public SessionHost {
   Session* OpenSession(const SessionConfig& config, GroupId group, std::vector<NodeId> members,
                        SessionListener* listener);
   // Sends a request. `answer` is called once, in a later pass, unless GiveUp() cancels it. The
-  // commands of queues are sent as by AskOnce(). Other questions may be executed repeatedly.
+  // commands of queues, except Touch, are sent as by AskOnce(). Other questions may be executed
+  // repeatedly.
   RequestId Ask(GroupId group, std::vector<NodeId> members, Question question,
                 absl::Duration timeout, GroupRequestClient::AnswerFn answer);
   // The same for a request that changes the group. It takes effect at most once, and never after
   // its answer. After DEADLINE_EXCEEDED its outcome is unknown. Below kProtocolUpgradingMachines, a
-  // delayed copy can still be executed.
+  // delayed copy can still be executed. A machine that does not log the ticket may get the request
+  // again after a change of leader, but only before the answer. `version`: see Ticket.
   RequestId AskOnce(GroupId group, std::vector<NodeId> members, Question question,
-                    absl::Duration timeout, GroupRequestClient::AnswerFn answer);
+                    absl::Duration timeout, GroupRequestClient::AnswerFn answer,
+                    uint64_t version = 0);
   // Returns whether the request may have changed its group, or may still do so.
   bool GiveUp(RequestId id) { return request_client_.GiveUp(id); }
   // Creates a group on its members; see GroupRequestClient::CreateOnAll().

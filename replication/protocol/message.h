@@ -73,6 +73,7 @@ struct GetMembers {
 // Requests a Ticket. Works for groups of any kind. Requires kProtocolUpgradingMachines.
 struct GetTicket {
   uint32_t life_ms = 0;  // How much longer the sender waits for the answer to its request.
+  uint64_t version = 0;  // See Ticket::version.
   friend bool operator==(const GetTicket&, const GetTicket&) = default;
 };
 // Maximum number of messages in one answer.
@@ -234,9 +235,14 @@ struct GroupMembers {
   raft::Index commit;
   friend bool operator==(const GroupMembers&, const GroupMembers&) = default;
 };
+// With OUT_OF_RANGE: the group has accepted a request with this higher Ticket::version.
+struct NewerVersion {
+  uint64_t version = 0;
+  friend bool operator==(const NewerVersion&, const NewerVersion&) = default;
+};
 using Answer = std::variant<std::monostate, Counted, QueueStats, PeekedMessage,
                             std::vector<queue::MessageView>, std::vector<queue::DelayedView>,
-                            MachineAnswer, GroupMembers, MachineParts, Ticket>;
+                            MachineAnswer, GroupMembers, MachineParts, Ticket, NewerVersion>;
 struct Reply {
   RequestId id;
   // OK; UNAVAILABLE: not the leader, or no longer; RESOURCE_EXHAUSTED: busy; FAILED_PRECONDITION:

@@ -170,6 +170,7 @@ void Fields(MessageWriter& out, const Request& request) {
         } else if constexpr (std::is_same_v<What, GetTicket>) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kGetTicket));
           out.Small(what.life_ms);
+          out.Number(what.version);
         } else {
           out.Byte(static_cast<uint8_t>(QuestionKind::kCommand));
           queue::EncodeCommand(what, out.head());
@@ -229,6 +230,7 @@ void Fields(MessageParser& in, Request& request) {
       return;
     case QuestionKind::kGetTicket:
       in.Small(request.what.emplace<GetTicket>().life_ms);
+      in.Number(std::get<GetTicket>(request.what).version);
       return;
     case QuestionKind::kWithTicket:
       break;

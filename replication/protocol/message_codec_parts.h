@@ -24,6 +24,7 @@ template <typename Io>
 void TicketFields(Io& io, For<Io, Ticket>& ticket) {
   io.Place(ticket.term);
   io.Fixed64(ticket.number);
+  io.Number(ticket.version);
   if constexpr (Io::kReads) {
     if (ticket.IsNone()) io.Fail("a ticket of term 0");
   }

@@ -112,6 +112,11 @@ void Body(Io& io, For<Io, Ticket>& ticket) {
   TicketFields(io, ticket);
 }
 
+template <typename Io>
+void Body(Io& io, For<Io, NewerVersion>& newer) {
+  io.Number(newer.version);
+}
+
 template <size_t kPlace>
 void ReadAnswer(size_t place, MessageParser& in, Answer& answer) {
   if constexpr (kPlace == std::variant_size_v<Answer>) {

@@ -11,7 +11,7 @@ namespace {
 
 // No entry of a queue, a stream, a copy or the catalog begins with this byte.
 constexpr uint8_t kTicketMark = 0xFA;
-constexpr size_t kTicketBytes = 17;
+constexpr size_t kTicketBytes = 25;
 
 }  // namespace
 
@@ -21,6 +21,7 @@ SealedPayload WithTicket(Ticket ticket, SealedPayload payload) {
   base::PutFixed8(&builder, kTicketMark);
   base::PutFixed64(&builder, ticket.term.value());
   base::PutFixed64(&builder, ticket.number);
+  base::PutFixed64(&builder, ticket.version);
   builder.Append(payload.bytes.view());
   payload.bytes = builder.Freeze();
   payload.crc = base::Crc32c(payload.bytes.view());
@@ -34,7 +35,8 @@ Ticket TicketOf(GroupKind kind, const base::Bytes& payload) {
   if (!has_ticket) return {};
   base::Reader reader(payload.view().substr(1));
   const raft::Term term(reader.Fixed64().value_or(0));
-  return {.term = term, .number = reader.Fixed64().value_or(0)};
+  const uint64_t number = reader.Fixed64().value_or(0);
+  return {.term = term, .number = number, .version = reader.Fixed64().value_or(0)};
 }
 
 raft::Entry WithoutTicket(const raft::Entry& entry) {

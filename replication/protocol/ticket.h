@@ -13,6 +13,9 @@ namespace warren::replication {
 struct Ticket {
   raft::Term term = {};  // 0: no ticket.
   uint64_t number = 0;
+  // Chosen by the sender, for requests that replace each other. A group refuses a request after one
+  // with a higher version. 0: none.
+  uint64_t version = 0;
 
   bool IsNone() const { return term == raft::Term(); }
   friend auto operator<=>(const Ticket&, const Ticket&) = default;

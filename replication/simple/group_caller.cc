@@ -179,9 +179,13 @@ void GroupCaller::Call(const SimpleCall& call, Job job, const char* timeout_hint
   // Commands have numbers, but a late change of members could undo a later one.
   const bool changes_members =
       call.type == SimpleCall::Type::kAddMember || call.type == SimpleCall::Type::kRemoveMember;
-  const auto ask = changes_members ? &Shard::AskOnce : &Shard::Ask;
-  (job.shard->*ask)(group_, Contacts(*job.shard), MachineCall{EncodeSimpleCall(call)},
-                    job.until - job.shard->Now(), std::move(answered));
+  const MachineCall question{EncodeSimpleCall(call)};
+  const absl::Duration timeout = job.until - job.shard->Now();
+  if (changes_members) {
+    job.shard->AskOnce(group_, Contacts(*job.shard), question, timeout, std::move(answered));
+  } else {
+    job.shard->Ask(group_, Contacts(*job.shard), question, timeout, std::move(answered));
+  }
 }
 
 void GroupCaller::ListMembers(std::shared_ptr<std::vector<NodeId>> members, Job job) {
