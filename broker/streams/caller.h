@@ -3,7 +3,9 @@
 #pragma once
 
 #include <list>
+#include <map>
 #include <memory>
+#include <tuple>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
@@ -18,6 +20,8 @@
 namespace warren::broker::streams {
 
 class Subscription;
+class SharedChunk;
+using ChunkKey = std::tuple<replication::GroupId, stream::Offset, uint64_t>;  // With the epoch.
 
 // Shared by the handles of a shard.
 struct ShardState {
@@ -27,6 +31,7 @@ struct ShardState {
   // The subscriptions that hold chunks, the one with the oldest read first, and the chunks' size.
   std::list<Subscription*> holders = {};
   size_t held_bytes = 0;
+  std::map<ChunkKey, std::weak_ptr<const SharedChunk>> shared_chunks = {};
   amqp10::FromAmqp091 from_amqp091 = {};
   amqp10::ToAmqp091 to_amqp091 = {};
 };

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/streams/shared_chunk.h"
 #include "raft/quorum.h"
 
 namespace warren::broker::streams {
@@ -13,6 +14,7 @@ namespace {
 constexpr uint32_t kReadBytesMin = 64 << 10;
 constexpr uint32_t kReadBytesMax = 1 << 20;
 constexpr size_t kHeldBytesMax = size_t{32} << 20;  // Of one shard.
+constexpr size_t kSharedBytesMin = 16 << 10;
 // How long a call may wait at a replica before it is renewed.
 constexpr absl::Duration kRenewAfter = absl::Seconds(30);
 // A lost call is repeated less and less often until its timeout, which delays the next chunk.
@@ -109,9 +111,7 @@ const StreamChunk* Subscription::Peek(stream::Offset wanted) {
 std::optional<StreamChunk> Subscription::Next() {
   std::optional<StreamChunk> chunk;
   if (!chunks_.empty()) {
-    chunk = std::move(chunks_.front().chunk);
-    chunks_.PopFront();
-    Release(MemoryOf(*chunk));
+    chunk = PopFront().chunk;
     unread_ = chunk->header.next_offset();
   }
   Read();
@@ -124,13 +124,15 @@ void Subscription::Hold(std::vector<StreamChunk> chunks) {
   const stream::Offset end = chunks_.empty() ? unread_ : chunks_.back().chunk.header.next_offset();
   for (size_t i = 0; i < chunks.size(); ++i) {
     if (chunks[i].header.next_offset() <= end) continue;
-    chunks_bytes_ += MemoryOf(chunks[i]);
-    shard.held_bytes += MemoryOf(chunks[i]);
-    chunks_.PushBack({std::move(chunks[i]), next_read_->from + i});
+    Held held = {std::move(chunks[i]), next_read_->from + i};
+    if (held.chunk.data.size() >= kSharedBytesMin) {
+      held.shared = SharedChunk::Of(&shard, owner_.caller_.queue()->group, held.chunk);
+      held.chunk.data = held.shared->data();
+    }
+    PushBack(std::move(held));
   }
   if (chunks_.size() == held_before) return;
-  if (held_before > 0) shard.holders.erase(holder_);
-  holder_ = shard.holders.insert(shard.holders.end(), this);
+  shard.holders.splice(shard.holders.end(), shard.holders, holder_);
   MakeRoom();
 }
 
@@ -139,9 +141,12 @@ void Subscription::MakeRoom() {
   ShardState& shard = owner_.shard_;
   const size_t share = kHeldBytesMax / 2 / shard.holders.size();
   while (shard.held_bytes > kHeldBytesMax && shard.holders.front() != this) {
-    Subscription* const oldest = shard.holders.front();
-    shard.holders.splice(shard.holders.end(), shard.holders, oldest->holder_);
-    if (oldest->chunks_bytes_ > share) oldest->KeepOnly(share);
+    Subscription& oldest = *shard.holders.front();
+    shard.holders.splice(shard.holders.end(), shard.holders, oldest.holder_);
+    if (oldest.chunks_bytes_ <= share) continue;
+    size_t cost = 0;
+    for (const Held& held : oldest.chunks_) cost += held.Cost();
+    if (cost > share) oldest.KeepOnly(share);
   }
 }
 
@@ -150,30 +155,49 @@ void Subscription::MakeRoom() {
 void Subscription::KeepOnly(size_t bytes_max) {
   if (chunks_.empty()) return;
   owner_.caller_.GiveUp(std::exchange(reading_, {}));
-  next_read_->bytes_max = kReadBytesMin;
-  size_t bytes = 0;
-  for (Held& held : std::exchange(chunks_, {})) {
-    const size_t room = bytes_max - bytes;
-    if (MemoryOf(held.chunk) <= room) {
-      bytes += MemoryOf(held.chunk);
+  next_read_->bytes_max = static_cast<uint32_t>(std::clamp<size_t>(bytes_max, 1, kReadBytesMin));
+  std::vector<Held> kept;
+  for (size_t room = bytes_max; !chunks_.empty();) {
+    Held held = PopFront();
+    if (held.Cost() > room) {
+      next_read_->from = held.read_from;
+      if (auto part = wanted_ ? PartOf(held.chunk, *wanted_, room) : std::nullopt) {
+        kept.push_back({*std::move(part), held.read_from});
+      }
+      break;
+    }
+    room -= held.Cost();
+    if (held.shared.use_count() <= 1) {
+      held.shared = nullptr;
       held.chunk.data = base::Bytes::Copy(held.chunk.data.view());
-      chunks_.PushBack(std::move(held));
-      continue;
     }
-    next_read_->from = held.read_from;
-    if (auto part = wanted_ ? PartOf(held.chunk, *wanted_, room) : std::nullopt) {
-      bytes += MemoryOf(*part);
-      chunks_.PushBack({*std::move(part), held.read_from});
-    }
-    break;
+    kept.push_back(std::move(held));
   }
-  Release(chunks_bytes_ - bytes);
+  while (!chunks_.empty()) PopFront();
+  chunks_ = {};
+  for (Held& held : kept) PushBack(std::move(held));
 }
 
-void Subscription::Release(size_t bytes) {
-  chunks_bytes_ -= bytes;
-  owner_.shard_.held_bytes -= bytes;
-  if (chunks_.empty()) owner_.shard_.holders.erase(holder_);
+size_t Subscription::Held::Cost() const {
+  return MemoryOf(chunk) / std::max<size_t>(static_cast<size_t>(shared.use_count()), 1);
+}
+
+void Subscription::PushBack(Held held) {
+  ShardState& shard = owner_.shard_;
+  if (chunks_.empty()) holder_ = shard.holders.insert(shard.holders.end(), this);
+  chunks_bytes_ += MemoryOf(held.chunk);
+  if (held.shared == nullptr) shard.held_bytes += MemoryOf(held.chunk);
+  chunks_.PushBack(std::move(held));
+}
+
+Subscription::Held Subscription::PopFront() {
+  ShardState& shard = owner_.shard_;
+  Held held = std::move(chunks_.front());
+  chunks_.PopFront();
+  chunks_bytes_ -= MemoryOf(held.chunk);
+  if (held.shared == nullptr) shard.held_bytes -= MemoryOf(held.chunk);
+  if (chunks_.empty()) shard.holders.erase(holder_);
+  return held;
 }
 
 void Subscription::Read() {

@@ -17,8 +17,9 @@ namespace warren::broker::streams {
 class Subscriptions;
 
 // Asks the leader where to start, and then reads from the local replica or any other one. At most
-// one read is pending. If the subscriptions of a shard hold too many chunks, those that have waited
-// longest keep only their share of the memory, and read the rest again when they need it.
+// one read is pending. The subscriptions of a shard share the memory of large chunks. If the
+// subscriptions of a shard hold too many chunks, those that have waited longest keep only their
+// share of the memory, and read the rest again when they need it.
 class Subscription final : public StreamSubscription {
  public:
   Subscription(Subscriptions* owner, Listener* listener, std::optional<ConsumerGroupName> group);
@@ -38,14 +39,18 @@ class Subscription final : public StreamSubscription {
 
   struct Held {
     StreamChunk chunk;
-    raft::Index read_from;  // At or before the chunk's entry.
+    raft::Index read_from;                                // At or before the chunk's entry.
+    std::shared_ptr<const SharedChunk> shared = nullptr;  // Set if it owns the data.
+
+    size_t Cost() const;  // This subscription's part of the memory.
   };
 
   void StopReading();
   void Hold(std::vector<StreamChunk> chunks);
   void MakeRoom();
   void KeepOnly(size_t bytes_max);
-  void Release(size_t bytes);
+  void PushBack(Held held);
+  Held PopFront();
   void Read();
   void OnRead(absl::StatusOr<ReadResult> result);
   void OnRole(const WatchResult::Role* role);  // Null: the stream does not know the member.

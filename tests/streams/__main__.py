@@ -141,20 +141,34 @@ class StreamTest(unittest.TestCase):
                 reader.say("basic.ack", {"delivery-tag": number})
 
     def test_many_consumers_do_not_read_their_chunks_again_and_again(self):
-        node = self.enterContext(Node())
+        node = self.enterContext(Node(settings={"shards": 1}, streams=True))
         declare(node, "s")
-        sent = [b"%5000d" % number for number in range(2000)]
-        node.client().publish_confirmed("s", sent)
-        readers = [subscribe(node, "s", start=4 * number, prefetch=1) for number in range(400)]
+        sent = [b"%1000d" % number for number in range(20_000)]
+        publisher = self.enterContext(contextlib.closing(StreamApp(node)))
+        publisher.declare_publisher(1, "s")
+        for first in range(0, len(sent), 1000):  # Each frame fills chunks, however slow the machine is.
+            publisher.publish(1, {number: entry(sent[number]) for number in range(first, first + 1000)})
+            publisher.confirms(1000)
 
         def bytes_read():
             return int(pathlib.Path(f"/proc/{node.group.process.pid}/io").read_text().split()[1])
-        before = bytes_read()
-        for step in range(30):
-            for number, reader in enumerate(readers):
-                self.assertTrue(reader.next().body == sent[4 * number + step])
-                reader.say("basic.ack", {"delivery-tag": step + 1})
-        self.assertLess((bytes_read() - before) / (400 * 30 * 5000), 15)
+
+        def consume(readers, distance, steps):
+            for step in steps:
+                for number, reader in enumerate(readers):
+                    self.assertTrue(reader.next().body == sent[distance * number + step])
+                    reader.say("basic.ack", {"delivery-tag": step + 1})
+
+        # First all consumers need the same chunks. Then each one needs other ones.
+        for distance in (1, 95):
+            readers = [subscribe(node, "s", start=distance * number, prefetch=1) for number in range(200)]
+            consume(readers, distance, range(5))  # The first reads take whole chunks, and may still be pending.
+            before = bytes_read()
+            consume(readers, distance, range(5, 25))
+            # The log may read the stream once or twice meanwhile, which is 5 times the delivered bytes each.
+            self.assertLess((bytes_read() - before) / (200 * 20 * 1000), 30)
+            for reader in readers:
+                reader.connection.close()
 
     def test_a_producer_sequence_is_stored_once(self):
         node = self.enterContext(Node())
