@@ -453,7 +453,7 @@ bool Group::HasRoom() const { return durability_ == Durability::kInMemory || por
 
 raft::StepResult Group::Propose(std::span<const SealedPayload> payloads) {
   if (!IsRunning()) return {.outcome = raft::Outcome::kNoLeader, .first = {}};
-  if (!HasRoom()) return {.outcome = raft::Outcome::kBusy, .first = {}};
+  if (!HasRoom() || ports_->AwaitsClock()) return {.outcome = raft::Outcome::kBusy, .first = {}};
   std::vector<base::Bytes> bytes;
   std::vector<uint32_t> crcs;
   bytes.reserve(payloads.size());

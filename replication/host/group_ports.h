@@ -51,6 +51,9 @@ class GroupPorts {
   // liveness/clock_choice.h.
   virtual std::optional<raft::LogTime> ClusterTime() const = 0;
   virtual raft::LogTime EstimatedTime() const = 0;  // ClusterTime(), or else the node's own.
+  // Returns true for a few seconds after the start, while ClusterTime() is unknown. An entry would
+  // get the time before the downtime, and its messages would then expire early.
+  virtual bool AwaitsClock() = 0;
   // Returns the cluster's wall clock minus its log clock.
   virtual absl::Duration ClockCorrection() const = 0;
   virtual log::LogStore& log() = 0;

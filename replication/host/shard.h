@@ -55,7 +55,8 @@ struct ShardPlatform {
   NodeId self;
   Incarnation incarnation;
   const base::Clock* clock = nullptr;
-  ClusterClocks own_clocks = {};  // The node's, at its start.
+  // The node's clocks at its start. Unset: no ClockChanged will arrive.
+  std::optional<ClusterClocks> own_clocks = {};
   log::LogStore* log = nullptr;
   ShardPorts* ports = nullptr;
   RemovedGroups* removed_groups = nullptr;
@@ -204,6 +205,7 @@ class Shard final : public GroupPorts, public SessionHost {
   const base::Clock& clock() const override { return *platform_.clock; }
   std::optional<raft::LogTime> ClusterTime() const override;
   raft::LogTime EstimatedTime() const override;
+  bool AwaitsClock() override;
   absl::Duration ClockCorrection() const override { return clocks_.wall - clocks_.log; }
   log::LogStore& log() override { return *platform_.log; }
   base::Logger LoggerOf(GroupId group) const override { return label_(platform_.logger, group); }
@@ -353,8 +355,9 @@ class Shard final : public GroupPorts, public SessionHost {
   Connectivity connectivity_;
   raft::NodeSet reached_;  // Directly or through another node.
   Relay relay_;
-  ClusterClocks clocks_ = platform_.own_clocks;
+  ClusterClocks clocks_ = platform_.own_clocks.value_or(ClusterClocks());
   bool are_clocks_chosen_ = false;
+  std::optional<base::MonotonicTime> clock_awaited_since_;
   FetchRateLimiter fetch_budget_;
   size_t waiting_bytes_ = 0;
   // Set when the disk becomes short of space.

@@ -350,6 +350,14 @@ std::optional<raft::LogTime> Shard::ClusterTime() const {
   return are_clocks_chosen_ ? std::optional(EstimatedTime()) : std::nullopt;
 }
 
+// A node without a majority learns no clock, but its groups with one replica must go on.
+bool Shard::AwaitsClock() {
+  constexpr absl::Duration kWaitMax = absl::Seconds(3);
+  if (are_clocks_chosen_ || !platform_.own_clocks) return false;
+  if (!clock_awaited_since_) clock_awaited_since_ = Now();
+  return Now() - *clock_awaited_since_ < kWaitMax;
+}
+
 raft::LogTime Shard::EstimatedTime() const {
   const int64_t time = absl::ToUnixMicros(clocks_.log + platform_.clock->Uptime());
   return raft::LogTime(static_cast<uint64_t>(std::max<int64_t>(time, 1)));

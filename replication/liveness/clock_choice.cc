@@ -16,6 +16,12 @@ constexpr absl::Duration kDifferenceMax = absl::Seconds(1);
 constexpr absl::Duration kStepMin = absl::Milliseconds(50);
 // A starting node waits this long for a missing voter, which may have the only running log clock.
 constexpr absl::Duration kMissingVoterWait = absl::Seconds(10);
+// It chooses no clock for this time unless it suspects that voter, because a wrong one deletes
+// messages.
+constexpr absl::Duration kExpectedVoterWait = absl::Seconds(2);
+// Leaves room for older times, such as those of a restored backup, on a machine that starts in
+// 1970.
+constexpr absl::Time kLogTimeMin = absl::FromUnixSeconds(946'684'800);  // The year 2000.
 // After a crash, the log may be this much ahead of a machine that starts without a valid clock.
 constexpr absl::Duration kRecordInterval = absl::Minutes(10);
 
@@ -27,12 +33,12 @@ struct ZeroRange {
 // Returns the earlier and the later median. A clock that may be near `reference` counts as equal
 // to it, so the delay of heartbeats never moves a clock.
 std::pair<absl::Time, absl::Time> MediansOf(const std::vector<ZeroRange>& clocks,
-                                            absl::Time reference) {
+                                            absl::Time reference,
+                                            absl::Duration near = kDifferenceMax) {
   std::vector<absl::Time> zeros;
   zeros.reserve(clocks.size());
   for (const ZeroRange& each : clocks) {
-    const bool is_near =
-        reference >= each.earliest - kDifferenceMax && reference <= each.latest + kDifferenceMax;
+    const bool is_near = reference >= each.earliest - near && reference <= each.latest + near;
     zeros.push_back(is_near ? reference : each.earliest);
   }
   std::sort(zeros.begin(), zeros.end());
@@ -45,7 +51,8 @@ ClockChoice::ClockChoice(const ClockReading& first, const ClockRecord& stored,
                          base::MonotonicTime now, ClockBug bug)
     : bug_(bug), machine_(first), log_(first.wall), stored_(stored) {
   if (base::IsPlanted<ClockBug::kCorrectionForgotten>(bug_)) return;
-  log_ = std::max(first.wall - stored.correction, stored.reached - UptimeAt(now));
+  log_ = std::max(first.wall - stored.correction,
+                  std::max(stored.reached, kLogTimeMin) - UptimeAt(now));
 }
 
 void ClockChoice::Read(const ClockReading& reading, base::MonotonicTime now) {
@@ -69,12 +76,22 @@ std::optional<ClusterClocks> ClockChoice::Choose(const Voters& voters, base::Mon
   std::erase_if(
       valid, [this](const PeerClock& each) { return resumed_at_ && each.asked_at < *resumed_at_; });
   const std::optional<ClusterClocks> before = chosen_;
-  if (valid.size() + (voters.includes_self ? 1 : 0) > voters.count / 2) {
-    const Voters known{
-        .heard = valid, .count = voters.count, .includes_self = voters.includes_self};
+  Voters known = voters;
+  known.heard = valid;
+  if (!IsTooEarly(known, now)) {
     chosen_ = ClusterClocks{.log = ChooseLog(known, now), .wall = ChooseWall(known)};
   }
   return std::exchange(has_resumed_, false) || chosen_ != before ? chosen_ : std::nullopt;
+}
+
+bool ClockChoice::IsTooEarly(const Voters& voters, base::MonotonicTime now) {
+  if (voters.heard.size() + (voters.includes_self ? 1 : 0) <= voters.count / 2) return true;
+  if (!majority_known_at_) majority_known_at_ = now;
+  const auto runs = [](const PeerClock& peer) {
+    return peer.details && peer.details->generation > 0;
+  };
+  return !chosen_ && voters.expects_more && std::ranges::none_of(voters.heard, runs) &&
+         now - *majority_known_at_ < kExpectedVoterWait;
 }
 
 absl::Time ClockChoice::ChooseLog(const Voters& voters, base::MonotonicTime now) {
@@ -97,9 +114,8 @@ absl::Time ClockChoice::ChooseLog(const Voters& voters, base::MonotonicTime now)
   }
   // The earlier one of two medians: if log time is late, nothing expires too early.
   const absl::Time median = MediansOf(clocks, log_).first;
-  if (!first_chosen_at_) first_chosen_at_ = now;
   const bool knows_all = voters.heard.size() + (voters.includes_self ? 1 : 0) == voters.count;
-  if (highest > 0 || knows_all || now - *first_chosen_at_ >= kMissingVoterWait) {
+  if (highest > 0 || knows_all || now - *majority_known_at_ >= kMissingVoterWait) {
     generation_ = std::max<uint64_t>(highest, 1);
     log_ = median;
     return log_;
@@ -118,7 +134,10 @@ absl::Time ClockChoice::ChooseWall(const Voters& voters) const {
     clocks.push_back({wall - UptimeAt(peer.heard_at), wall - UptimeAt(peer.asked_at)});
   }
   if (clocks.size() <= voters.count / 2) return own;  // Older versions do not report this clock.
-  const auto [earlier, later] = MediansOf(clocks, own);
+  // A node near the limit must not alternate between two clocks.
+  const bool uses_own = !chosen_ || chosen_->wall == own;
+  const auto [earlier, later] =
+      MediansOf(clocks, own, uses_own ? kDifferenceMax : kDifferenceMax / 2);
   if (!chosen_ || (earlier == own && later == own)) return earlier;
   // Half of the nodes are no majority for a step.
   const auto [lower, upper] = MediansOf(clocks, chosen_->wall);

@@ -70,9 +70,10 @@ class ClockChoice {
     std::span<const PeerClock> heard;  // Without this node.
     size_t count = 0;
     bool includes_self = false;
+    bool expects_more = false;  // A voter that is not in `heard` is not suspected.
   };
   // Returns the clocks if they have changed, or if the machine was suspended. Returns nothing while
-  // the clocks of a majority are unknown.
+  // the clocks of a majority are unknown, or a running node may answer in a moment.
   std::optional<ClusterClocks> Choose(const Voters& voters, base::MonotonicTime now);
 
   void Stamp(Heartbeat* beat, base::MonotonicTime now) const;
@@ -86,6 +87,7 @@ class ClockChoice {
   absl::Duration UptimeAt(base::MonotonicTime at) const {
     return at.SinceZero() + machine_.suspended;
   }
+  bool IsTooEarly(const Voters& voters, base::MonotonicTime now);
   absl::Time ChooseLog(const Voters& voters, base::MonotonicTime now);
   absl::Time ChooseWall(const Voters& voters) const;
 
@@ -95,7 +97,7 @@ class ClockChoice {
   uint64_t generation_ = 0;
   ClockRecord stored_;
   std::optional<ClusterClocks> chosen_;
-  std::optional<base::MonotonicTime> first_chosen_at_;
+  std::optional<base::MonotonicTime> majority_known_at_;
   std::optional<base::MonotonicTime> resumed_at_;  // Earlier comparisons with peers are invalid.
   bool has_resumed_ = false;                       // Not reported yet.
 };

@@ -100,6 +100,27 @@ TEST_F(ClockChoiceTest, OneRunningNodeOutranksAMajorityOfNewOnes) {
   EXPECT_EQ(Choose({PeerWith(kTrue, kTrue, 0), PeerWith(kTrue, kTrue, 0)}, 3), std::nullopt);
 }
 
+TEST_F(ClockChoiceTest, StartingNodesWaitBrieflyForAVoterThatMayRun) {
+  const auto choose = [this] {
+    const std::vector<PeerClock> heard = {PeerWith(kTrue, kTrue, 0)};
+    return clock_.Choose({.heard = heard, .count = 3, .includes_self = true, .expects_more = true},
+                         now_);
+  };
+  EXPECT_EQ(choose(), std::nullopt);
+  now_ = now_ + absl::Seconds(2);
+  EXPECT_EQ(choose(), Clocks(kTrue, kTrue));
+}
+
+TEST_F(ClockChoiceTest, ANodeNearTheLimitDoesNotAlternate) {
+  const auto choose = [this](int behind_ms) {
+    const PeerClock peer = PeerWith(kTrue, kTrue - absl::Milliseconds(behind_ms));
+    return Choose({peer, peer}, 3);
+  };
+  EXPECT_EQ(choose(1050), Clocks(kTrue, kTrue - absl::Milliseconds(1050)));
+  EXPECT_EQ(choose(950), std::nullopt);
+  EXPECT_EQ(choose(400), Clocks(kTrue, kTrue));
+}
+
 TEST_F(ClockChoiceTest, AnUpgradedNodeKeepsTheLogClockOfTheOlderOnes) {
   const absl::Time log = kTrue - kJump;
   EXPECT_EQ(Choose({OlderVersion(log), OlderVersion(log)}, 3), Clocks(log, kTrue));

@@ -367,12 +367,19 @@ std::vector<Route> Liveness::ChooseRoutes() const {
 
 std::optional<ClusterClocks> Liveness::ChooseClock() {
   std::vector<PeerClock> heard;
+  bool expects_more = false;
   for (const NodeId voter : voters_) {
     const Peer* const peer = Find(voter);
-    if (peer != nullptr && peer->Trusted() && peer->clock) heard.push_back(*peer->clock);
+    if (peer == nullptr || peer->suspicion.verdict() == Suspicion::Verdict::kSuspected) continue;
+    if (peer->clock) heard.push_back(*peer->clock);
+    expects_more = expects_more || !peer->clock;
   }
   const bool votes = std::ranges::binary_search(voters_, self_);
-  return clock_.Choose({.heard = heard, .count = voters_.size(), .includes_self = votes}, now_);
+  return clock_.Choose({.heard = heard,
+                        .count = voters_.size(),
+                        .includes_self = votes,
+                        .expects_more = expects_more},
+                       now_);
 }
 
 std::vector<PeerView> Liveness::OwnRow() const {
