@@ -12,6 +12,7 @@ import unittest
 from tests.harness import runner
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
+from tests.limits import disks
 
 BODY = b"x" * 100_000
 # Small segments, so that the log often starts a new one.
@@ -141,4 +142,4 @@ if __name__ == "__main__":
         apart = ["unshare", "--mount", "--map-root-user"]
         if subprocess.run([*apart, "true"], capture_output=True, check=False).returncode == 0:
             os.execvp(apart[0], [*apart, sys.executable, *sys.orig_argv[1:]])
-    runner.main()
+    runner.main(disks, sys.modules[__name__])

@@ -1,0 +1,200 @@
+"""Tests of a disk that hangs, and of the disk space of consumed messages."""
+
+import contextlib
+import os
+import pathlib
+import struct
+import time
+import unittest
+
+from tests.harness import http_client, programs
+from tests.harness.amqp import wire
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster, Node
+
+_MIB = 1 << 20
+_BODY = os.urandom(256 << 10)
+
+
+def _declare(client, name, kind):
+    answer = client.ask("queue.declare", {"queue": name, "durable": True,
+                                          "arguments": {"x-queue-type": wire.Value("S", kind)}})
+    assert answer is not None and answer.name == "queue.declare-ok", answer
+
+
+def _publisher(node):
+    client = node.client()
+    client.ask("confirm.select", {})
+    return client
+
+
+def _publish(client, queue, messages=1):
+    """Returns the longest wait for a confirm."""
+    longest = 0
+    for _ in range(messages):
+        began = time.monotonic()
+        client.publish("", queue, _BODY, **{"delivery-mode": 2})
+        answer = client.next()
+        assert answer is not None and answer.name == "basic.ack", f"'{queue}' has answered {answer}"
+        longest = max(longest, time.monotonic() - began)
+    return longest
+
+
+def _health(node, path):
+    return http_client.request(node.metrics_port, f"/health/{path}").status
+
+
+def _bytes_in(folder):
+    total = 0
+    for path in folder.iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            total += path.stat().st_size
+    return total
+
+
+class WithHungDisk(unittest.TestCase):
+    """The disk of `self.a` hangs from hang() until resume()."""
+
+    def prepare(self, node):
+        self.a = node
+        self._control = node.folder / "disk" / "control"
+        self._control.parent.mkdir()
+        self._control.write_bytes(bytes(16))
+        node.command[:0] = ["env", f"LD_PRELOAD={programs.path('warren-disk-faults.so')}",
+                            "ASAN_OPTIONS=verify_asan_link_order=0", f"CHAOS_DISK={self._control.parent}",
+                            f"CHAOS_DISK_DATA={pathlib.Path(node.data).resolve()}"]
+
+    def start(self, nodes):
+        self.enterContext(nodes)
+        self.addCleanup(self.resume)
+
+    def start_cluster(self, order="abc", settings_of_c=None):
+        self.nodes = Cluster(order, metrics=True, management=True)
+        self.b, self.c = self.nodes["b"], self.nodes["c"]
+        self.c.settings |= settings_of_c or {}
+        self.prepare(self.nodes["a"])
+        self.start(self.nodes)
+        self.nodes.await_votes()
+
+    def _set_delay(self, seconds):
+        with open(self._control, "r+b") as control:
+            control.write(struct.pack("=q", seconds * 10**6))
+
+    def hang(self):
+        self._set_delay(10**6)
+
+    def resume(self):
+        self._set_delay(0)
+
+
+class HungDiskTest(WithHungDisk):
+    def queues(self):
+        rows = self.b.rows("list_queues", "name", "leader", "missing_members")
+        return {row["name"]: (row["leader"], row["missing_members"]) for row in rows}
+
+    def test_queues_go_on_and_the_node_catches_up(self):
+        self.start_cluster()
+        here, there = _publisher(self.a), _publisher(self.b)
+        _declare(here, "quorum", "quorum")
+        _declare(here, "stream", "stream")
+        here.ask("queue.declare", {"queue": "exclusive", "exclusive": True})
+        self.nodes.await_votes()
+        self.hang()
+        # More than the node keeps in memory for its disk.
+        waits = [_publish(client, queue, 90) for client in (here, there) for queue in ("quorum", "stream")]
+        self.assertLess(max(waits), 15)
+        await_that(lambda: all(self.queues()[name][0] != self.a.member for name in ("quorum", "stream")),
+                   "the leaders have moved", every=0.2)
+
+        _publish(here, "exclusive")
+        for name, kind in (("new-classic", "classic"), ("new-quorum", "quorum")):
+            _declare(here, name, kind)
+            _publish(here, name)
+            self.assertNotEqual(self.queues()[name][0], self.a.member)
+        here.ask("queue.declare", {"queue": "new-exclusive", "exclusive": True})
+        _publish(here, "new-exclusive")
+        reader = self.a.client()
+        reader.ask("basic.qos", {"prefetch-count": 1})
+        reader.ask("basic.consume", {"queue": "stream", "arguments": {"x-stream-offset": wire.Value("l", 179)}})
+        self.assertEqual(reader.next().name, "basic.deliver")
+
+        self.resume()
+        await_that(lambda: self.queues()["quorum"] == self.queues()["stream"] == (self.a.member, 0),
+                   "the node leads its queues again", 90, every=0.5)
+        self.assertIn("disk.resumed", self.a.log())
+        self.assertNotIn("peer.suspected", self.b.log().partition("\nready ")[2])
+
+    def test_the_state_is_reported(self):
+        self.start_cluster()
+        _declare(self.b.client(), "q", "quorum")
+        self.nodes.await_votes()
+        self.hang()  # No client writes, so only a probe can find it.
+        self.a.await_log("disk.stalled")
+        self.b.await_log("peer.disk_stalled")
+        self.assertEqual([_health(self.a, path) for path in ("ready", "operable", "live")], [503, 503, 200])
+        self.assertEqual(_health(self.b, "ready"), 200)
+        self.assertIn("the disk hangs", self.a.attempt("check_threads").stderr)
+        self.assertRegex(http_client.request(self.a.metrics_port, "/metrics").body.decode(),
+                         r"(?m)^rabbitmq_warren_disk_wait_seconds ([5-9]|\d\d+)$")
+        for node in (self.a, self.b):
+            self.assertIn("The disk of a node hangs", node.attempt("doctor").stdout)
+            members = node.rows("cluster_status")["members"]
+            self.assertEqual([(each["running"], each["disk_stalled"]) for each in members],
+                             [(True, True), (True, False), (True, False)])
+            self.assertEqual([each["disk_stalled"] for each in node.api("GET", "/nodes")[1]], [True, False, False])
+        self.assertEqual(self.queues()["q"], (self.b.member, 1))
+        self.assertNotEqual(self.c.attempt("check_if_node_is_quorum_critical").returncode, 0)
+        await_that(lambda: self.a.attempt("check_if_node_is_quorum_critical").returncode == 0,
+                   "the cluster can do without the stalled node", every=0.2)
+
+    def test_memory_does_not_grow_with_the_number_of_queues(self):
+        self.start_cluster()
+        client = _publisher(self.b)
+        names = [f"q{number}" for number in range(16)]
+        for name in names:
+            _declare(client, name, "quorum")
+        self.nodes.await_votes()
+        self.hang()
+        _publish(client, "q0", 48)
+        self.a.await_log("disk.stalled")
+        before = self.a.group.resident_bytes()
+        for name in names[1:]:
+            _publish(client, name, 32)  # 120 MiB in all.
+        self.assertLess(self.a.group.resident_bytes() - before, 60 * _MIB)
+
+    def test_a_node_with_outdated_definitions_refuses_clients(self):
+        self.start_cluster()
+        client = self.a.client()
+        self.hang()
+        for number in range(100):  # 25 MB.
+            status, _ = self.b.api("PUT", "/global-parameters/large", {"value": f"{number}{'x' * 250_000}"})
+            self.assertIn(status, (201, 204))
+        closed = client.next(channel=0)
+        self.assertEqual(closed.name, "connection.close")
+        self.assertIn("outdated", str(closed.fields["reply-text"]))
+        self.resume()
+        self.a.await_log("catalog.current")
+        self.a.client()
+
+    def test_an_older_node_is_not_told(self):
+        self.start_cluster("cab", {"warren.cluster.protocol_max": 7})  # An older node could not join later.
+        self.hang()
+        self.b.ctl("add_vhost", "new")
+        self.b.await_log("peer.disk_stalled")
+        self.c.ctl("add_vhost", "newer")
+        self.assertNotIn("peer.disk_stalled", self.c.log())
+
+
+class QuietNodeTest(unittest.TestCase):
+    def test_a_consumed_backlog_is_freed(self):
+        node = self.enterContext(Node(settings={"max_message_size": len(_BODY), "warren.storage.segment_size": "8MiB"}))
+        client = _publisher(node)
+        _declare(client, "q", "quorum")
+        _publish(client, "q", 400)
+
+        def stored():
+            return _bytes_in(pathlib.Path(node.data, "store"))
+
+        await_that(lambda: stored() > 50 * _MIB, "the backlog is in the store")
+        self.assertEqual(len(client.take_all("q")), 400)
+        await_that(lambda: stored() < 5 * _MIB, "the store has shrunk", 60, every=0.2)
