@@ -229,7 +229,8 @@ void ShardBroker::Defer(absl::AnyInvocable<void()> task) {
 // ---- Connections --------------------------------------------------------------------------------
 
 bool ShardBroker::AdmitSocket() {
-  if (is_outdated_ || !topology_->Current()->site().ServesClients()) return false;
+  if (shared_->catalog->is_outdated() || !topology_->Current()->site().ServesClients())
+    return false;
   if (stopping_ || !shared_->counts.AddSocket(SocketsMax(shared_->config->limits))) return false;
   UpdateServerProperties();
   last_connection_ += shared_->shards.size();
@@ -273,7 +274,6 @@ void ShardBroker::Tick() {
   flow_source_->Tick();
   FollowSite();
   if (shared_->catalog->shard() != number_) return;
-  WatchCatalog();
   shared_->reconciler->Tick();
   resource_monitor_->Tick(shard_->Now());
   count_exchange_->Tick();
@@ -293,19 +293,6 @@ void ShardBroker::OnAllShards(Task task) {
   }
 }
 
-// With outdated bindings and permissions, the node would confirm messages that it routes wrongly.
-void ShardBroker::WatchCatalog() {
-  const replication::Group* const catalog = shard_->Find(kCatalogGroup);
-  const bool is_outdated = catalog != nullptr && catalog->IsOutdated();
-  if (is_outdated == is_outdated_) return;
-  is_outdated ? logger_.Error("catalog.outdated") : logger_.Info("catalog.current");
-  OnAllShards([is_outdated](ShardBroker& each) {
-    each.is_outdated_ = is_outdated;
-    each.clients_.DisconnectIf([is_outdated](const Client&) { return is_outdated; },
-                               "the disk of this node hangs, so its definitions are outdated");
-  });
-}
-
 void ShardBroker::SendCountChanges() {
   const ShardNo shard = shared_->catalog->shard();
   ShardBroker* const target = shared_->shards[shard];
@@ -313,6 +300,13 @@ void ShardBroker::SendCountChanges() {
 }
 
 void ShardBroker::BeginNodeTasks() {
+  // With outdated bindings, the node would confirm messages that it routes wrongly.
+  const auto disconnect = [](ShardBroker& each) {
+    each.clients_.DisconnectIf([](const Client&) { return true; }, CatalogHost::kWhyOutdated);
+  };
+  if (shared_->node->ShardOfGroup(kCatalogGroup) == number_) {
+    shared_->catalog->WhenOutdated([this, disconnect] { OnAllShards(disconnect); });
+  }
   resource_monitor_ = std::make_unique<ResourceMonitor>(ResourceMonitor::Platform{
       .alarms = &shared_->alarms,
       .config = shared_->config->alarms,

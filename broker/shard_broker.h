@@ -190,7 +190,6 @@ class ShardBroker {
   void BeginEvents();
   void BeginSites();
   void FollowSite();
-  void WatchCatalog();
   bool Exists(const cluster::Queue& queue) const;
   void UpdateServerProperties();
 
@@ -226,7 +225,6 @@ class ShardBroker {
   bool announces_links_ = false;
   uint64_t last_connection_ = 0;
   bool stopping_ = false;
-  bool is_outdated_ = false;    // See replication::Group::IsOutdated().
   bool is_active_site_ = true;  // False: the clients were disconnected because of the site's role.
 
   // The tasks of the node, which run only on the catalog's shard.

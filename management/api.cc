@@ -193,6 +193,11 @@ net::HttpResponse Api::Dispatch(const net::HttpRequest& http, Serving serve,
                   .query = Query(http.query),
                   .arguments = std::move(match.arguments)};
   if (IsLocked(context_.host.facts(), *route)) return Empty(405);
+  // The user may have been deleted meanwhile, and this node could still change the cluster.
+  const bool is_check = route->access == Access::kPublic || route->path.starts_with("/api/health");
+  if (!is_check && context_.broker.core().catalog().is_outdated()) {
+    return RefuseRequest(503, broker::CatalogHost::kWhyOutdated);
+  }
   if (route->access != Access::kPublic) {
     if (std::optional<net::HttpResponse> refusal = LogIn(&request)) return *std::move(refusal);
     request.auditor =

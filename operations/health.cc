@@ -81,6 +81,17 @@ std::vector<api::Alarm> ListAlarms(const Context& context) {
   return rows;
 }
 
+std::string WhyDiskHangs(const replication::Node& node) {
+  const uint32_t seconds = node.connectivity().LogDelayOf(node.identity().node);
+  if (seconds < replication::kLogStalledSeconds) return "";
+  return absl::StrCat("the disk hangs: a write of the log has waited for ", seconds, " s");
+}
+
+std::string WhyThreadsWait(const Context& context) {
+  std::string why = context.host.WhyStuck();
+  return why.empty() ? WhyDiskHangs(context.broker.node()) : why;
+}
+
 std::vector<api::Listener> OpenListeners(const Context& context) {
   const std::set<std::string> always_open = {
       "admin", "clustering", "http", "http/prometheus", "https", "https/prometheus", "standby"};

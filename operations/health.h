@@ -14,6 +14,11 @@ namespace warren::operations {
 std::vector<api::Alarm> OwnAlarms(const Context& context, const broker::Alarms& alarms);
 std::vector<api::Alarm> ListAlarms(const Context& context);  // Of all nodes that answer.
 
+// Returns an empty text unless this node is stalled.
+std::string WhyDiskHangs(const replication::Node& node);
+// Like Host::WhyStuck(), and includes the thread that writes the log.
+std::string WhyThreadsWait(const Context& context);
+
 // Without the ports for clients while these are closed.
 std::vector<api::Listener> OpenListeners(const Context& context);
 // Returns the name that listeners have for the protocol. RabbitMQ has several names for some.

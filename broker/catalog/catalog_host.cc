@@ -217,6 +217,16 @@ void CatalogHost::PublishHealing() {
   healing_ = std::move(healing);
 }
 
+void CatalogHost::PublishOutdated() {
+  const replication::Group* const group = owner_ == nullptr ? nullptr : owner_->Find(kCatalogGroup);
+  const bool is_outdated = group != nullptr && group->IsOutdated();
+  if (is_outdated == is_outdated_) return;
+  is_outdated_ = is_outdated;
+  if (!is_outdated) return logger_.Info("catalog.current");
+  logger_.Error("catalog.outdated");
+  if (when_outdated_ != nullptr) when_outdated_();
+}
+
 OverlayHost::Status CatalogHost::own_definitions() const {
   return own_ == nullptr ? OverlayHost::Status() : own_->status();
 }
@@ -319,6 +329,7 @@ void CatalogHost::OnPass() {
   if (owner_ != nullptr && machine_ != nullptr)
     machine_->SetTimeoutFactor(owner_->timeout_factor());
   PublishHealing();
+  PublishOutdated();
   for (CatalogListener* const follower : followers_) follower->OnPass();
 }
 

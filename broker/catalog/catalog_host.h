@@ -105,6 +105,15 @@ class CatalogHost final : public CatalogListener {
   void Execute(cluster::Order order);
   void Stop();  // Call before the node is destroyed.
 
+  // Returns whether this node's definitions are known to be old, because its disk hangs; see
+  // replication::Group::IsOutdated(). The node must then serve no client. Thread safety: any
+  // thread.
+  bool is_outdated() const { return is_outdated_; }
+  static constexpr char kWhyOutdated[] =
+      "the definitions of this node are outdated because of its disk";
+  // Calls `then` whenever that begins. Both run on the catalog's shard.
+  void WhenOutdated(absl::AnyInvocable<void()> then) { when_outdated_ = std::move(then); }
+
   replication::ShardNo shard() const { return shard_; }
   // The next four functions must be called on the catalog's shard.
   // Returns whether this node leads the catalog's group.
@@ -139,9 +148,12 @@ class CatalogHost final : public CatalogListener {
   void BeginOwn();
   void Notify(std::span<const cluster::Change> changes);
   void PublishHealing();
+  void PublishOutdated();
 
   TopologyPublisher* const publisher_;
   const std::vector<CatalogListener*> followers_;
+  std::atomic<bool> is_outdated_ = false;
+  absl::AnyInvocable<void()> when_outdated_;
   base::Logger logger_;
   OverlayDisk disk_;
   PlantedBug planted_bug_ = PlantedBug::kNone;

@@ -33,7 +33,9 @@ std::vector<NodeId> QueueReconciler::Place(const cluster::DeclareQueue& command)
   if (members.size() < 2 || !command.durable || command.exclusive) return {self};
   std::vector<cluster::Place> places = Places();
   const bool balances = WantsBalance(command.arguments).value_or(platform_.balances_homes);
-  const bool may_leave = balances || platform_.shard->IsStalled(self);
+  const auto works = [](const cluster::Place& place) { return place.is_open && !place.is_stalled; };
+  const bool may_leave =
+      balances || (platform_.shard->IsStalled(self) && std::ranges::any_of(places, works));
   const NodeId home = may_leave ? cluster::LeastBusyHome(self, places) : self;
   return cluster::PlaceMembers(home, cluster::GroupSizeOf(command.arguments, {}), std::move(places),
                                platform_.catalog->catalog()->state().next_group().value());
@@ -50,7 +52,8 @@ std::vector<cluster::Place> QueueReconciler::Places() const {
                       .zone = member->zone,
                       .load = now.members,
                       .homes = now.homes,
-                      .is_open = is_up && !platform_.shard->IsStalled(node)});
+                      .is_open = is_up,
+                      .is_stalled = platform_.shard->IsStalled(node)});
   }
   return places;
 }

@@ -194,6 +194,20 @@ TEST_F(HungDiskSimTest, ClientsOfTheNodeGoOnAndTheNodeCatchesUp) {
   }));
 }
 
+TEST_F(HungDiskSimTest, HungMemberStartsNoElection) {
+  Node& hung = *world_.nodes()[0];
+  hung.HangDisk(Seconds(100'000));
+  world_.timeline().Run(Seconds(30));
+  const replication::GroupId id =
+      world_.CatalogOf(hung).FindVhost("/")->queues.at("quorum-0")->group;
+  replication::Group& group = *hung.shard(hung.ShardOfGroup(id)).Find(id);
+  for (int time = 0; time < 3; ++time) {
+    hung.Do(hung.ShardOfGroup(id), [&group](replication::Shard&) { group.SuspectLeader(); });
+    EXPECT_FALSE(world_.timeline().Run(
+        Seconds(2), [&group] { return group.core()->role().role != raft::Role::kFollower; }));
+  }
+}
+
 TEST_F(HungDiskSimTest, LeadersStayIfAllOrMostDisksHang) {
   for (const size_t disks : {size_t{3}, size_t{2}}) {
     const uint64_t terms = SumOfTerms();

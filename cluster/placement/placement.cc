@@ -25,8 +25,8 @@ std::vector<NodeId> PlaceMembers(NodeId home, size_t size, std::vector<Place> pl
   }
   const auto cost = [&](const Place& place) {
     const auto zone = in_zone.find(place.zone);
-    return std::tuple(!place.is_open, zone == in_zone.end() ? 0 : zone->second, place.load,
-                      base::Rng(seed, place.node.value()).Next(), place.node);
+    return std::tuple(!place.is_open, place.is_stalled, zone == in_zone.end() ? 0 : zone->second,
+                      place.load, base::Rng(seed, place.node.value()).Next(), place.node);
   };
   while (members.size() < size && !places.empty()) {
     const auto best =
@@ -86,7 +86,8 @@ std::vector<NodeId> AddMembers(std::vector<NodeId> members, size_t size,
 
 NodeId LeastBusyHome(NodeId usual, const std::vector<Place>& places) {
   const auto cost = [usual](const Place& place) {
-    return std::tuple(!place.is_open, place.homes, place.node != usual, place.node);
+    return std::tuple(!place.is_open, place.is_stalled, place.homes, place.node != usual,
+                      place.node);
   };
   const auto best =
       std::min_element(places.begin(), places.end(),

@@ -12,10 +12,11 @@ namespace warren::cluster {
 
 struct Place {
   replication::NodeId node;
-  std::string zone;     // Empty if the node has no zone.
-  uint64_t load = 0;    // Number of queue members on the node.
-  uint64_t homes = 0;   // Number of queues whose home is this node.
-  bool is_open = true;  // The node is up and accepts new members.
+  std::string zone;         // Empty if the node has no zone.
+  uint64_t load = 0;        // Number of queue members on the node.
+  uint64_t homes = 0;       // Number of queues whose home is this node.
+  bool is_open = true;      // The node is up and accepts new members.
+  bool is_stalled = false;  // Its disk hangs. It comes after the other open nodes.
 };
 
 // Returns `home` and further nodes until there are `size`. Prefers zones without a member, then the

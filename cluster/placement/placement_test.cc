@@ -22,6 +22,15 @@ TEST(PlacementTest, TheHomeComesFirstThenNodesWithTheLowestLoad) {
   EXPECT_THAT(PlaceMembers(kA, 3, places, 0), ElementsAre(kA, kC, kD));
 }
 
+TEST(PlacementTest, StalledNodesComeAfterWorkingOnesAndBeforeThoseThatAreDown) {
+  const std::vector<Place> places = {{.node = kA, .zone = "", .is_stalled = true},
+                                     {.node = kB, .zone = "", .is_open = false},
+                                     {.node = kC, .zone = "", .load = 5, .is_stalled = true},
+                                     {.node = kD, .zone = "", .load = 9, .homes = 9}};
+  EXPECT_THAT(PlaceMembers(kA, 3, places, 0), ElementsAre(kA, kD, kC));
+  EXPECT_EQ(LeastBusyHome(kA, places), kD);
+}
+
 TEST(PlacementTest, ZonesAreMoreImportantThanLoad) {
   const std::vector<Place> places = {{kA, "x", 0}, {kB, "x", 0}, {kC, "y", 50}, {kD, "z", 60}};
   EXPECT_THAT(PlaceMembers(kA, 3, places, 0), ElementsAre(kA, kC, kD));

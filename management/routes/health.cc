@@ -237,7 +237,7 @@ HttpResponse CheckMetadata(const Context& context, const Request& request) {
 }
 
 HttpResponse CheckThreads(const Context& context, const Request&) {
-  const std::string why_stuck = context.host.WhyStuck();
+  const std::string why_stuck = operations::WhyThreadsWait(context);
   return why_stuck.empty() ? Ok() : Failed(why_stuck);
 }
 

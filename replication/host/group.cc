@@ -213,12 +213,18 @@ void Group::Fail(const absl::Status& why) {
 
 // ---- Events
 
-raft::StepResult Group::Step(const raft::Event& event) { return core_->Step(event); }
+raft::StepResult Group::Step(const raft::Event& event) {
+  // It would take the votes of the other members, but never store its own.
+  if (std::holds_alternative<raft::Campaign>(event) && IsHung()) {
+    return {.outcome = raft::Outcome::kRefused, .first = {}};
+  }
+  return core_->Step(event);
+}
 
 void Group::OnRaft(const raft::Message& message) {
   if (!IsRunning()) return;
   ports_->Touch(id_);
-  if (IsStalled(self())) return ReceiveWhileStalled(message);
+  if (IsStalled(self()) || IsOutdated()) return ReceiveWhileStalled(message);
   Step(raft::Received{message});
   if (message.type == raft::MessageType::kPreVote) CampaignIfAhead(message);
 }
@@ -331,6 +337,7 @@ uint32_t Group::TicksPerCoreTick(base::MonotonicTime now) const {
 void Group::TickCore() {
   skipped_ticks_ = 0;
   const raft::Role before = core_->role().role;
+  if (before != raft::Role::kLeader && IsHung()) return;  // It must not campaign.
   Step(raft::Tick{});
   if (before != core_->role().role && before != raft::Role::kLeader) back_off_.OnTimeout();
 }
@@ -392,7 +399,7 @@ void Group::SuspectLeader() {
   Step(raft::LeaderSuspected{});
   // The first member in line does not wait, since the others wait for it.
   for (const NodeId voter : core_->membership().AllVoters()) {
-    if (voter == gone || voter == self() || !ports_->Trusts(voter)) continue;
+    if (voter == gone || voter == self() || !ports_->Trusts(voter) || Avoids(voter)) continue;
     if (TurnOf(id_, voter) < TurnOf(id_, self())) return;
   }
   if (!core_->membership().IsVoter(self())) return;

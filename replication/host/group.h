@@ -175,6 +175,7 @@ class Group final : public GroupHandle {
   // Returns whether this replica leads although its group does better without it.
   bool MustHandOver() const;
   // Returns whether the disk hangs, and this replica of the catalog cannot follow in memory either.
+  // It then stays outdated until it has applied all entries that it knows to be committed.
   bool IsOutdated() const;
   bool WantsTick() const;
   std::optional<raft::LogTime> NextDeadline() const;
@@ -254,10 +255,12 @@ class Group final : public GroupHandle {
 
   // group_stalled.cc: members whose disks hang.
   bool HasFasterMajority(uint32_t than_seconds) const;
+  bool IsHung() const;
   void HandOver();
   bool RefusesEntries() const;
   void ReceiveWhileStalled(const raft::Message& message);
   void AnnounceCommit();
+  void OnCommitAnnounced(const raft::Message& message);
   void AskForCommitted();
   void OnCommittedFetched(FetchAnswer answer);
 
@@ -384,6 +387,7 @@ class Group final : public GroupHandle {
     base::MonotonicTime since;  // and when it has got there.
     uint64_t request = 0;       // The number of the last fetch.
     base::MonotonicTime ask_at;
+    bool is_outdated = false;
   };
   std::unique_ptr<Lag> lag_;
   struct LeaderlessAmnesia {

@@ -46,9 +46,10 @@ bool Group::Avoids(NodeId node) const {
 // ---- A stalled leader
 
 // Uses the current wait. After a stall of all disks, the nodes forget it at different times.
+bool Group::IsHung() const { return HasFasterMajority(ports_->connectivity().own_log_wait); }
+
 bool Group::MustHandOver() const {
-  return leading_ && HasFasterMajority(ports_->connectivity().own_log_wait) &&
-         !base::IsPlanted<HostBug::kStalledLeaderStays>(bug_);
+  return leading_ && IsHung() && !base::IsPlanted<HostBug::kStalledLeaderStays>(bug_);
 }
 
 // A transfer needs no write on this node: the other voters commit its entries and elect the target.
@@ -93,17 +94,10 @@ void Group::ReceiveWhileStalled(const raft::Message& message) {
   } else {
     Step(raft::Received{message});
   }
-  if (message.type == raft::MessageType::kPreVote && !Avoids(self())) CampaignIfAhead(message);
-  if (!is_catalog || message.type != raft::MessageType::kAppend || message.from != leader()) return;
-  if (message.commit <= applied_.id.index) return;
-  if (lag_ == nullptr) lag_ = std::make_unique<Lag>();
-  if (lag_->applied != applied_.id.index || lag_->commit <= applied_.id.index) {
-    lag_->applied = applied_.id.index;
-    lag_->since = ports_->clock().Now();
+  if (message.type == raft::MessageType::kPreVote) CampaignIfAhead(message);
+  if (is_catalog && message.type == raft::MessageType::kAppend && message.from == leader()) {
+    OnCommitAnnounced(message);
   }
-  if (std::exchange(lag_->source, message.from) != message.from) lag_->ask_at = {};
-  lag_->commit = message.commit;
-  AskForCommitted();
 }
 
 // ---- The catalog on a stalled node
@@ -127,6 +121,24 @@ void Group::AnnounceCommit() {
   }
 }
 
+void Group::OnCommitAnnounced(const raft::Message& message) {
+  const raft::Index applied = applied_.id.index;
+  if (message.commit <= applied) return;
+  const base::MonotonicTime now = ports_->clock().Now();
+  if (lag_ == nullptr) lag_ = std::make_unique<Lag>();
+  const bool was_current = lag_->commit <= applied;
+  if (was_current) lag_->is_outdated = false;
+  if (std::exchange(lag_->applied, applied) != applied || was_current) lag_->since = now;
+  if (std::exchange(lag_->source, message.from) != message.from) lag_->ask_at = {};
+  lag_->commit = message.commit;
+  const bool is_full = writes_.waiting_bytes() >= kUnwrittenCatalogBytesMax;
+  const bool is_late = now - lag_->since >= kOutdatedAfter * ports_->connectivity().timeout_factor;
+  if ((is_full && core_->commit() < lag_->commit) || installs_under_way_ > 0 || is_late) {
+    lag_->is_outdated = true;
+  }
+  AskForCommitted();
+}
+
 void Group::AskForCommitted() {
   const base::MonotonicTime now = ports_->clock().Now();
   const raft::Index have = core_->commit();
@@ -145,7 +157,7 @@ void Group::AskForCommitted() {
 // The source has announced these entries as committed, so every later leader has them, too. The
 // core takes them like an append of its leader, and acknowledges them when they are stored.
 void Group::OnCommittedFetched(FetchAnswer answer) {
-  if (!IsRunning() || leader() != lag_->source || answer.entries.empty()) return;
+  if (!IsRunning() || leader() != lag_->source) return;
   raft::Message append;
   append.type = raft::MessageType::kAppend;
   append.from = leader();
@@ -158,9 +170,11 @@ void Group::OnCommittedFetched(FetchAnswer answer) {
     append.commit = entry.id.index;
     append.entries.push_back(std::move(entry));
   }
-  // The source no longer has the next entry.
-  if (append.entries.empty() && answer.last_considered > append.commit) return;
   ports_->Touch(id_);
+  if (append.entries.empty() && answer.last_considered > append.commit) {
+    lag_->is_outdated = true;  // The source no longer has the next entry.
+    return;
+  }
   if (!append.entries.empty()) Step(raft::Received{append});
   if (core_->commit() < append.commit) return;
   lag_->ask_at = {};
@@ -168,10 +182,7 @@ void Group::OnCommittedFetched(FetchAnswer answer) {
 }
 
 bool Group::IsOutdated() const {
-  if (lag_ == nullptr || !IsStalled(self())) return false;
-  const absl::Duration limit = kOutdatedAfter * ports_->connectivity().timeout_factor;
-  return lag_->commit > applied_.id.index && lag_->applied == applied_.id.index &&
-         ports_->clock().Now() - lag_->since >= limit;
+  return lag_ != nullptr && lag_->is_outdated && applied_.id.index < lag_->commit;
 }
 
 }  // namespace warren::replication

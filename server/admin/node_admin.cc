@@ -38,7 +38,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     pong->set_ready(pong->why_not_ready().empty());
     pong->set_is_started(host().WhyNotOperable().empty() ||
                          admin_.platform().is_closed_by_operator());
-    pong->set_why_stuck(host().WhyStuck());
+    pong->set_why_stuck(operations::WhyThreadsWait(admin_.context()));
     pong->set_is_split_off(admin_.platform().is_split_off());
     for (const cluster::NodeId node : host().DescribeSecondCluster().continuing_nodes)
       pong->add_continuing_nodes(admin_.context().Nodes().NameOf(node));

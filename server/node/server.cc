@@ -8,6 +8,7 @@
 
 #include "base/status_macros.h"
 #include "broker/standalone_transport.h"
+#include "operations/health.h"
 #include "server/cluster/formation.h"
 #include "server/cluster/pending_reset.h"
 #include "server/cluster/recovery_files.h"
@@ -57,10 +58,6 @@ std::string WhyFenced(cluster::ServiceState service_state) {
     default:
       return "the node is starting";
   }
-}
-
-std::string DiskHangsText(uint32_t seconds) {
-  return absl::StrCat("the disk hangs: a write of the log has waited for ", seconds, " s");
 }
 
 // If all nodes with slow disks were not ready, a slow cluster would become an unreachable one.
@@ -446,7 +443,8 @@ std::string RunningServer::WhyNotOperable() const {
   if (broker_->node().GetDiskSpace() == log::DiskSpace::kNone) return "the disk is full";
   const replication::Connectivity disks = broker_->node().connectivity();
   const uint32_t delay = disks.LogDelayOf(broker_->node().identity().node);
-  if (ShouldClientsLeave(disks, delay)) return DiskHangsText(delay);
+  if (ShouldClientsLeave(disks, delay)) return operations::WhyDiskHangs(broker_->node());
+  if (broker_->core().catalog().is_outdated()) return broker::CatalogHost::kWhyOutdated;
   return client_gate_.WhyShutApartFromSite();
 }
 
@@ -455,11 +453,7 @@ std::string RunningServer::WhyNotLive() const {
 }
 
 std::string RunningServer::WhyStuck() const {
-  std::string why =
-      platform_.heartbeats->FindSilent(LoopHeartbeats::kStuckAfter, platform_.clock->Now());
-  if (!why.empty() || !IsServing()) return why;
-  const uint32_t delay = broker_->node().connectivity().LogDelayOf(broker_->node().identity().node);
-  return delay >= replication::kLogStalledSeconds ? DiskHangsText(delay) : "";
+  return platform_.heartbeats->FindSilent(LoopHeartbeats::kStuckAfter, platform_.clock->Now());
 }
 
 bool RunningServer::IsClosedByOperator() const {

@@ -172,8 +172,11 @@ class HungDiskTest(WithHungDisk):
         closed = client.next(channel=0)
         self.assertEqual(closed.name, "connection.close")
         self.assertIn("outdated", str(closed.fields["reply-text"]))
+        self.assertEqual(self.a.request("PUT", "/vhosts/new", {}).status, 503)
+        self.b.ctl("add_vhost", "last")
         self.resume()
         self.a.await_log("catalog.current")
+        self.assertEqual(self.a.request("GET", "/vhosts/last").status, 200)
         self.a.client()
 
     def test_an_older_node_is_not_told(self):
