@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "broker/catalog/queue_reconciler.h"
 
@@ -13,13 +14,20 @@ namespace {
 
 constexpr absl::Duration kConfigureTimeout = absl::Seconds(30);
 
+// Returns whether this node becomes responsible for a queue if the responsible node fails.
+bool IsSecondInLine(const std::vector<cluster::NodeId>& members, const replication::Shard& shard) {
+  const auto self = std::find(members.begin(), members.end(), shard.self());
+  const auto is_trusted = [&shard](cluster::NodeId member) { return shard.Trusts(member); };
+  return self != members.end() && std::count_if(members.begin(), self, is_trusted) == 1;
+}
+
 }  // namespace
 
 void QueueReconciler::OnConfigChanged(const cluster::Queue& queue) {
+  const bool has_versions = platform_.shard->protocol() >= replication::kProtocolUpgradingMachines;
   const auto pending = configuring_.find(queue.group);
   // Without versions, the next command must wait, or the pending one could overtake it.
-  if (pending != configuring_.end() &&
-      platform_.shard->protocol() >= replication::kProtocolUpgradingMachines) {
+  if (pending != configuring_.end() && has_versions) {
     platform_.shard->GiveUp(pending->second);
     configuring_.erase(pending);
     queues_.EndConfiguring(queue.group);
@@ -27,6 +35,9 @@ void QueueReconciler::OnConfigChanged(const cluster::Queue& queue) {
   if (IsResponsibleFor(queue.members)) return Configure(queue.group);
   if (!queue.traits().is_replicated) return;
   changed_at_[queue.group] = platform_.catalog->state_index().value();
+  // The change is answered even if the responsible node is paused or lags. The old limits would
+  // then delete messages that were published after that answer.
+  if (has_versions && IsSecondInLine(queue.members, *platform_.shard)) Configure(queue.group);
 }
 
 // A configuration can change and change back while the responsible node is cut off. The group then
@@ -63,6 +74,11 @@ void QueueReconciler::OnConfigured(GroupId group, const replication::Reply& repl
     const bool is_lost = reply.code == absl::StatusCode::kDeadlineExceeded;
     if (is_lost || has_changed) RunSoon([this, group] { Configure(group); });
     return;
+  }
+  const QueuePointer* const record = queues_.FindRecord(group);
+  if (record == nullptr || !IsResponsibleFor((*record)->members)) return;
+  if (platform_.catalog->state_index().value() >= newer->version) {
+    return RunSoon([this, group] { Configure(group); });
   }
   // This command changes nothing, but the catalog is up to date when it has been executed. Its
   // index can still be lower then, if the catalog has lost entries with its majority.

@@ -220,7 +220,7 @@ TEST_F(LateRequestTest, NodeWithAnOldCatalogCannotRestoreAnOldLimit) {
   EXPECT_EQ(ReadyOn(3), 3u);
 }
 
-// The queue has never had the limit, so its configuration needs no change when n3 takes over.
+// n2 is responsible for the queue, and learns only the first of the two changes.
 TEST_F(LateRequestTest, LimitThatWasClearedMeanwhileIsNotApplied) {
   Use("quorum-1");
   MakeLeader(3);
@@ -230,6 +230,7 @@ TEST_F(LateRequestTest, LimitThatWasClearedMeanwhileIsNotApplied) {
   ASSERT_TRUE(world_.Order(cluster::DeletePolicy{.vhost = "/", .name = "limit"}));
   At(2).Pause();
   ASSERT_TRUE(Await([this] { return At(3).Find(queue_->group)->request_version() > 0; }));
+  world_.timeline().Run(Seconds(1));  // The second change reaches the queue.
   Publish(3);
   At(2).Resume();
   EndStall(2, 3);

@@ -1,6 +1,9 @@
-"""Tests of what warrenctl reports about replicas that do not catch up."""
+"""Tests of replicas that do not catch up, and of what warrenctl reports about them."""
+
+import unittest
 
 from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
 from tests.warrenctl.formation import WithThreeSeeds
 from tests.warrenctl.queues import QUORUM, publish
 
@@ -22,3 +25,26 @@ class StalledReplicaTest(WithThreeSeeds):
         a.client().publish("", "q", bytes(3 << 20))
         await_that(lambda: state() == (2, 1), "both followers are missing")
         self.assertIn("group.member_behind", a.log())
+
+
+class PausedMemberTest(unittest.TestCase):
+    def test_a_cleared_limit_deletes_nothing_while_the_first_member_is_paused(self):
+        nodes = self.enterContext(Cluster("abc"))
+        a, b = nodes["a"], nodes["b"]
+        self.addCleanup(a.group.thaw)
+        publish(a, "q", b"first", **QUORUM)
+        nodes.await_votes()
+
+        def length():
+            return b.client().ask("queue.declare", {"queue": "q", "passive": True}).fields["message-count"]
+
+        b.ctl("set_policy", "limit", "^q$", '{"max-length": 0}')
+        await_that(lambda: length() == 0, "the queue has the limit")
+        # The node stays the first member of the queue, but leads neither it nor the catalog.
+        a.ctl("drain")
+        await_that(lambda: b.rows("list_queues", "leader")[0]["leader"] != a.member, "the leader has moved")
+        publisher = b.client()
+        a.group.freeze()
+        b.ctl("clear_policy", "limit")
+        publisher.publish_confirmed("q", [b"order"] * 20)
+        self.assertEqual(length(), 20)
