@@ -190,7 +190,17 @@ void Node::MakeWatch() {
   watch.incarnation = identity_.incarnation;
   watch.clock = agreed == nullptr ? platform_.clock : &agreed->machine();
   watch.stored_clock = clock_file_->Load();
-  watch.store_clock = [this](const ClockRecord& record) { clock_file_->Store(record); };
+  // A wall clock that starts before the stored time is probably wrong, and may be right again at
+  // the next start. Its error would then count as downtime. So the earlier correction stays in the
+  // file while about that error remains.
+  const absl::Duration earlier = watch.stored_clock.correction;
+  const absl::Duration behind = watch.stored_clock.reached + earlier - watch.clock->WallNow();
+  watch.store_clock = [this, earlier, behind](ClockRecord record) {
+    if (absl::AbsDuration(record.correction + behind - earlier) < behind / 2) {
+      record.correction = earlier;
+    }
+    clock_file_->Store(record);
+  };
   watch.protocol_max = config_.protocol_max;
   watch.logger = platform_.logger;
   watch.tell = [this](const NodeChanged& item) { dispatcher_->PostToAll(item); };

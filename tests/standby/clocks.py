@@ -121,3 +121,12 @@ class ClockTest(unittest.TestCase):
             sites.west.node.ctl("restore", target, "--queue", "q", "--as", "copy")
         for queue in ("appended", "copy"):
             self.assertEqual(bodies_of(take(sites.west, queue)), numbers(10))
+
+    def test_one_start_with_a_clock_that_is_behind_is_no_age(self):
+        site = self.start(paired=False).east
+        node = site.node
+        for ahead in (-24 * _HOUR, 0):
+            node.stop()
+            _set_clock(site, ahead)
+            node.start()
+        self.expect_all_messages(site)
