@@ -273,12 +273,19 @@ void LivenessMonitor::NotifyClocks(const std::optional<ClusterClocks>& chosen) {
 void LivenessMonitor::Send(std::vector<std::pair<NodeId, Heartbeat>> beats) {
   if (beats.empty()) return;
   const std::vector<StreamStats> streams = transport_->GetStats();
-  for (auto& [peer, beat] : beats) {
-    const auto supports_details = [this, node = peer](const StreamStats& each) {
-      return each.peer == node && each.stream == StreamClass::kControl && each.connected &&
+  for (auto& addressed : beats) {
+    const NodeId peer = addressed.first;
+    Heartbeat& beat = addressed.second;
+    const auto supports_details = [this, peer](const StreamStats& each) {
+      return each.peer == peer && each.stream == StreamClass::kControl && each.connected &&
              std::min(each.protocol_max, platform_.protocol_max) >= kProtocolUpgradingMachines;
     };
     if (std::ranges::none_of(streams, supports_details)) {
+      // An older version would never forget a clock that is ahead. Until the peer is heard, a
+      // starting node reports none. This version uses no clock of a heartbeat without an echo.
+      if (beat.echo_number == 0 && beat.clock_details && beat.clock_details->generation == 0) {
+        beat.clock = absl::UnixEpoch();
+      }
       beat.clock_details.reset();
       beat.log_delay_seconds = 0;
     }

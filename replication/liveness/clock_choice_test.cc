@@ -4,6 +4,8 @@
 
 #include "gtest/gtest.h"
 
+#include "replication/liveness/liveness.h"
+
 namespace warren::replication {
 namespace {
 
@@ -125,6 +127,23 @@ TEST_F(ClockChoiceTest, AnUpgradedNodeKeepsTheLogClockOfTheOlderOnes) {
   const absl::Time log = kTrue - kJump;
   EXPECT_EQ(Choose({OlderVersion(log), OlderVersion(log)}, 3), Clocks(log, kTrue));
   EXPECT_EQ(clock_.Record(now_).correction, kJump);
+}
+
+TEST_F(ClockChoiceTest, AStartingNodeReportsNoLaterClockToAnOlderVersion) {
+  const NodeId self(1);
+  const NodeId older(2);
+  Start(kTrue + kJump);
+  Liveness liveness(LivenessConfig(), self, Incarnation(1), clock_);
+  liveness.SetPeers({self, older}, {self, older}, now_);
+  Heartbeat beat;
+  beat.from = older;
+  beat.incarnation = Incarnation(1);
+  beat.number = 1;
+  beat.clock = kTrue + now_.SinceZero();
+  liveness.OnBeat(beat, now_);
+  const auto beats = liveness.TakeBeats(now_, {});
+  ASSERT_EQ(beats.size(), 1U);
+  EXPECT_EQ(beats[0].second.clock, beat.clock);
 }
 
 TEST_F(ClockChoiceTest, ALaterGenerationOutranksAMajority) {

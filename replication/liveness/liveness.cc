@@ -36,6 +36,19 @@ std::vector<NodeId> SortedOnce(std::vector<NodeId> nodes) {
   return nodes;
 }
 
+// The delay of such a clock is unknown, so it only serves LimitClock().
+bool IsUnasked(const PeerClock& clock) {
+  return !clock.details && clock.asked_at == MonotonicTime();
+}
+
+// A node of an older version keeps the latest clock that a peer has ever reported. So a starting
+// node, whose clock may include a step, reports none that is ahead of that node's.
+void LimitClock(const std::optional<PeerClock>& peer, MonotonicTime now, Heartbeat* beat) {
+  if (!peer || peer->details || !beat->clock_details || beat->clock_details->generation > 0) return;
+  const absl::Time limit = peer->log + (now - peer->heard_at);
+  if (beat->clock - limit > absl::Seconds(1)) beat->clock = limit;
+}
+
 }  // namespace
 
 MonotonicTime Peer::ReachedUntil(const LivenessConfig& config) const {
@@ -104,7 +117,7 @@ std::vector<std::pair<NodeId, Heartbeat>> Liveness::TakeBeats(
     beat.number = peer.sent.Send(now_, Lease());
     beat.echo_number = peer.heard_number;
     beat.echo_incarnation = peer.incarnation;
-    beats.emplace_back(node, beat);
+    LimitClock(peer.clock, now_, &beats.emplace_back(node, beat).second);
   }
   return beats;
 }
@@ -127,6 +140,9 @@ void Liveness::OnBeat(const Heartbeat& beat, MonotonicTime now) {
   peer->heard_number = beat.number;
   // A returning peer gets a heartbeat immediately, so that it soon learns that it is reached.
   if (!peer->Trusted()) peer->next_beat_at = now_;
+  if (!peer->clock && !beat.clock_details && beat.clock != absl::UnixEpoch()) {
+    peer->clock = PeerClock{.log = beat.clock, .details = {}, .asked_at = {}, .heard_at = now_};
+  }
   if (beat.echo_incarnation == incarnation_) OnAcknowledged(*peer, beat);
   peer->suspicion.Hear(now_,
                        std::max(SilenceTimeout(), config_.suspect_after * beat.timeout_factor));
@@ -371,8 +387,9 @@ std::optional<ClusterClocks> Liveness::ChooseClock() {
   for (const NodeId voter : voters_) {
     const Peer* const peer = Find(voter);
     if (peer == nullptr || peer->suspicion.verdict() == Suspicion::Verdict::kSuspected) continue;
-    if (peer->clock) heard.push_back(*peer->clock);
-    expects_more = expects_more || !peer->clock;
+    const bool is_known = peer->clock && !IsUnasked(*peer->clock);
+    if (is_known) heard.push_back(*peer->clock);
+    expects_more = expects_more || !is_known;
   }
   const bool votes = std::ranges::binary_search(voters_, self_);
   return clock_.Choose({.heard = heard,
