@@ -171,6 +171,12 @@ class NodeAdmin final : public api::NodeAdmin::Service {
 
   grpc::Status AskToStop(ServerContext* call, const api::AskToStopRequest*,
                          api::StopAdvice* reply) override {
+    // The old side has no clients to protect, and the nodes that would replace this one never come.
+    if (!host().DescribeSecondCluster().why_superseded.empty()) {
+      reply->set_may_stop(true);
+      reply->set_is_shutdown(true);
+      return grpc::Status::OK;
+    }
     std::vector<api::CriticalQueue> critical;
     const StopAdvisor::Advice advice = stop_advisor_.Advise([&] {
       std::vector<StopAdvisor::OtherNode> others = OtherNodes(&critical);

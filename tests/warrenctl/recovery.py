@@ -124,6 +124,16 @@ class LostNodesReturnTest(WithRecovery):
             self.assert_superseded(node)
         self.a.ctl("check_running")
 
+    def supersede_the_old_majority(self):
+        self.start(self.b, self.c)
+        for node in (self.b, self.c):
+            self.await_reason(node, SUPERSEDED)
+
+    def test_the_hook_of_kubernetes_does_not_keep_an_old_node(self):
+        self.supersede_the_old_majority()
+        self.b.ctl("prepare_to_stop", "--timeout", "20")
+        self.b.ctl("await_online_quorum_plus_one", "--timeout", "20")
+
     def test_recovering_one_old_node_for_its_backup_does_not_stop_the_cluster(self):
         a, b = self.a, self.b
         b.launch()
