@@ -330,6 +330,7 @@ absl::Status Node::Connect() {
   const grpc::Status answer = stub.Ping(NewContext().get(), {}, &pong);
   if (answer.ok()) {
     name_ = pong.node();
+    is_superseded_ = !pong.continuing_nodes().empty();
     return absl::OkStatus();
   }
   channel_.reset();

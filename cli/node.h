@@ -129,6 +129,10 @@ class Node {
   // The nodes that any list has lacked, and the running nodes that any other reply has lacked.
   const std::set<std::string>& missing_nodes() const { return missing_nodes_; }
 
+  // Returns whether the node has said, when it was last connected, that its cluster has continued
+  // without it.
+  bool is_superseded() const { return is_superseded_; }
+
   // For other kinds of calls.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
   std::unique_ptr<grpc::ClientContext> NewContext() const;
@@ -147,6 +151,7 @@ class Node {
   int folder_ = -1;
   int process_ = -1;  // Refers to the node's process, if it runs on this machine.
   bool expects_changes_ = false;
+  bool is_superseded_ = false;
   std::string name_;
   std::shared_ptr<grpc::Channel> channel_;
   std::set<std::string> missing_nodes_;

@@ -117,6 +117,11 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
   const absl::Status status = run(call);
   if (status.ok()) output.Finish();
   output.Flush();
+  if (status.ok() && node.is_superseded()) {
+    output.Warn(
+        "the cluster has continued without this node after recover_majority; commands on this node "
+        "neither show nor change the recovered cluster");
+  }
   if (!node.missing_nodes().empty()) {
     output.Warn(absl::StrCat("the result lacks the data of nodes that did not answer: ",
                              absl::StrJoin(node.missing_nodes(), ", ")));

@@ -134,6 +134,14 @@ class LostNodesReturnTest(WithRecovery):
         self.b.ctl("prepare_to_stop", "--timeout", "20")
         self.b.ctl("await_online_quorum_plus_one", "--timeout", "20")
 
+    def test_commands_on_an_old_node_say_that_they_miss_the_cluster(self):
+        self.supersede_the_old_majority()
+        for words in (("cluster_status",), ("change_password", "former", "other")):
+            code, warning = self.says(self.b, *words)
+            self.assertEqual(code, 0, warning)
+            self.assertIn(SUPERSEDED, warning)
+        self.assertEqual(self.says(self.a, "cluster_status"), (0, ""))
+
     def test_recovering_one_old_node_for_its_backup_does_not_stop_the_cluster(self):
         a, b = self.a, self.b
         b.launch()
