@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <string>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -263,6 +264,8 @@ HttpResponse CheckNamedNode(const Context& context, const Request& request) {
 
 // Succeeds if the user can open a channel.
 HttpResponse TestAliveness(const Context& context, const Request& request) {
+  const std::string superseded = context.host.DescribeSecondCluster().why_superseded;
+  if (!superseded.empty()) return Failed(superseded);
   broker::LocalClient client = context.ClientOf(request, request.Argument("vhost"));
   broker::Refusal refusal = client.refusal();
   return refusal ? Failed(WithoutCode(refusal->text)) : Ok();

@@ -11,8 +11,10 @@ from tests.warrenctl.queues import QUORUM, messages, publish
 class WithThreeSeeds(unittest.TestCase):
     """Uses the nodes a, b and c, which are the seeds in this order."""
 
+    management = False
+
     def setUp(self):
-        self.nodes = Cluster("abc")
+        self.nodes = Cluster("abc", management=self.management)
         self.addCleanup(self.nodes.close)
         self.addresses = {name: node.peer_address for name, node in self.nodes.items()}
 

@@ -14,6 +14,8 @@ SUPERSEDED = "the cluster has continued without this node"
 
 
 class WithRecovery(formation.WithThreeSeeds):
+    management = True
+
     def setUp(self):
         super().setUp()
         self.a, self.b, self.c = self.cluster()
@@ -141,6 +143,13 @@ class LostNodesReturnTest(WithRecovery):
             self.assertEqual(code, 0, warning)
             self.assertIn(SUPERSEDED, warning)
         self.assertEqual(self.says(self.a, "cluster_status"), (0, ""))
+
+    def test_an_old_node_fails_the_aliveness_test(self):
+        self.supersede_the_old_majority()
+        status, answer = self.b.api("GET", "/aliveness-test/%2F")
+        self.assertEqual(status, 503)
+        self.assertIn(SUPERSEDED, answer["reason"])
+        self.assertEqual(self.a.api("GET", "/aliveness-test/%2F")[0], 200)
 
     def test_recovering_one_old_node_for_its_backup_does_not_stop_the_cluster(self):
         a, b = self.a, self.b
