@@ -309,8 +309,9 @@ std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
                                        const reports::QueueState* state, const MemberList& nodes) {
   std::vector<std::string> names;
   for (const cluster::NodeId member : queue.members) {
-    const bool is_stalled =
-        state != nullptr && absl::c_linear_search(state->stalled(), member.value());
+    const bool is_stalled = state != nullptr &&
+                            queue.durability() == cluster::Durability::kOnDisk &&
+                            absl::c_linear_search(state->stalled(), member.value());
     if (nodes.IsUp(member) && !is_stalled) names.push_back(nodes.NameOf(member));
   }
   return names;
@@ -319,7 +320,11 @@ std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
 std::string_view StateName(const cluster::Queue& queue, const QueueFigures& figures,
                            const MemberList& nodes) {
   const reports::QueueState* const state = figures.StateOf(queue);
-  if (state != nullptr) return "running";
+  if (state != nullptr) {
+    if (state->stalled().empty()) return "running";
+    const bool commits = 2 * OnlineMembers(queue, state, nodes).size() > queue.members.size();
+    return commits ? "running" : "stalled";
+  }
   if (figures.IsUnknown(queue)) return kUnknownState;
   if (!queue.traits().is_stream) return "down";
   const size_t online = OnlineMembers(queue, state, nodes).size();

@@ -57,6 +57,7 @@ std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
                                        const reports::QueueState* state, const MemberList& nodes);
 
 // Returns "running", "down" or "unknown". A stream is in "minority" if too few of its members run.
+// A queue is "stalled" if it has a leader, but no majority without its stalled members.
 std::string_view StateName(const cluster::Queue& queue, const QueueFigures& figures,
                            const MemberList& nodes);
 

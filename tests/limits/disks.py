@@ -147,6 +147,27 @@ class HungDiskTest(WithHungDisk):
         await_that(lambda: self.a.attempt("check_if_node_is_quorum_critical").returncode == 0,
                    "the cluster can do without the stalled node", every=0.2)
 
+    def test_queues_that_wait_for_the_disk_are_not_running(self):
+        self.start_cluster()
+        client = self.a.client()
+        _declare(client, "classic", "classic")
+        client.ask("queue.declare", {"queue": "exclusive", "exclusive": True})
+        _declare(self.b.client(), "quorum", "quorum")
+        self.nodes.await_votes()
+
+        def await_states(classic, quorum):
+            wanted = {"classic": classic, "exclusive": "running", "quorum": quorum}
+            await_that(lambda: {row["name"]: row["state"] for row in self.b.rows("list_queues", "name", "state")}
+                       == wanted, f"the states are {wanted}", every=0.2)
+
+        self.hang()
+        self.b.await_log("peer.disk_stalled")
+        await_states("stalled", "running")
+        self.c.stop()
+        await_states("stalled", "stalled")
+        self.resume()
+        await_states("running", "running")
+
     def test_memory_does_not_grow_with_the_number_of_queues(self):
         self.start_cluster()
         client = _publisher(self.b)

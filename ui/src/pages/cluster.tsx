@@ -73,8 +73,9 @@ function StopCheck({ node }: { node: string }) {
 function Leaders({ names }: { names: string[] }) {
   const all = useLive<Row[]>("/api/queues?columns=node,type,state", 30).data;
   if (!all) return null;
-  const data = all.filter((queue) => queue.state === "running");
-  const leaderless = all.filter((queue) => queue.state !== "running" && queue.type !== "classic").length;
+  const hasLeader = (queue: Row) => queue.state === "running" || queue.state === "stalled";
+  const data = all.filter(hasLeader);
+  const leaderless = all.filter((queue) => !hasLeader(queue) && queue.type !== "classic").length;
   // Each type is balanced by itself.
   const changesOf = (type: string) =>
     balance(

@@ -31,7 +31,8 @@ function Ranking({ title, sort, query, isWanted, cells, none, every }: Props) {
   const queues = data?.items.filter(isWanted).slice(0, SHOWN);
   // A queue that was never used has no rates.
   const isKnown = (queue: Row) =>
-    queue.state === "running" && (sort === IN || field(queue, sort) !== undefined);
+    (queue.state === "running" || queue.state === "stalled") &&
+    (sort === IN || field(queue, sort) !== undefined);
   return (
     <Panel title={title}>
       <Problem error={error} />

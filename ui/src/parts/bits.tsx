@@ -211,6 +211,7 @@ const STATES: Record<string, Tone> = {
   blocking: "warn",
   down: "bad",
   minority: "bad",
+  stalled: "bad",
   terminated: "bad",
   error: "bad",
   unknown: "warn",
