@@ -87,6 +87,20 @@ std::string WhyDiskHangs(const replication::Node& node) {
   return absl::StrCat("the disk hangs: a write of the log has waited for ", seconds, " s");
 }
 
+bool ShouldClientsLeave(const replication::Node& node) {
+  constexpr uint32_t kUselessSeconds = 30;  // The requests of clients time out.
+  const replication::Connectivity disks = node.connectivity();
+  // Not the remembered delay: after a pause of shared storage, all nodes have one.
+  if (disks.own_log_wait >= kUselessSeconds) return true;
+  const uint32_t delay = disks.LogDelayOf(node.identity().node);
+  if (delay < replication::kLogStalledSeconds) return false;
+  size_t faster = 0;
+  for (const replication::NodeId other : disks.reached) {
+    if (replication::IsMuchFaster(disks.LogDelayOf(other), delay)) ++faster;
+  }
+  return 2 * faster > disks.reached.size();
+}
+
 std::string WhyThreadsWait(const Context& context) {
   std::string why = context.host.WhyStuck();
   return why.empty() ? WhyDiskHangs(context.broker.node()) : why;

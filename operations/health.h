@@ -16,6 +16,9 @@ std::vector<api::Alarm> ListAlarms(const Context& context);  // Of all nodes tha
 
 // Returns an empty text unless this node is stalled.
 std::string WhyDiskHangs(const replication::Node& node);
+// Returns true if this node is stalled and most nodes are much faster, or if its disk has stopped.
+// If every stalled node were not ready, a slow cluster would become an unreachable one.
+bool ShouldClientsLeave(const replication::Node& node);
 // Like Host::WhyStuck(), and includes the thread that writes the log.
 std::string WhyThreadsWait(const Context& context);
 

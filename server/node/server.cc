@@ -60,17 +60,6 @@ std::string WhyFenced(cluster::ServiceState service_state) {
   }
 }
 
-// If all nodes with slow disks were not ready, a slow cluster would become an unreachable one.
-bool ShouldClientsLeave(const replication::Connectivity& disks, uint32_t own_delay_seconds) {
-  constexpr uint32_t kUselessSeconds = 30;  // The requests of clients time out.
-  const auto is_better = [&](replication::NodeId node) {
-    return replication::IsMuchFaster(disks.LogDelayOf(node), own_delay_seconds);
-  };
-  return own_delay_seconds >= kUselessSeconds ||
-         (own_delay_seconds >= replication::kLogStalledSeconds &&
-          std::any_of(disks.reached.begin(), disks.reached.end(), is_better));
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config,
@@ -441,9 +430,9 @@ std::string RunningServer::WhyNotOperable() const {
       break;
   }
   if (broker_->node().GetDiskSpace() == log::DiskSpace::kNone) return "the disk is full";
-  const replication::Connectivity disks = broker_->node().connectivity();
-  const uint32_t delay = disks.LogDelayOf(broker_->node().identity().node);
-  if (ShouldClientsLeave(disks, delay)) return operations::WhyDiskHangs(broker_->node());
+  if (operations::ShouldClientsLeave(broker_->node())) {
+    return operations::WhyDiskHangs(broker_->node());
+  }
   if (broker_->core().catalog().is_outdated()) return broker::CatalogHost::kWhyOutdated;
   return client_gate_.WhyShutApartFromSite();
 }

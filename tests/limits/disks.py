@@ -168,6 +168,29 @@ class HungDiskTest(WithHungDisk):
         self.resume()
         await_states("running", "running")
 
+    def test_nodes_are_ready_if_most_disks_are_slow(self):
+        nodes = Cluster(metrics=True)
+        self.prepare(nodes["b"])
+        control_of_b = self._control
+        self.prepare(nodes["a"])
+        control_of_b.unlink()
+        control_of_b.hardlink_to(self._control)
+        self.start(nodes)
+        nodes.await_votes()
+        self.hang()
+        for name in "ab":
+            nodes[name].await_log(" disk.stalled")
+        self.assertEqual([_health(node, "ready") for node in nodes.values()], [200, 200, 200])
+
+    def test_a_node_is_ready_as_soon_as_the_only_disk_returns(self):
+        self.prepare(Node(metrics=True))
+        self.start(self.a)
+        self.hang()
+        await_that(lambda: _health(self.a, "ready") == 503, "the node is not ready", 90, every=0.5)
+        self.resume()
+        await_that(lambda: _health(self.a, "ready") == 200, "the node is ready", every=0.1)
+        self.assertIn("the disk hangs", self.a.attempt("check_threads").stderr, "the stall is still remembered")
+
     def test_memory_does_not_grow_with_the_number_of_queues(self):
         self.start_cluster()
         client = _publisher(self.b)
