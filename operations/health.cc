@@ -65,7 +65,10 @@ std::vector<api::Alarm> OwnAlarms(const Context& context, const broker::Alarms& 
                     OwnSiteStatus(context).blocks_publishers;
   std::vector<api::Alarm> rows;
   for (const auto& [resource, is_on] :
-       {std::pair("memory", alarms.memory), {"disk", alarms.disk}, {"standby_lag", lags}}) {
+       {std::pair("memory", alarms.memory),
+        {"disk", alarms.disk},
+        {"standby_lag", lags},
+        {"disk_stalled", ShouldClientsLeave(context.broker.node())}}) {
     if (!is_on) continue;
     rows.emplace_back().set_node(context.name());
     rows.back().set_resource(resource);

@@ -47,15 +47,18 @@ absl::Status CheckThreads(Call& call) {
   return absl::OkStatus();
 }
 
+std::string AlarmText(const std::string& resource) {
+  if (resource == "standby_lag") return "blocks publishers, because the standby is too far behind";
+  if (resource == "disk_stalled") return "has a disk that hangs";
+  return "is low on " + resource;
+}
+
 enum class AlarmScope { kNode, kCluster };
 
 absl::Status CheckAlarms(Call& call, AlarmScope scope) {
   std::vector<std::string> alarms;
   const auto add = [&alarms](const admin::v1::Alarm& alarm) {
-    alarms.push_back(absl::StrCat("node ", alarm.node(),
-                                  alarm.resource() == "standby_lag"
-                                      ? " blocks publishers, because the standby is too far behind"
-                                      : " is low on " + alarm.resource()));
+    alarms.push_back(absl::StrCat("node ", alarm.node(), " ", AlarmText(alarm.resource())));
   };
   if (scope == AlarmScope::kNode) {  // Must not wait for other nodes.
     admin::v1::NodeStatus status;

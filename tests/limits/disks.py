@@ -134,6 +134,10 @@ class HungDiskTest(WithHungDisk):
         self.assertEqual([_health(self.a, path) for path in ("ready", "operable", "live")], [503, 503, 200])
         self.assertEqual(_health(self.b, "ready"), 200)
         self.assertIn("the disk hangs", self.a.attempt("check_threads").stderr)
+        self.assertIn("has a disk that hangs", self.a.attempt("check_local_alarms").stderr)
+        self.assertIn("has a disk that hangs", self.b.attempt("check_alarms").stderr)
+        self.assertEqual([node.request("GET", "/health/checks/local-alarms").status for node in (self.a, self.b)],
+                         [503, 200])
         self.assertRegex(http_client.request(self.a.metrics_port, "/metrics").body.decode(),
                          r"(?m)^rabbitmq_warren_disk_wait_seconds ([5-9]|\d\d+)$")
         for node in (self.a, self.b):
