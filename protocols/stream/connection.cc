@@ -31,7 +31,7 @@ constexpr auto kErrorCounters = std::to_array<std::pair<Code, uint64_t Counters:
 
 // A Publish frame may have this size, whatever was negotiated and however small messages must be.
 constexpr uint32_t kToleratedPublishBytes = 16 << 20;
-// Smaller incomplete frames do not count as unfinished bodies.
+// Larger frames count as unfinished bodies until they are executed.
 constexpr size_t kUncountedFrameBytes = 1 << 20;
 
 // Returns the size of a frame with one message of the maximum size.
@@ -94,9 +94,10 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
     } else {
       if (parsed.frame.id.key == Key::kPublish && session_ != nullptr) NotePublisher();
       if (is_blocked()) break;
-      platform().unfinished->End(&unfinished_);
-      unfinished_bytes_ = 0;
-      if (!ExecuteOrFail(parsed.frame)) waiting_frame_ = bytes.Slice(taken.consumed, parsed.size);
+      if (!ExecuteOrFail(parsed.frame)) {
+        waiting_frame_ = bytes.Slice(taken.consumed, parsed.size);
+        CountUnfinished(parsed.frame.fields.size());
+      }
       taken.consumed += parsed.size;
     }
   }
@@ -120,6 +121,7 @@ void Connection::CountUnfinished(size_t bytes) {
 
 void Connection::RefuseUnfinished(const amqp::ReplyError& error) {
   platform().unfinished->End(&unfinished_);
+  waiting_frame_ = {};
   Fail(Code::kFrameTooLarge, error.text);
 }
 
@@ -137,7 +139,9 @@ bool Connection::ExecuteOrFail(const Frame& frame) {
                       " frame with key ", static_cast<uint16_t>(frame.id.key), " and version ",
                       frame.id.version));
   }
-  return result != Execution::kMustWait;
+  if (result == Execution::kMustWait) return false;
+  if (std::exchange(unfinished_bytes_, 0) > 0) platform().unfinished->End(&unfinished_);
+  return true;
 }
 
 void Connection::Retry() {

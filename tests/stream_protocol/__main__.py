@@ -431,6 +431,20 @@ class NodeTest(Case):
         node.ctl("set_disk_free_limit", "1MB")
         self.assertEqual(publisher.confirms(1), [2])
 
+    def test_large_frames_that_wait_for_their_stream_have_a_limit(self):
+        nodes = self.enterContext(Cluster("abc", {"vm_memory_high_watermark.absolute": "200MB", "shards": 1}, streams=True))
+        nodes.await_votes()
+        clients = [self.connect_to(nodes["a"]) for _ in range(10)]
+        self.assertEqual(clients[0].code("create", "s", {"initial-cluster-size": "2"}), OK)
+        self.fill(clients[0], "s", [1])
+        for client in clients:
+            self.assertEqual(client.code("declare_publisher", u8(1), "", "s"), OK)
+        (_, port), = clients[0].metadata("s")["s"][2]
+        next(node for node in nodes.values() if node.stream_port == port).kill()
+        for client in clients:
+            client.publish(1, dict.fromkeys(range(100), blob(bytes(100_000))))
+        nodes["a"].await_log("too many large messages are incomplete")
+
     def test_the_management_plugin_in_enabled_plugins_enables_the_protocol(self):
         port = free_port()
         node = Node(settings={"stream.listeners.tcp.default": f"127.0.0.1:{port}"}, management=True)
