@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "amqp/wire.h"
 #include "protocols/stream/session.h"
 
 namespace warren::broker::stream_protocol {
@@ -31,6 +32,9 @@ constexpr auto kErrorCounters = std::to_array<std::pair<Code, uint64_t Counters:
 
 // A Publish frame may have this size, whatever was negotiated and however small messages must be.
 constexpr uint32_t kToleratedPublishBytes = 16 << 20;
+// Each entry gets an answer, which stays in memory until the client reads it. A frame of 1 MiB has
+// room for fewer entries than this.
+constexpr uint32_t kToleratedPublishEntries = 1 << 17;
 // Larger frames count as unfinished bodies until they are executed.
 constexpr size_t kUncountedFrameBytes = 1 << 20;
 
@@ -43,6 +47,12 @@ uint32_t FrameOfLargestMessage(const ClientConfig& clients) {
 
 uint32_t FrameLimitOf(const Config& config, const ClientConfig& clients) {
   return config.frame_bytes_max != 0 ? config.frame_bytes_max : FrameOfLargestMessage(clients);
+}
+
+// Requires: the frame is a Publish.
+uint32_t CountEntries(const Frame& frame) {
+  if (frame.fields.size() < sizeof(PublisherId) + sizeof(uint32_t)) return 0;
+  return amqp::WireReader(frame.fields.substr(sizeof(PublisherId))).Long();
 }
 
 }  // namespace
@@ -91,6 +101,11 @@ Connection::Taken Connection::OnBytes(const base::Bytes& bytes) {
                                               " bytes, but the limit is ", limit));
     } else if (parsed.status == FrameStatus::kTooSmall) {
       Fail(Code::kUnknownFrame, "unknown frame: it has no key");
+    } else if (parsed.size - kSizeFieldBytes > FrameLimitOf(config_, config()) &&
+               parsed.frame.id.key == Key::kPublish &&
+               CountEntries(parsed.frame) > kToleratedPublishEntries) {
+      Fail(Code::kFrameTooLarge,
+           absl::StrCat("frame too large: more than ", kToleratedPublishEntries, " messages"));
     } else {
       if (parsed.frame.id.key == Key::kPublish && session_ != nullptr) NotePublisher();
       if (is_blocked()) break;

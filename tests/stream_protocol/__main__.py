@@ -148,6 +148,14 @@ class ProtocolTest(Case):
             client.socket.sendall(struct.pack(">IH", limit + 1, key))
             self.assertEqual(client.next("close").rest[4:6], u16(14))
 
+    @only_warren
+    def test_a_large_frame_cannot_ask_for_a_large_answer(self):
+        client = self.connect()
+        client.publish(1, dict.fromkeys(range(1 << 17), blob(b"")))
+        self.assertEqual([len(client.next("publish_error").rest) // 10 for _ in range(2)], [104_856, 26_216])
+        client.publish(1, dict.fromkeys(range((1 << 17) + 1), blob(b"")))
+        self.assertEqual(client.next("close").rest[4:6], u16(14))
+
     def test_an_idle_connection_gets_heartbeats(self):
         self.connect(heartbeat=1).next("heartbeat")
 
