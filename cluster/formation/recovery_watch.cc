@@ -31,6 +31,20 @@ bool LeavesBehind(const RecoveryRecord& record, const NodeReport& node) {
          (Lists(node.members, node.node) && Overlap(node.members, record.lost));
 }
 
+// Returns whether `other` has the address of a member that `catalog` declares lost, and its cluster
+// has none of this side's other members. Then this node's data is older than their replacement.
+bool IsUnknownSuccessor(const NodeReport& other, const NodeReport& own,
+                        const RecoveryWatch::Catalog& catalog) {
+  const auto is_replaced = [&](const ReportedMember& member) {
+    return member.address == other.address && Lists(catalog.lost, member.node);
+  };
+  const auto is_shared = [&](const ReportedMember& member) {
+    return member.node != own.node && Lists(other.members, member.node);
+  };
+  return !Lists(own.members, other.node) && std::ranges::any_of(own.members, is_replaced) &&
+         std::ranges::none_of(catalog.members, is_shared);
+}
+
 void AppendNode(const std::string& name, const std::string& address, std::string* text) {
   absl::StrAppend(text, text->empty() ? "" : ", ", "'", name, "' at ", address);
 }
@@ -158,11 +172,13 @@ void RecoveryWatch::YieldToRemover(const Catalog& catalog) {
     const auto call = calls_.find(address);
     const bool answers = call != calls_.end() && call->second.last_result().ok();
     const bool is_declared_now = Lists(own_.members, other.node) && Lists(catalog.lost, other.node);
-    const bool has_removed =
-        other.has_majority && !other.is_superseded && !Lists(other.members, own_.node);
-    if (IsSuperseded() || !answers || !is_declared_now || !has_removed) continue;
+    const bool has_removed = is_declared_now && !Lists(other.members, own_.node);
+    const bool runs = answers && other.has_majority && !other.is_superseded;
+    if (IsSuperseded() || !runs) continue;
+    if (!has_removed && !IsUnknownSuccessor(other, own_, catalog)) continue;
     RecoveryRecord record{.cluster = own_.cluster, .members = other.members, .lost = own_.members};
     std::erase_if(record.lost, [&](const auto& each) { return Lists(other.members, each.node); });
+    std::erase_if(record.members, [this](const auto& each) { return each.node == own_.node; });
     Supersede(std::move(record));
   }
 }

@@ -27,6 +27,7 @@ namespace warren::cluster {
 //
 // A node that its cluster had removed can be recovered in order to read its data. If a node that it
 // declares lost is answering with a majority at that moment, this node is the superseded one.
+// The same holds if an unknown node does so at that address: this node's data is then outdated.
 //
 // A node asks each member once when it starts, and then those that it does not reach. The recovered
 // side also asks the addresses of lost nodes, unless members use them.

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import shutil
 import socket
 import tempfile
 
@@ -58,6 +59,31 @@ class RemovedNodeTest(WithRecovery):
         a.restart()  # It asks its seeds before it serves.
         self.await_service(a)
         self.b.ctl("check_running")
+
+    def test_recovering_an_outdated_directory_makes_no_second_cluster(self):
+        a, b, c = self.a, self.b, self.c
+        c.stop()
+        shutil.copytree(c.data, self.saved, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock", "reserve"))
+        self.start(c)
+        for node in (a, b):
+            self.nodes.await_votes()
+            node.kill()
+            node.wipe()
+            self.start(node)
+        self.nodes.await_votes()
+        c.stop()
+        c.wipe()
+        shutil.copytree(self.saved, c.data, dirs_exist_ok=True)
+        c.launch()
+        self.await_reason(c, "without its old data")
+        self.recover(c, "a,b")
+        self.await_reason(c, SUPERSEDED)
+        c.stop()
+        c.wipe()
+        self.start(c)
+        for node in (a, b, c):
+            self.await_service(node)
+        await_that(lambda: messages(c) == {"kept": 1}, "the cluster still has its message")
 
 
 class LostNodesReturnTest(WithRecovery):
