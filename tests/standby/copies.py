@@ -227,8 +227,10 @@ class AfterFailoverTest(unittest.TestCase):
         sites.await_copy()
         east.kill()
         await_that(lambda: cls.west.status()["lag_seconds"] > cls.EXPIRES, "the queue has been unused for its time")
+        begin = time.monotonic()
         sites.failover()
         cls.queues = lengths(cls.west)
+        cls.listed_after = time.monotonic() - begin
 
     @staticmethod
     def publish_with_ids(site, number):
@@ -266,8 +268,10 @@ class AfterFailoverTest(unittest.TestCase):
         self.assertEqual(frame.properties["headers"]["x-delivery-count"], self.headers["x-delivery-count"])
 
     def test_queues_outlast_the_consumers_of_the_other_site(self):
-        self.assertLessEqual({"auto-delete", "expires"}, self.queues.keys())
         self.assertEqual(bodies_of(take(self.west, "auto-delete")), [b"m"])
+        if "expires" not in self.queues and self.listed_after >= self.EXPIRES:
+            self.skipTest(f"the promotion took {self.listed_after:.1f} s, so the queue has expired rightly")
+        self.assertIn("expires", self.queues)
 
     def test_an_unused_queue_expires_after_the_promotion(self):
         await_that(lambda: "expires" not in lengths(self.west), "the queue expires")
