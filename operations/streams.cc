@@ -101,8 +101,9 @@ absl::StatusOr<std::string> RestartStream(const Context& context,
     const QueueFigures figures(context, question);
     const reports::QueueState* const state = figures.StateOf(*queue);
     if (state == nullptr) {
-      WARREN_RETURN_IF_ERROR(figures.missing().Check(
-          Absence::kChanging, absl::StrCat("the leader of stream '", queue->name, "' is unknown")));
+      absl::Status is_known = figures.missing().Check(
+          Absence::kChanging, absl::StrCat("the leader of stream '", queue->name, "' is unknown"));
+      if (!is_known.ok()) return is_known;
       return absl::UnavailableError(absl::StrCat(
           "stream '", queue->name, "' has no leader; it elects one when most of its members run"));
     }
