@@ -236,7 +236,10 @@ void Group::CampaignIfAhead(const raft::Message& message) {
   const bool ahead =
       last.term > message.log_term || (last.term == message.log_term && last.index > message.index);
   const bool leaderless = core_->leader().IsNone() || suspected_;
-  if (ahead && leaderless && core_->role().role == raft::Role::kFollower) Step(raft::Campaign{});
+  if (!ahead || !leaderless || core_->role().role != raft::Role::kFollower) return;
+  // Other members get the same message, and may split the votes again. Random timeouts end that.
+  const bool has_lost = core_->GetStatus().hard_state.vote == self() && last.term < core_->term();
+  if (!has_lost) Step(raft::Campaign{});
 }
 
 void Group::OnToLeader(NodeId from, SessionMessage message) {
