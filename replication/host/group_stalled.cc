@@ -182,7 +182,9 @@ void Group::OnCommittedFetched(FetchAnswer answer) {
 }
 
 bool Group::IsOutdated() const {
-  return lag_ != nullptr && lag_->is_outdated && applied_.id.index < lag_->commit;
+  if (lag_ == nullptr || !lag_->is_outdated || applied_.id.index >= lag_->commit) return false;
+  // After recover_majority, the entries that a lost leader has announced never come.
+  return !core_.has_value() || core_->membership().Contains(lag_->source);
 }
 
 }  // namespace warren::replication
