@@ -14,6 +14,12 @@ namespace {
 
 constexpr absl::Duration kConfigureTimeout = absl::Seconds(30);
 
+// A version is the catalog's index plus a multiple of this number, its era. A queue begins a new
+// era when the catalog has lost entries, so that versions keep the order of the catalog's changes.
+constexpr uint64_t kVersionsPerEra = uint64_t{1} << 48;
+
+uint64_t IndexOfVersion(uint64_t version) { return version % kVersionsPerEra; }
+
 // Returns whether this node becomes responsible for a queue if the responsible node fails.
 bool IsSecondInLine(const std::vector<cluster::NodeId>& members, const replication::Shard& shard) {
   const auto self = std::find(members.begin(), members.end(), shard.self());
@@ -46,9 +52,10 @@ bool QueueReconciler::IsOutdated(const Found& found, const cluster::Queue& queue
   if (!found.config.has_value()) return false;
   const auto changed = changed_at_.find(found.group);
   return *found.config != queue.config ||
-         (changed != changed_at_.end() && found.config_version < changed->second);
+         (changed != changed_at_.end() && IndexOfVersion(found.config_version) < changed->second);
 }
 
+// `version_min` is the first version of an era.
 void QueueReconciler::Configure(GroupId group, uint64_t version_min) {
   const QueuePointer* record = queues_.FindRecord(group);
   // A copy gets the configuration of its source.
@@ -60,7 +67,7 @@ void QueueReconciler::Configure(GroupId group, uint64_t version_min) {
   configuring_[group] = platform_.shard->AskOnce(
       group, queue.members, queue::Configure{.config = queue.config}, kConfigureTimeout,
       [this, group](const replication::Reply& reply) { OnConfigured(group, reply); },
-      std::max(platform_.catalog->state_index().value(), version_min));
+      version_min + platform_.catalog->state_index().value());
 }
 
 void QueueReconciler::OnConfigured(GroupId group, const replication::Reply& reply) {
@@ -75,19 +82,22 @@ void QueueReconciler::OnConfigured(GroupId group, const replication::Reply& repl
     if (is_lost || has_changed) RunSoon([this, group] { Configure(group); });
     return;
   }
+  const uint64_t index = IndexOfVersion(newer->version);
+  const uint64_t era = newer->version - index;
+  if (platform_.catalog->state_index().value() >= index) {
+    return RunSoon([this, group, era] { Configure(group, era); });
+  }
   const QueuePointer* const record = queues_.FindRecord(group);
   if (record == nullptr || !IsResponsibleFor((*record)->members)) return;
-  if (platform_.catalog->state_index().value() >= newer->version) {
-    return RunSoon([this, group] { Configure(group); });
-  }
   // This command changes nothing, but the catalog is up to date when it has been executed. Its
   // index can still be lower then, if the catalog has lost entries with its majority.
   platform_.catalog->SubmitHere(
       cluster::ForgetGroups{.groups = {}},
-      [this, group, next = newer->version + 1](const cluster::Outcome& outcome) {
+      [this, group, index, era](const cluster::Outcome& outcome) {
         const QueuePointer* const queue = queues_.FindRecord(group);
         if (queue == nullptr || !IsResponsibleFor((*queue)->members)) return;
-        Configure(group, outcome.error ? 0 : next);
+        const bool has_lost = !outcome.error && platform_.catalog->state_index().value() < index;
+        Configure(group, has_lost ? era + kVersionsPerEra : era);
       });
 }
 

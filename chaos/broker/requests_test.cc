@@ -254,6 +254,35 @@ TEST_F(LateRequestTest, PolicyAppliesAlthoughTheQueueHasAHigherVersion) {
   EXPECT_TRUE(Await([this] { return LimitOn(3) == 200u; }));
 }
 
+// The same version refuses n2 and n3, whose catalogs have different limits.
+TEST_F(LateRequestTest, ConfigurationsKeepTheirOrderAboveAHigherVersion) {
+  Use("quorum-1");
+  MakeLeader(3);
+  At(1).Do(0, [this](Shard& shard) {
+    shard.AskOnce(
+        queue_->group, queue_->members, queue::Configure{queue_->config}, absl::Seconds(30),
+        [this](Reply reply) { reply_ = std::move(reply); },
+        /*version=*/1'000'000);
+  });
+  ASSERT_TRUE(AwaitReply());
+  const auto committed = [this] { return At(1).Find(broker::kCatalogGroup)->core()->commit(); };
+  const raft::Index before = committed();
+  ASSERT_TRUE(SetLimit(1));
+  ASSERT_TRUE(Await([&] { return committed() > before + 1; }));  // n2 updates its catalog.
+  Stall(2, 3);
+  world_.timeline().Run(Seconds(1));
+  Stall(1, 2);
+  ASSERT_TRUE(world_.Order(
+      cluster::PlaceQueue{.group = queue_->group, .members = {NodeId(3), NodeId(2), NodeId(4)}}));
+  ASSERT_TRUE(SetLimit(200));
+  ASSERT_TRUE(Await([this] { return LimitOn(3) == 200u; }));
+  Publish(3);
+  EndStall(2, 3);
+  EndStall(1, 2);
+  EXPECT_EQ(LimitOn(3), 200u);
+  EXPECT_EQ(ReadyOn(3), 3u);
+}
+
 TEST_F(LateRequestTest, LateCreationOnAFormerMemberCannotVote) {
   Use("quorum-1");
   ASSERT_TRUE(world_.Order(
