@@ -184,6 +184,9 @@ checks['tells an idle publisher that its stream was deleted'] = () => withStream
   const told = new Promise((resolve) => publisher.on('metadata_update', resolve));
   await withClient((other) => other.deleteStream({stream}));
   assert.strictEqual((await told).metadataInfo.stream, stream);
+  // The library now closes the publisher's connection. If the client were closed meanwhile, it would send a second
+  // Close on that connection, and wait for its response for ever.
+  await until(() => publisher.closed);
 });
 
 checks['exchanges messages with AMQP 0-9-1'] = () => withStream(async (client, stream) => {
