@@ -229,8 +229,7 @@ void ShardBroker::Defer(absl::AnyInvocable<void()> task) {
 // ---- Connections --------------------------------------------------------------------------------
 
 bool ShardBroker::AdmitSocket() {
-  if (shared_->catalog->is_outdated() || !topology_->Current()->site().ServesClients())
-    return false;
+  if (shared_->catalog->is_outdated() || !WhyNotActiveSite().empty()) return false;
   if (stopping_ || !shared_->counts.AddSocket(SocketsMax(shared_->config->limits))) return false;
   UpdateServerProperties();
   last_connection_ += shared_->shards.size();

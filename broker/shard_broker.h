@@ -107,6 +107,8 @@ class ShardBroker {
     return client;
   }
 
+  std::string WhyNotActiveSite();  // Empty if the role of the site permits clients.
+
   // Periodic maintenance. Call about once a second; must not be called during another call.
   void Tick();
 
@@ -226,6 +228,7 @@ class ShardBroker {
   uint64_t last_connection_ = 0;
   bool stopping_ = false;
   bool is_active_site_ = true;  // False: the clients were disconnected because of the site's role.
+  std::string why_fenced_;      // See SiteContext::fence.
 
   // The tasks of the node, which run only on the catalog's shard.
   ExchangeHistory history_;

@@ -22,19 +22,32 @@ void ShardBroker::BeginSites() {
                           standby::Note note) { sites_->OnAnswer(from, std::move(note)); },
       .recent_bytes_max = config.recent_entries_bytes / shared_->shards.size(),
       .bug = config.flows.planted_bug});
+  const auto fence = [this](const std::string& why) {
+    for (ShardBroker* const each : shared_->shards) {
+      shared_->node->Post(each->number_, [each, why](replication::Shard&) {
+        each->why_fenced_ = why;
+        each->FollowSite();
+      });
+    }
+  };
   sites_ = std::make_unique<SiteHost>(SiteContext{.shard = shard_,
                                                   .catalog = shared_->catalog,
                                                   .queues = shared_->reconciler,
                                                   .source = flow_source_.get(),
                                                   .random = shared_->random,
+                                                  .fence = fence,
                                                   .logger = logger_,
                                                   .sender = config.flows});
 }
 
+std::string ShardBroker::WhyNotActiveSite() {
+  return why_fenced_.empty() ? WhyNoClients(topology_->Current()->site()) : why_fenced_;
+}
+
 void ShardBroker::FollowSite() {
-  const cluster::Site& site = topology_->Current()->site();
-  if (std::exchange(is_active_site_, site.ServesClients()) && !is_active_site_) {
-    clients_.DisconnectIf([](const Client&) { return true; }, WhyNoClients(site));
+  const std::string why = WhyNotActiveSite();
+  if (std::exchange(is_active_site_, why.empty()) && !is_active_site_) {
+    clients_.DisconnectIf([](const Client&) { return true; }, why);
   }
 }
 

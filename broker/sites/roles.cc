@@ -172,7 +172,9 @@ absl::StatusOr<Site> Rejoin(Site site, uint64_t random) {
   return Successor(std::move(site));
 }
 
-std::string WhyNoClients(const Site& site) {
+std::string WhyNoClients(const Site& site, const FirstRole& first) {
+  if (site.version == 0 && first.role == SiteRole::kStandby)
+    return "the cluster is configured as a standby";
   switch (site.role) {
     case SiteRole::kHandingOver:
       return "the cluster is handing over to its standby";

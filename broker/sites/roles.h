@@ -25,6 +25,12 @@ struct Pairing {
   std::vector<std::string> peer_addresses{};  // At least one, each as host:port.
   std::string kept_user{};                    // Empty: keep the current one.
 };
+// For a cluster that has never been paired: what its configuration says.
+struct FirstRole {
+  cluster::SiteRole role = cluster::SiteRole::kAlone;  // Or kActive, or kStandby.
+  Pairing pairing{};
+};
+
 // The next two may be repeated, to change the pairing. `random` must be unpredictable, and not 0.
 // Makes the cluster the active site. A repetition accepts another cluster as its standby.
 absl::StatusOr<cluster::Site> AllowStandby(cluster::Site site, Pairing pairing, uint64_t random);
@@ -45,7 +51,8 @@ absl::StatusOr<cluster::Site> ForcePromotion(cluster::Site site);
 // messages the other site has.
 absl::StatusOr<cluster::Site> Rejoin(cluster::Site site, uint64_t random);
 
-std::string WhyNoClients(const cluster::Site& site);  // Empty if it serves clients.
+// Empty if the site serves clients.
+std::string WhyNoClients(const cluster::Site& site, const FirstRole& first = {});
 
 standby::Greeting GreetingOf(const cluster::Site& site, uint32_t protocol);
 struct Reaction {

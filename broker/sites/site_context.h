@@ -23,6 +23,8 @@ struct SiteContext {
   QueueReconciler* queues = nullptr;
   FlowSource* source = nullptr;
   std::function<uint64_t()> random;
+  // Makes this node refuse clients for a reason that the catalog does not have. Empty: none.
+  std::function<void(const std::string& why)> fence;
   base::Logger logger;
   standby::SenderConfig sender;
   SitePlatform platform{};

@@ -204,14 +204,8 @@ void SiteHost::Review(Link& link) {
   if (!FeedsStandby(site.role)) link.gateway.reset();
   if (site.role != SiteRole::kStandby) link.follower.reset();
   if (!link.peer) return;
-  Reaction reaction = ReactTo(*link.peer, site, context_.random() | 1);
+  const Reaction reaction = React(*link.peer);
   if (!reaction.refusal.empty()) return Fail(link.id, reaction.refusal);
-  if (reaction.next && !std::exchange(is_reacting_, true)) {
-    context_.Put(*std::move(reaction.next), lifetime_.Guard([this](const absl::Status& status) {
-      is_reacting_ = false;
-      if (status.ok()) OnSiteChanged();
-    }));
-  }
   if (link.follower != nullptr) return link.follower->OnSiteChanged();
   if (link.id == outgoing_ && !reaction.next) Follow(link);
 }
@@ -273,6 +267,7 @@ void SiteHost::OnSiteChanged() {
   if (before.secret != site.secret || before.peer_addresses != site.peer_addresses)
     Close(outgoing_, "");
   if (before.role != site.role || outgoing_.IsNone()) connect_at_ = {};
+  UpdateService();
   if (before.version != site.version || site.version == 0) context_.platform.changed(site);
   for (const auto& [id, link] : links_) {
     if (before.role != site.role || before.epoch != site.epoch) Greet(*link);
@@ -286,6 +281,7 @@ void SiteHost::Tick() {
   const base::MonotonicTime now = context_.shard->Now();
   if (const auto& news = context_.source->news(); news && news->cut.incomplete.empty())
     waits_for_standby_since_ = news->cut_at;
+  if (successor_) React(*successor_);
   for (const auto& [id, link] : links_) {
     if (link->has_failed) continue;
     Greet(*link);
@@ -347,7 +343,8 @@ SiteStatus SiteHost::GetStatus() const {
   SiteStatus status;
   if (context_.catalog->catalog() == nullptr) return status;
   const base::MonotonicTime now = context_.shard->Now();
-  const cluster::Site& site = status.site = context_.site();
+  const std::optional<cluster::Site> replaced = UnrecordedReplacement();
+  const cluster::Site& site = status.site = replaced.value_or(context_.site());
   status.site.secret.clear();
   const std::optional<FlowSource::News>& news = context_.source->news();
   if (site.role == SiteRole::kStandby && site.cut) {
@@ -369,11 +366,18 @@ SiteStatus SiteHost::GetStatus() const {
   status.lag_max = LagMax();
   status.blocks_publishers = LagsTooMuch();
   for (const auto& [id, link] : links_) {
-    if (link->peer && !link->has_failed)
+    // A node that is cut off from the other site's cluster may name an old epoch.
+    if (link->peer && !link->has_failed &&
+        (!status.peer || status.peer->epoch <= link->peer->epoch))
       status.peer = {static_cast<SiteRole>(link->peer->role), link->peer->epoch};
   }
   // An active site that its standby reaches needs no connection of its own.
   if (!FeedsStandby(site.role) || !status.IsFollowing()) status.problem = problem_;
+  if (replaced && context_.catalog->is_alone()) {
+    status.problem =
+        "this site has no majority, so it cannot record its new role. Start its other nodes, or "
+        "run `warrenctl recover_majority`";
+  }
   status.bytes_sent = bytes_sent_;
   return status;
 }

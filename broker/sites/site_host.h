@@ -19,15 +19,12 @@ namespace warren::broker {
 class FlowFollower;
 class FlowGateway;
 
-// For a cluster that has never been paired: what its configuration says.
-struct FirstRole {
-  cluster::SiteRole role = cluster::SiteRole::kAlone;  // Or kActive, or kStandby.
-  Pairing pairing{};
-};
-
 // Any node accepts connections. The leader of each site's catalog also keeps one connection to the
 // other site. The sites exchange their roles on both; the flow uses that of the standby. The leader
 // also completes promotions, and ends switchovers that take too long.
+//
+// A node of the active site that has no majority keeps a connection of its own. It cannot record
+// that the other site was promoted, so it refuses clients by itself until its cluster has done so.
 //
 // Thread safety: the catalog's shard only.
 class SiteHost {
@@ -46,6 +43,7 @@ class SiteHost {
   void OnClosed(SiteLinkId id, const absl::Status& why);
 
   SiteStatus GetStatus() const;
+  const std::string& why_no_clients() const { return why_no_clients_; }  // Empty: it serves them.
   const SiteContext& context() const { return context_; }
 
   // ---- For the ShardBroker
@@ -80,6 +78,9 @@ class SiteHost {
   void OnStart(Link& link, const standby::Start& start);
   void Review(Link& link);
   void Follow(Link& link);
+  Reaction React(const standby::Greeting& peer);
+  std::optional<cluster::Site> UnrecordedReplacement() const;
+  void UpdateService();
   void OnSiteChanged();
   void Greet(Link& link);
   void Lead();
@@ -97,6 +98,9 @@ class SiteHost {
   FirstRole first_role_;
   bool has_begun_ = false;
   cluster::Site seen_;  // At the last call of OnSiteChanged().
+  // Has shown that this site was replaced. Kept until the record says so, too.
+  std::optional<standby::Greeting> successor_;
+  std::string why_no_clients_;
   base::MonotonicTime role_since_;
   base::MonotonicTime switchover_since_;
   base::MonotonicTime cut_changed_at_;

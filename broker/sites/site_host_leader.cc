@@ -29,16 +29,19 @@ struct SiteHost::TakingOver {
 
 void SiteHost::Lead() {
   const cluster::Site& site = context_.site();
-  if (!context_.catalog->leads() || site.role == cluster::SiteRole::kAlone) {
+  const bool leads = context_.catalog->leads();
+  const bool is_paired = site.role != cluster::SiteRole::kAlone;
+  const bool is_cut_off = site.role == cluster::SiteRole::kActive && context_.catalog->is_alone();
+  if (!is_paired || (!leads && !is_cut_off)) {
     Close(outgoing_, "");
     problem_.clear();
-    may_have_copies_ = true;
+  } else if (outgoing_.IsNone() && context_.shard->Now() >= connect_at_) {
+    Connect();
   }
-  if (!context_.catalog->leads()) return;
+  if (!leads || !is_paired) may_have_copies_ = true;
+  if (!leads) return;
   if (site.version == 0) return TakeFirstRole();
   TakeOver();
-  if (site.role == cluster::SiteRole::kAlone) return;
-  if (outgoing_.IsNone() && context_.shard->Now() >= connect_at_) Connect();
   EndLateSwitchover();
 }
 

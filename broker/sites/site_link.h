@@ -33,7 +33,7 @@ struct SitePlatform {
   std::function<std::unique_ptr<SiteLink>(SiteLinkId id, const std::string& address,
                                           const std::string& secret)>
       connect;
-  // Called at the start, and when the record's version has changed.
+  // Called at the start, and when the record's version or SiteHost::why_no_clients() has changed.
   std::function<void(const cluster::Site& site)> changed;
 };
 

@@ -156,7 +156,7 @@ absl::StatusOr<std::unique_ptr<SiteService>> SiteService::Start(const StandbySet
   WARREN_ASSIGN_OR_RETURN(broker::FirstRole first_role, FirstRoleOf(settings, *topology));
   std::unique_ptr<SiteService> service(new SiteService(settings, std::move(platform)));
   SiteService* const self = service.get();
-  self->platform_.serve(self->WhyNoClients(topology->site()));
+  self->platform_.serve(broker::WhyNoClients(topology->site(), first_role));
   broker::SitePlatform for_host{
       .after =
           [self](absl::Duration delay, absl::AnyInvocable<void()> task) {
@@ -168,13 +168,15 @@ absl::StatusOr<std::unique_ptr<SiteService>> SiteService::Start(const StandbySet
           [self](const cluster::Site& site) {
             if (site.version == 0) return;
             self->Update([&] {
-              self->why_no_clients_ = self->WhyNoClients(site);
+              self->why_no_clients_ = self->host_->why_no_clients();
               self->secret_ = site.secret;
               self->listen_at_ = {};
             });
           }};
-  self->platform_.broker->WithSites(
-      [&](broker::SiteHost& sites) { sites.Begin(std::move(for_host), std::move(first_role)); });
+  self->platform_.broker->WithSites([&](broker::SiteHost& sites) {
+    self->host_ = &sites;
+    sites.Begin(std::move(for_host), std::move(first_role));
+  });
   return service;
 }
 
@@ -188,11 +190,6 @@ void SiteService::Stop() {
   if (thread_.joinable()) thread_.join();
   listener_.reset();
   connections_.clear();
-}
-
-std::string SiteService::WhyNoClients(const cluster::Site& site) const {
-  const bool waits = site.version == 0 && settings_.first_role == StandbySettings::Role::kStandby;
-  return waits ? "the cluster is configured as a standby" : broker::WhyNoClients(site);
 }
 
 void SiteService::Update(absl::FunctionRef<void()> change) {

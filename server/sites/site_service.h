@@ -49,7 +49,6 @@ class SiteService {
   using Clock = std::chrono::steady_clock;
 
   SiteService(StandbySettings settings, Platform platform);
-  std::string WhyNoClients(const cluster::Site& site) const;
   void Update(absl::FunctionRef<void()> change);
   void Run();
   void Listen(const std::string& secret);
@@ -58,6 +57,7 @@ class SiteService {
 
   const StandbySettings settings_;
   const Platform platform_;
+  const broker::SiteHost* host_ = nullptr;    // For the catalog's shard.
   std::list<std::future<void>> connections_;  // For the catalog's shard, and for Stop().
   // The next three are for thread_, and for Stop().
   std::unique_ptr<Listener> listener_;

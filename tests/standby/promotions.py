@@ -137,6 +137,23 @@ class FailoverTest(PairTest):
         self.assertEqual(sites.failover()["last_cut_us"], status["last_cut_us"])
         self.assertEqual(sites.west.status()["epoch"], status["epoch"] + 1)
 
+    def test_nodes_without_a_majority_refuse_clients_when_the_other_site_is_promoted(self):
+        sites = self.start(4, 1, settings={"cluster_partition_handling": "autoheal"}, management=True)
+        survivors, lost = list(sites.east.values())[:2], list(sites.east.values())[2:]
+        sites.await_copy()
+        for node in lost:
+            node.kill()
+        sites.failover()
+        message = {"properties": {}, "routing_key": "q", "payload": "m", "payload_encoding": "string"}
+        for node in survivors:  # The promoted site talks to only one of them.
+            await_that(lambda node=node: not accepts_connections(node.port), f"{node.name} closes its port")
+            self.assertEqual(node.rows("standby", "status")["state"], "replaced")
+            await_that(lambda node=node: "replaced" in str(node.api("POST", "/exchanges/%2F/amq.default/publish",
+                                                                    message)), f"{node.name} refuses to publish")
+        sites.west.kill()
+        lost[0].start()
+        lost[0].await_log("role=replaced")
+
     def test_the_old_site_is_fenced_and_rejoins_with_its_messages_saved(self):
         sites = self.start()
         east, west = sites.east, sites.west

@@ -1,18 +1,23 @@
 // The other site has become active, and this one is not its standby.
+#include <string>
+
 #include "operations/diagnosis/rule.h"
 
 namespace warren::operations {
 
 void FindReplacedSite(const Observation& seen, Findings* found) {
   if (seen.standby.state() != "replaced") return;
-  found->push_back({.severity = Severity::kCritical,
-                    .object = ClusterOf(seen),
-                    .summary = "This site was replaced by its standby",
-                    .evidence =
-                        "It refuses clients and does not follow the other site. It may have "
-                        "messages that the other site lacks.",
-                    .next_step = "Run `warrenctl standby rejoin TARGET`. It saves these messages, "
-                                 "and makes this site the standby."});
+  const std::string problem =
+      seen.standby.problem().empty() ? "" : " The problem: " + seen.standby.problem();
+  found->push_back(
+      {.severity = Severity::kCritical,
+       .object = ClusterOf(seen),
+       .summary = "This site was replaced by its standby",
+       .evidence = "It refuses clients and does not follow the other site. It may have "
+                   "messages that the other site lacks." +
+                   problem,
+       .next_step = "Run `warrenctl standby rejoin TARGET`. It saves these messages, "
+                    "and makes this site the standby."});
 }
 
 }  // namespace warren::operations
