@@ -80,6 +80,7 @@ warren_library(
     monitoring/stream_metrics.cc
     sites/site_credentials.cc
     sites/site_service.cc
+    sites/standby_mark.cc
     sites/stream_link.cc
   DEPS
     warren::admin_proto warren::auth warren::broker warren::catalog warren::definitions warren::federation

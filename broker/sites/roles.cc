@@ -175,6 +175,13 @@ absl::StatusOr<Site> Rejoin(Site site, uint64_t random) {
 std::string WhyNoClients(const Site& site, const FirstRole& first) {
   if (site.version == 0 && first.role == SiteRole::kStandby)
     return "the cluster is configured as a standby";
+  if (site.version == 0 && !first.standby_mark.empty()) {
+    return absl::StrCat(
+        "this node belonged to a standby, and has lost its data. Run `warrenctl standby allow` on "
+        "the active site, and `warrenctl standby follow` here. To use the cluster on its own, "
+        "delete ",
+        first.standby_mark, " and restart the node");
+  }
   switch (site.role) {
     case SiteRole::kHandingOver:
       return "the cluster is handing over to its standby";

@@ -29,6 +29,8 @@ struct Pairing {
 struct FirstRole {
   cluster::SiteRole role = cluster::SiteRole::kAlone;  // Or kActive, or kStandby.
   Pairing pairing{};
+  // Not empty: this file shows that the node has belonged to a standby, which has lost its data.
+  std::string standby_mark{};
 };
 
 // The next two may be repeated, to change the pairing. `random` must be unpredictable, and not 0.

@@ -373,6 +373,8 @@ SiteStatus SiteHost::GetStatus() const {
   }
   // An active site that its standby reaches needs no connection of its own.
   if (!FeedsStandby(site.role) || !status.IsFollowing()) status.problem = problem_;
+  if (site.version == 0 && status.problem.empty() && !first_role_.standby_mark.empty())
+    status.problem = why_no_clients_;
   if (replaced && context_.catalog->is_alone()) {
     status.problem =
         "this site has no majority, so it cannot record its new role. Start its other nodes, or "

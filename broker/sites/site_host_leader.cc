@@ -60,6 +60,7 @@ void SiteHost::TakeFirstRole() {
       state.settings().protocol < replication::kProtocolCopies)
     return;
   const bool follows = first_role_.role == cluster::SiteRole::kStandby;
+  if (!follows && !first_role_.standby_mark.empty()) return;  // The roles have changed since.
   // A setting alone must never delete messages.
   if (follows && state.queues() > 0) {
     problem_ =

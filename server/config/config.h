@@ -287,6 +287,7 @@ struct AdminSettings {
 
 struct StandbySettings {
   net::Endpoint listener = {.address = "", .port = 25682};
+  std::string mark_dir;  // See StandbyMark.
   // The others apply only to a cluster that has never been paired.
   enum class Role : uint8_t { kNone, kActive, kStandby };
   Role first_role = Role::kNone;

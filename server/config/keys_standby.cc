@@ -16,6 +16,11 @@ void AddStandbyKeys(Keys* keys) {
         return endpoint.has_value() && endpoint->port != 0;
       },
       [](const Config& config) { return config.standby.listener.ToText(); }));
+  keys->push_back(TextKey({"warren.standby.mark_dir", kStandby,
+                           "A folder outside the data directory, in which a node of a standby "
+                           "keeps a file. A standby that has lost its data then refuses clients. "
+                           "By default, the folder of the configuration file."},
+                          place(&StandbySettings::mark_dir), "a directory"));
   keys->push_back(ChoiceKey(
       {"warren.standby.first_role", kStandby,
        "Pairs a cluster that has never been paired, like `warrenctl standby allow` or `follow`. "

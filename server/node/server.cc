@@ -237,10 +237,10 @@ absl::Status RunningServer::Serve() {
     seed_watch_->AwaitFirstResults();
     seed_watch_->Serve([this](const std::string& why) { SetSplit(why); });
   }
+  WARREN_RETURN_IF_ERROR(OpenSites());  // Closes the gate of a site that is not active.
   absl::Status accepts;
   client_gate_.IfOpen([&] { accepts = ports_.SetAccepting(true); });
   WARREN_RETURN_IF_ERROR(accepts);
-  WARREN_RETURN_IF_ERROR(OpenSites());
   phase_ = Phase::kServing;
   SwitchStatsd();
   if (!config_.cluster.IsEnabled()) return absl::OkStatus();

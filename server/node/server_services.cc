@@ -101,11 +101,12 @@ absl::Status RunningServer::OpenSites() {
   const auto is_superseded = [this] {
     return seed_watch_ != nullptr && seed_watch_->IsSuperseded();
   };
-  WARREN_ASSIGN_OR_RETURN(sites_,
-                          SiteService::Start(config_.standby, {.broker = broker_.get(),
-                                                               .log = platform_.log,
-                                                               .serve = set_role,
-                                                               .is_superseded = is_superseded}));
+  SiteService::Platform platform{.broker = broker_.get(),
+                                 .log = platform_.log,
+                                 .serve = set_role,
+                                 .is_superseded = is_superseded,
+                                 .mark = StandbyMark(config_, platform_.settings->Files())};
+  WARREN_ASSIGN_OR_RETURN(sites_, SiteService::Start(config_.standby, std::move(platform)));
   client_gate_.IfOpen([this] { links_->SetServing(true); });
   return absl::OkStatus();
 }

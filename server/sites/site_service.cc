@@ -154,6 +154,8 @@ absl::StatusOr<std::unique_ptr<SiteService>> SiteService::Start(const StandbySet
                                                                 Platform platform) {
   const std::shared_ptr<const broker::Topology> topology = platform.broker->topology();
   WARREN_ASSIGN_OR_RETURN(broker::FirstRole first_role, FirstRoleOf(settings, *topology));
+  if (topology->site().version == 0 && platform.mark.Exists())
+    first_role.standby_mark = platform.mark.path();
   std::unique_ptr<SiteService> service(new SiteService(settings, std::move(platform)));
   SiteService* const self = service.get();
   self->platform_.serve(broker::WhyNoClients(topology->site(), first_role));
@@ -169,6 +171,7 @@ absl::StatusOr<std::unique_ptr<SiteService>> SiteService::Start(const StandbySet
             if (site.version == 0) return;
             self->Update([&] {
               self->why_no_clients_ = self->host_->why_no_clients();
+              self->role_ = site.role;
               self->secret_ = site.secret;
               self->listen_at_ = {};
             });
@@ -212,11 +215,13 @@ void SiteService::Run() {
           shard, [task = std::move(task)](replication::Shard&) mutable { task(); });
     } else if (why_no_clients_ || listen_at_ <= now) {
       const std::optional<std::string> why = std::exchange(why_no_clients_, {});
+      const std::optional<cluster::SiteRole> role = std::exchange(role_, {});
       const std::string secret = secret_;
       listen_at_ = Clock::time_point::max();
       lock.unlock();
       if (why) platform_.serve(*why);
       Listen(secret);
+      if (role && std::exchange(marked_role_, role) != role) Mark(*role);
       lock.lock();
       if (!secret.empty() && !listens_) listen_at_ = std::min(listen_at_, now + kListenAgain);
     } else {
@@ -228,6 +233,13 @@ void SiteService::Run() {
       });
     }
   }
+}
+
+void SiteService::Mark(cluster::SiteRole role) const {
+  const absl::Status status = platform_.mark.Follow(role);
+  // With that first role, a cluster without data refuses clients anyway.
+  if (status.ok() || settings_.first_role == StandbySettings::Role::kStandby) return;
+  platform_.log.Warning("standby.mark_failed", {{"why", status.ToString()}});
 }
 
 void SiteService::Listen(const std::string& secret) {

@@ -19,6 +19,7 @@
 #include "broker/broker.h"
 #include "broker/sites/site_host.h"
 #include "server/config/config.h"
+#include "server/sites/standby_mark.h"
 
 namespace warren::server {
 
@@ -36,6 +37,7 @@ class SiteService {
     // A node that its cluster has left behind exchanges nothing with the other site, which must not
     // follow an abandoned history or count on its copies. Called on any thread.
     std::function<bool()> is_superseded = [] { return false; };
+    StandbyMark mark{};
   };
   static absl::StatusOr<std::unique_ptr<SiteService>> Start(const StandbySettings& settings,
                                                             Platform platform);
@@ -51,6 +53,7 @@ class SiteService {
   SiteService(StandbySettings settings, Platform platform);
   void Update(absl::FunctionRef<void()> change);
   void Run();
+  void Mark(cluster::SiteRole role) const;
   void Listen(const std::string& secret);
   std::unique_ptr<broker::SiteLink> Connect(broker::SiteLinkId id, const std::string& address,
                                             const std::string& secret);
@@ -59,9 +62,10 @@ class SiteService {
   const Platform platform_;
   const broker::SiteHost* host_ = nullptr;    // For the catalog's shard.
   std::list<std::future<void>> connections_;  // For the catalog's shard, and for Stop().
-  // The next three are for thread_, and for Stop().
+  // The next five are for thread_, and for Stop().
   std::unique_ptr<Listener> listener_;
   std::string listener_secret_;
+  std::optional<cluster::SiteRole> marked_role_;
   bool has_reported_failure_ = false;
   std::atomic<bool> listens_ = false;
 
@@ -69,6 +73,7 @@ class SiteService {
   std::condition_variable changed_;
   std::multimap<Clock::time_point, absl::AnyInvocable<void()>> timers_;
   std::optional<std::string> why_no_clients_;  // Set if it may have changed.
+  std::optional<cluster::SiteRole> role_;      // The same.
   std::string secret_;                         // Empty: the cluster is not paired.
   Clock::time_point listen_at_ = Clock::time_point::max();
   bool is_stopping_ = false;

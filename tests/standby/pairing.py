@@ -2,6 +2,7 @@
 
 from tests.harness.sites import SECRET, Sites
 from tests.harness.waiting import await_that
+from tests.harness.warren import Node
 from tests.standby.clients import QUORUM, accepts_connections, bodies_of, declare, lengths, numbers, publish, take
 from tests.standby.promotions import PairTest
 
@@ -102,6 +103,23 @@ class PairingTest(PairTest):
         self.assertEqual(bodies_of(take(sites.west, "precious")), [b"m"])
         sites.pair("--force")
         await_that(lambda: lengths(sites.west) == {"q": 10}, lambda: lengths(sites.west))
+
+    def test_a_standby_that_has_lost_its_data_refuses_clients_until_it_is_paired_again(self):
+        sites = self.start()
+        west = sites.west.node
+        sites.await_copy()
+        west.stop()
+        [mark] = west.folder.glob("standby-*")
+        with Node(west.name, {"warren.standby.mark_dir": west.folder}) as namesake:
+            self.assertTrue(accepts_connections(namesake.port))
+        west.wipe()
+        west.start()
+        self.assertFalse(accepts_connections(west.port))
+        self.assertIn(str(mark), sites.west.status()["problem"])
+        sites.pair()
+        sites.switchover()
+        self.assertEqual(bodies_of(take(sites.west, "q")), numbers(10))
+        await_that(lambda: not mark.exists(), "the active site deletes its mark")
 
     def configured(self):
         """Starts two sites whose configuration files pair them."""

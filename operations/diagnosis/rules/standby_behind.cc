@@ -41,8 +41,9 @@ void FindStandbyBehind(const Observation& seen, Findings* found) {
                                status.problem().empty() ? "" : " The problem: ", status.problem()),
       .next_step = NextStepFor(status)};
   if (!status.has_epoch()) {
-    finding.summary = "The cluster cannot take the role that its configuration names";
-    finding.next_step = "Remove the cause, or the setting `warren.standby.first_role`.";
+    finding.summary = "The cluster is meant to be paired, but is not";
+    finding.next_step =
+        "Remove the cause, or the setting `warren.standby.first_role` if it is set.";
   } else if (status.state() == "switching_over" || status.state() == "promoting") {
     finding.summary = "The role of this site is changing";
     finding.next_step = "Wait. If it does not end, read the logs of the nodes of both sites.";
