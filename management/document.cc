@@ -61,7 +61,7 @@ Each node answers for the whole cluster. This page is generated from the routes 
 | field | meaning |
 |---|---|
 | `role`, `epoch` | `alone`, `active`, `standby`, `handing_over`, `taking_over` or `replaced`; each promotion increases the epoch |
-| `state`, `summary` | `not_paired`, `following`, `copying`, `lagging`, `incomplete`, `disconnected`, `switching_over`, `promoting` or `replaced`; the same as a sentence |
+| `state`, `summary` | `not_paired`, `following`, `copying`, `lagging`, `incomplete`, `disconnected`, `switching_over`, `promoting`, `handed_over` or `replaced`; the same as a sentence |
 | `is_healthy` | the state is `following`: the sites are connected, and the last cut is at most 5 s old and includes all queues |
 | `last_cut`, `last_cut_us` | the standby has the messages that were confirmed before this time |
 | `incomplete_queues` | the exceptions, with `vhost`, `name` and `why`; only `group` names a queue that this site lacks |

@@ -76,6 +76,11 @@ std::pair<const char*, std::string> JudgeRole(const broker::SiteStatus& own, boo
     case SiteRole::kTakingOver:
       return {"promoting", "This site is becoming the active one."};
     case SiteRole::kReplaced:
+      if (own.site.HasHandedOver()) {
+        return {"handed_over",
+                "This site has handed its role over, but has not heard that the other site has "
+                "taken it. Possibly no site serves clients."};
+      }
       return {"replaced", "The other site has become active. This site does not follow it."};
     case SiteRole::kStandby:
       if (own.site.switchover_timeout == 0) break;

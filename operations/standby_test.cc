@@ -55,6 +55,8 @@ TEST_F(StandbyStatusTest, RecentCutDoesNotHideAnotherRole) {
   EXPECT_EQ(State(), "disconnected");
   own_.site.role = cluster::SiteRole::kReplaced;
   EXPECT_EQ(State(), "replaced");
+  own_.site.is_planned = true;
+  EXPECT_EQ(State(), "handed_over");
 }
 
 TEST(NameIncompleteTest, StandbyNamesQueuesByTheGroupsOfTheirSources) {

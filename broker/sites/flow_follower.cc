@@ -387,6 +387,7 @@ void FlowFollower::Compare(const standby::Digests& digests) {
   const auto count = [this, work] {
     if (--work->awaited > 0 || has_failed_) return;
     context_.logger.Info("standby.digests_compared", {{"queues", work->equal}});
+    has_sent_ready_ = true;
     active_.send(standby::Ready());
   };
   for (const standby::QueueDigest& digest : digests.queues) {

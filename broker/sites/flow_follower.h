@@ -31,6 +31,8 @@ class FlowFollower {
   void OnSiteChanged();
   void Tick();
   bool has_recorded() const { return recorded_.has_value(); }
+  // From then on, only the active site knows whether the switchover takes place.
+  bool has_sent_ready() const { return has_sent_ready_; }
 
  private:
   using GroupId = replication::GroupId;
@@ -109,6 +111,7 @@ class FlowFollower {
   std::optional<standby::Cut> recorded_;
   bool is_recording_ = false;
   bool has_asked_to_switch_ = false;
+  bool has_sent_ready_ = false;
   Lifetime lifetime_;
 };
 

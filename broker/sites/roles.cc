@@ -186,7 +186,8 @@ std::string WhyNoClients(const Site& site, const FirstRole& first) {
     case SiteRole::kHandingOver:
       return "the cluster is handing over to its standby";
     case SiteRole::kReplaced:
-      return "the other site has replaced this cluster";
+      return site.HasHandedOver() ? "the cluster has handed over to its standby"
+                                  : "the other site has replaced this cluster";
     case SiteRole::kStandby:
       return "the cluster is a standby";
     case SiteRole::kTakingOver:

@@ -111,7 +111,7 @@ void SiteHost::Fail(SiteLinkId id, const std::string& why) {
   Link& link = *links_.at(id);
   Send(link, standby::Refusal{why});
   if (std::exchange(link.has_failed, true)) return;
-  if (link.follower != nullptr) FailSwitchover(why);
+  if (link.follower != nullptr && !link.follower->has_sent_ready()) FailSwitchover(why);
   context_.platform.after(absl::ZeroDuration(),
                           lifetime_.Guard([this, id, why] { Close(id, why); }));
 }

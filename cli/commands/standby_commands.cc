@@ -277,7 +277,11 @@ absl::Status SwitchOver(Call& call) {
 void PrintProspect(const StandbyStatus& status, Output* output) {
   PrintStatus(status, output);
   std::string text;
-  if (status.role() == "replaced") {
+  if (status.state() == "handed_over") {
+    text =
+        "This site continues with its own queues. They are complete unless the other site has "
+        "become active.\n";
+  } else if (status.role() == "replaced") {
     text = "This site continues with its own queues. They lack all that the other site has done.\n";
   } else if (status.has_last_cut_us()) {
     text =

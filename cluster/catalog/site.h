@@ -66,6 +66,9 @@ struct Site {
 
   bool ServesClients() const { return role == SiteRole::kAlone || role == SiteRole::kActive; }
   bool WaitsForStandby() const { return role != SiteRole::kAlone && !runs_alone; }
+  // Returns whether this cluster has ended its part of a switchover, and has not heard yet that the
+  // other site is active. Possibly no site is.
+  bool HasHandedOver() const { return role == SiteRole::kReplaced && is_planned; }
   // Returns whether this cluster is the active site, and has met its standby.
   bool HasStandby() const {
     return (role == SiteRole::kActive || role == SiteRole::kHandingOver) && peer_id != 0;

@@ -33,7 +33,7 @@ bool HasWaitingConfirms(const Observation& seen) {
 void FindStandbyBehind(const Observation& seen, Findings* found) {
   const api::StandbyStatus& status = seen.standby;
   if (!status.has_epoch() && status.problem().empty()) return;
-  if (status.is_healthy() || status.state() == "replaced") return;
+  if (status.is_healthy() || status.role() == "replaced") return;
   Finding finding{
       .object = ClusterOf(seen),
       .summary = "The standby does not follow",

@@ -10,11 +10,16 @@ import { Findings, useDiagnosis } from "./findings";
 
 const words = (name: string | undefined) => name?.replaceAll("_", " ");
 
-const TONES: Record<string, Tone> = { following: "good", disconnected: "bad", replaced: "bad" };
+const TONES: Record<string, Tone> = {
+  following: "good",
+  disconnected: "bad",
+  handed_over: "bad",
+  replaced: "bad",
+};
 
 const NOTICES: Record<string, string> = {
   standby: "This site is the standby. It refuses clients, and its queues and definitions are copies.",
-  replaced: "This site was replaced by its standby. It refuses clients.",
+  replaced: "This site is no longer the active one. It refuses clients.",
   handing_over: "This site hands its role over to the standby. It refuses clients.",
   taking_over: "This site is becoming the active one. It still refuses clients.",
 };
