@@ -214,9 +214,11 @@ LocalClient::LocalClient(Broker* broker, const Peer& peer, PrincipalPointer prin
     shared->connection = shard->NewClient<Connection>(peer, shared.get());
     if (shared->connection != nullptr)
       return shared->connection->Open(principal, vhost, auditor, std::move(done));
-    done(amqp::Refuse(
-        amqp::ReplyCode::kInternalError,
-        "the node has reached its limit on connections, or is not in the active site"));
+    if (const std::string why = shard->WhyNotActiveSite(); !why.empty())
+      return done(
+          amqp::Refuse(amqp::ReplyCode::kPreconditionFailed, why + "; use the active site"));
+    done(amqp::Refuse(amqp::ReplyCode::kInternalError,
+                      "the node has reached its limit on connections, or is stopping"));
   });
 }
 

@@ -15,6 +15,7 @@
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
 #include "broker/ports/platform.h"
+#include "cluster/catalog/refusals.h"
 #include "operations/batch_publisher.h"
 #include "operations/dead_letters.h"
 #include "operations/message_mover.h"
@@ -344,6 +345,7 @@ absl::Status Redrive(const Context& context, const api::RedriveRequest& request,
     return absl::FailedPreconditionError(absl::StrCat(
         "'", queue->name, "' is a stream, from which no message can be removed; use a shovel"));
   }
+  if (queue->copy_of) return absl::FailedPreconditionError(cluster::IsOnlyACopy(*queue).text);
   if (!broker::SupportsLinks(*context.broker.topology())) {
     return absl::FailedPreconditionError("upgrade all nodes of the cluster before a redrive");
   }

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "broker/ports/availability.h"
+#include "cluster/catalog/refusals.h"
 #include "fmt/format.h"
 
 namespace warren::broker {
@@ -22,6 +23,8 @@ amqp::ReplyError NoAnswer(const cluster::Queue& queue, const Reply& reply) {
                         fmt::format("no queue '{}' in vhost '{}'", queue.name, queue.vhost));
   }
   if (reply.code == absl::StatusCode::kUnavailable) return HomeIsDown(queue);
+  if (reply.code == absl::StatusCode::kFailedPrecondition && queue.copy_of)
+    return cluster::IsOnlyACopy(queue);
   return amqp::Refuse(amqp::ReplyCode::kInternalError,
                       fmt::format("queue '{}' in vhost '{}' does not answer: {}", queue.name,
                                   queue.vhost, reply.text));

@@ -92,7 +92,7 @@ void CopyReplica::OnQuestion(const Asker& asker, const replication::Question& qu
     }
   }
   asker.Refuse(group_, StatusCode::kFailedPrecondition,
-               "is still a copy, for a standby or an unfinished restore");
+               "is a copy, for a standby or an unfinished restore; use the active site");
 }
 
 void CopyReplica::StartPeek(const Asker& asker, const queue::Machine& machine, uint64_t place) {

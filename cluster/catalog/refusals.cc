@@ -123,6 +123,13 @@ amqp::ReplyError NotTheActiveSite(const Site& site) {
                                          ". Use the other site"));
 }
 
+amqp::ReplyError IsOnlyACopy(const Queue& queue) {
+  return PreconditionFailed(absl::StrCat(
+      "queue '", queue.name, "' in vhost '", queue.vhost,
+      "' is a copy, for a standby or an unfinished restore. Use the active site, or wait until the "
+      "promotion or the restore has ended"));
+}
+
 amqp::ReplyError ChangedConcurrently(const Subject& subject) {
   return amqp::Refuse(ReplyCode::kResourceLocked,
                       ToText(subject) + " was changed by another request; try again");

@@ -7,6 +7,7 @@
 
 #include "amqp/reply.h"
 #include "amqp/table.h"
+#include "cluster/catalog/records.h"
 #include "cluster/catalog/site.h"
 
 namespace warren::cluster {
@@ -35,6 +36,7 @@ amqp::ReplyError DefaultExchangeRefused();
 // The object is not in the state that the command expects.
 amqp::ReplyError ChangedConcurrently(const Subject& subject);
 amqp::ReplyError NotTheActiveSite(const Site& site);
+amqp::ReplyError IsOnlyACopy(const Queue& queue);  // Requires: Queue::copy_of.
 
 // JSON can contain only UTF-8, so other texts could not be exported.
 Refusal CheckUtf8(std::string_view what, std::string_view text);

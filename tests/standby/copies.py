@@ -164,13 +164,16 @@ class CopyTest(unittest.TestCase):
         await_that(lambda: lengths(sites.west) == {"q": 2}, lambda: lengths(sites.west))
         self.assertIn("second-body", west.ctl("peek", "q", "2"))
         self.assertEqual(west.api("GET", "/standby")[1]["role"], "standby")
-        for command in (["add_vhost", "v"], ["purge_queue", "q"], ["delete_queue", "q"]):
+        for command in (["add_vhost", "v"], ["purge_queue", "q"], ["delete_queue", "q"], ["redrive", "q"]):
             with self.subTest(command):
                 refused = west.attempt(*command)
                 self.assertNotEqual(refused.returncode, 0)
                 self.assertIn("standby", refused.stderr)
-        self.assertGreaterEqual(west.api("POST", "/exchanges/%2F/amq.default/publish", {
-            "properties": {}, "routing_key": "q", "payload": "x", "payload_encoding": "string"})[0], 400)
+                self.assertNotIn("does not answer", refused.stderr)
+        status, answer = west.api("POST", "/exchanges/%2F/amq.default/publish", {
+            "properties": {}, "routing_key": "q", "payload": "x", "payload_encoding": "string"})
+        self.assertGreaterEqual(status, 400)
+        self.assertIn("the cluster is a standby", answer["reason"])
         self.assertEqual(lengths(sites.west), {"q": 2})
 
     def test_links_run_only_at_the_active_site(self):
