@@ -230,7 +230,14 @@ boost::json::object ToJson(const api::StandbyStatus& status) {
   }
   if (status.has_last_cut_us() || status.has_excluded_queues())
     json["incomplete_queues"] = IncompleteToJson(status);
-  if (status.has_excluded_queues()) json["excluded_queues"] = status.excluded_queues();
+  if (status.has_excluded_queues()) {
+    json["excluded_queues"] = status.excluded_queues();
+    boost::json::array& rows = json["emptied_queues"].emplace_array();
+    for (const auto& queue : status.emptied_queues()) {
+      rows.push_back(boost::json::object{{"vhost", ValidText(queue.vhost())},
+                                         {"name", ValidText(queue.name())}});
+    }
+  }
   put_text("problem", status.problem());
   put_text("peer_role", status.peer_role());
   if (status.has_peer_epoch()) json["peer_epoch"] = status.peer_epoch();

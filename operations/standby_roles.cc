@@ -193,10 +193,28 @@ std::vector<IncompleteQueue> AskCopies(const Context& context,
   return rows;
 }
 
+// Names the queues that begin without messages when this site is promoted.
+void AddExcluded(const std::vector<broker::QueuePointer>& queues, api::StandbyStatus* status) {
+  for (const broker::QueuePointer& queue : queues) {
+    IncompleteQueue& row = *status->add_emptied_queues();
+    row.set_vhost(queue->vhost);
+    row.set_name(queue->name);
+  }
+  status->set_excluded_queues(queues.size());
+}
+
+std::vector<broker::QueuePointer> ExcludedQueuesOf(const Context& context) {
+  std::vector<broker::QueuePointer> queues = AllQueuesOf(context);
+  std::erase_if(queues, [](const broker::QueuePointer& queue) {
+    return queue->standby_mode != cluster::StandbyMode::kExcluded;
+  });
+  return queues;
+}
+
 struct Prospect {
   std::vector<broker::QueuePointer> copies{};
   std::vector<IncompleteQueue> faulty{};
-  uint64_t excluded = 0;
+  std::vector<broker::QueuePointer> excluded{};
 };
 
 absl::StatusOr<Prospect> ExamineCopies(const Context& context) {
@@ -205,8 +223,8 @@ absl::StatusOr<Prospect> ExamineCopies(const Context& context) {
     WARREN_RETURN_IF_ERROR(broker::ForcePromotion(site).status());
   Prospect prospect;
   if (site.role == SiteRole::kReplaced) return prospect;  // It has its own queues.
+  prospect.excluded = ExcludedQueuesOf(context);
   for (broker::QueuePointer& queue : AllQueuesOf(context)) {
-    if (queue->standby_mode == cluster::StandbyMode::kExcluded) ++prospect.excluded;
     if (queue->copy_of && queue->copy_of->origin == site.origin)
       prospect.copies.push_back(std::move(queue));
   }
@@ -218,7 +236,7 @@ absl::StatusOr<Prospect> ExamineCopies(const Context& context) {
 api::StandbyStatus StatusWith(const Context& context, const Prospect& prospect,
                               const std::optional<cluster::SiteCut>& cut) {
   api::StandbyStatus status = GetStandby(context);
-  status.set_excluded_queues(prospect.excluded);
+  AddExcluded(prospect.excluded, &status);
   status.clear_last_cut_us();
   status.clear_incomplete_queues();
   std::set<uint64_t> listed;
@@ -328,8 +346,7 @@ absl::StatusOr<api::StandbyStatus> SwitchOver(const Context& context, absl::Dura
   }));
   if (effect == Effect::kPreview) {
     api::StandbyStatus status = GetStandby(context);
-    status.set_excluded_queues(static_cast<uint64_t>(std::ranges::count(
-        AllQueuesOf(context), cluster::StandbyMode::kExcluded, &cluster::Queue::standby_mode)));
+    AddExcluded(ExcludedQueuesOf(context), &status);
     return status;
   }
   const auto has_failed = [version](const Site& site) {

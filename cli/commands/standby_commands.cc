@@ -117,6 +117,14 @@ void PrintStatus(const StandbyStatus& status, Output* output) {
   PrintIncomplete(status, output);
 }
 
+std::string ExcludedText(const StandbyStatus& status, const char* fate) {
+  std::string text = absl::StrCat("Queues with the policy `standby: false` ", fate, ": ",
+                                  status.excluded_queues(), ".");
+  for (const auto& queue : status.emptied_queues())
+    absl::StrAppend(&text, "\n  '", queue.name(), "' in vhost '", queue.vhost(), "'");
+  return text;
+}
+
 std::string KeptUserText(const admin::v1::PairingReply& reply) {
   if (reply.kept_user().empty()) return "As a standby, this cluster keeps none of its own users.";
   return absl::StrCat("As a standby, this cluster keeps its own user '", reply.kept_user(),
@@ -257,10 +265,7 @@ absl::Status SwitchOver(Call& call) {
         "queues, and copies the backlog again.\nUntil that is complete, only this site has the "
         "messages, and publishers wait where `standby-confirm: both` or `standby-max-lag` is in "
         "force.\nTransient queues lose their messages.");
-    if (status.excluded_queues() > 0) {
-      output.Remark(absl::StrCat("Queues with the policy `standby: false` lose their messages: ",
-                                 status.excluded_queues(), "."));
-    }
+    if (status.excluded_queues() > 0) output.Remark(ExcludedText(status, "lose their messages"));
     output.Flush();
     if (!IsDryRun(patient)) {
       const absl::Status switched = patient.node().Ask(&Sites::SwitchOver, request, &status);
@@ -290,10 +295,7 @@ void PrintProspect(const StandbyStatus& status, Output* output) {
   } else {
     text = "There is no safe cut: messages of any age, and whole queues, may be missing.\n";
   }
-  if (status.excluded_queues() > 0) {
-    absl::StrAppend(&text, "Queues with the policy `standby: false` begin empty: ",
-                    status.excluded_queues(), ".\n");
-  }
+  if (status.excluded_queues() > 0) text += ExcludedText(status, "begin empty") + "\n";
   if (status.peer_role() == "active" && status.role() == "standby")
     text +=
         "The active site is connected, and a promotion makes it close its ports at once. "

@@ -139,6 +139,8 @@ class CopyTest(unittest.TestCase):
         publish(sites.east, "q", numbers(3))
         for _ in range(2):
             sites.await_copy()
+            for step in ("switchover", "promote"):
+                self.assertIn("'q' in vhost '/'", sites.standby.node.ctl("standby", step, "--dry-run"))
             sites.switchover()
         self.assertEqual(take(sites.east, "q"), [])
 
