@@ -64,10 +64,10 @@ void QueueReconciler::Configure(GroupId group, uint64_t version_min) {
   // The record can be older than the catalog. A queue that this node declared alone has only that.
   const QueuePointer* const stored = platform_.catalog->catalog()->state().FindQueue(group);
   const cluster::Queue& queue = stored == nullptr ? **record : **stored;
-  configuring_[group] = platform_.shard->AskOnce(
-      group, queue.members, queue::Configure{.config = queue.config}, kConfigureTimeout,
-      [this, group](const replication::Reply& reply) { OnConfigured(group, reply); },
-      version_min + platform_.catalog->state_index().value());
+  configuring_[group] = platform_.shard->Configure(
+      group, queue.members, {queue.config, version_min + platform_.catalog->state_index().value()},
+      kConfigureTimeout,
+      [this, group](const replication::Reply& reply) { OnConfigured(group, reply); });
 }
 
 void QueueReconciler::OnConfigured(GroupId group, const replication::Reply& reply) {

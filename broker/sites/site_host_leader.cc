@@ -148,8 +148,9 @@ void SiteHost::WatchLimits(const cluster::Queue& queue) {
   context_.platform.after(kRaisedLimitsLast, lifetime_.Guard([this, group = queue.group] {
     const auto* const found = context_.state().FindQueue(group);
     if (found == nullptr || !context_.catalog->leads()) return;
-    context_.shard->AskOnce(group, (*found)->members, queue::Configure{(*found)->config},
-                            kRaisedLimitsLast, nullptr, context_.catalog->state_index().value());
+    context_.shard->Configure(group, (*found)->members,
+                              {(*found)->config, context_.catalog->state_index().value()},
+                              kRaisedLimitsLast, nullptr);
   }));
 }
 

@@ -109,6 +109,29 @@ class LateRequestTest : public ::testing::Test, public AmqpUser {
   std::optional<uint64_t> LimitOn(uint64_t node) {
     return broker::TypeOf(*queue_).config(*At(node).Find(queue_->group)->machine()).max_length;
   }
+  // As after recover_majority, which can leave the catalog with fewer entries.
+  void RaiseVersionAboveTheCatalog() {
+    At(1).Do(0, [this](Shard& shard) {
+      shard.Configure(queue_->group, queue_->members, {queue_->config, 1'000'000},
+                      absl::Seconds(30), [this](Reply reply) { reply_ = std::move(reply); });
+    });
+    ASSERT_TRUE(AwaitReply());
+  }
+  // Requires: n3 leads, and a request of n2 with the limit 1 is stalled on its way there. n3
+  // becomes responsible and applies a higher limit, which n2 does not learn before its request
+  // arrives.
+  void ExpectThatALaterLimitStays() {
+    Stall(1, 2);
+    ASSERT_TRUE(world_.Order(
+        cluster::PlaceQueue{.group = queue_->group, .members = {NodeId(3), NodeId(2), NodeId(4)}}));
+    ASSERT_TRUE(SetLimit(200));
+    ASSERT_TRUE(Await([this] { return LimitOn(3) == 200u; }));
+    Publish(3);
+    EndStall(2, 3);
+    EndStall(1, 2);
+    EXPECT_EQ(LimitOn(3), 200u);
+    EXPECT_EQ(ReadyOn(3), 3u);
+  }
 
   World world_{CalmSetup(), nullptr};
   AmqpClient client_{this};
@@ -208,16 +231,7 @@ TEST_F(LateRequestTest, NodeWithAnOldCatalogCannotRestoreAnOldLimit) {
   MakeLeader(3);
   Stall(2, 3);
   ASSERT_TRUE(SetLimit(1));
-  Stall(1, 2);
-  ASSERT_TRUE(world_.Order(
-      cluster::PlaceQueue{.group = queue_->group, .members = {NodeId(3), NodeId(2), NodeId(4)}}));
-  ASSERT_TRUE(SetLimit(200));
-  ASSERT_TRUE(Await([this] { return LimitOn(3) == 200u; }));
-  Publish(3);
-  EndStall(2, 3);
-  EndStall(1, 2);
-  EXPECT_EQ(LimitOn(3), 200u);
-  EXPECT_EQ(ReadyOn(3), 3u);
+  ExpectThatALaterLimitStays();
 }
 
 // n2 is responsible for the queue, and learns only the first of the two changes.
@@ -240,16 +254,9 @@ TEST_F(LateRequestTest, LimitThatWasClearedMeanwhileIsNotApplied) {
   EXPECT_EQ(ReadyOn(3), 3u);
 }
 
-// As after recover_majority, which can leave the catalog with fewer entries.
 TEST_F(LateRequestTest, PolicyAppliesAlthoughTheQueueHasAHigherVersion) {
   Use("quorum-1");
-  At(1).Do(0, [this](Shard& shard) {
-    shard.AskOnce(
-        queue_->group, queue_->members, queue::Configure{queue_->config}, absl::Seconds(30),
-        [this](Reply reply) { reply_ = std::move(reply); },
-        /*version=*/1'000'000);
-  });
-  ASSERT_TRUE(AwaitReply());
+  ASSERT_NO_FATAL_FAILURE(RaiseVersionAboveTheCatalog());
   ASSERT_TRUE(SetLimit(200));
   EXPECT_TRUE(Await([this] { return LimitOn(3) == 200u; }));
 }
@@ -258,29 +265,14 @@ TEST_F(LateRequestTest, PolicyAppliesAlthoughTheQueueHasAHigherVersion) {
 TEST_F(LateRequestTest, ConfigurationsKeepTheirOrderAboveAHigherVersion) {
   Use("quorum-1");
   MakeLeader(3);
-  At(1).Do(0, [this](Shard& shard) {
-    shard.AskOnce(
-        queue_->group, queue_->members, queue::Configure{queue_->config}, absl::Seconds(30),
-        [this](Reply reply) { reply_ = std::move(reply); },
-        /*version=*/1'000'000);
-  });
-  ASSERT_TRUE(AwaitReply());
+  ASSERT_NO_FATAL_FAILURE(RaiseVersionAboveTheCatalog());
   const auto committed = [this] { return At(1).Find(broker::kCatalogGroup)->core()->commit(); };
   const raft::Index before = committed();
   ASSERT_TRUE(SetLimit(1));
   ASSERT_TRUE(Await([&] { return committed() > before + 1; }));  // n2 updates its catalog.
   Stall(2, 3);
   world_.timeline().Run(Seconds(1));
-  Stall(1, 2);
-  ASSERT_TRUE(world_.Order(
-      cluster::PlaceQueue{.group = queue_->group, .members = {NodeId(3), NodeId(2), NodeId(4)}}));
-  ASSERT_TRUE(SetLimit(200));
-  ASSERT_TRUE(Await([this] { return LimitOn(3) == 200u; }));
-  Publish(3);
-  EndStall(2, 3);
-  EndStall(1, 2);
-  EXPECT_EQ(LimitOn(3), 200u);
-  EXPECT_EQ(ReadyOn(3), 3u);
+  ExpectThatALaterLimitStays();
 }
 
 TEST_F(LateRequestTest, LateCreationOnAFormerMemberCannotVote) {

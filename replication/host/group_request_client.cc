@@ -39,10 +39,8 @@ GroupRequestClient::GroupRequestClient(SessionHost* host, SendCreateFn send_crea
       send_create_(std::move(send_create)),
       last_id_(host->incarnation().value() << kIdBitsPerIncarnation) {}
 
-// NOLINTNEXTLINE(readability-function-size): most calls omit the last parameters.
-RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Question question,
-                                  absl::Duration timeout, AnswerFn answer, Effect effect,
-                                  uint64_t version) {
+RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Inquiry inquiry,
+                                  absl::Duration timeout, AnswerFn answer) {
   const RequestId id(++last_id_);
   Asked asked;
   asked.group = group;
@@ -50,10 +48,10 @@ RequestId GroupRequestClient::Ask(GroupId group, std::vector<NodeId> members, Qu
   std::stable_partition(members.begin(), members.end(),
                         [this](NodeId node) { return node == host_->self(); });
   asked.members = std::move(members);
-  asked.question = std::move(question);
+  asked.question = std::move(inquiry.question);
   asked.answer = std::move(answer);
-  asked.effect = effect;
-  asked.version = version;
+  asked.effect = inquiry.effect;
+  asked.version = inquiry.version;
   asked.sent_as = id;
   asked.until = host_->Now() + timeout;
   AskNext(asked_.emplace(id, std::move(asked)).first->second);

@@ -37,11 +37,15 @@ class GroupRequestClient {
     kChangesOnce,          // With a ticket.
     kChangesWithEachCopy,  // For clusters whose protocol version has no tickets.
   };
+  struct Inquiry {
+    Question question;
+    Effect effect = Effect::kRepeatable;
+    uint64_t version = 0;  // See Ticket::version.
+  };
   // Calls `answer` once. The code DEADLINE_EXCEEDED means that no answer arrived; the request may
   // have been executed.
-  RequestId Ask(GroupId group, std::vector<NodeId> members, Question question,
-                absl::Duration timeout, AnswerFn answer, Effect effect = Effect::kRepeatable,
-                uint64_t version = 0);
+  RequestId Ask(GroupId group, std::vector<NodeId> members, Inquiry inquiry, absl::Duration timeout,
+                AnswerFn answer);
   // Cancels a request: its callback is never called. Returns whether the request may have changed
   // its group, or may still do so; false for Effect::kRepeatable.
   bool GiveUp(RequestId id);

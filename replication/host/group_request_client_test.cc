@@ -33,7 +33,7 @@ class GroupRequestClientTest : public ::testing::Test {
   // ---- Requests
 
   void Ask(std::vector<NodeId> members = {NodeId(1), NodeId(2), NodeId(3)}) {
-    request_client_.Ask(kGroup, std::move(members), GetStats(), kTimeout,
+    request_client_.Ask(kGroup, std::move(members), {GetStats()}, kTimeout,
                         [this](Reply reply) { answers_.push_back(std::move(reply)); });
   }
   // Returns the nodes that were asked since the last call. `asked_` is the last request.
@@ -95,7 +95,7 @@ class GroupRequestClientTest : public ::testing::Test {
 
 TEST_F(GroupRequestClientTest, AbandonedRequestIsNotRepeated) {
   const RequestId id =
-      request_client_.Ask(kGroup, {NodeId(1), NodeId(2)}, GetStats(), kTimeout,
+      request_client_.Ask(kGroup, {NodeId(1), NodeId(2)}, {GetStats()}, kTimeout,
                           [this](Reply reply) { answers_.push_back(std::move(reply)); });
   EXPECT_THAT(TakeAsked(), ElementsAre(1));
   request_client_.GiveUp(id);
@@ -119,9 +119,8 @@ TEST_F(GroupRequestClientTest, UnreachableLeaderIsNotAsked) {
 // The refusal was for a copy with the first ticket, and says nothing about the second one.
 TEST_F(GroupRequestClientTest, ChangeIsSentWithATicketAndIgnoresAnswersForEarlierOnes) {
   const RequestId id = request_client_.Ask(
-      kGroup, {NodeId(2)}, queue::Purge(), kTimeout,
-      [this](Reply reply) { answers_.push_back(std::move(reply)); },
-      GroupRequestClient::Effect::kChangesOnce);
+      kGroup, {NodeId(2)}, {queue::Purge(), GroupRequestClient::Effect::kChangesOnce}, kTimeout,
+      [this](Reply reply) { answers_.push_back(std::move(reply)); });
   const auto issue = [this](uint64_t number) {
     TakeAsked();
     EXPECT_EQ(asked_.what, Question(GetTicket{30'000}));
@@ -147,7 +146,7 @@ TEST_F(GroupRequestClientTest, ChangeWithoutATicketCannotHaveBeenExecuted) {
   using Effect = GroupRequestClient::Effect;
   for (const Effect effect : {Effect::kChangesOnce, Effect::kChangesWithEachCopy}) {
     const RequestId id =
-        request_client_.Ask(kGroup, {NodeId(2)}, queue::Purge(), kTimeout, nullptr, effect);
+        request_client_.Ask(kGroup, {NodeId(2)}, {queue::Purge(), effect}, kTimeout, nullptr);
     EXPECT_EQ(request_client_.GiveUp(id), effect == Effect::kChangesWithEachCopy);
   }
 }
@@ -321,7 +320,7 @@ TEST_F(GroupRequestClientTest, RequestsAreIndependent) {
 }
 
 TEST_F(GroupRequestClientTest, AnswerCallbackMayStartARequest) {
-  request_client_.Ask(kGroup, {NodeId(1)}, GetStats(), kTimeout, [this](const Reply&) { Ask(); });
+  request_client_.Ask(kGroup, {NodeId(1)}, {GetStats()}, kTimeout, [this](const Reply&) { Ask(); });
   TakeAsked();
   Answer(1, absl::StatusCode::kOk);
   EXPECT_THAT(TakeAsked(), ElementsAre(1));
@@ -333,7 +332,7 @@ TEST_F(GroupRequestClientTest, AnswerCallbackMayStartARequest) {
 TEST_F(GroupRequestClientTest, TimeoutCallbackMayStartRequests) {
   int ended = 0;
   for (int i = 0; i < 4; ++i) {
-    request_client_.Ask(kGroup, {NodeId(1)}, GetStats(), kTimeout, [this, &ended](const Reply&) {
+    request_client_.Ask(kGroup, {NodeId(1)}, {GetStats()}, kTimeout, [this, &ended](const Reply&) {
       ++ended;
       for (int again = 0; again < 8; ++again) Ask();
     });

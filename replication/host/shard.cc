@@ -399,21 +399,31 @@ RequestId Shard::Ask(GroupId group, std::vector<NodeId> members, Question questi
     return AskOnce(group, std::move(members), std::move(question), timeout, std::move(answer));
   }
   unfinished_ = true;
-  return request_client_.Ask(group, std::move(members), std::move(question), timeout,
+  return request_client_.Ask(group, std::move(members), {std::move(question)}, timeout,
                              std::move(answer));
 }
 
-// NOLINTNEXTLINE(readability-function-size): most calls omit the last parameter.
-RequestId Shard::AskOnce(GroupId group, std::vector<NodeId> members, Question question,
-                         absl::Duration timeout, GroupRequestClient::AnswerFn answer,
-                         uint64_t version) {
+GroupRequestClient::Effect Shard::EffectOfChanges() const {
   using Effect = GroupRequestClient::Effect;
   const bool has_tickets = protocol_ >= kProtocolUpgradingMachines &&
                            !base::IsPlanted<HostBug::kRequestWithoutTicket>(platform_.bug);
+  return has_tickets ? Effect::kChangesOnce : Effect::kChangesWithEachCopy;
+}
+
+RequestId Shard::AskOnce(GroupId group, std::vector<NodeId> members, Question question,
+                         absl::Duration timeout, GroupRequestClient::AnswerFn answer) {
   unfinished_ = true;
-  return request_client_.Ask(
-      group, std::move(members), std::move(question), timeout, std::move(answer),
-      has_tickets ? Effect::kChangesOnce : Effect::kChangesWithEachCopy, version);
+  return request_client_.Ask(group, std::move(members), {std::move(question), EffectOfChanges()},
+                             timeout, std::move(answer));
+}
+
+RequestId Shard::Configure(GroupId group, std::vector<NodeId> members,
+                           const VersionedConfig& wanted, absl::Duration timeout,
+                           GroupRequestClient::AnswerFn answer) {
+  unfinished_ = true;
+  return request_client_.Ask(group, std::move(members),
+                             {queue::Configure{wanted.config}, EffectOfChanges(), wanted.version},
+                             timeout, std::move(answer));
 }
 
 void Shard::CreateOnAll(GroupSpec spec, absl::Duration timeout, GroupRequestClient::DoneFn done) {

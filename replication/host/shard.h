@@ -142,10 +142,16 @@ class Shard final : public GroupPorts, public SessionHost {
   // The same for a request that changes the group. It takes effect at most once, and never after
   // its answer. After DEADLINE_EXCEEDED its outcome is unknown. Below kProtocolUpgradingMachines, a
   // delayed copy can still be executed. A machine that does not log the ticket may get the request
-  // again after a change of leader, but only before the answer. `version`: see Ticket.
+  // again after a change of leader, but only before the answer.
   RequestId AskOnce(GroupId group, std::vector<NodeId> members, Question question,
-                    absl::Duration timeout, GroupRequestClient::AnswerFn answer,
-                    uint64_t version = 0);
+                    absl::Duration timeout, GroupRequestClient::AnswerFn answer);
+  // The same for a configuration. The group refuses it if it has one with a higher version.
+  struct VersionedConfig {
+    queue::QueueConfig config;
+    uint64_t version = 0;
+  };
+  RequestId Configure(GroupId group, std::vector<NodeId> members, const VersionedConfig& wanted,
+                      absl::Duration timeout, GroupRequestClient::AnswerFn answer);
   // Returns whether the request may have changed its group, or may still do so.
   bool GiveUp(RequestId id) { return request_client_.GiveUp(id); }
   // Creates a group on its members; see GroupRequestClient::CreateOnAll().
@@ -283,6 +289,7 @@ class Shard final : public GroupPorts, public SessionHost {
   void DestroyRemovedGroups();
   void Erase(GroupId group);
   void Add(std::unique_ptr<Group> group);
+  GroupRequestClient::Effect EffectOfChanges() const;
 
   // shard_send.cc
   // Returns false if the message was dropped immediately. Messages that are not repeated by their
