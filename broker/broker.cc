@@ -161,6 +161,7 @@ absl::Status Broker::Start(replication::NodeConfig node) {
     Ask(raise, nullptr);
   }
   WARREN_RETURN_IF_ERROR(RunBootstrap());
+  AwaitPolicies("");  // They may have changed while the node was down, or by its definitions.
   // The alarms must be known before the first client publishes.
   const ShardNo home = core_->catalog().shard();
   node_->Do(home, [this, home](Shard&) { on(home).Tick(); });

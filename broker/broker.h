@@ -71,6 +71,10 @@ class Broker {
   // New virtual hosts get the configured defaults. `by` is the request that the audit log and the
   // events name as the cause; null: the node itself.
   absl::Status Submit(cluster::Command command, Auditor* by = nullptr);
+  // Call after a change of policies. Waits until the queues of the vhost have applied it, so that
+  // it holds for all later messages. An empty `vhost` means all. Returns a warning that names the
+  // queues which are down, or have stopped answering; they apply the change later.
+  std::optional<std::string> AwaitPolicies(std::string_view vhost);
   // Sets one key of a parameter's value; see cluster::ChangeKey(). Changes of other keys at the
   // same time are not lost. Returns NOT_FOUND if there is no such parameter.
   struct KeyChange {

@@ -1,12 +1,18 @@
 // Broker: changes of the catalog by the configuration at startup, and by operators.
+#include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <random>
+#include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 
 #include "base/status_macros.h"
@@ -20,6 +26,25 @@ namespace warren::broker {
 namespace {
 
 constexpr std::chrono::seconds kBootstrapPause(1);
+// AwaitPolicies() ends if no queue confirms for this long, times the timeout factor.
+constexpr absl::Duration kPolicySilenceMax = absl::Seconds(10);
+constexpr std::chrono::milliseconds kPolicyPauseMax(64);
+
+// The text is fit for a header of HTTP.
+std::string WarningAbout(const UnconfirmedQueues& queues) {
+  std::string names;
+  for (const QueuePointer& queue : queues.examples) {
+    absl::StrAppend(&names, names.empty() ? "'" : ", '", absl::CHexEscape(queue->name),
+                    "' in vhost '", absl::CHexEscape(queue->vhost), "'");
+  }
+  if (queues.count > queues.examples.size()) {
+    absl::StrAppend(&names, " and ", queues.count - queues.examples.size(), " more");
+  }
+  return absl::StrCat(
+      "these queues do not answer, and may use their earlier limits and TTLs until "
+      "shortly after they return: ",
+      names);
+}
 
 cluster::Salt NewSalt() {
   std::random_device random;
@@ -109,6 +134,29 @@ absl::Status Broker::Submit(cluster::Command command, Auditor* by) {
   BootstrapBatch batch = writer_->NewBatch(*now);
   for (cluster::Step& step : steps.steps) WARREN_RETURN_IF_ERROR(batch.Add(std::move(step)));
   return SubmitAsItIs(batch.Take(), by);
+}
+
+std::optional<std::string> Broker::AwaitPolicies(std::string_view vhost) {
+  UnconfirmedQueues queues;
+  size_t fewest = SIZE_MAX;
+  base::MonotonicTime until;
+  for (std::chrono::milliseconds pause(1);; pause = std::min(2 * pause, kPolicyPauseMax)) {
+    bool is_over = false;
+    node_->Do(core_->catalog().shard(), [&](replication::Shard& shard) {
+      queues = core_->queues().ConfirmConfigurations(vhost);
+      if (queues.reachable < fewest) {
+        fewest = queues.reachable;
+        until = shard.Now() + kPolicySilenceMax * shard.timeout_factor();
+      }
+      is_over = queues.reachable == 0 || shard.Now() >= until;
+    });
+    if (is_over) break;
+    std::this_thread::sleep_for(pause);
+  }
+  if (queues.count == 0) return std::nullopt;
+  std::string warning = WarningAbout(queues);
+  logger_.Warning("queue.policy_pending", {{"why", warning}});
+  return warning;
 }
 
 absl::Status Broker::ChangeParameterKey(const KeyChange& change, Auditor* by) {

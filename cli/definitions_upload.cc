@@ -32,6 +32,7 @@ absl::StatusOr<Reply> Upload(Node& node, UploadMethod<Stub, Reply> method, const
   }
   writer->WritesDone();
   WARREN_RETURN_IF_ERROR(node.Explained(writer->Finish()));
+  node.NoteWarnings(*context);
   return reply;
 }
 

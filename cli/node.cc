@@ -276,6 +276,10 @@ void Node::NoteMissing(const grpc::ClientContext& finished, Missing which) {
   missing_nodes_.insert(nodes.begin(), nodes.end());
 }
 
+void Node::NoteWarnings(const grpc::ClientContext& finished) {
+  warnings_.merge(TrailingValues(finished, admin::v1::kWarningKey));
+}
+
 absl::Status Node::CheckLastReply(Missing which, std::string_view consequence) const {
   const std::set<std::string>& nodes = which == Missing::kAll ? last_missing_ : last_silent_;
   if (nodes.empty()) return absl::OkStatus();

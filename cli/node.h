@@ -103,6 +103,7 @@ class Node {
     Stub stub(channel_);
     const grpc::Status status = (stub.*method)(context.get(), request, reply);
     NoteMissing(*context, Missing::kSilent);
+    NoteWarnings(*context);
     return Explained(status);
   }
 
@@ -128,6 +129,8 @@ class Node {
   absl::Status CheckLastReply(Missing which, std::string_view consequence) const;
   // The nodes that any list has lacked, and the running nodes that any other reply has lacked.
   const std::set<std::string>& missing_nodes() const { return missing_nodes_; }
+  // The warnings that the node has added to its replies.
+  const std::set<std::string>& warnings() const { return warnings_; }
 
   // Returns whether the node has said, when it was last connected, that its cluster has continued
   // without it.
@@ -137,6 +140,7 @@ class Node {
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
   std::unique_ptr<grpc::ClientContext> NewContext() const;
   absl::Status Explained(const grpc::Status& status) const;
+  void NoteWarnings(const grpc::ClientContext& finished);
 
  private:
   absl::Status OpenLocal();
@@ -155,6 +159,7 @@ class Node {
   std::string name_;
   std::shared_ptr<grpc::Channel> channel_;
   std::set<std::string> missing_nodes_;
+  std::set<std::string> warnings_;
   std::set<std::string> last_missing_;
   std::set<std::string> last_silent_;
 };

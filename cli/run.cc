@@ -122,6 +122,7 @@ int Run(std::span<const std::string> given, const Environment& environment, std:
         "the cluster has continued without this node after recover_majority; commands on this node "
         "neither show nor change the recovered cluster");
   }
+  for (const std::string& warning : node.warnings()) output.Warn(warning);
   if (!node.missing_nodes().empty()) {
     output.Warn(absl::StrCat("the result lacks the data of nodes that did not answer: ",
                              absl::StrJoin(node.missing_nodes(), ", ")));

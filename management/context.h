@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "broker/local_client.h"
@@ -25,6 +26,13 @@ struct Context : operations::Context {
   // Handlers must use this instead of the broker's function, so that the caller is named.
   absl::Status Submit(cluster::Command command) const {
     return broker.Submit(std::move(command), auditor);
+  }
+  // Calls Broker::AwaitPolicies(), and adds its warning to the response.
+  net::HttpResponse AwaitPolicies(std::string_view vhost, net::HttpResponse response) const {
+    if (const auto warning = broker.AwaitPolicies(vhost)) {
+      response.headers.Add("x-warren-warning", *warning);
+    }
+    return response;
   }
   broker::LocalClient ClientOf(const Request& request, const std::string& vhost) const {
     return {&broker, request.peer, request.caller.principal, vhost, request.auditor};

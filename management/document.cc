@@ -53,6 +53,8 @@ Each node answers for the whole cluster. This page is generated from the routes 
   empty. The status is 503 for an object that may be on this node, and for health checks that need its report.
 - A change that must reach all nodes, such as closing a user's connections, has the status 503 if a node is silent or
   down. The other nodes have carried it out.
+- A change of policies is answered when their queues have applied it. The response header `x-warren-warning` names
+  queues that do not answer. They apply the change later.
 - `why_not_ready` in `/api/overview` is present while the answering node refuses clients, and gives the reason.
   `why_not_operable` is the same, but ignores the role of the site. `site_role` is present if the cluster has a standby, or is one.
 

@@ -84,12 +84,16 @@ void QueueReconciler::RunSoon(absl::AnyInvocable<void()> task) {
 // ---- Changes of the catalog -------------------------------------------------------------------
 
 void QueueReconciler::OnRestored(std::span<const cluster::Change> changes) {
+  const std::vector<QueuePointer> reconfigured = FindReconfigured(changes);
   queues_.ClearRecords();
   loads_.clear();
   for (const cluster::Change& change : changes) Note(change);
+  absl::erase_if(unconfirmed_,
+                 [this](const auto& each) { return queues_.FindRecord(each.first) == nullptr; });
   if (!begun_) return;
   NotifyShards();
   platform_.follow(changes);
+  for (const QueuePointer& queue : reconfigured) OnConfigChanged(*queue);
   trusted_.clear();  // So that Tick() compares: this node has not seen each change.
 }
 
@@ -141,7 +145,7 @@ void QueueReconciler::Note(const cluster::Change& change) {
   } else if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
     if (queues_.SetRecord(gone->queue->group, nullptr) != nullptr) count(*gone->queue, UINT64_MAX);
     deleted_.push_back(gone->queue->group);
-    changed_at_.erase(gone->queue->group);
+    unconfirmed_.erase(gone->queue->group);
     // Entries that are replayed at startup were already counted before.
     if (is_current_) ++stats_.queues_gone;
     notify(gone->queue, true);

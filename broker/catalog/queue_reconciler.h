@@ -6,8 +6,10 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/functional/any_invocable.h"
@@ -38,6 +40,13 @@ struct ReconcilerStats {
   uint64_t queues_gone = 0;
   uint64_t quarantined = 0;  // Groups without a queue: kept but not used.
   uint64_t awaited = 0;      // Declarations that had to wait for the queue's leader.
+};
+
+// The queues that may still have an earlier configuration than the catalog.
+struct UnconfirmedQueues {
+  size_t count = 0;
+  size_t reachable = 0;  // The part of them that can answer.
+  std::vector<std::shared_ptr<const cluster::Queue>> examples = {};  // At most three.
 };
 
 // Follows the catalog and makes the groups match it:
@@ -103,6 +112,11 @@ class QueueReconciler final : public CatalogListener {
   // Sets the members of the declarations among the steps, with their homes spread over the nodes.
   void PlaceAll(std::vector<cluster::Step>* steps) const;
 
+  // Returns the queues that have not confirmed their latest configuration to this node. Sends it to
+  // the reachable ones, unless it is on its way. An empty `vhost` means all. Below
+  // kProtocolUpgradingMachines, it ignores the queues for which other nodes are responsible.
+  UnconfirmedQueues ConfirmConfigurations(std::string_view vhost);
+
   const ReconcilerStats& stats() const { return stats_; }
 
   // ---- CatalogListener
@@ -124,6 +138,15 @@ class QueueReconciler final : public CatalogListener {
     std::optional<queue::QueueConfig> config;  // nullopt if it is unknown at the moment.
     bool was_led = true;                       // False: the group has never had a leader.
     uint64_t config_version = 0;
+  };
+
+  struct ConfigChange {
+    uint64_t index = 0;    // Of the catalog's log, at or after the change.
+    bool is_sent = false;  // This node repeats it. False: it is left to other nodes.
+  };
+  struct Attempt {          // To configure a group.
+    uint64_t era = 0;       // The first version of an era.
+    uint32_t timeouts = 0;  // Of the earlier attempts.
   };
 
   // queue_reconciler.cc
@@ -156,9 +179,13 @@ class QueueReconciler final : public CatalogListener {
 
   // queue_reconciler_configure.cc
   void OnConfigChanged(const cluster::Queue& queue);
+  std::vector<QueuePointer> FindReconfigured(std::span<const cluster::Change> changes) const;
   bool IsOutdated(const Found& found, const cluster::Queue& queue) const;
-  void Configure(GroupId group, uint64_t version_min = 0);
-  void OnConfigured(GroupId group, const replication::Reply& reply);
+  void Configure(GroupId group, Attempt attempt);
+  void OnConfigured(GroupId group, Attempt attempt, uint64_t index,
+                    const replication::Reply& reply);
+  void OnNewerVersion(const cluster::Queue& queue, Attempt attempt, uint64_t version);
+  void StopSending(GroupId group);
 
   // queue_reconciler_start.cc: compares queues and groups, at startup and later.
   void Start();
@@ -194,8 +221,8 @@ class QueueReconciler final : public CatalogListener {
   std::vector<Found> found_;
   absl::flat_hash_set<GroupId> quarantined_;
   absl::flat_hash_map<GroupId, replication::RequestId> configuring_;
-  // The version of each configuration that this node has left to another node.
-  absl::flat_hash_map<GroupId, uint64_t> changed_at_;
+  // The changes that their groups have not confirmed to this node.
+  absl::btree_map<GroupId, ConfigChange> unconfirmed_;
   size_t shards_awaited_ = 0;
   // Queues that are unused or have lost their group. Deleted when there is a majority again.
   std::vector<GroupId> to_delete_;

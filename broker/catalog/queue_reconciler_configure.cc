@@ -3,16 +3,22 @@
 // An old configuration can delete messages, so it must never follow a newer one. Its version is the
 // index of the catalog's log at which it was read, and a group refuses versions below its own.
 #include <algorithm>
+#include <span>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "broker/catalog/queue_reconciler.h"
+#include "broker/ports/availability.h"
 
 namespace warren::broker {
 namespace {
 
+// Doubles with each timeout, and grows with the cluster's timeout factor.
 constexpr absl::Duration kConfigureTimeout = absl::Seconds(30);
+constexpr uint32_t kConfigureDoublingsMax = 4;
+constexpr size_t kUnconfirmedExamplesMax = 3;
 
 // A version is the catalog's index plus a multiple of this number, its era. A queue begins a new
 // era when the catalog has lost entries, so that versions keep the order of the catalog's changes.
@@ -30,6 +36,7 @@ bool IsSecondInLine(const std::vector<cluster::NodeId>& members, const replicati
 }  // namespace
 
 void QueueReconciler::OnConfigChanged(const cluster::Queue& queue) {
+  if (queue.copy_of) return;  // A copy gets the configuration of its source.
   const bool has_versions = platform_.shard->protocol() >= replication::kProtocolUpgradingMachines;
   const auto pending = configuring_.find(queue.group);
   // Without versions, the next command must wait, or the pending one could overtake it.
@@ -38,67 +45,130 @@ void QueueReconciler::OnConfigChanged(const cluster::Queue& queue) {
     configuring_.erase(pending);
     queues_.EndConfiguring(queue.group);
   }
-  if (IsResponsibleFor(queue.members)) return Configure(queue.group);
-  if (!queue.traits().is_replicated) return;
-  changed_at_[queue.group] = platform_.catalog->state_index().value();
-  // The change is answered even if the responsible node is paused or lags. The old limits would
-  // then delete messages that were published after that answer.
-  if (has_versions && IsSecondInLine(queue.members, *platform_.shard)) Configure(queue.group);
+  unconfirmed_[queue.group] = {.index = platform_.catalog->state_index().value()};
+  // The responsible node may be paused or lag, and the old limits delete messages meanwhile.
+  const bool helps = has_versions && queue.traits().is_replicated &&
+                     IsSecondInLine(queue.members, *platform_.shard);
+  if (helps || IsResponsibleFor(queue.members)) Configure(queue.group, {});
+}
+
+// Returns the queues whose configurations in a snapshot differ from their records.
+std::vector<QueueReconciler::QueuePointer> QueueReconciler::FindReconfigured(
+    std::span<const cluster::Change> changes) const {
+  std::vector<QueuePointer> reconfigured;
+  for (const cluster::Change& change : changes) {
+    const auto* const put = std::get_if<cluster::QueuePut>(&change);
+    const QueuePointer* const before =
+        put == nullptr ? nullptr : queues_.FindRecord(put->queue->group);
+    if (is_current_ && before != nullptr && (*before)->config != put->queue->config) {
+      reconfigured.push_back(put->queue);
+    }
+  }
+  return reconfigured;
 }
 
 // A configuration can change and change back while the responsible node is cut off. The group then
 // has the right one, but needs its version to refuse the other.
 bool QueueReconciler::IsOutdated(const Found& found, const cluster::Queue& queue) const {
   if (!found.config.has_value()) return false;
-  const auto changed = changed_at_.find(found.group);
+  const auto change = unconfirmed_.find(found.group);
   return *found.config != queue.config ||
-         (changed != changed_at_.end() && IndexOfVersion(found.config_version) < changed->second);
+         (change != unconfirmed_.end() && !change->second.is_sent &&
+          IndexOfVersion(found.config_version) < change->second.index);
 }
 
-// `version_min` is the first version of an era.
-void QueueReconciler::Configure(GroupId group, uint64_t version_min) {
+// Only the answer to a request of its own tells this node that a group has applied a change.
+UnconfirmedQueues QueueReconciler::ConfirmConfigurations(std::string_view vhost) {
+  const bool has_versions = platform_.shard->protocol() >= replication::kProtocolUpgradingMachines;
+  UnconfirmedQueues queues;
+  std::vector<GroupId> unsent;
+  for (const auto& [group, change] : unconfirmed_) {
+    const QueuePointer* const record = queues_.FindRecord(group);
+    if (record == nullptr || (*record)->copy_of) continue;
+    const cluster::Queue& queue = **record;
+    if (!vhost.empty() && queue.vhost != vhost) continue;
+    if (!has_versions && !IsResponsibleFor(queue.members)) continue;
+    if (++queues.count <= kUnconfirmedExamplesMax) queues.examples.push_back(*record);
+    if (!HasReachableMajority(queue, *platform_.shard)) continue;
+    ++queues.reachable;
+    if (!change.is_sent) unsent.push_back(group);
+  }
+  for (const GroupId group : unsent) Configure(group, {});
+  return queues;
+}
+
+void QueueReconciler::Configure(GroupId group, Attempt attempt) {
   const QueuePointer* record = queues_.FindRecord(group);
-  // A copy gets the configuration of its source.
-  if (record == nullptr || (*record)->copy_of || !queues_.BeginConfiguring(group)) return;
-  changed_at_.erase(group);
+  if (record == nullptr || (*record)->copy_of) return;
+  const uint64_t index = platform_.catalog->state_index().value();
+  unconfirmed_.try_emplace(group, ConfigChange{.index = index}).first->second.is_sent = true;
+  if (!queues_.BeginConfiguring(group)) return;
   // The record can be older than the catalog. A queue that this node declared alone has only that.
   const QueuePointer* const stored = platform_.catalog->catalog()->state().FindQueue(group);
   const cluster::Queue& queue = stored == nullptr ? **record : **stored;
-  configuring_[group] = platform_.shard->Configure(
-      group, queue.members, {queue.config, version_min + platform_.catalog->state_index().value()},
-      kConfigureTimeout,
-      [this, group](const replication::Reply& reply) { OnConfigured(group, reply); });
+  const absl::Duration timeout = kConfigureTimeout * platform_.shard->timeout_factor() *
+                                 (1 << std::min(attempt.timeouts, kConfigureDoublingsMax));
+  configuring_[group] =
+      platform_.shard->Configure(group, queue.members, {queue.config, attempt.era + index}, timeout,
+                                 [this, group, attempt, index](const replication::Reply& reply) {
+                                   OnConfigured(group, attempt, index, reply);
+                                 });
 }
 
-void QueueReconciler::OnConfigured(GroupId group, const replication::Reply& reply) {
+// The configuration was read at `index`.
+void QueueReconciler::OnConfigured(GroupId group, Attempt attempt, uint64_t index,
+                                   const replication::Reply& reply) {
   configuring_.erase(group);
   const bool has_changed = queues_.EndConfiguring(group);
   if (reply.code != absl::StatusCode::kOk) {  // Repeated, or the queue was deleted.
     logger_.Info("queue.configure_failed", {{"group", group.value()}, {"why", reply.text}});
   }
-  const auto* const newer = std::get_if<replication::NewerVersion>(&reply.answer);
-  if (newer == nullptr) {
-    const bool is_lost = reply.code == absl::StatusCode::kDeadlineExceeded;
-    if (is_lost || has_changed) RunSoon([this, group] { Configure(group); });
-    return;
-  }
-  const uint64_t index = IndexOfVersion(newer->version);
-  const uint64_t era = newer->version - index;
-  if (platform_.catalog->state_index().value() >= index) {
-    return RunSoon([this, group, era] { Configure(group, era); });
-  }
   const QueuePointer* const record = queues_.FindRecord(group);
-  if (record == nullptr || !IsResponsibleFor((*record)->members)) return;
+  if (record == nullptr) return;
+  const cluster::Queue& queue = **record;
+  if (const auto* const newer = std::get_if<replication::NewerVersion>(&reply.answer)) {
+    return OnNewerVersion(queue, attempt, newer->version);
+  }
+  const bool is_lost = reply.code == absl::StatusCode::kDeadlineExceeded;
+  if (is_lost) ++attempt.timeouts;
+  const bool keeps_trying =
+      IsResponsibleFor(queue.members) || HasReachableMajority(queue, *platform_.shard);
+  if (has_changed || (is_lost && keeps_trying)) {
+    return RunSoon([this, group, attempt] { Configure(group, attempt); });
+  }
+  const auto change = unconfirmed_.find(group);
+  const bool is_confirmed = reply.code == absl::StatusCode::kOk && change != unconfirmed_.end() &&
+                            change->second.index <= index;
+  if (!is_confirmed) return StopSending(group);
+  unconfirmed_.erase(change);
+}
+
+void QueueReconciler::OnNewerVersion(const cluster::Queue& queue, Attempt attempt,
+                                     uint64_t version) {
+  const GroupId group = queue.group;
+  const uint64_t index = IndexOfVersion(version);
+  attempt.era = version - index;
+  if (platform_.catalog->state_index().value() >= index) {
+    return RunSoon([this, group, attempt] { Configure(group, attempt); });
+  }
+  if (!IsResponsibleFor(queue.members)) return StopSending(group);
   // This command changes nothing, but the catalog is up to date when it has been executed. Its
   // index can still be lower then, if the catalog has lost entries with its majority.
   platform_.catalog->SubmitHere(
       cluster::ForgetGroups{.groups = {}},
-      [this, group, index, era](const cluster::Outcome& outcome) {
-        const QueuePointer* const queue = queues_.FindRecord(group);
-        if (queue == nullptr || !IsResponsibleFor((*queue)->members)) return;
+      [this, group, index, attempt](const cluster::Outcome& outcome) {
+        const QueuePointer* const record = queues_.FindRecord(group);
+        if (record == nullptr || !IsResponsibleFor((*record)->members)) return StopSending(group);
         const bool has_lost = !outcome.error && platform_.catalog->state_index().value() < index;
-        Configure(group, has_lost ? era + kVersionsPerEra : era);
+        Configure(group, {.era = attempt.era + (has_lost ? kVersionsPerEra : 0),
+                          .timeouts = attempt.timeouts});
       });
+}
+
+void QueueReconciler::StopSending(GroupId group) {
+  if (const auto change = unconfirmed_.find(group); change != unconfirmed_.end()) {
+    change->second.is_sent = false;
+  }
 }
 
 }  // namespace warren::broker

@@ -83,7 +83,7 @@ void QueueReconciler::Compare() {
     if (queue == nullptr) {
       HandleUnknown(found);
     } else if (IsOutdated(found, **queue) && IsResponsibleFor((*queue)->members)) {
-      Configure(found.group);
+      Configure(found.group, {});
     } else if (!found.was_led && (*queue)->members.size() > 1 && !(*queue)->has_moved &&
                IsResponsibleFor((*queue)->members)) {
       // The creation was interrupted, for example by a power failure: other members do not have the

@@ -89,12 +89,13 @@ HttpResponse Import(const Context& context, const Request& request, const std::s
   const auto left_out = context.broker.ImportDefinitions("definitions", definitions, vhost,
                                                          request.caller.user, context.auditor);
   if (!left_out.ok()) return refuse(left_out.status());
-  if (left_out->empty()) return Empty(204);
+  if (left_out->empty()) return context.AwaitPolicies("", Empty(204));
   json::array skipped;
   for (const cluster::DefinitionFault& each : *left_out) {
     skipped.push_back(json::object{{"object", Text(each.path)}, {"reason", Text(each.what)}});
   }
-  return Json(200, json::value(json::object{{"skipped", std::move(skipped)}}));
+  return context.AwaitPolicies(
+      "", Json(200, json::value(json::object{{"skipped", std::move(skipped)}})));
 }
 
 HttpResponse PostDefinitions(const Context& context, const Request& request) {

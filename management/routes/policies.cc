@@ -114,7 +114,8 @@ HttpResponse ChangePolicies(const Context& context, const Request& request,
     return preview.ok() ? AnswerPreview(*preview) : Refused(preview.status());
   }
   const absl::Status status = context.Submit(std::move(command));
-  return status.ok() ? Empty(success) : Refused(status);
+  if (!status.ok()) return Refused(status);
+  return context.AwaitPolicies(request.Argument("vhost"), Empty(success));
 }
 
 template <PolicyKind kind>

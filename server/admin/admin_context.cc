@@ -44,6 +44,12 @@ grpc::Status AdminContext::Change(const grpc::ServerContext& call, const AuditEn
   return Done(call, entry, broker().Submit(std::move(command), calls_.AuditorOf(call).get()));
 }
 
+void AdminContext::AwaitPolicies(grpc::ServerContext& call, std::string_view vhost) const {
+  if (const auto warning = broker().AwaitPolicies(vhost)) {
+    call.AddTrailingMetadata(api::kWarningKey, *warning);
+  }
+}
+
 void AdminContext::Announce(const grpc::ServerContext& call, std::string event) const {
   amqp::Table properties = {{"node", facts().name}};
   const std::string user = calls_.AuditorOf(call)->user();

@@ -96,6 +96,8 @@ class AdminContext {
   // The same for an operation that has already ended with `status`.
   grpc::Status Done(const grpc::ServerContext& call, const AuditEntry& entry,
                     const absl::Status& status) const;
+  // Calls Broker::AwaitPolicies(), and adds its warning to the call's trailing metadata.
+  void AwaitPolicies(grpc::ServerContext& call, std::string_view vhost) const;
 
   // Return NOT_FOUND if the object does not exist.
   grpc::Status FindUser(const std::string& name) const { return ToGrpc(context_.FindUser(name)); }

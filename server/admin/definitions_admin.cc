@@ -95,7 +95,10 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
     if (grpc::Status read = ReadDefinitions(admin_, *call, reader, &whole); !read.ok()) return read;
     const auto left_out = admin_.broker().ImportDefinitions(
         "definitions", whole.text(), whole.vhost(), "", admin_.calls().AuditorOf(*call).get());
-    if (left_out.ok()) AddTexts(*left_out, reply->mutable_left_out());
+    if (left_out.ok()) {
+      AddTexts(*left_out, reply->mutable_left_out());
+      admin_.AwaitPolicies(*call, "");
+    }
     return admin_.Done(*call, {.event = "definitions.imported_by_operator"}, left_out.status());
   }
 

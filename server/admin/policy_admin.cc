@@ -45,19 +45,25 @@ class PolicyAdmin final : public api::PolicyAdmin::Service {
     absl::StatusOr<cluster::PutPolicy> put = CommandOf(*request);
     if (!put.ok()) return ToGrpc(put.status());
     const api::Policy& asked = request->policy();
-    return admin_.Change(*call,
-                         {.event = "policy.set", .vhost = asked.vhost(), .name = asked.name()},
-                         *std::move(put));
+    return Change(*call, {.event = "policy.set", .vhost = asked.vhost(), .name = asked.name()},
+                  *std::move(put));
   }
 
   grpc::Status ClearPolicy(ServerContext* call, const api::ClearPolicyRequest* request,
                            api::Done*) override {
-    return admin_.Change(
-        *call, {.event = "policy.cleared", .vhost = request->vhost(), .name = request->name()},
-        CommandOf(*request));
+    return Change(*call,
+                  {.event = "policy.cleared", .vhost = request->vhost(), .name = request->name()},
+                  CommandOf(*request));
   }
 
  private:
+  grpc::Status Change(ServerContext& call, const AuditEntry& entry,
+                      cluster::Command command) const {
+    grpc::Status status = admin_.Change(call, entry, std::move(command));
+    if (status.ok()) admin_.AwaitPolicies(call, entry.vhost);
+    return status;
+  }
+
   const AdminContext& admin_;
 };
 

@@ -1,5 +1,6 @@
 """Tests of a disk that hangs, and of the disk space of consumed messages."""
 
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -234,6 +235,38 @@ class HungDiskTest(WithHungDisk):
         self.b.await_log("peer.disk_stalled")
         self.c.ctl("add_vhost", "newer")
         self.assertNotIn("peer.disk_stalled", self.c.log())
+
+
+class PolicyTest(WithHungDisk):
+    """The queue is on `self.a`, and the policy is changed through `self.b`."""
+
+    def setUp(self):
+        self.start_cluster("bca")
+        _declare(self.a.client(), "q", "classic")
+        self.b.ctl("set_policy", "short", "^q$", '{"max-length": 1}')
+
+    def test_a_change_is_answered_with_the_queues_that_have_not_applied_it(self):
+        self.hang()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(self.c.request, "PUT", "/operator-policies/%2F/long",
+                                 {"pattern": "^q$", "definition": {"message-ttl": 3_600_000}, "apply-to": "queues"})
+            cleared = self.b.attempt("clear_policy", "short")
+        self.assertEqual((cleared.returncode, answer.result().status), (0, 201))
+        self.assertIn("'q' in vhost '/'", cleared.stderr)
+        self.assertIn("'q' in vhost '/'", answer.result().headers["x-warren-warning"])
+
+        self.resume()
+        await_that(lambda: "warning" not in self.b.attempt("set_policy", "other", "^x$", '{"max-length": 1}').stderr,
+                   "the queue has applied the change")
+        self.b.client().publish_confirmed("q", [b"1", b"2", b"3"])
+        self.assertEqual(len(self.b.client().take_all("q")), 3)
+
+    def test_a_queue_that_was_down_has_the_change_when_its_node_is_ready(self):
+        self.a.stop()
+        self.assertIn("'q' in vhost '/'", self.b.attempt("clear_policy", "short").stderr)
+        self.a.start()
+        self.a.client().publish_confirmed("q", [b"1", b"2", b"3"])
+        self.assertEqual(len(self.a.client().take_all("q")), 3)
 
 
 class QuietNodeTest(unittest.TestCase):
