@@ -183,7 +183,10 @@ void QueueReconciler::Tick() {
   if (!started_) return;
   RecordDeleted();
   for (Declaration& each : std::exchange(postponed_, {})) Submit(std::move(each));
-  if (++ticks_ % kLeaderlessTicks == 0) CollectLeaderless();
+  if (++ticks_ % kLeaderlessTicks == 0) {
+    CollectLeaderless();
+    if (std::exchange(must_compare_again_, false)) trusted_.clear();
+  }
   if (!platform_.catalog->is_alone()) {
     for (const GroupId group : std::exchange(to_delete_, {})) DeleteIfUnused(group);
   }

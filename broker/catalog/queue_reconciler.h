@@ -138,6 +138,8 @@ class QueueReconciler final : public CatalogListener {
     std::optional<queue::QueueConfig> config;  // nullopt if it is unknown at the moment.
     bool was_led = true;                       // False: the group has never had a leader.
     uint64_t config_version = 0;
+    bool is_behind =
+        false;  // It has entries of earlier leaders to apply, which may change `config`.
   };
 
   struct ConfigChange {
@@ -218,6 +220,7 @@ class QueueReconciler final : public CatalogListener {
   // By shard: the groups without a leader for which queue.majority_lost was logged.
   std::vector<std::vector<GroupId>> stranded_;
   uint64_t ticks_ = 0;
+  bool must_compare_again_ = false;  // A group was behind at the last comparison.
   std::vector<Found> found_;
   absl::flat_hash_set<GroupId> quarantined_;
   absl::flat_hash_map<GroupId, replication::RequestId> configuring_;

@@ -15,6 +15,17 @@ using cluster::GroupId;
 using replication::Shard;
 using replication::ShardNo;
 
+namespace {
+
+bool IsBehind(const replication::Group& group) {
+  if (group.core() == nullptr) return false;
+  const raft::EntryId applied = group.last_applied().id;
+  return applied.index < group.core()->last().index &&
+         (group.leader().IsNone() || applied.term < group.core()->term());
+}
+
+}  // namespace
+
 // First deletes the exclusive queues and the queues in memory of the previous process. When the
 // catalog has executed that and this node has applied it, the node's catalog is up to date.
 void QueueReconciler::Start() {
@@ -63,6 +74,7 @@ void QueueReconciler::CollectGroups() {
         each.config_version = group.request_version();
         const QueueMachineType* const type = FindTypeOf(group);
         if (type != nullptr && !IsCopy(type->kind)) each.config = type->config(*group.machine());
+        each.is_behind = each.config.has_value() && IsBehind(group);
       });
       RunSoon([this, found = std::move(found)]() mutable {
         std::move(found.begin(), found.end(), std::back_inserter(found_));
@@ -80,6 +92,8 @@ void QueueReconciler::Compare() {
     here.insert(found.group);
     if (found.group < cluster::kFirstQueueGroup || deleted.contains(found.group)) continue;
     const QueuePointer* queue = queues_.FindRecord(found.group);
+    must_compare_again_ |=
+        found.is_behind && queue != nullptr && IsResponsibleFor((*queue)->members);
     if (queue == nullptr) {
       HandleUnknown(found);
     } else if (IsOutdated(found, **queue) && IsResponsibleFor((*queue)->members)) {
