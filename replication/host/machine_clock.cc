@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 
 #include "base/crc32c.h"
+#include "base/status_macros.h"
 #include "base/thread_name.h"
 #include "replication/log/disk/replace_file.h"
 
@@ -18,6 +19,7 @@ namespace warren::replication {
 namespace {
 
 constexpr char kClockFileName[] = "clock";
+constexpr char kClockCopyName[] = "spare_clock";
 constexpr size_t kClockFileBytesMax = 256;
 constexpr absl::Duration kClockFileRetry = absl::Seconds(1);
 constexpr int kReadingAttempts = 10;
@@ -72,15 +74,35 @@ ClockFile::~ClockFile() {
   thread_.join();
 }
 
-ClockRecord ClockFile::Load() const {
-  const absl::StatusOr<std::string> text =
-      log::ReadSmallFile(files_, absl::StrCat(directory_, "/", kClockFileName), kClockFileBytesMax);
-  const std::optional<ClockRecord> record = text.ok() ? ClockRecordIn(*text) : std::nullopt;
-  if (!record && !absl::IsNotFound(text.status())) {
-    const std::string why = text.ok() ? "the file is damaged" : text.status().ToString();
-    logger_.Warning("node.clock_not_loaded", {{"why", why}});
+absl::StatusOr<ClockRecord> ClockFile::Read(const char* name) const {
+  const std::string path = absl::StrCat(directory_, "/", name);
+  WARREN_ASSIGN_OR_RETURN(const std::string text,
+                          log::ReadSmallFile(files_, path, kClockFileBytesMax));
+  const std::optional<ClockRecord> record = ClockRecordIn(text);
+  if (!record) return absl::DataLossError(absl::StrCat(path, " is damaged"));
+  return *record;
+}
+
+// The first file is never older than its copy, unless it cannot be written.
+absl::Status ClockFile::Write(const ClockRecord& record) const {
+  absl::Status written = log::ReplaceFile(files_, directory_, kClockFileName, TextOf(record));
+  written.Update(log::ReplaceFile(files_, directory_, kClockCopyName, TextOf(record)));
+  return written;
+}
+
+ClockRecord ClockFile::Load() {
+  const absl::StatusOr<ClockRecord> first = Read(kClockFileName);
+  const absl::StatusOr<ClockRecord> copy = Read(kClockCopyName);
+  if (!first.ok() && !copy.ok()) {
+    // A new node has neither file, nor has one of an earlier version.
+    const absl::Status& why = absl::IsNotFound(first.status()) ? copy.status() : first.status();
+    if (!absl::IsNotFound(why)) logger_.Warning("node.clock_not_loaded", {{"why", why.ToString()}});
+    return {};
   }
-  return record.value_or(ClockRecord());
+  if (!first.ok()) logger_.Warning("node.clock_restored", {{"why", first.status().ToString()}});
+  const ClockRecord record = first.ok() ? *first : *copy;
+  if (first != copy) Store(record);
+  return record;
 }
 
 void ClockFile::Store(const ClockRecord& record) {
@@ -100,8 +122,7 @@ void ClockFile::Work() {
       stops = stops_;
     }
     if (!unwritten) continue;
-    const absl::Status written =
-        log::ReplaceFile(files_, directory_, kClockFileName, TextOf(*unwritten));
+    const absl::Status written = Write(*unwritten);
     if (!std::exchange(has_failed, !written.ok()) && has_failed) {
       logger_.Warning("node.clock_not_stored", {{"why", written.ToString()}});
     }

@@ -6,6 +6,8 @@
 #include <thread>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 
 #include "base/clock.h"
@@ -18,8 +20,9 @@ namespace warren::replication {
 
 ClockReading ReadClocks(const base::Clock& machine);
 
-// The file `clock` of a data directory: docs/formats/clock.md. A thread of its own writes it,
-// because heartbeats must not wait for the disk. Errors are logged, and writes are repeated.
+// The file `clock` of a data directory, and its copy: docs/formats/clock.md. A thread of its own
+// writes them, because heartbeats must not wait for the disk. Errors are logged, and writes are
+// repeated.
 //
 // Thread safety: any thread.
 class ClockFile {
@@ -30,11 +33,14 @@ class ClockFile {
   ClockFile(const ClockFile&) = delete;
   ClockFile& operator=(const ClockFile&) = delete;
 
-  // Returns a record without a correction if the file is missing or damaged.
-  ClockRecord Load() const;
+  // If one file is missing or damaged, returns the record of the other, and stores it again. If
+  // both are, returns a record without a correction.
+  ClockRecord Load();
   void Store(const ClockRecord& record);  // Does not wait.
 
  private:
+  absl::StatusOr<ClockRecord> Read(const char* name) const;
+  absl::Status Write(const ClockRecord& record) const;
   void Work();
   bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stops_ || next_; }
 

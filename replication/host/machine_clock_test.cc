@@ -12,7 +12,7 @@
 namespace warren::replication {
 namespace {
 
-TEST(ClockFileTest, KeepsTheLatestRecordAndIgnoresADamagedOne) {
+TEST(ClockFileTest, KeepsTheLatestRecordWhileOneFileIsIntact) {
   log::SimulatedDisk disk{{}};
   ASSERT_THAT(disk.CreateDirectories("/data"), ::warren::testing::IsOk());
   const auto load = [&disk] { return ClockFile(&disk, "/data", {}).Load(); };
@@ -24,7 +24,15 @@ TEST(ClockFileTest, KeepsTheLatestRecordAndIgnoresADamagedOne) {
 
   std::string text = log::ReadSmallFile(&disk, "/data/clock", 256).value();
   text[text.find("36")] = '4';
-  ASSERT_THAT(log::ReplaceFile(&disk, "/data", "clock", text), ::warren::testing::IsOk());
+  for (const std::string name : {"clock", "spare_clock"}) {  // Each start repairs the other file.
+    WARREN_EXPECT_OK(log::ReplaceFile(&disk, "/data", name, text));
+    EXPECT_EQ(load(), record);
+    WARREN_EXPECT_OK(disk.Remove("/data/" + name));
+    EXPECT_EQ(load(), record);
+  }
+  for (const char* const name : {"clock", "spare_clock"}) {
+    WARREN_EXPECT_OK(log::ReplaceFile(&disk, "/data", name, text));
+  }
   EXPECT_EQ(load(), ClockRecord());
 }
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import pathlib
 import struct
 import time
 import unittest
@@ -129,4 +130,12 @@ class ClockTest(unittest.TestCase):
             node.stop()
             _set_clock(site, ahead)
             node.start()
+        self.expect_all_messages(site)
+
+    def test_a_step_is_no_age_after_the_file_of_the_clock_was_lost(self):
+        site = self.start(paired=False).east
+        node = site.node
+        node.stop()
+        pathlib.Path(node.data, "clock").unlink()
+        node.start()
         self.expect_all_messages(site)
