@@ -8,5 +8,5 @@ warren_library(
 
 warren_test(
   NAME broker_clients_tests
-  SOURCES client_list_test.cc
+  SOURCES client_list_test.cc stream_selection_test.cc
   DEPS warren::broker_clients warren::broker_test_client warren::test_support)

@@ -50,7 +50,9 @@ cluster::Refusal SelectFromStream(const cluster::Queue& queue, const amqp::Table
     const uint64_t id = cluster::Fingerprint(absl::StrCat(options->link->id.value()),
                                              offset == nullptr ? "" : offset->ToText());
     selection.resume_as = absl::StrCat(std::string(kLinkPositionPrefix), absl::Hex(id));
-    selection.owner = LinkOwner(cluster::Fingerprint(user));
+    // Only operators can define links without a user. A user must not get a share for each link.
+    selection.owner =
+        LinkOwner(user.empty() ? options->link->id.value() : cluster::Fingerprint(user));
   }
   options->selection = std::make_shared<StreamSelection>(std::move(selection));
   return std::nullopt;

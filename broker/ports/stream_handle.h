@@ -32,7 +32,7 @@ inline bool IsLinkPosition(std::string_view reference) {
   return !id.empty() && id.size() <= 16 &&
          id.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
-// The fingerprint of a link's user. None if the user is unknown.
+// The fingerprint of a link's user, or of the link if it has no user. None if it is unknown.
 using LinkOwner = base::Identity<struct LinkOwnerTag>;
 
 // The chunks that a consumer wants.

@@ -20,5 +20,5 @@ warren_library(
 
 warren_test(
   NAME broker_streams_tests
-  SOURCES copied_stream_test.cc machine_test.cc
+  SOURCES copied_stream_test.cc link_positions_test.cc machine_test.cc
   DEPS warren::broker_streams warren::test_support)

@@ -230,7 +230,7 @@ struct Image {
   // ---- Only in the second version
   base::IntervalSet holes = {};  // See Segments, also for the next one.
   uint64_t debt_bytes = 0;
-  std::vector<LinkPosition> positions = {};  // By owner, and by their last use.
+  std::vector<LinkPosition> positions = {};  // Ordered by their last use.
   uint64_t forgotten_offsets = 0;
   uint64_t forgotten_publishers = 0;
   base::IntervalSet lost = {};  // Offsets.

@@ -1,56 +1,62 @@
 #include "broker/streams/link_positions.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace warren::broker::streams {
 
 std::optional<uint64_t> LinkPositions::Find(std::string_view reference) const {
-  for (const auto& [owner, positions] : owners_) {
-    if (const std::optional<uint64_t> found = positions.Find(reference)) return found;
-  }
-  return std::nullopt;
+  const auto found = positions_.find(reference);
+  return found == positions_.end() ? std::nullopt : std::optional(found->second.offset);
 }
 
 std::optional<TrackedValue> LinkPositions::Set(const LinkPosition& position) {
-  const auto has_it = [&position](const Owners::value_type& each) {
-    return each.second.Find(position.reference).has_value();
-  };
-  auto loser = owners_.find(position.owner);
-  if (loser == owners_.end() || !has_it(*loser)) loser = std::ranges::find_if(owners_, has_it);
+  LinkOwner owner = position.owner;
   std::optional<TrackedValue> forgotten;
-  if (loser != owners_.end()) {
-    if (loser->first == position.owner || position.owner.IsNone()) {
-      return loser->second.Set(position.reference, position.offset);
-    }
-    loser->second.Erase(position.reference);
-  } else if (size_ == kReferencesMax) {
-    loser = std::ranges::max_element(owners_, {}, [&position](const Owners::value_type& each) {
-      return std::pair(each.second.size(), each.first == position.owner);
-    });
-    forgotten = loser->second.ForgetOldest();
-  } else {
-    ++size_;
+  if (const auto known = positions_.find(position.reference); known != positions_.end()) {
+    if (owner.IsNone()) owner = known->second.owner;
+    Erase(known);
+  } else if (positions_.size() == kReferencesMax) {
+    forgotten = MakeRoomFor(owner);
   }
-  if (loser != owners_.end() && loser->second.size() == 0) owners_.erase(loser);
-  owners_[position.owner].Set(position.reference, position.offset);
+  positions_.emplace(position.reference, Stored{position.offset, owner, ++last_use_});
+  owners_[owner].emplace(last_use_, position.reference);
   return forgotten;
 }
 
+TrackedValue LinkPositions::MakeRoomFor(LinkOwner owner) {
+  const auto loser = std::ranges::max_element(owners_, {}, [&](const auto& each) {
+    const uint64_t age = last_use_ - each.second.begin()->first;
+    return std::tuple(each.second.size(), each.first == owner, age);
+  });
+  const auto oldest = positions_.find(loser->second.begin()->second);
+  TrackedValue forgotten = {oldest->first, oldest->second.offset};
+  Erase(oldest);
+  return forgotten;
+}
+
+void LinkPositions::Erase(Positions::iterator position) {
+  const auto owner = owners_.find(position->second.owner);
+  owner->second.erase(position->second.use);
+  if (owner->second.empty()) owners_.erase(owner);
+  positions_.erase(position);
+}
+
 std::vector<LinkPosition> LinkPositions::List() const {
-  std::vector<LinkPosition> list;
-  for (const auto& [owner, positions] : owners_) {
-    for (TrackedValue& each : positions.List()) {
-      list.push_back({std::move(each.reference), each.value, owner});
-    }
+  std::map<uint64_t, LinkPosition> by_use;
+  for (const auto& [reference, stored] : positions_) {
+    by_use.emplace(stored.use, LinkPosition{reference, stored.offset, stored.owner});
   }
+  std::vector<LinkPosition> list;
+  list.reserve(by_use.size());
+  for (auto& [use, position] : by_use) list.push_back(std::move(position));
   return list;
 }
 
 size_t LinkPositions::MemoryBytes() const {
-  size_t bytes = 0;
-  for (const auto& [owner, positions] : owners_) bytes += positions.MemoryBytes();
-  return bytes;
+  constexpr size_t kPositionBytes = 256;  // Two nodes of a map, each with the name.
+  return positions_.size() * kPositionBytes;
 }
 
 }  // namespace warren::broker::streams

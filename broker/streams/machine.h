@@ -10,6 +10,7 @@
 #include "broker/streams/duplicates.h"
 #include "broker/streams/formats.h"
 #include "broker/streams/link_positions.h"
+#include "broker/streams/recent_values.h"
 #include "broker/streams/segments.h"
 #include "queue/inspection.h"
 
