@@ -145,7 +145,7 @@ void ShardBroker::Begin(Shard* shard) {
   QueueHandleConfig handles = shared_->config->handles;
   handles_ = std::make_unique<SessionHandles>(
       handles, shard, [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
-      streams::HandleMaker(shared_->random()));
+      streams::HandleMaker(shared_->random(), shared_->config->planted_bug));
   directory_ = std::make_unique<CatalogDirectory>(
       CatalogDirectory::Platform{.node = shared_->node,
                                  .shard = shard,

@@ -22,6 +22,8 @@ enum class PlantedBug : uint8_t {
   kStreamOffsetsReused,     // A new leader of a stream begins at the offset of the last chunk.
   kStreamChunkSkipped,      // A reader that waits for new chunks misses the first of several.
   kStreamRetentionEarly,    // Retention deletes a segment that is partly within the limits.
+  // Only CutOffMemberTest shows this one.
+  kStreamCutOffMemberStays,  // An active consumer keeps its turn while its node is cut off.
   // Only real processes show the following bugs: see server/node/planted_bug.h.
   kUnfinishedUnlimited,  // Messages whose last frame never arrives may use any amount of memory.
   kDescriptorLeaked,     // Each check of the free disk space leaves a file descriptor open.

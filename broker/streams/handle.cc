@@ -154,8 +154,9 @@ class Handle final : public ShardHandle, public StreamHandle {
 
 }  // namespace
 
-SessionHandles::MakeHandleFn HandleMaker(uint64_t random) {
-  return [shard = std::make_shared<ShardState>(ShardState{.writer = WriterId(random)})](
+SessionHandles::MakeHandleFn HandleMaker(uint64_t random, PlantedBug bug) {
+  return [shard = std::make_shared<ShardState>(
+              ShardState{.writer = WriterId(random), .planted_bug = bug})](
              LinkContext* context, std::shared_ptr<const cluster::Queue> queue,
              std::shared_ptr<QueueTraffic> traffic) -> std::unique_ptr<ShardHandle> {
     return std::make_unique<Handle>(context, std::move(queue), std::move(traffic), shard);

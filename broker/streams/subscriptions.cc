@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/planted_bug.h"
 #include "broker/streams/shared_chunk.h"
 #include "raft/quorum.h"
 
@@ -312,6 +313,7 @@ Attendance Subscriptions::GetAttendance() const {
 
 // The local replica knows the voters. The catalog also names members that are still being added.
 bool Subscriptions::ReachesMajority() const {
+  if (base::IsPlanted<PlantedBug::kStreamCutOffMemberStays>(shard_.planted_bug)) return true;
   replication::Shard& shard = *caller_.context().shard;
   const replication::Connectivity& network = shard.connectivity();
   const auto is_reached = [&](NodeId node) {

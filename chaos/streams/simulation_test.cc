@@ -103,6 +103,9 @@ TEST(StreamSimTest, FindsEachPlantedBugOfClocks) {
 // Three nodes with one stream, which the first node leads.
 class SimulatedStreamTest : public testing::Test {
  protected:
+  explicit SimulatedStreamTest(broker::PlantedBug bug = broker::PlantedBug::kNone)
+      : world_(ThreeNodes(bug), nullptr) {}
+
   void Declare(const StreamSetup& stream) {
     ASSERT_TRUE(world_.Prepare());
     ASSERT_TRUE(DeclareStreams(world_, {stream}));
@@ -128,13 +131,14 @@ class SimulatedStreamTest : public testing::Test {
     });
   }
 
-  static broker_sim::BrokerSetup ThreeNodes() {
+  static broker_sim::BrokerSetup ThreeNodes(broker::PlantedBug bug) {
     broker_sim::BrokerSetup setup = WithoutFaults(1).cluster;
     setup.nodes = 3;
     setup.shards = 1;
+    setup.broker.planted_bug = bug;
     return setup;
   }
-  World world_{ThreeNodes(), nullptr};
+  World world_;
   std::shared_ptr<const cluster::Queue> queue_;
 };
 
@@ -197,6 +201,9 @@ class TurnRecorder final : public broker::StreamSubscription::Listener {
 // The parameter is the node of the active member: the leader's, or a follower's.
 class CutOffMemberTest : public SimulatedStreamTest, public testing::WithParamInterface<size_t> {
  protected:
+  explicit CutOffMemberTest(broker::PlantedBug bug = broker::PlantedBug::kNone)
+      : SimulatedStreamTest(bug) {}
+
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(Declare({.name = "s", .segment_bytes = 1000}));
     Join(*world_.nodes()[GetParam()], &old_);
@@ -218,6 +225,9 @@ class CutOffMemberTest : public SimulatedStreamTest, public testing::WithParamIn
     });
     ASSERT_TRUE(Await([&] { return turns_.size() > turns; }));
   }
+  bool AwaitSuccessor() {
+    return Await([this] { return !turns_.empty() && turns_.back() == "new starts"; });
+  }
 
   std::vector<std::string> turns_;
   TurnRecorder old_{"old", &turns_};
@@ -226,7 +236,7 @@ class CutOffMemberTest : public SimulatedStreamTest, public testing::WithParamIn
 INSTANTIATE_TEST_SUITE_P(Nodes, CutOffMemberTest, testing::Values(size_t{0}, size_t{1}));
 
 TEST_P(CutOffMemberTest, StopsBeforeItsSuccessorStarts) {
-  ASSERT_TRUE(Await([this] { return !turns_.empty() && turns_.back() == "new starts"; }));
+  ASSERT_TRUE(AwaitSuccessor());
   world_.network().HealAll();
   ASSERT_TRUE(Await([this] { return replica().machine().GetTracking().members.size() == 2; }));
   world_.timeline().Run(Seconds(10));
@@ -238,6 +248,18 @@ TEST_P(CutOffMemberTest, GetsANewTurnAfterAShortPartition) {
   world_.network().HealAll();
   world_.timeline().Run(Seconds(10));
   EXPECT_EQ(turns_, (std::vector<std::string>{"old waits", "old starts"}));
+}
+
+// Shows that the partition of CutOffMemberTest leads to two active members unless one stops itself.
+class PlantedCutOffMemberTest : public CutOffMemberTest {
+ protected:
+  PlantedCutOffMemberTest() : CutOffMemberTest(broker::PlantedBug::kStreamCutOffMemberStays) {}
+};
+INSTANTIATE_TEST_SUITE_P(Nodes, PlantedCutOffMemberTest, testing::Values(size_t{0}, size_t{1}));
+
+TEST_P(PlantedCutOffMemberTest, IsStillActiveWhenItsSuccessorStarts) {
+  ASSERT_TRUE(AwaitSuccessor());
+  EXPECT_EQ(turns_, std::vector<std::string>{"new starts"});
 }
 
 // A client that subscribes and unsubscribes leaves a waiting read behind each time.
