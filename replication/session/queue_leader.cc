@@ -109,8 +109,12 @@ void QueueLeader::LetNumbered(NodeId from, SessionCommand&& command, const queue
     Refuse(from, command, SessionRefusal::kAttachFirst, command.number);
     return;
   }
-  // The command is pending or has been executed.
-  if (command.number < session->next && !command.again) return;
+  // The command is pending or has been executed. The next outcome tells the session that this node
+  // still leads, and whether an earlier outcome was lost.
+  if (command.number < session->next && !command.again) {
+    session->line.Probed();
+    return sessions_.Touch(*session);
+  }
   if (command.number > session->next) {
     if (!std::exchange(session->is_refused, true)) {
       Refuse(from, command, SessionRefusal::kGap, session->next);

@@ -50,14 +50,14 @@ TEST_F(QueueLeaderTest, CommandOutOfOrderIsReportedOnce) {
   EXPECT_EQ(refused[0].number, SessionNumber(1));
 }
 
-TEST_F(QueueLeaderTest, RepeatedCommandIsIgnoredUnlessItsOutcomeIsRequested) {
+TEST_F(QueueLeaderTest, RepeatedCommandGetsAnEmptyOutcomeUnlessItsOutcomeIsRequested) {
   Attach(1);
   Say(PublishOf(Stamp(1, 1), {"a"}));
   group_.Commit(replica_);
   group_.Take<Outcome>();
   Say(PublishOf(Stamp(1, 1), {"a"}));
   group_.Commit(replica_);
-  EXPECT_TRUE(group_.Take<Outcome>().empty());
+  EXPECT_TRUE(group_.Take<Outcome>().at(0).published.empty());
   SessionCommand again = PublishOf(Stamp(1, 1), {"a"});
   again.again = true;
   Say(std::move(again));

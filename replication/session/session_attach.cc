@@ -14,6 +14,8 @@ namespace {
 constexpr uint32_t kImmediateAttempts = 4;
 // Maximum number of doublings of the timeout of an attempt.
 constexpr uint32_t kTimeoutDoublings = 10;
+// With the default answer_timeout, the last probe ends 30 s after the command was sent.
+constexpr uint32_t kProbesMax = 3;
 
 std::optional<base::MonotonicTime> Earliest(
     std::initializer_list<std::optional<base::MonotonicTime>> times) {
@@ -50,7 +52,7 @@ void Session::Impl::AttachTo(NodeId target) {
   target_ = target;
   epoch_ = epoch_ + 1;
   next_sequence_ = 1;
-  detaching_ = false;
+  detaching_ = is_probing_ = false;
   owed_until_.reset();
   hold_until_.reset();
   const uint32_t doublings = std::min(attach_timeouts_, kTimeoutDoublings);
@@ -96,6 +98,25 @@ void Session::Impl::AttachAgain(NodeId target) {
   } else {
     AttachLater(target, Delay());
   }
+}
+
+// A new epoch loses the messages that the queue settles when it delivers them, if the pending
+// commands cause such deliveries. So the session first repeats its last command. A leader that only
+// waits for its disk answers with an empty outcome, and gets more time.
+bool Session::Impl::Probe() {
+  const auto settles = [](const auto& each) {
+    return each.second.auto_settle && !each.second.cancelled;
+  };
+  const bool awaits_get = std::ranges::any_of(gets_, &PendingGet::auto_settle);
+  const bool may_lose = awaits_get || std::ranges::any_of(consumers_.all(), settles);
+  if (!may_lose || silences_ > kProbesMax) return false;
+  owed_until_.reset();
+  const SessionNumber last = next_send_ - 1;
+  // Nothing is left to repeat. The leader has executed the Get, and is reading its message.
+  if (last <= commands_.applied()) return awaits_get;
+  if (std::exchange(is_probing_, true)) return false;
+  SendOne(last, *commands_.Find(last));
+  return true;
 }
 
 void Session::Impl::OnNode(NodeId node, NodeNews news) {
@@ -152,7 +173,7 @@ void Session::Impl::Advance() {
       if (hold_until_ && now >= *hold_until_) Flush();
       if (owed_until_ && now >= *owed_until_) {
         ++silences_;
-        AttachNext();
+        if (!Probe()) AttachNext();
       }
       return;
     case State::kEnded:

@@ -100,6 +100,7 @@ class Session::Impl {
   void AttachLater(NodeId target, absl::Duration delay);
   void AttachNext();  // Tries another member after a delay.
   void AttachAgain(NodeId target);
+  bool Probe();  // Returns false if the session must give up its silent leader.
   absl::Duration Delay() const;
   void FailUnanswered(queue::Refusal reason);
   void End(const absl::Status& why);
@@ -142,6 +143,7 @@ class Session::Impl {
   uint32_t damaged_ = 0;          // Consecutive refusals because of damage.
   uint32_t attach_timeouts_ = 0;  // Attempts since the last attachment that got no answer.
   uint32_t silences_ = 0;         // Consecutive leaders that did not answer in time.
+  bool is_probing_ = false;       // The leader has not answered Probe() yet.
   SessionEpoch epoch_;            // The epoch of the last attempt.
   SessionEpoch known_;            // The last epoch that is known to have been attached.
   uint64_t next_sequence_ = 1;    // The next outcome's number in this epoch.

@@ -92,6 +92,7 @@ void Session::Impl::OnOutcome(Outcome&& outcome) {
   }
   ++next_sequence_;
   damaged_ = 0;
+  is_probing_ = false;
   owed_until_.reset();
   if (!outcome.attached.empty()) {
     OnAttached(outcome.attached.front());

@@ -138,7 +138,7 @@ std::optional<Outcome> SessionSendQueue::Take() {
     rank_ = Rank::kNothing;
     open_bytes_ = 0;
     open_messages_ = 0;
-  } else if (ahead_.applied == SessionNumber() && ahead_.published.empty()) {
+  } else if (ahead_.applied == SessionNumber() && ahead_.published.empty() && !is_probed_) {
     return std::nullopt;
   } else {
     next = Fresh();
@@ -146,6 +146,7 @@ std::optional<Outcome> SessionSendQueue::Take() {
   next.applied = std::exchange(ahead_.applied, SessionNumber());
   next.published = std::exchange(ahead_.published, {});
   next.sequence = ++sequence_;
+  is_probed_ = false;
   return next;
 }
 

@@ -54,6 +54,8 @@ class SessionSendQueue {
 
   // ---- Outcomes
 
+  // Makes Take() return an outcome, even if it is empty.
+  void Probed() { is_probed_ = true; }
   // Converts waiting steps to outcomes, up to the first one whose contents are not available, and
   // requests missing contents.
   void Pump(ContentReader& reader);
@@ -87,6 +89,7 @@ class SessionSendQueue {
   uint64_t sequence_ = 0;  // The number of the last outcome that was taken.
 
   Outcome ahead_;
+  bool is_probed_ = false;
   std::deque<Step> steps_;
   std::deque<Outcome> ready_;
   Outcome open_;

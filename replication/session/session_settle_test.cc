@@ -169,5 +169,23 @@ TEST_F(SessionSettleTest, SettlementOfACancelledConsumerIsSentImmediately) {
   EXPECT_EQ(host_.sent.size(), 1u);
 }
 
+// The queue has deleted the message, so a new epoch would lose it.
+TEST_F(SessionSettleTest, GetWithoutAcknowledgementWaitsForItsMessage) {
+  Attached(NodeId(1), 1, 0);
+  session_->Get(/*auto_settle=*/true);
+  session_->Flush();
+  Outcome outcome = Next(1, 2);
+  outcome.applied = SessionNumber(1);
+  outcome.gets.push_back({.number = SessionNumber(1), .found = true, .key = OrderKey(1)});
+  Hear(NodeId(1), outcome);
+  host_.Take();
+  for (const int seconds : {2, 4, 8}) {
+    PassTime(absl::Seconds(seconds));
+    EXPECT_TRUE(host_.Take().empty());
+  }
+  PassTime(absl::Seconds(16));
+  EXPECT_TRUE(std::holds_alternative<queue::AttachSession>(host_.Take().at(0).parsed));
+}
+
 }  // namespace
 }  // namespace warren::replication

@@ -173,6 +173,23 @@ TEST_F(SessionTest, SilentLeaderIsAbandoned) {
   EXPECT_EQ(sent[0].to, NodeId(2));
 }
 
+// A new epoch would lose the message, which the queue deletes when it executes the command.
+TEST_F(SessionTest, SlowLeaderIsProbedForMessagesWithoutAcknowledgement) {
+  Attached(NodeId(1), 1, 0);
+  session_->Get(/*auto_settle=*/true);
+  session_->Flush();
+  host_.Take();
+  const auto command_after = [this](int seconds) {
+    PassTime(absl::Seconds(seconds));
+    session_->Flush();
+    return host_.Take().at(0).parsed;
+  };
+  EXPECT_TRUE(std::holds_alternative<queue::Get>(command_after(2)));
+  Hear(NodeId(1), Next(1, 2));
+  EXPECT_TRUE(std::holds_alternative<queue::Get>(command_after(4)));
+  EXPECT_TRUE(std::holds_alternative<queue::AttachSession>(command_after(8)));
+}
+
 // A message of 64 MiB was sent and written again if it took longer than two seconds.
 TEST_F(SessionTest, LeaderGetsMoreTimeForALargeMessage) {
   Attached(NodeId(1), 1, 0);

@@ -196,6 +196,21 @@ class HungDiskTest(WithHungDisk):
         await_that(lambda: _health(self.a, "ready") == 200, "the node is ready", every=0.1)
         self.assertIn("the disk hangs", self.a.attempt("check_threads").stderr, "the stall is still remembered")
 
+    def test_a_consumer_without_acknowledgements_loses_nothing(self):
+        self.prepare(Node())
+        self.start(self.a)
+        client = self.a.client()
+        _declare(client, "q", "classic")
+        client.ask("basic.consume", {"queue": "q", "no-ack": True})
+        client.publish("", "q", b"before")
+        self.assertEqual(client.next().body, b"before")
+        self.hang()
+        client.publish("", "q", b"during")
+        self.a.await_log("disk.stalled")
+        self.resume()
+        client.publish("", "q", b"after")
+        self.assertEqual(client.next().body, b"during")
+
     def test_memory_does_not_grow_with_the_number_of_queues(self):
         self.start_cluster()
         client = _publisher(self.b)
