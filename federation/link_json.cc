@@ -114,6 +114,7 @@ json::object LinkJson(const links::LinkStatus& status, std::string_view node) {
   row["pending_bytes"] = status.held_bytes;
   row["isolated"] = status.isolated_messages;
   row["set_aside"] = status.counters.set_aside;
+  row["skipped"] = status.counters.skipped;
   if (status.backlog) row["upstream_messages"] = *status.backlog;
   row["rate"] = status.rate;
   if (status.lag) row["lag_seconds"] = absl::ToDoubleSeconds(*status.lag);

@@ -33,6 +33,7 @@ struct LinkCounters {
   uint64_t refused = 0;    // Times that the destination did not accept a message.
   uint64_t dropped = 0;    // Messages that were settled without reaching the destination.
   uint64_t set_aside = 0;  // Messages moved to the queue for refused messages.
+  uint64_t skipped = 0;    // Messages of a source stream that it could not deliver.
 };
 
 // What an attempt to run a link leaves to the next one on this node.
@@ -40,6 +41,7 @@ struct LinkMemory {
   bool has_failed = false;  // And the destination has accepted no message since.
   // Copies of the unsettled messages that the source may drop after two more returns.
   std::map<amqp::DeliveryTag, KeptMessage> near_limit;
+  std::string last_gap;  // Describes the latest messages that a source stream has skipped.
 };
 
 // A message for an HTTP server. Valid only during the call.

@@ -57,6 +57,7 @@ class LinkRunnerImpl final : public LinkRunner,
     if (is_stopped_ || spec_.is_paused) return;
     retry_->Cancel();
     ForgetFailures();
+    progress_->memory.last_gap.clear();
     SetState(LinkState::kStarting);
     if (is_restarting_) return;
     if (run_ == nullptr) return Attempt();
@@ -86,6 +87,7 @@ class LinkRunnerImpl final : public LinkRunner,
     }
     status.data = spec_.data;
     if (run_ != nullptr) run_->Describe(&status);
+    if (status.last_error.empty()) status.last_error = progress_->memory.last_gap;
     return status;
   }
 

@@ -37,7 +37,8 @@ struct LinkStatus {
   LinkState state = LinkState::kStarting;
   absl::Time since;  // When the link entered this state.
   LinkFlow flow = LinkFlow::kFree;
-  // The latest error, or why no messages can flow. Empty while it runs well. Without credentials.
+  // The latest error, or why no messages can flow, or else LinkMemory::last_gap. Empty while it
+  // runs well. Without credentials.
   std::string last_error;
   std::optional<absl::Time> last_message;  // When a message was forwarded last.
   std::optional<uint64_t> backlog;         // Messages in the source queue at the latest check.

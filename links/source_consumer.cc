@@ -1,6 +1,8 @@
 #include "links/source_consumer.h"
 
 #include <algorithm>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,15 +20,16 @@ constexpr absl::Duration kGetInterval = absl::Milliseconds(100);  // While the q
 constexpr size_t kRemovedBindingsMax = 4096;  // The periodic repetition restores further ones.
 constexpr char kStreamOffset[] = "x-stream-offset";
 
-std::optional<int64_t> NumberInHeader(const client::DeliveryView& message, std::string_view name) {
-  const auto properties = amqp::PropertiesView::Parse(message.properties);
+std::optional<int64_t> NumberInHeader(std::string_view encoded_properties, std::string_view name) {
+  const auto properties = amqp::PropertiesView::Parse(encoded_properties);
   if (!properties.ok() || !properties->headers()) return std::nullopt;
   const std::optional<amqp::Value> value = properties->headers()->Find(name);
   return value ? value->AsInteger() : std::nullopt;
 }
 
 int64_t ReturnsOf(const client::DeliveryView& message) {
-  return message.redelivered ? NumberInHeader(message, "x-delivery-count").value_or(0) : 0;
+  return message.redelivered ? NumberInHeader(message.properties, "x-delivery-count").value_or(0)
+                             : 0;
 }
 
 }  // namespace
@@ -45,11 +48,7 @@ SourceConsumer::SourceConsumer(LinkRun* run, Options options,
     if (!options_.exchange.empty()) arguments.Set(broker::kLinkExchangeArgument, options_.exchange);
   }
   channel_->OnClosed([this](const absl::Status& why) { run_->Fail(why); });
-  channel_->OnReturn([this](const client::ReturnedView& report) {
-    if (report.code != broker::kBindingReportCode || removed_.size() >= kRemovedBindingsMax) return;
-    removed_.emplace_back(std::string(report.exchange), std::string(report.text),
-                          std::string(report.routing_key));
-  });
+  channel_->OnReturn([this](const client::ReturnedView& report) { OnReport(report); });
   channel_->OnConsumerCancelled([this](std::string_view) {
     const std::string exchange =
         options_.exchange.empty() ? "" : absl::StrCat(" or the exchange '", options_.exchange, "'");
@@ -170,10 +169,32 @@ void SourceConsumer::OnDelivery(const client::DeliveryView& message) {
   ++taken_;
   sees_many_returns_ = CountsReturns() && ReturnsOf(message) >= (options_.delivery_limit + 1) / 2;
   if (is_probing_) {  // In a stream, the next consumer must continue after this message.
-    const std::optional<int64_t> offset = NumberInHeader(message, kStreamOffset);
+    const std::optional<int64_t> offset = NumberInHeader(message.properties, kStreamOffset);
     if (offset && *offset < INT64_MAX) options_.consumer.arguments.Set(kStreamOffset, *offset + 1);
   }
   events_.delivered(message);
+}
+
+void SourceConsumer::OnReport(const client::ReturnedView& report) {
+  if (report.code == broker::kBindingReportCode && removed_.size() < kRemovedBindingsMax) {
+    removed_.emplace_back(std::string(report.exchange), std::string(report.text),
+                          std::string(report.routing_key));
+  }
+  if (report.code != broker::kGapReportCode) return;
+  const int64_t first = NumberInHeader(report.properties, broker::kGapOffsetHeader).value_or(-1);
+  const int64_t messages =
+      NumberInHeader(report.properties, broker::kGapMessagesHeader).value_or(0);
+  if (first < 0 || messages <= 0) return;
+  const uint64_t last = static_cast<uint64_t>(first) + static_cast<uint64_t>(messages) - 1;
+  const std::string gap = absl::StrCat(
+      "skipped the offsets ", first, " to ", last, " of the stream '", options_.consumer.queue,
+      "': the messages were lost, removed by retention, or compressed");
+  // A consumer that starts again before the gap gets the report again.
+  if (std::exchange(run_->memory().last_gap, gap) == gap) return;
+  run_->counters().skipped += static_cast<uint64_t>(messages);
+  run_->log().Error(
+      "link.messages_skipped",
+      {{"queue", options_.consumer.queue}, {"messages", messages}, {"first_offset", first}});
 }
 
 void SourceConsumer::Settle(amqp::DeliveryTag tag) {

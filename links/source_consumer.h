@@ -93,6 +93,7 @@ class SourceConsumer {
   void OnChanged();
   void GetMore();
   void OnDelivery(const amqp::client::DeliveryView& message);
+  void OnReport(const amqp::client::ReturnedView& report);
   void Acknowledge();
 
   LinkRun* const run_;

@@ -86,6 +86,7 @@ json::object StatusJson(const links::LinkStatus& status, std::string_view node) 
   row["pending_bytes"] = status.held_bytes;
   row["isolated"] = status.isolated_messages;
   row["set_aside"] = status.counters.set_aside;
+  row["skipped"] = status.counters.skipped;
   if (data.keys.workers > 1) row["worker"] = status.id.worker + 1;
   if (data.keys.rate_limit > 0) row["rate_limit"] = data.keys.rate_limit;
   if (status.backlog) row["src_messages"] = *status.backlog;

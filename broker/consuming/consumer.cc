@@ -114,6 +114,10 @@ void Consumer::OnDelivered(QueueHandle&, std::span<const replication::DeliveredM
   subscriber_->OnDelivered(*this, messages);
 }
 
+void Consumer::OnSkipped(uint64_t first_offset, uint64_t messages) {
+  subscriber_->OnSkipped(first_offset, messages);
+}
+
 void Consumer::OnDrained(QueueHandle&) {
   queue_was_empty_ = credit_ == Credit::kRequested && outstanding_ > 0 && !HasUsedBytes();
   credit_ = Credit::kStanding;

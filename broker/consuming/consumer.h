@@ -102,6 +102,7 @@ class Consumer final : public QueueConsumer {
   void OnAttached(QueueHandle& handle) override;
   void OnDelivered(QueueHandle& handle,
                    std::span<const replication::DeliveredMessage> messages) override;
+  void OnSkipped(uint64_t first_offset, uint64_t messages) override;
   void OnLost(QueueHandle&, queue::KeyRange) override {}  // Settling lost messages has no effect.
   void OnActive(QueueHandle&, bool active) override { active_ = active; }
   void OnDrained(QueueHandle& handle) override;

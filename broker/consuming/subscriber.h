@@ -40,6 +40,8 @@ class Subscriber {
     // consecutively.
     virtual void OnDelivered(const Consumer& consumer, amqp::DeliveryTag first,
                              std::span<const replication::DeliveredMessage> messages) = 0;
+    // See QueueConsumer::OnSkipped().
+    virtual void OnSkipped(uint64_t /*first_offset*/, uint64_t /*messages*/) {}
     // The consumer has been removed. The reference is valid until ForgetEnded().
     virtual void OnEnded(const Consumer& consumer, ConsumerEnd why) = 0;
     // The handle of this queue has received acknowledgements, which may wait there.
@@ -111,6 +113,9 @@ class Subscriber {
 
   void OnStarted(Consumer& consumer);
   void OnDelivered(Consumer& consumer, std::span<const replication::DeliveredMessage> messages);
+  void OnSkipped(uint64_t first_offset, uint64_t messages) {
+    listener_->OnSkipped(first_offset, messages);
+  }
   void OnEnded(Consumer& consumer, ConsumerEnd why);
   void FlushLater() { listener_->FlushLater(); }
   // Returns how many of `wanted` further messages the prefetch limits permit for the consumer.

@@ -32,6 +32,13 @@ inline constexpr std::string_view kLinkExchangeArgument = "x-warren-link-exchang
 // binding, `routing_key` its key, and the reply text its destination.
 inline constexpr uint16_t kBindingReportCode = 404;
 
+// A gap report is a basic.return with this reply code and an empty body. A consumer with
+// kLinkArgument and without a filter gets one before the first message after a gap in a stream.
+inline constexpr uint16_t kGapReportCode = 410;
+// Its headers, int64: the first offset that the consumer does not get, and the number of them.
+inline constexpr std::string_view kGapOffsetHeader = "x-warren-gap-offset";
+inline constexpr std::string_view kGapMessagesHeader = "x-warren-gap-messages";
+
 // A refusal report is a basic.return with this reply code and an empty body. It directly precedes
 // the basic.nack of a message. Its reply text gives the reason.
 inline constexpr uint16_t kRefusalReportCode = 506;

@@ -59,6 +59,9 @@ class QueueConsumer {
   virtual void OnAttached(QueueHandle& handle) = 0;  // Called before the first message.
   virtual void OnDelivered(QueueHandle& handle,
                            std::span<const replication::DeliveredMessage> messages) = 0;
+  // Only for a link that reads a stream: these messages cannot be delivered. Called before the next
+  // message. Must not call the handle.
+  virtual void OnSkipped(uint64_t /*first_offset*/, uint64_t /*messages*/) {}
   // The queue has taken back these messages, which the consumer had not settled.
   virtual void OnLost(QueueHandle& handle, queue::KeyRange keys) = 0;
   // For queues with a single active consumer.

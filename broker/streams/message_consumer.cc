@@ -24,7 +24,8 @@ MessageConsumer::MessageConsumer(Platform platform, QueueConsumer* consumer)
   }
   auto on_found = [this](const absl::StatusOr<std::optional<uint64_t>>& stored) {
     if (subscription_ == nullptr) return;
-    if (stored.ok()) return StartAt(*stored ? stream::Offset(**stored) : selection_.start);
+    if (stored.ok() && *stored) resumed_at_ = stream::Offset(**stored);
+    if (stored.ok()) return StartAt(resumed_at_ ? *resumed_at_ : selection_.start);
     OnEnd(absl::IsNotFound(stored.status()) ? StreamSubscription::End::kDeleted
                                             : StreamSubscription::End::kUnavailable);
   };
@@ -39,7 +40,8 @@ void MessageConsumer::StartAt(const stream::OffsetSpec& start) {
 }
 
 void MessageConsumer::OnStarted(stream::Offset first) {
-  next_ = first;
+  // If the stream no longer has the stored position, Deliver() reports the gap.
+  next_ = std::min(first, std::exchange(resumed_at_, std::nullopt).value_or(first));
   StorePosition();
   DeliverLater();
   if (!std::exchange(is_attached_, true)) consumer_->OnAttached(*platform_.handle);
@@ -117,6 +119,10 @@ void MessageConsumer::Deliver() {
     base::Bytes stored;
     const std::optional<stream::Record> record = NextRecord(&stored);
     if (!record) break;
+    if (record->offset > next_ && !selection_.resume_as.empty() &&
+        selection_.filter_values.empty()) {
+      consumer_->OnSkipped(next_.value(), record->offset - next_);
+    }
     const amqp10::Amqp091Message message = platform_.shard->to_amqp091.Convert(
         stored, {.default_routing_key = platform_.handle->queue()->name,
                  .stream_offset = record->offset.value(),

@@ -58,7 +58,8 @@ class MessageConsumer final : private StreamSubscription::Listener {
   // The chunk stays in the subscription, which may replace it by a part or a copy.
   std::tuple<stream::Offset, const char*, size_t> records_of_;
   stream::RecordReader records_{stream::Offset(), ""};
-  stream::Offset next_;  // Earlier messages of a chunk are skipped.
+  stream::Offset next_;                       // Earlier messages of a chunk are skipped.
+  std::optional<stream::Offset> resumed_at_;  // The stored position, until OnStarted().
   uint64_t credit_ = 0;
   uint64_t bytes_since_grant_ = 0;
   bool is_draining_ = false;

@@ -123,6 +123,7 @@ class Channel final : public ClientChannel, private UnfinishedBodies::Receiver {
   void Handle(const amqp::BasicRecoverAsync& method);
   void OnCancelledByBroker(const std::string& tag, ConsumerEnd why) override;
   void ReportRemovedBinding(const cluster::Binding& binding) override;
+  void OnSkipped(uint64_t first_offset, uint64_t messages) override;
   void OnEvicted(const std::string& tag) override;
   void OnHeldTooLong() override;
 

@@ -74,6 +74,17 @@ void Channel::ReportRemovedBinding(const cluster::Binding& binding) {
   WriteContent(amqp::Properties().Encode(), base::Bytes());
 }
 
+void Channel::OnSkipped(uint64_t first_offset, uint64_t messages) {
+  if (!connection_.is_link() || state_ != State::kOpen) return;
+  amqp::Properties report;
+  report.headers.emplace();
+  report.headers->Set(kGapOffsetHeader, static_cast<int64_t>(first_offset));
+  report.headers->Set(kGapMessagesHeader, static_cast<int64_t>(messages));
+  Send(amqp::BasicReturn{
+      .reply_code = kGapReportCode, .reply_text = {}, .exchange = {}, .routing_key = {}});
+  WriteContent(report.Encode(), base::Bytes());
+}
+
 void Channel::OnHeldTooLong() {
   method_ = {};
   Refuse(ReplyCode::kPreconditionFailed,

@@ -46,6 +46,9 @@ void AddLinkMetrics(const NodeSnapshot& node, MetricsText* page) {
   using Number = std::optional<uint64_t>;
   add("warren_link_messages_total", Type::kCounter, "Messages that a link has forwarded.",
       [](const LinkSample& link) { return Number(link.forwarded); });
+  add("warren_link_skipped_total", Type::kCounter,
+      "Messages that a link's source stream could not deliver.",
+      [](const LinkSample& link) { return Number(link.skipped); });
   add("warren_link_failures_total", Type::kCounter, "How often a link has failed.",
       [](const LinkSample& link) { return Number(link.failures); });
   add("warren_link_held_bytes", Type::kGauge, "Memory for the messages that a link holds.",

@@ -54,6 +54,7 @@ struct LinkSample {
   std::string state;    // "running"
   uint32_t worker = 0;  // See links::LinkId.
   uint64_t forwarded = 0;
+  uint64_t skipped = 0;
   uint64_t failures = 0;
   uint64_t held_bytes = 0;
   uint64_t isolated_messages = 0;

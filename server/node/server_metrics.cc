@@ -130,6 +130,7 @@ NodeSnapshot RunningServer::TakeSnapshot() {
                                                        : shovel::StateOf(link)),
                               .worker = link.id.worker,
                               .forwarded = link.counters.forwarded,
+                              .skipped = link.counters.skipped,
                               .failures = link.failures,
                               .held_bytes = link.held_bytes,
                               .isolated_messages = link.isolated_messages,

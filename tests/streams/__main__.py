@@ -51,6 +51,14 @@ def store_offsets(client, stream, names):
     client.socket.sendall(b"".join(blob(u16(10) + u16(1) + encode(name, stream, u64(0))) for name in names))
 
 
+def copy_stream(node):
+    """Defines the shovel "copy" from the stream "s" to the new stream "t"."""
+    declare(node, "t")
+    node.ctl("set_parameter", "shovel", "copy", json.dumps({
+        "src-uri": "amqp://", "src-queue": "s", "src-consumer-args": {"x-stream-offset": "first"},
+        "dest-uri": "amqp://", "dest-queue": "t"}))
+
+
 class StreamTest(unittest.TestCase):
     def test_consumers_continue_when_the_leader_is_killed(self):
         nodes = self.enterContext(Cluster("abcd"))
@@ -221,6 +229,22 @@ class StreamTest(unittest.TestCase):
             await_that(lambda: list(positions().values()) == [part * 10 + 10], "the shovel has continued")
         self.assertEqual(take(subscribe(node, "t"), 20), bodies(0, 20))
 
+    def test_a_shovel_reports_what_retention_has_removed_during_its_pause(self):
+        node = self.enterContext(Node())
+        declare(node, "s")
+        copy_stream(node)
+        await_that(lambda: node.rows("list_stream_tracking", "s"), "the shovel has stored its position")
+        node.ctl("pause_shovel", "copy")
+        await_that(lambda: counts(node, "s")[1] == 0, "the shovel has stopped")
+        node.client().publish_confirmed("s", bodies(0, 10))
+        node.ctl("set_policy", "short", "^s$", '{"max-age": "1s"}', "--apply-to", "streams")
+        await_that(lambda: counts(node, "s")[0] == 0, "the stream is empty")
+        node.ctl("clear_policy", "short")
+        node.ctl("resume_shovel", "copy")
+        node.client().publish_confirmed("s", bodies(10, 11))
+        await_that(lambda: counts(node, "t")[0] == 1, "the shovel has continued")
+        self.assertIn("skipped the offsets 0 to 9 of the stream 's'", node.ctl("shovel_status"))
+
     def test_a_federated_exchange_fills_a_stream(self):
         upstream, downstream = self.enterContext(Node("up")), self.enterContext(Node("down"))
         declare(downstream, "s")
@@ -286,6 +310,17 @@ class LostChunkTest(unittest.TestCase):
             self.assertIn("between the offsets 20 and 20", nodes["a"].attempt("doctor").stdout)
             self.assertIn("\nrabbitmq_warren_stream_lost_messages 1\n", "".join(
                 http_client.request(node.metrics_port, "/metrics").body.decode() for node in nodes.values()))
+
+    def test_a_shovel_reports_a_lost_chunk(self):
+        node = self.start("a")["a"]
+        self.damage(node, 20)
+        node.start()
+        copy_stream(node)
+        await_that(lambda: counts(node, "t")[0] == 199, "the shovel has moved the other messages")
+        self.assertIn("skipped the offsets 20 to 20 of the stream 's'", node.ctl("shovel_status"))
+        self.assertIn("link.messages_skipped", node.log())
+        self.assertRegex(http_client.request(node.metrics_port, "/metrics").body.decode(),
+                         r"\nrabbitmq_warren_link_skipped_total\{.*\} 1\n")
 
     def test_a_new_replica_and_a_backup_do_without_a_lost_chunk(self):
         nodes = self.start("abc")
