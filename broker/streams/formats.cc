@@ -143,6 +143,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<ClockSetting> v) { All(v.logged, v.shown, v.is_slow); }
   void Of(Ref<ClockPeriod> v) { All(v.after, v.floor, v.setting); }
   void Of(Ref<Lost> v) { All(v.first, v.end); }
+  void Of(Ref<Found> v) { All(v.first, v.end); }
   void Of(Ref<RecordHead> v) { All(v.offset, v.content); }
   void Of(Ref<Record> v) { All(v.head, v.change); }
   void Of(Ref<Segment> v) {

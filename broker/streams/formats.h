@@ -170,8 +170,12 @@ struct Lost {  // No replica has the messages from `first` up to before `end`.
   stream::Offset first;
   stream::Offset end;
 };
+struct Found {  // These messages are no longer lost.
+  stream::Offset first;
+  stream::Offset end;
+};
 using Change = std::variant<queue::Tick, Appended, Expelled, queue::Configure, queue::Remove,
-                            ClockSetting, queue::Upgrade, Lost>;
+                            ClockSetting, queue::Upgrade, Lost, Found>;
 
 // The start of each entry, which is all that readers decode.
 struct RecordHead {

@@ -209,8 +209,8 @@ void Leader::FindTracked(const Asker& asker, TrackedCall call) {
   AnswerInOrder({proposed_, asker, std::move(call)});
 }
 
-bool Leader::ProposeLoss(const Lost& lost) {
-  return Upgrade() && Propose({.head = {.offset = next_}, .change = lost}, nullptr);
+bool Leader::ProposeLoss(const Change& change) {
+  return Upgrade() && Propose({.head = {.offset = next_}, .change = change}, nullptr);
 }
 
 void Leader::Watch(const Asker& asker, const WatchCall& call) {

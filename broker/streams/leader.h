@@ -27,7 +27,8 @@ class Leader {
   void Execute(const Asker& asker, Change change);  // For Configure and Remove.
   void FindTracked(const Asker& asker, TrackedCall call);
   void Watch(const Asker& asker, const WatchCall& call);
-  bool ProposeLoss(const Lost& lost);  // Returns false if it must be called again later.
+  // For Lost and Found. Returns false if it must be called again later.
+  bool ProposeLoss(const Change& change);
 
   void OnApplied(raft::Index index);
   void OnNode(NodeId node, replication::NodeNews news, Incarnation incarnation);

@@ -19,14 +19,18 @@ namespace warren::broker::streams {
 // the nearest readable entries on both sides. Each leader looks at all entries that its replica has
 // noticed, so a loss is recorded even if the leader fails first.
 //
+// It also ends a loss whose file was put back, once the stream has no other replica: those would
+// still lack the messages.
+//
 // Thread safety: owned by the group's shard.
 class LossRecorder {
  public:
   // All pointers must outlive it.
   LossRecorder(replication::Group* group, const Machine* machine, Leader* leader)
-      : group_(group), machine_(*machine), leader_(*leader) {}
+      : group_(group), machine_(*machine), leader_(*leader), returned_(group->ReturnedEntries()) {}
 
   void Poll();  // Call at the end of each pass.
+  std::optional<raft::LogTime> NextDeadline() const { return retry_at_; }
 
  private:
   enum class Side : uint8_t { kBefore, kAfter };
@@ -35,7 +39,16 @@ class LossRecorder {
     base::IntervalSet candidates;  // The entries that may be readable.
     Lost lost;                     // Begins as the whole stream.
   };
+  struct Return {
+    base::IntervalSet::Run entries;  // Shrinks until both ends are entries of the stream.
+    std::optional<stream::Offset> first = {};
+  };
 
+  uint64_t CountRecorded(stream::Offset first, stream::Offset end) const;
+  void BeginSearch();
+  void BeginReturn();
+  void ReadReturned();
+  void OnReturnedRead(const absl::StatusOr<std::vector<raft::Entry>>& read);
   void Look(Side side);
   void OnRead(Side side, raft::Index index, const absl::StatusOr<std::vector<raft::Entry>>& read);
 
@@ -44,7 +57,10 @@ class LossRecorder {
   Leader& leader_;
   base::IntervalSet examined_;  // A part of Group::lost().
   std::optional<Search> search_;
-  std::optional<Lost> found_;  // Until it is proposed.
+  base::IntervalSet returned_;  // Not examined yet.
+  std::optional<Return> return_;
+  std::optional<Change> result_;  // Until it is proposed.
+  std::optional<raft::LogTime> retry_at_;
   Lifetime lifetime_;
 };
 

@@ -70,6 +70,8 @@ Machine::Outcome Machine::Apply(const EntryFacts& entry, const Record& record, P
   } else if (const auto* const lost = std::get_if<Lost>(&record.change)) {
     const stream::Offset first = std::max(lost->first, segments_.first().offset);
     if (first < lost->end) lost_.InsertRange(first.value(), lost->end.value() - 1);
+  } else if (const auto* const found = std::get_if<Found>(&record.change)) {
+    if (found->first < found->end) lost_.EraseRange(found->first.value(), found->end.value() - 1);
   }
   segments_.Add(entry, record.head, config_);
   outcome.has_deleted = segments_.Retain(now_, config_, bug);

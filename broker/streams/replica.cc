@@ -120,7 +120,7 @@ void Replica::OnRead(uint64_t tag, absl::StatusOr<std::vector<raft::Entry>> entr
 void Replica::Flush() {
   if (!queries_.empty()) AnswerQueries();
   reads_.Flush();
-  if (!leader_ || group_->lost().empty()) return;
+  if (!leader_ || (losses_ == nullptr && group_->lost().empty() && machine_.lost().empty())) return;
   if (!losses_) losses_ = std::make_unique<LossRecorder>(group_, &machine_, leader_.get());
   losses_->Poll();
 }
@@ -164,7 +164,9 @@ void Replica::OnNode(NodeId node, replication::NodeNews news, Incarnation incarn
 }
 
 std::optional<raft::LogTime> Replica::NextDeadline() const {
-  return leader_ ? leader_->NextDeadline() : std::nullopt;
+  const std::optional<raft::LogTime> next = leader_ ? leader_->NextDeadline() : std::nullopt;
+  const std::optional<raft::LogTime> retry = losses_ ? losses_->NextDeadline() : std::nullopt;
+  return next && (!retry || *next < *retry) ? next : retry;
 }
 
 void Replica::OnDeadline() {

@@ -61,7 +61,7 @@ class Replica final : public replication::StateMachine {
   Machine machine_;
   ReadService reads_;
   std::unique_ptr<Leader> leader_;        // Null while another member leads.
-  std::unique_ptr<LossRecorder> losses_;  // Null unless it leads, and has noticed a loss.
+  std::unique_ptr<LossRecorder> losses_;  // Null unless it leads, and knows of a loss.
   base::Ring<Query> queries_;
   raft::ReadId next_read_{1};
 };

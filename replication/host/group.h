@@ -191,6 +191,8 @@ class Group final : public GroupHandle {
   // The entries of a stream that no member has any more, as far as this replica has noticed them
   // since its start. They are read as entries without a payload.
   const base::IntervalSet& lost() const { return lost_; }
+  // Returns the entries that were lost, and whose file was back at the start of this node.
+  base::IntervalSet ReturnedEntries() const;
   bool IsRemoved() const { return removed_; }
   GroupView View() const;
   base::Logger Log() const { return ports_->LoggerOf(id_); }

@@ -81,6 +81,11 @@ void Group::ReplaceLostChunks(const base::IntervalSet& indexes, const raft::Term
   Submit();
 }
 
+base::IntervalSet Group::ReturnedEntries() const {
+  auto found = ports_->log().Describe(id_);
+  return found.ok() ? std::move(found->returned) : base::IntervalSet();
+}
+
 void Group::NoteReplacements(std::span<const raft::Entry> entries) {
   for (const raft::Entry& entry : entries) {
     if (IsReplacement(entry)) lost_.Insert(entry.id.index.value());

@@ -159,6 +159,8 @@ class LogEngine::Impl {
   // engine_streams.cc. Files that are not needed are removed when `frame` is durable.
   bool IsStream(const GroupState& group) const;
   absl::Status OpenStreamFiles();
+  absl::StatusOr<base::IntervalSet> FindReplacements(const GroupState& group) const;
+  absl::Status ReturnToStreamFiles(GroupState& group);
   void AddStreamFile(const StreamFile& file, FrameNo frame);   // Requires mutex_.
   void DropDeadStreamFiles(GroupState& group, FrameNo frame);  // Requires mutex_.
   absl::Status WriteStreamFiles(Retirement& retirement);

@@ -253,19 +253,27 @@ bool LogEngine::Impl::LosesEntry(const ReadPlan& plan, raft::Index index,
   if (!absl::IsDataLoss(status) && !absl::IsInvalidArgument(status)) return false;
   // All losses of a file are recorded at once, so that one repair restores them.
   base::IntervalSet damaged;
+  bool is_absent = false;
   if (stretch.from == ReadStretch::From::kStreamFile) {
+    is_absent = stream_directory_.IsAbsent(stretch.file);
     damaged = stream_directory_.FindDamage(stretch.file, plan.group).value_or(base::IntervalSet());
   }
   const absl::MutexLock lock(&mutex_);
   GroupState* const group = groups_.Find(plan.group);
   if (group == nullptr || group->no() != plan.no) return false;
   if (HasMoved(*group, stretch) || !group->IsNeeded(index)) return false;
-  group->Lose(index);
+  const uint64_t missing_before = group->missing().size();
   damaged.IntersectWith(group->stream_files.IndexesIn(stretch.file));
-  const uint64_t others = group->LoseInFiles(std::move(damaged));
+  // The log never removes a file that it has forgotten, so an operator can put it back.
+  if (is_absent && group->stream_files.Forget(stretch.file)) {
+    stats_.stream_bytes_on_disk -= stretch.file.bytes;
+    group->LoseWithoutFile();
+  }
+  group->Lose(index);
+  group->LoseInFiles(std::move(damaged));
   platform_.logger.Error("log.entry_lost", {{"group", plan.group.value()},
                                             {"index", index.value()},
-                                            {"entries", others + 1},
+                                            {"entries", group->missing().size() - missing_before},
                                             {"error", status.ToString()}});
   return true;
 }

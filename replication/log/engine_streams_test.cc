@@ -47,11 +47,12 @@ class LogStreamFilesTest : public ::testing::Test {
     KeepFrom(2);
     Retire();
   }
-  void Restore(const base::IntervalSet& indexes) {
+  void Restore(const base::IntervalSet& indexes, size_t bytes = kPayloadBytes) {
     for (const base::IntervalSet::Run& run : indexes.Runs()) {
       for (uint64_t index = run.first; index <= run.last; ++index) {
         Write write = log_.MakeWrite(kStream);
-        write.bodies = MakeEntries(index, index, 1, kPayloadBytes);
+        write.bodies = MakeEntries(index, index, 1, bytes);
+        if (bytes == 0) write.bodies.front().payload = {};
         WARREN_EXPECT_OK(log_->Submit(std::move(write)));
         log_.WriteAll();
       }
@@ -148,6 +149,40 @@ TEST_F(LogStreamFilesTest, MissingFileIsNoticedAtTheStart) {
   Restart();
   EXPECT_TRUE(Missing().empty());
   WARREN_EXPECT_OK(ReadFrom(2));
+}
+
+TEST_F(LogStreamFilesTest, MissingFileCountsAgainWhenItIsBack) {
+  FillFiles();
+  const std::string file = Files()[1];
+  WARREN_EXPECT_OK(disk_.Rename(file, file + ".away"));
+  WARREN_EXPECT_OK(log_.Open());
+  AppendUpTo(61);
+  Retire();  // Stores the group's record.
+  WARREN_EXPECT_OK(log_.Open());
+  EXPECT_FALSE(Missing().empty());
+  WARREN_EXPECT_OK(disk_.Rename(file + ".away", file));
+  WARREN_EXPECT_OK(log_.Open());
+  EXPECT_TRUE(Missing().empty());
+  WARREN_EXPECT_OK(ReadFrom(2));
+}
+
+// The replacements are in a segment the first time, and in the store the second time.
+TEST_F(LogStreamFilesTest, FileThatIsBackTakesThePlaceOfEmptyReplacements) {
+  FillFiles();
+  const std::string file = Files()[1];
+  for (const bool retires : {false, true}) {
+    WARREN_EXPECT_OK(disk_.Rename(file, file + ".away"));
+    EXPECT_TRUE(absl::IsDataLoss(ReadFrom(2)));
+    const base::IntervalSet lost = Missing();
+    Restore(lost, /*bytes=*/0);
+    WARREN_EXPECT_OK(disk_.Rename(file + ".away", file));
+    if (retires) Retire();
+    WARREN_EXPECT_OK(log_.Open());
+    EXPECT_EQ(log_.Recovered(kStream)->returned, lost);
+    Retire();
+    WARREN_EXPECT_OK(log_.Open());
+    WARREN_EXPECT_OK(ReadFrom(2));
+  }
 }
 
 TEST_F(LogStreamFilesTest, OneReadFindsAllLossesOfATruncatedFile) {

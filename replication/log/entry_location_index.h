@@ -39,6 +39,7 @@ class EntryLocationIndex {
   // Adds restored entries. They replace lost ones, so nothing is removed. Find() prefers them to
   // the log.
   void AddBodies(raft::Index first, FrameNo frame, std::span<const uint32_t> offsets, uint32_t end);
+  void EraseBodies(raft::Index first, raft::Index last);  // Removes what AddBodies() has added.
   void TruncateFrom(raft::Index first);
   // Call when a snapshot was installed and the log above it is empty: removes all positions except
   // `kept`.
@@ -75,7 +76,6 @@ class EntryLocationIndex {
   static std::optional<EntryLocation> FindIn(const Run& run, raft::Index index);
   std::optional<EntryLocation> FindBody(raft::Index index) const;
   void AddBodies(Run run);
-  void EraseBodies(raft::Index first, raft::Index last);
 
   // A queue: runs before start_ are removed. Sorted by index and by frame.
   std::vector<Run> runs_;

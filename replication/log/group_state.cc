@@ -71,7 +71,9 @@ void GroupState::TruncateFrom(raft::Index first) {
 }
 
 void GroupState::BringBack(raft::Index first, uint64_t count) {
-  if (!missing_.empty()) missing_.EraseRange(first.value(), first.value() + count - 1);
+  if (missing_.empty()) return;
+  missing_.EraseRange(first.value(), first.value() + count - 1);
+  without_file_.EraseRange(first.value(), first.value() + count - 1);
 }
 
 uint64_t GroupState::LoseInFiles(IntervalSet indexes) {
@@ -82,6 +84,25 @@ uint64_t GroupState::LoseInFiles(IntervalSet indexes) {
                       [&indexes](raft::Index index, const auto&) { indexes.Erase(index.value()); });
   missing_.UnionWith(indexes);
   return indexes.size();
+}
+
+uint64_t GroupState::LoseWithoutFile() {
+  IntervalSet indexes = stream_files.IndexesWithoutFile();
+  indexes.Subtract(missing_);
+  const uint64_t lost = LoseInFiles(indexes);
+  indexes.IntersectWith(missing_);
+  without_file_.UnionWith(indexes);
+  return lost;
+}
+
+void GroupState::ReturnToFiles(const IntervalSet& indexes) {
+  for (const IntervalSet::Run& run : indexes.Runs()) {
+    places_.EraseBodies(raft::Index(run.first), raft::Index(run.last));
+  }
+  IntervalSet in_files = stream_files.indexes();
+  in_files.UnionWith(indexes);
+  stream_files.SetIndexes(std::move(in_files));
+  returned_.UnionWith(indexes);
 }
 
 bool GroupState::CanCover(raft::EntryId end) const {
@@ -114,6 +135,7 @@ IntervalSet GroupState::Install(raft::SnapshotRef snapshot) {
   held.IntersectWith(snapshot->live);
   missing_ = snapshot->live;
   missing_.Subtract(held);
+  without_file_.Clear();
   places_.KeepOnly(held);
   history_from = snapshot->last.id.index + 1;
   base_ = snapshot->last;
@@ -167,6 +189,7 @@ RecoveredGroup GroupState::Describe() const {
   group.terms = terms_;
   if (snapshot_ != nullptr) group.live = snapshot_->live;
   group.missing = missing_;
+  group.returned = returned_;
   return group;
 }
 
@@ -261,6 +284,7 @@ GroupRecord GroupState::RecordUpTo(FrameNo retired, FrameNo as_of) const {
   record.terms = terms_;
   record.terms.TruncateAfter(record.last);
   record.missing = missing_;
+  record.missing.Subtract(without_file_);
   record.in_stream_files = stream_files.indexes();
   record.stored_last = record.last;
   record.snapshot = snapshot_;

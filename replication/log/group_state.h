@@ -56,6 +56,11 @@ class GroupState {
   // Records that stream files lack these entries. Ignores those that are dead or have a newer copy
   // in a segment. Returns the number of new losses.
   uint64_t LoseInFiles(base::IntervalSet indexes);
+  // The same for all entries whose stream file does not exist. The record omits these losses, so
+  // that they end if the file is back at the next start.
+  uint64_t LoseWithoutFile();
+  // Reads these entries from their stream files again, instead of their replacements.
+  void ReturnToFiles(const base::IntervalSet& indexes);
 
   // Returns whether a snapshot that ends at `end` matches this log.
   bool CanCover(raft::EntryId end) const;
@@ -130,6 +135,8 @@ class GroupState {
   raft::TermRuns terms_{raft::EntryId{}};
   raft::SnapshotRef snapshot_;
   base::IntervalSet missing_;
+  base::IntervalSet without_file_;  // See LoseWithoutFile().
+  base::IntervalSet returned_;      // See RecoveredGroup.
   EntryLocationIndex places_;
   base::Ring<raft::Entry> recent_;
 };

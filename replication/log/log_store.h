@@ -89,6 +89,9 @@ struct RecoveredGroup {
   // The damaged entries of `live` and of the log. Their terms are known. Restore them with
   // Write::bodies.
   base::IntervalSet missing;
+  // Entries of a stream that had been replaced by empty ones, and that the log has found in their
+  // files again when it was opened.
+  base::IntervalSet returned = {};
 };
 
 // Returns a raft::Recovered without `entries`, `applied` and `incarnation`. The host adds them; the

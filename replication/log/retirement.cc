@@ -104,9 +104,12 @@ void CaptureRecord(GroupState& group, Retirement& retirement, PlantedBug bug) {
 void CaptureEntry(const GroupState& group, raft::Index index, const EntryLocation& place,
                   uint32_t block, Retirement& retirement) {
   if (!group.IsNeeded(index) || group.missing().Contains(index.value())) return;
-  // This copy replaces one in a damaged file.
-  retirement.move.groups.back().in_stream_files.Erase(index.value());
-  const bool may_get_file = group.is_stream && index <= group.base().id.index;
+  // This copy replaces one in a damaged or missing file. If it is empty, the entry may have been
+  // given up. It then goes to the store, because a newer file would hide the old one if that
+  // returns.
+  const bool was_in_file = retirement.move.groups.back().in_stream_files.Erase(index.value()) > 0;
+  const bool may_get_file = group.is_stream && index <= group.base().id.index &&
+                            !(was_in_file && place.bytes == raft::kEntryHeaderBytes);
   (may_get_file ? retirement.wanted_of_streams : retirement.wanted)
       .push_back({.group = group.no(),
                   .id = group.id(),

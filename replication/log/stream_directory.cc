@@ -111,6 +111,10 @@ std::string StreamDirectory::PathOf(const StreamFile& file) const {
   return absl::StrCat(directory_, "/", FileNameOf(file));
 }
 
+bool StreamDirectory::IsAbsent(const StreamFile& file) const {
+  return absl::IsNotFound(files_->Open(PathOf(file), OpenMode::kRead, Caching::kBuffered).status());
+}
+
 absl::StatusOr<std::vector<StreamFile>> StreamDirectory::List() const {
   std::vector<StreamFile> found;
   const absl::StatusOr<std::vector<std::string>> names = files_->List(directory_);

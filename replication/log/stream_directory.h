@@ -39,6 +39,7 @@ class StreamDirectory {
   static constexpr size_t TableBytes(size_t count) { return (count + 1) * sizeof(uint32_t); }
 
   std::string PathOf(const StreamFile& file) const;
+  bool IsAbsent(const StreamFile& file) const;
   // Returns the files, the oldest first. Ignores other names.
   absl::StatusOr<std::vector<StreamFile>> List() const;
 

@@ -29,6 +29,8 @@ class StreamFileSet {
 
   void SetIndexes(base::IntervalSet indexes);
   void Add(const StreamFile& file);  // Requires: no known file is newer.
+  // Forgets a file that no longer exists, but not its indexes. Returns whether it was known.
+  bool Forget(const StreamFile& file) { return std::erase(files_, file) > 0; }
   // Forgets the indexes that are not live. Removes and returns the files that are no longer needed,
   // because all their entries are dead or have a newer copy.
   std::vector<StreamFile> KeepOnly(const base::IntervalSet& live);

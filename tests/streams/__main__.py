@@ -347,6 +347,19 @@ class LostChunkTest(unittest.TestCase):
         self.assertEqual(offsets, list(range(offsets[0], 200)))
         self.await_report(nodes, 0, offsets[0] - 1)
 
+    def test_a_file_that_is_put_back_is_no_longer_lost(self):
+        nodes = self.start("a")
+        node = nodes["a"]
+        path = self.file_of(node, 0)
+        away = path.rename(node.folder / "away")
+        node.start()
+        self.await_report(nodes, 0, self.offsets(subscribe(node, "s"))[0] - 1)
+        node.stop()
+        away.rename(path)
+        node.start()
+        self.assertEqual(self.offsets(subscribe(node, "s")), list(range(200)))
+        await_that(lambda: not node.rows("stream_status", "s")[0]["lost_messages"], "the loss is no longer reported")
+
     def test_a_chunk_is_not_skipped_while_a_replica_is_silent(self):
         nodes = self.start("abc")
         for name in "ab":
