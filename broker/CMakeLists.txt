@@ -23,6 +23,7 @@ warren_library(
     member_list.cc
     server_properties.cc
     shard_broker.cc
+    shard_queue_events.cc
     shard_report.cc
     shard_sites.cc
     standalone_transport.cc

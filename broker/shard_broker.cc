@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/catalog/queue_types.h"
 #include "broker/cluster_name.h"
 #include "broker/ineffective_settings.h"
 #include "broker/messages/message_position.h"
@@ -460,53 +459,6 @@ void ShardBroker::BeginDeadLetters() {
                        .now = [this] { return shard_->Now(); },
                        .defer = [this](absl::AnyInvocable<void()> task) { Defer(std::move(task)); },
                        .logger = logger_});
-}
-
-void ShardBroker::AnswerDeadLetters(GroupId group, queue::ConfirmDeadLetters answers) {
-  replication::Group* const found = shard_->Find(group);
-  if (found == nullptr) return;
-  const QueueMachineType* const type = FindTypeOf(*found);
-  if (type == nullptr) return;
-  type->confirm_dead_letters(*found->machine(), std::move(answers));
-  shard_->Touch(group);
-}
-
-void ShardBroker::OnDeadLettersLost(GroupId group, uint64_t letters) {
-  counters_.dead_letters_unroutable += letters;
-  const auto queue = FindQueue(group);
-  if (queue == nullptr) return;  // The queue was deleted with its messages.
-  logger_.Warning("dead_letter.lost",
-                  {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
-}
-
-void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
-  const auto queue = FindQueue(group);
-  if (queue == nullptr) return;
-  logger_.Warning("queue.delivery_limit_reached",
-                  {{"queue", queue->name},
-                   {"vhost", queue->vhost},
-                   {"messages", messages},
-                   {"limit", queue->config.delivery_limit.value_or(0)},
-                   {"outcome", queue->dead_letter.enabled ? "dead-lettered" : "dropped"}});
-}
-
-// Before the broker serves clients, this event is about consumers of the previous process. An
-// auto-delete queue then waits for new consumers.
-void ShardBroker::OnUnused(GroupId group) {
-  const auto queue = FindQueue(group);
-  if (serves_ && queue != nullptr && queue->auto_delete) DeleteIfUnused(*queue);
-}
-
-void ShardBroker::OnExpired(GroupId group) {
-  const auto queue = FindQueue(group);
-  if (serves_ && queue != nullptr) DeleteIfUnused(*queue);
-}
-
-void ShardBroker::DeleteIfUnused(const cluster::Queue& queue) {
-  shared_->node->Post(shared_->catalog->shard(),
-                      [reconciler = shared_->reconciler, group = queue.group](Shard&) {
-                        reconciler->DeleteIfUnused(group);
-                      });
 }
 
 }  // namespace warren::broker

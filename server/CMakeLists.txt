@@ -69,6 +69,7 @@ warren_library(
     cluster/new_node.cc
     cluster/seed_watch.cc
     monitoring/diagnosis_metrics.cc
+    monitoring/latency_metrics.cc
     monitoring/link_metrics.cc
     monitoring/metrics_text.cc
     monitoring/monitoring_server.cc

@@ -8,6 +8,7 @@ warren_library(
     fetcher.cc
     removed_groups.cc
     group.cc
+    group_elections.cc
     group_lost_chunks.cc
     group_members.cc
     group_output.cc

@@ -22,23 +22,9 @@ uint64_t SeedOf(GroupId group, NodeId node, Incarnation incarnation) {
   return base::Rng(group.value(), node.value()).Fork(incarnation.value()).Next();
 }
 
-// The first member in line repeats its election attempt at this interval. The others may have
-// refused the first one because they noticed the failure of the leader a moment later.
-constexpr uint32_t kEagerTicks = 10;
-constexpr uint32_t kEagerInterval = 2;
-
-// The election timeout grows by its usual length for each such part of a round trip. That makes it
-// more than two round trips long.
-constexpr absl::Duration kRoundTripPerTimeout = absl::Milliseconds(50);
 // A snapshot is sent again after this multiple of fetch_timeout, which doubles each time.
 constexpr int kSnapshotTimeout = 5;
 constexpr uint32_t kSnapshotDoublingsMax = 8;
-
-// Determines the order in which the members of a group try to become leader after a failure. The
-// order should differ between groups.
-uint64_t TurnOf(GroupId group, NodeId node) {
-  return base::Rng(group.value(), node.value()).Next();
-}
 
 // Makes the sender ask another member at once.
 Reply NotReadyReply(const Request& request, NodeId leader) {
@@ -229,19 +215,6 @@ void Group::OnRaft(const raft::Message& message) {
   if (message.type == raft::MessageType::kPreVote) CampaignIfAhead(message);
 }
 
-// A candidate with a shorter log cannot win. Start an election immediately instead of waiting until
-// it fails.
-void Group::CampaignIfAhead(const raft::Message& message) {
-  const raft::EntryId last = core_->last();
-  const bool ahead =
-      last.term > message.log_term || (last.term == message.log_term && last.index > message.index);
-  const bool leaderless = core_->leader().IsNone() || suspected_;
-  if (!ahead || !leaderless || core_->role().role != raft::Role::kFollower) return;
-  // Other members get the same message, and may split the votes again. Random timeouts end that.
-  const bool has_lost = core_->GetStatus().hard_state.vote == self() && last.term < core_->term();
-  if (!has_lost) Step(raft::Campaign{});
-}
-
 void Group::OnToLeader(NodeId from, SessionMessage message) {
   auto* const request = std::get_if<Request>(&message);
   if (machine_ == nullptr || !fault_.ok()) {
@@ -317,32 +290,8 @@ void Group::Tick() {
   if (++skipped_ticks_ >= TicksPerCoreTick(now) && now >= transfer_until_) TickCore();
   WatchAmnesia();
   WatchMembers(now);
-  if (eager_ticks_ > 0 && --eager_ticks_ % kEagerInterval == 0) {
-    const raft::Role role = core_->role().role;
-    const bool leaderless = core_->leader().IsNone() || suspected_;
-    if (leaderless && role != raft::Role::kLeader && role != raft::Role::kCandidate) {
-      Step(raft::Campaign{});
-    }
-  }
+  RepeatEagerCampaign();
   EndLateSnapshots(now);
-}
-
-// The core counts its timeouts in ticks, so they grow when it gets fewer ticks. A leader must not
-// be slower than its followers expect, so it uses only the factor that all nodes share.
-uint32_t Group::TicksPerCoreTick(base::MonotonicTime now) const {
-  if (base::IsPlanted<HostBug::kFixedElectionTimeout>(bug_)) return 1;
-  const Connectivity& network = ports_->connectivity();
-  if (core_->role().role == raft::Role::kLeader) return network.timeout_factor;
-  const auto for_round_trip = static_cast<uint32_t>(1 + network.round_trip / kRoundTripPerTimeout);
-  return std::max({network.timeout_factor, for_round_trip, back_off_.Factor(now)});
-}
-
-void Group::TickCore() {
-  skipped_ticks_ = 0;
-  const raft::Role before = core_->role().role;
-  if (before != raft::Role::kLeader && IsHung()) return;  // It must not campaign.
-  Step(raft::Tick{});
-  if (before != core_->role().role && before != raft::Role::kLeader) back_off_.OnTimeout();
 }
 
 // A member acknowledges a snapshot only when it has fetched all entries, which can take any time.
@@ -377,37 +326,6 @@ void Group::OnReach(const raft::NodeSet& reached) {
   quorum_ = quorum;
   ports_->Touch(id_);
   Step(raft::QuorumReachable{quorum});
-}
-
-void Group::LeadIfAlone() {
-  if (!IsRunning() || core_->role().role == raft::Role::kLeader) return;
-  const raft::Membership& members = core_->membership();
-  if (members.IsJoint() || members.voters != raft::NodeSet{self()}) return;
-  ports_->Touch(id_);
-  Step(raft::Campaign{});
-}
-
-void Group::StandForElection() {
-  if (!IsRunning() || !leader().IsNone() || !core_->membership().IsVoter(self())) return;
-  ports_->Touch(id_);
-  eager_ticks_ = kEagerTicks;
-  Step(raft::Campaign{});
-}
-
-void Group::SuspectLeader() {
-  if (!IsRunning() || leader().IsNone() || leader() == self()) return;
-  ports_->Touch(id_);
-  const NodeId gone = leader();
-  suspected_ = true;
-  Step(raft::LeaderSuspected{});
-  // The first member in line does not wait, since the others wait for it.
-  for (const NodeId voter : core_->membership().AllVoters()) {
-    if (voter == gone || voter == self() || !ports_->Trusts(voter) || Avoids(voter)) continue;
-    if (TurnOf(id_, voter) < TurnOf(id_, self())) return;
-  }
-  if (!core_->membership().IsVoter(self())) return;
-  eager_ticks_ = kEagerTicks;
-  Step(raft::Campaign{});
 }
 
 // ---- Linearizable reads

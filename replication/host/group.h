@@ -235,10 +235,7 @@ class Group final : public GroupHandle {
   void Fail(const absl::Status& why);
   void AnswerMembers(NodeId asker, const Request& request);
   raft::StepResult Step(const raft::Event& event);
-  uint32_t TicksPerCoreTick(base::MonotonicTime now) const;
-  void TickCore();
   void EndLateSnapshots(base::MonotonicTime now);
-  void CampaignIfAhead(const raft::Message& message);
   raft::LogTime WallTime() const;
   bool HasRoom() const;
   void StartLogClock();
@@ -265,6 +262,12 @@ class Group final : public GroupHandle {
   void OnCommitAnnounced(const raft::Message& message);
   void AskForCommitted();
   void OnCommittedFetched(FetchAnswer answer);
+
+  // group_elections.cc: when a member stands for election.
+  uint32_t TicksPerCoreTick(base::MonotonicTime now) const;
+  void TickCore();
+  void RepeatEagerCampaign();
+  void CampaignIfAhead(const raft::Message& message);
 
   // group_output.cc: execution of the core's outputs.
   void Leave();

@@ -1,0 +1,61 @@
+// ShardBroker: the dead letters and other events of the shard's queues.
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "broker/catalog/queue_types.h"
+#include "broker/shard_broker.h"
+
+namespace warren::broker {
+
+using replication::GroupId;
+using replication::Shard;
+
+void ShardBroker::AnswerDeadLetters(GroupId group, queue::ConfirmDeadLetters answers) {
+  replication::Group* const found = shard_->Find(group);
+  if (found == nullptr) return;
+  const QueueMachineType* const type = FindTypeOf(*found);
+  if (type == nullptr) return;
+  type->confirm_dead_letters(*found->machine(), std::move(answers));
+  shard_->Touch(group);
+}
+
+void ShardBroker::OnDeadLettersLost(GroupId group, uint64_t letters) {
+  counters_.dead_letters_unroutable += letters;
+  const auto queue = FindQueue(group);
+  if (queue == nullptr) return;  // The queue was deleted with its messages.
+  logger_.Warning("dead_letter.lost",
+                  {{"queue", queue->name}, {"vhost", queue->vhost}, {"messages", letters}});
+}
+
+void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
+  const auto queue = FindQueue(group);
+  if (queue == nullptr) return;
+  logger_.Warning("queue.delivery_limit_reached",
+                  {{"queue", queue->name},
+                   {"vhost", queue->vhost},
+                   {"messages", messages},
+                   {"limit", queue->config.delivery_limit.value_or(0)},
+                   {"outcome", queue->dead_letter.enabled ? "dead-lettered" : "dropped"}});
+}
+
+// Before the broker serves clients, this event is about consumers of the previous process. An
+// auto-delete queue then waits for new consumers.
+void ShardBroker::OnUnused(GroupId group) {
+  const auto queue = FindQueue(group);
+  if (serves_ && queue != nullptr && queue->auto_delete) DeleteIfUnused(*queue);
+}
+
+void ShardBroker::OnExpired(GroupId group) {
+  const auto queue = FindQueue(group);
+  if (serves_ && queue != nullptr) DeleteIfUnused(*queue);
+}
+
+void ShardBroker::DeleteIfUnused(const cluster::Queue& queue) {
+  shared_->node->Post(shared_->catalog->shard(),
+                      [reconciler = shared_->reconciler, group = queue.group](Shard&) {
+                        reconciler->DeleteIfUnused(group);
+                      });
+}
+
+}  // namespace warren::broker
