@@ -116,8 +116,8 @@ bool SocketConnection::ReadProxyHeader() {
       // The header could come from a remote client, or from a proxy on another machine.
       peer_->is_loopback = peer_->is_loopback && IsLoopbackText(header.source_address);
     }
-    // Counted only now, because the socket's address is the proxy's.
-    ticket_ = shard_->Enter(peer_->address);
+    ticket_.Return();  // Until now, only the proxy's address was known.
+    ticket_ = shard_->Enter(peer_->address, socket_.number());
     if (!ticket_.is_held()) {
       Break("");
       return false;
@@ -177,6 +177,7 @@ void SocketConnection::Fail(const std::string& reason) {
 
 void SocketConnection::OnReady(uint32_t events) {
   if (stage_ == Stage::kGone) return;
+  ticket_.EndSilence();
   if (stage_ == Stage::kProxyHeader || stage_ == Stage::kTls) {
     Advance();
     return SetTimer();  // The next stage may have an earlier deadline.
@@ -317,7 +318,6 @@ void SocketConnection::End() {
   stage_ = Stage::kEnding;
   conversation_->OnClosed("");
   conversation_.reset();
-  ticket_.Return();
   stream_->EndWriting();
   tail_ = base::BytesBuilder();
   ready_ = {};

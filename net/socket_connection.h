@@ -65,8 +65,8 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
   Descriptor socket_;
   std::unique_ptr<Stream> stream_;
   std::unique_ptr<Conversation> conversation_;
-  std::unique_ptr<Peer> peer_;  // Null after the conversation has been created.
-  HalfOpenLimiter::Ticket ticket_;
+  std::unique_ptr<Peer> peer_;      // Null after the conversation has been created.
+  HalfOpenLimiter::Ticket ticket_;  // Until the conversation is open. Destroyed before socket_.
   DescriptorSlot slot_ = kNoSlot;
 
   Stage stage_ = Stage::kConversation;

@@ -17,13 +17,12 @@ void SocketShard::Take(AcceptedSocket accepted, std::optional<Service> service) 
   if (!service) service = {.plan = plan_, .factory = factory_};
   if (closing_) return;
   counters_.accepted.fetch_add(1, std::memory_order_relaxed);
-  if (!HasDescriptorFor(accepted)) return;
-  HalfOpenLimiter::Ticket ticket;
-  // Otherwise the PROXY header contains the client's address.
-  if (!service->plan->settings.proxy_protocol) {
-    ticket = Enter(accepted.peer.AddressText());
-    if (!ticket.is_held()) return;
-  }
+  // The PROXY header will contain the client's address.
+  const std::string address =
+      service->plan->settings.proxy_protocol ? "" : accepted.peer.AddressText();
+  if (!HasDescriptorFor(accepted, address)) return;
+  HalfOpenLimiter::Ticket ticket = Enter(address, accepted.socket.number());
+  if (!ticket.is_held()) return;
   auto connection =
       std::make_unique<SocketConnection>(this, *service, std::move(accepted), std::move(ticket));
   SocketConnection* const started = connection.get();
@@ -34,7 +33,8 @@ void SocketShard::Take(AcceptedSocket accepted, std::optional<Service> service) 
 
 // The kernel always uses the lowest free number for a new descriptor. So its number is the number
 // of open descriptors.
-bool SocketShard::HasDescriptorFor(const AcceptedSocket& accepted) {
+bool SocketShard::HasDescriptorFor(const AcceptedSocket& accepted, const std::string& address) {
+  constexpr uint64_t kReplacedMax = 4;  // Connections that their loops have not closed yet.
   const auto lower = static_cast<uint64_t>(accepted.socket.number());
   if (lower < plan_->descriptors_max) return true;
   counters_.refused.fetch_add(1, std::memory_order_relaxed);
@@ -43,12 +43,13 @@ bool SocketShard::HasDescriptorFor(const AcceptedSocket& accepted) {
                       {"open", lower},
                       {"max", plan_->descriptors_max},
                       {"hint", "increase the service's limit on open files (ulimit -n)"}});
-  return false;
+  return plan_->half_open->MakeRoom(address, loop_->Now()) &&
+         lower - plan_->descriptors_max < kReplacedMax;
 }
 
-HalfOpenLimiter::Ticket SocketShard::Enter(const std::string& address) {
-  HalfOpenLimiter::Ticket ticket = plan_->half_open->Enter(address);
-  if (ticket.is_held()) return ticket;
+HalfOpenLimiter::Ticket SocketShard::Enter(const std::string& address, int socket) {
+  HalfOpenLimiter::Ticket ticket = plan_->half_open->Enter(address, socket, loop_->Now());
+  if (ticket.is_held() && !ticket.has_replaced()) return ticket;
   counters_.refused.fetch_add(1, std::memory_order_relaxed);
   plan_->log.Warning("connection.too_many_half_open",
                      {{"peer", address}, {"max", plan_->settings.half_open_per_address_max}});

@@ -31,7 +31,8 @@ struct SocketPlan {
   TlsSlot* tls = nullptr;  // Null: no listener uses TLS.
   HalfOpenLimiter* half_open = nullptr;
   base::Logger log;
-  // Refuses connections while this many descriptors are open; see base/descriptor_limit.h.
+  // While this many descriptors are open, a new connection replaces a half-open one, or is refused.
+  // See base/descriptor_limit.h.
   uint64_t descriptors_max = UINT64_MAX;
 };
 
@@ -83,9 +84,9 @@ class SocketShard {
 
   // Attends to all connections that requested it. Returns false if some have requested it again.
   bool Attend();
-  bool HasDescriptorFor(const AcceptedSocket& accepted);
+  bool HasDescriptorFor(const AcceptedSocket& accepted, const std::string& address);
   // Returns a ticket for a handshake with this address: see HalfOpenLimiter::Enter().
-  HalfOpenLimiter::Ticket Enter(const std::string& address);
+  HalfOpenLimiter::Ticket Enter(const std::string& address, int socket);
   void Forget(SocketConnection* connection);
 
   Loop* const loop_;

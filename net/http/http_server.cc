@@ -1,5 +1,7 @@
 #include "net/http/http_server.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -25,7 +27,7 @@ class HttpServer::Impl final : public ConversationFactory {
   Impl(HttpServerSettings settings, const base::Clock* clock, base::Logger log, TlsSlot* tls,
        std::unique_ptr<Loop> loop)
       : settings_(std::move(settings)),
-        half_open_(settings_.limits.connections_max),
+        half_open_(settings_.limits.connections_max, settings_.limits.connections_max),
         plan_{.settings = SocketSettingsOf(settings_.limits),
               .tls = tls,
               .half_open = &half_open_,
@@ -84,6 +86,10 @@ class HttpServer::Impl final : public ConversationFactory {
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Open(HttpServerSettings settings,
                                                              const base::Clock* clock,
                                                              base::Logger log, TlsSlot* tls) {
+  // These connections need no login, and must leave descriptors for the clients of other ports.
+  constexpr uint64_t kShareOfDescriptors = 8;
+  settings.limits.connections_max = static_cast<uint32_t>(std::min<uint64_t>(
+      settings.limits.connections_max, settings.descriptors_max / kShareOfDescriptors + 1));
   WARREN_ASSIGN_OR_RETURN(auto loop, Loop::Make(clock));
   auto impl =
       std::make_unique<Impl>(std::move(settings), clock, std::move(log), tls, std::move(loop));

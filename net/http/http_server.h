@@ -22,6 +22,7 @@ struct HttpServerSettings {
   std::vector<ListenerSettings> listeners;
   HttpLimits limits{};
   // Refuses connections while this many descriptors are open; see base/descriptor_limit.h.
+  // An eighth of it also bounds HttpLimits::connections_max.
   uint64_t descriptors_max = UINT64_MAX;
   HttpRefusal refuse = RefuseWithText;
   HttpScreen screen{};

@@ -112,7 +112,8 @@ void AddListenerKeys(Keys* keys) {
   keys->push_back(
       NumberKey({"warren.half_open_max_per_address", kListeners,
                  "Maximum number of connections from one address that have not finished their "
-                 "handshake. Further connections are closed. 0: no limit."},
+                 "handshake. A further connection replaces one that has sent nothing for a second, "
+                 "or is closed. 0: no limit."},
                 place(&net::SocketSettings::half_open_per_address_max)));
   AddSocketKeys(keys);
 }

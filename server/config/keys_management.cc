@@ -71,7 +71,7 @@ void AddManagementLimits(Keys* keys) {
   keys->push_back(NumberKey({"management.tcp.max_connections", kManagement,
                              "Maximum number of connections, with and without TLS. A new "
                              "connection beyond the limit replaces the one that has been idle "
-                             "longest."},
+                             "longest. At most about a tenth of the limit on open files is used."},
                             place(&net::HttpLimits::connections_max),
                             {.min = 1, .max = 65'535, .is_capped = true}));
   keys->push_back(DurationKey(
