@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "server/admin/services.h"
 #include "standby/formats.h"
@@ -63,17 +64,22 @@ absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::StartWaiting(
 absl::Status AdminServer::Listen(const AdminSettings& settings, const base::Clock* clock,
                                  const base::Logger& log) {
   using Option = grpc::ServerBuilder::SyncServerOption;
+  using FromFd = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
+  // An operator may use the reserved descriptors, to find out where the others are.
+  const replication::PeerConnectionGate::Options options{
+      .unproven = &silent_, .descriptors_max = base::DescriptorsMax(), .log = log, .clock = clock};
+  WARREN_ASSIGN_OR_RETURN(gate_, replication::PeerConnectionGate::Open(socket_.address(), options),
+                          "the admin socket");
   grpc::ServerBuilder builder;
   builder.SetSyncServerOption(Option::NUM_CQS, 1);
   builder.SetSyncServerOption(Option::MIN_POLLERS, 1);
   builder.SetSyncServerOption(Option::MAX_POLLERS, 1);
   builder.SetResourceQuota(grpc::ResourceQuota("admin").SetMaxThreads(kThreadsMax));
   builder.SetMaxReceiveMessageSize(standby::kMessageBytesMax);  // For a restore.
-  // Otherwise two nodes could listen on the same port and receive calls in turn.
-  builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   for (const auto& service : services_) builder.RegisterService(service.get());
   if (waiting_ != nullptr) builder.RegisterCallbackGenericService(waiting_.get());
-  builder.AddListeningPort(socket_.address(), grpc::InsecureServerCredentials());
+  auto acceptor = builder.experimental().AddExternalConnectionAcceptor(
+      FromFd::FROM_FD, grpc::InsecureServerCredentials());
   AdminPort::Interceptors interceptors;
   interceptors.push_back(admin_ != nullptr
                              ? admin_->calls().NewFactory(CallAudit::Requests::kMessages)
@@ -86,12 +92,14 @@ absl::Status AdminServer::Listen(const AdminSettings& settings, const base::Cloc
   }
   server_ = builder.BuildAndStart();
   if (server_ == nullptr) return absl::UnavailableError("cannot listen on the admin socket");
+  gate_->Start({.plaintext = std::move(acceptor), .tls = nullptr});
   if (port_ != nullptr) port_->Start();
   return socket_.Publish();
 }
 
 AdminServer::~AdminServer() {
   if (server_ == nullptr) return;
+  gate_->Stop();
   if (port_ != nullptr) port_->Stop();
   server_->Shutdown(std::chrono::system_clock::now() + kShutdownTimeout);
   server_->Wait();

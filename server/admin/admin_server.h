@@ -13,6 +13,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
+#include "replication/transport/grpc/peer_connection_gate.h"
+#include "replication/transport/grpc/unauthenticated_connections.h"
 #include "server/admin/admin_context.h"
 #include "server/admin/admin_port.h"
 #include "server/admin/private_socket.h"
@@ -54,6 +56,8 @@ class AdminServer {
   std::unique_ptr<grpc::CallbackGenericService> waiting_;  // Set instead of the two above.
   std::unique_ptr<CallAudit> waiting_calls_;               // Set with `waiting_`.
   PrivateSocket socket_;
+  replication::UnauthenticatedConnections silent_;         // For the time limit of gate_.
+  std::unique_ptr<replication::PeerConnectionGate> gate_;  // Listens on socket_.
   std::unique_ptr<AdminPort> port_;  // For other machines; null if there is none.
   std::unique_ptr<grpc::Server> server_;
 };

@@ -13,10 +13,15 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 
+#include "base/clock.h"
+#include "base/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "base/thread_name.h"
 #include "base/timed_wait.h"
 #include "proto/site.grpc.pb.h"
+#include "replication/transport/config.h"
+#include "replication/transport/grpc/peer_connection_gate.h"
+#include "replication/transport/grpc/unauthenticated_connections.h"
 #include "server/config/text_file.h"
 #include "server/sites/site_credentials.h"
 #include "server/sites/stream_link.h"
@@ -103,11 +108,13 @@ absl::StatusOr<broker::FirstRole> FirstRoleOf(const StandbySettings& settings,
 
 }  // namespace
 
-// TLS admits only clients that know the secret.
+// TLS admits only clients that know the secret. Until their call arrives, the limits for
+// unauthenticated connections apply.
 class SiteService::Listener final : public site::v1::Sites::Service {
  public:
   explicit Listener(const Platform* platform) : platform_(*platform) {}
   ~Listener() override {
+    if (gate_ != nullptr) gate_->Stop();
     if (server_ != nullptr) server_->Shutdown(std::chrono::system_clock::now());
   }
 
@@ -117,24 +124,35 @@ class SiteService::Listener final : public site::v1::Sites::Service {
         GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
     tls.pem_root_certs = own.authority;
     tls.pem_key_cert_pairs.push_back({own.key, own.certificate});
+    const replication::PeerConnectionGate::Options options{
+        .unproven = &unauthenticated_,
+        .descriptors_max = base::DescriptorsMaxForPeers(base::DescriptorsMax()),
+        .log = platform_.log,
+        .clock = &clock_};
+    WARREN_ASSIGN_OR_RETURN(gate_, replication::PeerConnectionGate::Open(address, options));
     using Option = grpc::ServerBuilder::SyncServerOption;
+    using FromFd = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
     grpc::ServerBuilder builder;
     builder.SetSyncServerOption(Option::NUM_CQS, 1);
     builder.SetSyncServerOption(Option::MIN_POLLERS, 1);
     builder.SetSyncServerOption(Option::MAX_POLLERS, 1);
     builder.SetResourceQuota(grpc::ResourceQuota("sites").SetMaxThreads(kSiteThreadsMax));
     builder.SetMaxReceiveMessageSize(kFrameBytesMax);
-    builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
-    builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 20'000);
-    builder.AddListeningPort(address, grpc::SslServerCredentials(tls));
+    builder.AddChannelArgument(
+        GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+        static_cast<int>(absl::ToInt64Milliseconds(replication::kHandshakeTimeMax)));
+    auto acceptor = builder.experimental().AddExternalConnectionAcceptor(
+        FromFd::FROM_FD, grpc::SslServerCredentials(tls));
     builder.RegisterService(this);
     server_ = builder.BuildAndStart();
-    if (server_ != nullptr) return absl::OkStatus();
-    return absl::UnavailableError("the port is in use, or the address is not one of this machine");
+    if (server_ == nullptr) return absl::InternalError("gRPC cannot start a server");
+    gate_->Start({.plaintext = nullptr, .tls = std::move(acceptor)});
+    return absl::OkStatus();
   }
 
   grpc::Status Talk(grpc::ServerContext* context,
                     grpc::ServerReaderWriter<Frame, Frame>* stream) override {
+    unauthenticated_.Release(context->peer());
     ServeStream(platform_.broker, FramesOf(stream, context, platform_),
                 broker::SiteHost::Peer::kSite);
     return grpc::Status::OK;
@@ -142,6 +160,9 @@ class SiteService::Listener final : public site::v1::Sites::Service {
 
  private:
   const Platform& platform_;
+  base::SystemClock clock_;
+  replication::UnauthenticatedConnections unauthenticated_;
+  std::unique_ptr<replication::PeerConnectionGate> gate_;
   std::unique_ptr<grpc::Server> server_;
 };
 

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,7 +26,6 @@
 namespace warren::replication {
 namespace {
 
-constexpr size_t kCallersMax = 128;
 constexpr int kBacklog = 512;
 constexpr absl::Duration kPause = absl::Milliseconds(100);
 constexpr int kOverdueCheckMilliseconds = 250;
@@ -59,16 +59,34 @@ absl::Status ErrnoStatus(const std::string& what) {
 absl::StatusOr<int> Listen(const addrinfo& at, const std::string& text) {
   const int fd =
       socket(at.ai_family, at.ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC, at.ai_protocol);
+  if (fd < 0 && errno == EAFNOSUPPORT) return absl::UnimplementedError("the machine has no IPv6");
   if (fd < 0) return ErrnoStatus(absl::StrCat("socket for ", text));
   const int on = 1;
   setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+  const int off = 0;
+  if (at.ai_family == AF_INET6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
   if (bind(fd, at.ai_addr, at.ai_addrlen) == 0 && listen(fd, kBacklog) == 0) return fd;
   const absl::Status status = ErrnoStatus(absl::StrCat("cannot listen on ", text));
   close(fd);
   return status;
 }
 
+absl::StatusOr<int> ListenAtPath(const std::string& path) {
+  sockaddr_un name = {};
+  if (path.size() >= sizeof(name.sun_path))
+    return absl::InvalidArgumentError(absl::StrCat("the path ", path, " is too long"));
+  name.sun_family = AF_UNIX;
+  path.copy(name.sun_path, path.size());
+  addrinfo at = {};
+  at.ai_family = AF_UNIX;
+  at.ai_socktype = SOCK_STREAM;
+  at.ai_addr = reinterpret_cast<sockaddr*>(&name);
+  at.ai_addrlen = sizeof(name);
+  return Listen(at, path);
+}
+
 absl::StatusOr<int> ListenAt(const std::string& address) {
+  if (address.starts_with("unix:/")) return ListenAtPath(address.substr(address.find('/')));
   const size_t colon = address.rfind(':');
   if (colon == std::string::npos) {
     return absl::InvalidArgumentError(absl::StrCat("address '", address, "' is not host:port"));
@@ -89,13 +107,17 @@ absl::StatusOr<int> ListenAt(const std::string& address) {
   }
   absl::StatusOr<int> listener = Listen(*found, address);
   freeaddrinfo(found);
-  return listener;
+  if (!absl::IsUnimplemented(listener.status())) return listener;
+  if (host == "::") return ListenAt("0.0.0.0" + address.substr(colon));
+  return absl::UnavailableError(
+      absl::StrCat("cannot listen on ", address, ": ", listener.status().message()));
 }
 
 uint16_t PortOf(int fd) {
   sockaddr_storage address = {};
   socklen_t size = sizeof(address);
   if (getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) != 0) return 0;
+  if (address.ss_family == AF_UNIX) return 0;
   return ntohs(address.ss_family == AF_INET6
                    ? reinterpret_cast<const sockaddr_in6&>(address).sin6_port
                    : reinterpret_cast<const sockaddr_in&>(address).sin_port);
@@ -147,8 +169,9 @@ void PeerConnectionGate::Run() {
     }
     const bool is_quiet = callers_.empty() && options_.unproven->size() == 0;
     const int timeout = is_quiet ? -1 : kOverdueCheckMilliseconds;
-    if (poll(polled.data(), polled.size(), timeout) < 0 && errno != EINTR) return;
-    if (polled[0].revents != 0) return;
+    // It also fails while the limit on descriptors is lower than their number.
+    if (poll(polled.data(), polled.size(), timeout) < 0 && errno != EINTR) absl::SleepFor(kPause);
+    if (eventfd_t stops = 0; eventfd_read(wake_fd_, &stops) == 0) return;
     for (const std::string& peer : options_.unproven->TakeReleased())
       rate_.Refund(HostOfCaller(peer));
     for (auto it = callers_.begin(); it != callers_.end();) {
@@ -174,7 +197,8 @@ void PeerConnectionGate::Admit() {
     // The listener remains readable while no file descriptor is available for the waiting
     // connection.
     const bool lacks_descriptor = errno == EMFILE || errno == ENFILE;
-    if (lacks_descriptor && !CloseOldest()) absl::SleepFor(kPause);
+    const bool lacks_memory = errno == ENOBUFS || errno == ENOMEM;
+    if (lacks_memory || (lacks_descriptor && !CloseOldest())) absl::SleepFor(kPause);
     return;
   }
   // A new descriptor gets the lowest free number, so all lower numbers are in use. Close two
@@ -187,7 +211,7 @@ void PeerConnectionGate::Admit() {
       return;
     }
   }
-  if (callers_.size() >= kCallersMax) CloseOldest();
+  if (callers_.size() >= UnauthenticatedMax()) CloseOldest();
   callers_.push_back({.fd = fd,
                       .address = TextOf(address, size),
                       .since = options_.clock->Now(),
@@ -199,6 +223,24 @@ bool PeerConnectionGate::CloseOldest() {
   close(callers_.front().fd);
   callers_.pop_front();
   return true;
+}
+
+// The strangers at all gates together must leave most descriptors to clients.
+size_t PeerConnectionGate::UnauthenticatedMax() const {
+  constexpr uint64_t kShareOfDescriptors = 32;
+  constexpr uint64_t kLeast = 16;
+  return std::clamp<uint64_t>(options_.descriptors_max / kShareOfDescriptors, kLeast,
+                              UnauthenticatedConnections::kConnectionsMax);
+}
+
+bool PeerConnectionGate::Track(const Caller& caller, base::MonotonicTime now) {
+  if (port_ == 0) return true;
+  if (!rate_.Admits(HostOfCaller(caller.address), now)) return false;
+  if (options_.unproven->size() >= UnauthenticatedMax()) options_.unproven->EndOldest();
+  // gRPC sets no options on such connections. Nagle's algorithm would add round trips.
+  const int on = 1;
+  setsockopt(caller.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  return options_.unproven->Add(caller.fd, caller.address, now);
 }
 
 PeerConnectionGate::Verdict PeerConnectionGate::Look(const Caller& caller) const {
@@ -219,11 +261,7 @@ void PeerConnectionGate::Settle(const Caller& caller, Verdict verdict) {
     const auto& acceptor = verdict == Verdict::kTls ? acceptors_.tls : acceptors_.plaintext;
     if (acceptor == nullptr) {
       TurnAway(caller, verdict);
-    } else if (rate_.Admits(HostOfCaller(caller.address), now) &&
-               options_.unproven->Add(caller.fd, caller.address, now)) {
-      // gRPC sets no options on such connections. Nagle's algorithm would add round trips.
-      const int on = 1;
-      setsockopt(caller.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    } else if (Track(caller, now)) {
       grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
       connection.listener_fd = listener_;
       connection.fd = caller.fd;

@@ -1,8 +1,9 @@
-// PeerConnectionGate: accepts connections of other nodes.
+// PeerConnectionGate: accepts the connections of each gRPC server.
 #pragma once
 
 #include <grpcpp/server_builder.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -27,7 +28,8 @@ namespace warren::replication {
 //
 // UnauthenticatedConnections has the time limit for connections without data, and closes those
 // whose clients do not authenticate. The oldest connection without data is also closed when there
-// are too many of them, or when the process has no file descriptors left.
+// are too many of them, or when the process has no file descriptors left. The listeners of gRPC
+// have no such limits, and never accept again after they have lacked a descriptor once.
 //
 // Runs on its own thread. Stop() and the destructor wait for it.
 class PeerConnectionGate {
@@ -35,14 +37,15 @@ class PeerConnectionGate {
   struct Options {
     UnauthenticatedConnections* unproven = nullptr;  // Borrowed.
     // If this many descriptors are open, a new connection closes older ones; see
-    // base/descriptor_limit.h.
+    // base/descriptor_limit.h. A low value also lowers the number of unauthenticated connections.
     uint64_t descriptors_max = UINT64_MAX;
     base::Logger log;
     const base::Clock* clock = nullptr;
   };
 
   // `address` is host:port; port 0 selects a free port. Returns INVALID_ARGUMENT if the address is
-  // malformed or unknown, and UNAVAILABLE if it cannot be used.
+  // malformed or unknown, and UNAVAILABLE if it cannot be used. "unix:/PATH" is a Unix socket; the
+  // mode of its file authenticates the clients, and port() is 0.
   static absl::StatusOr<std::unique_ptr<PeerConnectionGate>> Open(const std::string& address,
                                                                   const Options& options);
   ~PeerConnectionGate();
@@ -74,6 +77,9 @@ class PeerConnectionGate {
   void Admit();
   // Frees descriptors by closing the oldest connection. Returns false if there is none.
   bool CloseOldest();
+  size_t UnauthenticatedMax() const;  // Of connections without data, and again of the others.
+  // Returns whether gRPC may serve the connection.
+  bool Track(const Caller& caller, base::MonotonicTime now);
   Verdict Look(const Caller& caller) const;
   void Settle(const Caller& caller, Verdict verdict);
   void TurnAway(const Caller& caller, Verdict protocol);
