@@ -38,6 +38,10 @@ absl::Status RefusedStatus(const SocketAddress& address, int error) {
     case EADDRNOTAVAIL:
       return absl::NotFoundError(
           absl::StrCat("cannot listen on ", where, ": this machine does not have the address"));
+    case EMFILE:
+    case ENFILE:
+      return absl::ResourceExhaustedError(
+          absl::StrCat("cannot listen on ", where, ": ", std::strerror(error)));
     default:
       return absl::UnavailableError(
           absl::StrCat("cannot listen on ", where, ": ", std::strerror(error)));

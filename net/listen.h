@@ -22,8 +22,8 @@ struct Bound {
 };
 
 // The kernel refuses connections until Listen(). Returns ALREADY_EXISTS if another process listens
-// on the port, PERMISSION_DENIED, or other errors. The message of ALREADY_EXISTS names the process
-// that uses the port, if known.
+// on the port, PERMISSION_DENIED, RESOURCE_EXHAUSTED without descriptors, or other errors. The
+// message of ALREADY_EXISTS names the process that uses the port, if known.
 absl::StatusOr<Bound> Bind(const SocketAddress& address, size_t sockets_max,
                            const SocketSettings& settings);
 

@@ -7,6 +7,7 @@
 #include "base/descriptor_limit.h"
 #include "base/status_macros.h"
 #include "base/text.h"
+#include "base/thread_name.h"
 
 namespace warren::server {
 namespace {
@@ -60,7 +61,10 @@ ClientPorts::ClientPorts(const Config* config, const PluginSwitches* plugins, ba
   }
 }
 
-ClientPorts::~ClientPorts() = default;
+ClientPorts::~ClientPorts() {
+  ends_.Notify();
+  if (retries_.joinable()) retries_.join();
+}
 
 const net::SocketPlan* ClientPorts::plan() const { return &parts_.front()->plan; }
 
@@ -123,6 +127,11 @@ absl::Status ClientPorts::Update(Part* part) {
   }
   if (part->state == Part::State::kListening) return absl::OkStatus();
   absl::Status status = part->state == Part::State::kBound ? absl::OkStatus() : BindOne(part);
+  if (absl::IsResourceExhausted(status)) {
+    part->listeners.Stop();
+    part->state = Part::State::kClosed;
+    RetryLater();
+  }
   if (part->state != Part::State::kBound) return status;
   status.Update(part->listeners.Listen());
   std::vector<net::Service> services;
@@ -143,9 +152,29 @@ absl::Status ClientPorts::Update(Part* part) {
   return status;
 }
 
+void ClientPorts::RetryLater() {
+  lacks_descriptors_ = true;
+  if (retries_.joinable()) return;
+  retries_ = std::thread([this] {
+    base::NameThisThread("client ports");
+    while (!ends_.WaitFor(absl::Seconds(1))) {
+      const std::lock_guard lock(changing_);
+      if (!accepts_ || !lacks_descriptors_) continue;
+      bool still_lacks = false;
+      for (const std::unique_ptr<Part>& part : parts_) {
+        const absl::Status status = Update(part.get());
+        still_lacks = still_lacks || absl::IsResourceExhausted(status);
+        if (!status.ok()) log_.Error("listener.not_opened", {{"why", status.ToString()}});
+      }
+      lacks_descriptors_ = still_lacks;
+    }
+  });
+}
+
 absl::Status ClientPorts::SetAccepting(bool accepts) {
   const std::lock_guard lock(changing_);
   accepts_ = accepts;
+  lacks_descriptors_ = false;
   absl::Status status;
   for (const std::unique_ptr<Part>& part : parts_) status.Update(Update(part.get()));
   return status;

@@ -1,12 +1,15 @@
 // ClientPorts: the listeners of all protocols.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <thread>
 #include <vector>
 
+#include "base/notification.h"
 #include "broker/broker.h"
 #include "net/half_open.h"
 #include "net/listeners.h"
@@ -34,8 +37,9 @@ class ClientPorts {
   // Call before SetAccepting(). `sockets` has one element for each shard.
   void Attach(broker::Broker* broker, std::vector<net::SocketShard*> sockets);
 
-  // After an error, the other ports are open.
+  // After an error, the other ports are open. A port that lacks descriptors opens later by itself.
   absl::Status SetAccepting(bool accepts);
+  bool lacks_descriptors() const { return lacks_descriptors_; }
   // Opens and closes ports, and disconnects the clients of disabled protocols.
   absl::Status FollowPlugins();
   absl::Status ReloadTls(const Config& config);
@@ -46,6 +50,7 @@ class ClientPorts {
   bool IsEnabled(const Part& part) const;
   absl::Status BindOne(Part* part);
   absl::Status Update(Part* part);
+  void RetryLater();
 
   const Config& config_;
   const PluginSwitches& plugins_;
@@ -57,6 +62,9 @@ class ClientPorts {
   std::mutex changing_;  // Guards accepts_ and the parts. Held while waiting for shards.
   bool accepts_ = false;
   mutable std::mutex ports_mutex_;  // Guards Part::ports.
+  std::atomic<bool> lacks_descriptors_ = false;
+  base::Notification ends_;
+  std::thread retries_;  // Starts when it is first needed.
 };
 
 }  // namespace warren::server

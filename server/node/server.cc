@@ -434,6 +434,7 @@ std::string RunningServer::WhyNotOperable() const {
     return operations::WhyDiskHangs(broker_->node());
   }
   if (broker_->core().catalog().is_outdated()) return broker::CatalogHost::kWhyOutdated;
+  if (ports_.lacks_descriptors()) return "a port for clients lacks file descriptors";
   return client_gate_.WhyShutApartFromSite();
 }
 
