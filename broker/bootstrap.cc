@@ -1,5 +1,6 @@
 #include "broker/bootstrap.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -25,9 +26,36 @@ BootstrapBatch CatalogWriter::NewBatch(const Topology& now) const {
           [this](const base::Secret& password) { return HashPassword(password); }};
 }
 
+struct CatalogWriter::Importing {
+  const Topology& now;
+  BootstrapBatch batch;
+  CatalogStep step{};
+};
+
 absl::StatusOr<CatalogStep> CatalogWriter::Import(const Topology& now, std::string_view source,
                                                   std::string_view json,
                                                   const ImportRequest& request) const {
+  Importing all{.now = now, .batch = NewBatch(now)};
+  WARREN_RETURN_IF_ERROR(AddFile(source, json, request, &all));
+  all.step.command = all.batch.Take();
+  return std::move(all.step);
+}
+
+absl::StatusOr<CatalogStep> CatalogWriter::ImportConfigured(const Topology& now) const {
+  Importing all{.now = now, .batch = NewBatch(now)};
+  for (const BrokerConfig::Definitions& file : config().definitions)
+    WARREN_RETURN_IF_ERROR(AddFile(file.source, file.json, {}, &all));
+  if (const std::string& digest = config().definitions_digest; !digest.empty()) {
+    cluster::GlobalParameter imported{.name = cluster::kImportedDigest,
+                                      .value_json = absl::StrCat("\"", digest, "\"")};
+    WARREN_RETURN_IF_ERROR(all.batch.Add(cluster::PutGlobalParameter{std::move(imported)}));
+  }
+  all.step.command = all.batch.Take();
+  return std::move(all.step);
+}
+
+absl::Status CatalogWriter::AddFile(std::string_view source, std::string_view json,
+                                    const ImportRequest& request, Importing* to) const {
   cluster::Import import =
       cluster::ParseDefinitions(json, {.vhost = request.vhost,
                                        .members = platform_.members(),
@@ -49,11 +77,8 @@ absl::StatusOr<CatalogStep> CatalogWriter::Import(const Topology& now, std::stri
         "definitions.skipped",
         {{"source", source}, {"object", left_out.path}, {"why", left_out.what}});
   }
-  CatalogStep step;
-  step.source = std::string(source);
-  step.objects = import.paths.size();
-  step.left_out = std::move(import.left_out);
-  BootstrapBatch batch = NewBatch(now);
+  auto& [now, batch, step] = *to;
+  step.left_out.insert(step.left_out.end(), import.left_out.begin(), import.left_out.end());
   for (size_t i = 0; i < import.batch.steps.size(); ++i) {
     const auto* const vhost = std::get_if<cluster::PutVhost>(&import.batch.steps[i]);
     const std::string new_vhost =
@@ -66,28 +91,24 @@ absl::StatusOr<CatalogStep> CatalogWriter::Import(const Topology& now, std::stri
     // Also applies to the defaults of a new vhost.
     step.paths.resize(batch.size(), import.paths[i]);
   }
-  if (!request.digest.empty()) {
-    cluster::GlobalParameter imported{.name = cluster::kImportedDigest,
-                                      .value_json = absl::StrCat("\"", request.digest, "\"")};
-    WARREN_RETURN_IF_ERROR(batch.Add(cluster::PutGlobalParameter{std::move(imported)}));
-  }
-  step.command = batch.Take();
-  return step;
+  step.files.push_back({std::string(source), import.paths.size(), batch.size()});
+  return absl::OkStatus();
 }
 
 absl::Status CatalogWriter::Check(const CatalogStep& step, const cluster::Outcome& outcome) const {
-  const bool is_import = !step.source.empty();
   if (!outcome.error) {
-    if (is_import) {
+    for (const CatalogStep::File& file : step.files) {
       platform_.logger.Info("definitions.imported",
-                            {{"source", step.source}, {"objects", step.objects}});
+                            {{"source", file.source}, {"objects", file.objects}});
     }
     return absl::OkStatus();
   }
-  if (!is_import) return base::Annotate(ToStatus(*outcome.error), step.what);
+  if (step.files.empty()) return base::Annotate(ToStatus(*outcome.error), step.what);
+  const auto file = std::find_if(step.files.begin(), step.files.end() - 1,
+                                 [&](const auto& each) { return outcome.step < each.end; });
   const std::string path = outcome.step < step.paths.size() ? step.paths[outcome.step] : "";
   return base::Annotate(absl::FailedPreconditionError(
-                            absl::StrCat(step.source, ": ", path, ": ", outcome.error->text)),
+                            absl::StrCat(file->source, ": ", path, ": ", outcome.error->text)),
                         step.what);
 }
 
@@ -95,7 +116,7 @@ absl::Status CatalogWriter::Check(const CatalogStep& step, const cluster::Outcom
 
 absl::StatusOr<std::optional<CatalogStep>> Bootstrap::Next(const Topology& now) {
   while (phase_ != Phase::kDone) {
-    const bool repeats = phase_ == Phase::kDefinitions || phase_ == Phase::kExchanges;
+    const bool repeats = phase_ == Phase::kExchanges;
     WARREN_ASSIGN_OR_RETURN(std::optional<CatalogStep> step, Make(phase_, now));
     if (!step || !repeats) phase_ = static_cast<Phase>(static_cast<int>(phase_) + 1);
     if (step) return step;
@@ -196,25 +217,18 @@ Bootstrap::MaybeStep Bootstrap::MakeFresh(const Topology& now, Seed seed) const 
   return step;
 }
 
-Bootstrap::MaybeStep Bootstrap::MakeDefinitions(const Topology& now) {
+Bootstrap::MaybeStep Bootstrap::MakeDefinitions(const Topology& now) const {
   const BrokerConfig& config = writer_.config();
   const std::string& digest = config.definitions_digest;
-  if (file_ == config.definitions.size()) return std::nullopt;
+  if (config.definitions.empty()) return std::nullopt;
   const auto* const last = now.FindGlobalParameter(cluster::kImportedDigest);
   const bool is_known =
       !digest.empty() && last != nullptr && last->value_json == absl::StrCat("\"", digest, "\"");
-  if (file_ == 0 && is_known) {
+  if (is_known) {
     writer_.platform().logger.Info("definitions.unchanged", {{"files", config.definitions.size()}});
-    file_ = config.definitions.size();
     return std::nullopt;
   }
-  const BrokerConfig::Definitions& next = config.definitions[file_++];
-  // Stored with the last file, so that an interrupted start imports all of them again.
-  const bool is_last = file_ == config.definitions.size();
-  WARREN_ASSIGN_OR_RETURN(
-      CatalogStep step,
-      writer_.Import(now, next.source, next.json, {.digest = is_last ? digest : std::string()}),
-      "load_definitions");
+  WARREN_ASSIGN_OR_RETURN(CatalogStep step, writer_.ImportConfigured(now), "load_definitions");
   step.what = "load_definitions";
   return step;
 }

@@ -29,10 +29,14 @@ namespace warren::broker {
 struct CatalogStep {
   cluster::Command command;
   std::string what = {};  // Prefix of error messages: "settings of the cluster".
-  // For definitions: the file, the number of its objects, the path within the file for each step of
-  // the batch, and the objects that Warren does not support.
-  std::string source = {};
-  size_t objects = 0;
+  struct File {
+    std::string source;
+    size_t objects = 0;
+    size_t end = 0;  // The steps of later files begin here.
+  };
+  // For definitions: the files, the path within its file for each step of the batch, and the
+  // objects that Warren does not support.
+  std::vector<File> files = {};
   std::vector<std::string> paths = {};
   std::vector<cluster::DefinitionFault> left_out = {};
 };
@@ -61,18 +65,24 @@ class CatalogWriter {
   // The batch borrows `now` and this object.
   BootstrapBatch NewBatch(const Topology& now) const;
   struct ImportRequest {
-    std::string vhost{};   // For objects without a vhost.
-    std::string user{};    // Gets all permissions in new vhosts. Empty: nobody.
-    std::string digest{};  // The catalog stores it with the definitions, unless it is empty.
+    std::string vhost{};  // For objects without a vhost.
+    std::string user{};   // Gets all permissions in new vhosts. Empty: nobody.
   };
   // Returns a command that imports the whole file or nothing. Returns INVALID_ARGUMENT with all
   // faults of the file.
   absl::StatusOr<CatalogStep> Import(const Topology& now, std::string_view source,
                                      std::string_view json, const ImportRequest& request) const;
+  // The same for all files of the configuration, with their digest. Between two commands, other
+  // nodes would drop the messages of exchanges whose bindings are in a later file.
+  absl::StatusOr<CatalogStep> ImportConfigured(const Topology& now) const;
   // Converts the outcome of the step's command to an error message for operators.
   absl::Status Check(const CatalogStep& step, const cluster::Outcome& outcome) const;
 
  private:
+  struct Importing;
+  absl::Status AddFile(std::string_view source, std::string_view json, const ImportRequest& request,
+                       Importing* to) const;
+
   const Platform platform_;
 };
 
@@ -97,7 +107,7 @@ class Bootstrap {
     kClusterId,    // Created by the cluster's first node.
     kClusterName,  // That of the first node, or the configured one.
     kFirstUsers,   // If the catalog has no users.
-    kDefinitions,  // One file after the other.
+    kDefinitions,
     // If the definitions contain no users. RabbitMQ leaves such a node without any user.
     kLastUsers,
     kExchanges,  // The exchanges to which the broker itself publishes.
@@ -110,12 +120,11 @@ class Bootstrap {
   MaybeStep Make(Phase phase, const Topology& now);
   CatalogStep MakeClusterId() const;
   MaybeStep MakeFresh(const Topology& now, Seed seed) const;
-  MaybeStep MakeDefinitions(const Topology& now);
+  MaybeStep MakeDefinitions(const Topology& now) const;
   MaybeStep MakeExchange(const Topology& now);
 
   const CatalogWriter& writer_;
   Phase phase_ = Phase::kMember;
-  size_t file_ = 0;  // The next definitions file.
   size_t exchange_ = 0;
 };
 

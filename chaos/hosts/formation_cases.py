@@ -5,7 +5,7 @@ import tempfile
 
 from chaos.hosts.stage import Failed, case
 
-# Each file is one change of the catalog. Importing all takes far longer than stopping two nodes.
+# Reading so many files takes far longer than stopping two nodes. The change of the catalog follows.
 _FILES = 2000
 
 
@@ -43,11 +43,13 @@ def a_start_outlasts_a_cluster_that_does_not_answer(stage):
     starting, *others = stage.cluster.nodes
     starting.stop()
     with tempfile.TemporaryDirectory(prefix="warren-definitions-") as folder:
-        for number in range(_FILES):
-            pathlib.Path(folder, f"{number}.json").write_text('{"vhosts": [{"name": "imported"}]}')
+        pathlib.Path(folder, "0.json").write_text('{"queues": [{"vhost": "/", "name": "amq.skipped"}]}')
+        unread = ", ".join(["{}"] * 10_000)
+        for number in range(1, _FILES):
+            pathlib.Path(folder, f"{number}.json").write_text(f'{{"vhosts": [{{"name": "imported"}}], "x": [{unread}]}}')
         starting.configure({"load_definitions": folder})
         starting.start()
-        stage.await_that(lambda: starting.events("definitions.imported"), 60, "n0 imports definitions")
+        stage.await_that(lambda: starting.events("definitions.skipped"), 60, "n0 reads definitions")
         for node in others:
             node.freeze()
         stage.await_that(lambda: starting.events("cluster.start_retried") or not starting.runs(), 120,

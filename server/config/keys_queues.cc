@@ -157,8 +157,8 @@ void AddDefinitionKeys(Keys* keys) {
   keys->push_back(
       TextKey({"load_definitions", kDefinitions,
                "Definitions to import at every start: a JSON file in RabbitMQ's format, or a "
-               "directory of such files, which are imported in the order of their names. Each file "
-               "is imported completely or not at all; definitions that Warren does not support, "
+               "directory of such files, which are imported in the order of their names. All files "
+               "are imported together or not at all; definitions that Warren does not support, "
                "such as those of MQTT, are skipped with a warning."},
               place(&DefinitionSettings::load_file), "a file or a directory"));
   keys->push_back(AliasKey("definitions.local.path", "load_definitions"));
