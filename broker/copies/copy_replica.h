@@ -27,7 +27,7 @@ namespace warren::broker {
 // Contents without their record are *loose*. The next call uses them again, because readers of a
 // stream would see a chunk that is in the log twice.
 //
-// Ignores sessions, which repeat their commands until the take-over. Thread safety: its shard.
+// Refuses sessions, which attach again until the take-over. Thread safety: its shard.
 class CopyReplica final : public replication::StateMachine {
  public:
   // Requires: IsCopy(kind). `group` must outlive it.

@@ -49,6 +49,18 @@ void CopyReplica::StopLeading(NodeId leader) {
 }
 
 void CopyReplica::OnMessage(NodeId from, NodeId leader, replication::SessionMessage message) {
+  // Without an answer, a session would double its timeout, and notice the take-over minutes late.
+  if (const auto* const command = std::get_if<replication::SessionCommand>(&message)) {
+    using replication::SessionRefusal;
+    return group_->Send(from, command->shard,
+                        replication::SessionRefused{
+                            .session = command->session,
+                            .epoch = command->epoch,
+                            .number = command->number,
+                            .why = leads_ ? SessionRefusal::kBusy : SessionRefusal::kNotLeader,
+                            .leader = leader,
+                            .retry_after = {}});
+  }
   const auto* const request = std::get_if<replication::Request>(&message);
   if (request == nullptr) return;
   const Asker asker = {.node = from, .shard = request->shard, .id = request->id};
