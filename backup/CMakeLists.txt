@@ -3,7 +3,7 @@ warren_library(
   COLD
   SOURCES
     archive.cc clock_history.cc crypto.cc directory_store.cc flow_reader.cc queue_filler.cc recorder.cc replay.cc
-    restore.cc s3_store.cc verify.cc
+    restore.cc restored_definitions.cc s3_store.cc verify.cc
   DEPS
     warren::backup_admin_proto warren::base warren::broker_stream_machine warren::catalog warren::net_http_client
     warren::parameters warren::standby OpenSSL::Crypto absl::btree absl::cleanup absl::status absl::statusor

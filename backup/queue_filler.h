@@ -13,7 +13,7 @@
 
 namespace warren::backup {
 
-// Executes a step on the node. After an error it must not be called again.
+// Executes a step on the node. After an error, only the end of the restore may follow.
 using StepFn =
     std::function<absl::StatusOr<admin::v1::RestoreReply>(const admin::v1::RestoreStep&)>;
 

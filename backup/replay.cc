@@ -111,8 +111,9 @@ absl::Status Replay::Add(standby::Definitions definitions) {
         declare == nullptr ? nullptr : mirror.state().FindQueue(declare->vhost, declare->name);
     if (found != nullptr && (*found)->copy_of && is_selected_(**found)) Track(*found);
   }
-  if (next_mirror_ && definitions.is_last) mirror_ = *std::exchange(next_mirror_, std::nullopt);
-  return absl::OkStatus();
+  if (!next_mirror_ || !definitions.is_last) return absl::OkStatus();
+  mirror_ = *std::exchange(next_mirror_, std::nullopt);
+  return when_defined_ ? std::exchange(when_defined_, nullptr)(mirror_.state()) : absl::OkStatus();
 }
 
 void Replay::Track(const std::shared_ptr<const cluster::Queue>& record) {

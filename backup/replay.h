@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -48,6 +49,11 @@ class Replay {
   using Selection = std::function<bool(const cluster::Queue&)>;
   Replay(const Manifest* manifest, Selection is_selected);
 
+  // Run() calls `then` as soon as it has the first definitions, and fails with its error.
+  void WhenDefined(std::function<absl::Status(const cluster::State&)> then) {
+    when_defined_ = std::move(then);
+  }
+
   // Reads the batches that were sent up to `until`, and fails over to the last cut among them.
   absl::Status Run(FlowReader* reader, raft::LogTime until);
 
@@ -78,6 +84,7 @@ class Replay {
 
   const Manifest& manifest_;
   const Selection is_selected_;
+  std::function<absl::Status(const cluster::State&)> when_defined_;
   standby::Receiver receiver_;
   cluster::Mirror mirror_;
   std::optional<cluster::Mirror> next_mirror_;  // Of a new connection, until it is complete.

@@ -1,7 +1,6 @@
 #include "backup/restore.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <variant>
 
@@ -14,53 +13,15 @@
 #include "base/status_macros.h"
 #include "broker/streams/copied_stream.h"
 #include "cluster/catalog/codec.h"
-#include "cluster/parameters/component.h"
-#include "cluster/parameters/link_control.h"
-#include "cluster/parameters/shovel.h"
-#include "cluster/parameters/upstream.h"
 
 namespace warren::backup {
 namespace {
 
 using admin::v1::RestoreReply;
-using TwoNames = std::pair<std::string, std::string>;
+using admin::v1::RestoreStep;
 
 constexpr size_t kStepBytes = size_t{1} << 20;
 constexpr size_t kUnsentBytesMax = size_t{64} << 20;  // For all queues together.
-
-// Returns the vhost to which a step adds something; null for users and global parameters.
-const std::string* VhostOf(const cluster::Step& step) {
-  return std::visit(
-      []<typename T>(const T& each) -> const std::string* {
-        if constexpr (std::is_same_v<T, cluster::PutVhost>) return &each.name;
-        if constexpr (std::is_same_v<T, cluster::PutParameter>) return &each.parameter.vhost;
-        if constexpr (requires { each.vhost; }) return &each.vhost;
-        if constexpr (requires { each.permission; }) return &each.permission.vhost;
-        if constexpr (requires { each.policy; }) return &each.policy.vhost;
-        if constexpr (requires { each.binding; }) return &each.binding.vhost;
-        return nullptr;
-      },
-      step);
-}
-
-const cluster::Binding* QueueBindingIn(const cluster::Step& step) {
-  const auto* const add = std::get_if<cluster::AddBinding>(&step);
-  const bool is_one = add != nullptr && add->binding.kind == cluster::DestinationKind::kQueue;
-  return is_one ? &add->binding : nullptr;
-}
-
-// A link that runs would consume from live systems.
-absl::Status PauseLink(cluster::Step& step) {
-  auto* const put = std::get_if<cluster::PutParameter>(&step);
-  if (put == nullptr || (put->parameter.component != cluster::kShovelComponent &&
-                         put->parameter.component != cluster::kUpstreamComponent)) {
-    return absl::OkStatus();
-  }
-  const std::string name = absl::StrCat(put->parameter.component, " '", put->parameter.name, "'");
-  WARREN_ASSIGN_OR_RETURN(put->parameter,
-                          cluster::ChangeKey(put->parameter, cluster::kPausedKey, true), name);
-  return absl::OkStatus();
-}
 
 // The log times of one cluster keep their order even if its wall clock was set back.
 bool EndsEarlier(const Manifest& series, const Manifest& other, raft::LogTime until) {
@@ -118,13 +79,47 @@ Restore::Restore(const Archive* archive, RestoreOptions options, StepFn execute)
 
 // ---- Planning -----------------------------------------------------------------------------------
 
+bool Restore::IsSelected(const cluster::Queue& queue) const {
+  return queue.vhost == options_.vhost.value_or(queue.vhost) &&
+         queue.name == options_.queue.value_or(queue.name);
+}
+
 absl::Status Restore::Plan() {
   WARREN_ASSIGN_OR_RETURN(manifest_, ChooseSeries(archive_, options_.time));
   WARREN_ASSIGN_OR_RETURN(const RestoreReply node, execute_({}));  // It may refuse all restores.
-  replay_.emplace(&manifest_, [this](const cluster::Queue& queue) {
-    return queue.vhost == options_.vhost.value_or(queue.vhost) &&
-           queue.name == options_.queue.value_or(queue.name);
-  });
+  if (options_.will_execute && !node.has_stages()) {
+    return absl::FailedPreconditionError(
+        "the node is older than warrenctl; use an upgraded node, or the node's own warrenctl");
+  }
+  scope_.set_backup(manifest_.cluster + (manifest_.is_partial ? "rejoin" : ""));
+  scope_.set_vhost(options_.vhost.value_or(""));
+  scope_.set_queue(options_.as.value_or(options_.queue.value_or("")));
+  scope_.set_replaces_cluster(node.cluster() != manifest_.cluster && !IsOfQueuesOnly());
+  absl::Status planned = MakePlan(node);
+  if (planned.ok() || !is_announced_ || End(RestoreStep::END_WITHDRAWN).ok()) return planned;
+  return {planned.code(),
+          absl::StrCat(planned.message(), "; to give the restore up, run `restore --abort`")};
+}
+
+// The first pass can take hours, and applications may already be connected.
+absl::Status Restore::Announce(const cluster::State& first) {
+  DefinitionChoice choice{.vhost = options_.vhost, .is_of_queues_only = IsOfQueuesOnly()};
+  for (const auto& [vhost, content] : first.vhosts()) {
+    for (const auto& [name, queue] : content.queues) {
+      if (!IsSelected(*queue)) continue;
+      choice.queues.emplace_back(cluster::DeclarationOf(*queue)).name = options_.as.value_or(name);
+      if (!options_.as) choice.bound.emplace(vhost, name);
+    }
+  }
+  WARREN_ASSIGN_OR_RETURN(const cluster::Batch definitions, ChooseDefinitions(first, choice));
+  is_announced_ = true;
+  return Submit(definitions, RestoreStep::STAGE_ANNOUNCE).status();
+}
+
+absl::Status Restore::MakePlan(const RestoreReply& node) {
+  replay_.emplace(&manifest_, [this](const cluster::Queue& queue) { return IsSelected(queue); });
+  if (options_.will_execute)
+    replay_->WhenDefined([this](const cluster::State& first) { return Announce(first); });
   FlowReader reader(&archive_, &manifest_, options_.progress, "reading");
   const absl::Status status = replay_->Run(
       &reader, std::min(manifest_.last,
@@ -191,31 +186,39 @@ absl::Status Restore::PlanQueue(const ReplayedQueue& queue, admin::v1::BackupRep
   WARREN_ASSIGN_OR_RETURN(const RestoreReply found, execute_(job.to.step));
   job.to.clock_correction_us = clock_correction_us_;
   job.to.clock_shift_us = clock_shift_us_;
+  if (!Accept(job, found)) return absl::OkStatus();
+  const bool is_done = job.state == RestoreReply::STATE_RESTORED && !job.appends;
+  row->set_result(is_done ? "restored earlier" : "planned");
+  if (!is_done) CountExpired(job);
+  if (queue.is_incomplete) warnings_.push_back("the backup may lack messages of " + name);
+  jobs_.push_back(std::move(job));
+  return absl::OkStatus();
+}
+
+// Returns false if the queue that the cluster has is an obstacle.
+bool Restore::Accept(Job& job, const RestoreReply& found) {
+  const ReplayedQueue& queue = *job.to.queue;
+  const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
   job.state = found.state();
   job.appends = manifest_.is_partial || (options_.appends && !job.IsOwn());
-
   std::string obstacle;
   if (job.state == RestoreReply::STATE_OTHER_COPY) {
+    scope_.set_keeps_routes(true);
     obstacle = absl::StrCat(" is a part of the unfinished ", found.restore(),
-                            "; repeat that restore, or delete the queue");
+                            "; repeat that restore, or run `restore --abort`");
   } else if (!job.IsOwn() && !job.appends) {
     obstacle = " exists; use --as for another name, or --append to add the messages to it";
   } else if (!job.IsOwn() && found.is_stream() != queue.is_stream()) {
     obstacle = found.is_stream() ? " is a stream now; use --as" : " is no stream now; use --as";
   }
   if (!obstacle.empty()) {
-    row->set_result("exists");
+    job.row->set_result("exists");
     obstacles_.push_back(name + obstacle);
-    return absl::OkStatus();
+    return false;
   }
-  const bool is_done = job.state == RestoreReply::STATE_RESTORED && !job.appends;
-  row->set_result(is_done ? "restored earlier" : "planned");
-  if (!is_done) CountExpired(job);
-  if (queue.is_incomplete) warnings_.push_back("the backup may lack messages of " + name);
   if (job.appends && found.drops_oldest())
     warnings_.push_back(name + " drops its oldest messages when it is full");
-  jobs_.push_back(std::move(job));
-  return absl::OkStatus();
+  return true;
 }
 
 void Restore::CountExpired(Job& job) {
@@ -243,80 +246,90 @@ void Restore::CountExpired(Job& job) {
 
 // ---- Executing ----------------------------------------------------------------------------------
 
-// Publishers would wait for a bound copy, so queues are bound after their take-over. But queues in
-// which messages can expire come last, when their dead letters can be routed, even to each other.
+// Messages can expire as soon as a queue has them, so the queues for their dead letters come first.
 absl::Status Restore::Execute() {
-  if (IsOfQueuesOnly() && jobs_.empty()) return absl::OkStatus();
-  const std::vector<cluster::Step> all = cluster::StepsTowards(
-      replay_->definitions(), cluster::State(), [](raft::GroupId) { return false; });
-  WARREN_RETURN_IF_ERROR(AddDefinitions(all));
-  for (Job& job : jobs_) WARREN_RETURN_IF_ERROR(Declare(job));
-  WARREN_RETURN_IF_ERROR(SendContents());
-  WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/false));
-  WARREN_RETURN_IF_ERROR(Bind(all, /*has_ttl=*/false));
-  WARREN_RETURN_IF_ERROR(Bind(all, /*has_ttl=*/true));
-  return TakeOver(/*has_ttl=*/true);
+  if (!IsOfQueuesOnly() || !jobs_.empty()) {
+    WARREN_ASSIGN_OR_RETURN(cluster::Batch definitions,
+                            ChooseDefinitions(replay_->definitions(), ChoiceOfJobs()));
+    scope_.set_time(time());
+    WARREN_RETURN_IF_ERROR(Declare(definitions));
+    for (Job& job : jobs_) WARREN_RETURN_IF_ERROR(MakeFiller(job));
+    WARREN_RETURN_IF_ERROR(SendContents(/*appends=*/false));
+    WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/false));
+    std::erase_if(definitions.steps, [](const cluster::Step& step) {
+      return !std::holds_alternative<cluster::AddBinding>(step);
+    });
+    WARREN_RETURN_IF_ERROR(Submit(definitions, RestoreStep::STAGE_BIND).status());
+    WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/true));
+    WARREN_RETURN_IF_ERROR(SendContents(/*appends=*/true));
+  }
+  for (const Job& job : jobs_) {
+    if (job.row->result() == "planned") job.row->set_result(job.appends ? "appended" : "restored");
+  }
+  return End(scope_.keeps_routes() ? RestoreStep::END_WITHDRAWN : RestoreStep::END_FINISHED);
 }
 
-absl::Status Restore::Submit(cluster::Batch batch) const {
-  if (batch.steps.empty()) return absl::OkStatus();
-  admin::v1::RestoreStep step;
-  step.set_definitions(cluster::EncodeCommand(std::move(batch)));
+absl::StatusOr<RestoreReply> Restore::Submit(const cluster::Batch& definitions,
+                                             RestoreStep::Stage stage) const {
+  RestoreStep step;
+  *step.mutable_scope() = scope_;
+  step.set_stage(stage);
+  step.set_definitions(cluster::EncodeCommand(definitions));
+  return execute_(step);
+}
+
+absl::Status Restore::End(RestoreStep::End end) const {
+  RestoreStep step;
+  *step.mutable_scope() = scope_;
+  step.set_end(end);
   return execute_(step).status();
 }
 
-// Everything except queues and their bindings. Single queues get only what their bindings need.
-absl::Status Restore::AddDefinitions(const std::vector<cluster::Step>& all) {
-  std::set<std::string> vhosts;
-  std::set<TwoNames> bound;
+// In another cluster, an application may have declared its queue, but not all its bindings. In the
+// same one, an operator may have removed them on purpose.
+DefinitionChoice Restore::ChoiceOfJobs() const {
+  DefinitionChoice choice{.vhost = options_.vhost, .is_of_queues_only = IsOfQueuesOnly()};
+  for (const ReplayedQueue& queue : replay_->queues()) {
+    if (scope_.replaces_cluster()) choice.bound.emplace(queue.record->vhost, queue.record->name);
+  }
   for (const Job& job : jobs_) {
-    vhosts.insert(job.row->vhost());
-    if (job.IsOwn() && !options_.as) bound.emplace(job.row->vhost(), job.row->name());
+    const ReplayedQueue& queue = *job.to.queue;
+    if (job.IsOwn() && !options_.as) choice.bound.emplace(job.row->vhost(), job.row->name());
+    if (job.state != RestoreReply::STATE_MISSING) continue;
+    cluster::DeclareQueue& declare =
+        choice.queues.emplace_back(cluster::DeclarationOf(*queue.record));
+    declare.name = job.row->name();
+    declare.user = job.to.step.restore();
+    if (queue.machine != nullptr && !job.appends) declare.copy_of = {.source = queue.source};
   }
-  std::set<TwoNames> exchanges;
-  for (const cluster::Step& step : all) {
-    const cluster::Binding* const binding = QueueBindingIn(step);
-    if (binding != nullptr && bound.contains({binding->vhost, binding->destination}))
-      exchanges.emplace(binding->vhost, binding->source);
-  }
-  cluster::Batch batch;
-  for (cluster::Step step : all) {
-    const std::string* const vhost = VhostOf(step);
-    const auto* const exchange = std::get_if<cluster::DeclareExchange>(&step);
-    bool is_wanted = !options_.vhost || (vhost != nullptr && *vhost == *options_.vhost);
-    if (IsOfQueuesOnly()) {
-      is_wanted = exchange != nullptr
-                      ? exchanges.contains({exchange->vhost, exchange->name})
-                      : std::holds_alternative<cluster::PutVhost>(step) && vhosts.contains(*vhost);
-    }
-    if (!is_wanted || QueueBindingIn(step) != nullptr ||
-        std::holds_alternative<cluster::DeclareQueue>(step)) {
-      continue;
-    }
-    WARREN_RETURN_IF_ERROR(PauseLink(step));
-    batch.steps.push_back(std::move(step));
-  }
-  for (const std::string& name : vhosts) {  // It may have been deleted after the cut.
-    if (replay_->definitions().FindVhost(name) == nullptr)
-      batch.steps.emplace_back(cluster::PutVhost{name, {}, {}, {}, {}, {}});
-  }
-  return Submit(std::move(batch));
+  return choice;
 }
 
-absl::Status Restore::Declare(Job& job) {
+absl::Status Restore::Declare(const cluster::Batch& definitions) {
+  options_.progress("adding the definitions");
+  WARREN_ASSIGN_OR_RETURN(const RestoreReply reply,
+                          Submit(definitions, RestoreStep::STAGE_DECLARE));
+  for (const RestoreReply::Name& exchange : reply.names()) {
+    warnings_.push_back(absl::StrCat(
+        "exchange '", exchange.name(), "' in vhost '", exchange.vhost(),
+        "' has continued to serve other queues; the restored queues get its messages only from "
+        "the end of the restore"));
+  }
+  const uint64_t more = reply.name_count() - static_cast<uint64_t>(reply.names_size());
+  if (more > 0) warnings_.push_back(absl::StrCat("the same applies to ", more, " more exchanges"));
+  return absl::OkStatus();
+}
+
+absl::Status Restore::MakeFiller(Job& job) {
   const ReplayedQueue& queue = *job.to.queue;
   const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
-  options_.progress("declaring " + name);
+  options_.progress("preparing " + name);
   if (job.state == RestoreReply::STATE_MISSING) {
-    cluster::DeclareQueue declare = cluster::DeclarationOf(*queue.record);
-    if (queue.machine != nullptr && !job.appends) declare.copy_of = {.source = queue.source};
-    admin::v1::RestoreStep step = job.to.step;
-    step.set_declaration(cluster::EncodeCommand(declare));
-    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, execute_(step));
-    job.state = reply.state();
-    if (job.state != RestoreReply::STATE_FILLING && job.state != RestoreReply::STATE_RESTORED)
-      return absl::AbortedError(name + " was declared during the restore");
-    if (declare.copy_of && reply.drops_oldest() && queue.messages > 0) {
+    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, execute_(job.to.step));
+    if (reply.state() == RestoreReply::STATE_MISSING)
+      return absl::AbortedError(name + " was deleted during the restore");
+    if (!Accept(job, reply)) return absl::OkStatus();  // A client has declared it meanwhile.
+    if (job.state == RestoreReply::STATE_FILLING && reply.drops_oldest() && queue.messages > 0) {
       warnings_.push_back(
           name + " has a length limit. In five minutes, it drops the oldest messages above it");
     }
@@ -329,10 +342,10 @@ absl::Status Restore::Declare(Job& job) {
   return absl::OkStatus();
 }
 
-absl::Status Restore::SendContents() {
+absl::Status Restore::SendContents(bool appends) {
   absl::btree_map<raft::GroupId, Job*> filled;
   for (Job& job : jobs_) {
-    if (job.filler != nullptr) filled[job.to.queue->source] = &job;
+    if (job.filler != nullptr && job.appends == appends) filled[job.to.queue->source] = &job;
   }
   size_t unsent = 0;
   const auto add = [&](const standby::Piece& piece, Job& job) -> absl::Status {
@@ -368,27 +381,11 @@ absl::Status Restore::SendContents() {
 
 absl::Status Restore::TakeOver(bool has_ttl) {
   for (const Job& job : jobs_) {
-    if (job.has_ttl != has_ttl || job.row->result() != "planned") continue;
+    if (job.has_ttl != has_ttl || job.state != RestoreReply::STATE_FILLING) continue;
     options_.progress("opening " + NameOfQueue(job.row->vhost(), job.row->name()));
-    if (job.state == RestoreReply::STATE_FILLING) WARREN_RETURN_IF_ERROR(TakeOverCopy(job.to));
-    job.row->set_result(job.appends ? "appended" : "restored");
+    WARREN_RETURN_IF_ERROR(TakeOverCopy(job.to));
   }
   return absl::OkStatus();
-}
-
-absl::Status Restore::Bind(const std::vector<cluster::Step>& all, bool has_ttl) {
-  if (options_.as) return absl::OkStatus();
-  std::set<TwoNames> queues;
-  for (const Job& job : jobs_) {
-    if (job.IsOwn() && job.has_ttl == has_ttl) queues.emplace(job.row->vhost(), job.row->name());
-  }
-  cluster::Batch batch;
-  for (const cluster::Step& step : all) {
-    const cluster::Binding* const binding = QueueBindingIn(step);
-    if (binding != nullptr && queues.contains({binding->vhost, binding->destination}))
-      batch.steps.push_back(step);
-  }
-  return Submit(std::move(batch));
 }
 
 }  // namespace warren::backup

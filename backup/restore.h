@@ -8,6 +8,7 @@
 
 #include "backup/queue_filler.h"
 #include "backup/replay.h"
+#include "backup/restored_definitions.h"
 #include "proto/backup_admin.pb.h"
 
 namespace warren::backup {
@@ -20,6 +21,7 @@ struct RestoreOptions {
   bool appends = false;
   bool restarts_ttl = false;
   bool is_of_queues_only = false;  // No users, policies or parameters. Implied by `queue`.
+  bool will_execute = false;       // Execute() will follow Plan().
   ProgressFn progress = [](const std::string&) {};
 };
 
@@ -34,7 +36,9 @@ class Restore {
  public:
   Restore(const Archive* archive, RestoreOptions options, StepFn execute);
 
-  absl::Status Plan();     // Changes nothing.
+  // Changes no definition. With `will_execute`, the cluster confirms no messages that lack a queue
+  // of the backup from now on, unless Plan() fails.
+  absl::Status Plan();
   absl::Status Execute();  // Leaves out the queues of obstacles().
 
   // ---- After Plan()
@@ -57,16 +61,22 @@ class Restore {
     bool IsOwn() const { return state != admin::v1::RestoreReply::STATE_OTHER; }
   };
 
+  bool IsSelected(const cluster::Queue& queue) const;
+  absl::Status MakePlan(const admin::v1::RestoreReply& node);
+  absl::Status Announce(const cluster::State& first);
   absl::Status PlanQueue(const ReplayedQueue& queue, admin::v1::BackupReport::Queue* row);
+  bool Accept(Job& job, const admin::v1::RestoreReply& found);
   void CompareClocks(const admin::v1::RestoreReply& node);
   void NameRestoredEarlier();
   void CountExpired(Job& job);
-  absl::Status AddDefinitions(const std::vector<cluster::Step>& all);
-  absl::Status Declare(Job& job);
-  absl::Status SendContents();
-  absl::Status Bind(const std::vector<cluster::Step>& all, bool has_ttl);
+  DefinitionChoice ChoiceOfJobs() const;
+  absl::Status Declare(const cluster::Batch& definitions);
+  absl::Status MakeFiller(Job& job);
+  absl::Status SendContents(bool appends);
   absl::Status TakeOver(bool has_ttl);
-  absl::Status Submit(cluster::Batch batch) const;
+  absl::StatusOr<admin::v1::RestoreReply> Submit(const cluster::Batch& definitions,
+                                                 admin::v1::RestoreStep::Stage stage) const;
+  absl::Status End(admin::v1::RestoreStep::End end) const;
   bool IsOfQueuesOnly() const {
     return options_.is_of_queues_only || options_.queue || manifest_.is_partial;
   }
@@ -75,6 +85,8 @@ class Restore {
   const RestoreOptions options_;
   const StepFn execute_;
   Manifest manifest_;
+  admin::v1::RestoreStep::Scope scope_;
+  bool is_announced_ = false;
   std::optional<Replay> replay_;
   raft::LogTime now_;                // By the log clock of the backup's cluster.
   int64_t clock_correction_us_ = 0;  // See Destination.

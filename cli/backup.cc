@@ -122,6 +122,7 @@ absl::StatusOr<backup::RestoreOptions> RestoreOptionsOf(const Call& call) {
   backup::RestoreOptions options{.appends = call.Has("append"),
                                  .restarts_ttl = call.Has("restart-ttl"),
                                  .is_of_queues_only = call.Has("queues-only"),
+                                 .will_execute = !call.Has("dry-run"),
                                  .progress = ProgressPrinter(call)};
   if (call.Has("vhost") || call.Has("queue")) options.vhost = call.vhost();
   if (call.Has("queue")) options.queue = call.Get("queue");
@@ -190,6 +191,33 @@ void PrintPlan(Output& output, const backup::Restore& restore) {
   for (const std::string& warning : restore.warnings()) WarnNow(warning);
 }
 
+absl::Status AbortRestore(Call& call, const backup::RestoreOptions& options) {
+  using admin::v1::RestoreStep;
+  const bool is_preview = call.Has("dry-run");
+  RestoreStep step;
+  step.mutable_scope()->set_vhost(options.vhost.value_or(""));
+  step.mutable_scope()->set_queue(options.as.value_or(options.queue.value_or("")));
+  step.set_end(is_preview ? RestoreStep::END_PREVIEW : RestoreStep::END_ABORTED);
+  WARREN_ASSIGN_OR_RETURN(const auto reply, RestoreCall(&call.node()).Execute(step));
+  if (!reply.has_stages())
+    return absl::FailedPreconditionError("the node is older than warrenctl; use an upgraded node");
+  const char* const were = is_preview ? " would be " : " were ";
+  BackupReport report;
+  for (const admin::v1::RestoreReply::Name& queue : reply.names()) {
+    BackupReport::Queue& row = *report.add_queues();
+    row.set_vhost(queue.vhost());
+    row.set_name(queue.name());
+    row.set_result("unfinished");
+    call.output().Remark(backup::NameOfQueue(queue.vhost(), queue.name()) + ": unfinished");
+  }
+  call.output().Remark(absl::StrCat(reply.ended_restores(), " restores", were, "given up, and ",
+                                    reply.name_count(), " unfinished queues", were, "deleted"));
+  if (reply.ended_restores() + reply.name_count() > 0)
+    call.output().Remark("messages for queues that the cluster lacks are then dropped, as usual");
+  if (!call.output().WritesText()) call.output().Show(report);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status RunBackup(Call& call) {
@@ -229,6 +257,9 @@ absl::Status SaveMessagesAfter(Call& call,
 
 absl::Status RunRestore(Call& call) {
   WARREN_ASSIGN_OR_RETURN(backup::RestoreOptions options, RestoreOptionsOf(call));
+  if (call.Has("abort")) return AbortRestore(call, options);
+  if (!call.Has("target"))
+    return absl::InvalidArgumentError("restore requires the argument <target>");
   WARREN_ASSIGN_OR_RETURN(const backup::Archive archive, OpenTarget(call));
   RestoreCall node(&call.node());
   backup::Restore restore(&archive, std::move(options),
@@ -246,6 +277,9 @@ absl::Status RunRestore(Call& call) {
     const size_t printed = restore.warnings().size();
     const absl::Status executed = restore.Execute();
     for (size_t i = printed; i < restore.warnings().size(); ++i) WarnNow(restore.warnings()[i]);
+    if (!executed.ok())
+      WarnNow(
+          "publishers get no confirms for unfinished queues; repeat the restore, or --abort it");
     WARREN_RETURN_IF_ERROR(executed);
     size_t done = 0;
     for (const BackupReport::Queue& row : restore.report().queues())

@@ -40,6 +40,7 @@ warren_library(
     diagnosis/rules/standby_behind.cc
     diagnosis/rules/standby_policy.cc
     diagnosis/rules/stuck_consumer.cc
+    diagnosis/rules/unfinished_restore.cc
     diagnosis/rules/unroutable_messages.cc
     diagnosis/rules/unsafe_configuration.cc
     finding.cc
@@ -67,6 +68,7 @@ warren_library(
     replicas.cc
     reporter.cc
     restore.cc
+    restore_additions.cc
     samples.cc
     standby.cc
     standby_roles.cc
@@ -91,6 +93,6 @@ warren_library(
 warren_test(
   NAME operations_tests
   SOURCES recent_test.cc diagnosis/rule_test.cc queue_totals_test.cc
-    recovery_plan_test.cc samples_test.cc standby_test.cc
+    recovery_plan_test.cc restore_additions_test.cc samples_test.cc standby_test.cc
     stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
-  DEPS warren::operations warren::log_disk_testing warren::test_support)
+  DEPS warren::operations warren::catalog_testing warren::log_disk_testing warren::test_support)

@@ -9,6 +9,7 @@
 #include "cluster/catalog/pattern.h"
 #include "operations/queue_facts.h"
 #include "operations/reporter.h"
+#include "operations/restore.h"
 
 namespace warren::operations {
 namespace {
@@ -321,6 +322,7 @@ std::string_view StateName(const cluster::Queue& queue, const QueueFigures& figu
                            const MemberList& nodes) {
   const reports::QueueState* const state = figures.StateOf(queue);
   if (state != nullptr) {
+    if (IsBeingRestored(queue)) return "restoring";
     if (state->stalled().empty()) return "running";
     const bool commits = 2 * OnlineMembers(queue, state, nodes).size() > queue.members.size();
     return commits ? "running" : "stalled";

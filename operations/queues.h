@@ -58,6 +58,7 @@ std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
 
 // Returns "running", "down" or "unknown". A stream is in "minority" if too few of its members run.
 // A queue is "stalled" if it has a leader, but no majority without its stalled members.
+// It is "restoring" until a restore has filled it.
 std::string_view StateName(const cluster::Queue& queue, const QueueFigures& figures,
                            const MemberList& nodes);
 

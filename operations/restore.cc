@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -18,8 +19,10 @@
 #include "broker/sites/site_host.h"
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/codec.h"
+#include "cluster/catalog/unfinished_restore.h"
 #include "operations/batch_publisher.h"
 #include "operations/queue_requests.h"
+#include "operations/restore_additions.h"
 #include "queue/command_codec.h"
 #include "standby/formats.h"
 #include "stream/chunk.h"
@@ -35,64 +38,34 @@ constexpr absl::Duration kRestoreStepTimeout = absl::Seconds(60);
 constexpr absl::Duration kCopyCallTimeout = absl::Seconds(20);
 constexpr absl::Duration kRestoreRetryPause = absl::Milliseconds(20);
 
-// Returns whether a step adds something that is missing. Limits and permissions count only together
-// with a new vhost or user, because an operator may have removed them on purpose.
-class AdditionFilter {
- public:
-  explicit AdditionFilter(const cluster::State* state) : state_(*state) {}
+uint64_t IdOfRestore(const std::string& restore) {
+  return cluster::Fingerprint(/*user=*/"", restore);
+}
 
-  bool operator()(const cluster::PutVhost& put) {
-    return state_.FindVhost(put.name) == nullptr && vhosts_.insert(put.name).second;
-  }
-  bool operator()(const cluster::PutUser& put) {
-    return state_.FindUser(put.name) == nullptr && users_.insert(put.name).second;
-  }
-  bool operator()(const cluster::SetVhostLimits& put) { return vhosts_.contains(put.vhost); }
-  bool operator()(const cluster::PutPermission& put) { return IsNew(put.permission); }
-  bool operator()(const cluster::PutTopicPermission& put) { return IsNew(put.permission); }
-  bool operator()(const cluster::PutGlobalParameter& put) {
-    return !state_.global_parameters().contains(put.parameter.name);
-  }
-  bool operator()(const cluster::PutParameter& put) {
-    const cluster::VhostContent* const vhost = state_.FindVhost(put.parameter.vhost);
-    return vhost == nullptr ||
-           !vhost->parameters.contains(std::pair(put.parameter.component, put.parameter.name));
-  }
-  bool operator()(const cluster::PutPolicy& put) {
-    const cluster::VhostContent* const vhost = state_.FindVhost(put.policy.vhost);
-    return vhost == nullptr || !vhost->Policies(put.kind).contains(put.policy.name);
-  }
-  bool operator()(const cluster::DeclareExchange& put) {
-    return state_.FindExchange(put.vhost, put.name) == nullptr;
-  }
-  bool operator()(const cluster::AddBinding& put) {
-    const cluster::VhostContent* const vhost = state_.FindVhost(put.binding.vhost);
-    return vhost == nullptr || vhost->bindings.Find(put.binding) == nullptr;
-  }
-  template <typename Other>
-  bool operator()(const Other&) {
-    return false;
-  }
+cluster::UnfinishedRestore RecordOfRestore(const RestoreStep::Scope& scope) {
+  return {scope.backup(), scope.vhost(), scope.queue(), scope.time()};
+}
 
- private:
-  template <typename Permission>
-  bool IsNew(const Permission& each) const {
-    return users_.contains(each.user) ||
-           (vhosts_.contains(each.vhost) && state_.FindUser(each.user) != nullptr);
-  }
+// A repetition gets the same name, whatever its time is.
+std::string ParameterOfRestore(const RestoreStep::Scope& scope) {
+  const uint64_t source = cluster::Fingerprint(scope.vhost(), scope.backup());
+  return absl::StrCat(cluster::kRestoreParameterPrefix,
+                      absl::Hex(cluster::Fingerprint(absl::StrCat(source), scope.queue())));
+}
 
-  const cluster::State& state_;
-  std::set<std::string> vhosts_;  // New ones.
-  std::set<std::string> users_;
-};
+void AddName(const std::string& vhost, const std::string& name, RestoreReply* reply) {
+  constexpr int kNamesMax = 100;
+  reply->set_name_count(reply->name_count() + 1);
+  if (reply->names_size() == kNamesMax) return;
+  RestoreReply::Name& added = *reply->add_names();
+  added.set_vhost(vhost);
+  added.set_name(name);
+}
 
 class Restoring {
  public:
   Restoring(const Context& context, const RestoreStep& step, broker::Auditor* by)
-      : broker_(context.broker),
-        step_(step),
-        by_(by),
-        id_(cluster::Fingerprint(/*user=*/"", step.restore())) {}
+      : context_(context), broker_(context.broker), step_(step), by_(by) {}
 
   // UNAVAILABLE: try again.
   absl::StatusOr<RestoreReply> Try() {
@@ -109,6 +82,9 @@ class Restoring {
         break;
       case RestoreStep::kAppend:
         WARREN_RETURN_IF_ERROR(Append(), Name());
+        break;
+      case RestoreStep::kEnd:
+        WARREN_RETURN_IF_ERROR(End());
         break;
       case RestoreStep::ACTION_NOT_SET:
         break;
@@ -147,14 +123,41 @@ class Restoring {
     WARREN_ASSIGN_OR_RETURN(cluster::Command command, cluster::DecodeCommand(step_.definitions()));
     auto* const all = std::get_if<cluster::Batch>(&command);
     if (all == nullptr) return absl::InvalidArgumentError("they are not a batch");
-    cluster::Batch missing;
-    broker_.ReadCatalog([&](const cluster::Catalog& catalog) {
-      AdditionFilter filter(&catalog.state());
-      for (cluster::Step& each : all->steps) {
-        if (std::visit(filter, each)) missing.steps.push_back(std::move(each));
-      }
+    RestoreAdditions additions;
+    context_.LookAtState([&](const cluster::State& state) {
+      additions = PlanRestoreAdditions(state, std::move(all->steps), step_.stage(),
+                                       step_.scope().replaces_cluster());
     });
-    return missing.steps.empty() ? absl::OkStatus() : broker_.Submit(std::move(missing), by_);
+    for (const auto& [vhost, name] : additions.deferred) AddName(vhost, name, &reply_);
+    if (step_.has_scope()) additions.steps.emplace_back(Record(std::move(additions.routes)));
+    return Add(std::move(additions.steps));
+  }
+
+  cluster::PutGlobalParameter Record(std::set<cluster::UnfinishedRestore::Route> routes) const {
+    const std::string name = ParameterOfRestore(step_.scope());
+    cluster::UnfinishedRestore record = RecordOfRestore(step_.scope());
+    record.routes = std::move(routes);
+    const std::shared_ptr<const broker::Topology> topology = broker_.topology();
+    const cluster::GlobalParameter* const stored = topology->FindGlobalParameter(name);
+    auto earlier = stored == nullptr ? std::nullopt : cluster::ReadUnfinishedRestore(*stored);
+    if (earlier && (step_.stage() == RestoreStep::STAGE_ANNOUNCE || step_.scope().keeps_routes())) {
+      record.routes.merge(earlier->routes);
+      if (!earlier->time.empty()) record.time = earlier->time;
+    }
+    return {{.name = name, .value_json = cluster::ToParameterValue(record)}};
+  }
+
+  // One command, so that no node has an exchange or a user before the queues and bindings.
+  absl::Status Add(std::vector<cluster::Step> steps) {
+    if (steps.empty()) return absl::OkStatus();
+    for (cluster::Step& step : steps) {
+      auto* const declare = std::get_if<cluster::DeclareQueue>(&step);
+      if (declare == nullptr) continue;
+      declare->if_exists = cluster::IfExists::kKeep;
+      if (declare->copy_of) declare->copy_of->origin = IdOfRestore(declare->user);
+    }
+    broker_.WithSites([&](broker::SiteHost& host) { host.context().queues->PlaceAll(&steps); });
+    return broker_.Submit(cluster::Batch{std::move(steps)}, by_);
   }
 
   absl::Status Declare() {
@@ -165,13 +168,67 @@ class Restoring {
     declare->vhost = step_.vhost();
     declare->name = step_.queue();
     declare->user = step_.restore();
-    declare->if_exists = cluster::IfExists::kKeep;
-    if (declare->copy_of) declare->copy_of->origin = id_;
-    std::vector<cluster::Step> steps = {std::move(*declare)};
-    broker_.WithSites([&](broker::SiteHost& host) { host.context().queues->PlaceAll(&steps); });
-    WARREN_RETURN_IF_ERROR(broker_.Submit(cluster::ToCommand(std::move(steps.front())), by_));
+    WARREN_RETURN_IF_ERROR(Add({std::move(*declare)}));
     Look();
     return absl::OkStatus();
+  }
+
+  bool Aborts() const {
+    return step_.end() == RestoreStep::END_ABORTED || step_.end() == RestoreStep::END_PREVIEW;
+  }
+
+  bool Ends(const cluster::GlobalParameter& parameter) const {
+    const auto other = cluster::ReadUnfinishedRestore(parameter);
+    if (!other) return false;
+    if (step_.end() == RestoreStep::END_WITHDRAWN)
+      return parameter.name == ParameterOfRestore(step_.scope()) && other->time.empty();
+    return RecordOfRestore(step_.scope()).Includes(other->vhost, other->queue) &&
+           (Aborts() || other->backup == step_.scope().backup());
+  }
+
+  std::vector<broker::QueuePointer> CopiesInScope() const {
+    const cluster::UnfinishedRestore scope = RecordOfRestore(step_.scope());
+    std::vector<broker::QueuePointer> copies;
+    broker_.topology()->ForEachVhost([&](const broker::VhostView& vhost) {
+      vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
+        if (scope.Includes(queue->vhost, queue->name) && IsBeingRestored(*queue))
+          copies.push_back(queue);
+      });
+    });
+    std::ranges::sort(copies, {}, [](const auto& queue) { return queue->group; });
+    return copies;
+  }
+
+  // The group may have taken over just before an interruption, and have confirmed messages since.
+  absl::StatusOr<bool> IsStillACopy(const cluster::Queue& queue) const {
+    RestoreStep question;
+    question.set_vhost(queue.vhost);
+    question.set_queue(queue.name);
+    question.set_restore(queue.user);
+    question.set_copy_call(std::string(standby::Encode(standby::CopyCall()).Flatten().view()));
+    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, Restoring(context_, question, by_).Try());
+    return reply.state() == RestoreReply::STATE_FILLING;
+  }
+
+  absl::Status End() {
+    const bool is_preview = step_.end() == RestoreStep::END_PREVIEW;
+    std::vector<cluster::Step> steps;
+    context_.LookAtState([&](const cluster::State& state) {
+      for (const auto& [name, parameter] : state.global_parameters()) {
+        if (Ends(*parameter)) steps.emplace_back(cluster::DeleteGlobalParameter{name});
+      }
+    });
+    reply_.set_ended_restores(steps.size());
+    for (const auto& copy : Aborts() ? CopiesInScope() : std::vector<broker::QueuePointer>()) {
+      WARREN_ASSIGN_OR_RETURN(const bool is_copy, is_preview ? true : IsStillACopy(*copy));
+      if (!is_copy) continue;
+      steps.emplace_back(cluster::DeleteQueue{copy->vhost, copy->name, copy->group});
+      AddName(copy->vhost, copy->name, &reply_);
+    }
+    if (is_preview || steps.empty()) return absl::OkStatus();
+    const absl::Status ended = broker_.Submit(cluster::Batch{std::move(steps)}, by_);
+    // Another restore has just ended one of them.
+    return absl::IsNotFound(ended) ? absl::UnavailableError(ended.message()) : ended;
   }
 
   absl::StatusOr<standby::CopyAnswer> Call(standby::CopyCall call) {
@@ -230,7 +287,7 @@ class Restoring {
   absl::Status Append() {
     if (queue_ == nullptr || queue_->copy_of)
       return absl::FailedPreconditionError("it was deleted during the restore");
-    const std::string producer = absl::StrCat("restore-", absl::Hex(id_));
+    const std::string producer = absl::StrCat("restore-", absl::Hex(IdOfRestore(step_.restore())));
     return queue_->traits().is_stream ? AppendToStream(producer) : AppendToQueue(producer);
   }
 
@@ -295,15 +352,19 @@ class Restoring {
     return absl::OkStatus();
   }
 
+  const Context& context_;
   broker::Broker& broker_;
   const RestoreStep& step_;
   broker::Auditor* const by_;
-  const uint64_t id_;
   broker::QueuePointer queue_;  // Null if there is none.
   RestoreReply reply_;
 };
 
 }  // namespace
+
+bool IsBeingRestored(const cluster::Queue& queue) {
+  return queue.copy_of && queue.copy_of->origin == IdOfRestore(queue.user);
+}
 
 absl::StatusOr<RestoreReply> ExecuteRestoreStep(const Context& context, const RestoreStep& step,
                                                 broker::Auditor* by) {

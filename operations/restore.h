@@ -3,6 +3,7 @@
 
 #include "absl/status/statusor.h"
 
+#include "cluster/catalog/records.h"
 #include "operations/context.h"
 #include "proto/backup_admin.pb.h"
 
@@ -13,5 +14,8 @@ namespace warren::operations {
 absl::StatusOr<admin::v1::RestoreReply> ExecuteRestoreStep(const Context& context,
                                                            const admin::v1::RestoreStep& step,
                                                            broker::Auditor* by);
+
+// Returns whether the queue is a copy that a restore has not finished.
+bool IsBeingRestored(const cluster::Queue& queue);
 
 }  // namespace warren::operations

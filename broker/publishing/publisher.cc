@@ -245,6 +245,10 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
   }
   if (exchange_.vhost->record().tracing) Trace(checked, routed.copies);
   if (queues == 0) {
+    if ((message.wants_confirm || kept != nullptr) &&
+        topology.AwaitsRestore(*exchange_.vhost, *exchange_.view, checked.keys.all)) {
+      return RefuseUntilRestored(message);
+    }
     ++(message.mandatory ? counters.unroutable_returned : counters.unroutable_dropped);
     ++(message.mandatory ? traffic.unroutable_returned : traffic.unroutable_dropped);
   }
@@ -264,6 +268,21 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
     }
   }
   for (RoutedMessage& copy : routed.copies) SendCopy(std::move(copy), ticket);
+  return std::nullopt;
+}
+
+// A transaction has no nack.
+Refusal Publisher::RefuseUntilRestored(const ClientMessage& message) {
+  if (!message.wants_confirm) {
+    return amqp::Refuse(ReplyCode::kResourceLocked,
+                        absl::StrCat("the queues of exchange '", base::Text(message.exchange),
+                                     "' in vhost '", sender_.client->vhost(),
+                                     "' are being restored; publish the message again later"));
+  }
+  const uint64_t number = confirms_.Begin(1);
+  listener_->OnRefused(number, number, nullptr, queue::Refusal::kNone);
+  confirms_.Resolve(number, number, /*took=*/false);
+  listener_->FlushLater();
   return std::nullopt;
 }
 

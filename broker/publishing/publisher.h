@@ -57,7 +57,7 @@ class Publisher final : public QueuePublisher {
     // A mandatory message has reached no queue. Called before its confirm.
     virtual void OnReturned(const MessageHead& /*head*/, const base::Bytes& /*body*/) {}
     // Precedes the nack of the messages with these numbers. `reason` is kNone if the queue is
-    // unavailable; then it may have stored them.
+    // unavailable; then it may have stored them. `queue` is null if a restore has not added it yet.
     virtual void OnRefused(uint64_t /*first*/, uint64_t /*last*/, const QueuePointer& /*queue*/,
                            queue::Refusal /*reason*/) {}
     // Ends State::kAwaitsRoom: the next message may be published.
@@ -139,6 +139,7 @@ class Publisher final : public QueuePublisher {
   Refusal CheckUserId(const Topology& topology, std::string_view named) const;
   Refusal Route(const Topology& topology, const Checked& checked,
                 std::vector<OutgoingMessage>* kept);
+  Refusal RefuseUntilRestored(const ClientMessage& message);
   void PublishReply(const Checked& checked);
   void Trace(const Checked& checked, std::span<const RoutedMessage> copies) const;
   void Return(const ClientMessage& message);

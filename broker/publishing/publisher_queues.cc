@@ -140,12 +140,12 @@ void Publisher::FinishCommit() {
 // ---- Outcomes -----------------------------------------------------------------------------------
 
 // A message that a deleted queue has refused counts as stored, as in RabbitMQ: the queue would have
-// been deleted with it.
+// been deleted with it. That does not apply to a copy, which has never taken messages.
 void Publisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                           replication::PublishOutcome::Kind kind, queue::Refusal reason) {
   handles_.Resolved(handle, last - first + 1);
-  const bool is_stored =
-      kind == replication::PublishOutcome::Kind::kConfirmed || reason == queue::Refusal::kRemoved;
+  const bool is_stored = kind == replication::PublishOutcome::Kind::kConfirmed ||
+                         (reason == queue::Refusal::kRemoved && !handle.queue()->copy_of);
   if (first >= kFirstCommitTicket) {
     commit_->undecided -= last - first + 1;
     commit_->is_stored = commit_->is_stored && is_stored;

@@ -88,10 +88,16 @@ void Topology::Apply(const cluster::PermissionsChanged& change) {
 
 void Topology::Apply(const cluster::GlobalParameterPut& change) {
   global_.Edit(change.parameter->name) = change.parameter;
+  restores_.Erase(change.parameter->name);
+  if (auto restore = cluster::ReadUnfinishedRestore(*change.parameter)) {
+    restores_.Edit(change.parameter->name) =
+        std::make_shared<const cluster::UnfinishedRestore>(*std::move(restore));
+  }
 }
 
 void Topology::Apply(const cluster::GlobalParameterGone& change) {
   global_.Erase(change.parameter->name);
+  restores_.Erase(change.parameter->name);
 }
 
 void Topology::Apply(const cluster::SettingsPut& change) { settings_ = change.settings; }
@@ -148,6 +154,30 @@ const cluster::TopicPermission* Topology::FindTopicPermission(std::string_view u
 const cluster::GlobalParameter* Topology::FindGlobalParameter(std::string_view name) const {
   const std::shared_ptr<const cluster::GlobalParameter>* parameter = global_.Find(name);
   return parameter == nullptr ? nullptr : parameter->get();
+}
+
+bool Topology::AwaitsRestore(const VhostView& vhost, const ExchangeView& exchange,
+                             std::span<const std::string_view> keys) const {
+  if (restores_.empty()) return false;
+  using Kind = cluster::UnfinishedRestore::Route::Kind;
+  const auto is_awaited = [&](Kind kind, std::string_view name) {
+    const cluster::UnfinishedRestore::Route route{vhost.record().name, kind, std::string(name)};
+    bool is_found = false;
+    ForEachRestore([&](const auto& each) { is_found = is_found || each.routes.contains(route); });
+    return is_found;
+  };
+  if (is_awaited(Kind::kWholeVhost, "")) return true;
+  if (exchange.kind() == ExchangeKind::kDefault)
+    return std::ranges::any_of(keys, [&](auto key) { return is_awaited(Kind::kQueue, key); });
+  constexpr int kAlternatesMax = 16;  // They can form a cycle.
+  const std::string* name = &exchange.record().name;
+  for (int i = 0; i < kAlternatesMax; ++i) {
+    if (is_awaited(Kind::kExchange, *name)) return true;
+    const ExchangeView* const view = vhost.FindExchange(*name);
+    if (view == nullptr || !view->record().alternate) return false;
+    name = &*view->record().alternate;
+  }
+  return false;
 }
 
 }  // namespace warren::broker

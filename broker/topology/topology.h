@@ -13,6 +13,7 @@
 #include "broker/topology/vhost_view.h"
 #include "cluster/catalog/change.h"
 #include "cluster/catalog/records.h"
+#include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {
 
@@ -61,6 +62,13 @@ class Topology {
     if (grant == nullptr || !grant->topics) return;
     for (const auto& topic : *grant->topics) visit(*topic);
   }
+  template <typename Visit>  // const cluster::UnfinishedRestore&
+  void ForEachRestore(Visit visit) const {
+    restores_.ForEach([&](const std::string&, const auto& restore) { visit(*restore); });
+  }
+  // Returns whether a restore may still add a queue for a message with these keys.
+  bool AwaitsRestore(const VhostView& vhost, const ExchangeView& exchange,
+                     std::span<const std::string_view> keys) const;
 
   // Finds the queues for the message: through the exchange's bindings, those of exchanges that are
   // bound to it, and alternate exchanges where no binding matches. Each exchange is processed once,
@@ -101,6 +109,8 @@ class Topology {
   base::PersistentMap<std::string, std::shared_ptr<const cluster::User>> users_;
   base::PersistentMap<std::string, Grants> grants_;  // By user.
   base::PersistentMap<std::string, std::shared_ptr<const cluster::GlobalParameter>> global_;
+  // By the names of their parameters in global_.
+  base::PersistentMap<std::string, std::shared_ptr<const cluster::UnfinishedRestore>> restores_;
   base::PersistentMap<uint64_t, std::shared_ptr<const cluster::MemberRecord>> members_;
   cluster::ClusterSettings settings_;
   std::shared_ptr<const cluster::Site> site_ = std::make_shared<const cluster::Site>();

@@ -27,8 +27,9 @@ CommandGroup BackupCommands() {
           {.name = "restore",
            .help = "Add the definitions and queues of a backup that the cluster lacks, or only "
                    "those of --vhost. Existing objects are never overwritten. Shovels and "
-                   "upstreams are paused. Repeat the command to continue after an interruption.",
-           .arguments = {target},
+                   "upstreams are paused. Messages for unfinished queues wait, or are refused. "
+                   "Repeat the command to continue after an interruption.",
+           .arguments = {{target.name, target.help, Count::kOptional}},
            .options = {{"time", "time", "restore this time, such as 2030-01-31T09:30:00Z"},
                        {"queue", "name", "restore only this queue of --vhost, with its bindings"},
                        {"queues-only", "",
@@ -38,6 +39,9 @@ CommandGroup BackupCommands() {
                         "add the messages to queues that exist; a repetition with the same time "
                         "adds nothing"},
                        {"restart-ttl", "", "give messages the TTL that they had left at that time"},
+                       {"abort", "",
+                        "give up interrupted restores, and delete their unfinished queues; needs "
+                        "no target"},
                        key},
            .timeout = absl::InfiniteDuration(),
            .run = RunRestore,

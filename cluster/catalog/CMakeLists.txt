@@ -26,6 +26,7 @@ warren_library(
     state.cc
     state_invariants.cc
     state_of.cc
+    unfinished_restore.cc
     users.cc
     vhosts.cc
     without_effect.cc
@@ -56,6 +57,7 @@ warren_test(
     policies_test.cc
     queues_test.cc
     site_test.cc
+    unfinished_restore_test.cc
     users_test.cc
     vhosts_test.cc
   APART effective_config_test.cc

@@ -165,6 +165,7 @@ Observation Observe(const Context& context) {
       seen.queues.push_back({.record = queue, .has_leader = false});
     });
   });
+  topology->ForEachRestore([&seen](const auto& restore) { seen.restores.push_back(restore); });
   QueuesByGroup queues;
   for (ObservedQueue& queue : seen.queues) queues[queue.record->group.value()] = &queue;
   for (const reports::Recent& recent : report.recent()) AssignToQueues(recent, queues);

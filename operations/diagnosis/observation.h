@@ -10,6 +10,7 @@
 
 #include "absl/time/time.h"
 
+#include "cluster/catalog/unfinished_restore.h"
 #include "operations/context.h"
 #include "proto/standby_admin.pb.h"
 
@@ -53,6 +54,7 @@ struct Observation {
   cluster::NodeId self{};
   std::map<cluster::NodeId, ObservedNode> nodes{};
   std::vector<ObservedQueue> queues{};
+  std::vector<cluster::UnfinishedRestore> restores{};
   api::StandbyStatus standby{};
   // The policies that ask for confirms of a standby, or limit its lag.
   std::vector<std::shared_ptr<const cluster::Policy>> standby_policies{};

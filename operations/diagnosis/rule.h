@@ -24,6 +24,7 @@ RuleFn FindNoMajority, FindNodeDown, FindMissingData, FindBlockedPublishers, Fin
     FindExpiringCertificate, FindUnsafeConfiguration, FindReplacedSite, FindStandbyBehind,
     FindStandbyPolicy;
 RuleFn FindLostMessages;
+RuleFn FindUnfinishedRestore;
 RuleFn FindSecondCluster;
 RuleFn FindHungDisk;
 
@@ -41,6 +42,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"replaced_site", FindReplacedSite},
     {"standby_behind", FindStandbyBehind},
     {"blocked_publishers", FindBlockedPublishers},
+    {"unfinished_restore", FindUnfinishedRestore},
     {"queue_unavailable", FindQueueUnavailable},
     {"cpu_starvation", FindCpuStarvation},
     {"slow_disk", FindSlowDisk},

@@ -31,6 +31,7 @@ const char* Explain(queue::Refusal reason) {
 
 void RefusalReports::Add(uint64_t number, const QueuePointer& queue, queue::Refusal reason) {
   Refused& refused = messages_[number];
+  if (queue == nullptr) return;
   if (refused.queues.empty()) {
     refused.reason = reason;
   } else if (queues_ >= kQueuesMax) {
@@ -55,9 +56,12 @@ void RefusalReports::Take(uint64_t first, uint64_t last, size_t properties_bytes
     // The encoder omits values beyond kTableFieldsMax.
     const bool fits = refused.queues.size() < amqp::kTableFieldsMax / 2 &&
                       properties.Encode().size() <= properties_bytes_max;
-    if (!refused.is_complete || !fits) properties.headers->Erase(kRefusedByHeader);
+    if (!refused.is_complete || !fits || refused.queues.empty())
+      properties.headers->Erase(kRefusedByHeader);
     send({.number = number,
-          .text = absl::StrCat("queue '", refused.queues[0]->name, "' ", Explain(refused.reason)),
+          .text = refused.queues.empty() ? "its queues are being restored"
+                                         : absl::StrCat("queue '", refused.queues[0]->name, "' ",
+                                                        Explain(refused.reason)),
           .properties = properties.Encode()});
   }
 }

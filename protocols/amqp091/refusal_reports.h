@@ -31,6 +31,7 @@ class RefusalReports {
     std::string properties;  // Encoded.
   };
 
+  // `queue` is null if a restore has not added it yet.
   void Add(uint64_t number, const QueuePointer& queue, queue::Refusal reason);
   // Removes the reports of the messages `first` to `last` and passes them to `send`, in ascending
   // order. A report names no queues if its properties would exceed `properties_bytes_max`.
@@ -39,7 +40,7 @@ class RefusalReports {
 
  private:
   struct Refused {
-    std::vector<QueuePointer> queues;               // Not empty.
+    std::vector<QueuePointer> queues;
     queue::Refusal reason = queue::Refusal::kNone;  // Of the first queue.
     bool is_complete = true;
   };

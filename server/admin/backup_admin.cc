@@ -64,11 +64,13 @@ class BackupAdmin final : public api::BackupAdmin::Service {
     absl::Status status;
     bool has_actions = false;
     for (api::RestoreStep step; status.ok() && stream->Read(&step);) {
-      has_actions = has_actions || step.action_case() != api::RestoreStep::ACTION_NOT_SET;
+      const bool is_preview = step.has_end() && step.end() == api::RestoreStep::END_PREVIEW;
+      has_actions |= step.action_case() != api::RestoreStep::ACTION_NOT_SET && !is_preview;
       auto reply = operations::ExecuteRestoreStep(context, step, auditor.get());
       status = reply.status();
       if (!reply.ok()) break;
       reply->set_cluster(HistoryOfGroups(*admin_.broker().topology()));
+      reply->set_has_stages(true);
       reply->set_clock_correction_us(absl::ToInt64Microseconds(admin_.broker().ClockCorrection()));
       if (!stream->Write(*reply)) break;
     }

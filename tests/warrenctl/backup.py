@@ -145,6 +145,17 @@ class _Test(unittest.TestCase):
             last = await_that(covers, lambda: f"the backup has a cut: {self.output()}")
         return last
 
+    @contextlib.contextmanager
+    def paused_append(self, node):
+        """Yields the standard error of a restore that has planned. Its warning about a limit waits until it is read."""
+        reading, writing = os.pipe()
+        os.write(writing, bytes(fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ)))
+        command = [programs.path("warrenctl"), "-n", node.data, "restore", self.target, "--append"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=writing) as restore, open(reading) as errors:
+            os.close(writing)
+            restore.stdout.readline()
+            yield errors
+
     def stop(self, backup):
         backup.signal(signal.SIGTERM)
         self.assertEqual(backup.process.wait(TIMEOUT), 0, self.output())
@@ -270,17 +281,6 @@ class BackupTest(_Test):
         self.node = self.enterContext(Node())
         self.ctl = self.node.ctl
 
-    @contextlib.contextmanager
-    def paused_append(self):
-        """Yields the standard error of a restore that has planned. Its warning about a limit waits until it is read."""
-        reading, writing = os.pipe()
-        os.write(writing, bytes(fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ)))
-        command = [programs.path("warrenctl"), "-n", self.node.data, "restore", self.target, "--append"]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=writing) as restore, open(reading) as errors:
-            os.close(writing)
-            restore.stdout.readline()
-            yield errors
-
     def test_a_purge_and_a_deletion_are_undone(self):
         publish(self.node, "purged", *numbers(5))
         client = self.node.client()
@@ -320,7 +320,7 @@ class BackupTest(_Test):
     def test_a_restore_that_loses_its_node_says_how_to_continue(self):
         publish(self.node, "limited", b"one", **{"x-max-length": Value("I", 9)})
         self.ctl("backup", self.target)
-        with self.paused_append() as errors:
+        with self.paused_append(self.node) as errors:
             self.node.kill()
             self.assertRegex(errors.read().lstrip("\0"), "restore was interrupted.* repeat the command with --time 2")
 
@@ -413,7 +413,7 @@ class BackupTest(_Test):
         publish(self.node, "limited", b"one", **{"x-max-length": Value("I", 9)})
         self.ctl("backup", self.target)
         self.ctl("delete_queue", "large")
-        with self.paused_append() as errors:
+        with self.paused_append(self.node) as errors:
             last = max(self.target.glob("*/*.flow"))
             last.rename(self.folder / "away")
             self.assertIn(f"{last} is missing", errors.read())

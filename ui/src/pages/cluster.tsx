@@ -73,7 +73,7 @@ function StopCheck({ node }: { node: string }) {
 function Leaders({ names }: { names: string[] }) {
   const all = useLive<Row[]>("/api/queues?columns=node,type,state", 30).data;
   if (!all) return null;
-  const hasLeader = (queue: Row) => queue.state === "running" || queue.state === "stalled";
+  const hasLeader = (queue: Row) => ["running", "stalled", "restoring"].includes(String(queue.state));
   const data = all.filter(hasLeader);
   const leaderless = all.filter((queue) => !hasLeader(queue) && queue.type !== "classic").length;
   // Each type is balanced by itself.

@@ -216,6 +216,7 @@ const STATES: Record<string, Tone> = {
   error: "bad",
   unknown: "warn",
   starting: "warn",
+  restoring: "warn",
   idle: "plain",
   closing: "warn",
   paused: "warn",

@@ -1,0 +1,45 @@
+// UnfinishedRestore: the record of a restore that runs, or was interrupted.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "cluster/catalog/records.h"
+
+namespace warren::cluster {
+
+// Each record is a global parameter, whose name begins with this text. So it needs no version of
+// the protocol, and is neither exported nor copied. See docs/formats/catalog.md.
+inline constexpr char kRestoreParameterPrefix[] = "internal_restore_";
+
+struct UnfinishedRestore {
+  // Messages on this route may lack a queue only because the restore has not added it yet.
+  struct Route {
+    enum class Kind : uint8_t { kWholeVhost, kExchange, kQueue };  // kQueue: the default exchange.
+    std::string vhost;
+    Kind kind = Kind::kWholeVhost;
+    std::string name{};
+    friend auto operator<=>(const Route&, const Route&) = default;
+  };
+
+  std::string backup{};  // Identifies the source of the backup.
+  std::string vhost{};   // Empty: all.
+  std::string queue{};   // Empty: all.
+  std::string time{};    // For --time. Empty while it has changed nothing.
+  std::set<Route> routes{};
+
+  bool Includes(const std::string& other_vhost, const std::string& other_queue) const {
+    return (vhost.empty() || vhost == other_vhost) && (queue.empty() || queue == other_queue);
+  }
+  friend bool operator==(const UnfinishedRestore&, const UnfinishedRestore&) = default;
+};
+
+// If the routes are too many for a parameter, it has their whole vhosts instead.
+std::string ToParameterValue(const UnfinishedRestore& restore);
+// Returns nullopt for other parameters, and for invalid values.
+std::optional<UnfinishedRestore> ReadUnfinishedRestore(const GlobalParameter& parameter);
+
+}  // namespace warren::cluster

@@ -1,0 +1,79 @@
+#include "operations/restore_additions.h"
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "gtest/gtest.h"
+
+#include "cluster/catalog/testing/catalog_fixture.h"
+
+namespace warren::operations {
+namespace {
+
+class RestoreAdditionsTest : public cluster::testing::CatalogFixture {
+ protected:
+  using Stages = admin::v1::RestoreStep;
+  using Route = cluster::UnfinishedRestore::Route;
+  using Routes = std::set<Route>;
+
+  static cluster::AddBinding Bind(const std::string& exchange, const std::string& queue) {
+    return {cluster::testing::BindingOf(exchange, queue)};
+  }
+  static Route To(const std::string& exchange) { return {"/", Route::Kind::kExchange, exchange}; }
+
+  void AddLiveQueue() {
+    Do(cluster::testing::QueueOf("live"));
+    Do(Bind("amq.fanout", "live"));
+  }
+  RestoreAdditions Plan(Stages::Stage stage, bool replaces) const {
+    return PlanRestoreAdditions(catalog_.state(), wanted_, stage, replaces);
+  }
+
+  std::vector<cluster::Step> wanted_ = {cluster::testing::VhostOf("/"),
+                                        cluster::testing::QueueOf("lost"),
+                                        Bind("amq.fanout", "lost"), Bind("amq.direct", "lost")};
+};
+
+TEST_F(RestoreAdditionsTest, NewClusterGetsEverythingAtOnce) {
+  EXPECT_TRUE(Plan(Stages::STAGE_ANNOUNCE, true).routes.contains(Route{"/"}));
+  EXPECT_TRUE(Plan(Stages::STAGE_ANNOUNCE, true).steps.empty());
+  EXPECT_EQ(Plan(Stages::STAGE_DECLARE, true).steps.size(), 3u);
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).routes.empty());
+}
+
+TEST_F(RestoreAdditionsTest, ExchangesOfOtherQueuesAreBoundLast) {
+  AddLiveQueue();
+  EXPECT_EQ(Plan(Stages::STAGE_ANNOUNCE, false).routes,
+            (Routes{To("amq.direct"), To("amq.fanout"), {"/", Route::Kind::kQueue, "lost"}}));
+  for (const bool replaces : {false, true}) {
+    const RestoreAdditions additions = Plan(Stages::STAGE_DECLARE, replaces);
+    EXPECT_EQ(additions.steps, (std::vector{wanted_[1], wanted_[3]}));
+    EXPECT_EQ(additions.routes, Routes{To("amq.fanout")});
+  }
+  EXPECT_EQ(Plan(Stages::STAGE_BIND, false).steps.size(), 3u);
+}
+
+TEST_F(RestoreAdditionsTest, ConnectedExchangesAreBoundTogether) {
+  AddLiveQueue();
+  wanted_.emplace_back(
+      cluster::AddBinding{cluster::testing::ExchangeBindingOf("amq.direct", "amq.fanout")});
+  const RestoreAdditions additions = Plan(Stages::STAGE_DECLARE, false);
+  EXPECT_EQ(additions.steps.size(), 1u);
+  EXPECT_EQ(additions.routes, (Routes{To("amq.direct"), To("amq.fanout")}));
+}
+
+TEST_F(RestoreAdditionsTest, QueuesThatApplicationsHaveDeclaredEarlyDelayNoBinding) {
+  AddLiveQueue();
+  wanted_.emplace_back(Bind("amq.fanout", "live"));
+  EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).deferred.empty());
+  EXPECT_FALSE(Plan(Stages::STAGE_DECLARE, false).deferred.empty());
+}
+
+TEST_F(RestoreAdditionsTest, DeletedQueueGetsNoBindings) {
+  wanted_ = {Bind("amq.fanout", "lost")};
+  EXPECT_TRUE(Plan(Stages::STAGE_BIND, false).steps.empty());
+}
+
+}  // namespace
+}  // namespace warren::operations

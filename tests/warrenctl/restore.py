@@ -1,0 +1,144 @@
+"""Tests of what clients experience while definitions and queues are restored."""
+
+import contextlib
+import json
+
+from tests.harness.amqp.wire import Value
+from tests.harness.waiting import TIMEOUT, await_that
+from tests.harness.warren import Cluster, Node
+from tests.warrenctl.backup import _Test, bodies
+from tests.warrenctl.queues import QUORUM, messages, publish
+
+_LIMITED = {"x-max-length": Value("I", 9)}
+
+
+def _send(node, exchange, key, body=b"new"):
+    """Returns a client whose message has been routed, and whose next frame is its outcome."""
+    client = node.client()
+    client.ask("confirm.select", {})
+    client.publish(exchange, key, body, **{"delivery-mode": 2})
+    client._player._say("C", 2, "channel.open", {})
+    assert client.next(channel=2).name == "channel.open-ok"
+    return client
+
+
+def _outcome(node, exchange, key):
+    return _send(node, exchange, key).next(TIMEOUT).name
+
+
+def _findings(node):
+    return [row["kind"] for row in json.loads(node.attempt("doctor", "--formatter", "json").stdout)]
+
+
+class RestoreTest(_Test):
+    def setUp(self):
+        super().setUp()
+        self.node = self.enterContext(Node())
+
+    def back_up_shop(self):
+        for queue in ("orders", "audit", "rest"):
+            publish(self.node, queue, b"old", **QUORUM)
+        publish(self.node, "limited", b"old", **_LIMITED)  # For paused_append().
+        client = self.node.client()
+        for exchange, kind in (("shop", "topic"), ("front", "fanout"), ("other", "fanout")):
+            client.ask("exchange.declare", {"exchange": exchange, "type": kind, "durable": True})
+        for exchange, key, queue in (("shop", "order.#", "orders"), ("shop", "order.#", "audit"),
+                                     ("shop", "refund", "orders"), ("amq.direct", "key", "orders"),
+                                     ("other", "", "rest")):
+            client.ask("queue.bind", {"queue": queue, "exchange": exchange, "routing-key": key})
+        client.ask("exchange.bind", {"destination": "shop", "source": "front"})
+        self.node.ctl("set_policy", "rest", "^front$|^amq.topic$", '{"alternate-exchange": "other"}',
+                      "--apply-to", "exchanges")
+        self.node.ctl("backup", self.target)
+
+    @contextlib.contextmanager
+    def interrupted_restore(self, node):
+        """Its body runs after the first pass. The restore then fails when it reads the contents."""
+        last = max(self.target.glob("*/*.flow"))
+        with self.paused_append(node) as errors:
+            last.rename(self.folder / "away")
+            yield
+            self.assertIn("is missing", errors.read())
+        (self.folder / "away").rename(last)
+
+    def test_a_new_cluster_confirms_nothing_while_the_backup_is_read(self):
+        self.back_up_shop()
+        new = self.enterContext(Node())
+        publish(new, "limited", **_LIMITED)
+        new.client().ask("exchange.declare", {"exchange": "shop", "type": "topic", "durable": True})
+        with self.paused_append(new) as errors:
+            for route in (("", "orders"), ("amq.direct", "key"), ("amq.topic", "any"), ("shop", "order.new")):
+                self.assertEqual(_outcome(new, *route), "basic.nack", route)
+            client = new.client()
+            client.ask("tx.select", {})
+            client.publish("shop", "order.new", b"new")
+            self.assertIn("being restored", str(client.next().fields["reply-text"]))
+            publish(new, "rest", **QUORUM)  # Too late for the plan.
+            errors.read()
+        self.assertEqual(messages(new), {"orders": 1, "audit": 1, "rest": 1, "limited": 1})
+        self.assertEqual(_outcome(new, "shop", "nothing"), "basic.ack")
+        self.assertNotIn("unfinished_restore", _findings(new))
+
+    def test_an_interrupted_restore_loses_no_confirmed_message(self):
+        self.back_up_shop()
+        a, b = self.enterContext(Cluster("ab")).values()
+        publish(a, "limited", **_LIMITED)
+        publish(a, "audit", **QUORUM)  # Its application is early, and does not bind it.
+        with self.interrupted_restore(a):
+            pass
+        routes = {("", "orders"): ["orders"], ("amq.direct", "key"): ["orders"], ("amq.topic", "any"): ["rest"],
+                  ("shop", "order.new"): ["orders", "audit"], ("front", "order.new"): ["orders", "audit"]}
+        clients = {route: _send(b, *route, repr(route).encode()) for route in routes}
+        states = {row["name"]: row["state"] for row in b.rows("list_queues", "name", "state")}
+        findings = _findings(b)
+        a.ctl("restore", self.target, "--append")
+        confirmed = [route for route, client in clients.items() if client.next(TIMEOUT).name == "basic.ack"]
+
+        found = {queue: bodies(a, queue) for queue in ("orders", "audit", "rest")}
+        for route in confirmed:
+            for queue in routes[route]:
+                self.assertIn(repr(route).encode(), found[queue], queue)
+        self.assertEqual((found["orders"][0], found["rest"][0]), (b"old", b"old"))
+        self.assertEqual(_outcome(b, "shop", "order.new"), "basic.ack")
+        self.assertEqual(bodies(a, "audit"), [b"new"])
+        self.assertEqual((states["orders"], states["limited"]), ("restoring", "running"))
+        self.assertIn("unfinished_restore", findings)
+
+    def test_other_queues_are_served_until_the_restore_is_given_up(self):
+        self.back_up_shop()
+        node = self.node
+        node.ctl("delete_queue", "orders")
+        with self.interrupted_restore(node):
+            for route in (("", "gone"), ("amq.fanout", ""), ("shop", "order.new")):
+                self.assertEqual(_outcome(node, *route), "basic.ack", route)
+        node.restart()
+        for route in (("", "gone"), ("amq.fanout", ""), ("shop", "order.new")):
+            self.assertEqual(_outcome(node, *route), "basic.ack", route)
+        self.assertEqual(_outcome(node, "shop", "refund"), "basic.nack")
+        waiting = _send(node, "amq.direct", "key")
+
+        self.assertIn("1 unfinished queues would be deleted", node.ctl("restore", "--abort", "--dry-run"))
+        self.assertIn("0 restores were given up", node.ctl("restore", "--abort", "--queue", "audit"))
+        self.assertIn("queue 'orders'", node.ctl("restore", "--abort"))
+        self.assertEqual(waiting.next(TIMEOUT).name, "basic.nack")
+        self.assertEqual(messages(node), {"audit": 3, "rest": 1, "limited": 1})
+        self.assertEqual(_outcome(node, "shop", "refund"), "basic.ack")
+        node.ctl("restore", self.target, "--queue", "orders")
+        self.assertEqual(_outcome(node, "shop", "refund"), "basic.ack")
+        self.assertEqual(bodies(node, "orders"), [b"old", b"new"])
+
+    def test_a_link_repeats_the_messages_that_a_restore_has_refused(self):
+        self.back_up_shop()
+        node = self.node
+        node.ctl("delete_queue", "orders")
+        with self.interrupted_restore(node):
+            pass
+        publish(node, "outbox", b"moved")
+        node.ctl("set_parameter", "shovel", "s", json.dumps(
+            {"src-uri": "amqp://", "src-queue": "outbox", "dest-uri": "amqp://", "dest-exchange": "shop",
+             "dest-exchange-key": "refund"}))
+        await_that(lambda: "being restored" in node.ctl("shovel_status", "--formatter", "json")
+                   or messages(node)["outbox"] == 0, "the shovel has sent its message")
+        self.assertEqual(messages(node)["outbox"], 1)
+        node.ctl("restore", self.target, "--queue", "orders")
+        await_that(lambda: messages(node)["orders"] == 2, "the shovel has sent it again")
