@@ -154,6 +154,8 @@ class Appender final : public QueueFiller {
       if (published.priority) message.set_priority(*published.priority);
       message.set_size(published.size);
       message.set_persistent(published.persistent);
+      if (!to_.allows_duplicates)
+        message.set_deduplication_id(std::string(published.deduplication_id.view()));
       if (wanted.due) message.set_delay_us(until(*wanted.due));
       if (wanted.due && published.ttl) {
         const queue::Time own = queue::After(*wanted.due, *published.ttl);

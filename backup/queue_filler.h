@@ -34,6 +34,7 @@ struct Destination {
   admin::v1::RestoreStep step{};         // Without an action.
   StepFn execute{};
   uint64_t ttl_extension_us = 0;
+  bool allows_duplicates = false;   // Appended messages bypass the deduplication of the queue.
   int64_t clock_correction_us = 0;  // The wall clock minus the log clock of the backup's cluster.
   // The node's log clock is ahead of the backup's by this time, which must not count as age.
   int64_t clock_shift_us = 0;

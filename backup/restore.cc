@@ -218,6 +218,15 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
   }
   if (job.appends && found.drops_oldest())
     warnings_.push_back(name + " drops its oldest messages when it is full");
+  if (job.appends && found.deduplicates()) {
+    job.to.allows_duplicates = options_.allows_duplicates;
+    // Another producer, because the first one has passed the messages that were left out.
+    job.to.step.mutable_restore()->append(options_.allows_duplicates ? " --allow-duplicates" : "");
+    if (options_.allows_duplicates) return true;
+    warnings_.push_back(name +
+                        " leaves out messages whose x-deduplication-header it remembers, even if"
+                        " they were purged; --allow-duplicates would add them");
+  }
   return true;
 }
 

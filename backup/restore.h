@@ -19,6 +19,7 @@ struct RestoreOptions {
   std::optional<std::string> queue{};  // Requires: `vhost`.
   std::optional<std::string> as{};     // Requires: `queue`.
   bool appends = false;
+  bool allows_duplicates = false;  // See Destination.
   bool restarts_ttl = false;
   bool is_of_queues_only = false;  // No users, policies or parameters. Implied by `queue`.
   bool will_execute = false;       // Execute() will follow Plan().

@@ -120,6 +120,7 @@ absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
 
 absl::StatusOr<backup::RestoreOptions> RestoreOptionsOf(const Call& call) {
   backup::RestoreOptions options{.appends = call.Has("append"),
+                                 .allows_duplicates = call.Has("allow-duplicates"),
                                  .restarts_ttl = call.Has("restart-ttl"),
                                  .is_of_queues_only = call.Has("queues-only"),
                                  .will_execute = !call.Has("dry-run"),

@@ -114,6 +114,7 @@ class Restoring {
       reply_.set_state(is_own ? RestoreReply::STATE_RESTORED : RestoreReply::STATE_OTHER);
     }
     const queue::QueueConfig& config = queue_->config;
+    reply_.set_deduplicates(config.deduplication.has_value());
     reply_.set_is_stream(queue_->traits().is_stream);
     reply_.set_drops_oldest((config.max_length || config.max_length_bytes) &&
                             config.overflow == queue::Overflow::kDropHead);
@@ -305,6 +306,9 @@ class Restoring {
       message.delay = std::min(each.delay_us(), queue::kCommandOrdinalMax);
       message.size = each.size();
       message.persistent = each.persistent();
+      if (each.deduplication_id().size() > queue::kDeduplicationIdBytesMax)
+        return absl::DataLossError("a deduplication id is too long");
+      message.deduplication_id = base::Bytes::Copy(each.deduplication_id());
       message.producer = {.producer = producer,
                           .sequence = std::min(each.sequence(), queue::kCommandOrdinalMax)};
       copies.push_back({std::move(message), base::BytesChain(content)});

@@ -38,6 +38,9 @@ CommandGroup BackupCommands() {
                        {"append", "",
                         "add the messages to queues that exist; a repetition with the same time "
                         "adds nothing"},
+                       {"allow-duplicates", "",
+                        "with --append, also add messages whose x-deduplication-header the queue "
+                        "remembers"},
                        {"restart-ttl", "", "give messages the TTL that they had left at that time"},
                        {"abort", "",
                         "give up interrupted restores, and delete their unfinished queues; needs "

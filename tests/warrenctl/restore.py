@@ -142,3 +142,20 @@ class RestoreTest(_Test):
         self.assertEqual(messages(node)["outbox"], 1)
         node.ctl("restore", self.target, "--queue", "orders")
         await_that(lambda: messages(node)["orders"] == 2, "the shovel has sent it again")
+
+    def test_an_append_is_deduplicated_unless_duplicates_are_allowed(self):
+        def send(node, *keys):
+            publish(node, "q", **{"x-message-deduplication": Value("t", True)})
+            for key in keys:
+                node.client().publish_confirmed("q", [key.encode()], headers={"x-deduplication-header": Value("S", key)})
+        send(self.node, "1", "2")
+        self.node.ctl("backup", self.target)
+        other = self.enterContext(Node())
+        send(other, "1")
+        warnings = other.attempt("restore", self.target, "--append").stderr
+        send(other, "2", "3")
+        self.assertEqual(bodies(other, "q"), [b"1", b"2", b"3"])
+        self.assertIn("--allow-duplicates", warnings)
+        for _ in range(2):
+            other.ctl("restore", self.target, "--append", "--allow-duplicates")
+        self.assertEqual(bodies(other, "q"), [b"1", b"2"])
