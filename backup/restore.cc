@@ -21,7 +21,8 @@ using admin::v1::RestoreReply;
 using admin::v1::RestoreStep;
 
 constexpr size_t kStepBytes = size_t{1} << 20;
-constexpr size_t kUnsentBytesMax = size_t{64} << 20;  // For all queues together.
+constexpr size_t kUnsentBytesMax = size_t{64} << 20;     // For all queues together.
+constexpr absl::Duration kCutAgeMax = absl::Seconds(5);  // Cuts usually follow within a second.
 
 // The log times of one cluster keep their order even if its wall clock was set back.
 bool EndsEarlier(const Manifest& series, const Manifest& other, raft::LogTime until) {
@@ -138,6 +139,13 @@ absl::Status Restore::MakePlan(const RestoreReply& node) {
         options_.queue ? "durable " + NameOfQueue(*options_.vhost, *options_.queue)
                        : "vhost '" + *options_.vhost + "'",
         "; choose another --time", hidden.empty() ? "" : "\n", absl::StrJoin(hidden, "\n")));
+  }
+  const raft::LogTime cut = manifest_.Shown(replay_->cut().time);
+  const absl::Duration gap = absl::Microseconds(std::max(options_.time.value_or(cut), cut) - cut);
+  if (gap > kCutAgeMax) {
+    warnings_.push_back(absl::StrCat(
+        "the last cut is ", absl::FormatDuration(absl::Floor(gap, absl::Seconds(1))),
+        " before --time; messages that were confirmed after ", report_.cut(), " are missing"));
   }
   CompareClocks(node);
   int row = 0;

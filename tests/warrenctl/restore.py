@@ -2,11 +2,12 @@
 
 import contextlib
 import json
+import time
 
 from tests.harness.amqp.wire import Value
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
-from tests.warrenctl.backup import _Test, bodies
+from tests.warrenctl.backup import _Test, bodies, text_of
 from tests.warrenctl.queues import QUORUM, messages, publish
 
 _LIMITED = {"x-max-length": Value("I", 9)}
@@ -159,3 +160,10 @@ class RestoreTest(_Test):
         for _ in range(2):
             other.ctl("restore", self.target, "--append", "--allow-duplicates")
         self.assertEqual(bodies(other, "q"), [b"1", b"2"])
+
+    def test_a_time_long_after_the_last_cut_is_a_warning(self):
+        self.node.ctl("backup", self.target)
+        restore = ("restore", self.target, "--dry-run")
+        self.assertRegex(self.node.attempt(*restore, "--time", text_of(time.time() + 7200)).stderr,
+                         "warning: the last cut is [12]h.* before --time")
+        self.assertNotIn("last cut", self.node.attempt(*restore).stderr)
