@@ -18,12 +18,16 @@ namespace {
 constexpr standby::Round kOnlyRound{.generation = standby::Generation(1), .number = 0};
 constexpr size_t kOverheadBytes = 256;  // So that small messages cannot make a huge step.
 
-// Returns the index up to which the copy is filled; nullopt if it has become a queue.
-absl::StatusOr<std::optional<raft::Index>> CallCopy(const Destination& to, standby::CopyCall call) {
+admin::v1::RestoreStep StepOf(const Destination& to, standby::CopyCall call) {
   call.generation = kOnlyRound.generation;
   admin::v1::RestoreStep step = to.step;
   step.set_copy_call(std::string(standby::Encode(call).Flatten().view()));
-  WARREN_ASSIGN_OR_RETURN(const admin::v1::RestoreReply reply, to.execute(step));
+  return step;
+}
+
+// Returns the index up to which the copy is filled; nullopt if it has become a queue.
+absl::StatusOr<std::optional<raft::Index>> CallCopy(const Destination& to, standby::CopyCall call) {
+  WARREN_ASSIGN_OR_RETURN(const auto reply, to.execute(StepOf(to, std::move(call))));
   return reply.has_through() ? std::optional(raft::Index(reply.through())) : std::nullopt;
 }
 
@@ -185,9 +189,9 @@ absl::StatusOr<std::unique_ptr<QueueFiller>> FillCopy(Destination destination) {
   return std::make_unique<CopyFiller>(std::move(destination), through.value_or(last));
 }
 
-absl::Status TakeOverCopy(const Destination& destination) {
+absl::StatusOr<admin::v1::RestoreReply> TakeOverCopy(const Destination& destination) {
   const standby::TakeOverOptions options{.ttl_extension_us = destination.ttl_extension_us};
-  return CallCopy(destination, {.release = kOnlyRound, .take_over = options}).status();
+  return destination.execute(StepOf(destination, {.release = kOnlyRound, .take_over = options}));
 }
 
 std::unique_ptr<QueueFiller> AppendToQueue(Destination destination) {

@@ -43,7 +43,7 @@ struct Destination {
 // Fills a copy with the exact state, from where an earlier attempt has stopped.
 absl::StatusOr<std::unique_ptr<QueueFiller>> FillCopy(Destination destination);
 // Makes the filled copy a queue that serves clients.
-absl::Status TakeOverCopy(const Destination& destination);
+absl::StatusOr<admin::v1::RestoreReply> TakeOverCopy(const Destination& destination);
 
 // Publishes the messages to a queue that serves clients, with their remaining delay and TTL.
 std::unique_ptr<QueueFiller> AppendToQueue(Destination destination);

@@ -346,10 +346,6 @@ absl::Status Restore::MakeFiller(Job& job) {
     if (reply.state() == RestoreReply::STATE_MISSING)
       return absl::AbortedError(name + " was deleted during the restore");
     if (!Accept(job, reply)) return absl::OkStatus();  // A client has declared it meanwhile.
-    if (job.state == RestoreReply::STATE_FILLING && reply.drops_oldest() && queue.messages > 0) {
-      warnings_.push_back(
-          name + " has a length limit. In five minutes, it drops the oldest messages above it");
-    }
   }
   if (job.state == RestoreReply::STATE_FILLING) {
     WARREN_ASSIGN_OR_RETURN(job.filler, FillCopy(job.to));
@@ -399,8 +395,13 @@ absl::Status Restore::SendContents(bool appends) {
 absl::Status Restore::TakeOver(bool has_ttl) {
   for (const Job& job : jobs_) {
     if (job.has_ttl != has_ttl || job.state != RestoreReply::STATE_FILLING) continue;
-    options_.progress("opening " + NameOfQueue(job.row->vhost(), job.row->name()));
-    WARREN_RETURN_IF_ERROR(TakeOverCopy(job.to));
+    const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
+    options_.progress("opening " + name);
+    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, TakeOverCopy(job.to));
+    if (!reply.exceeds_limit()) continue;
+    warnings_.push_back(name +
+                        " exceeds its length limit. New messages replace the oldest ones, and in"
+                        " five minutes it drops those above the limit");
   }
   return absl::OkStatus();
 }

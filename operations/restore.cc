@@ -250,14 +250,23 @@ class Restoring {
     return std::move(awaited->answer);
   }
 
-  // The policies may have changed since the backup. SiteHost::WatchLimits() adds the limits later.
-  void ConfigureWithoutLengthLimits() {
-    queue::QueueConfig config = queue_->config;
-    config.max_length = config.max_length_bytes = std::nullopt;
+  // The policies may have changed since the backup. Limits that are too low for the restored
+  // messages are raised to fit them, until SiteHost::WatchLimits() lowers them.
+  absl::Status ConfigureLengthLimits() {
+    WARREN_ASSIGN_OR_RETURN(const replication::QueueStats stats, GetQueueStats(broker_, *queue_));
     broker_.WithSites([&](broker::SiteHost& host) {
-      host.context().shard->Ask(queue_->group, queue_->members, queue::Configure{config},
-                                kRestoreStepTimeout, [](const auto&) {});
+      const auto* const current = host.context().state().FindQueue(queue_->group);
+      if (current == nullptr) return;
+      queue::QueueConfig config = (*current)->config;
+      if (auto& limit = config.max_length) limit = std::max(*limit, stats.counts.total());
+      if (auto& limit = config.max_length_bytes)
+        limit = std::max(*limit, stats.counts.total_bytes());
+      exceeds_limit_ = config != (*current)->config;
+      host.context().shard->Configure(queue_->group, queue_->members,
+                                      {config, host.context().catalog->state_index().value()},
+                                      kRestoreStepTimeout, nullptr);
     });
+    return absl::OkStatus();
   }
 
   absl::Status CallCopy() {
@@ -279,9 +288,11 @@ class Restoring {
       return absl::UnavailableError(answer.status().message());
     }
     if (!answer.ok() && !absl::IsInvalidArgument(answer.status())) return answer.status();
-    if (reply_.drops_oldest() && !reply_.is_stream()) ConfigureWithoutLengthLimits();
+    if (reply_.drops_oldest() && !reply_.is_stream())
+      WARREN_RETURN_IF_ERROR(ConfigureLengthLimits());
     WARREN_RETURN_IF_ERROR(broker_.Submit(cluster::MarkTakenOver{{queue_->group}}, by_));
     Look();
+    reply_.set_exceeds_limit(exceeds_limit_);
     return absl::OkStatus();
   }
 
@@ -361,6 +372,7 @@ class Restoring {
   const RestoreStep& step_;
   broker::Auditor* const by_;
   broker::QueuePointer queue_;  // Null if there is none.
+  bool exceeds_limit_ = false;
   RestoreReply reply_;
 };
 

@@ -167,3 +167,30 @@ class RestoreTest(_Test):
         self.assertRegex(self.node.attempt(*restore, "--time", text_of(time.time() + 7200)).stderr,
                          "warning: the last cut is [12]h.* before --time")
         self.assertNotIn("last cut", self.node.attempt(*restore).stderr)
+
+    def test_a_restored_queue_has_its_length_limit_at_once(self):
+        limit = {"x-max-length": Value("I", 2)}
+        publish(self.node, "q", b"1", b"2", **limit)
+        self.node.ctl("backup", self.target)
+        self.node.ctl("delete_queue", "q")
+        self.node.ctl("restore", self.target)
+        publish(self.node, "q", b"3", **limit)
+        self.assertEqual(bodies(self.node, "q"), [b"2", b"3"])
+
+    def test_the_files_of_load_definitions_are_imported_together(self):
+        node, folder = self.node, self.folder / "definitions"
+        node.client().ask("exchange.declare", {"exchange": "hash", "type": "x-consistent-hash", "durable": True})
+        folder.mkdir()
+        (folder / "1.json").write_text(json.dumps({"exchanges": [
+            {"vhost": "/", "name": name, "type": "direct"} for name in ("early", "hash")]}))
+        (folder / "2.json").write_text(json.dumps({"bindings": [
+            {"vhost": "/", "source": source, "destination": "amq.fanout", "destination_type": "exchange",
+             "routing_key": "no weight"} for source in ("early", "hash")]}))
+        node.stop()
+        usual, node.settings["load_definitions"] = node.settings["load_definitions"], folder
+        node.launch()
+        self.assertNotEqual(node.group.process.wait(TIMEOUT), 0)
+        self.assertIn("2.json: bindings[1]", node.log())
+        node.settings["load_definitions"] = usual
+        node.restart()
+        self.assertNotIn("early", node.ctl("list_exchanges"))
