@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import select
 import socket
 import subprocess
 import sys
@@ -12,7 +13,7 @@ import unittest
 from tests.harness import runner
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
-from tests.limits import disks
+from tests.limits import disks, listeners
 
 BODY = b"x" * 100_000
 # Small segments, so that the log often starts a new one.
@@ -59,9 +60,10 @@ class DescriptorsTest(WithNode):
         client = self.node.client()
         self.declare(client)
         crowd = self.enterContext(contextlib.ExitStack())
+        closed = select.poll()
         for _ in range(450):
-            last = crowd.enter_context(socket.create_connection(self.node.server().address, 30))
-        self.assertEqual(last.recv(1), b"", "the node must close the connection")
+            closed.register(crowd.enter_context(socket.create_connection(self.node.server().address, 30)), select.POLLIN)
+        await_that(lambda: len(closed.poll(0)) > 150, "the node closes the new connections, or the silent ones")
         self.publish(client, 300)  # This fills several segments.
         self.node.check()
         crowd.close()
@@ -142,4 +144,4 @@ if __name__ == "__main__":
         apart = ["unshare", "--mount", "--map-root-user"]
         if subprocess.run([*apart, "true"], capture_output=True, check=False).returncode == 0:
             os.execvp(apart[0], [*apart, sys.executable, *sys.orig_argv[1:]])
-    runner.main(disks, sys.modules[__name__])
+    runner.main(disks, listeners, sys.modules[__name__])

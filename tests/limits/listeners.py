@@ -1,0 +1,116 @@
+"""Tests that strangers keep nobody out of any port, and that all ports survive a lack of descriptors."""
+
+import contextlib
+import os
+import resource
+import socket
+import unittest
+
+from tests.harness import http_client
+from tests.harness.sites import Sites
+from tests.harness.stream_app import StreamApp
+from tests.harness.waiting import TIMEOUT, await_that
+from tests.harness.warren import Node
+
+_DESCRIPTORS = 400
+_PATIENT = {"handshake_timeout": "5m", "management.tcp.request_timeout": "5m"}
+
+
+def _port_of(address):
+    return int(address.rsplit(":", 1)[1])
+
+
+def _connect(target, source="127.0.0.2"):
+    """`target` is a port, or the path of a Unix socket."""
+    if isinstance(target, int):
+        return socket.create_connection(("127.0.0.1", target), TIMEOUT, (source, 0))
+    connection = socket.socket(socket.AF_UNIX)
+    connection.connect(target)
+    return connection
+
+
+@contextlib.contextmanager
+def _strangers(target, source="127.0.0.2"):
+    with contextlib.ExitStack() as crowd:
+        for _ in range(_DESCRIPTORS):
+            with contextlib.suppress(ConnectionError):  # The node may reset it at once.
+                crowd.enter_context(_connect(target, source))
+        yield
+
+
+def _works(action):
+    try:
+        action()
+    except Exception:  # noqa: BLE001 - each kind of client has its own errors
+        return False
+    return True
+
+
+@contextlib.contextmanager
+def _with_free_descriptors(node, count):
+    pid = node.group.process.pid
+    free = sorted(set(range(_DESCRIPTORS)) - set(map(int, os.listdir(f"/proc/{pid}/fd"))))
+    before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, (free[count] if count else 0, before[1]))
+    try:
+        yield
+    finally:
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, before)
+
+
+class ListenersTest(unittest.TestCase):
+    def start_sites(self):
+        self.sites = Sites(settings=_PATIENT, management=True, streams=True, metrics=True)
+        for node in self.sites.nodes:
+            node.command[:0] = ("prlimit", f"--nofile={_DESCRIPTORS}")
+        self.enterContext(self.sites)
+        self.node = node = self.sites.east.node
+        self.targets = {"amqp": node.port, "stream": node.stream_port, "management": node.management_port,
+                        "metrics": node.metrics_port, "peers": _port_of(node.peer_address),
+                        "sites": _port_of(self.sites.east.addresses[0]), "admin": os.path.join(node.data, "admin.sock")}
+
+    def await_service(self):
+        """The node may still be busy with the strangers, but must admit others before these time out."""
+        node = self.node
+        for what, action in (("AMQP", lambda: node.client().close()), ("streams", lambda: StreamApp(node).close()),
+                             ("HTTP", lambda: node.api("GET", "/whoami")),
+                             ("metrics", lambda: http_client.request(node.metrics_port, "/health/live")),
+                             ("warrenctl", lambda: node.ctl("list_users", "--timeout", "5"))):
+            await_that(lambda action=action: _works(action), f"{what} works")
+
+    def await_new_link(self):
+        self.sites.west.node.restart()
+        self.sites.await_copy()
+
+    def test_silent_connections_keep_nobody_out(self):
+        self.start_sites()
+        for name, target in self.targets.items():
+            with self.subTest(name), _strangers(target):
+                self.await_service()
+                if name == "sites":
+                    self.await_new_link()
+
+    def test_silent_connections_make_room_for_their_own_address(self):
+        node = self.enterContext(Node(settings=_PATIENT | {"warren.half_open_max_per_address": 8}))
+        with _strangers(node.port, source="127.0.0.1"):
+            await_that(lambda: _works(node.client), "a client logs in")
+
+    def test_all_ports_work_again_after_a_lack_of_descriptors(self):
+        self.start_sites()
+        with contextlib.ExitStack() as waiting, _with_free_descriptors(self.node, 0):
+            for target in reversed(self.targets.values()):
+                with contextlib.suppress(ConnectionError):
+                    waiting.enter_context(_connect(target))
+            self.node.await_log("listener.accept_failed")
+        self.await_service()
+        self.await_new_link()
+
+    def test_a_port_that_could_not_be_opened_opens_later(self):
+        node = self.enterContext(Node(settings={"shards": 8}, metrics=True))  # Each shard has a socket.
+        node.ctl("suspend_listeners")
+        with _with_free_descriptors(node, 4):
+            node.ctl("resume_listeners")
+            node.await_log("listener.not_opened")
+            self.assertEqual(http_client.request(node.metrics_port, "/health/ready").status, 503)
+        node.await_amqp()
+        await_that(lambda: http_client.request(node.metrics_port, "/health/ready").status == 200, "the node is ready")
