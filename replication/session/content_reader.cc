@@ -9,6 +9,11 @@ namespace {
 // after each read, so the limit is never reached normally.
 constexpr size_t kGoneMax = 65'536;
 
+// Returns whether the error is about the entry itself, and not about this attempt to read it.
+bool IsEntryUnreadable(const absl::Status& status) {
+  return absl::IsNotFound(status) || absl::IsDataLoss(status) || absl::IsInvalidArgument(status);
+}
+
 }  // namespace
 
 ContentReader::Found ContentReader::Find(raft::Index index) {
@@ -65,11 +70,15 @@ bool ContentReader::OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::
   for (const raft::Index index : asked) reading_.erase(index);
   if (!entries.ok()) {
     fault_ = entries.status();
-    if (asked.size() == 1) {
-      Failed(asked.front(), is_live);
-    } else {
+    if (asked.size() != 1) {
       // One damaged entry may have failed the whole request.
       for (const raft::Index index : asked) ReadOne(index);
+    } else if (IsEntryUnreadable(entries.status())) {
+      Failed(asked.front(), is_live);
+    } else {
+      // Also if it is not live: automatically settled messages and dead letters have left the queue
+      // before they are read.
+      failed_.insert(asked.front());
     }
     return true;
   }

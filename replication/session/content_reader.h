@@ -24,8 +24,8 @@ namespace warren::replication {
 //   Find(index) ── available ──▶ the entry
 //        └── missing ──▶ wanted ── SendReads() ──▶ Read ──▶ OnRead ──▶ available, or gone
 //
-// A failed read is repeated while the entry is live. If it is not live, the queue has no message of
-// this entry any more, and the entry is gone.
+// A failed read is repeated. Only an entry that is damaged or absent, and of which the queue has no
+// message any more (it is not live), is gone.
 //
 // Available entries are limited to `bytes_max` plus those needed by the current call. The callers
 // limit the number of wanted entries. Thread safety: owned by the group's shard.

@@ -159,6 +159,18 @@ TEST_F(ContentReaderTest, UnreadableDeadEntryIsLost) {
   EXPECT_THAT(TakeReads(), IsEmpty());
 }
 
+// Its message may be on its way to a consumer without acknowledgements.
+TEST_F(ContentReaderTest, DeadEntryIsReadAgainAfterAPassingError) {
+  Want(kA);
+  live_ = false;
+  EXPECT_TRUE(Answer(tag_, absl::ResourceExhaustedError("too many open files")));
+  EXPECT_FALSE(IsGone(kA));
+  EXPECT_TRUE(reader_.Retry());
+  EXPECT_THAT(TakeReads(), ElementsAre(Indexes{kA}));
+  Answer(tag_, std::vector<raft::Entry>{EntryAt(kA, Payload("a"))});
+  EXPECT_TRUE(IsHere(kA));
+}
+
 TEST_F(ContentReaderTest, EntriesMissingInAnAnswerAreUnreadable) {
   for (const raft::Index index : {kA, kB}) reader_.Find(index);
   reader_.SendReads();
