@@ -135,9 +135,16 @@ class LocalClient::Channel final : public ClientChannel {
                                                    .body = next.body,
                                                    .mandatory = true,
                                                    .wants_confirm = true});
-      if (refusal) return Fail(*refusal);
+      if (refusal || held_back_) return Fail(refusal ? *refusal : *held_back_);
       if (publisher().state() != Publisher::State::kAwaitsAccess) outgoing_.pop_front();
     }
+  }
+  // A request must not wait for as long as the standby is away.
+  void OnHeldBack(std::vector<QueuePointer> queues) override {
+    held_back_ = amqp::Refuse(
+        amqp::ReplyCode::kResourceError,
+        absl::StrCat("publishers are blocked: the standby is too far behind for queue '",
+                     queues.front()->name, "'; see `warrenctl standby status`"));
   }
   void OnAccessDecided() override { OnRoom(); }
   void OnReturned(const MessageHead&, const base::Bytes&) override {
@@ -159,6 +166,7 @@ class LocalClient::Channel final : public ClientChannel {
 
   Shared& shared_;
   std::deque<Outgoing> outgoing_;
+  Refusal held_back_;
   DoneFn confirmed_;
   bool wants_flush_ = false;
 };

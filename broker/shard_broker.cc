@@ -276,7 +276,6 @@ void ShardBroker::Tick() {
   resource_monitor_->Tick(shard_->Now());
   count_exchange_->Tick();
   sites_->Tick();
-  members_->SetStandbyLags(sites_->LagsTooMuch());
   members_->SetStandbyProtocol(sites_->ProtocolOfPeer());
   members_->Tick(shared_->alarms.Get().alarms);
   replacer_->Tick();
@@ -437,6 +436,7 @@ std::shared_ptr<const cluster::Queue> ShardBroker::FindQueue(GroupId group) cons
 
 void ShardBroker::BeginDeadLetters() {
   serves_ = true;
+  FollowSite();
   if (shared_->catalog->shard() == number_) {
     event_publisher_.OnChanges(topology_->Current(), {}, /*leads=*/false);
   }

@@ -30,6 +30,9 @@ void ShardBroker::BeginSites() {
       });
     }
   };
+  platform_.exceeds_standby_lag = [this](const cluster::Queue& queue) {
+    return flow_source_->lag().IsTooLarge(queue, shard_->Now());
+  };
   sites_ = std::make_unique<SiteHost>(SiteContext{.shard = shard_,
                                                   .catalog = shared_->catalog,
                                                   .queues = shared_->reconciler,
@@ -45,6 +48,7 @@ std::string ShardBroker::WhyNotActiveSite() {
 }
 
 void ShardBroker::FollowSite() {
+  if (serves_) flow_source_->lag().FollowSite(topology_->Current()->site(), shard_->Now());
   const std::string why = WhyNotActiveSite();
   if (std::exchange(is_active_site_, why.empty()) && !is_active_site_) {
     clients_.DisconnectIf([](const Client&) { return true; }, why);

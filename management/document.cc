@@ -66,10 +66,11 @@ Each node answers for the whole cluster. This page is generated from the routes 
 | `state`, `summary` | `not_paired`, `following`, `copying`, `lagging`, `incomplete`, `disconnected`, `switching_over`, `promoting`, `handed_over` or `replaced`; the same as a sentence |
 | `is_healthy` | the state is `following`: the sites are connected, and the last cut is at most 5 s old and includes all queues |
 | `last_cut`, `last_cut_us` | the standby has the messages that were confirmed before this time |
-| `incomplete_queues` | the exceptions, with `vhost`, `name` and `why`; only `group` names a queue that this site lacks |
-| `lag_seconds`, `lag_bytes` | the age of the last cut; an estimate of the data that the standby has not received |
+| `incomplete_queues` | the exceptions, with `vhost`, `name`, `why` and, if it is known, `lag_seconds`; only `group` names a queue that this site lacks |
+| `lag_seconds`, `lag_bytes` | the age of the last cut, or the larger lag of an incomplete queue; an estimate of the data that the standby has not received |
 | `peers`, `peer_role`, `peer_epoch`, `problem` | the other site's addresses; its role and epoch while it is connected; why the last connection has failed |
-| `max_lag_seconds`, `blocks_publishers` | the lowest `standby-max-lag` that is in force; whether the lag is above it |
+| `max_lag_seconds`, `blocks_publishers` | the lowest `standby-max-lag` of any queue, if it is in force; whether the lag of a queue is above its limit |
+| `blocked_queues` | the queues whose publishers wait at this node, with `vhost`, `name`, `max_lag_seconds` and, if it is known, `lag_seconds` |
 | `runs_alone` | since a failover there was no complete standby, so `standby-confirm` and `standby-max-lag` are not in force |
 | `switchover_failure`, `kept_user` | why the last switchover has failed; the user that this cluster keeps as a standby |
 

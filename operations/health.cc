@@ -12,7 +12,6 @@
 
 #include "base/text.h"
 #include "operations/reporter.h"
-#include "operations/standby.h"
 
 namespace warren::operations {
 namespace {
@@ -61,13 +60,10 @@ constexpr auto kProtocolNames = std::to_array<std::pair<std::string_view, std::s
 }  // namespace
 
 std::vector<api::Alarm> OwnAlarms(const Context& context, const broker::Alarms& alarms) {
-  const bool lags = context.broker.topology()->site().role == cluster::SiteRole::kActive &&
-                    OwnSiteStatus(context).blocks_publishers;
   std::vector<api::Alarm> rows;
   for (const auto& [resource, is_on] :
        {std::pair("memory", alarms.memory),
         {"disk", alarms.disk},
-        {"standby_lag", lags},
         {"disk_stalled", ShouldClientsLeave(context.broker.node())}}) {
     if (!is_on) continue;
     rows.emplace_back().set_node(context.name());

@@ -110,9 +110,38 @@ boost::json::array IncompleteToJson(const api::StandbyStatus& status) {
       row["vhost"] = ValidText(queue.vhost());
       row["name"] = ValidText(queue.name());
     }
+    if (queue.has_lag_seconds()) row["lag_seconds"] = queue.lag_seconds();
     rows.push_back(std::move(row));
   }
   return rows;
+}
+
+boost::json::array BlockedToJson(const api::StandbyStatus& status) {
+  boost::json::array rows;
+  for (const api::StandbyStatus::BlockedQueue& queue : status.blocked_queues()) {
+    boost::json::object row{{"vhost", ValidText(queue.vhost())},
+                            {"name", ValidText(queue.name())},
+                            {"max_lag_seconds", queue.max_lag_seconds()}};
+    if (queue.has_lag_seconds()) row["lag_seconds"] = queue.lag_seconds();
+    rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+void AddQueueLags(const broker::SiteStatus& own, api::StandbyStatus* status) {
+  const auto set_lag = [&own](replication::GroupId queue, auto& row) {
+    const auto found = own.queue_lags.find(queue);
+    if (found != own.queue_lags.end()) row.set_lag_seconds(absl::ToDoubleSeconds(found->second));
+  };
+  for (auto& row : *status->mutable_incomplete_queues())
+    set_lag(replication::GroupId(row.group()), row);
+  for (const broker::QueuePointer& queue : own.blocked) {
+    api::StandbyStatus::BlockedQueue& row = *status->add_blocked_queues();
+    row.set_vhost(queue->vhost);
+    row.set_name(queue->name);
+    row.set_max_lag_seconds(absl::ToDoubleSeconds(absl::Microseconds(queue->standby_lag_max)));
+    set_lag(queue->group, row);
+  }
 }
 
 }  // namespace
@@ -184,7 +213,7 @@ api::StandbyStatus GetStandby(const Context& context, const Report& report, bool
   status.set_role(std::string(cluster::SiteRoleName(site.role)));
   if (site.role != SiteRole::kAlone) {
     status.set_epoch(site.epoch);
-    if (own.lag) status.set_lag_seconds(absl::ToDoubleSeconds(*own.lag));
+    if (own.largest_lag) status.set_lag_seconds(absl::ToDoubleSeconds(*own.largest_lag));
     if (own.lag_bytes) status.set_lag_bytes(*own.lag_bytes);
     if (own.cut) status.set_last_cut_us(absl::ToUnixMicros(*own.cut));
     if (own.lag_max) status.set_max_lag_seconds(absl::ToDoubleSeconds(*own.lag_max));
@@ -199,6 +228,7 @@ api::StandbyStatus GetStandby(const Context& context, const Report& report, bool
     for (auto& row : NameIncomplete(own.incomplete, AllQueuesOf(context), are_copies))
       *status.add_incomplete_queues() = std::move(row);
   }
+  AddQueueLags(own, &status);
   JudgeStandby(own, is_whole, &status);
   return status;
 }
@@ -245,6 +275,7 @@ boost::json::object ToJson(const api::StandbyStatus& status) {
   for (const std::string& peer : status.peers()) peers.emplace_back(ValidText(peer));
   json["runs_alone"] = status.runs_alone();
   json["blocks_publishers"] = status.blocks_publishers();
+  json["blocked_queues"] = BlockedToJson(status);
   put_text("switchover_failure", status.switchover_failure());
   put_text("kept_user", status.kept_user());
   return json;

@@ -7,7 +7,6 @@ namespace warren::broker {
 void ClusterStateMonitor::Tick(const Alarms& own) {
   std::vector<replication::NodeId> drained;
   Alarms all = own;
-  all.standby_lag = standby_lags_;
   if (const cluster::Catalog* const catalog = platform_.catalog->catalog()) {
     for (const auto& [node, member] : catalog->state().members()) {
       if (member->drained) drained.push_back(node);

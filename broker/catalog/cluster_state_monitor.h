@@ -42,7 +42,6 @@ class ClusterStateMonitor {
   // Call at the start, and when the catalog has changed: until the shards know the protocol
   // version, they send requests without tickets.
   void FollowProtocol();
-  void SetStandbyLags(bool lags) { standby_lags_ = lags; }  // For the next Tick().
   void SetStandbyProtocol(uint32_t version) { standby_protocol_ = version; }  // 0: unknown.
   // A later Tick() writes them to the catalog, when all nodes support streams.
   void Advertise(const cluster::StreamAddresses& addresses) { addresses_ = addresses; }
@@ -55,7 +54,6 @@ class ClusterStateMonitor {
   std::vector<replication::NodeId> drained_;
   Alarms alarms_;
   std::optional<cluster::StreamAddresses> addresses_;
-  bool standby_lags_ = false;
   bool is_submitting_ = false;
   uint32_t protocol_ = 0;
   uint32_t standby_protocol_ = 0;

@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/duration_sampler.h"
@@ -125,6 +126,9 @@ class ClientChannel : public Publisher::Listener,
   virtual void ReportRemovedBinding(const cluster::Binding& /*binding*/) {}  // To a link.
   virtual void OnHeldTooLong() {}
   virtual void OnQueuesDeleted() {}
+  void OnHeldBack(std::vector<QueuePointer> queues) override {
+    client_.AwaitStandby(std::move(queues), lifetime_.Guard([this] { publisher_.Resume(); }));
+  }
 
   ClientContext& client() const { return client_; }
   template <typename Fn>

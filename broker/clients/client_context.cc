@@ -323,20 +323,6 @@ std::string ClientContext::GenerateName(std::string_view prefix) const {
 
 // ---- Events of the shard ------------------------------------------------------------------------
 
-void ClientContext::SetBlocked(std::string_view reason) {
-  if (is_leaving_) return;
-  alarm_ = std::string(reason);
-  if (!alarm_.empty()) return;  // Clients are blocked when they publish.
-  if (std::exchange(is_blocked_, false)) OnBlocked("");
-  Wake();
-}
-
-void ClientContext::Block() {
-  if (std::exchange(is_blocked_, true)) return;
-  platform_.registry->OnBlocked(*this, alarm_);
-  OnBlocked(alarm_);
-}
-
 void ClientContext::OnPermissionsChanged() {
   if (!has_entered_ || is_leaving_) return;
   const Topology& topology = *platform_.topology();
@@ -368,7 +354,8 @@ void ClientContext::CheckChannelsAt(base::MonotonicTime at) {
 
 std::optional<base::MonotonicTime> ClientContext::Deadline() const {
   if (login_ != nullptr) return login_->answer_at;
-  return Earlier(Earlier(check_expiry_at_, check_permissions_at_), check_channels_at_);
+  return Earlier(Earlier(check_expiry_at_, check_permissions_at_),
+                 Earlier(check_channels_at_, check_standby_at_));
 }
 
 void ClientContext::OnTime(base::MonotonicTime now) {
@@ -387,6 +374,7 @@ void ClientContext::OnTime(base::MonotonicTime now) {
     check_permissions_at_ = now + principal_->check_interval().value_or(kCheckEvery);
     OnPermissionsChanged();
   }
+  if (check_standby_at_ && now >= *check_standby_at_) CheckStandby(now);
   if (!check_channels_at_ || now < *check_channels_at_) return;
   check_channels_at_.reset();
   for (const auto& [number, channel] : channels_) {
@@ -401,6 +389,8 @@ void ClientContext::BeginClosing() {
   is_leaving_ = true;
   is_logging_in_ = is_blocked_ = false;
   alarm_.clear();
+  standby_waits_.clear();
+  check_standby_at_.reset();
   login_.reset();
   lifetime_.End();
 }

@@ -74,8 +74,13 @@ class ClientContext : public Client {
   // Call when the client has sent data that may need much memory, such as a part of a message.
   // During an alarm, the client is blocked from then on.
   void NotePublisher() {
-    if (!alarm_.empty()) Block();
+    if (!alarm_.empty()) Block(alarm_);
   }
+  // Returns whether the publishers of the queue must wait for the standby. Uses the topology.
+  bool IsHeldBack(const cluster::Queue& queue) const;
+  // Blocks the client until none of the queues is held back. Then calls `resume`.
+  void AwaitStandby(std::vector<QueuePointer> queues, base::Callback<void()> resume);
+  bool awaits_standby() const { return !standby_waits_.empty(); }
   // Acknowledgements of this client may wait in the handle of this queue.
   void NoteAcknowledged(cluster::GroupId queue);
   // Sends the waiting acknowledgements of all channels. Does not wait for their execution.
@@ -119,7 +124,7 @@ class ClientContext : public Client {
 
   const std::string& alarm() const { return alarm_; }  // The reason; empty: no alarm.
   bool is_blocked() const { return is_blocked_; }
-  // Returns whether the client's next request must wait: for a login, for the end of an alarm, or
+  // Returns whether the client's next request must wait: for a login, while it is blocked, or
   // because routing has used up the turn.
   bool IsPaused() const {
     return is_logging_in_ || is_blocked_ || route_steps_ > kRouteStepsPerTurn;
@@ -139,6 +144,10 @@ class ClientContext : public Client {
  private:
   struct PendingLogin;
   class RenewablePrincipal;
+  struct StandbyWait {
+    std::vector<QueuePointer> queues;
+    base::Callback<void()> resume;
+  };
   void OnLogin(Login login);
   void AnswerLogin();
   // Calls `done` with the answer of `principal`, possibly during this call.
@@ -149,7 +158,9 @@ class ClientContext : public Client {
   Refusal Admit(const Topology& topology, const std::string& vhost, bool is_allowed);
   Refusal RefuseVhost(const std::string& vhost, const std::string& why) const;
   Actor ActorAs(std::string_view user) const;
-  void Block();
+  void Block(std::string_view reason);
+  void MaybeUnblock();
+  void CheckStandby(base::MonotonicTime now);
   void DropExclusiveQueues(ResultFn<Changed> done);
 
   const ClientPlatform& platform_;
@@ -167,6 +178,8 @@ class ClientContext : public Client {
   std::optional<base::MonotonicTime> check_expiry_at_;
   std::optional<base::MonotonicTime> check_permissions_at_;
   std::optional<base::MonotonicTime> check_channels_at_;
+  std::optional<base::MonotonicTime> check_standby_at_;
+  std::vector<StandbyWait> standby_waits_;
   Channels channels_;
   std::vector<cluster::GroupId> acknowledged_;  // Since SendAcknowledgements(). Sorted.
   std::string alarm_;

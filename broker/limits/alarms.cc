@@ -47,8 +47,7 @@ absl::StatusOr<Resources> ReadResources(const std::string& directory) {
 std::string Alarms::Reason() const {
   if (memory && disk) return "low on memory & disk";
   if (memory) return "low on memory";
-  if (disk) return "low on disk";
-  return standby_lag ? "the standby is too far behind" : "";
+  return disk ? "low on disk" : "";
 }
 
 std::optional<uint64_t> ControlGroupLimit(const std::string& membership, const std::string& root) {

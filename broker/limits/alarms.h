@@ -42,9 +42,7 @@ std::optional<uint64_t> ControlGroupLimit(const std::string& membership, const s
 struct Alarms {
   bool memory = false;
   bool disk = false;
-  bool standby_lag =
-      false;  // The standby is further behind than the policy standby-max-lag allows.
-  bool any() const { return memory || disk || standby_lag; }
+  bool any() const { return memory || disk; }
   // For connection.blocked, for example "low on memory & disk"; empty if there is no alarm.
   std::string Reason() const;
   friend bool operator==(const Alarms&, const Alarms&) = default;

@@ -99,6 +99,7 @@ struct ClientPlatform {
   std::function<Counters*(std::string_view protocol)> counters;  // See Protocol::label.
   // Returns whether the only node of the queue is down. Null: never.
   std::function<bool(const cluster::Queue&)> is_down;
+  std::function<bool(const cluster::Queue&)> exceeds_standby_lag;  // Null: never.
   std::function<bool(cluster::NodeId)> is_reachable;     // For other nodes. Null: all are.
   std::function<void(absl::AnyInvocable<void()>)> post;  // Runs a task on the shard, later.
   std::function<base::MonotonicTime()> now;
@@ -118,6 +119,12 @@ base::Callback<void(Result)> OnShard(const ClientPlatform& platform, Fn fn) {
     platform.post(
         [fn = std::move(fn), result = std::move(result)]() mutable { fn(std::move(result)); });
   };
+}
+
+// Returns whether the standby is further behind this queue than its standby-max-lag allows.
+inline bool ExceedsStandbyLag(const ClientPlatform& platform, const cluster::Queue& queue) {
+  return queue.standby_lag_max != 0 && platform.exceeds_standby_lag &&
+         platform.exceeds_standby_lag(queue);
 }
 
 // Returns whether all nodes of the cluster support the extensions in link_extensions.h.

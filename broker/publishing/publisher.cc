@@ -267,7 +267,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
       pace_.OnPublished(platform.now);
     }
   }
-  for (RoutedMessage& copy : routed.copies) SendCopy(std::move(copy), ticket);
+  SendCopies({routed.copies.data(), routed.copies.size()}, ticket);
   return std::nullopt;
 }
 

@@ -62,6 +62,9 @@ class Publisher final : public QueuePublisher {
                            queue::Refusal /*reason*/) {}
     // Ends State::kAwaitsRoom: the next message may be published.
     virtual void OnRoom() = 0;
+    // A message or a commit waits, because the standby is too far behind these of its queues. The
+    // listener must call Resume() when that has ended, and not during this call.
+    virtual void OnHeldBack(std::vector<QueuePointer> queues) = 0;
     // Ends State::kAwaitsAccess: the listener must publish the same message again, during this
     // call.
     virtual void OnAccessDecided() = 0;
@@ -90,6 +93,7 @@ class Publisher final : public QueuePublisher {
   // Publishes all messages, those of each queue as one log entry, as soon as all queues have room.
   // Calls `done` when all have answered. Until then, nothing else may be published.
   void Commit(std::vector<OutgoingMessage> messages, base::Callback<void(bool is_stored)> done);
+  void Resume();  // Sends the messages that wait, as far as their queues have room.
   // Drops messages that wait for room. No calls to the listener follow.
   void Stop();
 
@@ -105,7 +109,7 @@ class Publisher final : public QueuePublisher {
 
   void OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                  replication::PublishOutcome::Kind kind, queue::Refusal reason) override;
-  void OnRoom(QueueHandle& handle) override;
+  void OnRoom(QueueHandle& /*handle*/) override { Resume(); }
 
  private:
   struct Checked;
@@ -144,6 +148,7 @@ class Publisher final : public QueuePublisher {
   void Trace(const Checked& checked, std::span<const RoutedMessage> copies) const;
   void Return(const ClientMessage& message);
   // publisher_queues.cc
+  void SendCopies(std::span<RoutedMessage> copies, PublishTicket ticket);
   void SendCopy(RoutedMessage&& copy, PublishTicket ticket);
   bool SendWaiting(Waiting* waiting);
   bool SendTo(const QueuePointer& queue, PublishTicket ticket, queue::NewMessage& message,

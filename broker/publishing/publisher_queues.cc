@@ -1,6 +1,8 @@
 // Publisher: sends messages to their queues, and collects the outcomes.
 #include <algorithm>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/container/btree_map.h"
@@ -15,6 +17,18 @@ namespace {
 constexpr PublishTicket kFirstCommitTicket(uint64_t{1} << 62);
 
 }  // namespace
+
+void Publisher::SendCopies(std::span<RoutedMessage> copies, PublishTicket ticket) {
+  std::vector<QueuePointer> held_back;
+  for (const RoutedMessage& copy : copies) {
+    for (const QueuePointer* queue : copy.queues) {
+      if (ExceedsStandbyLag(*sender_.platform, **queue)) held_back.push_back(*queue);
+    }
+  }
+  if (!held_back.empty()) state_ = State::kAwaitsRoom;
+  for (RoutedMessage& copy : copies) SendCopy(std::move(copy), ticket);
+  if (!held_back.empty()) listener_->OnHeldBack(std::move(held_back));
+}
 
 void Publisher::SendCopy(RoutedMessage&& copy, PublishTicket ticket) {
   const size_t count = copy.queues.size();
@@ -69,7 +83,7 @@ bool Publisher::SendWaiting(Waiting* waiting) {
   return true;
 }
 
-void Publisher::OnRoom(QueueHandle&) {
+void Publisher::Resume() {
   if (commit_ != nullptr && !commit_->messages.empty()) return SendCommitted();
   while (!waiting_.empty()) {
     if (!SendWaiting(&waiting_.front())) return;
@@ -95,6 +109,13 @@ void Publisher::Commit(std::vector<OutgoingMessage> messages,
   listener_->BeforePublishing();
   commit_ = std::make_unique<PendingCommit>(
       PendingCommit{.messages = std::move(messages), .done = std::move(done)});
+  std::vector<QueuePointer> held_back;
+  for (const OutgoingMessage& each : commit_->messages) {
+    for (const QueuePointer& queue : each.to) {
+      if (ExceedsStandbyLag(*sender_.platform, *queue)) held_back.push_back(queue);
+    }
+  }
+  if (!held_back.empty()) return listener_->OnHeldBack(std::move(held_back));
   SendCommitted();
 }
 

@@ -46,6 +46,7 @@ class PublisherTest : public ::testing::Test, public Publisher::Listener {
                             [](uint64_t last, bool) { ADD_FAILURE() << "refused: " << last; });
   }
   void OnRoom() override { ++told_of_room_; }
+  void OnHeldBack(std::vector<QueuePointer>) override { ADD_FAILURE() << "there is no standby"; }
   void OnAccessDecided() override { ADD_FAILURE() << "the backend answers at once"; }
 
   // Returns the text of the refusal, or an empty string if the message was published.

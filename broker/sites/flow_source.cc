@@ -189,6 +189,8 @@ standby::ShardReport FlowSource::Report(const standby::Poll& poll) {
 void FlowSource::TakeNews(const standby::StandbyNews& news, uint64_t mark) {
   if (!news.cut) return;
   platform_.handles->confirms().Release(mark, news.cut->incomplete);
+  lag_.AddCut(news.cut->time, news.cut->incomplete);
+  lag_.SetClock(news.cut->time + news.cut_age_us, platform_.shard->Now());
   if (news_ && news_->cut.time > news.cut->time) return;
   const absl::Duration age = std::min(absl::Microseconds(news.cut_age_us), absl::Hours(24));
   news_ = {*news.cut, platform_.shard->Now() + -age, news.bytes_behind};

@@ -11,6 +11,7 @@
 #include "absl/container/flat_hash_set.h"
 
 #include "broker/queues/session_handles.h"
+#include "broker/sites/standby_lag.h"
 #include "replication/sharded_node.h"
 #include "standby/formats.h"
 #include "standby/source.h"
@@ -50,6 +51,7 @@ class FlowSource final : private replication::GroupWatcher {
   };
   const std::optional<News>& news() const { return news_; }
   void ForgetNews() { news_.reset(); }
+  StandbyLag& lag() { return lag_; }
 
  private:
   using GroupId = replication::GroupId;
@@ -92,6 +94,7 @@ class FlowSource final : private replication::GroupWatcher {
   const Platform platform_;
   std::unique_ptr<Watch> watch_;
   std::optional<News> news_;
+  StandbyLag lag_;
 };
 
 }  // namespace warren::broker

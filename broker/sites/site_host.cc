@@ -52,13 +52,12 @@ void SiteHost::Begin(SitePlatform platform, FirstRole first_role) {
   context_.platform = std::move(platform);
   first_role_ = std::move(first_role);
   has_begun_ = true;
-  role_since_ = cut_changed_at_ = waits_for_standby_since_ = context_.shard->Now();
+  role_since_ = cut_changed_at_ = context_.shard->Now();
   for (const auto& [name, vhost] : context_.state().vhosts()) {
     for (const auto& [queue_name, queue] : vhost.queues) WatchLimits(*queue);
   }
   OnSiteChanged();
-  // The lag is unknown: the standby may have been promoted while this node was down.
-  waits_for_standby_since_ = role_since_ - LagMax().value_or(absl::ZeroDuration());
+  NoteCut();
 }
 
 void SiteHost::End() {
@@ -245,6 +244,7 @@ void SiteHost::OnChanges(std::span<const cluster::Change> changes) {
   if (site.cut != seen_.cut) {
     seen_.cut = site.cut;
     cut_changed_at_ = context_.shard->Now();
+    NoteCut();
   }
   // The catalog is still reporting these changes, so new commands wait.
   if (site.version != seen_.version)
@@ -262,7 +262,6 @@ void SiteHost::OnSiteChanged() {
                             {{"role", SiteRoleName(site.role)}, {"epoch", site.epoch}});
   }
   if (before.epoch != site.epoch || !FeedsStandby(site.role)) context_.source->ForgetNews();
-  if (before.epoch != site.epoch || !before.WaitsForStandby()) waits_for_standby_since_ = now;
   if (before.switchover_timeout == 0) switchover_since_ = now;
   if (before.secret != site.secret || before.peer_addresses != site.peer_addresses)
     Close(outgoing_, "");
@@ -279,8 +278,6 @@ void SiteHost::OnSiteChanged() {
 void SiteHost::Tick() {
   if (!has_begun_) return;
   const base::MonotonicTime now = context_.shard->Now();
-  if (const auto& news = context_.source->news(); news && news->cut.incomplete.empty())
-    waits_for_standby_since_ = news->cut_at;
   if (successor_) React(*successor_);
   for (const auto& [id, link] : links_) {
     if (link->has_failed) continue;
@@ -306,31 +303,6 @@ void SiteHost::Tick() {
 // ---- Status
 // ---------------------------------------------------------------------------------------
 
-std::optional<absl::Duration> SiteHost::LagMax() const {
-  if (context_.site().role != SiteRole::kActive || !context_.site().WaitsForStandby()) return {};
-  std::optional<absl::Duration> lowest;
-  for (const auto& [name, vhost] : context_.state().vhosts()) {
-    for (const cluster::PolicyMap& policies : vhost.policies) {
-      for (const auto& [policy_name, compiled] : policies) {
-        const amqp::Value* const value = compiled.policy->definition.Find("standby-max-lag");
-        if (value == nullptr) continue;
-        const absl::Duration limit = absl::Milliseconds(value->AsInteger().value_or(0));
-        lowest = std::min(limit, lowest.value_or(limit));
-      }
-    }
-  }
-  return lowest;
-}
-
-bool SiteHost::LagsTooMuch() const {
-  const std::optional<absl::Duration> limit = has_begun_ ? LagMax() : std::nullopt;
-  const std::optional<FlowSource::News>& news = context_.source->news();
-  // A cut says nothing about the queues that it names as incomplete.
-  const bool is_complete = news && news->cut.incomplete.empty();
-  return limit &&
-         context_.shard->Now() - (is_complete ? news->cut_at : waits_for_standby_since_) > *limit;
-}
-
 uint32_t SiteHost::ProtocolOfPeer() const {
   uint32_t version = 0;
   for (const auto& [id, link] : links_) {
@@ -347,8 +319,10 @@ SiteStatus SiteHost::GetStatus() const {
   const cluster::Site& site = status.site = replaced.value_or(context_.site());
   status.site.secret.clear();
   const std::optional<FlowSource::News>& news = context_.source->news();
+  raft::LogTime cut;
   if (site.role == SiteRole::kStandby && site.cut) {
-    status.cut = context_.shard->WallTimeOf(raft::LogTime(site.cut->time.value()));
+    cut = raft::LogTime(site.cut->time.value());
+    status.cut = context_.shard->WallTimeOf(cut);
     status.incomplete = site.cut->incomplete;
     // The clocks of the sites may differ.
     const absl::Time time = context_.shard->WallTimeOf(context_.Now());
@@ -356,15 +330,16 @@ SiteStatus SiteHost::GetStatus() const {
         std::max(time - *status.cut, has_begun_ ? now - cut_changed_at_ : absl::Duration());
     status.lag_bytes = site.cut->bytes_behind;
   } else if (FeedsStandby(site.role) && news) {
-    status.cut = context_.shard->WallTimeOf(news->cut.time);
+    cut = news->cut.time;
+    status.cut = context_.shard->WallTimeOf(cut);
     status.incomplete = news->cut.incomplete;
     status.lag = now - news->cut_at;
     status.lag_bytes = news->bytes_behind;
   }
   DropDeletedQueues(context_.state(), &status.incomplete);
   if (status.lag > kFollowingLagMax) status.lag_bytes.reset();
-  status.lag_max = LagMax();
-  status.blocks_publishers = LagsTooMuch();
+  if (status.lag) AddIncompleteLags(cut, &status);
+  AddBlockedQueues(&status);
   for (const auto& [id, link] : links_) {
     // A node that is cut off from the other site's cluster may name an old epoch.
     if (link->peer && !link->has_failed &&

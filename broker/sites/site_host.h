@@ -51,7 +51,6 @@ class SiteHost {
   void OnChanges(std::span<const cluster::Change> changes);
   void OnAnswer(replication::NodeId from, standby::Note note);
   void Tick();
-  bool LagsTooMuch() const;  // For the policy standby-max-lag.
   // Returns the protocol version that the other site uses, or 0 if this node has no connection.
   uint32_t ProtocolOfPeer() const;
 
@@ -92,7 +91,10 @@ class SiteHost {
   void WatchLimits(const cluster::Queue& queue);
   struct TakingOver;
   void OnTakenOver(const TakingOver& work);
-  std::optional<absl::Duration> LagMax() const;
+  // site_host_lag.cc
+  void NoteCut();
+  void AddIncompleteLags(raft::LogTime cut, SiteStatus* status) const;
+  void AddBlockedQueues(SiteStatus* status) const;
 
   SiteContext context_;
   FirstRole first_role_;
@@ -104,7 +106,6 @@ class SiteHost {
   base::MonotonicTime role_since_;
   base::MonotonicTime switchover_since_;
   base::MonotonicTime cut_changed_at_;
-  base::MonotonicTime waits_for_standby_since_;
 
   std::map<SiteLinkId, std::unique_ptr<Link>> links_;
   uint64_t last_link_ = 0;

@@ -2,12 +2,15 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
 
+#include "cluster/catalog/records.h"
 #include "cluster/catalog/site.h"
 
 namespace warren::broker {
@@ -25,7 +28,13 @@ struct SiteStatus {
   std::vector<replication::GroupId> incomplete{};
   std::optional<absl::Duration> lag{};  // The age of the cut. It grows while there is no new one.
   std::optional<uint64_t> lag_bytes{};  // An estimate. Unknown unless the cut is recent.
+  // The same for the queue that is furthest behind. A lower bound if an incomplete queue is missing
+  // from `queue_lags`.
+  std::optional<absl::Duration> largest_lag{};
+  // Of the incomplete and the blocked queues, as far as this node knows them.
+  std::map<replication::GroupId, absl::Duration> queue_lags{};
   std::optional<absl::Duration> lag_max{};  // The lowest standby-max-lag that is in force.
+  std::vector<std::shared_ptr<const cluster::Queue>> blocked{};  // Their lags exceed their limits.
   bool blocks_publishers = false;
 
   struct Peer {

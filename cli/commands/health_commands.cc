@@ -48,6 +48,7 @@ absl::Status CheckThreads(Call& call) {
 }
 
 std::string AlarmText(const std::string& resource) {
+  // Only nodes of earlier versions report it.
   if (resource == "standby_lag") return "blocks publishers, because the standby is too far behind";
   if (resource == "disk_stalled") return "has a disk that hangs";
   return "is low on " + resource;

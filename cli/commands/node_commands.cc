@@ -169,12 +169,11 @@ CommandGroup NodeCommands() {
                 [](const Call&, const admin::v1::Listener& listener) {
                   return !listener.certificate().empty();
                 }),
-          Lists(
-              {.name = "alarms",
-               .help = "List active alarms: memory, disk and standby_lag, which block publishers, "
-                       "and disk_stalled.",
-               .if_none = "no alarms"},
-              &Nodes::ListAlarms),
+          Lists({.name = "alarms",
+                 .help = "List active alarms: memory and disk, which block publishers, and "
+                         "disk_stalled.",
+                 .if_none = "no alarms"},
+                &Nodes::ListAlarms),
           Changes(
               {.name = "drain",
                .help = "Put the node into maintenance mode: disconnect its clients and transfer "

@@ -85,6 +85,12 @@ void PrintIncomplete(const StandbyStatus& status, Output* output) {
   PrintRows(status.incomplete_queues(), {"vhost", "name", "why"}, output);
 }
 
+void PrintBlocked(const StandbyStatus& status, Output* output) {
+  if (status.blocked_queues().empty()) return;
+  output->Write("The publishers of these queues wait:\n");
+  PrintRows(status.blocked_queues(), {"vhost", "name", "lag_seconds", "max_lag_seconds"}, output);
+}
+
 void PrintStatus(const StandbyStatus& status, Output* output) {
   if (!output->WritesText()) return output->Write(status.json() + "\n");
   std::string text = absl::StrCat(status.summary(), "\n");
@@ -110,10 +116,11 @@ void PrintStatus(const StandbyStatus& status, Output* output) {
   add("last switchover",
       status.switchover_failure().empty() ? "" : "failed: " + status.switchover_failure());
   if (status.blocks_publishers())
-    text += "Publishers are blocked, because the lag is above standby-max-lag.\n";
+    text += "Publishers are blocked for the queues whose lag is above their standby-max-lag.\n";
   if (status.runs_alone())
     text += "Until a standby is complete, standby-confirm and standby-max-lag are not in force.\n";
   output->Write(text);
+  PrintBlocked(status, output);
   PrintIncomplete(status, output);
 }
 

@@ -39,7 +39,7 @@ bool IsLimit(std::string_view key) {
   for (const std::string_view limit :
        {"max-length", "max-length-bytes", "message-ttl", "expires", "consumer-timeout",
         "consumer-disconnected-timeout", "delayed-retry-min", "delayed-retry-max",
-        "max-in-memory-length", "max-in-memory-bytes"}) {
+        "max-in-memory-length", "max-in-memory-bytes", "standby-max-lag"}) {
     if (key == limit) return true;
   }
   return false;

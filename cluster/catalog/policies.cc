@@ -56,6 +56,14 @@ StandbyMode StandbyModeOf(const amqp::Table& policy) {
   return mode != nullptr && *mode == "both" ? StandbyMode::kBoth : StandbyMode::kLocal;
 }
 
+queue::Span StandbyLagMaxOf(const Queue& queue, const amqp::Table& policy) {
+  const amqp::Value* const limit = policy.Find("standby-max-lag");
+  if (limit == nullptr || queue.durability() != Durability::kOnDisk ||
+      queue.standby_mode == StandbyMode::kExcluded)
+    return 0;
+  return static_cast<queue::Span>(limit->AsInteger().value_or(0)) * queue::kMillisecond;
+}
+
 std::string NameOf(const Policy* policy) { return policy == nullptr ? "" : policy->name; }
 
 }  // namespace
@@ -121,6 +129,7 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
   const bool must_be_at_both = operator_policy != nullptr &&
                                StandbyModeOf(operator_policy->definition) == StandbyMode::kBoth;
   queue->standby_mode = must_be_at_both ? StandbyMode::kBoth : StandbyModeOf(merged);
+  queue->standby_lag_max = StandbyLagMaxOf(*queue, merged);
   if (!queue->traits().is_replicated) return;
   queue->target_group_size =
       queue->chosen_group_size != 0 ? queue->chosen_group_size : GroupSizeOf(arguments, merged);

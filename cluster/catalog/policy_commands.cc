@@ -45,8 +45,9 @@ void ResolveQueues(const std::string& vhost, PolicyKind kind, MayChange may_chan
     Queue resolved = *queue;
     Resolve(content, work.state.settings(), &resolved);
     if (resolved == *queue) continue;
-    const bool config_changed =
-        resolved.config != queue->config || resolved.standby_mode != queue->standby_mode;
+    const bool config_changed = resolved.config != queue->config ||
+                                resolved.standby_mode != queue->standby_mode ||
+                                resolved.standby_lag_max != queue->standby_lag_max;
     changed.push_back({std::make_shared<const Queue>(std::move(resolved)), config_changed});
   }
   for (QueuePut& change : changed) {

@@ -128,6 +128,7 @@ struct Queue {
   // been added.
   uint32_t target_group_size = 1;
   StandbyMode standby_mode = StandbyMode::kLocal;
+  queue::Span standby_lag_max = 0;  // The policy key standby-max-lag; 0: none, or not copied.
   std::optional<CopyOf> copy_of = {};
 
   const QueueTraits& traits() const { return TraitsOf(type); }

@@ -139,6 +139,12 @@ Execution Publishers::Publish(const Frame& frame) {
 }
 
 bool Publishers::HasRoom(Publisher& publisher) {
+  if (connection_.awaits_standby()) return false;
+  const QueuePointer& queue = publisher.handle->queue();
+  if (ExceedsStandbyLag(connection_.platform(), *queue) && connection_.IsHeldBack(*queue)) {
+    connection_.AwaitStandby({queue}, [connection = &connection_] { connection->RetryLater(); });
+    return false;
+  }
   if (unconfirmed_ >= connection_.stream_config().unconfirmed_max) is_throttled_ = true;
   return !is_throttled_ && publisher.stream.HasRoomFor(&publisher);
 }

@@ -25,8 +25,9 @@ void AddStandbyMetrics(const broker::SiteStatus& status, MetricsText* page) {
                             site.role != SiteRole::kTakingOver;
   add("warren_standby_following", kGauge,
       "1 if the last cut is at most 5 s old, and includes all queues.", Number(is_following));
-  add("warren_standby_lag_seconds", kGauge, "Age of the standby's last safe cut.",
-      status.lag ? absl::ToDoubleSeconds(*status.lag) : Seconds());
+  add("warren_standby_lag_seconds", kGauge,
+      "Age of the standby's last safe cut, or the larger lag of an incomplete queue.",
+      status.largest_lag ? absl::ToDoubleSeconds(*status.largest_lag) : Seconds());
   add("warren_standby_lag_bytes", kGauge, "Estimate of the data that the standby has not received.",
       status.lag_bytes);
   add("warren_standby_last_cut_timestamp_seconds", kGauge,
@@ -35,7 +36,7 @@ void AddStandbyMetrics(const broker::SiteStatus& status, MetricsText* page) {
   add("warren_standby_incomplete_queues", kGauge, "Queues that the last cut does not include.",
       status.cut ? status.incomplete.size() : Number());
   add("warren_standby_blocks_publishers", kGauge,
-      "1 if publishers are blocked because of the policy standby-max-lag.",
+      "1 if the publishers of a queue are blocked because of its standby-max-lag.",
       Number(status.blocks_publishers));
   add("warren_standby_sent_bytes_total", kCounter,
       "Bytes that this node has sent to the other site, before compression.",

@@ -104,12 +104,12 @@ class StandbyTest(unittest.TestCase):
         self.expect(self.east, "standby", "following")
 
     def test_a_lag_that_blocks_publishers_is_explained(self):
+        fill(self.east, "orders", 1)
         self.sites.pair()
         self.east.ctl("set_policy", "lag", ".", '{"standby-max-lag": 2000}')
         self.west.kill()
         self.await_problems(self.east, ("critical", "blocked_publishers"), ("warning", "standby_behind"))
-        self.assertIn("the standby is too far behind", self.east.ctl("check_alarms", code=69))
-        self.assertIn("Publishers are blocked", self.east.ctl("standby", "status"))
+        self.assertRegex(self.east.ctl("standby", "status"), r"(?s)Publishers are blocked.*/\torders\t")
         self.assertEqual(samples([self.east], "/metrics")["warren_standby_blocks_publishers"], [({}, 1)])
 
     def test_a_failover_and_the_return_of_the_old_site(self):

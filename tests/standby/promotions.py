@@ -46,8 +46,8 @@ class ConfirmTest(PairTest):
         sites.east.await_status(blocks_publishers=True)
         client = sites.east.node.client()
         ask(client, "confirm.select", {})
-        # The status may be a moment ahead of the alarm.
-        blocked = await_that(lambda: client.publish("", "q", b"late") or client.next(0.1, channel=0), "an alarm")
+        # The status may be a moment ahead of the client's shard.
+        blocked = await_that(lambda: client.publish("", "q", b"late") or client.next(0.1, channel=0), "a block")
         self.assertEqual(blocked.name, "connection.blocked")
         self.assertIn("standby", blocked.fields["reason"])
         self.assertEqual(bodies_of(take(sites.east, "q"))[:10], numbers(10))

@@ -1,4 +1,7 @@
 // An alarm blocks all publishers, or a full queue refuses messages.
+#include <cstdint>
+#include <string>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
@@ -9,12 +12,18 @@ namespace {
 
 void FindStandbyAlarm(const Observation& seen, Findings* found) {
   if (!seen.standby.blocks_publishers()) return;
+  std::string queues = " Another node does not know the lag of a queue to be within its limit.";
+  if (const auto& blocked = seen.standby.blocked_queues(); !blocked.empty()) {
+    queues = absl::StrCat(" The lag exceeds the limit of ",
+                          CountText(static_cast<uint64_t>(blocked.size()), "queue"),
+                          "; `warrenctl standby status` has the list. The lowest limit is ",
+                          TimeText(absl::Seconds(seen.standby.max_lag_seconds())), ".");
+  }
   found->push_back(
       {.severity = Severity::kCritical,
        .object = ClusterOf(seen),
-       .summary = "The lag of the standby blocks the publishers of all nodes",
-       .evidence = absl::StrCat(seen.standby.summary(), " The policy key standby-max-lag allows ",
-                                TimeText(absl::Seconds(seen.standby.max_lag_seconds())), "."),
+       .summary = "The lag of the standby blocks the publishers of queues with standby-max-lag",
+       .evidence = seen.standby.summary() + queues,
        .next_step = "Repair the standby. To continue without it, remove standby-max-lag from the "
                     "policies, or run `warrenctl standby stop`."});
 }

@@ -37,6 +37,11 @@ export function SiteNotice({ role }: { role: string }) {
   );
 }
 
+const lagText = (lag: number | undefined) =>
+  lag !== undefined && lag < 60 ? milliseconds(lag * 1000) : seconds(lag);
+
+const LAG: Column = { label: "Lag", field: "lag_seconds", show: (queue) => lagText(queue.lag_seconds) };
+
 const INCOMPLETE: Column[] = [
   { label: "Virtual host", isMinor: true, field: "vhost" },
   {
@@ -45,11 +50,16 @@ const INCOMPLETE: Column[] = [
     show: ({ vhost, name, group }) =>
       name ? <QueueLink vhost={vhost} name={name} /> : `group ${group} of the active site`,
   },
+  LAG,
   { label: "Reason", field: "why" },
 ];
 
-const lagText = (lag: number | undefined) =>
-  lag !== undefined && lag < 60 ? milliseconds(lag * 1000) : seconds(lag);
+const BLOCKED: Column[] = [
+  { label: "Virtual host", isMinor: true, field: "vhost" },
+  { label: "Queue", field: "name", show: ({ vhost, name }) => <QueueLink vhost={vhost} name={name} /> },
+  LAG,
+  { label: "Limit", field: "max_lag_seconds", show: (queue) => seconds(queue.max_lag_seconds) },
+];
 
 const Pair = ({ of }: { of: Row }) => (
   <div class="columns">
@@ -71,7 +81,7 @@ const Pair = ({ of }: { of: Row }) => (
           ["Data to send", bytes(of.lag_bytes)],
           ["Last safe cut", time(of.last_cut_us && of.last_cut_us / 1000)],
           ["Incomplete queues", count(of.incomplete_queues?.length)],
-          ["Lag that blocks publishers", seconds(of.max_lag_seconds)],
+          ["Lowest lag that blocks publishers", seconds(of.max_lag_seconds)],
         ]}
       />
       <p class="hint">
@@ -107,6 +117,16 @@ export function Standby() {
           A standby is a second cluster that keeps a copy of the queues, and can take over. To add one, run{" "}
           <code>warrenctl standby allow ADDRESS</code> here.
         </Empty>
+      )}
+      {data?.blocked_queues?.length > 0 && (
+        <Panel title="Queues whose publishers wait">
+          <LocalTable
+            name="blocked queues"
+            rows={data!.blocked_queues}
+            columns={BLOCKED}
+            rowKey={(queue) => JSON.stringify([queue.vhost, queue.name])}
+          />
+        </Panel>
       )}
       {data?.incomplete_queues?.length > 0 && (
         <Panel title="Incomplete queues">

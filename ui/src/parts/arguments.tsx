@@ -171,5 +171,5 @@ export const POLICY_KEYS: Suggestion[] = QUEUE_ARGUMENTS.filter(
     { name: "federation-upstream-set", kind: "text", hint: "a set of upstreams, or all" },
     { name: "standby", kind: "yes/no", hint: "false: the standby does not copy the messages" },
     { name: "standby-confirm", kind: "text", hint: "both: confirms wait for the standby" },
-    { name: "standby-max-lag", kind: "number", hint: "milliseconds of lag that block all publishers" },
+    { name: "standby-max-lag", kind: "number", hint: "milliseconds of lag that block the publishers" },
   ]);

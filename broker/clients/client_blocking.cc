@@ -1,0 +1,63 @@
+// ClientContext: blocks a publisher during an alarm, and while the standby is too far behind.
+#include <algorithm>
+#include <utility>
+
+#include "broker/clients/client_context.h"
+
+namespace warren::broker {
+namespace {
+
+constexpr absl::Duration kCheckStandbyEvery = absl::Milliseconds(250);
+
+}  // namespace
+
+void ClientContext::SetBlocked(std::string_view reason) {
+  if (is_leaving_) return;
+  alarm_ = std::string(reason);
+  MaybeUnblock();  // Clients are blocked when they publish.
+}
+
+void ClientContext::Block(std::string_view reason) {
+  if (std::exchange(is_blocked_, true)) return;
+  platform_.registry->OnBlocked(*this, reason);
+  OnBlocked(reason);
+}
+
+void ClientContext::MaybeUnblock() {
+  if (!alarm_.empty() || awaits_standby()) return;
+  if (std::exchange(is_blocked_, false)) OnBlocked("");
+  Wake();
+}
+
+// The queue may have lost its limit, or may have been deleted.
+bool ClientContext::IsHeldBack(const cluster::Queue& queue) const {
+  const VhostView* const vhost = platform_.topology()->FindVhost(queue.vhost);
+  const QueuePointer* const current = vhost == nullptr ? nullptr : vhost->FindQueue(queue.name);
+  return current != nullptr && (*current)->group == queue.group &&
+         ExceedsStandbyLag(platform_, **current);
+}
+
+void ClientContext::AwaitStandby(std::vector<QueuePointer> queues, base::Callback<void()> resume) {
+  if (is_leaving_) return;
+  standby_waits_.push_back({std::move(queues), std::move(resume)});
+  check_standby_at_ = Earlier(check_standby_at_, platform_.now() + kCheckStandbyEvery);
+  Block("the standby is too far behind");
+  Wake();
+}
+
+void ClientContext::CheckStandby(base::MonotonicTime now) {
+  const auto is_held_back = [this](const QueuePointer& queue) { return IsHeldBack(*queue); };
+  std::vector<StandbyWait> ended;
+  for (StandbyWait& wait : std::exchange(standby_waits_, {})) {
+    const bool continues = std::ranges::any_of(wait.queues, is_held_back);
+    (continues ? standby_waits_ : ended).push_back(std::move(wait));
+  }
+  check_standby_at_.reset();
+  if (awaits_standby()) check_standby_at_ = now + kCheckStandbyEvery;
+  MaybeUnblock();
+  for (StandbyWait& wait : ended) {
+    if (!is_leaving_) wait.resume();
+  }
+}
+
+}  // namespace warren::broker

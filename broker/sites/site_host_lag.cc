@@ -1,0 +1,53 @@
+// SiteHost: the lags of single queues, for operators.
+#include <algorithm>
+
+#include "broker/sites/site_host.h"
+
+namespace warren::broker {
+
+// A standby knows only its cuts.
+void SiteHost::NoteCut() {
+  const cluster::Site& site = context_.site();
+  if (site.role != cluster::SiteRole::kStandby || !site.cut) return;
+  context_.source->lag().AddCut(raft::LogTime(site.cut->time.value()), site.cut->incomplete);
+}
+
+// Requires: the status has the cut with this time.
+void SiteHost::AddIncompleteLags(raft::LogTime cut, SiteStatus* status) const {
+  const StandbyLag& lags = context_.source->lag();
+  const auto age_of = [&](raft::LogTime time) {
+    const absl::Duration earlier =
+        absl::Microseconds(cut.value()) - absl::Microseconds(time.value());
+    return std::max(*status->lag + earlier, absl::ZeroDuration());
+  };
+  status->largest_lag = status->lag;
+  for (const cluster::GroupId queue : status->incomplete) {
+    const raft::LogTime time = lags.coverage().TimeOf(queue);
+    if (time != raft::LogTime()) status->queue_lags[queue] = age_of(time);
+    const raft::LogTime at_least = time != raft::LogTime() ? time : lags.known_since();
+    if (at_least != raft::LogTime())
+      status->largest_lag = std::max(*status->largest_lag, age_of(at_least));
+  }
+}
+
+void SiteHost::AddBlockedQueues(SiteStatus* status) const {
+  const StandbyLag& lags = context_.source->lag();
+  if (!lags.is_in_force()) return;
+  const base::MonotonicTime now = context_.shard->Now();
+  for (const auto& [name, vhost] : context_.state().vhosts()) {
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      if (queue->standby_lag_max == 0) continue;
+      const absl::Duration limit = absl::Microseconds(queue->standby_lag_max);
+      status->lag_max = std::min(limit, status->lag_max.value_or(limit));
+      if (!lags.IsTooLarge(*queue, now)) continue;
+      status->blocked.push_back(queue);
+      const std::optional<absl::Duration> lag = lags.Of(queue->group, now);
+      if (!lag) continue;
+      status->queue_lags[queue->group] = *lag;
+      status->largest_lag = std::max(*lag, status->largest_lag.value_or(*lag));
+    }
+  }
+  status->blocks_publishers = !status->blocked.empty();
+}
+
+}  // namespace warren::broker

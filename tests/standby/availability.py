@@ -1,0 +1,89 @@
+"""A standby must not make the active site less available than its policies ask for."""
+
+import json
+import unittest
+
+from tests.harness.sites import Sites
+from tests.harness.stream_app import StreamApp, entry
+from tests.harness.waiting import await_that
+from tests.standby.clients import QUORUM, STREAM, ask, bodies_of, declare, lengths, publish, set_policy, take
+
+LIMIT = {"standby-max-lag": 2000}
+
+
+def names(status, field):
+    return sorted(queue["name"] for queue in status.get(field, []))
+
+
+def send(site, queue, body):
+    """Publishes a message, and returns the client, which has not read the confirm."""
+    client = site.node.client()
+    ask(client, "confirm.select", {})
+    client.publish("", queue, body, **{"delivery-mode": 2})
+    return client
+
+
+def stop_home_of(site, queue):
+    site.await_votes()
+    home = site.node.api("GET", f"/queues/%2F/{queue}")[1]["node"]
+    node = next(node for node in site.values() if node.member == home)
+    node.kill()
+    return node
+
+
+class LimitTest(unittest.TestCase):
+    def test_the_limit_concerns_only_the_publishers_of_its_queues(self):
+        sites = self.enterContext(Sites(streams=True, management=True))
+        east, node = sites.east, sites.east.node
+        for queue, arguments in (("q", QUORUM), ("s", STREAM), ("free", QUORUM), ("source", QUORUM)):
+            declare(east, queue, arguments)
+        node.ctl("set_policy", "limit", "^(q|s)$", json.dumps(LIMIT))
+        sites.west.kill()
+        east.await_status(blocks_publishers=True)
+        node.ctl("check_alarms")
+        await_that(lambda: names(east.status(), "blocked_queues") == ["q", "s"], east.status)
+
+        confirming = send(east, "q", b"confirmed")
+        committing = node.client()
+        ask(committing, "tx.select", {})
+        committing.publish("", "q", b"committed")
+        committing.say("tx.commit", {})
+        for client in (confirming, committing):
+            self.assertEqual(client.next(channel=0).name, "connection.blocked")
+        app = StreamApp(node)
+        app.declare_publisher(0, "s")
+        app.publish(0, {1: entry(b"m")})
+        await_that(lambda: node.rows("list_connections", "state").count({"state": "blocked"}) == 3, "the stream waits")
+        publish(east, "source", [b"shovelled"])
+        node.ctl("set_parameter", "shovel", "link", json.dumps(
+            {"src-uri": "amqp://", "src-queue": "source", "dest-uri": "amqp://", "dest-queue": "q"}))
+        await_that(lambda: node.rows("shovel_status", "blocked_status") == [{"blocked_status": "blocked"}], "a block")
+        code, answer = node.api("POST", "/exchanges/%2F/amq.default/publish", {
+            "properties": {}, "routing_key": "q", "payload": "refused", "payload_encoding": "string"})
+        self.assertGreaterEqual(code, 400)
+        self.assertIn("standby", str(answer))
+        publish(east, "free", [b"m"])
+        self.assertEqual(take(east, "q"), [])
+
+        node.ctl("clear_policy", "limit")
+        self.assertEqual([client.next().name for client in (confirming, committing)], ["basic.ack", "tx.commit-ok"])
+        app.confirms(1)
+        await_that(lambda: lengths(east)["q"] == 3, lambda: lengths(east))
+        self.assertCountEqual(bodies_of(take(east, "q")), [b"confirmed", b"committed", b"shovelled"])
+
+    def test_a_stopped_node_of_the_standby_blocks_only_the_queue_that_it_had(self):
+        sites = self.enterContext(Sites(1, 3, management=True))
+        east = sites.east
+        for queue, arguments in (("orders", QUORUM), ("classic", {})):
+            declare(east, queue, arguments)
+            set_policy(east, queue, LIMIT)
+        sites.await_copy()
+        stop_home_of(sites.west, "classic")
+        await_that(lambda: names(east.status(), "incomplete_queues") == ["classic"], east.status)
+        east.await_status(blocks_publishers=True)
+        status = await_that(lambda: names(status := east.status(), "blocked_queues") == ["classic"] and status,
+                            east.status)
+        self.assertGreater(status["lag_seconds"], 2)
+        publish(east, "orders", [b"m"])
+        await_that(lambda: (status := sites.west.status())["state"] == "incomplete" and status["lag_seconds"] > 2,
+                   sites.west.status)
