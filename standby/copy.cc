@@ -82,7 +82,7 @@ std::vector<raft::Entry> Copy::TakeOver(Round cut, CopiedMachine* machine) {
 Index Copy::kept() const {
   Index index = applied_;
   for (const Held& held : held_) {
-    if (held.state) break;
+    if (held.state && index != Index()) break;  // See TakeOver().
     index = held.through;
   }
   return index;

@@ -31,7 +31,7 @@ TEST_F(CopyTest, FailoverKeepsTheEntriesBeforeTheFirstHeldSnapshot) {
   ASSERT_TRUE(Store(1, Piece::Kind::kSnapshot, 3));
   ASSERT_TRUE(Store(2, Piece::Kind::kEntries, 4));
   ASSERT_TRUE(Store(3, Piece::Kind::kSnapshot, 9));
-  EXPECT_EQ(copy_.kept(), Index());
+  EXPECT_EQ(copy_.kept(), Index(4));
 
   const std::vector<raft::Entry> held = copy_.TakeOver(RoundNumber(1), &machine_);
 

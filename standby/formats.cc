@@ -2,6 +2,7 @@
 
 #include <zstd.h>
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -107,7 +108,10 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     All(correction, v.acknowledged);
     if constexpr (Io::kReads) v.clock_correction_us = static_cast<int64_t>(correction);
   }
-  void Of(Ref<Progress> v) { All(v.batches, v.cut); }
+  void Of(Ref<Progress> v) {
+    All(v.batches, v.cut);
+    if (io().HasTail(v.unkept.has_value())) All(v.unkept);
+  }
   void Of(Ref<HandOver> v) { All(v.timeout_us); }
   void Of(Ref<QueueDigest> v) { All(v.queue, v.index, v.digest); }
   void Of(Ref<Digests> v) { All(v.queues); }
@@ -117,7 +121,16 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
 
   void Of(Ref<ReplyAddress> v) { All(v.shard, v.reader, v.request); }
   void Of(Ref<Cursor> v) { All(v.table, v.version, v.mark); }
-  void Of(Ref<StandbyNews> v) { All(v.cut, v.cut_age_us, v.bytes_behind); }
+  void Of(Ref<Coverage::Behind> v) { All(v.queue, v.time); }
+  void Of(Ref<CoverageNews> v) {
+    All(v.gateway, v.polled_at, v.marks, v.coverage.time, v.coverage.behind);
+    Require(std::ranges::is_sorted(v.coverage.behind, {}, &Coverage::Behind::queue),
+            "the queues of a coverage are not in order");
+  }
+  void Of(Ref<StandbyNews> v) {  // The last field of its note.
+    All(v.cut, v.cut_age_us, v.bytes_behind);
+    if (io().HasTail(v.covered.has_value())) All(v.covered);
+  }
   void Of(Ref<Poll> v) { All(v.reply_to, v.cursors, v.wants_digests, v.news); }
   void Of(Ref<ReplicaState> v) { All(v.term, v.leads, v.applied, v.applied_term, v.voters); }
   void Of(Ref<ReplicaRow> v) { All(v.group, v.state); }

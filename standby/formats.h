@@ -16,6 +16,7 @@
 #include "base/bytes_chain.h"
 #include "standby/copied_machine.h"
 #include "standby/copy.h"
+#include "standby/coverage.h"
 #include "standby/flow.h"
 #include "standby/head_table.h"
 #include "standby/index_map.h"
@@ -60,6 +61,9 @@ struct Batch {
 struct Progress {            // From the reader. Without it, the source stops after a few megabytes.
   uint64_t batches = 0;      // It has stored the first ones of this connection.
   std::optional<Cut> cut{};  // The one that it has recorded last.
+  // The queues of which a failover would not keep all that these batches had. Only from a standby,
+  // if the active site uses kProtocolUpgradingMachines.
+  std::optional<std::vector<GroupId>> unkept{};
 };
 
 // A switchover: HandOver from the standby, Digests, Ready from the standby, and a new Greeting.
@@ -92,10 +96,18 @@ struct Cursor {          // How far the reports of one shard are known.
   // See broker::HeldConfirms. In a report: the current mark. In a poll: the one that is safe.
   uint64_t mark = 0;
 };
+struct CoverageNews {
+  uint64_t gateway = 0;  // Random. Times of different gateways do not order their polls.
+  raft::LogTime polled_at{};
+  // By shard: the marks that this node has reported before this poll began, if it held confirms.
+  std::vector<uint64_t> marks{};
+  Coverage coverage{};
+};
 struct StandbyNews {
   std::optional<Cut> cut{};
   uint64_t cut_age_us = 0;
   uint64_t bytes_behind = 0;
+  std::optional<CoverageNews> covered{};  // From kProtocolUpgradingMachines on.
 };
 struct Poll {
   ReplyAddress reply_to{};

@@ -1,6 +1,7 @@
 #include "standby/sender.h"
 
 #include <algorithm>
+#include <cstddef>
 
 namespace warren::standby {
 
@@ -21,6 +22,12 @@ Sender::Sender(const SenderConfig& config, const Positions& positions, raft::Log
 void Sender::BeginPoll(raft::LogTime now) {
   polled_at_ = std::max(polled_at_, now);
   has_poll_ = true;
+  is_cancelled_ = false;
+}
+
+void Sender::CancelPoll() {
+  has_poll_ = false;
+  is_cancelled_ = true;
 }
 
 void Sender::SetQueues(std::span<const GroupId> queues) {
@@ -33,7 +40,19 @@ void Sender::SetQueues(std::span<const GroupId> queues) {
 }
 
 void Sender::AddQueue(GroupId id) {
-  if (queues_.try_emplace(id).second) behind_.insert(id);
+  const auto [queue, is_new] = queues_.try_emplace(id);
+  if (!is_new) return;
+  queue->second.covered_at = covered_at_;
+  behind_.insert(id);
+}
+
+void Sender::SetLane(GroupId id, Lane lane) {
+  if (const auto found = queues_.find(id); found != queues_.end()) found->second.lane = lane;
+}
+
+Lane Sender::LaneOf(GroupId id) const {
+  const auto found = queues_.find(id);
+  return found == queues_.end() ? Lane::kOrdinary : found->second.lane;
 }
 
 // Its unsent messages may have moved on to other queues, beyond their targets.
@@ -54,8 +73,9 @@ void Sender::RemoveQueue(GroupId id) {
 
 void Sender::EndPoll(std::span<const NodeReport> reports) {
   for (const GroupId id : heads_.Update(reports)) {
-    if (queues_.contains(id)) behind_.insert(id);
+    if (queues_.contains(id) && behind_.insert(id).second) queues_.at(id).covered_at = covered_at_;
   }
+  if (!is_cancelled_) covered_at_ = polled_at_;
   if (has_poll_ && !targets_) {
     targets_.emplace();
     targets_time_ = polled_at_;
@@ -64,9 +84,29 @@ void Sender::EndPoll(std::span<const NodeReport> reports) {
   for (const GroupId id : std::vector<GroupId>(behind_.begin(), behind_.end())) {
     Queue& queue = queues_.at(id);
     queue.head = heads_.Find(id);
+    AddWaypoint(queue);
     Review(id, queue);
   }
   MaybeEndRound();
+}
+
+// Their distance grows with the lag, so that they stay few.
+void Sender::AddWaypoint(Queue& queue) const {
+  constexpr uint64_t kWaypointsPerLag = 8;
+  std::vector<Waypoint>& waypoints = queue.waypoints;
+  if (!queue.head || queue.HasReached(*queue.head)) return;
+  if (waypoints.empty() || kWaypointsPerLag * (polled_at_ - waypoints.back().time) >=
+                               polled_at_ - waypoints.front().time)
+    waypoints.push_back({*queue.head, polled_at_});
+}
+
+Coverage Sender::GetCoverage() const {
+  Coverage coverage{.time = covered_at_};
+  for (const GroupId id : behind_) {
+    const raft::LogTime time = queues_.at(id).covered_at;
+    if (time < covered_at_) coverage.behind.push_back({id, time});
+  }
+  return coverage;
 }
 
 // Call when the head or the position of a queue has changed.
@@ -78,20 +118,29 @@ void Sender::Review(GroupId id, Queue& queue) {
     if (!target) target = queue.head;
     if (target && queue.HasReached(*target)) targets_->erase(id);
   }
+  for (size_t count = queue.waypoints.size(); count > 0; --count) {
+    if (!queue.HasReached(queue.waypoints[count - 1].head)) continue;
+    queue.covered_at = queue.waypoints[count - 1].time;
+    queue.waypoints.erase(queue.waypoints.begin(),
+                          queue.waypoints.begin() + static_cast<ptrdiff_t>(count));
+    break;
+  }
   if (!queue.head) return;
   if (queue.HasReached(*queue.head)) {
+    queue.waypoints.clear();
     behind_.erase(id);
   } else if (!std::exchange(queue.has_turn, true)) {
-    turns_.push_back(id);
+    turns_.at(static_cast<size_t>(queue.lane)).push_back(id);
   }
 }
 
 // ---- Reads --------------------------------------------------------------------------------------
 
-std::optional<ReadRequest> Sender::NextRead() {
-  while (!turns_.empty()) {
-    const auto found = queues_.find(turns_.front());
-    turns_.pop_front();
+std::optional<ReadRequest> Sender::NextRead(Lane lane) {
+  std::deque<GroupId>& turns = turns_.at(static_cast<size_t>(lane));
+  while (!turns.empty()) {
+    const auto found = queues_.find(turns.front());
+    turns.pop_front();
     if (found == queues_.end()) continue;
     Queue& queue = found->second;
     queue.has_turn = queue.head.has_value();

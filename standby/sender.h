@@ -1,6 +1,8 @@
 // Sender: makes the flow for one connection of a reader.
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <deque>
 #include <optional>
 #include <span>
@@ -11,6 +13,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/time/time.h"
 
+#include "standby/coverage.h"
 #include "standby/flow.h"
 #include "standby/head_table.h"
 #include "standby/planted_bug.h"
@@ -27,6 +30,9 @@ struct SenderConfig {
   absl::Duration grace = absl::Seconds(5);
   PlantedBug planted_bug = PlantedBug::kNone;
 };
+
+// The queues of one lane take turns. The host gives each lane its own share of the connection.
+enum class Lane : uint8_t { kOrdinary, kUrgent };
 
 struct ReadRequest {
   GroupId queue;
@@ -57,24 +63,37 @@ class Sender {
   void BeginPoll(raft::LogTime now);
   void RemoveQueue(GroupId queue);  // Both do nothing if they are repeated.
   void AddQueue(GroupId queue);
-  void CancelPoll() { has_poll_ = false; }  // Its answers then set no targets.
+  void CancelPoll();  // Its answers then set no targets.
   void EndPoll(std::span<const NodeReport> reports);
   // Adds and removes queues, right after BeginPoll(). `queues` are in ascending order.
   void SetQueues(std::span<const GroupId> queues);
 
   // Queues take turns. Each request must be answered with OnRead(); nullopt if it has failed.
-  std::optional<ReadRequest> NextRead();
+  std::optional<ReadRequest> NextRead(Lane lane = Lane::kOrdinary);
   void OnRead(GroupId queue, std::optional<Piece> piece);
 
   std::vector<Item> TakeItems() { return std::exchange(items_, {}); }
+  // Returns what the reader has when it has stored all items so far. No queue delays another.
+  Coverage GetCoverage() const;
+
+  void SetLane(GroupId queue, Lane lane);  // From its next turn on.
+  Lane LaneOf(GroupId queue) const;
 
  private:
+  struct Waypoint {  // The head of a queue at a poll.
+    Head head;
+    raft::LogTime time;
+  };
   struct Queue {
     Position sent;
     std::optional<Head> head{};
     bool has_turn = false;  // It is in turns_, or is being read.
     bool has_failed = false;
     std::optional<raft::LogTime> held_up_since{};
+    Lane lane = Lane::kOrdinary;
+    // While it is behind: the time for the Coverage, and the later ones that it has not reached.
+    raft::LogTime covered_at{};
+    std::vector<Waypoint> waypoints{};
 
     // A log that has lost entries has a later term at a lower index.
     bool HasReached(const Head& target) const {
@@ -87,6 +106,7 @@ class Sender {
   using Targets = absl::btree_map<GroupId, std::optional<Head>>;
 
   void Review(GroupId id, Queue& queue);
+  void AddWaypoint(Queue& queue) const;
   void OnSnapshot(GroupId id);
   void MaybeEndRound();
   void EndRound(RoundEnd end);
@@ -98,10 +118,12 @@ class Sender {
   absl::btree_map<GroupId, Queue> queues_;
   absl::btree_set<GroupId> behind_;   // Not known to be at their heads.
   absl::btree_set<GroupId> excused_;  // Rounds do not wait for these while they are held up.
-  std::deque<GroupId> turns_;
+  std::array<std::deque<GroupId>, 2> turns_;  // By lane.
   std::vector<Item> items_;
   raft::LogTime polled_at_;
-  raft::LogTime safe_at_;  // When the last safe round ended, or the connection began.
+  bool is_cancelled_ = false;  // The latest poll.
+  raft::LogTime covered_at_;   // Of the last poll that counted. For the queues that are not behind.
+  raft::LogTime safe_at_;      // When the last safe round ended, or the connection began.
   absl::Duration patience_;
 
   // The current round.

@@ -129,6 +129,41 @@ TEST_F(SenderTest, RewoundLogIsReadAlthoughTheReaderHasAHigherIndex) {
   EXPECT_EQ(Sent(), "safe at 0; piece of 1; end; safe at 2; ");
 }
 
+TEST_F(SenderTest, QueueWithoutLeaderDelaysTheCoverageOfNoOther) {
+  Poll(1, {{1, 5}, {2, 5}});
+  Poll(2, {{1, 6}, {2, 0}});
+  EXPECT_EQ(sender_.GetCoverage().TimeOf(GroupId(1)), At(1));
+  Read(6);
+  EXPECT_EQ(sender_.GetCoverage().TimeOf(GroupId(1)), At(2));
+  EXPECT_EQ(sender_.GetCoverage().TimeOf(GroupId(2)), At(1));
+}
+
+TEST_F(SenderTest, CoverageAdvancesWhileAQueueStaysBehind) {
+  Poll(1, {{1, 7}, {2, 5}});
+  Poll(2, {{1, 9}, {2, 5}});
+  Poll(3, {{1, 11}, {2, 5}});
+  EXPECT_EQ(sender_.GetCoverage().TimeOf(GroupId(1)), raft::LogTime());
+  Read(10);
+  EXPECT_EQ(sender_.GetCoverage().TimeOf(GroupId(1)), At(2));
+}
+
+TEST_F(SenderTest, CancelledPollCoversNothing) {
+  Poll(1, {{1, 5}, {2, 5}});
+  sender_.BeginPoll(At(2));
+  sender_.CancelPoll();
+  const NodeReport report{.node = raft::NodeId(1)};
+  sender_.EndPoll({&report, 1});
+  EXPECT_EQ(sender_.GetCoverage().time, At(1));
+}
+
+TEST_F(SenderTest, EachLaneHasItsOwnTurns) {
+  sender_.SetLane(GroupId(2), Lane::kUrgent);
+  Poll(1, {{1, 7}, {2, 7}});
+  EXPECT_EQ(sender_.NextRead(Lane::kUrgent).value().queue, GroupId(2));
+  EXPECT_FALSE(sender_.NextRead(Lane::kUrgent));
+  EXPECT_EQ(sender_.NextRead().value().queue, GroupId(1));
+}
+
 TEST_F(SenderTest, FailedReadIsRepeatedAfterTheNextPoll) {
   Poll(1, {{1, 7}, {2, 5}});
   sender_.OnRead(sender_.NextRead()->queue, std::nullopt);

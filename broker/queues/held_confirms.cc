@@ -22,11 +22,16 @@ void HeldConfirms::Forget(const QueueHandle& handle, const QueuePublisher* publi
 }
 
 void HeldConfirms::Release(uint64_t mark, std::span<const cluster::GroupId> incomplete) {
+  ReleaseEach([&](cluster::GroupId queue) {
+    return std::ranges::binary_search(incomplete, queue) ? uint64_t{0} : mark;
+  });
+}
+
+void HeldConfirms::ReleaseEach(absl::FunctionRef<uint64_t(cluster::GroupId queue)> safe_mark) {
   for (size_t i = 0, end = held_.size(); i < end; ++i) {
     const Held held = held_[i];
     if (held.handle == nullptr) continue;
-    const bool is_safe =
-        held.mark <= mark && !std::ranges::binary_search(incomplete, held.handle->queue()->group);
+    const bool is_safe = held.mark <= safe_mark(held.handle->queue()->group);
     if (!is_safe && MustWait(*held.handle)) continue;
     Drop(held_[i]);
     held.told.publisher->OnOutcome(*held.handle, held.told.first, held.told.last,

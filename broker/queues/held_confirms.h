@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 
 #include "broker/ports/queue_handle.h"
 #include "broker/queues/publish_runs.h"
@@ -14,9 +15,9 @@
 namespace warren::broker {
 
 // Needs no positions of messages. Each poll for the standby takes a *mark*. The messages that were
-// stored before a mark are within the cut of any later poll (standby/sender.h).
+// stored before a mark are within the heads of any later poll (standby/sender.h).
 //
-//     outcome --> held --> a poll takes its mark --> the standby records a later cut --> confirm
+//     outcome --> held --> a poll takes its mark --> the standby has the queue up to a later poll
 //
 // Thread safety: its shard only. Publishers may call back.
 class HeldConfirms {
@@ -39,6 +40,8 @@ class HeldConfirms {
   // Sends the confirms up to the mark, except those of the queues `incomplete` (ascending), and
   // those that no policy holds any more.
   void Release(uint64_t mark, std::span<const cluster::GroupId> incomplete);
+  // The same with a mark for each queue.
+  void ReleaseEach(absl::FunctionRef<uint64_t(cluster::GroupId queue)> safe_mark);
 
  private:
   struct Held {

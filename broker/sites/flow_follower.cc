@@ -112,6 +112,7 @@ void FlowFollower::OnOpened(GroupId source, const absl::StatusOr<CopyAnswer>& an
   } else if (!source.IsNone()) {
     targets_.at(source).has_pieces = true;
     opened_[source] = answer->position;
+    NoteKept(source, *answer);
   }
   if (--unopened_ > 0) return;
   receiver_.emplace(generation_, std::move(opened_), context_.sender.planted_bug);
@@ -136,6 +137,7 @@ void FlowFollower::OnMessage(standby::Message message) {
   const uint64_t number = batches_stored_ + unfinished_.size();
   unfinished_.push_back(batch->items.size());
   for (standby::Item& item : batch->items) items_.emplace_back(std::move(item), number);
+  if (batch->items.empty()) CountStoredBatches();
   Pump();
 }
 
@@ -209,17 +211,30 @@ void FlowFollower::Take(standby::Item& item, uint64_t batch) {
 
 void FlowFollower::FinishItem(uint64_t batch) {
   --unfinished_.at(batch - batches_stored_);
+  CountStoredBatches();
+}
+
+void FlowFollower::CountStoredBatches() {
   for (; !unfinished_.empty() && unfinished_.front() == 0; unfinished_.pop_front()) {
     ++batches_stored_;
   }
-  if (batches_stored_ >= batches_reported_ + kBatchesPerProgress) SendProgress();
+  const uint64_t unreported = batches_stored_ - batches_reported_;
+  if (unreported >= (unfinished_.empty() ? 1 : kBatchesPerProgress)) SendProgress();
+}
+
+void FlowFollower::NoteKept(GroupId source, const CopyAnswer& answer) {
+  unkept_.erase(source);
+  if (answer.kept != answer.position.through) unkept_.insert(source);
 }
 
 void FlowFollower::SendProgress() {
   if (!probe_ && batches_stored_ > batches_reported_)
     probe_ = Probe{.batches = batches_stored_, .at = context_.shard->Now()};
   batches_reported_ = batches_stored_;
-  active_.send(standby::Progress{batches_stored_, recorded_});
+  standby::Progress progress{batches_stored_, recorded_};
+  if (active_.protocol() >= replication::kProtocolUpgradingMachines)
+    progress.unkept.emplace(unkept_.begin(), unkept_.end());
+  active_.send(std::move(progress));
 }
 
 // ---- Definitions
@@ -277,12 +292,14 @@ void FlowFollower::FindTargets() {
 // The queue was deleted, and its copy cannot wait for the cut, because another queue has its name.
 void FlowFollower::Drop(GroupId source, Target& target) {
   const bool is_awaited = target.has_pieces;
+  unkept_.insert(source);
   for (const Unstored& each : std::exchange(target.waiting, {})) Finish(each);
   target = {.group = {}, .has_pieces = is_awaited};
   if (is_awaited) {
     lacking_.insert(source);
   } else {
     lacking_.erase(source);
+    unkept_.erase(source);
     targets_.erase(source);
   }
 }
@@ -326,6 +343,7 @@ void FlowFollower::OnStored(GroupId source, GroupId group,
   if (copy == nullptr) return Fail("a copy was lost with its node");
   if (!answer.ok()) return Fail(*copy, answer.status());
   if (!answer->fault.empty()) return Fail(*copy, absl::DataLossError(answer->fault));
+  NoteKept(source, *answer);
   const auto end = target.waiting.begin() + static_cast<ptrdiff_t>(target.storing);
   std::for_each(target.waiting.begin(), end, [this](const Unstored& each) { Finish(each); });
   target.waiting.erase(target.waiting.begin(), end);
@@ -367,7 +385,9 @@ void FlowFollower::OnRecorded(const standby::Cut& cut) {
   recorded_ = cut;
   const standby::Receiver::Releases releases = receiver_->OnRecorded(cut);
   for (const GroupId source : releases.changed) {
-    if (targets_.contains(source)) targets_.at(source).needs_release = true;
+    if (!targets_.contains(source)) continue;
+    targets_.at(source).needs_release = true;
+    if (unkept_.contains(source)) Store(source, targets_.at(source));  // Confirms may wait.
   }
   for (const GroupId source : releases.deleted) {
     const auto found = targets_.find(source);

@@ -71,6 +71,8 @@ class FlowFollower {
   void FinishItem(uint64_t batch);
   void Record();
   void OnRecorded(const standby::Cut& cut);
+  void NoteKept(GroupId source, const standby::CopyAnswer& answer);
+  void CountStoredBatches();
   void SendProgress();
   void Fail(const std::string& why);
   void Fail(const cluster::Queue& copy, const absl::Status& why);
@@ -108,6 +110,7 @@ class FlowFollower {
   std::vector<cluster::Step> last_steps_;
 
   absl::btree_set<GroupId> lacking_;  // Copies that are skipped, or were deleted before their cut.
+  absl::btree_set<GroupId> unkept_;   // See standby::Progress.
   std::optional<standby::Cut> recorded_;
   bool is_recording_ = false;
   bool has_asked_to_switch_ = false;

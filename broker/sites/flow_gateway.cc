@@ -10,7 +10,6 @@
 namespace warren::broker {
 namespace {
 
-constexpr size_t kWindowBytes = size_t{16} << 20;
 constexpr size_t kBatchBytes = 256 << 10;
 constexpr size_t kReadingsMax = 64;
 constexpr size_t kStepsPerItem = 2000;
@@ -33,7 +32,8 @@ FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
       which_(which),
       skipped_(start.skipped.begin(), start.skipped.end()),
       sender_(context->sender, PositionsIn(start), context->Now()),
-      catalog_known_at_(context->shard->Now()) {
+      catalog_known_at_(context->shard->Now()),
+      id_(context->random()) {
   for (const standby::QueuePosition& each : start.positions) copied_.insert(each.queue);
   last_request_ = context_.random() >> 16;  // Answers for an earlier process may still arrive.
   BeginPoll();
@@ -65,6 +65,7 @@ void FlowGateway::Tick() {
     const bool is_reachable = context_.shard->Trusts(each.second.node);
     if (is_reachable && now - each.second.began < patience) return false;
     is_slow = is_slow || is_reachable;
+    --LoadOf(each.second.lane).readings;
     sender_.OnRead(each.second.queue, std::nullopt);
     return true;
   });
@@ -95,6 +96,7 @@ void FlowGateway::AddChange(const cluster::Change& change) {
     if (queue.durability() != cluster::Durability::kOnDisk) return;
     const bool is_copied = IsCopied(queue, which_);
     SetCopied(queue.group, is_copied);
+    FollowPolicies(queue);
     if (!is_copied) untaken_.erase(queue.group);
     if (queue.copy_of && queue.copy_of->origin == context_.site().origin)
       untaken_.insert(queue.group);
@@ -107,6 +109,7 @@ void FlowGateway::AddChange(const cluster::Change& change) {
     durable_.erase(std::pair(gone->queue->vhost, gone->queue->name));
     SetCopied(gone->queue->group, false);
     untaken_.erase(gone->queue->group);
+    awaited_.erase(gone->queue->group);
   }
   const auto is_durable = [this](const cluster::Binding& binding) {
     return durable_.contains(std::pair(binding.vhost, binding.destination));
@@ -124,10 +127,19 @@ void FlowGateway::SetCopied(GroupId queue, bool is_copied) {
   }
 }
 
+void FlowGateway::FollowPolicies(const cluster::Queue& queue) {
+  if (!is_for_standby()) return;
+  const bool is_urgent = queue.standby_mode == cluster::StandbyMode::kBoth;
+  sender_.SetLane(queue.group, is_urgent ? standby::Lane::kUrgent : standby::Lane::kOrdinary);
+  awaited_.erase(queue.group);
+  if (is_urgent || queue.standby_lag_max != 0) awaited_.insert(queue.group);
+}
+
 void FlowGateway::Describe() {
   removed_.merge(copied_);
   copied_.clear();
   durable_.clear();
+  awaited_.clear();
   absl::erase_if(untaken_, [this](GroupId id) { return !context_.state().FindQueue(id); });
   steps_.clear();
   std::vector<cluster::Change> changes;
@@ -161,26 +173,44 @@ void FlowGateway::SendDefinitions() {
 void FlowGateway::Pump() {
   if (!has_sent_definitions_) return;
   TakeItems();
-  while (readings_.size() < kReadingsMax &&
-         unstored_bytes_ + batch_bytes_ + readings_.size() * piece_bytes_ < kWindowBytes) {
-    const std::optional<standby::ReadRequest> read = sender_.NextRead();
+  StartReads(standby::Lane::kUrgent);
+  StartReads(standby::Lane::kOrdinary);
+  const bool is_urgent = urgent_batch_bytes_ > 0 || is_coverage_due_;
+  if (readings_.empty() || (is_urgent && LoadOf(standby::Lane::kUrgent).readings == 0)) Flush();
+}
+
+// Each lane has a whole window. So an urgent queue never waits for room that others have taken, and
+// a flood of urgent messages leaves half of the link to the others.
+void FlowGateway::StartReads(standby::Lane lane) {
+  const bool is_short = !awaited_.empty() && has_coverage();
+  const size_t window = is_short ? window_.bytes() : standby::SendWindow::kBytesMax;
+  const size_t urgent = urgent_unstored_bytes_ + urgent_batch_bytes_;
+  const size_t used =
+      lane == standby::Lane::kUrgent ? urgent : unstored_bytes_ + batch_bytes_ - urgent;
+  LaneLoad& load = LoadOf(lane);
+  for (; load.readings < kReadingsMax && used + load.readings * load.piece_bytes < window;
+       ++load.readings) {
+    const std::optional<standby::ReadRequest> read = sender_.NextRead(lane);
     if (!read) break;
-    readings_.emplace(++last_request_, Reading{read->queue, read->node, context_.shard->Now()});
+    readings_.emplace(++last_request_,
+                      Reading{read->queue, read->node, context_.shard->Now(), lane});
     const standby::ReplyAddress reply_to{context_.shard->shard(), reader_.id.value(),
                                          last_request_};
     context_.source->Ask(read->node, standby::Read{reply_to, read->queue, read->from});
   }
-  if (readings_.empty()) SendBatch();
 }
 
 void FlowGateway::OnRead(standby::ReadAnswer answer) {
   const auto found = readings_.extract(answer.reply_to.request);
   if (found.empty()) return;
   const Reading& reading = found.mapped();
+  LaneLoad& load = LoadOf(reading.lane);
+  --load.readings;
   if (answer.piece && answer.piece->queue != reading.queue) answer.piece.reset();
   if (answer.piece) {
     read_timeout_.OnSuccess(absl::ToChronoNanoseconds(context_.shard->Now() - reading.began));
-    piece_bytes_ = std::max(SizeOf(*answer.piece), piece_bytes_ - piece_bytes_ / kReadingsMax);
+    load.piece_bytes =
+        std::max(SizeOf(*answer.piece), load.piece_bytes - load.piece_bytes / kReadingsMax);
     unread_bytes_[reading.queue] = answer.bytes_behind;
     if (answer.bytes_behind == 0) unread_bytes_.erase(reading.queue);
   }
@@ -207,7 +237,10 @@ void FlowGateway::TakeItems() {
     rounds_without_items_ = is_safe_end ? std::min(rounds_without_items_ + 1, 2) : 0;
     const auto* const piece = std::get_if<standby::Piece>(&item);
     if (piece != nullptr && piece->to.IsComplete()) untaken_.erase(piece->queue);
-    batch_bytes_ += piece != nullptr ? SizeOf(*piece) : raft::kEntryOverheadBytes;
+    const size_t bytes = piece != nullptr ? SizeOf(*piece) : raft::kEntryOverheadBytes;
+    batch_bytes_ += bytes;
+    if (piece != nullptr && sender_.LaneOf(piece->queue) == standby::Lane::kUrgent)
+      urgent_batch_bytes_ += bytes;
     if (const auto* const gone = std::get_if<standby::Deletion>(&item))
       unread_bytes_.erase(gone->queue);
     batch_.items.push_back(std::move(item));
@@ -215,8 +248,18 @@ void FlowGateway::TakeItems() {
   }
 }
 
+// A coverage needs an answer of the standby, so it may need an empty batch.
+void FlowGateway::Flush() {
+  TakeItems();
+  if (!batch_.items.empty() || (is_coverage_due_ && unstored_.empty())) SendBatch();
+  if (!std::exchange(is_coverage_due_, false)) return;
+  coverage_taken_at_ = context_.shard->Now();
+  standby::Coverage& coverage = unstored_.back().coverage.emplace(sender_.GetCoverage());
+  coverage.Exclude(std::vector<GroupId>(skipped_.begin(), skipped_.end()));
+  coverage.Exclude(std::vector<GroupId>(untaken_.begin(), untaken_.end()));
+}
+
 void FlowGateway::SendBatch() {
-  if (batch_.items.empty()) return;
   batch_.now = context_.Now();
   if (context_.shard->protocol() >= replication::kProtocolUpgradingMachines) {
     if (is_for_standby()) {
@@ -226,7 +269,9 @@ void FlowGateway::SendBatch() {
     }
   }
   batch_.bytes_behind = BytesBehind() - batch_bytes_ - unstored_bytes_;
-  unstored_bytes_ += unstored_.emplace_back(std::exchange(batch_bytes_, 0));
+  unstored_.push_back({batch_bytes_, urgent_batch_bytes_, unstored_bytes_, context_.shard->Now()});
+  unstored_bytes_ += std::exchange(batch_bytes_, 0);
+  urgent_unstored_bytes_ += std::exchange(urgent_batch_bytes_, 0);
   reader_.send(std::exchange(batch_, {}));
 }
 
@@ -237,9 +282,18 @@ uint64_t FlowGateway::BytesBehind() const {
 }
 
 void FlowGateway::OnProgress(const standby::Progress& progress) {
+  std::optional<standby::Coverage> stored;
   for (; batches_stored_ < progress.batches && !unstored_.empty(); ++batches_stored_) {
-    unstored_bytes_ -= unstored_.front();
+    SentBatch& batch = unstored_.front();
+    window_.OnStored(batch.bytes, batch.bytes_ahead, context_.shard->Now() - batch.at);
+    unstored_bytes_ -= batch.bytes;
+    urgent_unstored_bytes_ -= batch.urgent_bytes;
+    if (batch.coverage) stored = std::move(batch.coverage);
     unstored_.pop_front();
+  }
+  if (stored && progress.unkept) {
+    coverage_ = *std::move(stored);
+    coverage_.Exclude(*progress.unkept);
   }
   if (progress.cut && progress.cut->time <= polled_at_) {
     cut_ = progress.cut;

@@ -1,6 +1,7 @@
 // FlowGateway: sends the flow of the whole cluster to one reader.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <map>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "broker/ports/lifetime.h"
 #include "broker/sites/site_context.h"
 #include "cluster/catalog/mirror.h"
+#include "standby/send_window.h"
 
 namespace warren::broker {
 
@@ -43,6 +45,7 @@ class FlowGateway {
     std::vector<standby::Cursor> cursors;  // With the marks that are safe.
     // The marks of the polls in which the node held confirms, by shard.
     std::deque<std::pair<raft::LogTime, std::vector<uint64_t>>> marks;
+    std::vector<uint64_t> new_marks;  // The latest ones, until the next poll has returned them.
   };
   struct Polling {
     uint64_t request = 0;
@@ -62,6 +65,18 @@ class FlowGateway {
     GroupId queue;
     NodeId node;
     base::MonotonicTime began;
+    standby::Lane lane = standby::Lane::kOrdinary;
+  };
+  struct LaneLoad {
+    size_t readings = 0;
+    size_t piece_bytes = 0;  // Of the largest recent piece. Each reading may bring as much.
+  };
+  struct SentBatch {
+    size_t bytes = 0;
+    size_t urgent_bytes = 0;
+    size_t bytes_ahead = 0;
+    base::MonotonicTime at{};
+    std::optional<standby::Coverage> coverage{};  // Holds when the batch is stored.
   };
   struct Switchover {
     enum class Phase : uint8_t { kClosing, kDraining, kComparing, kAwaitingReady, kHandingOver };
@@ -73,15 +88,23 @@ class FlowGateway {
     raft::LogTime final_cut{};
   };
 
+  bool has_coverage() const {
+    return is_for_standby() &&
+           context_.shard->protocol() >= replication::kProtocolUpgradingMachines;
+  }
   bool is_for_standby() const { return which_ == cluster::CopiedQueues::kForStandby; }
+  LaneLoad& LoadOf(standby::Lane lane) { return loads_.at(static_cast<size_t>(lane)); }
 
   // flow_gateway.cc
   void AddChange(const cluster::Change& change);
   void SetCopied(GroupId queue, bool is_copied);
   void Describe();
   void SendDefinitions();
+  void FollowPolicies(const cluster::Queue& queue);
   void Pump();
+  void StartReads(standby::Lane lane);
   void TakeItems();
+  void Flush();
   void SendBatch();
   void OnRead(standby::ReadAnswer answer);
   void OnProgress(const standby::Progress& progress);
@@ -114,6 +137,7 @@ class FlowGateway {
   absl::btree_set<GroupId> copied_;
   absl::btree_set<GroupId> untaken_;  // A promotion has not been able to take them over yet.
   absl::btree_set<GroupId> removed_;  // For the next poll.
+  absl::btree_set<GroupId> awaited_;  // Their publishers or confirms depend on the standby.
 
   std::map<NodeId, PolledNode> nodes_;
   std::optional<Polling> poll_;
@@ -126,16 +150,24 @@ class FlowGateway {
   std::map<uint64_t, Reading> readings_;
   base::GrowingTimeout read_timeout_{std::chrono::seconds(3)};
   absl::btree_map<GroupId, uint64_t> unread_bytes_;
-  size_t piece_bytes_ = 0;  // Of the largest recent piece. Each reading may bring as much.
+  std::array<LaneLoad, 2> loads_;
+  standby::SendWindow window_;
 
   standby::Batch batch_;
   size_t batch_bytes_ = 0;
+  size_t urgent_batch_bytes_ = 0;
   int rounds_without_items_ = 0;  // Since the last item, as far as they were sent.
   base::MonotonicTime round_sent_at_;
   uint64_t batches_stored_ = 0;
-  std::deque<size_t> unstored_;  // The sizes of the later batches.
+  std::deque<SentBatch> unstored_;  // The later batches.
   size_t unstored_bytes_ = 0;
+  size_t urgent_unstored_bytes_ = 0;
   std::optional<standby::Cut> cut_;
+
+  const uint64_t id_;
+  bool is_coverage_due_ = false;
+  base::MonotonicTime coverage_taken_at_;
+  standby::Coverage coverage_;  // That the standby has confirmed.
 
   std::optional<Switchover> switchover_;
   Lifetime lifetime_;

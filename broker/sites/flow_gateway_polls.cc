@@ -14,6 +14,8 @@ constexpr absl::Duration kPauseWhileIdle = absl::Milliseconds(60);
 constexpr absl::Duration kPauseOfBackup = absl::Milliseconds(200);
 // How often an open poll looks for nodes that have failed, and whether the catalog has caught up.
 constexpr absl::Duration kWatchPollEvery = absl::Milliseconds(25);
+// Unless confirms wait for it.
+constexpr absl::Duration kCoverageEvery = absl::Milliseconds(400);
 constexpr size_t kMarksMax = 256;
 constexpr size_t kUnstoredBatchesMax = 10'000;
 
@@ -26,6 +28,7 @@ void FlowGateway::BeginPoll() {
     catalog_known_at_ = shard.Now();
     return context_.platform.after(kPauseOfBackup, lifetime_.Guard([this] { BeginPoll(); }));
   }
+  if (is_coverage_due_) Flush();  // Urgent queues are still being read.
   polled_at_ = std::max(context_.Now(), polled_at_ + 1);
   sender_.BeginPoll(polled_at_);
   for (const GroupId queue : std::exchange(removed_, {})) sender_.RemoveQueue(queue);
@@ -37,12 +40,14 @@ void FlowGateway::BeginPoll() {
   standby::Poll poll{.reply_to = {shard.shard(), reader_.id.value(), poll_->request},
                      .wants_digests = compares};
   if (is_for_standby()) poll.news = {cut_, cut_ ? polled_at_ - cut_->time : 0, BytesBehind()};
+  if (has_coverage()) poll.news->covered = standby::CoverageNews{id_, polled_at_, {}, coverage_};
   poll_->awaited.Insert(shard.self());
   for (const auto& [node, member] : context_.state().members()) {
     if (shard.Trusts(node)) poll_->awaited.Insert(node);
   }
   for (const NodeId node : poll_->awaited) {
     poll.cursors = nodes_[node].cursors;
+    if (has_coverage()) poll.news->covered->marks = std::exchange(nodes_[node].new_marks, {});
     context_.source->Ask(node, poll);
   }
   has_held_confirms_ = false;
@@ -98,6 +103,7 @@ void FlowGateway::OnReport(NodeId from, standby::PollAnswer answer) {
   }
   if (holds_confirms && is_for_standby()) {
     has_held_confirms_ = true;
+    node.new_marks = marks;
     if (node.marks.size() >= kMarksMax) node.marks.pop_back();
     node.marks.emplace_back(poll_->time, std::move(marks));
   }
@@ -131,6 +137,10 @@ void FlowGateway::EndPoll(bool knows_catalog) {
   if (knows_catalog || has_sent_definitions_) SendDefinitions();
   sender_.EndPoll(poll.reports);
   if (switchover_) AdvanceSwitchover(poll);
+  // Each unstored batch may keep a coverage.
+  is_coverage_due_ = has_coverage() && has_sent_definitions_ &&
+                     ((has_held_confirms_ && unstored_.size() < kMarksMax) ||
+                      context_.shard->Now() - coverage_taken_at_ >= kCoverageEvery);
   Pump();
   absl::Duration pause = rounds_without_items_ < 2 ? kPauseWhileBusy : kPauseWhileIdle;
   if (has_held_confirms_ || switchover_) pause = kPauseWhileAwaited;

@@ -24,6 +24,7 @@ constexpr size_t kReadsPerPiece = 512;
 constexpr uint64_t kEntriesPerDigest = 256;
 constexpr absl::Duration kWatchWithoutPolls = absl::Minutes(5);
 constexpr absl::Duration kKeepImage = absl::Seconds(30);
+constexpr size_t kCoverageMarksMax = 512;
 constexpr size_t kDeletedGroupsMax = 10'000;
 
 bool Leads(const Group& group) {
@@ -167,6 +168,7 @@ standby::ShardReport FlowSource::Report(const standby::Poll& poll) {
   const bool is_whole = cursor.table != watch_->table;
   if (is_whole) cursor = {};
   if (poll.news) TakeNews(*poll.news, cursor.mark);
+  if (poll.news && poll.news->covered) TakeCoverage(*poll.news->covered, !is_whole);
   HeldConfirms& confirms = platform_.handles->confirms();
   standby::ShardReport report{.cursor = {watch_->table, watch_->version, confirms.TakeMark()},
                               .is_whole = is_whole,
@@ -194,6 +196,27 @@ void FlowSource::TakeNews(const standby::StandbyNews& news, uint64_t mark) {
   if (news_ && news_->cut.time > news.cut->time) return;
   const absl::Duration age = std::min(absl::Microseconds(news.cut_age_us), absl::Hours(24));
   news_ = {*news.cut, platform_.shard->Now() + -age, news.bytes_behind};
+}
+
+// A mark that this poll takes does not count yet: the poll may have arrived after later ones began.
+void FlowSource::TakeCoverage(const standby::CoverageNews& news, bool has_own_marks) {
+  lag_.Add(news.coverage);
+  lag_.SetClock(news.polled_at, platform_.shard->Now());
+  HeldConfirms& confirms = platform_.handles->confirms();
+  if (confirms.empty()) return marks_.clear();
+  if (marks_.size() >= kCoverageMarksMax) {
+    bool drops = true;  // The first one stays, for the queue that is furthest behind.
+    std::erase_if(marks_, [&drops](const auto&) { return drops = !drops; });
+  }
+  const ShardNo shard = platform_.shard->shard();
+  if (has_own_marks && shard < news.marks.size())
+    marks_[{news.gateway, news.polled_at}] = news.marks[shard];
+  confirms.ReleaseEach([&](GroupId queue) -> uint64_t {
+    auto found = marks_.upper_bound({news.gateway, news.coverage.TimeOf(queue)});
+    if (found == marks_.begin()) return 0;
+    --found;
+    return found->first.first == news.gateway ? found->second : 0;
+  });
 }
 
 void FlowSource::UpdateKnown() {

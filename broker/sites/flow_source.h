@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -85,6 +86,7 @@ class FlowSource final : private replication::GroupWatcher {
   void OnPoll(replication::NodeId from, standby::Poll poll);
   standby::ShardReport Report(const standby::Poll& poll);
   void TakeNews(const standby::StandbyNews& news, uint64_t mark);
+  void TakeCoverage(const standby::CoverageNews& news, bool has_own_marks);
   void UpdateKnown();
   void OnRead(replication::NodeId from, const standby::Read& read);
   std::shared_ptr<Image> ImageFor(replication::Group& group, standby::Position from);
@@ -95,6 +97,8 @@ class FlowSource final : private replication::GroupWatcher {
   std::unique_ptr<Watch> watch_;
   std::optional<News> news_;
   StandbyLag lag_;
+  // By gateway and poll: a coverage up to that poll includes the confirms up to the mark.
+  std::map<std::pair<uint64_t, raft::LogTime>, uint64_t> marks_;
 };
 
 }  // namespace warren::broker

@@ -47,6 +47,7 @@ struct Conversation {
   std::function<void(const standby::Message&)> send;
   // Tells the other end why, and destroys the caller later. It gets no further messages.
   std::function<void(const std::string& why)> fail;
+  std::function<uint32_t()> protocol;  // That the other site uses now; 0 for a backup.
 };
 
 std::string NameOfQueue(const cluster::Queue& queue);  // "queue 'q' in vhost '/'"

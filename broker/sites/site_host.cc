@@ -103,7 +103,12 @@ void SiteHost::Greet(Link& link) {
 Conversation SiteHost::ConversationOf(SiteLinkId id) {
   return {.id = id,
           .send = [this, id](const standby::Message& message) { Send(*links_.at(id), message); },
-          .fail = [this, id](const std::string& why) { Fail(id, why); }};
+          .fail = [this, id](const std::string& why) { Fail(id, why); },
+          .protocol =
+              [this, id] {
+                const std::optional<standby::Greeting>& peer = links_.at(id)->peer;
+                return peer ? peer->protocol : 0;
+              }};
 }
 
 void SiteHost::Fail(SiteLinkId id, const std::string& why) {

@@ -1,14 +1,17 @@
 """A standby must not make the active site less available than its policies ask for."""
 
 import json
+import os
 import unittest
 
 from tests.harness.sites import Sites
 from tests.harness.stream_app import StreamApp, entry
 from tests.harness.waiting import await_that
 from tests.standby.clients import QUORUM, STREAM, ask, bodies_of, declare, lengths, publish, set_policy, take
+from tests.standby.link import Link
 
 LIMIT = {"standby-max-lag": 2000}
+BOTH = {"standby-confirm": "both"}
 
 
 def names(status, field):
@@ -21,6 +24,10 @@ def send(site, queue, body):
     ask(client, "confirm.select", {})
     client.publish("", queue, body, **{"delivery-mode": 2})
     return client
+
+
+def incompressible(megabytes):
+    return [os.urandom(100_000) for _ in range(10 * megabytes)]
 
 
 def stop_home_of(site, queue):
@@ -87,3 +94,39 @@ class LimitTest(unittest.TestCase):
         publish(east, "orders", [b"m"])
         await_that(lambda: (status := sites.west.status())["state"] == "incomplete" and status["lag_seconds"] > 2,
                    sites.west.status)
+
+
+class IndependenceTest(unittest.TestCase):
+    def test_a_stopped_node_of_the_active_site_delays_no_other_queue(self):
+        sites = self.enterContext(Sites(3, 1))
+        east = sites.east
+        last = list(east.values())[-1]
+        ask(last.client(), "queue.declare", {"queue": "on-the-last-node", "durable": True})
+        declare(east, "orders", QUORUM)
+        set_policy(east, "orders", LIMIT | BOTH)
+        east.await_votes()
+        sites.await_copy()
+        last.kill()
+        east.await_status(is_healthy=False)
+        confirm = send(east, "orders", b"m").next(20)  # The cuts wait for 30 s.
+        self.assertEqual(confirm and confirm.name, "basic.ack")
+        east.kill()
+        sites.failover()
+        self.assertEqual(bodies_of(take(sites.west, "orders")), [b"m"])
+
+    def test_a_confirm_overtakes_a_burst(self):
+        sites = self.enterContext(Sites(paired=False))
+        link = self.enterContext(Link(sites, bytes_per_second=1_000_000))
+        east = sites.east
+        set_policy(east, "orders", BOTH)
+        declare(east, "bulk", QUORUM)
+        sites.pair()
+        declare(east, "orders", QUORUM)
+        publish(east, "orders", [b"before"])
+        publish(east, "bulk", incompressible(20))
+        before = link.bytes
+        publish(east, "orders", [b"during"])
+        self.assertLess(link.bytes - before, 10_000_000)
+        east.kill()
+        sites.failover()
+        self.assertEqual(bodies_of(take(sites.west, "orders")), [b"before", b"during"])

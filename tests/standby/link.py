@@ -1,9 +1,10 @@
-"""Proxies between two sites that count bytes, and cut the link at an exact step."""
+"""Proxies between two sites that count or slow bytes, and cut the link at an exact step."""
 
 import contextlib
 import select
 import socket
 import threading
+import time
 
 from tests.harness.ports import free_port
 
@@ -11,7 +12,8 @@ from tests.harness.ports import free_port
 class Link:
     """Replaces the addresses of the sites with those of proxies. Must be entered before the sites are paired."""
 
-    def __init__(self, sites):
+    def __init__(self, sites, bytes_per_second=None):
+        self._rate = bytes_per_second
         self.bytes = 0  # In both directions, as they are on the wire.
         self._must_cut, self._is_cut, self._ends = None, False, False
         self._targets, self._partners = {}, {}  # By listener, and by connection.
@@ -63,10 +65,12 @@ class Link:
     def _forward(self, connection):
         """Returns whether the connection stays."""
         with contextlib.suppress(OSError):
-            data, holds = connection.recv(1 << 20), self._must_cut
+            data, holds = connection.recv(1 << 16 if self._rate else 1 << 20), self._must_cut
             self._is_cut = holds is not None and (self._is_cut or holds())
             if data and not self._is_cut:
                 self.bytes += len(data)
+                if self._rate:
+                    time.sleep(len(data) / self._rate)
                 self._partners[connection].sendall(data)
                 return True
         return False
