@@ -6,15 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "broker/ports/availability.h"
-
 namespace warren::broker {
 namespace {
 
 using standby::CopyAnswer;
 
-// A copy that does not answer by then is skipped. It is asked again every second.
-constexpr absl::Duration kOpenTimeout = absl::Seconds(15);
 // Then the next connection begins, with what the copy has stored meanwhile.
 constexpr absl::Duration kStoreTimeout = absl::Minutes(1);
 // Two nodes that begin at the same time must not submit equal records, which would both succeed.
@@ -26,9 +22,11 @@ constexpr absl::Duration kSiteClockErrorMax = absl::Seconds(1);
 
 }  // namespace
 
-FlowFollower::FlowFollower(const SiteContext* context, Conversation active)
+FlowFollower::FlowFollower(const SiteContext* context, Conversation active,
+                           base::GrowingTimeout* patience)
     : context_(*context),
       active_(std::move(active)),
+      patience_(*patience),
       generation_(context->site().generation + 1 + context->random() % kGenerationStepMax) {
   cluster::Site site = context_.site();
   site.generation = generation_.value();
@@ -64,64 +62,10 @@ void FlowFollower::OnSiteChanged() {
 }
 
 void FlowFollower::Tick() {
-  if (!receiver_ || has_failed_) return;
-  // Idle copies count too: a failover could not use one whose nodes are down.
   for (auto& [source, target] : targets_) {
-    if (target.group.IsNone()) continue;
-    const cluster::Queue* const copy = FindCopy(target);
-    if (copy == nullptr) return Fail("a copy was lost with its node");
-    const bool is_reachable = HasReachableMajority(*copy, *context_.shard);
-    if (!target.is_skipped) {
-      if (!is_reachable) return Fail(*copy, absl::UnavailableError("most of its nodes are down"));
-      Store(source, target);
-    } else if (is_reachable && !std::exchange(target.is_busy, true)) {
-      context_.Call(*copy, {}, kOpenTimeout,
-                    lifetime_.Guard([this, id = source](const absl::StatusOr<CopyAnswer>& answer) {
-                      if (answer.ok()) return Fail("a copy is available again");
-                      if (targets_.contains(id)) targets_.at(id).is_busy = false;
-                    }));
-    }
+    if (!has_failed_ && !target.group.IsNone()) Watch(source, target);
   }
-  SendProgress();
-}
-
-// ---- The start
-// ------------------------------------------------------------------------------------
-
-void FlowFollower::OpenCopies() {
-  FindTargets();
-  unopened_ = targets_.size() + 1;
-  for (const auto& [source, target] : targets_) {
-    const cluster::Queue& copy = *FindCopy(target);
-    auto on_opened = [this, id = source](const auto& answer) { OnOpened(id, answer); };
-    if (HasReachableMajority(copy, *context_.shard)) {
-      context_.Call(copy, {.generation = generation_}, kOpenTimeout, lifetime_.Guard(on_opened));
-    } else {
-      on_opened(absl::UnavailableError("most of its nodes are down"));
-    }
-  }
-  OnOpened(GroupId(), CopyAnswer());
-}
-
-void FlowFollower::OnOpened(GroupId source, const absl::StatusOr<CopyAnswer>& answer) {
-  if (!answer.ok()) {
-    targets_.at(source).is_skipped = true;
-    lacking_.insert(source);
-    context_.logger.Warning("standby.copy_skipped", {{"group", targets_.at(source).group.value()},
-                                                     {"why", answer.status().ToString()}});
-  } else if (!source.IsNone()) {
-    targets_.at(source).has_pieces = true;
-    opened_[source] = answer->position;
-    NoteKept(source, *answer);
-  }
-  if (--unopened_ > 0) return;
-  receiver_.emplace(generation_, std::move(opened_), context_.sender.planted_bug);
-  standby::Start start{.skipped = {lacking_.begin(), lacking_.end()}};
-  for (const auto& [queue, position] : receiver_->OnConnected()) {
-    start.positions.push_back({queue, position});
-  }
-  probe_ = Probe{.batches = 0, .at = context_.shard->Now()};
-  active_.send(std::move(start));
+  if (receiver_ && !has_failed_) SendProgress();
 }
 
 // ---- Items
@@ -294,13 +238,14 @@ void FlowFollower::Drop(GroupId source, Target& target) {
   const bool is_awaited = target.has_pieces;
   unkept_.insert(source);
   for (const Unstored& each : std::exchange(target.waiting, {})) Finish(each);
-  target = {.group = {}, .has_pieces = is_awaited};
+  target = {.group = {}, .has_pieces = is_awaited, .is_skipped = target.is_skipped};
   if (is_awaited) {
     lacking_.insert(source);
   } else {
     lacking_.erase(source);
     unkept_.erase(source);
-    targets_.erase(source);
+    // The active site skips it for the whole connection, even if it gets a new copy.
+    if (!target.is_skipped) targets_.erase(source);
   }
 }
 
@@ -327,8 +272,9 @@ void FlowFollower::Store(GroupId source, Target& target) {
   }
   target.storing = call.pieces.size();
   target.is_busy = true;
+  target.called_at = context_.shard->Now();
   target.needs_release = false;
-  context_.Call(*copy, call, kStoreTimeout,
+  context_.Call(*copy, call, std::max(kStoreTimeout, 4 * absl::FromChrono(patience_.limit())),
                 lifetime_.Guard([this, source, group = target.group](const auto& answer) {
                   OnStored(source, group, answer);
                 }));

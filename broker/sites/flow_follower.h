@@ -4,11 +4,13 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 
+#include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
 #include "broker/sites/site_context.h"
 #include "cluster/catalog/mirror.h"
@@ -22,10 +24,14 @@ namespace warren::broker {
 //
 // A copy that does not answer is *skipped*: the cuts go on, and name it as incomplete.
 //
+//   flow_follower.cc          items, definitions and cuts
+//   flow_follower_copies.cc   which copies take part in the connection
+//
 // Thread safety: the catalog's shard only.
 class FlowFollower {
  public:
-  FlowFollower(const SiteContext* context, Conversation active);
+  // `patience` is how long a copy may delay the others. It outlives the connection.
+  FlowFollower(const SiteContext* context, Conversation active, base::GrowingTimeout* patience);
 
   void OnMessage(standby::Message message);
   void OnSiteChanged();
@@ -45,6 +51,7 @@ class FlowFollower {
     bool has_pieces = false;
     bool is_skipped = false;
     bool is_busy = false;
+    base::MonotonicTime called_at{};  // While it is busy.
     bool needs_release = false;
     std::vector<Unstored> waiting{};
     size_t storing = 0;  // The first ones are in the current call.
@@ -57,8 +64,16 @@ class FlowFollower {
   const cluster::Queue* FindCopy(const Target& target) const;
   standby::Round released() const { return recorded_ ? recorded_->round : standby::Round(); }
 
+  // flow_follower_copies.cc
+  absl::Duration Patience() const;
   void OpenCopies();
+  void Open(GroupId source, Target& target);
   void OnOpened(GroupId source, const absl::StatusOr<standby::CopyAnswer>& answer);
+  void Skip(GroupId source, const std::string& why);
+  void CountOpened();
+  void Watch(GroupId source, Target& target);
+
+  // flow_follower.cc
   void FollowClock(const standby::Batch& batch);
   void Pump();
   void Take(standby::Item& item, uint64_t batch);
@@ -80,12 +95,15 @@ class FlowFollower {
 
   const SiteContext& context_;
   const Conversation active_;
+  base::GrowingTimeout& patience_;
   const standby::Generation generation_;
   bool has_generation_ = false;
   bool has_failed_ = false;
 
   absl::btree_map<GroupId, Target> targets_;  // By the group of the active site.
   size_t unopened_ = 0;
+  base::MonotonicTime last_opened_at_;
+  absl::Duration longest_opening_;  // Between two answers.
   standby::Positions opened_;
   std::optional<standby::Receiver> receiver_;
 

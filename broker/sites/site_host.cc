@@ -232,7 +232,8 @@ void SiteHost::Follow(Link& link) {
   if (link.peer->protocol > context_.state().settings().protocol)
     return Fail(link.id, "the active site has a later version; upgrade all nodes of the standby");
   if (std::exchange(link.has_had_flow, true)) return Fail(link.id, "the roles have changed");
-  link.follower = std::make_shared<FlowFollower>(&context_, ConversationOf(link.id));
+  link.follower =
+      std::make_shared<FlowFollower>(&context_, ConversationOf(link.id), &copy_patience_);
 }
 
 void SiteHost::OnChanges(std::span<const cluster::Change> changes) {

@@ -114,6 +114,7 @@ class SiteHost {
   uint32_t failures_ = 0;  // Of outgoing connections, since the last one that worked.
   base::MonotonicTime connect_at_;
   base::GrowingTimeout silence_timeout_{std::chrono::seconds(5)};
+  base::GrowingTimeout copy_patience_{std::chrono::seconds(5), std::chrono::minutes(10)};
   std::string problem_;
   uint64_t bytes_sent_ = 0;
 

@@ -1,0 +1,116 @@
+// FlowFollower: opens the copies, and decides which of them take part in the connection.
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/ports/availability.h"
+#include "broker/sites/flow_follower.h"
+
+namespace warren::broker {
+namespace {
+
+// A skipped copy is then asked again.
+constexpr absl::Duration kOpenTimeout = absl::Minutes(10);
+constexpr char kNodesAreDown[] = "most of its nodes are down";
+
+bool HasWorkingMajority(const cluster::Queue& copy, const replication::Shard& shard) {
+  const auto working = std::ranges::count_if(copy.members, [&shard](cluster::NodeId node) {
+    return (node == shard.self() || shard.Trusts(node)) && !shard.IsStalled(node);
+  });
+  return 2 * static_cast<size_t>(working) > copy.members.size();
+}
+
+}  // namespace
+
+absl::Duration FlowFollower::Patience() const {
+  return absl::FromChrono(patience_.limit()) * context_.shard->timeout_factor();
+}
+
+void FlowFollower::OpenCopies() {
+  FindTargets();
+  last_opened_at_ = context_.shard->Now();
+  unopened_ = targets_.size() + 1;
+  for (auto& [source, target] : targets_) {
+    if (HasReachableMajority(*FindCopy(target), *context_.shard)) {
+      Open(source, target);
+    } else {
+      Skip(source, kNodesAreDown);
+    }
+  }
+  CountOpened();
+}
+
+void FlowFollower::Open(GroupId source, Target& target) {
+  target.is_busy = true;
+  target.called_at = context_.shard->Now();
+  context_.Call(*FindCopy(target), {.generation = generation_}, kOpenTimeout,
+                lifetime_.Guard([this, source](const auto& answer) { OnOpened(source, answer); }));
+}
+
+void FlowFollower::OnOpened(GroupId source, const absl::StatusOr<standby::CopyAnswer>& answer) {
+  const auto found = targets_.find(source);
+  if (has_failed_ || found == targets_.end() || found->second.group.IsNone()) return;
+  Target& target = found->second;
+  const base::MonotonicTime now = context_.shard->Now();
+  target.is_busy = false;
+  if (target.is_skipped) {
+    if (!answer.ok()) return;
+    if (now - target.called_at > Patience()) patience_.OnTimeout();
+    return Fail("a copy is available again");
+  }
+  if (!answer.ok()) return Skip(source, answer.status().ToString());
+  longest_opening_ = std::max(longest_opening_, now - std::exchange(last_opened_at_, now));
+  target.has_pieces = true;
+  opened_[source] = answer->position;
+  NoteKept(source, *answer);
+  CountOpened();
+}
+
+// Requires: the flow has not begun.
+void FlowFollower::Skip(GroupId source, const std::string& why) {
+  Target& target = targets_.at(source);
+  target.is_skipped = true;
+  lacking_.insert(source);
+  context_.logger.Warning("standby.copy_skipped", {{"group", target.group.value()}, {"why", why}});
+  CountOpened();
+}
+
+void FlowFollower::CountOpened() {
+  if (--unopened_ > 0) return;
+  if (lacking_.empty()) patience_.OnSuccess(absl::ToChronoNanoseconds(longest_opening_));
+  receiver_.emplace(generation_, std::move(opened_), context_.sender.planted_bug);
+  standby::Start start{.skipped = {lacking_.begin(), lacking_.end()}};
+  for (const auto& [queue, position] : receiver_->OnConnected()) {
+    start.positions.push_back({queue, position});
+  }
+  probe_ = Probe{.batches = 0, .at = context_.shard->Now()};
+  active_.send(std::move(start));
+}
+
+// Idle copies count too: a failover could not use one whose nodes are down.
+void FlowFollower::Watch(GroupId source, Target& target) {
+  const cluster::Queue* const copy = FindCopy(target);
+  if (copy == nullptr) return Fail("a copy was lost with its node");
+  const replication::Shard& shard = *context_.shard;
+  const bool is_reachable = HasReachableMajority(*copy, shard);
+  if (target.is_skipped) {
+    if (is_reachable && !target.is_busy) Open(source, target);
+  } else if (!receiver_) {
+    // Many copies take long too, but answer one after the other.
+    if (target.is_busy && (!is_reachable || shard.Now() - last_opened_at_ > Patience()))
+      Skip(source, is_reachable ? "it has not answered yet" : kNodesAreDown);
+  } else if (!is_reachable) {
+    Fail(*copy, absl::UnavailableError(kNodesAreDown));
+  } else if (target.is_busy && shard.Now() - target.called_at > Patience() &&
+             !HasWorkingMajority(*copy, shard)) {
+    patience_.OnTimeout();  // The disks may only be slow.
+    Fail(*copy, absl::UnavailableError("the disks of its nodes hang"));
+  } else {
+    Store(source, target);
+  }
+}
+
+}  // namespace warren::broker
