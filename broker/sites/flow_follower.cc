@@ -169,6 +169,7 @@ void FlowFollower::CountStoredBatches() {
 void FlowFollower::NoteKept(GroupId source, const CopyAnswer& answer) {
   unkept_.erase(source);
   if (answer.kept != answer.position.through) unkept_.insert(source);
+  if (answer.kept != raft::Index()) included_.erase(source);
 }
 
 void FlowFollower::SendProgress() {
@@ -206,10 +207,12 @@ void FlowFollower::FollowDefinitions() {
     if (found != targets_.end() && found->second.group == deletion->group)
       Drop(found->first, found->second);
   }
+  BeginIncludedCopies(&steps);
   context_.queues->PlaceAll(&steps);
   // The recorded cut must not vouch for a copy that is gone.
   std::optional<cluster::SiteCut> cut = context_.site().cut;
   if (cut) cut->incomplete.assign(lacking_.begin(), lacking_.end());
+  if (cut) cut->incomplete.insert(cut->incomplete.end(), included_.begin(), included_.end());
   steps.insert(steps.begin(), cluster::RecordCut{generation_.value(), std::move(cut)});
   is_defining_ = true;
   auto on_defined = [this](const cluster::Outcome& outcome) {
@@ -231,12 +234,15 @@ void FlowFollower::FindTargets() {
       target.group = queue->group;
     }
   }
+  // Such a copy was deleted again before it became a target.
+  absl::erase_if(included_, [this](GroupId source) { return !targets_.contains(source); });
 }
 
 // The queue was deleted, and its copy cannot wait for the cut, because another queue has its name.
 void FlowFollower::Drop(GroupId source, Target& target) {
   const bool is_awaited = target.has_pieces;
   unkept_.insert(source);
+  included_.erase(source);
   for (const Unstored& each : std::exchange(target.waiting, {})) Finish(each);
   target = {.group = {}, .has_pieces = is_awaited, .is_skipped = target.is_skipped};
   if (is_awaited) {
@@ -310,6 +316,7 @@ void FlowFollower::Record() {
   std::optional<standby::Cut> cut = receiver_->cut();
   if (has_failed_ || is_recording_ || !cut || (recorded_ && recorded_->round == cut->round)) return;
   absl::btree_set<GroupId> incomplete = lacking_;
+  incomplete.insert(included_.begin(), included_.end());
   incomplete.insert(cut->incomplete.begin(), cut->incomplete.end());
   cut->incomplete.assign(incomplete.begin(), incomplete.end());
   is_recording_ = true;

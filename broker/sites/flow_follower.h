@@ -72,6 +72,8 @@ class FlowFollower {
   void Skip(GroupId source, const std::string& why);
   void CountOpened();
   void Watch(GroupId source, Target& target);
+  cluster::DeclareQueue NewCopyOf(const cluster::Queue& queue, GroupId source) const;
+  void BeginIncludedCopies(std::vector<cluster::Step>* steps);
 
   // flow_follower.cc
   void FollowClock(const standby::Batch& batch);
@@ -129,6 +131,9 @@ class FlowFollower {
 
   absl::btree_set<GroupId> lacking_;  // Copies that are skipped, or were deleted before their cut.
   absl::btree_set<GroupId> unkept_;   // See standby::Progress.
+  // Queues that were not copied before, until they are complete. Earlier cuts did not wait for
+  // them.
+  absl::btree_set<GroupId> included_;
   std::optional<standby::Cut> recorded_;
   bool is_recording_ = false;
   bool has_asked_to_switch_ = false;

@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <string>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -110,6 +112,25 @@ void FlowFollower::Watch(GroupId source, Target& target) {
     Fail(*copy, absl::UnavailableError("the disks of its nodes hang"));
   } else {
     Store(source, target);
+  }
+}
+
+cluster::DeclareQueue FlowFollower::NewCopyOf(const cluster::Queue& queue, GroupId source) const {
+  cluster::DeclareQueue command = cluster::DeclarationOf(queue);
+  command.copy_of = cluster::CopyOf{.source = source, .origin = context_.site().origin};
+  return command;
+}
+
+// The copy replaces an empty queue. It appears together with the cut that names it as incomplete.
+void FlowFollower::BeginIncludedCopies(std::vector<cluster::Step>* steps) {
+  if (!context_.site().cut) return;
+  for (size_t i = 0, end = steps->size(); i < end; ++i) {
+    const auto* const deletion = std::get_if<cluster::DeleteQueue>(&(*steps)[i]);
+    if (deletion == nullptr || (*context_.state().FindQueue(deletion->group))->copy_of) continue;
+    const auto* const wanted = wanted_.state().FindQueue(deletion->vhost, deletion->name);
+    if (wanted == nullptr || !(*wanted)->copy_of) continue;
+    included_.insert((*wanted)->copy_of->source);
+    steps->emplace_back(NewCopyOf(**wanted, (*wanted)->copy_of->source));
   }
 }
 

@@ -54,7 +54,10 @@ void SiteHost::Begin(SitePlatform platform, FirstRole first_role) {
   has_begun_ = true;
   role_since_ = cut_changed_at_ = context_.shard->Now();
   for (const auto& [name, vhost] : context_.state().vhosts()) {
-    for (const auto& [queue_name, queue] : vhost.queues) WatchLimits(*queue);
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      WatchLimits(*queue);
+      WatchInclusion(*queue);
+    }
   }
   OnSiteChanged();
   NoteCut();
@@ -239,9 +242,13 @@ void SiteHost::Follow(Link& link) {
 void SiteHost::OnChanges(std::span<const cluster::Change> changes) {
   if (!has_begun_) return;
   for (const cluster::Change& change : changes) {
-    if (const auto* const put = std::get_if<cluster::QueuePut>(&change)) WatchLimits(*put->queue);
-    if (const auto* const gone = std::get_if<cluster::QueueGone>(&change))
+    if (const auto* const put = std::get_if<cluster::QueuePut>(&change)) {
+      WatchLimits(*put->queue);
+      WatchInclusion(*put->queue);
+    } else if (const auto* const gone = std::get_if<cluster::QueueGone>(&change)) {
       limited_copies_.erase(gone->queue->group);
+      copied_since_.erase(gone->queue->group);
+    }
   }
   for (const auto& [id, link] : links_) {
     if (link->gateway != nullptr) link->gateway->OnChanges(changes);
@@ -339,6 +346,7 @@ SiteStatus SiteHost::GetStatus() const {
     cut = news->cut.time;
     status.cut = context_.shard->WallTimeOf(cut);
     status.incomplete = news->cut.incomplete;
+    AddIncludedQueues(cut, &status);
     status.lag = now - news->cut_at;
     status.lag_bytes = news->bytes_behind;
   }

@@ -93,6 +93,8 @@ class SiteHost {
   void OnTakenOver(const TakingOver& work);
   // site_host_lag.cc
   void NoteCut();
+  void WatchInclusion(const cluster::Queue& queue);
+  void AddIncludedQueues(raft::LogTime cut, SiteStatus* status) const;
   void AddIncompleteLags(raft::LogTime cut, SiteStatus* status) const;
   void AddBlockedQueues(SiteStatus* status) const;
 
@@ -122,6 +124,8 @@ class SiteHost {
   bool is_taking_over_ = false;
   bool may_have_copies_ = true;
   std::set<cluster::GroupId> limited_copies_;  // Those that drop messages beyond a length.
+  // The durable queues that are not copied (nullopt), or only since this time.
+  std::map<cluster::GroupId, std::optional<raft::LogTime>> copied_since_;
   Lifetime lifetime_;
 };
 

@@ -1,5 +1,6 @@
 // SiteHost: the lags of single queues, for operators.
 #include <algorithm>
+#include <optional>
 
 #include "broker/sites/site_host.h"
 
@@ -10,6 +11,24 @@ void SiteHost::NoteCut() {
   const cluster::Site& site = context_.site();
   if (site.role != cluster::SiteRole::kStandby || !site.cut) return;
   context_.source->lag().AddCut(raft::LogTime(site.cut->time.value()), site.cut->incomplete);
+}
+
+void SiteHost::WatchInclusion(const cluster::Queue& queue) {
+  if (queue.durability() != cluster::Durability::kOnDisk) return;
+  const bool is_being_restored = queue.copy_of && queue.copy_of->origin != context_.site().origin;
+  if (is_being_restored || queue.standby_mode == cluster::StandbyMode::kExcluded) {
+    copied_since_[queue.group] = std::nullopt;
+  } else if (const auto found = copied_since_.find(queue.group); found != copied_since_.end()) {
+    if (!found->second) found->second = context_.Now();
+  }
+}
+
+// A cut says nothing about a queue that was left out at its time.
+void SiteHost::AddIncludedQueues(raft::LogTime cut, SiteStatus* status) const {
+  for (const auto& [queue, since] : copied_since_) {
+    if (since && *since >= cut && std::ranges::count(status->incomplete, queue) == 0)
+      status->incomplete.push_back(queue);
+  }
 }
 
 // Requires: the status has the cut with this time.

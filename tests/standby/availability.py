@@ -130,3 +130,21 @@ class IndependenceTest(unittest.TestCase):
         east.kill()
         sites.failover()
         self.assertEqual(bodies_of(take(sites.west, "orders")), [b"before", b"during"])
+
+
+class InclusionTest(unittest.TestCase):
+    def test_both_sites_name_a_queue_that_is_no_longer_excluded_until_it_is_copied(self):
+        sites = self.enterContext(Sites(paired=False))
+        link = self.enterContext(Link(sites))
+        set_policy(sites.east, "q", {"standby": False})
+        declare(sites.east, "q")
+        publish(sites.east, "q", incompressible(2))
+        sites.pair()
+        most = link.bytes + 1_000_000
+        link.cut_when(lambda: link.bytes > most)
+        sites.east.node.ctl("clear_policy", "q")
+        self.assertEqual(names(sites.east.status(), "incomplete_queues"), ["q"])
+        await_that(lambda: sites.west.node.rows("list_policies") == [], "the standby knows of the change")
+        self.assertEqual(names(sites.west.status(), "incomplete_queues"), ["q"])
+        link.heal()
+        sites.await_copy()
