@@ -100,13 +100,19 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     All(v.protocol, v.id, v.role, v.epoch, v.is_planned, v.taken_from, v.taken);
   }
   void Of(Ref<Refusal> v) { All(v.why); }
-  void Of(Ref<Start> v) { All(v.positions, v.skipped); }
+  void Of(Ref<FullCopy> v) { All(v.queue, v.entries); }
+  void Of(Ref<Start> v) {
+    All(v.positions, v.skipped);
+    if (io().HasTail(!v.full.empty())) All(v.full);
+  }
   void Of(Ref<Batch> v) {
     All(v.now, v.bytes_behind, v.items);
-    if (!io().HasTail(v.clock_correction_us != 0 || v.acknowledged != 0)) return;
+    if (!io().HasTail(v.clock_correction_us != 0 || v.acknowledged != 0 || !v.consumed.empty()))
+      return;
     auto correction = static_cast<uint64_t>(v.clock_correction_us);
     All(correction, v.acknowledged);
     if constexpr (Io::kReads) v.clock_correction_us = static_cast<int64_t>(correction);
+    if (io().HasTail(!v.consumed.empty())) All(v.consumed);
   }
   void Of(Ref<Progress> v) {
     All(v.batches, v.cut);
@@ -139,15 +145,24 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     All(v.cursor, v.replicas, v.digests);
   }
   void Of(Ref<PollAnswer> v) { All(v.reply_to, v.shards); }
-  void Of(Ref<Read> v) { All(v.reply_to, v.queue, v.from); }
-  void Of(Ref<ReadAnswer> v) { All(v.reply_to, v.piece, v.bytes_behind); }
+  void Of(Ref<Read> v) {
+    All(v.reply_to, v.queue, v.from);
+    if (io().HasTail(v.full_entries.has_value())) All(v.full_entries);
+  }
+  void Of(Ref<ReadAnswer> v) {
+    All(v.reply_to, v.piece, v.bytes_behind);
+    if (io().HasTail(v.is_consumed)) All(v.is_consumed);
+  }
 
   // ---- Copies
 
   void Of(Ref<RoundPiece> v) { All(v.round, v.piece); }
   void Of(Ref<TakeOverOptions> v) { All(v.now, v.is_planned, v.ttl_extension_us); }
   void Of(Ref<CopyCall> v) { All(v.generation, v.pieces, v.release, v.wants_digest, v.take_over); }
-  void Of(Ref<CopyAnswer> v) { All(v.position, v.applied, v.kept, v.digest, v.fault); }
+  void Of(Ref<CopyAnswer> v) {
+    All(v.position, v.applied, v.kept, v.digest, v.fault);
+    if (io().HasTail(v.entries != 0)) All(v.entries);
+  }
   void Of(Ref<CopyRecord> v) { All(v.call, v.contents); }
   void Of(Ref<LooseEntry> v) { All(v.index, v.time, v.crc, v.bytes); }
   void Of(Ref<Copy::Held> v) { All(v.round, v.through, v.entries, v.state, v.digest); }

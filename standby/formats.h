@@ -46,9 +46,15 @@ struct Refusal {  // The last message of a connection.
   std::string why{};
 };
 
+struct FullCopy {
+  GroupId queue;
+  uint64_t entries = 0;  // With contents, that it has.
+};
 struct Start {  // From the reader.
   std::vector<QueuePosition> positions{};
   std::vector<GroupId> skipped{};  // It wants no pieces of these queues.
+  // It is low on disk, so these copies must only shrink. From kProtocolUpgradingMachines on.
+  std::vector<FullCopy> full{};
 };
 struct Batch {
   raft::LogTime now{};        // The source's log clock, which the cuts use, when it was sent.
@@ -57,6 +63,8 @@ struct Batch {
   // Both are 0 before kProtocolUpgradingMachines.
   int64_t clock_correction_us = 0;  // For a backup: the source's wall clock minus `now`.
   uint64_t acknowledged = 0;        // For a standby: the last Progress::batches that has arrived.
+  // Full copies that have only consumed messages, but no room for the new ones.
+  std::vector<GroupId> consumed{};
 };
 struct Progress {            // From the reader. Without it, the source stops after a few megabytes.
   uint64_t batches = 0;      // It has stored the first ones of this connection.
@@ -136,11 +144,13 @@ struct Read {
   ReplyAddress reply_to{};
   GroupId queue;
   Position from;
+  std::optional<uint64_t> full_entries{};  // See FullCopy.
 };
 struct ReadAnswer {
   ReplyAddress reply_to{};
   std::optional<Piece> piece{};
   uint64_t bytes_behind = 0;  // After the piece.
+  bool is_consumed = false;   // See Batch::consumed.
 };
 using Note = std::variant<Poll, PollAnswer, Read, ReadAnswer>;
 
@@ -164,7 +174,8 @@ struct CopyAnswer {
   Index applied{};
   Index kept{};
   uint64_t digest = 0;
-  std::string fault{};  // Why the copy has asked for a new snapshot.
+  std::string fault{};   // Why the copy has asked for a new snapshot.
+  uint64_t entries = 0;  // See FullCopy. 0 before kProtocolUpgradingMachines.
 };
 
 // The log entry of a call. Its pieces have outlines, and their contents are in earlier entries.

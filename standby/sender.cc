@@ -50,6 +50,12 @@ void Sender::SetLane(GroupId id, Lane lane) {
   if (const auto found = queues_.find(id); found != queues_.end()) found->second.lane = lane;
 }
 
+void Sender::SetFull(GroupId id, uint64_t entries) {
+  if (!queues_.contains(id)) return;
+  queues_.at(id).full_entries = entries;
+  excused_.insert(id);
+}
+
 Lane Sender::LaneOf(GroupId id) const {
   const auto found = queues_.find(id);
   return found == queues_.end() ? Lane::kOrdinary : found->second.lane;
@@ -129,7 +135,7 @@ void Sender::Review(GroupId id, Queue& queue) {
   if (queue.HasReached(*queue.head)) {
     queue.waypoints.clear();
     behind_.erase(id);
-  } else if (!std::exchange(queue.has_turn, true)) {
+  } else if (polled_at_ >= queue.next_read_at && !std::exchange(queue.has_turn, true)) {
     turns_.at(static_cast<size_t>(queue.lane)).push_back(id);
   }
 }
@@ -145,7 +151,10 @@ std::optional<ReadRequest> Sender::NextRead(Lane lane) {
     Queue& queue = found->second;
     queue.has_turn = queue.head.has_value();
     if (queue.head)
-      return ReadRequest{.queue = found->first, .node = queue.head->leader, .from = queue.sent};
+      return ReadRequest{.queue = found->first,
+                         .node = queue.head->leader,
+                         .from = queue.sent,
+                         .full_entries = queue.full_entries};
   }
   return std::nullopt;
 }
@@ -155,6 +164,11 @@ void Sender::OnRead(GroupId id, std::optional<Piece> piece) {
   if (found == queues_.end()) return;
   Queue& queue = found->second;
   queue.has_turn = false;
+  if (queue.full_entries) {  // Each read costs an image of the queue.
+    constexpr uint64_t kFullReadEveryUs = 2'000'000;
+    queue.next_read_at = polled_at_ + kFullReadEveryUs;
+    if (piece) queue.full_entries = piece->live.size();
+  }
   queue.has_failed = !piece || piece->from != (piece->restarts ? Position() : queue.sent);
   if (!queue.has_failed) {  // Otherwise the next poll gives the queue another turn.
     const bool is_snapshot = piece->kind == Piece::Kind::kSnapshot;
@@ -198,7 +212,9 @@ void Sender::MaybeEndRound() {
       return;
   }
   for (const auto& [id, target] : *targets_) incomplete_.insert(id);
-  absl::erase_if(excused_, [this](GroupId id) { return !incomplete_.contains(id); });
+  absl::erase_if(excused_, [this](GroupId id) {
+    return !incomplete_.contains(id) && !queues_.at(id).full_entries;
+  });
   safe_at_ = polled_at_;
   patience_ = config_.patience;
   EndRound({.is_safe = true,

@@ -38,6 +38,7 @@ struct ReadRequest {
   GroupId queue;
   raft::NodeId node;
   Position from;
+  std::optional<uint64_t> full_entries{};  // See Sender::SetFull().
 };
 
 // Runs on any one node of the active cluster. Its host polls the nodes again and again, and reads
@@ -78,6 +79,9 @@ class Sender {
 
   void SetLane(GroupId queue, Lane lane);  // From its next turn on.
   Lane LaneOf(GroupId queue) const;
+  // The reader has no room for more than the `entries` that it has. The queue is read rarely, and
+  // no round waits for it.
+  void SetFull(GroupId queue, uint64_t entries);
 
  private:
   struct Waypoint {  // The head of a queue at a poll.
@@ -91,6 +95,8 @@ class Sender {
     bool has_failed = false;
     std::optional<raft::LogTime> held_up_since{};
     Lane lane = Lane::kOrdinary;
+    std::optional<uint64_t> full_entries{};
+    raft::LogTime next_read_at{};  // If it is full.
     // While it is behind: the time for the Coverage, and the later ones that it has not reached.
     raft::LogTime covered_at{};
     std::vector<Waypoint> waypoints{};
@@ -100,7 +106,9 @@ class Sender {
       return sent.IsComplete() &&
              std::pair(sent.term, sent.through) >= std::pair(target.term, target.index);
     }
-    bool IsHeldUp() const { return !head || has_failed || !sent.IsComplete(); }
+    bool IsHeldUp() const {
+      return !head || has_failed || !sent.IsComplete() || full_entries.has_value();
+    }
   };
   // nullopt: the head is not known yet. Queues that have reached their targets are removed.
   using Targets = absl::btree_map<GroupId, std::optional<Head>>;

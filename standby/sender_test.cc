@@ -164,6 +164,19 @@ TEST_F(SenderTest, EachLaneHasItsOwnTurns) {
   EXPECT_EQ(sender_.NextRead().value().queue, GroupId(1));
 }
 
+TEST_F(SenderTest, FullCopyDelaysNoRoundAndIsReadRarely) {
+  sender_.SetFull(GroupId(2), 100);
+  Poll(1, {{1, 5}, {2, 5}});
+  Poll(2, {{1, 5}, {2, 9}});
+  EXPECT_EQ(sender_.NextRead().value().full_entries, 100u);
+  sender_.OnRead(GroupId(2), std::nullopt);
+  Poll(3, {{1, 5}, {2, 9}});
+  EXPECT_FALSE(sender_.NextRead());
+  EXPECT_EQ(Sent(), "safe at 1; safe at 2 but 2; safe at 3 but 2; ");
+  Poll(4, {{1, 5}, {2, 9}});
+  EXPECT_TRUE(sender_.NextRead());
+}
+
 TEST_F(SenderTest, FailedReadIsRepeatedAfterTheNextPoll) {
   Poll(1, {{1, 7}, {2, 5}});
   sender_.OnRead(sender_.NextRead()->queue, std::nullopt);

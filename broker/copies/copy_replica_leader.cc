@@ -216,11 +216,15 @@ absl::StatusOr<Index> CopyReplica::ProposeEntry(const replication::SealedPayload
 
 void CopyReplica::Answer(const Asker& asker, const absl::Status& status, bool wants_digest) {
   if (!status.ok()) return asker.Refuse(group_, status.code(), std::string(status.message()));
+  // The map keeps consumed entries until the next snapshot.
+  const bool is_empty = !is_stream_ && machine_->LiveBytes() == 0 && copy_.ahead().empty();
+  const bool may_count = group_->protocol() >= replication::kProtocolUpgradingMachines;
   const standby::CopyAnswer answer{.position = copy_.position(),
                                    .applied = copy_.applied(),
                                    .kept = copy_.kept(),
                                    .digest = wants_digest ? machine_->Digest() : 0,
-                                   .fault = std::exchange(fault_, {})};
+                                   .fault = std::exchange(fault_, {}),
+                                   .entries = may_count && !is_empty ? map_.source.size() : 0};
   asker.Answer(group_, replication::MachineAnswer{standby::Encode(answer).Flatten()},
                group_->self());
 }

@@ -78,6 +78,8 @@ void FlowFollower::OnMessage(standby::Message message) {
   if (batch == nullptr) return;
   bytes_behind_ = batch->bytes_behind;
   FollowClock(*batch);
+  consumed_.insert(batch->consumed.begin(), batch->consumed.end());
+  must_define_ = must_define_ || !consumed_.empty();
   const uint64_t number = batches_stored_ + unfinished_.size();
   unfinished_.push_back(batch->items.size());
   for (standby::Item& item : batch->items) items_.emplace_back(std::move(item), number);
@@ -192,6 +194,7 @@ void FlowFollower::FollowDefinitions() {
   };
   std::vector<cluster::Step> steps = StepsTowards(wanted_.state(), context_.state(), is_needed);
   if (steps.size() > kStepsPerBatch) steps.erase(steps.begin() + kStepsPerBatch, steps.end());
+  if (steps.empty()) steps = ReplaceConsumedCopies();
   if (steps.empty()) {
     must_define_ = false;
     last_steps_.clear();
@@ -270,12 +273,10 @@ void FlowFollower::Store(GroupId source, Target& target) {
     bytes += SizeOf(next.piece);
     call.pieces.push_back({next.round, std::move(next.piece)});
   }
-  for (const cluster::NodeId node : copy->members) {
-    const auto member = context_.state().members().find(node);
-    if (!call.pieces.empty() && member != context_.state().members().end() &&
-        member->second->low_on_disk)
-      return Fail(absl::StrCat("node ", member->second->name, " of the standby is low on disk"));
-  }
+  const bool has_entries = std::ranges::any_of(
+      call.pieces, [](const standby::RoundPiece& each) { return !each.piece.entries.empty(); });
+  if (const std::string why = has_entries && !target.is_full ? WhyFull(*copy) : ""; !why.empty())
+    return Fail(why);
   target.storing = call.pieces.size();
   target.is_busy = true;
   target.called_at = context_.shard->Now();

@@ -22,7 +22,9 @@ namespace warren::broker {
 // catalog and the copies refuse earlier followers. After any error, the next connection begins
 // where the copies are.
 //
-// A copy that does not answer is *skipped*: the cuts go on, and name it as incomplete.
+// A copy that does not answer is *skipped*: the cuts go on, and name it as incomplete. A copy on a
+// node that is low on disk is *full*: it gets only pieces that make it smaller. Both last for the
+// connection.
 //
 //   flow_follower.cc          items, definitions and cuts
 //   flow_follower_copies.cc   which copies take part in the connection
@@ -37,6 +39,8 @@ class FlowFollower {
   void OnSiteChanged();
   void Tick();
   bool has_recorded() const { return recorded_.has_value(); }
+  // Returns why copies cannot follow although the connection works; empty if they can.
+  const std::string& problem() const { return problem_; }
   // From then on, only the active site knows whether the switchover takes place.
   bool has_sent_ready() const { return has_sent_ready_; }
 
@@ -50,6 +54,7 @@ class FlowFollower {
     GroupId group;  // Of the copy. None: it was deleted, so that pieces are dropped.
     bool has_pieces = false;
     bool is_skipped = false;
+    bool is_full = false;
     bool is_busy = false;
     base::MonotonicTime called_at{};  // While it is busy.
     bool needs_release = false;
@@ -73,6 +78,8 @@ class FlowFollower {
   void CountOpened();
   void Watch(GroupId source, Target& target);
   cluster::DeclareQueue NewCopyOf(const cluster::Queue& queue, GroupId source) const;
+  std::string WhyFull(const cluster::Queue& copy) const;  // Empty: it has room.
+  std::vector<cluster::Step> ReplaceConsumedCopies();
   void BeginIncludedCopies(std::vector<cluster::Step>* steps);
 
   // flow_follower.cc
@@ -107,6 +114,9 @@ class FlowFollower {
   base::MonotonicTime last_opened_at_;
   absl::Duration longest_opening_;  // Between two answers.
   standby::Positions opened_;
+  std::vector<standby::FullCopy> full_;
+  absl::btree_set<GroupId> consumed_;  // See standby::Batch.
+  std::string problem_;
   std::optional<standby::Receiver> receiver_;
 
   std::deque<std::pair<standby::Item, uint64_t>> items_;  // With their batches.

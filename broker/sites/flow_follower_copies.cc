@@ -65,6 +65,14 @@ void FlowFollower::OnOpened(GroupId source, const absl::StatusOr<standby::CopyAn
   }
   if (!answer.ok()) return Skip(source, answer.status().ToString());
   longest_opening_ = std::max(longest_opening_, now - std::exchange(last_opened_at_, now));
+  const cluster::Queue* const copy = FindCopy(target);
+  if (copy == nullptr) return Fail("a copy was lost with its node");
+  if (const std::string why = WhyFull(*copy); !why.empty()) {
+    target.is_full = true;
+    problem_ = why + ", so its copies take no new messages. Consume them, or enlarge the disk";
+    if (active_.protocol() < replication::kProtocolUpgradingMachines) return Skip(source, why);
+    full_.push_back({source, answer->entries});
+  }
   target.has_pieces = true;
   opened_[source] = answer->position;
   NoteKept(source, *answer);
@@ -84,7 +92,7 @@ void FlowFollower::CountOpened() {
   if (--unopened_ > 0) return;
   if (lacking_.empty()) patience_.OnSuccess(absl::ToChronoNanoseconds(longest_opening_));
   receiver_.emplace(generation_, std::move(opened_), context_.sender.planted_bug);
-  standby::Start start{.skipped = {lacking_.begin(), lacking_.end()}};
+  standby::Start start{.skipped = {lacking_.begin(), lacking_.end()}, .full = std::move(full_)};
   for (const auto& [queue, position] : receiver_->OnConnected()) {
     start.positions.push_back({queue, position});
   }
@@ -98,8 +106,10 @@ void FlowFollower::Watch(GroupId source, Target& target) {
   if (copy == nullptr) return Fail("a copy was lost with its node");
   const replication::Shard& shard = *context_.shard;
   const bool is_reachable = HasReachableMajority(*copy, shard);
-  if (target.is_skipped) {
-    if (is_reachable && !target.is_busy) Open(source, target);
+  if (target.is_full && WhyFull(*copy).empty()) {
+    Fail("a full copy has room again, or its node is down");
+  } else if (target.is_skipped) {
+    if (is_reachable && !target.is_busy && !target.is_full) Open(source, target);
   } else if (!receiver_) {
     // Many copies take long too, but answer one after the other.
     if (target.is_busy && (!is_reachable || shard.Now() - last_opened_at_ > Patience()))
@@ -119,6 +129,37 @@ cluster::DeclareQueue FlowFollower::NewCopyOf(const cluster::Queue& queue, Group
   cluster::DeclareQueue command = cluster::DeclarationOf(queue);
   command.copy_of = cluster::CopyOf{.source = source, .origin = context_.site().origin};
   return command;
+}
+
+// The alarm of a node that is down stays in the catalog, but the node stores nothing.
+std::string FlowFollower::WhyFull(const cluster::Queue& copy) const {
+  for (const cluster::NodeId node : copy.members) {
+    const auto member = context_.state().members().find(node);
+    if (member != context_.state().members().end() && member->second->low_on_disk &&
+        (node == context_.shard->self() || context_.shard->Trusts(node)))
+      return absl::StrCat("node ", member->second->name, " of the standby is low on disk");
+  }
+  return "";
+}
+
+// Requires: the definitions are equal to those of the active site.
+std::vector<cluster::Step> FlowFollower::ReplaceConsumedCopies() {
+  constexpr size_t kReplacementStepsMax = 1000;
+  std::vector<cluster::Step> steps;
+  while (!consumed_.empty() && steps.size() < kReplacementStepsMax) {
+    const GroupId source = consumed_.extract(consumed_.begin()).value();
+    const auto found = targets_.find(source);
+    const bool is_full = found != targets_.end() && found->second.is_full;
+    const cluster::Queue* const copy = is_full ? FindCopy(found->second) : nullptr;
+    if (copy == nullptr) continue;
+    context_.logger.Info("standby.copy_emptied", {{"vhost", copy->vhost}, {"queue", copy->name}});
+    steps.emplace_back(cluster::DeleteQueue{copy->vhost, copy->name, copy->group});
+    steps.emplace_back(NewCopyOf(*copy, source));
+    const auto& bindings = context_.state().FindVhost(copy->vhost)->bindings;
+    for (const auto& binding : bindings.ToDestination(cluster::DestinationKind::kQueue, copy->name))
+      steps.emplace_back(cluster::AddBinding{*binding});
+  }
+  return steps;
 }
 
 // The copy replaces an empty queue. It appears together with the cut that names it as incomplete.

@@ -35,6 +35,7 @@ FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
       catalog_known_at_(context->shard->Now()),
       id_(context->random()) {
   for (const standby::QueuePosition& each : start.positions) copied_.insert(each.queue);
+  for (const standby::FullCopy& each : start.full) sender_.SetFull(each.queue, each.entries);
   last_request_ = context_.random() >> 16;  // Answers for an earlier process may still arrive.
   BeginPoll();
 }
@@ -196,7 +197,8 @@ void FlowGateway::StartReads(standby::Lane lane) {
                       Reading{read->queue, read->node, context_.shard->Now(), lane});
     const standby::ReplyAddress reply_to{context_.shard->shard(), reader_.id.value(),
                                          last_request_};
-    context_.source->Ask(read->node, standby::Read{reply_to, read->queue, read->from});
+    context_.source->Ask(read->node,
+                         standby::Read{reply_to, read->queue, read->from, read->full_entries});
   }
 }
 
@@ -214,6 +216,8 @@ void FlowGateway::OnRead(standby::ReadAnswer answer) {
     unread_bytes_[reading.queue] = answer.bytes_behind;
     if (answer.bytes_behind == 0) unread_bytes_.erase(reading.queue);
   }
+  if (answer.is_consumed && std::ranges::count(batch_.consumed, reading.queue) == 0)
+    batch_.consumed.push_back(reading.queue);
   sender_.OnRead(reading.queue, std::move(answer.piece));
   Pump();
 }

@@ -75,6 +75,7 @@ struct FlowSource::CatchUp {
   std::vector<raft::Entry> entries{};
   size_t bytes = 0;
   size_t reads = 0;
+  bool is_consumed = false;
 };
 
 void FlowSource::OnApplied(const Group& group, Index previous, const raft::Entry& entry) {
@@ -251,6 +252,11 @@ void FlowSource::OnRead(NodeId from, const standby::Read& read) {
     return Send(from, read.reply_to.shard, std::move(answer));
   const Index applied = group->last_applied().id.index;
   const bool restarts = IsRewound(*group, read.from);
+  if (read.full_entries) {
+    if (restarts || std::max(read.from.through, read.from.as_of) > applied)
+      return Send(from, read.reply_to.shard, std::move(answer));
+    return ReadForFullCopy(from, read, *group);
+  }
   if (!restarts) answer.piece = watch_->recent.Read(read.queue, read.from, kPieceBytes);
   if (answer.piece) {
     const Index to = answer.piece->to.through;
@@ -284,6 +290,22 @@ std::shared_ptr<FlowSource::Image> FlowSource::ImageFor(Group& group, standby::P
   return image;
 }
 
+// Only a snapshot frees the consumed messages of a copy that lacks later entries. It may bring one
+// piece of contents, if it frees at least twice as many entries.
+void FlowSource::ReadForFullCopy(NodeId from, const standby::Read& read, Group& group) {
+  auto work = std::make_unique<CatchUp>(CatchUp{.asker = from,
+                                                .request = read,
+                                                .image = ImageFor(group, standby::Position()),
+                                                .read_through = read.from.through});
+  watch_->images.erase(read.queue);
+  const base::IntervalSet& live = work->image->replica.live;
+  const uint64_t needed = live.Rank(read.from.through.value() + 1);
+  const uint64_t freed = *read.full_entries - std::min(needed, *read.full_entries);
+  work->is_consumed = needed == 0 && freed > 0;
+  if (live.size() - needed > freed / 2) return Finish(*work);
+  ReadMore(std::move(work));
+}
+
 void FlowSource::ReadMore(std::unique_ptr<CatchUp> work) {
   const base::IntervalSet& live = work->image->replica.live;
   const auto next = live.NextRun(work->read_through.value() + 1);
@@ -314,6 +336,9 @@ void FlowSource::Finish(CatchUp& work) {
   standby::ReadAnswer answer{
       .reply_to = work.request.reply_to,
       .piece = CatchUpPiece(replica, work.request.from, std::move(work.entries), platform_.bug)};
+  if (work.request.full_entries && answer.piece && !answer.piece->to.IsComplete())
+    answer.piece.reset();
+  answer.is_consumed = work.is_consumed && !answer.piece;
   if (answer.piece) {
     answer.piece->restarts = work.restarts;
     const uint64_t sent = replica.live.Rank(answer.piece->to.through.value() + 1);

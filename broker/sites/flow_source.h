@@ -90,6 +90,8 @@ class FlowSource final : private replication::GroupWatcher {
   void UpdateKnown();
   void OnRead(replication::NodeId from, const standby::Read& read);
   std::shared_ptr<Image> ImageFor(replication::Group& group, standby::Position from);
+  void ReadForFullCopy(replication::NodeId from, const standby::Read& read,
+                       replication::Group& group);
   void ReadMore(std::unique_ptr<CatchUp> work);
   void Finish(CatchUp& work);
 

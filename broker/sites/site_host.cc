@@ -306,7 +306,7 @@ void SiteHost::Tick() {
       Fail(id, absl::StrCat("no answer for ", absl::FormatDuration(limit)));
     } else if (link->follower != nullptr && link->follower->has_recorded()) {
       failures_ = 0;
-      problem_.clear();
+      problem_ = link->follower->problem();
       if (GetStatus().IsFollowing()) silence_timeout_.OnSuccess({});
     }
   }

@@ -7,7 +7,8 @@ import unittest
 from tests.harness.sites import Sites
 from tests.harness.stream_app import StreamApp, entry
 from tests.harness.waiting import await_that
-from tests.standby.clients import QUORUM, STREAM, ask, bodies_of, declare, lengths, publish, set_policy, take
+from tests.standby.clients import (QUORUM, STREAM, ask, bodies_of, consume, declare, lengths, numbers, publish,
+                                   set_policy, take)
 from tests.standby.link import Link
 
 LIMIT = {"standby-max-lag": 2000}
@@ -148,3 +149,39 @@ class InclusionTest(unittest.TestCase):
         self.assertEqual(names(sites.west.status(), "incomplete_queues"), ["q"])
         link.heal()
         sites.await_copy()
+
+
+class FullDiskTest(unittest.TestCase):
+    def test_copies_free_consumed_messages_but_keep_the_others(self):
+        sites = self.enterContext(Sites())
+        east, west = sites.east, sites.west
+        for queue in ("drained", "moved-on", "waiting"):
+            declare(east, queue, QUORUM)
+            publish(east, queue, numbers(10))
+        east.node.client().ask("queue.bind", {"queue": "moved-on", "exchange": "amq.fanout"})
+        await_that(lambda: set(lengths(west).values()) == {10}, lambda: lengths(west))
+        west.node.ctl("set_disk_free_limit", "1000000GB")
+        # The standby learns of its own alarm a moment later.
+        declare(east, "probe")
+        await_that(lambda: publish(east, "probe", [b"m"]) or "low on disk" in west.status().get("problem", ""),
+                   west.status)
+        backlog = incompressible(1)
+        for queue in ("drained", "moved-on", "waiting"):
+            publish(east, queue, backlog)
+        client, _ = consume(east, "drained", 20)
+        for tag in range(2, 21):  # The first message stays.
+            client.say("basic.ack", {"delivery-tag": tag})
+        other = east.node.client()
+        for _ in range(10):
+            other.ask("basic.get", {"queue": "moved-on", "no-ack": True})
+        wanted = {"drained": 1, "moved-on": 0, "waiting": 10}
+        await_that(lambda: wanted.items() <= lengths(west).items(), lambda: lengths(west))
+        await_that(lambda: {"moved-on", "waiting"} <= set(names(west.status(), "incomplete_queues")), west.status)
+
+        west.node.ctl("set_disk_free_limit", "1MB")
+        sites.await_copy()
+        east.kill()
+        sites.failover()
+        self.assertIn("amq.fanout", west.node.ctl("list_bindings"))
+        self.assertEqual([bodies_of(take(west, queue)) for queue in wanted],
+                         [[b"0"], backlog, numbers(10) + backlog])
