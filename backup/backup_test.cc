@@ -180,6 +180,38 @@ TEST_F(BackupTest, EveryChangedByteIsFound) {
   }
 }
 
+TEST_F(BackupTest, QueuesThatProduceDeadLettersAreOpenedLast) {
+  Piece other = Snapshot();
+  other.queue = raft::GroupId(99);
+  cluster::DeclareQueue declare;
+  declare.vhost = "/";
+  declare.name = "a";
+  declare.arguments = {{"x-dead-letter-exchange", "d"}};
+  declare.members = {raft::NodeId(1)};
+  declare.copy_of = {.source = other.queue};
+  standby::Definitions all = Definitions();
+  cluster::Batch batch = std::get<cluster::Batch>(*cluster::DecodeCommand(all.steps.view()));
+  batch.steps.insert(batch.steps.begin() + 1, declare);
+  all.steps = base::Bytes::Adopt(cluster::EncodeCommand(batch));
+  Recorder recorder(&archive_, {});
+  ASSERT_TRUE(recorder.OnConnected("one").ok());
+  ASSERT_TRUE(Send(recorder, {all, other, Snapshot(), standby::RoundEnd(), Cut()}).ok());
+
+  std::vector<std::string> opened;
+  RestoreOptions options;
+  options.progress = [&opened](const std::string& text) {
+    if (text.starts_with("opening ")) opened.push_back(text);
+  };
+  Restore restore(&archive_, options, [](const auto&) {
+    admin::v1::RestoreReply reply;
+    reply.set_state(admin::v1::RestoreReply::STATE_FILLING);
+    return reply;
+  });
+  ASSERT_TRUE(restore.Plan().ok());
+  ASSERT_TRUE(restore.Execute().ok());
+  EXPECT_THAT(opened, ElementsAre(HasSubstr("'q'"), HasSubstr("'a'")));
+}
+
 TEST_F(BackupTest, AFileThatTheManifestLacksIsAdopted) {
   Recorder first = Begin({.follows = true}, Snapshot());
   const std::string manifest = files_["000001/manifest"];

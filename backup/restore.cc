@@ -148,11 +148,21 @@ absl::Status Restore::MakePlan(const RestoreReply& node) {
         " before --time; messages that were confirmed after ", report_.cut(), " are missing"));
   }
   CompareClocks(node);
+  if (scope_.replaces_cluster()) WARREN_RETURN_IF_ERROR(AskWhetherNew());
   int row = 0;
   for (const ReplayedQueue& queue : replay_->queues())
     WARREN_RETURN_IF_ERROR(PlanQueue(queue, report_.mutable_queues(row++)));
   if (options_.appends) NameRestoredEarlier();
   warnings_.insert(warnings_.end(), hidden.begin(), hidden.end());
+  return absl::OkStatus();
+}
+
+absl::Status Restore::AskWhetherNew() {
+  RestoreStep question;
+  *question.mutable_scope() = scope_;
+  question.mutable_scope()->set_time(time());
+  WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, execute_(question));
+  has_early_queues_ = reply.is_new();
   return absl::OkStatus();
 }
 
@@ -208,7 +218,9 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
   const ReplayedQueue& queue = *job.to.queue;
   const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
   job.state = found.state();
-  job.appends = manifest_.is_partial || (options_.appends && !job.IsOwn());
+  // Only the operator may decide that old messages displace those that were confirmed here.
+  const bool is_early = has_early_queues_ && (!found.drops_oldest() || queue.messages == 0);
+  job.appends = manifest_.is_partial || ((options_.appends || is_early) && !job.IsOwn());
   std::string obstacle;
   if (job.state == RestoreReply::STATE_OTHER_COPY) {
     scope_.set_keeps_routes(true);
@@ -224,6 +236,8 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
     obstacles_.push_back(name + obstacle);
     return false;
   }
+  if (job.appends && is_early && !options_.appends && queue.messages > 0)
+    warnings_.push_back(name + " was declared early; the backup's messages follow those it has");
   if (job.appends && found.drops_oldest())
     warnings_.push_back(name + " drops its oldest messages when it is full");
   if (job.appends && found.deduplicates()) {
@@ -329,8 +343,8 @@ absl::Status Restore::Declare(const cluster::Batch& definitions) {
   for (const RestoreReply::Name& exchange : reply.names()) {
     warnings_.push_back(absl::StrCat(
         "exchange '", exchange.name(), "' in vhost '", exchange.vhost(),
-        "' has continued to serve other queues; the restored queues get its messages only from "
-        "the end of the restore"));
+        "' has continued to serve other queues; the restored queues can lack the messages that it "
+        "routes before the end of the restore"));
   }
   const uint64_t more = reply.name_count() - static_cast<uint64_t>(reply.names_size());
   if (more > 0) warnings_.push_back(absl::StrCat("the same applies to ", more, " more exchanges"));
@@ -393,8 +407,15 @@ absl::Status Restore::SendContents(bool appends) {
 }
 
 absl::Status Restore::TakeOver(bool has_ttl) {
+  std::vector<const Job*> copies;
   for (const Job& job : jobs_) {
-    if (job.has_ttl != has_ttl || job.state != RestoreReply::STATE_FILLING) continue;
+    if (job.has_ttl == has_ttl && job.state == RestoreReply::STATE_FILLING) copies.push_back(&job);
+  }
+  // Dead letters wait for a copy only briefly, and opening thousands of queues takes longer.
+  std::stable_partition(copies.begin(), copies.end(),
+                        [](const Job* job) { return !job->to.queue->record->dead_letter.enabled; });
+  for (const Job* const copy : copies) {
+    const Job& job = *copy;
     const std::string name = NameOfQueue(job.row->vhost(), job.row->name());
     options_.progress("opening " + name);
     WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, TakeOverCopy(job.to));

@@ -66,6 +66,7 @@ class Restore {
   absl::Status MakePlan(const admin::v1::RestoreReply& node);
   absl::Status Announce(const cluster::State& first);
   absl::Status PlanQueue(const ReplayedQueue& queue, admin::v1::BackupReport::Queue* row);
+  absl::Status AskWhetherNew();
   bool Accept(Job& job, const admin::v1::RestoreReply& found);
   void CompareClocks(const admin::v1::RestoreReply& node);
   void NameRestoredEarlier();
@@ -88,6 +89,7 @@ class Restore {
   Manifest manifest_;
   admin::v1::RestoreStep::Scope scope_;
   bool is_announced_ = false;
+  bool has_early_queues_ = false;  // Those that exist were declared by early applications.
   std::optional<Replay> replay_;
   raft::LogTime now_;                // By the log clock of the backup's cluster.
   int64_t clock_correction_us_ = 0;  // See Destination.

@@ -89,7 +89,7 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
   // ---- Events of queues, called on the shards of their groups
 
   bool HasRoom(replication::GroupId group) const override {
-    return HomeOf(group).HasRoomForDeadLetters();
+    return HomeOf(group).HasRoomForDeadLetters(group);
   }
   void OnDeadLetters(replication::GroupId group,
                      std::span<const replication::DeadLetterWithContent> letters) override;

@@ -162,7 +162,7 @@ class ShardBroker {
   QueueHandles& handles() { return *handles_; }
   SiteHost& sites() { return *sites_; }  // Requires: this is the catalog's shard.
 
-  bool HasRoomForDeadLetters() const { return dead_letters_.HasRoom(); }
+  bool HasRoomForDeadLetters(replication::GroupId of) const { return dead_letters_.HasRoom(of); }
   // Events of this shard's groups. They are processed later.
   void TakeDeadLetters(replication::GroupId group,
                        std::span<const replication::DeadLetterWithContent> letters) {

@@ -87,6 +87,7 @@ class Restoring {
         WARREN_RETURN_IF_ERROR(End());
         break;
       case RestoreStep::ACTION_NOT_SET:
+        reply_.set_is_new(step_.has_scope() && IsNewCluster());
         break;
     }
     return reply_;
@@ -120,6 +121,19 @@ class Restoring {
                             config.overflow == queue::Overflow::kDropHead);
   }
 
+  bool IsNewCluster() const {
+    const cluster::UnfinishedRestore scope = RecordOfRestore(step_.scope());
+    const std::shared_ptr<const broker::Topology> topology = broker_.topology();
+    bool is_new = topology->FindGlobalParameter(broker::kHistoryParameter) == nullptr;
+    topology->ForEachVhost([&](const broker::VhostView& vhost) {
+      vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
+        is_new = is_new && (!scope.Includes(queue->vhost, queue->name) ||
+                            !queue->user.starts_with("restore ") || scope.HasAdded(*queue));
+      });
+    });
+    return is_new;
+  }
+
   absl::Status AddDefinitions() {
     WARREN_ASSIGN_OR_RETURN(cluster::Command command, cluster::DecodeCommand(step_.definitions()));
     auto* const all = std::get_if<cluster::Batch>(&command);
@@ -129,7 +143,7 @@ class Restoring {
       additions = PlanRestoreAdditions(state, std::move(all->steps), step_.stage(),
                                        step_.scope().replaces_cluster());
     });
-    for (const auto& [vhost, name] : additions.deferred) AddName(vhost, name, &reply_);
+    for (const auto& [vhost, name] : additions.in_use) AddName(vhost, name, &reply_);
     if (step_.has_scope()) additions.steps.emplace_back(Record(std::move(additions.routes)));
     return Add(std::move(additions.steps));
   }

@@ -4,6 +4,8 @@
 #include <map>
 #include <variant>
 
+#include "broker/messages/message_position.h"
+
 namespace warren::operations {
 namespace {
 
@@ -171,6 +173,8 @@ RestoreAdditions AnnounceRoutes(const cluster::State& state,
 RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
                                       std::vector<cluster::Step> wanted,
                                       admin::v1::RestoreStep::Stage stage, bool replaces) {
+  // After recover_majority or a promotion, the cluster has another history, but is not new.
+  replaces = replaces && !state.global_parameters().contains(broker::kHistoryParameter);
   if (stage == admin::v1::RestoreStep::STAGE_ANNOUNCE)
     return AnnounceRoutes(state, wanted, replaces);
   AdditionFilter is_missing(&state);
@@ -182,9 +186,12 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
     return additions;
   }
   const RouteGraph graph(state, wanted, replaces);
+  const RouteGraph with_early_queues(state, wanted, /*replaces=*/false);
   for (cluster::Step& step : wanted) {
     if (!std::visit(is_missing, step)) continue;
     const auto* const add = std::get_if<cluster::AddBinding>(&step);
+    if (add != nullptr && with_early_queues.HasServingSource(add->binding))
+      additions.in_use.emplace(add->binding.vhost, add->binding.source);
     if (add != nullptr && graph.HasServingSource(add->binding)) {
       additions.deferred.emplace(add->binding.vhost, add->binding.source);
     } else {

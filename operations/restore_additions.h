@@ -18,6 +18,7 @@ using NamesInVhosts = std::set<std::pair<std::string, std::string>>;  // Vhost a
 struct RestoreAdditions {
   std::vector<cluster::Step> steps{};
   NamesInVhosts deferred{};  // The exchanges whose bindings are left for STAGE_BIND.
+  NamesInVhosts in_use{};    // Those, and the ones that have served early queues until now.
   std::set<cluster::UnfinishedRestore::Route> routes{};  // That are incomplete after `steps`.
 };
 

@@ -6,6 +6,7 @@
 
 #include "gtest/gtest.h"
 
+#include "broker/messages/message_position.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 
 namespace warren::operations {
@@ -68,6 +69,14 @@ TEST_F(RestoreAdditionsTest, QueuesThatApplicationsHaveDeclaredEarlyDelayNoBindi
   wanted_.emplace_back(Bind("amq.fanout", "live"));
   EXPECT_TRUE(Plan(Stages::STAGE_DECLARE, true).deferred.empty());
   EXPECT_FALSE(Plan(Stages::STAGE_DECLARE, false).deferred.empty());
+  EXPECT_EQ(Plan(Stages::STAGE_DECLARE, true).in_use, (NamesInVhosts{{"/", "amq.fanout"}}));
+}
+
+TEST_F(RestoreAdditionsTest, QueuesOfARecoveredClusterContinueToServe) {
+  AddLiveQueue();
+  Do(cluster::PutGlobalParameter{{.name = broker::kHistoryParameter, .value_json = "\"1\""}});
+  wanted_.emplace_back(Bind("amq.fanout", "live"));
+  EXPECT_EQ(Plan(Stages::STAGE_DECLARE, true).deferred, (NamesInVhosts{{"/", "amq.fanout"}}));
 }
 
 TEST_F(RestoreAdditionsTest, DeletedQueueGetsNoBindings) {

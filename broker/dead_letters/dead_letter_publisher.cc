@@ -1,6 +1,7 @@
 #include "broker/dead_letters/dead_letter_publisher.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "amqp/properties.h"
@@ -35,6 +36,32 @@ void Add(std::vector<queue::KeyRange>& ranges, queue::OrderKey key) {
   }
 }
 
+// Returns whether a restore may still add the dead-letter exchange, which is missing.
+bool AwaitsDeadLetterExchange(const Topology& topology, const cluster::Queue& source) {
+  using Kind = cluster::UnfinishedRestore::Route::Kind;
+  bool awaits = false;
+  topology.ForEachRestore([&](const cluster::UnfinishedRestore& each) {
+    awaits = awaits || each.routes.contains({source.vhost}) ||
+             each.routes.contains({source.vhost, Kind::kExchange, source.dead_letter.exchange});
+  });
+  return awaits;
+}
+
+// `is_incomplete`: the route lacks bindings. Queues that the restore has not added continue to use
+// such a route, as publishers do, if it leads anywhere.
+bool MustAwaitRestore(const Topology& topology, const cluster::Queue& source,
+                      const RoutingResult& routed, bool is_incomplete) {
+  if (!topology.HasRestores()) return false;
+  bool is_restored = false;
+  topology.ForEachRestore([&](const cluster::UnfinishedRestore& each) {
+    is_restored = is_restored || each.HasAdded(source);
+  });
+  if (is_incomplete && (is_restored || routed.queue_count() == 0)) return true;
+  return std::ranges::any_of(routed.copies, [](const RoutedMessage& copy) {
+    return std::ranges::any_of(copy.queues, [](auto to) { return (*to)->copy_of.has_value(); });
+  });
+}
+
 }  // namespace
 
 void DeadLetterPublisher::Begin(Platform platform) {
@@ -43,7 +70,7 @@ void DeadLetterPublisher::Begin(Platform platform) {
 }
 
 bool DeadLetterPublisher::HasRoom() const {
-  if (!begun_) return false;
+  if (!begun_ || held_bytes_ >= kWaitingBytesMax) return false;
   size_t bytes = letter_bytes_ + waiting_bytes_;
   if (bytes < kRoomBytes) return true;
   for (const auto& [group, line] : waiting_) bytes -= IsStuck(line) ? line.bytes : 0;
@@ -63,6 +90,30 @@ void DeadLetterPublisher::Take(GroupId group,
   WakeUp();
 }
 
+void DeadLetterPublisher::OnRestoreProgress() {
+  if (held_.empty()) return;
+  has_restore_moved_ = true;
+  WakeUp();
+}
+
+// Tries only the first letter of each queue. The others precede all that have arrived since.
+void DeadLetterPublisher::ReleaseHeld() {
+  for (auto each = held_.begin(); each != held_.end();) {
+    std::vector<Letter>& line = each->second;
+    if (!Publish(line.front())) {
+      ++each;
+      continue;
+    }
+    size_t bytes = 0;
+    for (const Letter& letter : line) bytes += letter.dead.content.size();
+    held_bytes_ -= bytes;
+    letter_bytes_ += bytes - line.front().dead.content.size();
+    letters_.insert(letters_.begin(), std::make_move_iterator(line.begin() + 1),
+                    std::make_move_iterator(line.end()));
+    each = held_.erase(each);
+  }
+}
+
 void DeadLetterPublisher::WakeUp() {
   if (std::exchange(woken_, true)) return;
   platform_.defer([this] {
@@ -75,12 +126,15 @@ void DeadLetterPublisher::WakeUp() {
 // wait for the next turn. If routing takes long, the remaining letters wait, too, because the shard
 // must serve its connections.
 void DeadLetterPublisher::Run() {
+  if (std::exchange(has_restore_moved_, false)) ReleaseHeld();
   route_steps_ = 0;
   for (size_t left = letters_.size(); left > 0 && route_steps_ <= kRouteStepsPerTurn; --left) {
-    const Letter letter = std::move(letters_.front());
+    Letter letter = std::move(letters_.front());
     letters_.pop_front();
     letter_bytes_ -= letter.dead.content.size();
-    Publish(letter);
+    if (!held_.contains(letter.group) && Publish(letter)) continue;
+    held_bytes_ += letter.dead.content.size();
+    held_[letter.group].push_back(std::move(letter));
   }
   if (!letters_.empty()) WakeUp();
   SendAnswers();
@@ -88,29 +142,34 @@ void DeadLetterPublisher::Run() {
 
 // ---- Publishing a letter ----------------------------------------------------------------------
 
-void DeadLetterPublisher::Publish(const Letter& letter) {
+bool DeadLetterPublisher::Publish(const Letter& letter) {
+  const auto queue = platform_.find_queue(letter.group);
+  const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue);
+  if (routed == Routed::kAwaitsRestore) return false;
   const bool confirm = letter.dead.letter.confirm;
   // With confirms, a letter may be published several times, so it is counted when confirmed.
   if (!confirm) Count(letter.dead.letter.reason, platform_.counters);
-  const auto queue = platform_.find_queue(letter.group);
-  if (queue != nullptr && Route(letter, *queue)) return;
+  if (routed == Routed::kSent) return true;
   ++platform_.counters->dead_letters_unroutable;
   if (confirm) Answer(letter.group, letter.dead.letter.key, false);
+  return true;
 }
 
-bool DeadLetterPublisher::Route(const Letter& letter, const cluster::Queue& queue) {
+DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
+                                                       const cluster::Queue& queue) {
   const std::shared_ptr<const Topology> topology = platform_.topology();
   const VhostView* const vhost = topology->FindVhost(queue.vhost);
-  if (vhost == nullptr || !queue.dead_letter.enabled) return false;
+  if (vhost == nullptr || !queue.dead_letter.enabled) return Routed::kNowhere;
   const ExchangeView* const exchange = vhost->FindExchange(queue.dead_letter.exchange);
-  if (exchange == nullptr) return false;
+  if (exchange == nullptr)
+    return AwaitsDeadLetterExchange(*topology, queue) ? Routed::kAwaitsRestore : Routed::kNowhere;
   const auto stored = Message::Parse(letter.dead.content);
-  if (!stored.ok()) return false;
+  if (!stored.ok()) return Routed::kNowhere;
 
   const Dead dead = AddDeath(letter, queue, *stored);
   const std::string encoded = dead.properties.Encode();
   const auto properties = amqp::PropertiesView::Parse(encoded);
-  if (!properties.ok()) return false;
+  if (!properties.ok()) return Routed::kNowhere;
   const std::vector<std::string_view> keys(dead.keys.begin(), dead.keys.end());
   const std::string blind_keys = JoinKeys(dead.blind_keys);
   queue::NewMessage message;
@@ -134,7 +193,7 @@ bool DeadLetterPublisher::Route(const Letter& letter, const cluster::Queue& queu
                               {"vhost", queue.vhost},
                               {"exchange", queue.dead_letter.exchange},
                               {"steps_max", kRouteStepsMax}});
-    return false;
+    return Routed::kNowhere;
   }
   for (RoutedMessage& copy : routed.copies) {
     const auto is_cycle = [&](const QueuePointer* target) {
@@ -143,9 +202,11 @@ bool DeadLetterPublisher::Route(const Letter& letter, const cluster::Queue& queu
     copy.queues.erase(std::remove_if(copy.queues.begin(), copy.queues.end(), is_cycle),
                       copy.queues.end());
   }
-  if (routed.queue_count() == 0) return false;
+  if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))
+    return Routed::kAwaitsRestore;
+  if (routed.queue_count() == 0) return Routed::kNowhere;
   SendAll(letter, routed);
-  return true;
+  return Routed::kSent;
 }
 
 Dead DeadLetterPublisher::AddDeath(const Letter& letter, const cluster::Queue& queue,

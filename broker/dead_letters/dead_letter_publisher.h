@@ -43,6 +43,9 @@ namespace warren::broker {
 // kWaitingBytesMax bytes wait in total, new dead letters for stuck targets are dropped
 // (at-most-once) or retried by their source queues (at-least-once).
 //
+// A dead letter whose route an unfinished restore has not completed is held here. The later ones of
+// its source queue stay in the log meanwhile.
+//
 // Stored queues, policies and messages may come from another version of Warren. Invalid data never
 // stops the process: the dead letter is published or dropped.
 //
@@ -76,6 +79,9 @@ class DeadLetterPublisher final : public QueuePublisher {
 
   // Returns whether queues may pass further dead letters.
   bool HasRoom() const;
+  bool HasRoom(replication::GroupId group) const { return HasRoom() && !held_.contains(group); }
+  // Call after each change of a topology that had an unfinished restore.
+  void OnRestoreProgress();
   // Receives the dead letters of a queue, which are published in a later turn of the shard.
   void Take(replication::GroupId group,
             std::span<const replication::DeadLetterWithContent> letters);
@@ -112,9 +118,11 @@ class DeadLetterPublisher final : public QueuePublisher {
 
   void WakeUp();
   void Run();
-  void Publish(const Letter& letter);
-  // Returns false, without publishing anything, if there is no target queue.
-  bool Route(const Letter& letter, const cluster::Queue& queue);
+  void ReleaseHeld();
+  // Returns false, without any effect, if the letter must wait for a restore.
+  bool Publish(const Letter& letter);
+  enum class Routed : uint8_t { kSent, kNowhere, kAwaitsRestore };
+  Routed Route(const Letter& letter, const cluster::Queue& queue);
   Dead AddDeath(const Letter& letter, const cluster::Queue& queue, const Message& stored) const;
   void SendAll(const Letter& letter, const RoutingResult& routed);
   void Send(const QueuePointer& target, Copy copy);
@@ -131,7 +139,10 @@ class DeadLetterPublisher final : public QueuePublisher {
   bool woken_ = false;
   std::deque<Letter> letters_;
   size_t letter_bytes_ = 0;
-  uint64_t route_steps_ = 0;  // In this turn.
+  uint64_t route_steps_ = 0;                            // In this turn.
+  absl::btree_map<GroupId, std::vector<Letter>> held_;  // By source queue. None is empty.
+  size_t held_bytes_ = 0;
+  bool has_restore_moved_ = false;
 
   uint64_t last_ticket_ = 0;
   uint64_t last_letter_ = 0;

@@ -244,11 +244,12 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
                      " steps; use fewer CC and BCC keys, or fewer '#' in binding keys"));
   }
   if (exchange_.vhost->record().tracing) Trace(checked, routed.copies);
+  if (topology.HasRestores() && (message.wants_confirm || kept != nullptr) &&
+      (queues == 0 ? topology.AwaitsRestore(*exchange_.vhost, *exchange_.view, checked.keys.all)
+                   : topology.IsRouteEarly(*exchange_.vhost, *exchange_.view))) {
+    return RefuseUntilRestored(message);
+  }
   if (queues == 0) {
-    if ((message.wants_confirm || kept != nullptr) &&
-        topology.AwaitsRestore(*exchange_.vhost, *exchange_.view, checked.keys.all)) {
-      return RefuseUntilRestored(message);
-    }
     ++(message.mandatory ? counters.unroutable_returned : counters.unroutable_dropped);
     ++(message.mandatory ? traffic.unroutable_returned : traffic.unroutable_dropped);
   }

@@ -156,6 +156,17 @@ const cluster::GlobalParameter* Topology::FindGlobalParameter(std::string_view n
   return parameter == nullptr ? nullptr : parameter->get();
 }
 
+bool Topology::IsRouteEarly(const VhostView& vhost, const ExchangeView& exchange) const {
+  using Kind = cluster::UnfinishedRestore::Route::Kind;
+  const std::string& name = vhost.record().name;
+  bool is_early = false;
+  ForEachRestore([&](const cluster::UnfinishedRestore& each) {
+    is_early = is_early || (each.routes.contains({name}) &&
+                            each.routes.contains({name, Kind::kExchange, exchange.record().name}));
+  });
+  return is_early;
+}
+
 bool Topology::AwaitsRestore(const VhostView& vhost, const ExchangeView& exchange,
                              std::span<const std::string_view> keys) const {
   if (restores_.empty()) return false;

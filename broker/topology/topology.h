@@ -66,6 +66,10 @@ class Topology {
   void ForEachRestore(Visit visit) const {
     restores_.ForEach([&](const std::string&, const auto& restore) { visit(*restore); });
   }
+  bool HasRestores() const { return !restores_.empty(); }
+  // Returns whether a restore may still bind queues to this exchange, in a vhost that has only the
+  // queues of early applications. So even a message that reaches a queue can miss others.
+  bool IsRouteEarly(const VhostView& vhost, const ExchangeView& exchange) const;
   // Returns whether a restore may still add a queue for a message with these keys.
   bool AwaitsRestore(const VhostView& vhost, const ExchangeView& exchange,
                      std::span<const std::string_view> keys) const;

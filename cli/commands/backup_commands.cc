@@ -26,7 +26,8 @@ CommandGroup BackupCommands() {
            .run = RunBackup},
           {.name = "restore",
            .help = "Add the definitions and queues of a backup that the cluster lacks, or only "
-                   "those of --vhost. Existing objects are never overwritten. Shovels and "
+                   "those of --vhost. Existing objects are never overwritten, but in a new "
+                   "cluster, queues that exist get the messages. Shovels and "
                    "upstreams are paused. Messages for unfinished queues wait, or are refused. "
                    "Repeat the command to continue after an interruption.",
            .arguments = {{target.name, target.help, Count::kOptional}},

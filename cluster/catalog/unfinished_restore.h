@@ -34,6 +34,8 @@ struct UnfinishedRestore {
   bool Includes(const std::string& other_vhost, const std::string& other_queue) const {
     return (vhost.empty() || vhost == other_vhost) && (queue.empty() || queue == other_queue);
   }
+  // The "user" who has declared a restored queue is the restore, and ends with its time.
+  bool HasAdded(const Queue& other) const { return !time.empty() && other.user.ends_with(time); }
   friend bool operator==(const UnfinishedRestore&, const UnfinishedRestore&) = default;
 };
 

@@ -144,6 +144,43 @@ class RestoreTest(_Test):
         node.ctl("restore", self.target, "--queue", "orders")
         await_that(lambda: messages(node)["orders"] == 2, "the shovel has sent it again")
 
+    def test_a_queue_that_was_declared_early_gets_the_messages_of_the_backup(self):
+        self.back_up_shop()
+        new = self.enterContext(Node())
+        publish(new, "orders", b"new", **QUORUM)
+        for _ in range(2):
+            new.ctl("restore", self.target)
+        self.assertEqual(bodies(new, "orders"), [b"new", b"old"])
+        self.node.ctl("backup", self.target)
+        self.assertIn("--append", new.ctl("restore", self.target, code=69))
+        self.assertEqual(bodies(new, "orders"), [])
+
+    def test_an_early_queue_confirms_no_message_that_others_would_lack(self):
+        self.back_up_shop()
+        new = self.enterContext(Node())
+        publish(new, "limited", **_LIMITED)
+        publish(new, "audit", **QUORUM)
+        client = new.client()
+        client.ask("exchange.declare", {"exchange": "shop", "type": "topic", "durable": True})
+        client.ask("queue.bind", {"queue": "audit", "exchange": "shop", "routing-key": "order.#"})
+        with self.paused_append(new) as errors:
+            outcomes = [_outcome(new, "shop", "order.new"), _outcome(new, "", "audit")]
+            errors.read()
+        self.assertEqual(outcomes, ["basic.nack", "basic.ack"])
+
+    def test_dead_letters_wait_for_their_routes(self):
+        self.back_up_shop()
+        node = self.node
+        node.ctl("delete_queue", "orders")
+        with self.interrupted_restore(node):
+            pass
+        for exchange, key in (("shop", "refund"), ("amq.direct", "key")):  # Not bound yet; bound to a copy.
+            publish(node, key, key.encode() + b"1", key.encode() + b"2", **{
+                "x-max-length": Value("I", 0), "x-dead-letter-exchange": Value("S", exchange)})
+        node.ctl("restore", self.target, "--queue", "orders")
+        await_that(lambda: messages(node)["orders"] == 5, lambda: messages(node))
+        self.assertEqual([body for body in bodies(node, "orders") if b"refund" in body], [b"refund1", b"refund2"])
+
     def test_an_append_is_deduplicated_unless_duplicates_are_allowed(self):
         def send(node, *keys):
             publish(node, "q", **{"x-message-deduplication": Value("t", True)})
