@@ -27,11 +27,12 @@ std::string FieldOfLostNode(const boost::json::value& node, const char* name) {
 
 }  // namespace
 
-std::vector<replication::PeerAddress> ListLostNodes(const cluster::GlobalParameter* list) {
+std::vector<replication::PeerAddress> ListLostNodes(const cluster::State& state) {
   std::vector<replication::PeerAddress> nodes;
-  if (list == nullptr) return nodes;
+  const auto list = state.global_parameters().find(kLostNodesParameter);
+  if (list == state.global_parameters().end()) return nodes;
   boost::system::error_code error;
-  const boost::json::value value = boost::json::parse(list->value_json, error);
+  const boost::json::value value = boost::json::parse(list->second->value_json, error);
   if (error || !value.is_array()) return nodes;
   for (const boost::json::value& each : value.get_array()) {
     uint64_t id = 0;
@@ -44,12 +45,17 @@ std::vector<replication::PeerAddress> ListLostNodes(const cluster::GlobalParamet
   return nodes;
 }
 
-cluster::PutGlobalParameter AddLostNodes(const cluster::GlobalParameter* before,
+cluster::PutGlobalParameter AddLostNodes(const cluster::State& state,
                                          const std::vector<replication::PeerAddress>& more) {
-  std::vector<replication::PeerAddress> nodes = ListLostNodes(before);
-  for (const replication::PeerAddress& node : more) {
+  std::vector<replication::PeerAddress> nodes = ListLostNodes(state);
+  const auto add = [&nodes](const replication::PeerAddress& node) {
     if (std::ranges::find(nodes, node) == nodes.end()) nodes.push_back(node);
+  };
+  for (const auto& former : state.former_members()) {
+    if (std::ranges::count(more, former->name, &replication::PeerAddress::name) > 0)
+      add({.node = former->node, .name = former->name, .address = former->address});
   }
+  for (const replication::PeerAddress& node : more) add(node);
   boost::json::array list;
   for (size_t i = nodes.size() - std::min(nodes.size(), kLostNodesMax); i < nodes.size(); ++i) {
     // The id is a string, because tools read the numbers of JSON as doubles.

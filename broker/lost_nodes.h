@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "cluster/catalog/command.h"
-#include "cluster/catalog/records.h"
+#include "cluster/catalog/state.h"
 #include "replication/transport/transport.h"
 
 namespace warren::broker {
@@ -13,10 +13,11 @@ namespace warren::broker {
 // standbys, and lets only administrators change it. Format: docs/formats/recovery.md.
 inline constexpr char kLostNodesParameter[] = "internal_lost_nodes";
 
-// Returns the nodes, oldest first. Skips invalid entries. `list` is the parameter, or null.
-std::vector<replication::PeerAddress> ListLostNodes(const cluster::GlobalParameter* list);
-// Returns the command that adds `more`. The list keeps the latest 256 nodes.
-cluster::PutGlobalParameter AddLostNodes(const cluster::GlobalParameter* before,
+// Returns the nodes, oldest first. Skips invalid entries.
+std::vector<replication::PeerAddress> ListLostNodes(const cluster::State& state);
+// Returns the command that adds `more`, and the former members of the same names: their disks can
+// return from snapshots. The list keeps the latest 256 nodes.
+cluster::PutGlobalParameter AddLostNodes(const cluster::State& state,
                                          const std::vector<replication::PeerAddress>& more);
 
 }  // namespace warren::broker

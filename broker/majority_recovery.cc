@@ -109,13 +109,10 @@ absl::Status Broker::ForgetLost(const std::vector<NodeId>& lost) {
   // The record comes first, so that no crash leaves a removed node without it. It stops a node that
   // returns, but only once that node is no longer a member; see cluster::RecoveryWatch.
   if (!named.empty()) {
-    cluster::Shared<cluster::GlobalParameter> before;
-    ReadCatalog([&before](const cluster::Catalog& catalog) {
-      const auto& parameters = catalog.state().global_parameters();
-      if (const auto found = parameters.find(kLostNodesParameter); found != parameters.end())
-        before = found->second;
-    });
-    WARREN_RETURN_IF_ERROR(submit(AddLostNodes(before.get(), named)));
+    cluster::PutGlobalParameter record;
+    ReadCatalog(
+        [&](const cluster::Catalog& catalog) { record = AddLostNodes(catalog.state(), named); });
+    WARREN_RETURN_IF_ERROR(submit(record));
   }
   for (const NodeId node : lost) WARREN_RETURN_IF_ERROR(submit(cluster::RemoveMember{node}));
   // The queues may have lost their latest messages, and will use their positions again.

@@ -9,6 +9,7 @@
 #include "cluster/catalog/applying.h"
 #include "cluster/catalog/policies.h"
 #include "cluster/catalog/removing.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -103,6 +104,8 @@ Refusal Apply(const RemoveMember& command, Work& work) {
   }
   for (const GroupId group : lost) work.state.RemoveTombstone(group);
   work.state.RemoveMember(command.node);
+  if (work.state.settings().protocol >= replication::kProtocolUpgradingMachines)
+    work.state.AddFormerMember(member);
   work.changes.emplace_back(MemberGone{member});
   return command.successor ? Apply(PutMember{*command.successor}, work) : std::nullopt;
 }

@@ -4,6 +4,7 @@
 
 #include "cluster/catalog/codec.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster::testing {
 namespace {
@@ -141,6 +142,18 @@ TEST_F(CatalogMemberTest, AnOperatorCanChangeTheNumberOfMembers) {
   const auto state = DecodeSnapshot(EncodeSnapshot(catalog_.state()));
   ASSERT_TRUE(state.ok()) << state.status();
   EXPECT_EQ(**(*state)->FindQueue(group), FindQueue("q"));
+}
+
+TEST_F(CatalogMemberTest, FormerMembersAreRecordedOnceAllNodesDoSo) {
+  Do(RemoveMember{kOther});
+  Do(SetClusterSettings{{.protocol = replication::kProtocolUpgradingMachines}});
+  Refused(Batch{.steps = {RemoveMember{kThird}, RemoveMember{kNode}}});
+  EXPECT_TRUE(catalog_.state().former_members().empty());
+  Do(RemoveMember{kThird});
+  const auto state = DecodeSnapshot(EncodeSnapshot(catalog_.state()));
+  ASSERT_TRUE(state.ok()) << state.status();
+  ASSERT_EQ((*state)->former_members().size(), 1u);
+  EXPECT_EQ(*(*state)->former_members().front(), MemberOf(kThird, "c").member);
 }
 
 TEST_F(CatalogMemberTest, SnapshotsContainMembers) {

@@ -113,6 +113,8 @@ class Loader {
       case Record::kBegin:
         state_->SetNextGroup(GroupId(record.begin().next_group()));
         state_->SetSettings(wire_.Read(record.begin().settings()));
+        for (const wire::Member& member : record.begin().former_members())
+          state_->AddFormerMember(Keep(WireReader::Read(member)));
         return absl::OkStatus();
       case Record::kEnd:
         ended_ = true;
@@ -243,6 +245,8 @@ std::string EncodeSnapshot(const State& state) {
   writer.Add([&](Record* to) {
     to->mutable_begin()->set_next_group(state.next_group().value());
     ToWire(state.settings(), to->mutable_begin()->mutable_settings());
+    for (const Shared<MemberRecord>& member : state.former_members())
+      ToWire(*member, to->mutable_begin()->add_former_members());
   });
   if (state.site()->version > 0) {
     writer.Add([&](Record* to) { ToWire(*state.site(), to->mutable_site()); });

@@ -273,6 +273,13 @@ void State::RemoveMember(NodeId node) {
   OnRollback([this, removed = Take(members_, node)] { PutMember(removed); });
 }
 
+void State::AddFormerMember(const Shared<MemberRecord>& member) {
+  constexpr size_t kFormerMembersMax = 256;
+  OnRollback([this, before = former_members_] { former_members_ = before; });
+  if (former_members_.size() == kFormerMembersMax) former_members_.erase(former_members_.begin());
+  former_members_.push_back(member);
+}
+
 void State::SetSite(const Shared<Site>& site) {
   OnRollback([this, before = site_] { site_ = before; });
   site_ = site;

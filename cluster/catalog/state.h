@@ -82,6 +82,8 @@ class State {
   const ByName<GlobalParameter>& global_parameters() const { return global_parameters_; }
   const absl::btree_map<GroupId, Tombstone>& groups_to_delete() const { return tombstones_; }
   const absl::btree_map<NodeId, Shared<MemberRecord>>& members() const { return members_; }
+  // The latest members that were removed, oldest first. Recorded from protocol version 8 on.
+  const std::vector<Shared<MemberRecord>>& former_members() const { return former_members_; }
   const ClusterSettings& settings() const { return settings_; }
   const Shared<Site>& site() const { return site_; }  // Never null.
   GroupId next_group() const { return next_group_; }
@@ -121,6 +123,7 @@ class State {
   void RemoveTombstone(GroupId group);
   void PutMember(const Shared<MemberRecord>& member);
   void RemoveMember(NodeId node);
+  void AddFormerMember(const Shared<MemberRecord>& member);  // Forgets the oldest one beyond 256.
   void SetSettings(ClusterSettings settings);
   void SetSite(const Shared<Site>& site);
   void SetNextGroup(GroupId group);
@@ -143,6 +146,7 @@ class State {
   ByName<GlobalParameter> global_parameters_;
   absl::btree_map<GroupId, Tombstone> tombstones_;
   absl::btree_map<NodeId, Shared<MemberRecord>> members_;
+  std::vector<Shared<MemberRecord>> former_members_;
   ClusterSettings settings_;
   Shared<Site> site_ = std::make_shared<const Site>();
   GroupId next_group_ = kFirstQueueGroup;

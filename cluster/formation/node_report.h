@@ -37,6 +37,7 @@ struct RecoveryRecord {
   std::string cluster{};
   std::vector<ReportedMember> members{};
   std::vector<ReportedMember> lost{};  // Of all recoveries. None of them is in `members`.
+  std::vector<raft::NodeId> kept{};  // The present and former members that were not declared lost.
   friend bool operator==(const RecoveryRecord&, const RecoveryRecord&) = default;
 };
 
@@ -61,6 +62,8 @@ struct NodeReport {
   // See RecoveryWatch. A superseded node reports the record that has superseded it.
   std::optional<RecoveryRecord> recovery{};
   bool is_superseded = false;
+  // The members that its cluster has removed. May lack some; empty until the node has started.
+  std::vector<raft::NodeId> former{};
 };
 
 }  // namespace warren::cluster

@@ -19,7 +19,12 @@ bool Lists(const std::vector<ReportedMember>& nodes, raft::NodeId node) {
   return std::ranges::find(nodes, node, &ReportedMember::node) != nodes.end();
 }
 
-bool Overlap(const std::vector<ReportedMember>& some, const std::vector<ReportedMember>& others) {
+bool Lists(const std::vector<raft::NodeId>& nodes, raft::NodeId node) {
+  return std::ranges::find(nodes, node) != nodes.end();
+}
+
+template <typename Nodes>
+bool Overlap(const std::vector<ReportedMember>& some, const Nodes& others) {
   return std::ranges::any_of(some, [&](const auto& each) { return Lists(others, each.node); });
 }
 
@@ -31,18 +36,40 @@ bool LeavesBehind(const RecoveryRecord& record, const NodeReport& node) {
          (Lists(node.members, node.node) && Overlap(node.members, record.lost));
 }
 
-// Returns whether `other` has the address of a member that `catalog` declares lost, and its cluster
-// has none of this side's other members. Then this node's data is older than their replacement.
-bool IsUnknownSuccessor(const NodeReport& other, const NodeReport& own,
-                        const RecoveryWatch::Catalog& catalog) {
-  const auto is_replaced = [&](const ReportedMember& member) {
-    return member.address == other.address && Lists(catalog.lost, member.node);
+// Also true if the node's side has removed a lost node, or has a majority, without that recovery.
+// Removals before protocol version 8 leave no other trace.
+bool IsApart(const RecoveryRecord& record, const NodeReport& node) {
+  const auto is_unaware = [&node](const ReportedMember& lost) {
+    return (node.has_majority || Lists(node.former, lost.node)) &&
+           !(node.recovery && Lists(node.recovery->lost, lost.node));
   };
-  const auto is_shared = [&](const ReportedMember& member) {
-    return member.node != own.node && Lists(other.members, member.node);
-  };
-  return !Lists(own.members, other.node) && std::ranges::any_of(own.members, is_replaced) &&
-         std::ranges::none_of(catalog.members, is_shared);
+  return LeavesBehind(record, node) ||
+         (!Lists(record.members, node.node) && std::ranges::any_of(record.lost, is_unaware));
+}
+
+std::vector<raft::NodeId> KeptBy(const RecoveryWatch::Catalog& catalog) {
+  std::vector<raft::NodeId> kept = catalog.former;
+  for (const ReportedMember& member : catalog.members) kept.push_back(member.node);
+  std::erase_if(kept, [&catalog](raft::NodeId node) { return Lists(catalog.lost, node); });
+  return kept;
+}
+
+// Returns whether the catalog of `newer` has seen a change of members that `older` has missed: the
+// removal of that node, or the replacement of its members. Positions in the catalog's log would not
+// prove that, because the log of each side grows by itself.
+bool Succeeds(const NodeReport& newer, const NodeReport& older) {
+  if (Overlap(newer.members, older.former)) return false;
+  return Lists(newer.former, older.node) ||
+         (Lists(newer.members, older.node) && !Lists(older.members, newer.node) &&
+          Overlap(older.members, newer.former));
+}
+
+// The answer to another call can be older, and a question about seeds has neither a record nor
+// former members.
+bool SaysLess(const NodeReport& report, const NodeReport& known) {
+  return report.node == known.node &&
+         ((known.is_superseded && !report.is_superseded) || (known.recovery && !report.recovery) ||
+          (!known.former.empty() && report.former.empty() && !report.recovery));
 }
 
 void AppendNode(const std::string& name, const std::string& address, std::string* text) {
@@ -77,13 +104,17 @@ RecoveryWatch::RecoveryWatch(NodeReport own, Stored stored)
 
 void RecoveryWatch::SetCatalog(Catalog catalog) {
   members_up_ = std::move(catalog.members_up);
-  YieldToRemover(catalog);
+  YieldToSuccessor(catalog);
+  std::vector<raft::NodeId> kept = KeptBy(catalog);
   own_.members = std::move(catalog.members);
+  own_.former = std::move(catalog.former);
   std::erase_if(catalog.lost, [this](const auto& each) { return Lists(own_.members, each.node); });
   stored_.own.reset();
   if (!catalog.lost.empty()) {
-    stored_.own = RecoveryRecord{
-        .cluster = own_.cluster, .members = own_.members, .lost = std::move(catalog.lost)};
+    stored_.own = RecoveryRecord{.cluster = own_.cluster,
+                                 .members = own_.members,
+                                 .lost = std::move(catalog.lost),
+                                 .kept = std::move(kept)};
   }
   Judge();
 }
@@ -115,12 +146,9 @@ void RecoveryWatch::OnAnswer(const std::string& address, const absl::StatusOr<No
 
 void RecoveryWatch::OnReport(const NodeReport& report, base::MonotonicTime now) {
   if (report.cluster != own_.cluster || report.node == own_.node) return;
-  // The answer to another call can be older. OnAnswer() notices if an operator has ended the state.
+  // OnAnswer() notices if a state has really ended.
   const auto known = heard_.find(report.address);
-  if (known != heard_.end() && known->second.report.node == report.node &&
-      known->second.report.is_superseded && !report.is_superseded) {
-    return;
-  }
+  if (known != heard_.end() && SaysLess(report, known->second.report)) return;
   if (heard_.size() >= kHeardMax) heard_.erase(heard_.begin());
   heard_.insert_or_assign(report.address, Heard{.report = report, .at = now});
   Judge();
@@ -129,7 +157,7 @@ void RecoveryWatch::OnReport(const NodeReport& report, base::MonotonicTime now) 
 // ---- Conclusions --------------------------------------------------------------------------------
 
 bool RecoveryWatch::IsUp(raft::NodeId node) const {
-  return members_up_ && std::ranges::find(*members_up_, node) != members_up_->end();
+  return members_up_ && Lists(*members_up_, node);
 }
 
 std::set<std::string> RecoveryWatch::WantedAddresses() const {
@@ -155,10 +183,30 @@ bool RecoveryWatch::IsProof(const RecoveryRecord& record) const {
   // A new node knows the recoveries of its own side only when it has started.
   if (!members_up_ && !Lists(record.lost, own_.node)) return false;
   if (stored_.own && Overlap(stored_.own->lost, record.members)) return false;
-  return LeavesBehind(record, own_);
+  return LeavesBehind(record, own_) && Overlap(own_.members, record.kept) && !IsRefuted(record);
+}
+
+// This node may have missed the removal of the record's members. Another one of its side knows.
+bool RecoveryWatch::IsRefuted(const RecoveryRecord& record) const {
+  return std::ranges::any_of(heard_, [&](const auto& each) {
+    const NodeReport& other = each.second.report;
+    return !other.is_superseded && Lists(other.members, own_.node) &&
+           Overlap(record.members, other.former) && !Overlap(other.members, record.kept);
+  });
+}
+
+bool RecoveryWatch::IsOfOtherSide(const NodeReport& report) const {
+  if (stored_.own && IsApart(*stored_.own, report)) return true;
+  if (!members_up_ || !report.recovery || report.is_superseded) return false;
+  NodeReport own = own_;
+  own.recovery = stored_.own;
+  own.has_majority = 2 * members_up_->size() > own_.members.size();
+  return IsApart(*report.recovery, own);
 }
 
 void RecoveryWatch::Judge() {
+  if (IsSuperseded() && !stored_.own && IsRefuted(*stored_.superseded_by))
+    stored_.superseded_by.reset();
   for (const auto& [address, heard] : heard_) {
     const std::optional<RecoveryRecord>& record = heard.report.recovery;
     if (!IsSuperseded() && record && IsProof(*record)) Supersede(*record);
@@ -166,19 +214,26 @@ void RecoveryWatch::Judge() {
 }
 
 // Requires: own_ still has the members from before `catalog`.
-void RecoveryWatch::YieldToRemover(const Catalog& catalog) {
+void RecoveryWatch::YieldToSuccessor(const Catalog& catalog) {
+  if (!Overlap(own_.members, catalog.lost)) return;  // This is not the moment of a recovery.
+  NodeReport before = own_;
+  before.former = catalog.former;
+  std::erase_if(before.former, [this](raft::NodeId node) { return Lists(own_.members, node); });
+  std::vector<raft::NodeId> companions = KeptBy(catalog);
+  std::erase_if(companions, [&](raft::NodeId node) {
+    return node == own_.node || !Lists(catalog.members, node);
+  });
   for (const auto& [address, heard] : heard_) {
     const NodeReport& other = heard.report;
     const auto call = calls_.find(address);
     const bool answers = call != calls_.end() && call->second.last_result().ok();
-    const bool is_declared_now = Lists(own_.members, other.node) && Lists(catalog.lost, other.node);
-    const bool has_removed = is_declared_now && !Lists(other.members, own_.node);
     const bool runs = answers && other.has_majority && !other.is_superseded;
-    if (IsSuperseded() || !runs) continue;
-    if (!has_removed && !IsUnknownSuccessor(other, own_, catalog)) continue;
+    if (IsSuperseded() || !runs || Overlap(other.members, companions)) continue;
+    if (!Succeeds(other, before)) continue;
     RecoveryRecord record{.cluster = own_.cluster, .members = other.members, .lost = own_.members};
     std::erase_if(record.lost, [&](const auto& each) { return Lists(other.members, each.node); });
     std::erase_if(record.members, [this](const auto& each) { return each.node == own_.node; });
+    for (const ReportedMember& member : record.members) record.kept.push_back(member.node);
     Supersede(std::move(record));
   }
 }
@@ -191,6 +246,7 @@ void RecoveryWatch::Supersede(RecoveryRecord record) {
 }
 
 void RecoveryWatch::AddTo(NodeReport* report) const {
+  report->former = own_.former;
   report->is_superseded = IsSuperseded();
   report->recovery = IsSuperseded() ? stored_.superseded_by : stored_.own;
 }
@@ -207,13 +263,12 @@ SecondCluster RecoveryWatch::Describe() const {
       second.continuing_nodes.push_back(member.node);
     return second;
   }
-  if (!stored_.own) return second;
   for (const auto& [address, heard] : heard_) {
     const NodeReport& report = heard.report;
     const bool is_replaced = std::ranges::any_of(own_.members, [&](const ReportedMember& member) {
-      return member.address == report.address && IsUp(member.node);
+      return member.address == report.address && member.node != report.node && IsUp(member.node);
     });
-    if (is_replaced || !LeavesBehind(*stored_.own, report)) continue;
+    if (is_replaced || !IsOfOtherSide(report)) continue;
     // A node that has not been given the record yet is about to stop.
     const auto call = calls_.find(address);
     const bool was_told =

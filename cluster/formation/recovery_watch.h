@@ -17,17 +17,19 @@
 namespace warren::cluster {
 
 // Lost nodes that return know nothing of the recovery, and may have a majority of the old members.
-// So the nodes exchange a RecoveryRecord. A record of a node's cluster *supersedes* the node for
-// ever, if it lacks the node as a member and names the node or one of its members as lost. The
-// members count because a node may have joined the old side after the recovery.
+// So the nodes exchange a RecoveryRecord. A record of a node's cluster *supersedes* the node if:
 //
-// A record is ignored if this node's own side has declared one of the record's members lost. Both
-// sides were recovered then, and only an operator knows which one is right. A superseded node
-// passes on the record that has superseded it, and never its own.
+//   - It lacks the node as a member, and names the node or one of its members as lost. The members
+//     count because a node may have joined the old side after the recovery.
+//   - The node still has a member that the record has kept, and has declared none of the record's
+//     members lost. Otherwise each side has continued without the other, and only an operator knows
+//     which one is right. Both sides then report the other one.
 //
-// A node that its cluster had removed can be recovered in order to read its data. If a node that it
-// declares lost is answering with a majority at that moment, this node is the superseded one.
-// The same holds if an unknown node does so at that address: this node's data is then outdated.
+// A superseded node passes on the record that has superseded it, and never its own. The state ends
+// only if the node's list of members was old: its side had removed the record's members.
+//
+// A node with old data can be recovered in order to read that data. It supersedes itself if a node
+// with a majority answers at that moment, and the former members prove that node's data newer.
 //
 // A node asks each member once when it starts, and then those that it does not reach. The recovered
 // side also asks the addresses of lost nodes, unless members use them.
@@ -46,6 +48,7 @@ class RecoveryWatch {
     std::vector<ReportedMember> members{};
     std::vector<raft::NodeId> members_up{};
     std::vector<ReportedMember> lost{};  // May include members whose removal has not happened.
+    std::vector<raft::NodeId> former{};  // See State::former_members().
   };
 
   // Uses the id, the address, the cluster and the members of `own`.
@@ -77,8 +80,10 @@ class RecoveryWatch {
   bool IsUp(raft::NodeId node) const;
   std::set<std::string> WantedAddresses() const;
   bool IsProof(const RecoveryRecord& record) const;
+  bool IsRefuted(const RecoveryRecord& record) const;
+  bool IsOfOtherSide(const NodeReport& report) const;
   void Judge();
-  void YieldToRemover(const Catalog& catalog);
+  void YieldToSuccessor(const Catalog& catalog);
   void Supersede(RecoveryRecord record);
 
   NodeReport own_;

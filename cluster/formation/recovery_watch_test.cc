@@ -1,5 +1,6 @@
 #include "cluster/formation/recovery_watch.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,11 +35,15 @@ class WatchedNode {
              .members = NodesNamed(members)},
         watch_(own_, std::move(stored)) {}
 
-  // The node has started, and reaches all members.
-  WatchedNode& Has(const std::string& members, const std::string& lost = "") {
+  // The node has started, and reaches all members. Lost nodes count as former members too.
+  WatchedNode& Has(const std::string& members, const std::string& lost = "",
+                   const std::string& removed = "") {
     own_.members = NodesNamed(members);
     RecoveryWatch::Catalog catalog{.members = own_.members, .lost = NodesNamed(lost)};
     for (const ReportedMember& member : own_.members) catalog.members_up.push_back(member.node);
+    for (const ReportedMember& node : NodesNamed(removed + lost)) {
+      if (std::ranges::count(own_.members, node) == 0) catalog.former.push_back(node.node);
+    }
     watch_.SetCatalog(std::move(catalog));
     return *this;
   }
@@ -122,10 +127,10 @@ TEST_F(RecoveryWatchTest, SilenceNeitherSupersedesANodeNorEndsIt) {
 
 TEST_F(RecoveryWatchTest, TheOldSidePassesTheRecordOnToANodeThatHasJoinedIt) {
   a_.Meet(&b_);
-  WatchedNode d("dbc");
+  WatchedNode d("dabc");
   d.Meet(&b_);
   EXPECT_FALSE(d->IsSuperseded());
-  EXPECT_TRUE(d.Has("dbc")->IsSuperseded());
+  EXPECT_TRUE(d.Has("dabc")->IsSuperseded());
 }
 
 TEST_F(RecoveryWatchTest, NoNodeOfTheRecoveredSideIsSuperseded) {
@@ -175,22 +180,108 @@ TEST_F(RecoveryWatchTest, TwoRecoveredSidesOnlyWarnEvenWhileStarting) {
 TEST_F(RecoveryWatchTest, ARemovedNodeThatIsRecoveredYieldsToItsRunningCluster) {
   WatchedNode removed("fde");
   WatchedNode d("de");
-  removed.Ask(d.Has("de"));
+  removed.Ask(d.Has("de", "", "f"));
   EXPECT_FALSE(removed->IsSuperseded());
   removed.Has("f", "de").Meet(&d);
   EXPECT_TRUE(removed->IsSuperseded());
   EXPECT_FALSE(d->IsSuperseded());
 }
 
-TEST_F(RecoveryWatchTest, TheRecoveredSideDoesNotYieldToLostNodesThatRemoveItLater) {
-  a_.Ask(b_.Has("bc"));
+// The removal can be earlier or later than the recovery; the nodes cannot know.
+TEST_F(RecoveryWatchTest, ARecoveredNodeAndTheSideThatHasRemovedItOnlyWarn) {
+  WatchedNode starting("bc");
+  a_.Meet(&starting);
+  a_.Ask(b_.Has("bc", "", "a"));
   a_.Has("a", "bc").Meet(&b_);
-  EXPECT_FALSE(a_->IsSuperseded());
+  EXPECT_FALSE(starting->IsSuperseded());
+  EXPECT_EQ(a_->Describe(), SecondCluster{.serving_nodes = "'b' at b"});
+  EXPECT_EQ(b_->Describe(), SecondCluster{.serving_nodes = "'a' at a"});
+}
+
+TEST_F(RecoveryWatchTest, AnIncompleteRecoveryOfARemovedNodeStopsNobody) {
+  a_.Has("ac", "bc").Meet(&b_.Has("bc"));
+  EXPECT_FALSE(b_->IsSuperseded());
+}
+
+TEST_F(RecoveryWatchTest, ANodeThatHasMissedTheRemovalResumes) {
+  WatchedNode behind("cab");
+  a_.Meet(&behind);
+  EXPECT_TRUE(behind->IsSuperseded());
+  behind.Meet(&b_.Has("bc", "", "a"));
+  a_.Meet(&behind);
+  EXPECT_FALSE(behind->IsSuperseded() || b_->IsSuperseded());
+}
+
+TEST_F(RecoveryWatchTest, ALostNodeIsSupersededAfterTheSurvivorWasReplaced) {
+  WatchedNode successor("A");
+  successor.Has("A", "bc", "a").Meet(&b_);
   EXPECT_TRUE(b_->IsSuperseded());
 }
 
+TEST_F(RecoveryWatchTest, OldDisksOfReplacedNodesDoNotStopTheNodeWithNewerData) {
+  WatchedNode newer("aBC");
+  newer.Ask(b_.Has("bac"));
+  newer.Has("a", "bcBC").Meet(&b_);
+  EXPECT_FALSE(newer->IsSuperseded());
+  EXPECT_TRUE(b_->IsSuperseded());
+}
+
+TEST_F(RecoveryWatchTest, OldDisksThatHaveRemovedTheNodeWithNewerDataOnlyWarn) {
+  WatchedNode newer("aBC");
+  newer.Ask(b_.Has("bc", "", "a"));
+  newer.Has("a", "bcBC").Meet(&b_);
+  EXPECT_EQ(newer->Describe(), SecondCluster{.serving_nodes = "'b' at b"});
+  EXPECT_EQ(b_->Describe(), SecondCluster{.serving_nodes = "'a' at a"});
+}
+
+TEST_F(RecoveryWatchTest, DisksFromBeforeTheRecoveredNodeJoinedOnlyWarn) {
+  WatchedNode newer("abc");
+  newer.Ask(b_.Has("bc"));
+  newer.Has("a", "bc").Meet(&b_);
+  EXPECT_EQ(newer->Describe(), SecondCluster{.serving_nodes = "'b' at b"});
+  EXPECT_EQ(b_->Describe(), SecondCluster{.serving_nodes = "'a' at a"});
+}
+
+TEST_F(RecoveryWatchTest, AnOldDiskYieldsToSuccessorsOnlyAtTheMomentOfItsRecovery) {
+  WatchedNode successor("BaC");
+  WatchedNode old("abc");
+  old.Ask(successor.Has("BaC", "", "bc"));
+  EXPECT_TRUE(old.Has("a", "bc")->IsSuperseded());
+  a_.Ask(successor);
+  a_.Has("a", "bc").Meet(&successor);
+  EXPECT_EQ(a_->Describe(), SecondCluster{.serving_nodes = "'b' at b"});
+  EXPECT_EQ(successor->Describe(), SecondCluster{.serving_nodes = "'a' at a"});
+}
+
+// A node that has not started has no record and no former members, like a question about seeds.
+TEST_F(RecoveryWatchTest, AQuestionAboutSeedsHidesNeitherARecordNorARemoval) {
+  a_.Meet(&b_.Has("bc", "", "a"));
+  b_.Overhear(WatchedNode("a"));
+  EXPECT_EQ(b_->Describe(), SecondCluster{.serving_nodes = "'a' at a"});
+  WatchedNode removed("abc");
+  removed.Ask(b_);
+  removed.Overhear(WatchedNode("bc"));
+  EXPECT_TRUE(removed.Has("a", "bc")->IsSuperseded());
+}
+
+TEST_F(RecoveryWatchTest, SuccessorsWithoutFormerMembersWarn) {
+  WatchedNode successor("BaC");
+  a_.Ask(successor.Has("BaC"));
+  successor.Overhear(a_);
+  EXPECT_EQ(a_->Describe(), SecondCluster{.serving_nodes = "'b' at b"});
+  EXPECT_EQ(successor->Describe(), SecondCluster{.serving_nodes = "'a' at a"});
+}
+
+TEST_F(RecoveryWatchTest, ANewNodeOfTheRecoveredSideIsNoSecondCluster) {
+  WatchedNode joined("Ba");
+  a_.Ask(joined.Has("Ba", "bc"));
+  joined.Overhear(a_);
+  EXPECT_EQ(a_->Describe(), SecondCluster());
+  EXPECT_EQ(joined->Describe(), SecondCluster());
+}
+
 TEST_F(RecoveryWatchTest, ASupersededNodeFirstTellsItsMembers) {
-  b_.Has("bc").Call();
+  b_.Has("bac").Call();
   a_.Meet(&b_);
   EXPECT_TRUE(b_->IsPassingOn());
   EXPECT_EQ(b_.Call(), "ac");

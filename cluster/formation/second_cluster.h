@@ -12,9 +12,9 @@ namespace warren::cluster {
 struct SecondCluster {
   std::string why_superseded{};  // This node is on the old side, and serves no clients.
   std::vector<raft::NodeId> continuing_nodes{};  // The members of the other side in that case.
-  // Nodes of the old side that are running, as seen from the recovered side.
-  std::string stopped_nodes{};  // They serve no clients.
-  std::string serving_nodes{};  // They have not stopped.
+  // Running nodes of the other side.
+  std::string stopped_nodes{};  // They are superseded, and serve no clients.
+  std::string serving_nodes{};  // They have not stopped, and neither has this node.
   friend bool operator==(const SecondCluster&, const SecondCluster&) = default;
 };
 

@@ -80,6 +80,7 @@ join::v1::Report ToMessage(const cluster::NodeReport& report) {
   message.set_is_split_off(report.is_split_off);
   if (report.recovery) *message.mutable_recovery() = ToMessage(*report.recovery);
   message.set_is_superseded(report.is_superseded);
+  for (const raft::NodeId node : report.former) message.add_former(node.value());
   return message;
 }
 
@@ -96,6 +97,7 @@ cluster::NodeReport FromMessage(const join::v1::Report& message) {
       .has_queues = message.has_queues(),
       .is_split_off = message.is_split_off(),
       .is_superseded = message.is_superseded()};
+  for (const uint64_t node : message.former()) report.former.emplace_back(node);
   if (!report.cluster.empty()) report.stage = ReportStage::kMember;
   if (message.has_recovery()) report.recovery = FromMessage(message.recovery());
   return report;
@@ -106,13 +108,16 @@ join::v1::Recovery ToMessage(const cluster::RecoveryRecord& record) {
   message.set_cluster(record.cluster);
   for (const auto& member : record.members) PutReportedNode(member, message.add_members());
   for (const auto& lost : record.lost) PutReportedNode(lost, message.add_lost());
+  for (const raft::NodeId node : record.kept) message.add_kept(node.value());
   return message;
 }
 
 cluster::RecoveryRecord FromMessage(const join::v1::Recovery& message) {
-  return {.cluster = message.cluster(),
-          .members = ReportedNodes(message.members()),
-          .lost = ReportedNodes(message.lost())};
+  cluster::RecoveryRecord record{.cluster = message.cluster(),
+                                 .members = ReportedNodes(message.members()),
+                                 .lost = ReportedNodes(message.lost())};
+  for (const uint64_t node : message.kept()) record.kept.emplace_back(node);
+  return record;
 }
 
 }  // namespace warren::server

@@ -24,7 +24,8 @@ class RecoveryFilesTest : public ::testing::Test {
       .own = cluster::RecoveryRecord{.cluster = "x", .lost = {{raft::NodeId(1), "a", "a:1"}}},
       .superseded_by = cluster::RecoveryRecord{.cluster = "x",
                                                .members = {{raft::NodeId(1), "a", "a:1"}},
-                                               .lost = {{node_, "b", "b:1"}}}};
+                                               .lost = {{node_, "b", "b:1"}},
+                                               .kept = {raft::NodeId(1)}}};
 };
 
 TEST_F(RecoveryFilesTest, OnlyTheSameNodeReadsThem) {

@@ -30,11 +30,13 @@ std::vector<cluster::ReportedMember> AsReported(
   return members;
 }
 
-// The members are read last, so they are at least as recent as the lost nodes.
+// The members are read last, so they are at least as recent as the lost and former ones.
 cluster::RecoveryWatch::Catalog ReadMembership(broker::Broker* broker) {
-  cluster::RecoveryWatch::Catalog catalog{
-      .lost = AsReported(broker::ListLostNodes(
-          broker->topology()->FindGlobalParameter(broker::kLostNodesParameter)))};
+  cluster::RecoveryWatch::Catalog catalog;
+  broker->ReadCatalog([&catalog](const cluster::Catalog& read) {
+    catalog.lost = AsReported(broker::ListLostNodes(read.state()));
+    for (const auto& member : read.state().former_members()) catalog.former.push_back(member->node);
+  });
   for (const auto& [member, is_up] : broker->ListMembers()) {
     catalog.members.push_back(
         {.node = member.node, .name = member.name, .address = member.address});
@@ -244,8 +246,13 @@ void SeedWatch::SaveRecovery() {
 void SeedWatch::LogSecondCluster() {
   const cluster::SecondCluster now = DescribeSecondCluster();
   const cluster::SecondCluster before = std::exchange(logged_second_, now);
-  if (now.why_superseded != before.why_superseded)
-    platform_.log.Error("cluster.superseded", {{"why", now.why_superseded}});
+  if (now.why_superseded != before.why_superseded) {
+    if (now.why_superseded.empty()) {
+      platform_.log.Warning("cluster.no_longer_superseded");
+    } else {
+      platform_.log.Error("cluster.superseded", {{"why", now.why_superseded}});
+    }
+  }
   if (now.stopped_nodes != before.stopped_nodes && !now.stopped_nodes.empty()) {
     platform_.log.Warning(
         "cluster.lost_nodes_returned",
@@ -253,9 +260,11 @@ void SeedWatch::LogSecondCluster() {
          {"hint", "they serve no clients; their logs say how to save their messages"}});
   }
   if (now.serving_nodes != before.serving_nodes && !now.serving_nodes.empty()) {
-    platform_.log.Error("cluster.lost_nodes_not_stopped",
-                        {{"nodes", now.serving_nodes},
-                         {"hint", "they may serve clients as a second cluster; stop one side"}});
+    platform_.log.Error(
+        "cluster.lost_nodes_not_stopped",
+        {{"nodes", now.serving_nodes},
+         {"hint",
+          "after recover_majority, they may serve clients as a second cluster; stop one side"}});
   }
 }
 

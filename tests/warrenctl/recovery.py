@@ -19,6 +19,8 @@ class WithRecovery(formation.WithThreeSeeds):
 
     def setUp(self):
         super().setUp()
+        for node in self.nodes.values():  # Small files, because tests copy them.
+            node.settings |= {"max_message_size": 100_000, "warren.storage.segment_size": "8MiB"}
         self.a, self.b, self.c = self.cluster()
         self.saved = self.enterContext(tempfile.TemporaryDirectory())
 
@@ -41,6 +43,23 @@ class WithRecovery(formation.WithThreeSeeds):
         with self.assertRaises(ConnectionRefusedError):
             socket.create_connection(("127.0.0.1", node.port)).close()
 
+    def save_disk(self, node):
+        node.stop()
+        shutil.copytree(node.data, f"{self.saved}/{node.name}", ignore=shutil.ignore_patterns("*.sock", "reserve"))
+        self.start(node)
+
+    def restore_disk(self, node):
+        node.wipe()
+        shutil.copytree(f"{self.saved}/{node.name}", node.data)
+
+    def replace(self, *nodes):
+        for node in nodes:
+            self.nodes.await_votes()
+            node.kill()
+            node.wipe()
+            self.start(node)
+        self.nodes.await_votes()
+
     def severity(self, node):
         rows = json.loads(node.attempt("doctor", "--formatter", "json").stdout)
         return [row["severity"] for row in rows if row["kind"] == "second_cluster"]
@@ -60,20 +79,50 @@ class RemovedNodeTest(WithRecovery):
         self.await_service(a)
         self.b.ctl("check_running")
 
+    def test_a_removed_node_that_was_recovered_while_cut_off_stops_nobody(self):
+        a, b, c = self.a, self.b, self.c
+        c.kill()
+        await_that(lambda: self.says(a, "forget_cluster_node", "c")[0] == 0, "c is forgotten")
+        for node in (a, b):
+            node.await_log("peer.removed")
+        for node in (a, b):
+            node.stop()
+        c.launch()
+        self.recover(c, "a,b")
+        self.start(a, b)
+        for node in (a, b, c):
+            await_that(lambda: "cluster.lost_nodes_not_stopped" in node.log() or "cluster.superseded" in node.log(),
+                       f"{node.name} knows of the other side")
+            self.assertNotIn("cluster.superseded", node.log())
+            self.await_service(node)
+            self.assertEqual(self.severity(node), ["critical"])
+
+    def test_old_disks_of_replaced_nodes_yield_to_the_recovered_node(self):
+        a, b, c = self.a, self.b, self.c
+        self.save_disk(b)
+        self.nodes.await_votes()
+        self.save_disk(c)
+        self.replace(b, c)
+        for node in (a, b, c):
+            node.kill()
+        for node in (b, c):
+            self.restore_disk(node)
+        self.start(b, c)
+        a.launch()
+        self.await_reason(a, "without its old data")
+        self.recover(a, "b,c")
+        await_that(lambda: "cluster.lost_nodes_returned" in a.log() or "cluster.superseded" in a.log(), "a has decided")
+        self.assertNotIn("cluster.superseded", a.log())
+        for node in (b, c):
+            self.await_reason(node, SUPERSEDED)
+        self.await_service(a)
+
     def test_recovering_an_outdated_directory_makes_no_second_cluster(self):
         a, b, c = self.a, self.b, self.c
+        self.save_disk(c)
+        self.replace(a, b)
         c.stop()
-        shutil.copytree(c.data, self.saved, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock", "reserve"))
-        self.start(c)
-        for node in (a, b):
-            self.nodes.await_votes()
-            node.kill()
-            node.wipe()
-            self.start(node)
-        self.nodes.await_votes()
-        c.stop()
-        c.wipe()
-        shutil.copytree(self.saved, c.data, dirs_exist_ok=True)
+        self.restore_disk(c)
         c.launch()
         self.await_reason(c, "without its old data")
         self.recover(c, "a,b")

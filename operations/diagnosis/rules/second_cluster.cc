@@ -29,9 +29,11 @@ void FindSecondCluster(const Observation& seen, Findings* found) {
         "They were declared lost with recover_majority. They refuse clients, and may have messages "
         "that the recovered cluster lacks.";
   } else if (!serving.empty()) {
-    finding.summary = "Nodes that were declared lost may serve clients as a second cluster";
-    finding.evidence =
-        absl::StrCat("They were recovered too, or have an older version: ", serving, ".");
+    finding.summary = "Two clusters may serve clients after recover_majority";
+    finding.evidence = absl::StrCat(
+        "Neither side is known to be the right one, or the old side has an older version. On the "
+        "other side: ",
+        serving, ".");
     finding.next_step =
         "Keep clients away from one side, and save its messages with `warrenctl backup DIRECTORY`.";
   } else if (!stopped.empty()) {
