@@ -4,6 +4,8 @@
 #include <array>
 #include <limits>
 
+#include "absl/algorithm/container.h"
+
 #include "base/status_macros.h"
 #include "broker/client_id.h"
 #include "cluster/catalog/pattern.h"
@@ -33,13 +35,13 @@ constexpr std::array<std::pair<const char*, uint64_t broker::ExchangeTraffic::*>
 
 constexpr char kUnknownState[] = "unknown";
 
-bool IsAsked(const api::Queue& row, const api::ListQueuesRequest& request,
-             const std::string& self) {
+bool IsAsked(const api::Queue& row, const api::ListQueuesRequest& request, const std::string& self,
+             bool is_cut_off) {
   switch (request.which()) {
     case api::ListQueuesRequest::WHICH_ONLINE:
       return !row.leader().empty();
     case api::ListQueuesRequest::WHICH_OFFLINE:
-      return row.leader().empty() && row.state() != kUnknownState;
+      return is_cut_off || (row.leader().empty() && row.state() != kUnknownState);
     case api::ListQueuesRequest::WHICH_LOCAL:
       return row.leader() == self;
     default:
@@ -240,14 +242,26 @@ const Report& QueueFigures::Fetch(Question::Topic topic) const {
   question.set_topic(topic);
   ClusterReport report = context_.AskAll(question);
   missing_.Add(report.missing);
-  if (topic == Question::QUEUES && report.missing.HasAny(Absence::kChanging)) {
-    const MemberList nodes = context_.Nodes();
-    for (const MemberList::Node& node : nodes.nodes()) {
-      if (report.missing.Has(node.name, Absence::kChanging))
-        unknown_leaders_.push_back(node.record.node);
+  if (topic == Question::QUEUES) NoteAbsentLeaders(report.missing);
+  return reports_[topic] = std::move(report.all);
+}
+
+// Only a majority may conclude that a node is down, and only if none of its nodes reaches that one.
+void QueueFigures::NoteAbsentLeaders(const MissingNodes& missing) const {
+  if (!missing.HasAny(Absence::kDown)) return;
+  const bool has_majority = context_.broker.node().HoldsLease();
+  const replication::Connectivity network = context_.broker.node().connectivity();
+  const MemberList nodes = context_.Nodes();
+  for (const MemberList::Node& node : nodes.nodes()) {
+    if (!missing.Has(node.name, Absence::kDown)) continue;
+    const cluster::NodeId id = node.record.node;
+    const bool is_relayed = std::ranges::count(network.routes, id, &replication::Route::to) > 0;
+    if (is_relayed || missing.Has(node.name, Absence::kChanging)) {
+      unknown_leaders_.push_back(id);
+    } else if (!has_majority) {
+      cut_off_.push_back(id);
     }
   }
-  return reports_[topic] = std::move(report.all);
 }
 
 // During a change of leader, two nodes may report the queue. Either report can be used.
@@ -262,7 +276,16 @@ const reports::QueueState* QueueFigures::StateOf(const cluster::Queue& queue) co
 
 bool QueueFigures::IsUnknown(const cluster::Queue& queue) const {
   if (StateOf(queue) != nullptr) return false;
-  return std::ranges::find_first_of(queue.members, unknown_leaders_) != queue.members.end();
+  return std::ranges::find_first_of(queue.members, unknown_leaders_) != queue.members.end() ||
+         IsCutOff(queue);
+}
+
+bool QueueFigures::IsCutOff(const cluster::Queue& queue) const {
+  if (StateOf(queue) != nullptr) return false;
+  const auto beyond = std::ranges::count_if(queue.members, [this](cluster::NodeId node) {
+    return absl::c_linear_search(cut_off_, node);
+  });
+  return 2 * static_cast<size_t>(beyond) > queue.members.size();
 }
 
 void QueueFigures::AddTraffic(const cluster::Queue& queue, Counters* sums) const {
@@ -327,10 +350,10 @@ std::string_view StateName(const cluster::Queue& queue, const QueueFigures& figu
     const bool commits = 2 * OnlineMembers(queue, state, nodes).size() > queue.members.size();
     return commits ? "running" : "stalled";
   }
-  if (figures.IsUnknown(queue)) return kUnknownState;
-  if (!queue.traits().is_stream) return "down";
   const size_t online = OnlineMembers(queue, state, nodes).size();
-  return online > 0 && 2 * online <= queue.members.size() ? "minority" : "down";
+  if (queue.traits().is_stream && online > 0 && 2 * online <= queue.members.size())
+    return "minority";
+  return figures.IsUnknown(queue) ? kUnknownState : "down";
 }
 
 absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
@@ -353,7 +376,8 @@ absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
     if (request.with_redelivery_rate()) {
       if (const auto rate = figures.RedeliveryRate(*queue)) row.set_redelivery_rate(*rate);
     }
-    if (IsAsked(row, request, context.name())) rows.push_back(std::move(row));
+    if (IsAsked(row, request, context.name(), figures.IsCutOff(*queue)))
+      rows.push_back(std::move(row));
   });
   std::sort(rows.begin(), rows.end(),
             [](const auto& a, const auto& b) { return a.name() < b.name(); });

@@ -28,8 +28,12 @@ class QueueFigures {
 
   // Null: the queue has no leader, or the leader's node did not answer.
   const reports::QueueState* StateOf(const cluster::Queue& queue) const;
-  // Returns whether the queue has no state, and a member that may lead it did not answer.
+  // Returns whether the queue has no state, and a member that may lead it did not answer or is
+  // beyond a partition.
   bool IsUnknown(const cluster::Queue& queue) const;
+  // Returns whether the queue has no state, and this node has no majority while the members that it
+  // does not reach could run the queue.
+  bool IsCutOff(const cluster::Queue& queue) const;
   const MissingNodes& missing() const { return missing_; }  // In the figures fetched so far.
   // These add to the sums. They add nothing for objects that were never used, or while a node is
   // silent, because its clients are unknown.
@@ -40,12 +44,14 @@ class QueueFigures {
 
  private:
   const Report& Fetch(Question::Topic topic) const;
+  void NoteAbsentLeaders(const MissingNodes& missing) const;
 
   const Context& context_;
   const Question question_;
   mutable std::map<Question::Topic, Report> reports_;
   mutable MissingNodes missing_;
   mutable std::vector<cluster::NodeId> unknown_leaders_;  // Nodes whose queues are unknown.
+  mutable std::vector<cluster::NodeId> cut_off_;          // Nodes that may be a majority elsewhere.
   using Rows = absl::InlinedVector<const reports::Traffic*, 1>;
   mutable absl::flat_hash_map<uint64_t, const reports::QueueState*> states_;  // By group.
   mutable absl::flat_hash_map<uint64_t, Rows> queues_;
@@ -56,13 +62,13 @@ class QueueFigures {
 std::vector<std::string> OnlineMembers(const cluster::Queue& queue,
                                        const reports::QueueState* state, const MemberList& nodes);
 
-// Returns "running", "down" or "unknown". A stream is in "minority" if too few of its members run.
-// A queue is "stalled" if it has a leader, but no majority without its stalled members.
-// It is "restoring" until a restore has filled it.
+// Returns "running", "down" or "unknown". A stream is in "minority" if this node reaches too few of
+// its members. A queue is "stalled" if it has a leader, but no majority without its stalled
+// members. It is "restoring" until a restore has filled it.
 std::string_view StateName(const cluster::Queue& queue, const QueueFigures& figures,
                            const MemberList& nodes);
 
-// Sorted by name. A queue whose state is unknown is neither online nor offline.
+// Sorted by name. A queue whose state is unknown is not online, and offline only if it is cut off.
 absl::StatusOr<std::vector<api::Queue>> ListQueues(const Context& context,
                                                    const api::ListQueuesRequest& request);
 

@@ -36,8 +36,10 @@ HttpResponse Failed(std::string_view reason, json::object more = {}) {
 
 // A check also fails if a missing report hides its result.
 HttpResponse Unknown(const Context& context, std::string_view what) {
-  return Failed(std::string(context.missing->Check(Absence::kChanging, what).message()),
-                {{"missing_nodes", Texts(context.missing->Names(Absence::kChanging))}});
+  const Absence least =
+      context.missing->HasAny(Absence::kChanging) ? Absence::kChanging : Absence::kDown;
+  return Failed(std::string(context.missing->Check(least, what).message()),
+                {{"missing_nodes", Texts(context.missing->Names(least))}});
 }
 
 // ---- Alarms -------------------------------------------------------------------------------------

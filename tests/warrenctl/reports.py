@@ -60,6 +60,25 @@ class ReportTest(unittest.TestCase):
         status, check = b.api("GET", "/health/checks/quorum-queues-without-elected-leaders/all-vhosts")
         self.assertEqual((status, check["missing_nodes"]), (503, [a.member]))
 
+    def test_a_node_in_a_minority_does_not_call_queues_down(self):
+        a, b, c = self.a, self.b, self.c
+        publish(a, "here", b"1")
+        publish(b, "classic", b"1")
+        publish(b, "quorum", b"1", **QUORUM)
+        self.nodes.await_votes()
+        b.ctl("transfer_leadership", "quorum", "b")
+        for node in (b, c):
+            node.group.freeze()
+            self.addCleanup(node.group.thaw)
+        await_that(lambda: [each["running"] for each in a.rows("cluster_status")["members"]] == [True, False, False],
+                   "a is alone")
+        self.assertEqual({row["name"]: row["state"] for row in a.rows("list_queues", "name", "state")},
+                         {"here": "running", "classic": "unknown", "quorum": "unknown"})
+        self.assertEqual(a.rows("list_queues", "name", "--offline"), [{"name": "classic"}, {"name": "quorum"}])
+        self.assertIn("unknown", a.ctl(LEADERS, code=69))
+        status, check = a.api("GET", "/health/checks/quorum-queues-without-elected-leaders/all-vhosts")
+        self.assertEqual((status, check["missing_nodes"]), (503, [b.member, c.member]))
+
     def test_a_command_for_all_nodes_fails_if_it_misses_one(self):
         a, b = self.a, self.b
         kept = a.client()

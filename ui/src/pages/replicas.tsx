@@ -4,7 +4,7 @@ import { count } from "../base/format";
 import type { Row } from "../base/json";
 import { missingNodes, useLive } from "../base/live";
 import { isAdministrator } from "../base/session";
-import { Badge, Panel, Problem } from "../parts/bits";
+import { Badge, Panel, Problem, type Tone } from "../parts/bits";
 import { ask } from "../parts/dialog";
 import { Action, Choice, useForm } from "../parts/form";
 import { LocalTable, type Column } from "../parts/table";
@@ -14,13 +14,15 @@ interface Place {
   name: string;
 }
 
+const TONES: Record<string, Tone> = { leader: "accent", follower: "good", unknown: "plain" };
+
 const COLUMNS: Column[] = [
   { label: "Node", field: "Node Name" },
   {
     label: "State",
     field: "Raft State",
     show: ({ "Raft State": state }) => (
-      <Badge tone={state === "leader" ? "accent" : state === "follower" ? "good" : "bad"}>
+      <Badge tone={TONES[state] ?? "bad"}>
         {state === "noproc" ? "unreachable" : state.replace("_", "-")}
       </Badge>
     ),
@@ -84,11 +86,11 @@ function Add({ vhost, name, used }: Place & { used: string[] }) {
 
 export function Replication({ vhost, name, members }: Place & { members: string[] }) {
   const { data: answered, error } = useLive<Row[]>(api("queues", "quorum", vhost, name, "status"));
-  // Without a leader, the answer lacks the replicas on unreachable nodes.
+  // Without a report of the leader, the answer lacks the replicas on missing nodes. One of them may lead.
   const isSilent = (node: string) =>
     missingNodes.value.includes(node) && !answered?.some((replica) => replica["Node Name"] === node);
   const data = answered?.concat(
-    members.filter(isSilent).map((node) => ({ "Node Name": node, "Raft State": "noproc" })),
+    members.filter(isSilent).map((node) => ({ "Node Name": node, "Raft State": "unknown" })),
   );
   const end = data?.find((replica) => replica["Raft State"] === "leader")?.["Last Log Index"];
   const used = (data ?? []).map((replica) => replica["Node Name"] as string);
@@ -104,7 +106,8 @@ export function Replication({ vhost, name, members }: Place & { members: string[
   const rows = data?.map((replica) => {
     const { "Node Name": node, "Raft State": state, Membership } = replica;
     // The positions of an unreachable replica are unknown, and so is each lag without a leader.
-    if (state === "noproc") return { "Node Name": node, "Raft State": state, Membership };
+    if (state === "noproc" || state === "unknown")
+      return { "Node Name": node, "Raft State": state, Membership };
     return {
       ...replica,
       behind: end === undefined ? undefined : Math.max(0, end - replica["Last Log Index"]),
