@@ -262,6 +262,10 @@ class Group final : public GroupHandle {
   void OnCommitAnnounced(const raft::Message& message);
   void AskForCommitted();
   void OnCommittedFetched(FetchAnswer answer);
+  bool CanReplaceUnwritten() const;
+  bool IsFull() const;
+  bool MustReplaceUnwritten() const;
+  void ReplaceUnwritten(const raft::SnapshotRef& snapshot);
 
   // group_elections.cc: when a member stands for election.
   uint32_t TicksPerCoreTick(base::MonotonicTime now) const;
@@ -287,7 +291,8 @@ class Group final : public GroupHandle {
   // group_upkeep.cc: snapshots, memory and missing entries.
   void MaybeSnapshot();
   bool HoldsMuchDead() const;
-  void TakeSnapshot();
+  raft::SnapshotRef TakeSnapshot();  // Returns null if the state is too large.
+  void StoreSnapshot(raft::SnapshotRef snapshot);
   void TrimMemory();
   void StartFetching(base::IntervalSet missing);
   void StopFetching();

@@ -11,11 +11,23 @@
 namespace warren::replication {
 namespace {
 
-// A replica of the catalog keeps this much in memory while the log accepts nothing.
+// A replica of the catalog replaces this much of unwritten entries by a snapshot, or is outdated.
 constexpr size_t kUnwrittenCatalogBytesMax = size_t{8} << 20;
 constexpr uint64_t kCommittedPerFetchMax = 4096;
 // It is outdated if it lacks entries and has applied none for this time, times the timeout factor.
 constexpr absl::Duration kOutdatedAfter = absl::Seconds(5);
+
+// Returns an append without entries, which says that the log is committed up to `committed`.
+raft::Message CommitMessage(NodeId from, NodeId to, raft::Term term, raft::EntryId committed) {
+  raft::Message message;
+  message.type = raft::MessageType::kAppend;
+  message.from = from;
+  message.to = to;
+  message.term = term;
+  message.index = message.commit = committed.index;
+  message.log_term = committed.term;
+  return message;
+}
 
 }  // namespace
 
@@ -110,13 +122,7 @@ void Group::AnnounceCommit() {
   if (kind_ != GroupKind::kCatalog || core_->role().role != raft::Role::kLeader) return;
   for (const NodeId member : stalled()) {
     if (member == self() || !IsStalled(member)) continue;
-    raft::Message message;
-    message.type = raft::MessageType::kAppend;
-    message.from = self();
-    message.to = member;
-    message.term = core_->term();
-    message.index = message.commit = applied_.id.index;
-    message.log_term = applied_.id.term;
+    raft::Message message = CommitMessage(self(), member, core_->term(), applied_.id);
     Post(message);
   }
 }
@@ -131,9 +137,8 @@ void Group::OnCommitAnnounced(const raft::Message& message) {
   if (std::exchange(lag_->applied, applied) != applied || was_current) lag_->since = now;
   if (std::exchange(lag_->source, message.from) != message.from) lag_->ask_at = {};
   lag_->commit = message.commit;
-  const bool is_full = writes_.waiting_bytes() >= kUnwrittenCatalogBytesMax;
   const bool is_late = now - lag_->since >= kOutdatedAfter * ports_->connectivity().timeout_factor;
-  if ((is_full && core_->commit() < lag_->commit) || installs_under_way_ > 0 || is_late) {
+  if ((IsFull() && core_->commit() < lag_->commit) || installs_under_way_ > 0 || is_late) {
     lag_->is_outdated = true;
   }
   AskForCommitted();
@@ -142,8 +147,7 @@ void Group::OnCommitAnnounced(const raft::Message& message) {
 void Group::AskForCommitted() {
   const base::MonotonicTime now = ports_->clock().Now();
   const raft::Index have = core_->commit();
-  const bool is_full = writes_.waiting_bytes() >= kUnwrittenCatalogBytesMax;
-  if (have >= lag_->commit || now < lag_->ask_at || is_full) return;
+  if (have >= lag_->commit || now < lag_->ask_at || IsFull()) return;
   lag_->request = next_read_++;
   lag_->ask_at = now + config_.fetch_timeout * ports_->connectivity().timeout_factor;
   FetchRequest request;
@@ -158,13 +162,10 @@ void Group::AskForCommitted() {
 // core takes them like an append of its leader, and acknowledges them when they are stored.
 void Group::OnCommittedFetched(FetchAnswer answer) {
   if (!IsRunning() || leader() != lag_->source) return;
-  raft::Message append;
-  append.type = raft::MessageType::kAppend;
-  append.from = leader();
-  append.to = self();
-  append.term = core_->term();
-  append.index = append.commit = core_->commit();
-  append.log_term = core_->TermAt(append.index).value_or(raft::Term());
+  const raft::Index have = core_->commit();
+  raft::Message append =
+      CommitMessage(leader(), self(), core_->term(),
+                    {.index = have, .term = core_->TermAt(have).value_or(raft::Term())});
   for (raft::Entry& entry : answer.entries) {
     if (entry.id.index != append.commit + 1 || entry.id.index > lag_->commit) continue;
     append.commit = entry.id.index;
@@ -185,6 +186,51 @@ bool Group::IsOutdated() const {
   if (lag_ == nullptr || !lag_->is_outdated || applied_.id.index >= lag_->commit) return false;
   // After recover_majority, the entries that a lost leader has announced never come.
   return !core_.has_value() || core_->membership().Contains(lag_->source);
+}
+
+// ---- The memory of such a replica
+//
+// The core keeps each entry until it is stored. So the replica discards its waiting writes, and
+// continues with a new core, as if it had been restarted from a snapshot of its machine. That core
+// assumes that the snapshot is stored. No member learns of this too early: votes and
+// acknowledgements wait for all earlier writes.
+
+bool Group::CanReplaceUnwritten() const {
+  const bool follows = !leader().IsNone() && leader() != self();
+  return IsStalled(self()) && follows && IsComplete() && fetcher_ == nullptr &&
+         state_bytes_ <= config_.state_bytes_max && !core_->GetStatus().hard_state.amnesiac;
+}
+
+bool Group::IsFull() const {
+  return writes_.waiting_bytes() >= kUnwrittenCatalogBytesMax && !CanReplaceUnwritten();
+}
+
+// The snapshot must include all entries, because submitted writes may acknowledge any of them. That
+// is the case after each fetch that reaches the end of the log.
+bool Group::MustReplaceUnwritten() const {
+  return kind_ == GroupKind::kCatalog && writes_.waiting_bytes() >= kUnwrittenCatalogBytesMax &&
+         core_->last() == applied_.id && CanReplaceUnwritten();
+}
+
+void Group::ReplaceUnwritten(const raft::SnapshotRef& snapshot) {
+  const raft::Message from_leader = CommitMessage(leader(), self(), core_->term(), applied_.id);
+  raft::Recovered restarted;
+  restarted.hard_state = core_->GetStatus().hard_state;
+  restarted.base = snapshot->last;
+  restarted.snapshot = snapshot;
+  restarted.membership = snapshot->membership;
+  restarted.applied = snapshot->last.id.index;
+  restarted.incarnation = ports_->incarnation();
+  PendingWrite pending;
+  pending.write.group = id_;
+  pending.write.hard_state = restarted.hard_state;
+  pending.write.install = snapshot;
+  writes_.Supersede(std::move(pending));
+  if (const absl::Status status = StartCore(std::move(restarted)); !status.ok())
+    return Fail(status);
+  quorum_.reset();
+  OnReach(reached_);
+  Step(raft::Received{from_leader});
 }
 
 }  // namespace warren::replication

@@ -31,6 +31,10 @@ bool IsOnlyMember(const log::RecoveredGroup& found) {
 
 void Group::MaybeSnapshot() {
   if (machine_ == nullptr || installs_under_way_ > 0 || installing_ != nullptr) return;
+  if (MustReplaceUnwritten()) {
+    if (const raft::SnapshotRef snapshot = TakeSnapshot()) ReplaceUnwritten(snapshot);
+    return;
+  }
   const raft::Index now = applied_.id.index;
   if (now <= snapshot_at_) return;
   // Do not write a large state again after few changes.
@@ -39,7 +43,8 @@ void Group::MaybeSnapshot() {
                    now - snapshot_at_ >= config_.snapshot_entries || HoldsMuchDead();
   // The snapshot is written after its entries. It does not wait until they are durable: under load,
   // the member with the slowest disk always has applied more than it has stored.
-  if (due) TakeSnapshot();
+  if (!due) return;
+  if (raft::SnapshotRef snapshot = TakeSnapshot()) StoreSnapshot(std::move(snapshot));
 }
 
 // The memory of a group in memory is that of its log. A snapshot must free at least as many bytes
@@ -59,7 +64,7 @@ bool Group::HoldsMuchDead() const {
   return held >= live + std::max<uint64_t>(live, config_.dead_bytes_max);
 }
 
-void Group::TakeSnapshot() {
+raft::SnapshotRef Group::TakeSnapshot() {
   StateMachine::Image image = machine_->TakeImage();
   auto snapshot = std::make_shared<raft::Snapshot>();
   snapshot->last = applied_;
@@ -81,10 +86,15 @@ void Group::TakeSnapshot() {
   if (state_bytes_ > config_.state_bytes_max) {
     Log().Error("group.snapshot_too_large",
                 {{"bytes", state_bytes_}, {"max", config_.state_bytes_max}});
-    return;
+    return nullptr;
   }
   snapshot->state = AddResults(std::move(snapshot->state), EncodeResults());
   if (durability_ == Durability::kInMemory) claims_at_snapshot_ = machine_->HasClaims();
+  return snapshot;
+}
+
+// Requires: `snapshot` is the latest result of TakeSnapshot().
+void Group::StoreSnapshot(raft::SnapshotRef snapshot) {
   PendingWrite pending;
   pending.write.group = id_;
   pending.write.snapshot = snapshot;

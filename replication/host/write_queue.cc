@@ -35,6 +35,13 @@ void WriteQueue::Push(PendingWrite write) {
   items_.PushBack(std::make_unique<Item>(Item{.write = std::move(write), .bytes = bytes}));
 }
 
+void WriteQueue::Supersede(PendingWrite write) {
+  items_.Truncate(submitted_);
+  waiting_bytes_ = 0;
+  for (const std::unique_ptr<Item>& item : items_) item->write.must_store = false;
+  Push(std::move(write));
+}
+
 void WriteQueue::PushSubmitted(PendingWrite write) {
   WARREN_CHECK(!IsStuck());
   items_.PushBack(std::make_unique<Item>(Item{.write = std::move(write)}));

@@ -38,6 +38,9 @@ class WriteQueue {
   // Consecutive items that write nothing become one, with the latest answer of each kind for each
   // member. Members repeat their questions for as long as the disk takes.
   void Push(PendingWrite write);
+  // Discards the waiting writes, and pushes one that makes them unnecessary. The submitted writes
+  // lose `must_store`, because they belong to an earlier core.
+  void Supersede(PendingWrite write);
   // For a write that the log has already accepted. Requires: no write is waiting.
   void PushSubmitted(PendingWrite write);
 

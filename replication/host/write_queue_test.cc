@@ -109,6 +109,21 @@ TEST_F(WriteQueueTest, TemporarilyRefusedWriteIsRepeated) {
   EXPECT_EQ(log_.ReadOne(kGroup, 8).substr(0, 4), "8@1:");
 }
 
+TEST_F(WriteQueueTest, SupersededWritesNeverReachTheLog) {
+  PendingWrite submitted = Entries(1, 1);
+  submitted.must_store = true;
+  queue_.Push(std::move(submitted));
+  ASSERT_THAT(queue_.Submit(*log_), IsOk());
+  queue_.Push(Entries(7, 7));  // The log would refuse this gap.
+  queue_.Supersede(Entries(2, 2));
+  ASSERT_THAT(queue_.Submit(*log_), IsOk());
+  EXPECT_EQ(queue_.waiting_bytes(), 0u);
+  EXPECT_FALSE(queue_.OnCompleted().must_store);
+  queue_.OnCompleted();
+  EXPECT_EQ(Release().size(), 2u);
+  EXPECT_TRUE(queue_.empty());
+}
+
 TEST_F(WriteQueueTest, InvalidWriteIsAnError) {
   queue_.Push(Entries(7, 7));  // Leaves a gap.
   EXPECT_THAT(queue_.Submit(*log_), StatusIs(absl::StatusCode::kInvalidArgument));

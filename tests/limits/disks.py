@@ -69,8 +69,8 @@ class WithHungDisk(unittest.TestCase):
         self.enterContext(nodes)
         self.addCleanup(self.resume)
 
-    def start_cluster(self, order="abc", settings_of_c=None):
-        self.nodes = Cluster(order, metrics=True, management=True)
+    def start_cluster(self, order="abc", settings_of_c=None, settings=None):
+        self.nodes = Cluster(order, settings, metrics=True, management=True)
         self.b, self.c = self.nodes["b"], self.nodes["c"]
         self.c.settings |= settings_of_c or {}
         self.prepare(self.nodes["a"])
@@ -226,16 +226,54 @@ class HungDiskTest(WithHungDisk):
             _publish(client, name, 32)  # 120 MiB in all.
         self.assertLess(self.a.group.resident_bytes() - before, 60 * _MIB)
 
-    def test_a_node_with_outdated_definitions_refuses_clients(self):
-        self.start_cluster()
-        client = self.a.client()
+    def stall(self):
+        """Waits until the node hands its leaders over, as a new queue shows."""
+        _declare(self.a.client(), "q", "quorum")
+        await_that(lambda: self.queues()["q"] == (self.a.member, 0), "the queue is complete", every=0.2)
         self.hang()
-        for number in range(100):  # 25 MB.
-            status, _ = self.b.api("PUT", "/global-parameters/large", {"value": f"{number}{'x' * 250_000}"})
+        self.change_definitions(1, 1)
+        await_that(lambda: self.queues()["q"][0] in (self.b.member, self.c.member), "a has handed over", every=0.5)
+
+    def change_definitions(self, changes, size):
+        for number in range(changes):
+            status, _ = self.b.api("PUT", "/global-parameters/changed", {"value": f"{number}{'x' * size}"})
             self.assertIn(status, (201, 204))
-        closed = client.next(channel=0)
-        self.assertEqual(closed.name, "connection.close")
-        self.assertIn("outdated", str(closed.fields["reply-text"]))
+
+    def test_clients_keep_their_queues_however_many_definitions_change(self):
+        self.start_cluster()
+        client = _publisher(self.a)
+        client.ask("queue.declare", {"queue": "exclusive", "exclusive": True})
+        _publish(client, "exclusive")
+        self.stall()
+        self.change_definitions(80, 250_000)  # More than twice the limit of unwritten entries.
+        self.assertNotIn("catalog.outdated", self.a.log())
+        _declare(self.b.client(), "last", "quorum")
+        _publish(client, "last")
+        self.assertEqual(len(client.take_all("exclusive")), 1)
+        self.resume()
+        self.b.ctl("add_vhost", "later")
+        await_that(lambda: self.a.request("GET", "/vhosts/later").status == 200, "a has the last change")
+        self.assertNotIn("group.failed", self.a.log())
+        self.a.stop()
+        self.a.start()  # Its log has a snapshot in place of the entries.
+        self.assertEqual(self.a.request("GET", "/vhosts/later").status, 200)
+
+    def miss_definitions(self):
+        """Starts a cluster, and pauses the stalled node until the leader no longer has the entries that it lacks."""
+        self.start_cluster(settings={"max_message_size": 100_000, "warren.storage.segment_size": "5MiB",
+                                     "warren.storage.segments_kept": 1, "warren.storage.memory": "1MiB"})
+        self.stall()
+        self.a.group.freeze()
+        try:
+            for node in (self.b, self.c):
+                await_that(lambda: not node.rows("cluster_status")["members"][0]["running"], "a counts as down")
+            self.change_definitions(200, 120_000)
+        finally:
+            self.a.group.thaw()
+        self.a.await_log("catalog.outdated")
+
+    def test_a_node_with_outdated_definitions_refuses_clients(self):
+        self.miss_definitions()
         self.assertEqual(self.a.request("PUT", "/vhosts/new", {}).status, 503)
         self.b.ctl("add_vhost", "last")
         self.resume()
