@@ -260,6 +260,7 @@ class Group final : public GroupHandle {
   void ReceiveWhileStalled(const raft::Message& message);
   void AnnounceCommit();
   void OnCommitAnnounced(const raft::Message& message);
+  bool LacksAnnounced() const;
   void AskForCommitted();
   void OnCommittedFetched(FetchAnswer answer);
   bool CanReplaceUnwritten() const;
@@ -392,7 +393,8 @@ class Group final : public GroupHandle {
   // While the disk hangs, a replica of the catalog fetches the committed entries that it lacks.
   struct Lag {
     NodeId source;
-    raft::Index commit;         // As the source has announced it.
+    raft::Index commit;         // As the source has announced it,
+    raft::Term term;            // in this term.
     raft::Index applied;        // This replica's position,
     base::MonotonicTime since;  // and when it has got there.
     uint64_t request = 0;       // The number of the last fetch.

@@ -132,16 +132,23 @@ void Group::OnCommitAnnounced(const raft::Message& message) {
   if (message.commit <= applied) return;
   const base::MonotonicTime now = ports_->clock().Now();
   if (lag_ == nullptr) lag_ = std::make_unique<Lag>();
-  const bool was_current = lag_->commit <= applied;
+  const bool was_current = !LacksAnnounced();
   if (was_current) lag_->is_outdated = false;
   if (std::exchange(lag_->applied, applied) != applied || was_current) lag_->since = now;
   if (std::exchange(lag_->source, message.from) != message.from) lag_->ask_at = {};
   lag_->commit = message.commit;
+  lag_->term = message.term;
   const bool is_late = now - lag_->since >= kOutdatedAfter * ports_->connectivity().timeout_factor;
   if ((IsFull() && core_->commit() < lag_->commit) || installs_under_way_ > 0 || is_late) {
     lag_->is_outdated = true;
   }
   AskForCommitted();
+}
+
+// An entry of a later term follows all announced entries, unless recover_majority has discarded
+// them.
+bool Group::LacksAnnounced() const {
+  return applied_.id.index < lag_->commit && applied_.id.term <= lag_->term;
 }
 
 void Group::AskForCommitted() {
@@ -182,11 +189,7 @@ void Group::OnCommittedFetched(FetchAnswer answer) {
   AskForCommitted();
 }
 
-bool Group::IsOutdated() const {
-  if (lag_ == nullptr || !lag_->is_outdated || applied_.id.index >= lag_->commit) return false;
-  // After recover_majority, the entries that a lost leader has announced never come.
-  return !core_.has_value() || core_->membership().Contains(lag_->source);
-}
+bool Group::IsOutdated() const { return lag_ != nullptr && lag_->is_outdated && LacksAnnounced(); }
 
 // ---- The memory of such a replica
 //

@@ -281,6 +281,17 @@ class HungDiskTest(WithHungDisk):
         self.assertEqual(self.a.request("GET", "/vhosts/last").status, 200)
         self.a.client()
 
+    def test_a_recovery_ends_the_outdated_state_for_good(self):
+        self.miss_definitions()
+        self.b.kill()
+        self.c.kill()
+        self.resume()
+        await_that(lambda: self.a.attempt("recover_majority", "b,c").returncode == 0, "b and c are down", every=0.2)
+        self.a.ctl("recover_majority", "b,c", "--for-good")
+        await_that(lambda: self.a.attempt("check_running").returncode == 0, "a serves clients", every=0.2)
+        self.assertEqual(self.a.request("PUT", "/vhosts/new", {}).status, 201)
+        self.assertEqual(self.a.log().count("catalog.outdated"), 1)
+
     def test_an_older_node_is_not_told(self):
         self.start_cluster("cab", {"warren.cluster.protocol_max": 7})  # An older node could not join later.
         self.hang()
