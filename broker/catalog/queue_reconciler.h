@@ -143,11 +143,10 @@ class QueueReconciler final : public CatalogListener {
   };
 
   struct ConfigChange {
-    uint64_t index = 0;    // Of the catalog's log, at or after the change.
+    uint64_t version = 0;  // Of the catalog, at or after the change.
     bool is_sent = false;  // This node repeats it. False: it is left to other nodes.
   };
   struct Attempt {          // To configure a group.
-    uint64_t era = 0;       // The first version of an era.
     uint32_t timeouts = 0;  // Of the earlier attempts.
   };
 
@@ -184,9 +183,10 @@ class QueueReconciler final : public CatalogListener {
   std::vector<QueuePointer> FindReconfigured(std::span<const cluster::Change> changes) const;
   bool IsOutdated(const Found& found, const cluster::Queue& queue) const;
   void Configure(GroupId group, Attempt attempt);
-  void OnConfigured(GroupId group, Attempt attempt, uint64_t index,
+  void OnConfigured(GroupId group, Attempt attempt, uint64_t version,
                     const replication::Reply& reply);
   void OnNewerVersion(const cluster::Queue& queue, Attempt attempt, uint64_t version);
+  void BeginEraAfter(uint64_t version, GroupId group, Attempt attempt);
   void StopSending(GroupId group);
 
   // queue_reconciler_start.cc: compares queues and groups, at startup and later.

@@ -9,6 +9,9 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/ports/availability.h"
 
@@ -20,11 +23,18 @@ constexpr absl::Duration kConfigureTimeout = absl::Seconds(30);
 constexpr uint32_t kConfigureDoublingsMax = 4;
 constexpr size_t kUnconfirmedExamplesMax = 3;
 
-// A version is the catalog's index plus a multiple of this number, its era. A queue begins a new
-// era when the catalog has lost entries, so that versions keep the order of the catalog's changes.
+// A version is the catalog's index plus a multiple of this number, the era. The catalog begins a
+// new era when a queue shows that the catalog has lost entries. So all senders use the same order.
 constexpr uint64_t kVersionsPerEra = uint64_t{1} << 48;
+constexpr char kEraParameter[] = "internal_configuration_era";
 
-uint64_t IndexOfVersion(uint64_t version) { return version % kVersionsPerEra; }
+uint64_t CurrentVersion(const CatalogHost& host) {
+  const auto& parameters = host.catalog()->state().global_parameters();
+  const auto found = parameters.find(kEraParameter);
+  uint64_t era = 0;
+  if (found != parameters.end() && !absl::SimpleAtoi(found->second->value_json, &era)) era = 0;
+  return era * kVersionsPerEra + host.state_index().value();
+}
 
 // Returns whether this node becomes responsible for a queue if the responsible node fails.
 bool IsSecondInLine(const std::vector<cluster::NodeId>& members, const replication::Shard& shard) {
@@ -45,7 +55,7 @@ void QueueReconciler::OnConfigChanged(const cluster::Queue& queue) {
     configuring_.erase(pending);
     queues_.EndConfiguring(queue.group);
   }
-  unconfirmed_[queue.group] = {.index = platform_.catalog->state_index().value()};
+  unconfirmed_[queue.group] = {.version = CurrentVersion(*platform_.catalog)};
   // The responsible node may be paused or lag, and the old limits delete messages meanwhile.
   const bool helps = has_versions && queue.traits().is_replicated &&
                      IsSecondInLine(queue.members, *platform_.shard);
@@ -74,7 +84,7 @@ bool QueueReconciler::IsOutdated(const Found& found, const cluster::Queue& queue
   const auto change = unconfirmed_.find(found.group);
   return *found.config != queue.config ||
          (change != unconfirmed_.end() && !change->second.is_sent &&
-          IndexOfVersion(found.config_version) < change->second.index);
+          found.config_version < change->second.version);
 }
 
 // Only the answer to a request of its own tells this node that a group has applied a change.
@@ -100,8 +110,8 @@ UnconfirmedQueues QueueReconciler::ConfirmConfigurations(std::string_view vhost)
 void QueueReconciler::Configure(GroupId group, Attempt attempt) {
   const QueuePointer* record = queues_.FindRecord(group);
   if (record == nullptr || (*record)->copy_of) return;
-  const uint64_t index = platform_.catalog->state_index().value();
-  unconfirmed_.try_emplace(group, ConfigChange{.index = index}).first->second.is_sent = true;
+  const uint64_t version = CurrentVersion(*platform_.catalog);
+  unconfirmed_.try_emplace(group, ConfigChange{.version = version}).first->second.is_sent = true;
   if (!queues_.BeginConfiguring(group)) return;
   // The record can be older than the catalog. A queue that this node declared alone has only that.
   const QueuePointer* const stored = platform_.catalog->catalog()->state().FindQueue(group);
@@ -109,14 +119,14 @@ void QueueReconciler::Configure(GroupId group, Attempt attempt) {
   const absl::Duration timeout = kConfigureTimeout * platform_.shard->timeout_factor() *
                                  (1 << std::min(attempt.timeouts, kConfigureDoublingsMax));
   configuring_[group] =
-      platform_.shard->Configure(group, queue.members, {queue.config, attempt.era + index}, timeout,
-                                 [this, group, attempt, index](const replication::Reply& reply) {
-                                   OnConfigured(group, attempt, index, reply);
+      platform_.shard->Configure(group, queue.members, {queue.config, version}, timeout,
+                                 [this, group, attempt, version](const replication::Reply& reply) {
+                                   OnConfigured(group, attempt, version, reply);
                                  });
 }
 
-// The configuration was read at `index`.
-void QueueReconciler::OnConfigured(GroupId group, Attempt attempt, uint64_t index,
+// `version` is that of the request.
+void QueueReconciler::OnConfigured(GroupId group, Attempt attempt, uint64_t version,
                                    const replication::Reply& reply) {
   configuring_.erase(group);
   const bool has_changed = queues_.EndConfiguring(group);
@@ -138,7 +148,7 @@ void QueueReconciler::OnConfigured(GroupId group, Attempt attempt, uint64_t inde
   }
   const auto change = unconfirmed_.find(group);
   const bool is_confirmed = reply.code == absl::StatusCode::kOk && change != unconfirmed_.end() &&
-                            change->second.index <= index;
+                            change->second.version <= version;
   if (!is_confirmed) return StopSending(group);
   unconfirmed_.erase(change);
 }
@@ -146,22 +156,30 @@ void QueueReconciler::OnConfigured(GroupId group, Attempt attempt, uint64_t inde
 void QueueReconciler::OnNewerVersion(const cluster::Queue& queue, Attempt attempt,
                                      uint64_t version) {
   const GroupId group = queue.group;
-  const uint64_t index = IndexOfVersion(version);
-  attempt.era = version - index;
-  if (platform_.catalog->state_index().value() >= index) {
+  if (CurrentVersion(*platform_.catalog) >= version) {
     return RunSoon([this, group, attempt] { Configure(group, attempt); });
   }
   if (!IsResponsibleFor(queue.members)) return StopSending(group);
   // This command changes nothing, but the catalog is up to date when it has been executed. Its
-  // index can still be lower then, if the catalog has lost entries with its majority.
+  // version can still be lower then, if the catalog has lost entries with its majority.
   platform_.catalog->SubmitHere(
       cluster::ForgetGroups{.groups = {}},
-      [this, group, index, attempt](const cluster::Outcome& outcome) {
+      [this, group, version, attempt](const cluster::Outcome& outcome) {
         const QueuePointer* const record = queues_.FindRecord(group);
         if (record == nullptr || !IsResponsibleFor((*record)->members)) return StopSending(group);
-        const bool has_lost = !outcome.error && platform_.catalog->state_index().value() < index;
-        Configure(group, {.era = attempt.era + (has_lost ? kVersionsPerEra : 0),
-                          .timeouts = attempt.timeouts});
+        const bool has_lost = !outcome.error && CurrentVersion(*platform_.catalog) < version;
+        has_lost ? BeginEraAfter(version, group, attempt) : Configure(group, attempt);
+      });
+}
+
+// Configures the group afterwards, unless no era is left.
+void QueueReconciler::BeginEraAfter(uint64_t version, GroupId group, Attempt attempt) {
+  platform_.catalog->SubmitHere(
+      cluster::PutGlobalParameter{
+          {.name = kEraParameter, .value_json = absl::StrCat(version / kVersionsPerEra + 1)}},
+      [this, group, version, attempt](const cluster::Outcome& outcome) {
+        const bool is_last = !outcome.error && CurrentVersion(*platform_.catalog) < version;
+        is_last ? StopSending(group) : Configure(group, attempt);
       });
 }
 

@@ -110,18 +110,20 @@ class LateRequestTest : public ::testing::Test, public AmqpUser {
     return broker::TypeOf(*queue_).config(*At(node).Find(queue_->group)->machine()).max_length;
   }
   // As after recover_majority, which can leave the catalog with fewer entries.
-  void RaiseVersionAboveTheCatalog() {
-    At(1).Do(0, [this](Shard& shard) {
-      shard.Configure(queue_->group, queue_->members, {queue_->config, 1'000'000},
-                      absl::Seconds(30), [this](Reply reply) { reply_ = std::move(reply); });
+  void RaiseVersionAboveTheCatalog(uint64_t version = 1'000'000) {
+    At(1).Do(0, [this, version](Shard& shard) {
+      shard.Configure(queue_->group, queue_->members, {queue_->config, version}, absl::Seconds(30),
+                      [this](Reply reply) { reply_ = std::move(reply); });
     });
     ASSERT_TRUE(AwaitReply());
   }
   // Requires: n3 leads, and a request of n2 with the limit 1 is stalled on its way there. n3
   // becomes responsible and applies a higher limit, which n2 does not learn before its request
-  // arrives.
-  void ExpectThatALaterLimitStays() {
+  // arrives. Before that, the catalog gets this number of `other_entries`.
+  void ExpectThatALaterLimitStays(int other_entries = 0) {
     Stall(1, 2);
+    for (int i = 0; i < other_entries; ++i)
+      ASSERT_TRUE(world_.Order(cluster::ForgetGroups{.groups = {}}));
     ASSERT_TRUE(world_.Order(
         cluster::PlaceQueue{.group = queue_->group, .members = {NodeId(3), NodeId(2), NodeId(4)}}));
     ASSERT_TRUE(SetLimit(200));
@@ -273,6 +275,21 @@ TEST_F(LateRequestTest, ConfigurationsKeepTheirOrderAboveAHigherVersion) {
   Stall(2, 3);
   world_.timeline().Run(Seconds(1));
   ExpectThatALaterLimitStays();
+}
+
+// The catalog has lost few entries. Its index passes the queue's version between the two limits, so
+// only n2 is refused.
+TEST_F(LateRequestTest, ConfigurationsKeepTheirOrderWhileTheCatalogCatchesUp) {
+  Use("quorum-1");
+  MakeLeader(3);
+  const auto committed = [this] { return At(1).Find(broker::kCatalogGroup)->core()->commit(); };
+  ASSERT_NO_FATAL_FAILURE(RaiseVersionAboveTheCatalog(committed().value() + 8));
+  const raft::Index before = committed();
+  ASSERT_TRUE(SetLimit(1));
+  ASSERT_TRUE(Await([&] { return committed() > before + 1; }));  // n2 updates its catalog.
+  Stall(2, 3);
+  world_.timeline().Run(Seconds(1));
+  ExpectThatALaterLimitStays(/*other_entries=*/8);
 }
 
 TEST_F(LateRequestTest, LateCreationOnAFormerMemberCannotVote) {
