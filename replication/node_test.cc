@@ -9,6 +9,8 @@
 #include "gtest/gtest.h"
 
 #include "base/notification.h"
+#include "replication/host/group_spec.h"
+#include "replication/session/queue_replica.h"
 #include "replication/testing/test_cluster.h"
 #include "tests/support/status_matchers.h"
 
@@ -232,6 +234,32 @@ TEST(NodeTest, ReplicaThatReplacesALostOneDoesNotVote) {
   cluster.Start(1);
   EXPECT_TRUE(cluster.WaitUntilAlike(kGroup)) << cluster.Describe(kGroup);
   EXPECT_THAT(cluster.Ready(2, kGroup), ::warren::testing::IsOkAndHolds(100u));
+}
+
+// An amnesiac would need the answer of node 5 before it could vote.
+TEST(NodeTest, RunningNodeThatMissesTheCreationOfAGroupVotes) {
+  TestCluster cluster(5);
+  cluster.Stop(5);
+  const GroupId group(kGroup);
+  GroupSpec spec;
+  spec.group = group;
+  for (const NodeId node : cluster.All()) spec.voters.Insert(node);
+  spec.state = QueueReplica::InitialState({});
+  const ShardNo owner = cluster[4].ShardOfGroup(group);
+  cluster[4].Do(owner, [group](Shard& shard) { shard.SetFirstNewGroup(group); });
+  for (const uint64_t node : {1u, 2u, 3u}) {
+    cluster[node].Do(owner,
+                     [&spec](Shard& shard) { EXPECT_THAT(shard.CreateGroup(spec), IsOk()); });
+  }
+  std::optional<raft::HardState> state;
+  ASSERT_TRUE(TestCluster::Await([&] {
+    cluster[4].Do(owner, [&](Shard& shard) {
+      if (const Group* const found = shard.Find(group))
+        state = found->core()->GetStatus().hard_state;
+    });
+    return state.has_value();
+  }));
+  EXPECT_FALSE(state->amnesiac);
 }
 
 TEST(NodeTest, OperatorEndsADeadlockOfAmnesiacs) {

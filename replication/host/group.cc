@@ -67,15 +67,15 @@ absl::StatusOr<std::unique_ptr<Group>> Group::Begin(const GroupSpec& spec,
   return group;
 }
 
-absl::StatusOr<std::unique_ptr<Group>> Group::BeginAmnesiac(GroupId id, const GroupConfig& config,
-                                                            GroupPorts* ports,
-                                                            const MachineFactory& machines,
-                                                            HostBug bug) {
-  std::unique_ptr<Group> group(new Group(id, config, ports, machines, bug));
+absl::StatusOr<std::unique_ptr<Group>> Group::BeginEmpty(Empty empty, const GroupConfig& config,
+                                                         GroupPorts* ports,
+                                                         const MachineFactory& machines,
+                                                         HostBug bug) {
+  std::unique_ptr<Group> group(new Group(empty.group, config, ports, machines, bug));
   raft::Recovered first;
-  first.hard_state.amnesiac = !base::IsPlanted<HostBug::kAmnesiacCounted>(bug);
+  first.hard_state.amnesiac = empty.is_amnesiac && !base::IsPlanted<HostBug::kAmnesiacCounted>(bug);
   first.incarnation = ports->incarnation();
-  WARREN_RETURN_IF_ERROR(ports->log().Create(id, first, {}));
+  WARREN_RETURN_IF_ERROR(ports->log().Create(empty.group, first, {}));
   group->writes_.PushSubmitted({});
   WARREN_RETURN_IF_ERROR(group->StartCore(std::move(first)));
   return group;

@@ -72,13 +72,15 @@ class Group final : public GroupHandle {
   static absl::StatusOr<std::unique_ptr<Group>> Begin(const GroupSpec& spec,
                                                       const GroupConfig& config, GroupPorts* ports,
                                                       const MachineFactory& machines, HostBug bug);
-  // Creates a replica that other members know but this node does not. It starts as an amnesiac,
-  // since this node may have lost its data.
-  static absl::StatusOr<std::unique_ptr<Group>> BeginAmnesiac(GroupId group,
-                                                              const GroupConfig& config,
-                                                              GroupPorts* ports,
-                                                              const MachineFactory& machines,
-                                                              HostBug bug);
+  // Creates a replica that other members know but this node does not.
+  struct Empty {
+    GroupId group;
+    bool is_amnesiac = true;  // Required if this node may have had a replica.
+  };
+  static absl::StatusOr<std::unique_ptr<Group>> BeginEmpty(Empty empty, const GroupConfig& config,
+                                                           GroupPorts* ports,
+                                                           const MachineFactory& machines,
+                                                           HostBug bug);
   static absl::StatusOr<std::unique_ptr<Group>> Recover(const log::RecoveredGroup& recovered,
                                                         const GroupConfig& config,
                                                         GroupPorts* ports,

@@ -44,8 +44,14 @@ bool RemovedGroups::MayHaveLost(GroupId group) const {
   return gone_.Contains(kLost + group.value());
 }
 
+bool RemovedGroups::IsNew(GroupId group) const {
+  const absl::MutexLock lock(&mutex_);
+  return !first_new_.IsNone() && group >= first_new_ && !gone_.Contains(kLost + group.value());
+}
+
 void RemovedGroups::SetFirstNew(GroupId first) {
   const absl::MutexLock lock(&mutex_);
+  first_new_ = first;
   const uint64_t found = gone_.EraseRange(kLost + first.value(), base::IntervalSet::kPositionMax);
   // If the log has no room now, the change is stored when the next removal is recorded.
   if (found > 0) Write(gone_).IgnoreError();

@@ -40,6 +40,9 @@ class RemovedGroups {
   bool Holds(GroupId group) const;
   // Returns whether this node may have lost a replica of the group.
   bool MayHaveLost(GroupId group) const;
+  // Returns whether this node cannot have had a replica of the group, even if its directory was
+  // restored from an older copy: the group did not exist when the node started.
+  bool IsNew(GroupId group) const;
   // Declares that groups numbered `first` or higher did not exist when the node started. Call after
   // each start. Before this call, MayHaveLost() is true for all groups if the log was lost.
   void SetFirstNew(GroupId first);
@@ -64,6 +67,7 @@ class RemovedGroups {
   base::IntervalSet gone_ ABSL_GUARDED_BY(mutex_);
   // Recorded as removed for the next start, but still in use.
   base::IntervalSet removed_at_restart_ ABSL_GUARDED_BY(mutex_);
+  GroupId first_new_ ABSL_GUARDED_BY(mutex_);  // None until SetFirstNew().
   raft::Index version_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -36,6 +36,19 @@ TEST(RemovedGroupsTest, RemovedGroupsAreRememberedAfterARestart) {
   }
 }
 
+TEST(RemovedGroupsTest, OnlyLaterGroupsThatTheNodeHasNotLeftAreNew) {
+  log::LogFixture log;
+  ASSERT_THAT(log.Open(), IsOk());
+  RemovedGroups removed_groups(HostBug::kNone);
+  ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+  EXPECT_FALSE(removed_groups.IsNew(GroupId(8)));
+  removed_groups.SetFirstNew(GroupId(8));
+  ASSERT_THAT(removed_groups.RecordLost(GroupId(9)), IsOk());
+  EXPECT_FALSE(removed_groups.IsNew(GroupId(7)));
+  EXPECT_TRUE(removed_groups.IsNew(GroupId(8)));
+  EXPECT_FALSE(removed_groups.IsNew(GroupId(9)));
+}
+
 TEST(RemovedGroupsTest, RemovalsRecordedInAdvanceTakeEffectAfterARestart) {
   log::LogFixture log;
   ASSERT_THAT(log.Open(), IsOk());

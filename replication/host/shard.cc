@@ -294,9 +294,9 @@ absl::Status Shard::CreateGroup(const GroupSpec& spec) {
   }
   WARREN_ASSIGN_OR_RETURN(
       std::unique_ptr<Group> group,
-      may_be_old
-          ? Group::BeginAmnesiac(spec.group, config_.group, this, platform_.machines, platform_.bug)
-          : Group::Begin(spec, config_.group, this, platform_.machines, platform_.bug));
+      may_be_old ? Group::BeginEmpty({.group = spec.group}, config_.group, this, platform_.machines,
+                                     platform_.bug)
+                 : Group::Begin(spec, config_.group, this, platform_.machines, platform_.bug));
   Add(std::move(group));
   return absl::OkStatus();
 }

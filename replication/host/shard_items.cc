@@ -131,7 +131,8 @@ void Shard::OnForUnknownGroup(NodeId from, GroupId group, raft::MessageType type
                            type == raft::MessageType::kSnapshot ||
                            type == raft::MessageType::kHeartbeat;
   if (!from_leader || group == kNodeGroup || group.IsNone()) return;
-  auto begun = Group::BeginAmnesiac(group, config_.group, this, platform_.machines, platform_.bug);
+  const Group::Empty empty{.group = group, .is_amnesiac = !platform_.removed_groups->IsNew(group)};
+  auto begun = Group::BeginEmpty(empty, config_.group, this, platform_.machines, platform_.bug);
   if (begun.ok()) return Add(*std::move(begun));
   if (IsStalled(self())) return;  // The leader repeats its message until the log has room.
   platform_.logger.Warning("group.create_failed",
