@@ -1,5 +1,7 @@
 #include "chaos/cluster/ending.h"
 
+#include <algorithm>
+
 #include "chaos/cluster/watched_machine.h"
 #include "chaos/cluster/world.h"
 #include "fmt/format.h"
@@ -69,12 +71,31 @@ bool Ending::Await(const std::string& rule, Duration most,
   most *= world_->setup().slowness;
   for (const Time end = timeline.now() + most; timeline.now() < end;) {
     if ((this->*what_is_missing)().empty()) return true;
+    if (timeline.now() + most / 2 > end) ResumeVoting();
     timeline.Run(kEvery);
     if (!timeline.verdict().IsClean()) return false;
   }
   timeline.Violated(
       rule, fmt::format("after {} s {}", most.count() / 1'000'000, (this->*what_is_missing)()));
   return false;
+}
+
+// A node that was down at the creation of a group cannot tell that from a restored directory, and
+// does not vote at first (decision 0015). If another node loses its log meanwhile, the group needs
+// an operator. This follows docs/clusters.md, and the oracles check that nothing is lost by it.
+void Ending::ResumeVoting() {
+  const auto is_damaged = [](const auto& node) { return node->IsDamaged(); };
+  if (std::ranges::none_of(world_->nodes(), is_damaged)) return;
+  for (const auto& [id, info] : world_->groups()) {
+    if (world_->LeaderOf(id).node != nullptr) continue;
+    for (const NodeId member : info.plan.members) {
+      Node& node = *world_->Find(member);
+      if (!node.IsUp() || node.IsDamaged()) continue;
+      node.Do(node.ShardOfGroup(id), [group = id](replication::Shard& shard) {
+        if (replication::Group* const found = shard.Find(group)) found->ResumeVoting();
+      });
+    }
+  }
 }
 
 void Ending::Prepare() { Await("GroupsAreMade", Seconds(20), &Ending::UnmadeGroup); }

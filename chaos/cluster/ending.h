@@ -27,6 +27,7 @@ class Ending {
  private:
   bool Await(const std::string& rule, Duration most,
              std::string (Ending::*what_is_missing)() const);
+  void ResumeVoting();  // Acts like an operator.
   std::string UnmadeGroup() const;
   std::string Leftover(GroupId id) const;  // For a removed group.
   std::string UnsettledGroup() const;

@@ -11,27 +11,6 @@ namespace warren::cluster_sim {
 
 using seed_runs::DrawAround;
 
-namespace {
-
-// A voter that has missed the creation of its group does not vote at first (decision 0015). If the
-// frail node lost its log meanwhile, most replicas could be amnesiacs, and the group could not
-// elect a leader by design.
-bool OtherVoterIsAmnesiac(World* world, NodeId frail) {
-  for (const auto& [id, info] : world->groups()) {
-    for (const NodeId member : info.wanted) {
-      Node* const node = world->Find(member);
-      if (member == frail || node == nullptr || !node->IsUp()) continue;
-      const replication::Group* const group = node->Find(id);
-      if (group == nullptr || group->core() == nullptr) continue;
-      const raft::Status status = group->core()->GetStatus();
-      if (status.hard_state.amnesiac && !status.membership.learners.Contains(member)) return true;
-    }
-  }
-  return false;
-}
-
-}  // namespace
-
 Nemesis::Nemesis(World* world)
     : world_(world),
       rng_(world->timeline().MakeRng(node_sim::RngUse::kNemesis)),
@@ -176,7 +155,7 @@ void Nemesis::RemoveGroup() {
 
 void Nemesis::Decay() {
   Node* const node = world_->Find(frail_);
-  if (node == nullptr || node->IsGone() || OtherVoterIsAmnesiac(world_, frail_)) return;
+  if (node == nullptr || node->IsGone()) return;
   node->SetDamaged();
   const std::string done = node_sim::DamageDisk(node->disk(), rng_);
   world_->timeline().Trace([&] { return fmt::format("n{}: {}", node->id().value(), done); });
@@ -184,7 +163,7 @@ void Nemesis::Decay() {
 
 void Nemesis::LoseLog() {
   Node* const node = world_->Find(frail_);
-  if (node == nullptr || node->IsGone() || OtherVoterIsAmnesiac(world_, frail_)) return;
+  if (node == nullptr || node->IsGone()) return;
   if (rng_.OneIn(2) && worst_moment_.Begin(*node)) return;
   node->SetDamaged();
   node->Kill();
