@@ -177,6 +177,18 @@ TEST_F(LivenessLeaseTest, ChangingTheVotersCanEndTheLease) {
   EXPECT_EQ(Advance(10), kLost);
 }
 
+TEST_F(LivenessLeaseTest, AddedVotersHaveOneLeaseToAnswer) {
+  SetVoters({kSelf}, 0);
+  ASSERT_EQ(Advance(0), kWon);
+  SetVoters({kSelf, kB}, 10);
+  EXPECT_EQ(Advance(10), std::nullopt);
+  SetVoters({kSelf, kB, kC}, 20);
+  EXPECT_EQ(Advance(20), std::nullopt);
+  EXPECT_TRUE(Holds(809));
+  EXPECT_FALSE(Holds(810));
+  EXPECT_EQ(Advance(810), kLost);
+}
+
 TEST_F(LivenessLeaseTest, EndsAfterAPauseDespiteQueuedInput) {
   Send(0);
   Hear(kB, 5, 1);

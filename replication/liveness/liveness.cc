@@ -71,7 +71,15 @@ Liveness::Liveness(const LivenessConfig& config, NodeId self, Incarnation incarn
 void Liveness::SetPeers(std::vector<NodeId> all, std::vector<NodeId> voters, MonotonicTime now) {
   Notice(now);
   if (!advanced_at_.has_value()) advanced_at_ = now_;
-  voters_ = SortedOnce(std::move(voters));
+  voters = SortedOnce(std::move(voters));
+  // This is as safe as learning of the change later, which any node may do.
+  if (!std::ranges::includes(voters, voters_)) {
+    previous_count_until_ = kLongAgo;
+  } else if (voters != voters_ && lease_ && now_ < MajorityEnd(voters_)) {
+    previous_voters_ = voters_;
+    previous_count_until_ = now_ + Lease();
+  }
+  voters_ = std::move(voters);
   absl::btree_map<NodeId, Peer> peers;
   for (const NodeId node : SortedOnce(std::move(all))) {
     if (node == self_ || node.IsNone()) continue;
@@ -239,7 +247,7 @@ Liveness::Changes Liveness::Advance(MonotonicTime now) {
 
 MonotonicTime Liveness::NextDeadline() const {
   if (HasNews()) return now_;
-  MonotonicTime next = kNever;
+  MonotonicTime next = now_ < previous_count_until_ ? previous_count_until_ : kNever;
   for (const auto& [node, peer] : peers_) {
     next = std::min(next, peer.next_beat_at);
     if (peer.suspicion.verdict() != Suspicion::Verdict::kSuspected) {
@@ -305,12 +313,18 @@ bool Liveness::HasNews() const {
   });
 }
 
-// Returns when a majority of voters stops being reached, if no further heartbeat arrives.
 MonotonicTime Liveness::LeaseEnd() const {
-  if (voters_.empty()) return kLongAgo;
+  const MonotonicTime end = MajorityEnd(voters_);
+  if (previous_count_until_ <= now_) return end;
+  return std::max(end, std::min(MajorityEnd(previous_voters_), previous_count_until_));
+}
+
+// Returns when a majority of `voters` stops being reached, if no further heartbeat arrives.
+MonotonicTime Liveness::MajorityEnd(const std::vector<NodeId>& voters) const {
+  if (voters.empty()) return kLongAgo;
   std::vector<MonotonicTime> ends;
-  ends.reserve(voters_.size());
-  for (const NodeId voter : voters_) {
+  ends.reserve(voters.size());
+  for (const NodeId voter : voters) {
     const Peer* peer = Find(voter);
     if (voter == self_) {
       ends.push_back(kNever);

@@ -70,7 +70,8 @@ class Liveness {
 
   // Sets the nodes, and the voters, whose majority is needed for the lease. Both may include this
   // node. The state of remaining peers is kept. A new peer is neither trusted nor suspected at
-  // first, and becomes trusted or suspected within `suspect_after`.
+  // first, and becomes trusted or suspected within `suspect_after`. If voters are added, a
+  // majority of the previous ones is enough for one more lease: new ones may not have answered yet.
   void SetPeers(std::vector<NodeId> all, std::vector<NodeId> voters, MonotonicTime now);
 
   // Returns the heartbeats that are due, with their receivers. The caller drops those that it
@@ -128,6 +129,7 @@ class Liveness {
   void Notice(MonotonicTime now);
   bool HasNews() const;
   MonotonicTime LeaseEnd() const;
+  MonotonicTime MajorityEnd(const std::vector<NodeId>& voters) const;
   absl::Duration Lease() const { return config_.lease * connectivity_.timeout_factor; }
   absl::Duration SilenceTimeout() const {
     return config_.suspect_after * connectivity_.timeout_factor;
@@ -155,6 +157,8 @@ class Liveness {
   std::optional<MonotonicTime> advanced_at_;  // Last Advance(); at first, when peers were set.
   absl::btree_map<NodeId, Peer> peers_;       // Without this node.
   std::vector<NodeId> voters_;                // Without duplicates.
+  std::vector<NodeId> previous_voters_;       // See SetPeers().
+  MonotonicTime previous_count_until_ = kLongAgo;
 
   // Set by Advance(). The lease ends at LeaseEnd(), even if no function was called since. Once a
   // call has detected the end, the lease stays lost until Advance() has reported it.
