@@ -179,6 +179,7 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
                          absl::StrCat("group ", id_.value()));
   protocol_ = sealed.protocol;
   applied_ = snapshot->last;
+  history_ = sealed.history.empty() ? History(applied_.id.index) : sealed.history;
   terms_ = snapshot->terms.empty() ? raft::TermRuns(snapshot->last.id) : snapshot->terms;
   snapshot_at_ = applied_.id.index;
   live_at_snapshot_ = machine_->LiveBytes();
@@ -226,21 +227,8 @@ void Group::OnToLeader(NodeId from, SessionMessage message) {
       (!request->ticket.IsNone() || std::holds_alternative<GetTicket>(request->what))) {
     return OnTicketRequest(from, std::move(*request));
   }
-  if (leading_ && request != nullptr && std::holds_alternative<GetMembers>(request->what)) {
-    return AnswerMembers(from, *request);
-  }
+  if (leading_ && request != nullptr && AnswerWithoutMachine(from, *request)) return;
   machine_->OnMessage(from, leader(), std::move(message));
-}
-
-void Group::AnswerMembers(NodeId asker, const Request& request) {
-  const raft::NodeSet members = core_->membership().AllMembers();
-  Reply reply;
-  reply.id = request.id;
-  reply.answer = GroupMembers{.nodes = {members.begin(), members.end()},
-                              .settled = core_->MembershipIsSettled(),
-                              .term = core_->term(),
-                              .commit = core_->commit()};
-  Send(asker, request.shard, std::move(reply));
 }
 
 bool Group::MayLeave(const GroupMembers& members) const {

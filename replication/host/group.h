@@ -31,6 +31,7 @@
 #include "replication/host/stall_watch.h"
 #include "replication/host/write_queue.h"
 #include "replication/log/log_store.h"
+#include "replication/protocol/history.h"
 #include "replication/protocol/state_machine.h"
 
 namespace warren::replication {
@@ -165,6 +166,8 @@ class Group final : public GroupHandle {
   const raft::EntryHead& last_applied() const { return applied_; }
   // Known from the first entry that the machine may have to read, up to last_applied().
   std::optional<raft::Term> TermAt(raft::Index index) const { return terms_.TermAt(index); }
+  // Up to last_applied(). During StateMachine::Apply(), it includes that entry.
+  const History& history() const { return history_; }
   // The highest Ticket::version of the applied requests.
   uint64_t request_version() const { return gate_ == nullptr ? 0 : gate_->results().version(); }
   // The time from proposing to applying a recent entry, measured while this member led.
@@ -235,7 +238,6 @@ class Group final : public GroupHandle {
   absl::StatusOr<base::IntervalSet> StillNeeded(const log::RecoveredGroup& found);
   absl::Status RestoreMachine(const raft::SnapshotRef& snapshot);
   void Fail(const absl::Status& why);
-  void AnswerMembers(NodeId asker, const Request& request);
   raft::StepResult Step(const raft::Event& event);
   void EndLateSnapshots(base::MonotonicTime now);
   raft::LogTime WallTime() const;
@@ -248,7 +250,8 @@ class Group final : public GroupHandle {
   void WatchAmnesia();
   void WatchMembers(base::MonotonicTime now);
 
-  // group_requests.cc: requests with tickets.
+  // group_requests.cc: requests with tickets, and questions that need no machine.
+  bool AnswerWithoutMachine(NodeId asker, const Request& request);
   RequestGate& Gate();
   void OnTicketRequest(NodeId from, Request request);
   std::string EncodeResults() const;
@@ -337,6 +340,7 @@ class Group final : public GroupHandle {
   uint32_t protocol_ = 0;  // The version of the last restored snapshot. A later one may be in use.
   raft::EntryHead applied_;  // The last entry that the machine has applied.
   raft::TermRuns terms_;  // From the first entry that the machine may have to read, up to applied_.
+  History history_;
   absl::Status fault_;
   bool removed_ = false;
 

@@ -261,6 +261,7 @@ void Group::Apply() {
   for (const raft::Entry& entry : output_.commit) {
     const bool early = base::IsPlanted<HostBug::kUncommittedDelivered>(bug_) &&
                        entry.id.index <= applied_.id.index;
+    if (!early) history_.Append(entry, /*begins_term=*/entry.id.term != applied_.id.term);
     if (entry.type == raft::EntryType::kConfig) {
       ApplyConfig(entry);
     } else if (!entry.payload.empty() && !early) {

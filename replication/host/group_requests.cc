@@ -1,4 +1,4 @@
-// Group: requests with tickets. request_gate.h has the rules.
+// Group: requests with tickets, whose rules are in request_gate.h, and questions about the group.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -20,6 +20,24 @@ Reply RefusalOfRequest(absl::StatusCode code, std::string why, NodeId leader = {
 }
 
 }  // namespace
+
+bool Group::AnswerWithoutMachine(NodeId asker, const Request& request) {
+  Reply reply;
+  reply.id = request.id;
+  if (std::holds_alternative<GetMembers>(request.what)) {
+    const raft::NodeSet members = core_->membership().AllMembers();
+    reply.answer = GroupMembers{.nodes = {members.begin(), members.end()},
+                                .settled = core_->MembershipIsSettled(),
+                                .term = core_->term(),
+                                .commit = core_->commit()};
+  } else if (std::holds_alternative<GetHistory>(request.what)) {
+    reply.answer = MachineAnswer{base::Bytes::Adopt(history_.Encode())};
+  } else {
+    return false;
+  }
+  Send(asker, request.shard, std::move(reply));
+  return true;
+}
 
 RequestGate& Group::Gate() {
   if (gate_ == nullptr) {

@@ -20,6 +20,7 @@ namespace {
 constexpr uint8_t kPlainState = 1;
 constexpr uint8_t kCompressedState = 2;
 constexpr uint8_t kStateWithResults = 3;
+constexpr uint8_t kStateWithHistory = 4;
 constexpr size_t kCompressedFrom = size_t{64} << 10;
 constexpr int kCompressionLevel = 1;     // Fast, because the shard waits meanwhile.
 constexpr size_t kBlockHeaderBytes = 3;  // Defined by the zstd format.
@@ -81,6 +82,30 @@ absl::StatusOr<KindAndState> OpenMachineState(const base::Bytes& state) {
   return opened;
 }
 
+base::Bytes AddPart(uint8_t version, std::string_view part, base::Bytes sealed) {
+  if (part.empty()) return sealed;
+  base::BytesBuilder whole(2 + base::Varint64Size(part.size()) + part.size() + sealed.size());
+  base::PutFixed8(&whole, version);
+  base::PutFixed8(&whole, static_cast<uint8_t>(KindOfState(sealed)));
+  base::PutLengthPrefixed(&whole, part);
+  whole.Append(sealed.view());
+  return whole.Freeze();
+}
+
+// Removes what AddPart() has added. Returns no bytes if the state has no such part.
+absl::StatusOr<base::Bytes> TakePart(uint8_t version, base::Bytes* state) {
+  base::Reader reader(state->view());
+  if (reader.Fixed8() != version) return base::Bytes();
+  const auto kind = reader.Fixed8();
+  const std::optional<std::string_view> part = reader.LengthPrefixed();
+  if (!reader.ok()) return Damaged("the results or the history in a snapshot are truncated");
+  base::Bytes taken = base::Bytes::Copy(*part);
+  *state = state->Slice(state->size() - reader.remaining());
+  if (KindOfState(*state) != static_cast<GroupKind>(*kind))
+    return Damaged("a snapshot has two kinds");
+  return taken;
+}
+
 }  // namespace
 
 const char* Name(Durability durability) {
@@ -111,26 +136,23 @@ base::Bytes SealState(GroupKind kind, std::string_view state, uint32_t protocol)
 }
 
 base::Bytes AddResults(base::Bytes sealed, std::string_view results) {
-  if (results.empty()) return sealed;
-  base::BytesBuilder whole(2 + base::Varint64Size(results.size()) + results.size() + sealed.size());
-  base::PutFixed8(&whole, kStateWithResults);
-  base::PutFixed8(&whole, static_cast<uint8_t>(KindOfState(sealed)));
-  base::PutLengthPrefixed(&whole, results);
-  whole.Append(sealed.view());
-  return whole.Freeze();
+  return AddPart(kStateWithResults, results, std::move(sealed));
+}
+
+base::Bytes AddHistory(base::Bytes sealed, const History& history) {
+  return AddPart(kStateWithHistory, history.empty() ? "" : history.Encode(), std::move(sealed));
 }
 
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
-  base::Reader reader(state.view());
-  if (reader.Fixed8() != kStateWithResults) return OpenMachineState(state);
-  const auto kind = reader.Fixed8();
-  const std::optional<std::string_view> results = reader.LengthPrefixed();
-  if (!reader.ok()) return Damaged("the results in a snapshot's state are truncated");
-  WARREN_ASSIGN_OR_RETURN(KindAndState opened,
-                          OpenMachineState(state.Slice(state.size() - reader.remaining())));
-  if (opened.kind != static_cast<GroupKind>(*kind)) return Damaged("a snapshot has two kinds");
-  opened.protocol = kProtocolUpgradingMachines;
-  opened.results = base::Bytes::Copy(*results);
+  base::Bytes rest = state;
+  WARREN_ASSIGN_OR_RETURN(const base::Bytes history_bytes, TakePart(kStateWithHistory, &rest));
+  WARREN_ASSIGN_OR_RETURN(const base::Bytes results, TakePart(kStateWithResults, &rest));
+  std::optional<History> history = History::Decode(history_bytes.view());
+  if (!history) return Damaged("the history in a snapshot's state is invalid");
+  WARREN_ASSIGN_OR_RETURN(KindAndState opened, OpenMachineState(rest));
+  if (rest.size() < state.size()) opened.protocol = kProtocolUpgradingMachines;
+  opened.results = results;
+  opened.history = *std::move(history);
   return opened;
 }
 

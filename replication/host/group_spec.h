@@ -11,6 +11,7 @@
 #include "base/bytes_chain.h"
 #include "raft/recovered.h"
 #include "raft/snapshot.h"
+#include "replication/protocol/history.h"
 #include "replication/protocol/types.h"
 
 namespace warren::replication {
@@ -40,12 +41,15 @@ base::Bytes SealState(GroupKind kind, std::string_view state, uint32_t protocol)
 // Adds an encoded ResultTable to the result of SealState(), unless it is empty. A group has results
 // only after all nodes have supported kProtocolUpgradingMachines.
 base::Bytes AddResults(base::Bytes sealed, std::string_view results);
+// Adds a history to either result, unless it is empty. Requires: kProtocolUpgradingMachines.
+base::Bytes AddHistory(base::Bytes sealed, const History& history);
 struct KindAndState {
   GroupKind kind = GroupKind::kQueue;
   uint32_t protocol = 0;  // The first version of the protocol with this format.
   base::Bytes bytes;      // The given bytes, or the decompressed ones.
   size_t begin = 0;
   base::Bytes results = {};
+  History history = {};
   std::string_view state() const { return bytes.view().substr(begin); }
 };
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state);

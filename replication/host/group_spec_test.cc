@@ -152,6 +152,22 @@ TEST(GroupSpecTest, EarlierProtocolHasPlainStates) {
   EXPECT_EQ(OpenState(later)->protocol, kProtocolCompressingStates);
 }
 
+TEST(GroupSpecTest, SnapshotStateKeepsItsHistoryAndResults) {
+  History history(raft::Index(1));
+  history.Append({.id = {raft::Index(2), raft::Term(2)}, .time = {}, .payload = {}}, true);
+  const base::Bytes sealed = SealState(GroupKind::kStream, "state", kProtocolMax);
+  for (const char* const results : {"", "results"}) {
+    const base::Bytes whole = AddHistory(AddResults(sealed, results), history);
+    const auto opened = OpenState(whole);
+    ASSERT_THAT(opened, IsOk());
+    EXPECT_EQ(opened->history, history);
+    EXPECT_EQ(opened->results.view(), results);
+    EXPECT_EQ(opened->state(), "state");
+    EXPECT_EQ(opened->protocol, kProtocolUpgradingMachines);
+    EXPECT_EQ(KindOfState(whole), GroupKind::kStream);
+  }
+}
+
 TEST(GroupSpecTest, DecompressionIsLimitedToTheAnnouncedSize) {
   const std::string claims_a_terabyte("\2\2\x28\xB5\x2F\xFD\xE0\0\0\0\0\0\1\0\0", 15);
   EXPECT_THAT(OpenState(base::Bytes::Copy(claims_a_terabyte)),

@@ -76,7 +76,8 @@ raft::SnapshotRef Group::TakeSnapshot() {
   if (from > terms_.first()) terms_.DropBefore(from);
   snapshot->terms = terms_;
   snapshot->live = std::move(image.live);
-  snapshot->state = SealState(kind_, image.state, std::max(protocol_, ports_->protocol()));
+  const uint32_t protocol = std::max(protocol_, ports_->protocol());
+  snapshot->state = SealState(kind_, image.state, protocol);
 
   wants_snapshot_ = false;
   snapshot_at_ = applied_.id.index;
@@ -89,6 +90,8 @@ raft::SnapshotRef Group::TakeSnapshot() {
     return nullptr;
   }
   snapshot->state = AddResults(std::move(snapshot->state), EncodeResults());
+  if (protocol >= kProtocolUpgradingMachines && durability_ == Durability::kOnDisk)
+    snapshot->state = AddHistory(std::move(snapshot->state), history_);
   if (durability_ == Durability::kInMemory) claims_at_snapshot_ = machine_->HasClaims();
   return snapshot;
 }

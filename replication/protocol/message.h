@@ -76,6 +76,10 @@ struct GetTicket {
   uint64_t version = 0;  // See Ticket::version.
   friend bool operator==(const GetTicket&, const GetTicket&) = default;
 };
+// Requests the leader's encoded History as a MachineAnswer. Requires kProtocolUpgradingMachines.
+struct GetHistory {
+  friend bool operator==(const GetHistory&, const GetHistory&) = default;
+};
 // Maximum number of messages in one answer.
 inline constexpr size_t kListedMax = 1000;
 
@@ -84,7 +88,7 @@ inline constexpr size_t kListedMax = 1000;
 // it may be slightly outdated if the leader has been replaced.
 using Question = std::variant<queue::Configure, queue::Remove, queue::Purge, queue::Touch,
                               queue::CancelDelayed, GetStats, PeekMessage, ListMessages,
-                              ListDelayed, MachineCall, GetMembers, GetTicket>;
+                              ListDelayed, MachineCall, GetMembers, GetTicket, GetHistory>;
 
 // A request to a group that needs no session. Without a ticket, each copy that reaches a leader is
 // executed. After UNAVAILABLE it is unknown whether it was executed.

@@ -120,7 +120,8 @@ enum class QuestionKind : uint8_t {
   kCall,
   kMembers,
   kGetTicket,
-  kWithTicket  // The ticket, then one of the other kinds.
+  kWithTicket,  // The ticket, then one of the other kinds.
+  kHistory
 };
 
 template <typename Io>
@@ -167,6 +168,8 @@ void Fields(MessageWriter& out, const Request& request) {
           out.Content(what.bytes);
         } else if constexpr (std::is_same_v<What, GetMembers>) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kMembers));
+        } else if constexpr (std::is_same_v<What, GetHistory>) {
+          out.Byte(static_cast<uint8_t>(QuestionKind::kHistory));
         } else if constexpr (std::is_same_v<What, GetTicket>) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kGetTicket));
           out.Small(what.life_ms);
@@ -227,6 +230,9 @@ void Fields(MessageParser& in, Request& request) {
       return;
     case QuestionKind::kMembers:
       request.what = GetMembers();
+      return;
+    case QuestionKind::kHistory:
+      request.what = GetHistory();
       return;
     case QuestionKind::kGetTicket:
       in.Small(request.what.emplace<GetTicket>().life_ms);
