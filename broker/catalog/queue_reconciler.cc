@@ -100,9 +100,9 @@ void QueueReconciler::OnRestored(std::span<const cluster::Change> changes) {
 void QueueReconciler::OnChanged(std::span<const cluster::Change> changes) {
   std::vector<GroupId> made;
   for (const cluster::Change& change : changes) {
-    if (const auto* put = std::get_if<cluster::QueuePut>(&change)) {
-      if (queues_.FindRecord(put->queue->group) == nullptr) made.push_back(put->queue->group);
-    }
+    const auto* const put = std::get_if<cluster::QueuePut>(&change);
+    const bool may_be_new = put != nullptr && !put->queue->set_aside;  // That is only renamed.
+    if (may_be_new && !queues_.FindRecord(put->queue->group)) made.push_back(put->queue->group);
     Note(change);
   }
   if (!begun_) return;
@@ -366,10 +366,9 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
   // While a queue does not answer, it is unknown whether it is empty or in use. Without these
   // conditions, the name can be freed for another queue.
   const bool is_conditional = conditions.if_unused || conditions.if_empty;
-  if (IsDown(*queue, *platform_.shard)) {
-    if (is_conditional) return done(HomeIsDown(*queue));
-    return DeleteRecord(queue, 0, std::move(done), acting_user);
-  }
+  const bool is_down = IsDown(*queue, *platform_.shard);
+  if (is_down && is_conditional) return done(HomeIsDown(*queue));
+  if (is_down) return DeleteRecord(queue, std::nullopt, std::move(done), acting_user);
   // The group is deleted before the record, so that no messages remain without a queue.
   platform_.shard->Ask(
       queue->group, queue->members,
@@ -377,7 +376,7 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
       is_conditional ? kAskTimeout : kDeleteTimeout,
       [this, queue, is_conditional, acting_user,
        done = std::move(done)](const Reply& reply) mutable {
-        uint64_t messages = 0;
+        std::optional<uint64_t> messages = 0;
         switch (reply.code) {
           case absl::StatusCode::kOk:
             ++stats_.deleted;
@@ -393,15 +392,15 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
           case absl::StatusCode::kFailedPrecondition:
             return done(ConditionNotMet(*queue, reply.text));
           default:
-            if (!is_conditional) break;
-            return done(Unreachable(*queue, reply.text));
+            if (is_conditional) return done(Unreachable(*queue, reply.text));
+            messages.reset();
         }
         DeleteRecord(queue, messages, NeverRefused(std::move(done)), acting_user);
       });
 }
 
-void QueueReconciler::DeleteRecord(const QueuePointer& queue, uint64_t messages, DeletedFn done,
-                                   const std::string& acting_user) {
+void QueueReconciler::DeleteRecord(const QueuePointer& queue, std::optional<uint64_t> messages,
+                                   DeletedFn done, const std::string& acting_user) {
   auto answer = [this, group = queue->group, messages,
                  done = std::move(done)](cluster::Outcome outcome) mutable {
     const bool was_removed = queues_.End<QueueStates::DeletingRecord>(group).has_value();
@@ -409,9 +408,11 @@ void QueueReconciler::DeleteRecord(const QueuePointer& queue, uint64_t messages,
       if (was_removed) to_delete_.push_back(group);
       return done(*std::move(outcome.error));
     }
-    done(MessagesGone{.messages = messages});
+    done(MessagesGone{.messages = messages.value_or(0)});
   };
-  const cluster::DeleteQueue command{queue->vhost, queue->name, queue->group};
+  const bool is_upgraded = platform_.shard->protocol() >= replication::kProtocolUpgradingMachines;
+  cluster::DeleteQueue command{queue->vhost, queue->name, queue->group};
+  command.is_unavailable = is_upgraded && !messages;
   platform_.catalog->SubmitHere(command, std::move(answer), acting_user);
 }
 

@@ -166,7 +166,8 @@ class QueueReconciler final : public CatalogListener {
   void Submit(Declaration declaration);
   void Create(const QueuePointer& queue, Origin origin);
   void AwaitLeader(const QueuePointer& queue, DeclaredFn done, bool made);
-  void DeleteRecord(const QueuePointer& queue, uint64_t messages, DeletedFn done,
+  // `messages` is nullopt if the group has not answered.
+  void DeleteRecord(const QueuePointer& queue, std::optional<uint64_t> messages, DeletedFn done,
                     const std::string& acting_user);
   void OnCreated(GroupId group, const absl::Status& status);
   void OnNotCreated(GroupId group, const absl::Status& status);

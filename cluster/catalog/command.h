@@ -53,6 +53,9 @@ struct DeleteQueue {
   std::string name;
   GroupId group;  // If none, the queue with this name.
   DeletionCause cause = DeletionCause::kRequest;
+  // Its group has not answered, so its messages may have been lost before; see
+  // State::lost_groups(). Requires: kProtocolUpgradingMachines.
+  bool is_unavailable = false;
   friend bool operator==(const DeleteQueue&, const DeleteQueue&) = default;
 };
 
@@ -251,12 +254,22 @@ struct PutSite {
 struct RecordCut {
   uint64_t generation = 0;
   std::optional<SiteCut> cut = {};
+  // If not empty: the end of the History of the active site's catalog, encoded. That catalog has
+  // declared the sources of all copies.
+  std::string catalog = {};
   friend bool operator==(const RecordCut&, const RecordCut&) = default;
 };
 // These copies have become queues.
 struct MarkTakenOver {
   std::vector<GroupId> groups;
   friend bool operator==(const MarkTakenOver&, const MarkTakenOver&) = default;
+};
+// Moves a copy to kSetAsideVhost, without its bindings, or changes the record of one that is there.
+// Requires: kProtocolUpgradingMachines.
+struct PutSetAside {
+  GroupId group;
+  SetAside set_aside;
+  friend bool operator==(const PutSetAside&, const PutSetAside&) = default;
 };
 
 template <typename... More>
@@ -267,7 +280,7 @@ using OneOfCommands =
                  ClearTopicPermission, PutPolicy, DeletePolicy, PutParameter, DeleteParameter,
                  PutGlobalParameter, DeleteGlobalParameter, SetClusterSettings, ForgetGroups,
                  DropOwner, PutMember, RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut,
-                 MarkTakenOver, More...>;
+                 MarkTakenOver, PutSetAside, More...>;
 
 using Step = OneOfCommands<>;
 

@@ -36,6 +36,7 @@ void Write(const DeleteQueue& from, wire::Command* command) {
   to->set_name(from.name);
   to->set_group(from.group.value());
   to->set_cause(static_cast<uint32_t>(from.cause));
+  to->set_is_unavailable(from.is_unavailable);
 }
 
 void Write(const DeclareExchange& from, wire::Command* command) {
@@ -201,6 +202,11 @@ void Write(const PutSite& from, wire::Command* to) { ToWire(from.site, to->mutab
 void Write(const RecordCut& from, wire::Command* to) {
   to->mutable_record_cut()->set_generation(from.generation);
   if (from.cut) ToWire(*from.cut, to->mutable_record_cut()->mutable_cut());
+  to->mutable_record_cut()->set_catalog(from.catalog);
+}
+void Write(const PutSetAside& from, wire::Command* to) {
+  to->mutable_put_set_aside()->set_group(from.group.value());
+  ToWire(from.set_aside, to->mutable_put_set_aside()->mutable_set_aside());
 }
 void Write(const MarkTakenOver& from, wire::Command* command) {
   wire::MarkTakenOver* to = command->mutable_mark_taken_over();
@@ -242,7 +248,8 @@ DeleteQueue Read(const wire::DeleteQueue& from) {
   return {.vhost = from.vhost(),
           .name = from.name(),
           .group = GroupId(from.group()),
-          .cause = is_known ? static_cast<DeletionCause>(from.cause()) : DeletionCause::kRequest};
+          .cause = is_known ? static_cast<DeletionCause>(from.cause()) : DeletionCause::kRequest,
+          .is_unavailable = from.is_unavailable()};
 }
 
 template <typename Message>
@@ -319,7 +326,8 @@ PlaceQueue Read(const wire::PlaceQueue& from) {
 
 RecordCut Read(const wire::RecordCut& from) {
   return {.generation = from.generation(),
-          .cut = from.has_cut() ? std::optional(WireReader::Read(from.cut())) : std::nullopt};
+          .cut = from.has_cut() ? std::optional(WireReader::Read(from.cut())) : std::nullopt,
+          .catalog = from.catalog()};
 }
 
 DropOwner Read(const wire::DropOwner& from) {
@@ -411,6 +419,9 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
       return Read(from.record_cut());
     case Kind::kMarkTakenOver:
       return MarkTakenOver{Ids<GroupId>(from.mark_taken_over().groups())};
+    case Kind::kPutSetAside:
+      return PutSetAside{GroupId(from.put_set_aside().group()),
+                         reader->Read(from.put_set_aside().set_aside())};
     case Kind::kBatch:
       reader->Fail(absl::InvalidArgumentError("a batch within a batch"));
       return Step();

@@ -20,10 +20,12 @@ void RemoveFrom(const Shared<Queue>& queue, const RemoveMember& command, Work& w
   const NodeId node = command.node;
   const bool owner_gone = queue->owner && queue->owner->node == node;
   if (queue->members.size() == 1 && queue->members.front() == node) {
-    if (command.successor && queue->durability() == Durability::kOnDisk) {
+    NoteLoss(*queue, work);
+    if (command.successor && queue->durability() == Durability::kOnDisk && !queue->set_aside) {
       return Recreate(queue, command.successor->node, work);
     }
-    return Remove(queue, DataCleanup::kDone, work);
+    Remove(queue, DataCleanup::kDone, work);
+    return RemoveVhostOfSetAside(*queue, work);
   }
   if (owner_gone) return Remove(queue, DataCleanup::kNeeded, work);
   auto left = std::make_shared<Queue>(*queue);

@@ -1,5 +1,6 @@
 #include "cluster/catalog/mirror.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -18,6 +19,27 @@ using Steps = std::vector<Step>;
 // Every vhost has its own, and they cannot be deleted.
 bool IsSystemExchange(const Exchange& exchange) {
   return exchange.name.empty() || exchange.name.starts_with("amq.");
+}
+
+bool IsInSetAsideVhost(const Step& step) {
+  return std::visit(
+      []<typename T>(const T& each) {
+        if constexpr (std::is_same_v<T, PutVhost> || std::is_same_v<T, DeleteVhost>)
+          return each.name == kSetAsideVhost;
+        if constexpr (requires { each.vhost; }) return each.vhost == kSetAsideVhost;
+        if constexpr (requires { each.parameter.vhost; })
+          return each.parameter.vhost == kSetAsideVhost;
+        if constexpr (requires { each.permission; }) return each.permission.vhost == kSetAsideVhost;
+        if constexpr (requires { each.policy; }) return each.policy.vhost == kSetAsideVhost;
+        if constexpr (requires { each.binding; }) return each.binding.vhost == kSetAsideVhost;
+        return false;
+      },
+      step);
+}
+
+bool IsDeclaredAlike(const Queue& a, const Queue& b) {
+  return a.arguments == b.arguments && a.auto_delete == b.auto_delete &&
+         a.durability() == b.durability();
 }
 
 // ---- The steps that create and delete each kind of record
@@ -192,11 +214,14 @@ class Differences {
     bool keeps_one = false;
     for (const auto& [name, queue] : own.queues) {
       const auto found = wanted.queues.find(name);
+      if (queue->set_aside) {
+        keeps_one = true;
+        continue;
+      }
       if (found != wanted.queues.end()) {
         const Queue& other = *found->second;
         const bool is_own = !queue->copy_of && queue->user != Declarer();
-        if (!is_own && queue->copy_of == InStandby(other) && queue->arguments == other.arguments &&
-            queue->auto_delete == other.auto_delete && queue->durability() == other.durability())
+        if (!is_own && queue->copy_of == InStandby(other) && IsDeclaredAlike(*queue, other))
           continue;
       } else if (queue->copy_of && queue->copy_of->origin == site_.origin &&
                  is_needed_(queue->copy_of->source)) {
@@ -287,12 +312,16 @@ std::unique_ptr<State> EmptyState() {
 
 bool IsCopied(const Queue& queue, CopiedQueues which) {
   return queue.durability() == Durability::kOnDisk && !queue.copy_of &&
+         queue.vhost != kSetAsideVhost &&
          (which == CopiedQueues::kAll || queue.standby_mode != StandbyMode::kExcluded);
 }
 
 void AppendSteps(const Change& change, CopiedQueues which,
                  absl::FunctionRef<bool(const Binding&)> is_durable, std::vector<Step>* steps) {
+  const auto earlier = std::ssize(*steps);
   std::visit(StepWriter(which, is_durable, steps), change);
+  steps->erase(std::remove_if(steps->begin() + earlier, steps->end(), IsInSetAsideVhost),
+               steps->end());
 }
 
 Mirror::Mirror() : catalog_(EmptyState()) {}
@@ -323,6 +352,12 @@ DeclareQueue DeclarationOf(const Queue& queue) {
   command.user = queue.user;
   command.if_exists = IfExists::kKeep;
   return command;
+}
+
+bool IsWanted(const Queue& copy, const State& wanted) {
+  const Shared<Queue>* const found = wanted.FindQueue(copy.vhost, copy.name);
+  return found != nullptr && (*found)->copy_of && copy.copy_of &&
+         (*found)->copy_of->source == copy.copy_of->source && IsDeclaredAlike(copy, **found);
 }
 
 std::vector<Step> StepsTowards(const State& wanted, const State& own,

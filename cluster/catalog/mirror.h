@@ -47,11 +47,14 @@ class Mirror {
 // Returns the declaration of the same queue, without members and without `copy_of`.
 DeclareQueue DeclarationOf(const Queue& queue);
 
+// Returns whether `copy`, in a standby, is the copy of a queue in `wanted`.
+bool IsWanted(const Queue& copy, const State& wanted);
+
 // Returns the next steps that make the catalog of a standby equal to `wanted`; none if it is equal.
 // Call it again when they have been executed. Declarations of queues lack their members.
 //
 // A copy that the source has deleted stays while `is_needed` says so, and so does its vhost. It is
-// deleted anyway if another queue needs its name.
+// deleted anyway if another queue needs its name. Copies that were set aside always stay.
 std::vector<Step> StepsTowards(const State& wanted, const State& own,
                                absl::FunctionRef<bool(GroupId source)> is_needed);
 

@@ -90,6 +90,10 @@ Refusal CheckNew(const DeclareQueue& command, const VhostContent& vhost, const S
                  QueueType* type) {
   const Subject subject = SubjectOf(command);
   if (Refusal refusal = CheckName("queue", command.name)) return refusal;
+  // No standby and no backup would have the queue.
+  if (command.vhost == kSetAsideVhost &&
+      state.settings().protocol >= replication::kProtocolUpgradingMachines)
+    return PreconditionFailed(absl::StrCat("vhost '", command.vhost, "' is reserved; use another"));
   if (Refusal refusal = command.copy_of ? CheckCopiesAreSupported(state) : std::nullopt)
     return refusal;
   // Imported definitions may exceed the limits, because they restore existing objects.
@@ -179,7 +183,9 @@ Refusal Apply(const DeleteQueue& command, Work& work) {
   if (found == nullptr) return std::nullopt;
   if (!command.group.IsNone() && (*found)->group != command.group) return std::nullopt;
   const Shared<Queue> queue = *found;
+  if (command.is_unavailable) NoteLoss(*queue, work);
   Remove(queue, DataCleanup::kNeeded, work, command.cause);
+  RemoveVhostOfSetAside(*queue, work);
   work.outcome.queue = queue;
   return std::nullopt;
 }

@@ -39,11 +39,24 @@ void ToWire(const Queue& from, wire::Queue* to) {
   to->set_chosen_group_size(from.chosen_group_size);
   to->set_has_moved(from.has_moved);
   if (from.copy_of) ToWire(*from.copy_of, to->mutable_copy_of());
+  if (from.set_aside) ToWire(*from.set_aside, to->mutable_set_aside());
 }
 
 void ToWire(const CopyOf& from, wire::CopyOf* to) {
   to->set_source(from.source.value());
   to->set_origin(from.origin);
+}
+
+void ToWire(const SetAside& from, wire::SetAside* to) {
+  to->set_vhost(from.vhost);
+  to->set_name(from.name);
+  to->set_source(from.source.value());
+  to->set_origin(from.origin);
+  to->set_cause(static_cast<uint32_t>(from.cause));
+  to->set_since_us(from.since.value());
+  to->set_retry_at_us(from.retry_at.value());
+  if (from.messages) to->set_messages(*from.messages);
+  if (from.shared) to->set_shared(from.shared->value());
 }
 
 void ToWire(const SiteCut& from, wire::SiteCut* to) {
@@ -71,7 +84,14 @@ void ToWire(const Site& from, wire::Site* to) {
   for (const TakenQueue& queue : from.taken) {
     to->add_taken(queue.group.value());
     to->add_taken(queue.through.value());
+    if (from.taken_epoch == 0) continue;
+    wire::TakenHistories& histories = *to->add_taken_histories();
+    histories.set_source(queue.history);
+    histories.set_own_group(queue.own.value());
+    histories.set_own(queue.own_history);
   }
+  to->set_source_catalog(from.source_catalog);
+  to->set_taken_epoch(from.taken_epoch);
   to->set_origin(from.origin);
   to->set_generation(from.generation);
   if (from.cut) ToWire(*from.cut, to->mutable_cut());
@@ -253,11 +273,27 @@ Queue WireReader::Read(const wire::Queue& from) {
   queue.chosen_group_size = from.chosen_group_size();
   queue.has_moved = from.has_moved();
   if (from.has_copy_of()) queue.copy_of = Read(from.copy_of());
+  if (from.has_set_aside()) queue.set_aside = Read(from.set_aside());
   return queue;
 }
 
 CopyOf WireReader::Read(const wire::CopyOf& from) {
   return {.source = GroupId(from.source()), .origin = from.origin()};
+}
+
+SetAside WireReader::Read(const wire::SetAside& from) {
+  const bool is_known = from.cause() <= static_cast<uint32_t>(SetAside::Cause::kDiffers);
+  if (!is_known) Fail(absl::UnimplementedError(absl::StrCat("cause ", from.cause(), " of a copy")));
+  SetAside read{.vhost = from.vhost(),
+                .name = from.name(),
+                .source = GroupId(from.source()),
+                .origin = from.origin(),
+                .cause = static_cast<SetAside::Cause>(is_known ? from.cause() : 0),
+                .since = queue::Time(from.since_us()),
+                .retry_at = queue::Time(from.retry_at_us())};
+  if (from.has_messages()) read.messages = from.messages();
+  if (from.has_shared()) read.shared = raft::Index(from.shared());
+  return read;
 }
 
 SiteCut WireReader::Read(const wire::SiteCut& from) {
@@ -285,9 +321,15 @@ Site WireReader::Read(const wire::Site& from) {
             .runs_alone = from.runs_alone(),
             .taken_from = from.taken_from(),
             .origin = from.origin(),
-            .generation = from.generation()};
+            .generation = from.generation(),
+            .source_catalog = from.source_catalog(),
+            .taken_epoch = from.taken_epoch()};
   for (int i = 0; i + 1 < from.taken_size(); i += 2) {
-    site.taken.push_back({GroupId(from.taken(i)), raft::Index(from.taken(i + 1))});
+    const bool has_more = site.taken_epoch != 0 && i / 2 < from.taken_histories_size();
+    const wire::TakenHistories& more =
+        has_more ? from.taken_histories(i / 2) : wire::TakenHistories::default_instance();
+    site.taken.push_back({GroupId(from.taken(i)), raft::Index(from.taken(i + 1)), more.source(),
+                          GroupId(more.own_group()), more.own()});
   }
   if (from.has_cut()) site.cut = Read(from.cut());
   return site;

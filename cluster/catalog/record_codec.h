@@ -34,6 +34,7 @@ void ToWire(const StreamAddresses& from, wire::StreamAddresses* to);
 void ToWire(const MemberRecord& from, wire::Member* to);
 void ToWire(const Tombstone& from, wire::Tombstone* to);
 void ToWire(const CopyOf& from, wire::CopyOf* to);
+void ToWire(const SetAside& from, wire::SetAside* to);
 void ToWire(const SiteCut& from, wire::SiteCut* to);
 void ToWire(const Site& from, wire::Site* to);
 wire::PolicyKind ToWire(PolicyKind kind);
@@ -65,6 +66,7 @@ class WireReader {
   static MemberRecord Read(const wire::Member& from);
   Tombstone Read(const wire::Tombstone& from);
   static CopyOf Read(const wire::CopyOf& from);
+  SetAside Read(const wire::SetAside& from);
   static SiteCut Read(const wire::SiteCut& from);
   Site Read(const wire::Site& from);
 

@@ -130,6 +130,7 @@ struct Queue {
   StandbyMode standby_mode = StandbyMode::kLocal;
   queue::Span standby_lag_max = 0;  // The policy key standby-max-lag; 0: none, or not copied.
   std::optional<CopyOf> copy_of = {};
+  std::optional<SetAside> set_aside = {};  // If it is set, `copy_of` has no source and no origin.
 
   const QueueTraits& traits() const { return TraitsOf(type); }
   Durability durability() const {

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "replication/protocol/versions.h"
+
 namespace warren::cluster {
 namespace {
 
@@ -78,6 +80,17 @@ void Remove(const Shared<Exchange>& exchange, Work& work) {
 void Remove(const Shared<Binding>& binding, Work& work) {
   RemoveOnly(binding, work);
   RemoveUnused(binding->vhost, {binding->source}, work);
+}
+
+void NoteLoss(const Queue& queue, Work& work) {
+  if (queue.durability() == Durability::kOnDisk && !queue.copy_of &&
+      work.state.settings().protocol >= replication::kProtocolUpgradingMachines)
+    work.state.AddLostGroup(queue.group);
+}
+
+void RemoveVhostOfSetAside(const Queue& removed, Work& work) {
+  if (removed.set_aside && work.state.FindVhost(removed.vhost)->queues.empty())
+    Apply(DeleteVhost{removed.vhost}, work);  // It stays if an operator has protected it.
 }
 
 void Recreate(const Shared<Queue>& queue, NodeId home, Work& work) {

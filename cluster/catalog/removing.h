@@ -22,6 +22,11 @@ void Remove(const Shared<Queue>& queue, DataCleanup cleanup, Work& work,
 void Remove(const Shared<Exchange>& exchange, Work& work);
 void Remove(const Shared<Binding>& binding, Work& work);
 
+// Call before such a queue is removed or created again. See State::lost_groups().
+void NoteLoss(const Queue& queue, Work& work);
+// Call after a queue was removed. Deletes kSetAsideVhost with its last copy.
+void RemoveVhostOfSetAside(const Queue& removed, Work& work);
+
 // Replaces a queue whose data is lost by an empty one on the node `home`, with a new group and the
 // same bindings.
 void Recreate(const Shared<Queue>& queue, NodeId home, Work& work);

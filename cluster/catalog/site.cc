@@ -11,6 +11,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
+#include "cluster/catalog/policies.h"
+#include "cluster/catalog/removing.h"
 #include "replication/transport/hello.h"
 
 namespace warren::cluster {
@@ -41,7 +43,8 @@ bool IsLocalStep(const T& step, const Site& site) {
     return IsLocalParameter(step.parameter.name);
   } else {
     return kIsOneOf<T, DeleteQueue, SetClusterSettings, ForgetGroups, DropOwner, PutMember,
-                    RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut, MarkTakenOver>;
+                    RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut, MarkTakenOver,
+                    PutSetAside>;
   }
 }
 
@@ -51,6 +54,11 @@ std::string_view SiteRoleName(SiteRole role) {
   constexpr std::array<std::string_view, 6> kNames = {"alone",    "active",  "handing_over",
                                                       "replaced", "standby", "taking_over"};
   return kNames.at(static_cast<size_t>(role));
+}
+
+std::string_view SetAsideCauseName(SetAside::Cause cause) {
+  constexpr std::array<std::string_view, 4> kNames = {"rewound", "lost", "missing", "differs"};
+  return kNames.at(static_cast<size_t>(cause));
 }
 
 bool IsLocalParameter(std::string_view name) {
@@ -75,6 +83,7 @@ Refusal Apply(const PutSite& command, Work& work) {
   const Site& stored = *work.state.site();
   Site site = command.site;
   site.cut = site.origin == stored.origin ? stored.cut : std::nullopt;
+  site.source_catalog = site.origin == stored.origin ? stored.source_catalog : "";
   if (site == stored) return std::nullopt;
   if (site.version != stored.version + 1)
     return amqp::Refuse(amqp::ReplyCode::kResourceLocked,
@@ -88,11 +97,12 @@ Refusal Apply(const RecordCut& command, Work& work) {
   if (stored.role != SiteRole::kStandby || stored.generation != command.generation)
     return PreconditionFailed("another node follows the active site now, or none");
   const auto round_of = [](const SiteCut& cut) { return std::pair(cut.generation, cut.round); };
-  if (!command.cut) return std::nullopt;
+  if (!command.cut && command.catalog.empty()) return std::nullopt;
   Site site = stored;
-  if (!stored.cut || round_of(*stored.cut) < round_of(*command.cut)) {
+  if (!command.catalog.empty()) site.source_catalog = command.catalog;
+  if (command.cut && (!stored.cut || round_of(*stored.cut) < round_of(*command.cut))) {
     site.cut = command.cut;
-  } else {  // A copy was deleted before its cut.
+  } else if (command.cut) {  // A copy was deleted before its cut.
     std::vector<GroupId>& incomplete = site.cut->incomplete;
     for (const GroupId group : command.cut->incomplete) {
       if (std::ranges::count(incomplete, group) == 0) incomplete.push_back(group);
@@ -105,7 +115,7 @@ Refusal Apply(const RecordCut& command, Work& work) {
 Refusal Apply(const MarkTakenOver& command, Work& work) {
   for (const GroupId group : command.groups) {
     const Shared<Queue>* const found = work.state.FindQueue(group);
-    if (found == nullptr || !(*found)->copy_of) continue;
+    if (found == nullptr || !(*found)->copy_of || (*found)->set_aside) continue;
     auto queue = std::make_shared<Queue>(**found);
     queue->copy_of.reset();
     // A replica that is created now would not begin as a copy, unlike the others.
@@ -119,6 +129,33 @@ Refusal Apply(const MarkTakenOver& command, Work& work) {
     work.changes.emplace_back(
         QueuePut{.queue = put, .config_changed = !drops_oldest || put->traits().is_stream});
   }
+  return std::nullopt;
+}
+
+Refusal Apply(const PutSetAside& command, Work& work) {
+  constexpr size_t kKeptNameBytesMax = 200;
+  if (work.state.settings().protocol < replication::kProtocolUpgradingMachines)
+    return PreconditionFailed("first upgrade all nodes of the cluster");
+  const Shared<Queue>* const found = work.state.FindQueue(command.group);
+  if (found == nullptr || !(*found)->copy_of) return std::nullopt;
+  const Shared<Queue> before = *found;
+  auto queue = std::make_shared<Queue>(*before);
+  if (!before->set_aside) {
+    const char* const description = "Copies of queues that were set aside";
+    if (Refusal refusal = Apply(PutVhost{kSetAsideVhost, description, {}, {}, {}, {}}, work))
+      return refusal;
+    Remove(before, DataCleanup::kDone, work);
+    queue->vhost = kSetAsideVhost;
+    queue->name =
+        absl::StrCat(before->name.substr(0, kKeptNameBytesMax), ".", before->group.value());
+    while (work.state.FindQueue(kSetAsideVhost, queue->name) != nullptr) queue->name += '+';
+    queue->copy_of = CopyOf();
+    Resolve(*work.state.FindVhost(kSetAsideVhost), work.state.settings(), queue.get());
+  }
+  queue->set_aside = command.set_aside;
+  const Shared<Queue> put = std::move(queue);
+  work.state.PutQueue(put);
+  work.changes.emplace_back(QueuePut{.queue = put, .config_changed = false});
   return std::nullopt;
 }
 

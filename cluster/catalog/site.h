@@ -31,10 +31,14 @@ struct SiteCut {
   friend bool operator==(const SiteCut&, const SiteCut&) = default;
 };
 
-// A failover has kept the messages of the former active cluster's queue up to this entry.
+// A promotion has kept the messages of the former active cluster's queue up to this entry.
 struct TakenQueue {
   replication::GroupId group;
   raft::Index through;
+  // See standby::TakenLog. The histories are encoded. They require kProtocolUpgradingMachines.
+  std::string history{};
+  replication::GroupId own{};
+  std::string own_history{};
   friend bool operator==(const TakenQueue&, const TakenQueue&) = default;
 };
 
@@ -57,12 +61,18 @@ struct Site {
   // From a failover until there is a complete standby again: the policies standby-confirm and
   // standby-max-lag are not in force.
   bool runs_alone = false;
-  uint64_t taken_from = 0;  // The id of the site whose queues are in `taken`.
+  // The latest take-over of copies, until the cluster is a standby again: the id of their source's
+  // site, and their queues.
+  uint64_t taken_from = 0;
   std::vector<TakenQueue> taken{};
 
   uint64_t origin = 0;           // Random; see CopyOf. Changes when the cluster becomes a standby.
   uint64_t generation = 0;       // Of the one standby::Receiver that may record cuts.
   std::optional<SiteCut> cut{};  // Only RecordCut sets it. A new origin removes it.
+
+  // The next two require kProtocolUpgradingMachines.
+  std::string source_catalog{};  // See RecordCut::catalog. It lasts as long as `cut`.
+  uint64_t taken_epoch = 0;      // That began with the take-over.
 
   bool ServesClients() const { return role == SiteRole::kAlone || role == SiteRole::kActive; }
   bool WaitsForStandby() const { return role != SiteRole::kAlone && !runs_alone; }
@@ -75,6 +85,39 @@ struct Site {
   }
   friend bool operator==(const Site&, const Site&) = default;
 };
+
+// Has the copies that were set aside, as long as there are any. Nothing in it is copied.
+inline constexpr char kSetAsideVhost[] = "warren-set-aside";
+
+// A copy that may have messages which its source has lost. It follows no source, and no promotion
+// takes it over. See docs/decisions/0050.
+struct SetAside {
+  enum class Cause : uint8_t {
+    kRewound,  // The log of its source has gone backwards.
+    kLost,     // The active site has lost the whole queue, or has never had it.
+    kMissing,  // The queue is missing in a catalog that has gone backwards.
+    kDiffers,  // Its state differs from that of its source.
+  };
+  std::string vhost{};  // Of its source.
+  std::string name{};
+  replication::GroupId source{};
+  uint64_t origin = 0;  // See CopyOf.
+  Cause cause = Cause::kRewound;
+  queue::Time since{};
+  queue::Time retry_at{};  // Not 0: the new copy has had no room, and does not follow before then.
+
+  // Both are set by the comparison with the new copy. The active site lacks the `messages` after
+  // the source's entry `shared`. If that is unknown, all messages count.
+  std::optional<uint64_t> messages{};
+  std::optional<raft::Index> shared{};
+
+  // Returns whether a new copy of the same source has taken its place.
+  bool HasSuccessor() const { return cause == Cause::kRewound || cause == Cause::kDiffers; }
+  bool LacksRoom() const { return !messages && retry_at != queue::Time(); }
+  friend bool operator==(const SetAside&, const SetAside&) = default;
+};
+// Returns "rewound", "lost", "missing" or "differs".
+std::string_view SetAsideCauseName(SetAside::Cause cause);
 
 // Returns whether this global parameter describes one cluster, so that no standby copies it.
 bool IsLocalParameter(std::string_view name);

@@ -3,6 +3,7 @@
 #include "gmock/gmock.h"
 
 #include "cluster/catalog/codec.h"
+#include "cluster/catalog/mirror.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "replication/transport/hello.h"
 
@@ -101,6 +102,73 @@ TEST_F(SiteTest, SnapshotKeepsTheSiteAndItsCopies) {
   }
   Do(MarkTakenOver{{FindQueue("q").group}});
   EXPECT_EQ(FindQueue("q").copy_of, std::nullopt);
+}
+
+class SetAsideTest : public SiteTest {
+ protected:
+  SetAsideTest() {
+    Do(SetClusterSettings{{.protocol = replication::kProtocolUpgradingMachines}});
+    Do(PutMember{{.node = kNode, .name = "a", .address = "a:1", .zone = ""}});
+    Do(PutMember{{.node = NodeId(8), .name = "b", .address = "b:1", .zone = ""}});
+  }
+
+  Shared<Queue> SetCopyAside() {
+    DeclareQueue declare = QueueOf("q");
+    declare.copy_of = {.source = GroupId(2000)};
+    const GroupId group = Do(declare).queue->group;
+    Do(AddBinding{BindingOf("amq.direct", "q")});
+    Do(PutSetAside{group, {.vhost = "/", .name = "q", .source = GroupId(2000), .messages = 3}});
+    return *catalog_.state().FindQueue(group);
+  }
+};
+
+TEST_F(SetAsideTest, CopyKeepsItsDataOutsideOfTheDefinitionsUntilItIsDeleted) {
+  const Shared<Queue> copy = SetCopyAside();
+  EXPECT_FALSE(HasQueue("q"));
+  EXPECT_TRUE(catalog_.state().groups_to_delete().empty());
+  Do(MarkTakenOver{{copy->group}});
+  EXPECT_EQ(*SetAsideIn(*DecodeSnapshot(EncodeSnapshot(catalog_.state())).value()).at(0), *copy);
+
+  for (const Step& step :
+       StepsTowards(Mirror().state(), catalog_.state(), [](GroupId) { return false; }))
+    Do(ToCommand(step));
+  EXPECT_EQ(SetAsideIn(catalog_.state()).size(), 1u);
+  std::vector<Change> changes;
+  catalog_.Describe(&changes);
+  std::vector<Step> sent;
+  for (const Change& change : changes)
+    AppendSteps(
+        change, CopiedQueues::kAll, [](const Binding&) { return true; }, &sent);
+  EXPECT_TRUE(sent.empty());
+
+  Do(DeleteQueue{copy->vhost, copy->name, copy->group});
+  EXPECT_EQ(catalog_.state().FindVhost(kSetAsideVhost), nullptr);
+}
+
+TEST_F(SetAsideTest, VhostOfTheCopiesIsNeitherDeletedNorUsedForQueues) {
+  SetCopyAside();
+  DeclareQueue declare = QueueOf("orders");
+  declare.vhost = kSetAsideVhost;
+  EXPECT_THAT(Refused(declare), ::testing::HasSubstr("reserved"));
+  EXPECT_THAT(Refused(DeleteVhost{kSetAsideVhost}), ::testing::HasSubstr("standby return"));
+  EXPECT_EQ(SetAsideIn(catalog_.state()).size(), 1u);
+}
+
+TEST_F(SetAsideTest, LostQueuesAreRememberedButDeletedOnesAreNot) {
+  SetCopyAside();
+  const GroupId deleted = Do(QueueOf("deleted")).queue->group;
+  const GroupId unavailable = Do(QueueOf("unavailable")).queue->group;
+  const GroupId wiped = Do(QueueOf("wiped")).queue->group;
+  Do(DeleteQueue{"/", "deleted", deleted});
+  Do(DeleteQueue{"/", "unavailable", unavailable, DeletionCause::kRequest, true});
+  Do(RemoveMember{kNode,
+                  MemberRecord{.node = NodeId(9), .name = "a", .address = "a:1", .zone = ""}});
+
+  const std::unique_ptr<State> state = DecodeSnapshot(EncodeSnapshot(catalog_.state())).value();
+
+  EXPECT_THAT(state->lost_groups(), ::testing::ElementsAre(unavailable, wiped));
+  EXPECT_TRUE(state->IsLost(state->next_group()));
+  EXPECT_TRUE(SetAsideIn(*state).empty()) << "an empty copy must not replace it";
 }
 
 }  // namespace

@@ -115,6 +115,8 @@ class Loader {
         state_->SetSettings(wire_.Read(record.begin().settings()));
         for (const wire::Member& member : record.begin().former_members())
           state_->AddFormerMember(Keep(WireReader::Read(member)));
+        for (const uint64_t group : record.begin().lost_groups())
+          state_->AddLostGroup(GroupId(group));
         return absl::OkStatus();
       case Record::kEnd:
         ended_ = true;
@@ -247,6 +249,8 @@ std::string EncodeSnapshot(const State& state) {
     ToWire(state.settings(), to->mutable_begin()->mutable_settings());
     for (const Shared<MemberRecord>& member : state.former_members())
       ToWire(*member, to->mutable_begin()->add_former_members());
+    for (const GroupId group : state.lost_groups())
+      to->mutable_begin()->add_lost_groups(group.value());
   });
   if (state.site()->version > 0) {
     writer.Add([&](Record* to) { ToWire(*state.site(), to->mutable_site()); });

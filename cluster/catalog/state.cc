@@ -72,6 +72,16 @@ std::vector<GroupId> State::OwnedBy(const ExclusiveOwner& owner) const {
   return groups;
 }
 
+std::vector<Shared<Queue>> SetAsideIn(const State& state) {
+  std::vector<Shared<Queue>> copies;
+  const VhostContent* const content = state.FindVhost(kSetAsideVhost);
+  if (content == nullptr) return copies;
+  for (const auto& [name, queue] : content->queues) {
+    if (queue->set_aside) copies.push_back(queue);
+  }
+  return copies;
+}
+
 VhostContent& State::Content(std::string_view vhost) {
   const auto at = vhosts_.find(vhost);
   WARREN_CHECK(at != vhosts_.end());
@@ -89,6 +99,10 @@ GroupId State::TakeGroup() {
 void State::SetNextGroup(GroupId group) {
   OnRollback([this, before = next_group_] { next_group_ = before; });
   next_group_ = group;
+}
+
+void State::AddLostGroup(GroupId group) {
+  if (lost_groups_.insert(group).second) OnRollback([this, group] { lost_groups_.erase(group); });
 }
 
 void State::PutQueue(const Shared<Queue>& queue) {

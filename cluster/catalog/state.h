@@ -86,10 +86,17 @@ class State {
   const std::vector<Shared<MemberRecord>>& former_members() const { return former_members_; }
   const ClusterSettings& settings() const { return settings_; }
   const Shared<Site>& site() const { return site_; }  // Never null.
+  // The durable queues that were lost with their nodes, or deleted while they were unavailable. A
+  // standby or a backup may have their only copy.
+  const absl::btree_set<GroupId>& lost_groups() const { return lost_groups_; }
   GroupId next_group() const { return next_group_; }
   // True if the catalog has assigned this id, or if it is in the range of ProvisionalGroup().
   bool IsGiven(GroupId group) const {
     return group >= kFirstProvisionalGroup || (group >= kFirstQueueGroup && group < next_group_);
+  }
+  // True if no queue has this id, and none was deleted with its messages on purpose.
+  bool IsLost(GroupId group) const {
+    return !IsGiven(group) || (lost_groups_.contains(group) && !groups_.contains(group));
   }
   size_t queues() const { return groups_.size(); }
   size_t exchanges() const { return exchanges_; }  // Without those that every vhost has by default.
@@ -127,6 +134,7 @@ class State {
   void SetSettings(ClusterSettings settings);
   void SetSite(const Shared<Site>& site);
   void SetNextGroup(GroupId group);
+  void AddLostGroup(GroupId group);
 
   // --- Transactions. Pointers into the state become invalid with a rollback.
   void Begin();
@@ -150,6 +158,7 @@ class State {
   ClusterSettings settings_;
   Shared<Site> site_ = std::make_shared<const Site>();
   GroupId next_group_ = kFirstQueueGroup;
+  absl::btree_set<GroupId> lost_groups_;
 
   absl::btree_map<GroupId, Shared<Queue>> groups_;
   absl::btree_set<std::pair<ExclusiveOwner, GroupId>> owned_;
@@ -158,5 +167,7 @@ class State {
   bool open_ = false;                        // A transaction is in progress.
   std::vector<std::function<void()>> undo_;  // Functions that undo the changes, newest last.
 };
+
+std::vector<Shared<Queue>> SetAsideIn(const State& state);  // The queues with Queue::set_aside.
 
 }  // namespace warren::cluster

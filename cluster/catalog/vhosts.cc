@@ -136,6 +136,12 @@ Refusal Apply(const DeleteVhost& command, Work& work) {
     return PreconditionFailed(
         absl::StrCat("vhost '", command.name, "' is protected from deletion"));
   }
+  // Tools delete the vhosts that their definitions lack, and no export has this one.
+  if (command.name == kSetAsideVhost && !SetAsideIn(work.state).empty()) {
+    return PreconditionFailed(absl::StrCat(
+        "vhost '", command.name,
+        "' may have the only copies of messages; use `warrenctl standby return` or `discard`"));
+  }
   RemoveTopology(*content, work);
   RemoveRights(*content, work);
   RemoveSettings(*content, work);

@@ -281,6 +281,7 @@ void PutWholeCluster(const State& state, const ExportOptions& options, std::stri
   for (const auto& [name, user] : state.users()) users.Add(ToJson(*user, options.hashes));
   SectionText vhosts;
   for (const auto& [name, content] : state.vhosts()) {
+    if (name == kSetAsideVhost) continue;
     vhosts.Add(ToJson(*content.vhost));
     sections.Add(content);
   }

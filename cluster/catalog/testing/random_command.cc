@@ -243,7 +243,9 @@ Step AnyAboutMembers(base::Rng& rng) {
 Step AnyAboutSites(base::Rng& rng) {
   if (RandomBool(rng)) return PutSite{{.version = 1, .role = SiteRole::kActive, .id = rng.Next()}};
   if (RandomBool(rng)) return RecordCut{.generation = rng.Below(3)};
-  return MarkTakenOver{{GroupId(1024 + rng.Below(64))}};
+  const GroupId group(1024 + rng.Below(64));
+  if (group.value() % 2 == 0) return MarkTakenOver{{group}};
+  return PutSetAside{group, {.vhost = "/", .name = "q", .source = group, .messages = 0}};
 }
 
 }  // namespace
