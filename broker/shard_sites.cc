@@ -9,6 +9,8 @@ void ShardBroker::BeginSites() {
   const BrokerConfig& config = *shared_->config;
   handles_->confirms().SetWaitsForStandby(
       [this] { return topology_->Current()->site().WaitsForStandby(); });
+  handles_->confirms().SetHasOwnDefinitions(
+      [this] { return shared_->catalog->own_definitions().size > 0; });
   flow_source_ = std::make_unique<FlowSource>(FlowSource::Platform{
       .node = shared_->node,
       .shard = shard_,

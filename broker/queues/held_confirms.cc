@@ -3,9 +3,19 @@
 #include <algorithm>
 
 namespace warren::broker {
+namespace {
+
+constexpr uint64_t kNoMarkYet = UINT64_MAX;
+
+}  // namespace
+
+uint64_t HeldConfirms::MarkFor(const QueueHandle& handle) const {
+  const bool may_be_own = handle.queue()->group >= cluster::kFirstProvisionalGroup;
+  return may_be_own && has_own_definitions_() ? kNoMarkYet : next_mark_;
+}
 
 void HeldConfirms::Hold(QueueHandle& handle, const PublishRuns::Told& told) {
-  held_.push_back({.handle = &handle, .told = told, .mark = next_mark_});
+  held_.push_back({.handle = &handle, .told = told, .mark = MarkFor(handle)});
   ++counts_[&handle];
 }
 
@@ -31,7 +41,9 @@ void HeldConfirms::ReleaseEach(absl::FunctionRef<uint64_t(cluster::GroupId queue
   for (size_t i = 0, end = held_.size(); i < end; ++i) {
     const Held held = held_[i];
     if (held.handle == nullptr) continue;
-    const bool is_safe = held.mark <= safe_mark(held.handle->queue()->group);
+    if (held.mark == kNoMarkYet) held_[i].mark = MarkFor(*held.handle);
+    const bool is_safe =
+        held.mark != kNoMarkYet && held.mark <= safe_mark(held.handle->queue()->group);
     if (!is_safe && MustWait(*held.handle)) continue;
     Drop(held_[i]);
     held.told.publisher->OnOutcome(*held.handle, held.told.first, held.told.last,

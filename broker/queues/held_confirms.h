@@ -24,6 +24,9 @@ class HeldConfirms {
  public:
   // Sets the function that tells whether the policy standby-confirm is in force.
   void SetWaitsForStandby(std::function<bool()> waits) { waits_for_standby_ = std::move(waits); }
+  // Sets the function that tells whether the node has queues that the catalog may still lack. Polls
+  // do not know these, so their confirms get marks only afterwards.
+  void SetHasOwnDefinitions(std::function<bool()> has) { has_own_definitions_ = std::move(has); }
 
   // Tells the publisher the outcome, now or later.
   void Tell(QueueHandle& handle, const PublishRuns::Told& told,
@@ -56,11 +59,13 @@ class HeldConfirms {
            queue.durability() == cluster::Durability::kOnDisk && waits_for_standby_();
   }
   void Hold(QueueHandle& handle, const PublishRuns::Told& told);
+  uint64_t MarkFor(const QueueHandle& handle) const;
   void Drop(Held& held);
 
   std::function<bool()> waits_for_standby_ = [] { return false; };
   std::vector<Held> held_;
   absl::flat_hash_map<const QueueHandle*, size_t> counts_;
+  std::function<bool()> has_own_definitions_ = [] { return false; };
   uint64_t next_mark_ = 1;
 };
 

@@ -64,6 +64,20 @@ TEST_F(HeldConfirmsTest, IncompleteQueueHoldsOnlyItsOwnConfirms) {
   EXPECT_FALSE(confirms_.HasAnyOf(two_));
 }
 
+TEST_F(HeldConfirmsTest, QueueThatWasDeclaredAloneWaitsForAMarkAfterTheHealing) {
+  bool is_healed = false;
+  confirms_.SetHasOwnDefinitions([&is_healed] { return !is_healed; });
+  one_.SetQueue(QueueOf(cluster::kFirstProvisionalGroup.value(), cluster::StandbyMode::kBoth));
+  Tell(one_, 1);
+  const uint64_t earlier = confirms_.TakeMark();
+  confirms_.Release(earlier, {});
+  is_healed = true;
+  for (int i = 0; i < 2; ++i) confirms_.Release(earlier, {});
+  EXPECT_THAT(told_, IsEmpty());
+  confirms_.Release(confirms_.TakeMark(), {});
+  EXPECT_THAT(told_, ElementsAre(1));
+}
+
 TEST_F(HeldConfirmsTest, RefusalDoesNotWait) {
   Tell(one_, 1, Kind::kRefused);
   EXPECT_THAT(told_, ElementsAre(1));
