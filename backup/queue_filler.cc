@@ -145,14 +145,14 @@ class Appender final : public QueueFiller {
     const auto* const publish = std::get_if<queue::Publish>(&command);
     const auto now = static_cast<uint64_t>(absl::ToUnixMicros(
         base::SystemClock().WallNow() - absl::Microseconds(to_.clock_correction_us)));
-    const auto until = [now](queue::Time time) { return std::max(time.value(), now) - now; };
     const queue::EntryIndex index(entry.id.index.value());
     while (next_ < wanted_.size() && wanted_[next_].position.entry == index) {
-      ReplayedQueue::Message wanted = wanted_[next_++];
+      const ReplayedQueue::Message& wanted = wanted_[next_++];
       const uint32_t slot = wanted.position.slot;
       if (publish == nullptr || slot >= std::min(publish->messages.size(), opened.slots()))
         return absl::DataLossError("an entry of the backup lacks a message");
-      const queue::NewMessage& published = publish->messages[slot];
+      const queue::NewMessage published = standby::ToPublishAgain(
+          publish->messages[slot], wanted, queue::Time(now), to_.ttl_extension_us);
       admin::v1::AppendedMessages::Message& message =
           NewMessage(next_, opened.Content(slot).view());
       if (published.priority) message.set_priority(*published.priority);
@@ -160,15 +160,8 @@ class Appender final : public QueueFiller {
       message.set_persistent(published.persistent);
       if (!to_.allows_duplicates)
         message.set_deduplication_id(std::string(published.deduplication_id.view()));
-      if (wanted.due) message.set_delay_us(until(*wanted.due));
-      if (wanted.due && published.ttl) {
-        const queue::Time own = queue::After(*wanted.due, *published.ttl);
-        wanted.expires = std::min(own, wanted.expires.value_or(own));
-      }
-      if (!wanted.expires) continue;
-      // The TTL begins at the end of the delay.
-      message.set_ttl_us(until(queue::After(*wanted.expires, to_.ttl_extension_us)) -
-                         message.delay_us());
+      message.set_delay_us(published.delay);
+      if (published.ttl) message.set_ttl_us(*published.ttl);
     }
     return absl::OkStatus();
   }

@@ -17,8 +17,6 @@
 namespace warren::backup {
 namespace {
 
-constexpr size_t kPageMessages = 65'536;
-
 std::string NameOf(const ReplayedQueue& queue) {
   return NameOfQueue(queue.record->vhost, queue.record->name);
 }
@@ -57,26 +55,9 @@ bool CountMessages(const base::IntervalSet& present, ReplayedQueue& queue) {
 
 void ReplayedQueue::ForEachMessage(absl::FunctionRef<void(const Message&)> visit) const {
   if (machine == nullptr || is_stream()) return;
-  const queue::Machine& state = static_cast<const standby::CopiedQueue&>(*machine).machine();
-  const auto offer = [&](const Message& message) {
+  static_cast<const standby::CopiedQueue&>(*machine).ForEachMessage([&](const Message& message) {
     if (message.position.entry.value() > after.value()) visit(message);
-  };
-  queue::ListRequest request;
-  request.messages_max = kPageMessages;
-  for (std::vector<queue::MessageView> page; !(page = state.ListMessages(request)).empty();) {
-    for (const queue::MessageView& view : page) offer({view.position, view.expires});
-    request.from = page.back().key + 1;
-  }
-  const std::optional<queue::Span> ttl = state.config().message_ttl;
-  queue::DelayKey from;
-  for (std::vector<queue::DelayedView> page;
-       !(page = state.ListDelayed(from, kPageMessages)).empty();) {
-    for (const queue::DelayedView& view : page) {
-      offer({view.position, ttl ? std::optional(queue::After(view.due, *ttl)) : std::nullopt,
-             view.due});
-    }
-    from = page.back().key + 1;
-  }
+  });
 }
 
 Replay::Replay(const Manifest* manifest, Selection is_selected)
@@ -91,8 +72,9 @@ absl::Status Replay::Run(FlowReader* reader, raft::LogTime until) {
     if (!read.ok() || !read->has_value() || (*read)->batch.now > until) return FailOver();
     if ((*read)->begins_connection) receiver_.OnConnected();
     for (standby::Item& item : (*read)->batch.items) {
-      WARREN_RETURN_IF_ERROR(std::visit([this](auto& each) { return Add(std::move(each)); }, item),
-                             reader->path());
+      WARREN_RETURN_IF_ERROR(
+          std::visit([this](auto& each) { return this->Add(std::move(each)); }, item),
+          reader->path());
     }
     ++batches_;
     sent_at_ = std::max(sent_at_, (*read)->batch.now);

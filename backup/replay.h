@@ -13,6 +13,7 @@
 
 #include "backup/flow_reader.h"
 #include "cluster/catalog/mirror.h"
+#include "standby/copied_queue.h"
 #include "standby/copy.h"
 #include "standby/receiver.h"
 
@@ -32,11 +33,7 @@ struct ReplayedQueue {
 
   bool is_stream() const { return record->traits().is_stream; }
 
-  struct Message {
-    queue::Position position;
-    std::optional<queue::Time> expires{};  // Unknown for a delayed message with its own TTL.
-    std::optional<queue::Time> due{};      // Only if it was published with a delay.
-  };
+  using Message = standby::KeptMessage;
   // Visits the messages whose contents the series has. Visits none of a stream.
   void ForEachMessage(absl::FunctionRef<void(const Message&)> visit) const;
 };
@@ -78,6 +75,7 @@ class Replay {
   absl::Status Add(standby::Piece piece);
   absl::Status Add(standby::Deletion deletion);
   absl::Status Add(standby::RoundEnd end);
+  static absl::Status Add(const standby::SourceState&) { return absl::OkStatus(); }
   void Track(const std::shared_ptr<const cluster::Queue>& record);
   absl::Status FailOver();
   absl::Status TakeOver(Tracked& tracked) const;

@@ -43,7 +43,14 @@ BrokerCore::~BrokerCore() = default;
 std::unique_ptr<replication::StateMachine> BrokerCore::MakeMachine(replication::GroupKind kind,
                                                                    replication::Group* group) {
   if (IsCopy(kind)) {
-    return std::make_unique<CopyReplica>(kind, group, shared_.logger, config_.flows.planted_bug);
+    const auto disk_room = [this]() -> uint64_t {
+      const absl::StatusOr<Resources> now = shared_.read_resources();
+      if (!now.ok()) return UINT64_MAX;
+      const uint64_t limit = LimitsOf(shared_.alarms.Limits(config_.alarms), *now).disk_free_min;
+      return now->disk_free - std::min(limit, now->disk_free);
+    };
+    return std::make_unique<CopyReplica>(kind, group, shared_.logger, config_.flows.planted_bug,
+                                         disk_room);
   }
   if (kind != replication::GroupKind::kStream) return catalog_.MakeMachine(kind, group);
   return std::make_unique<streams::Replica>(group, shared_.clock, config_.planted_bug);

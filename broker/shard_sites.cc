@@ -39,6 +39,7 @@ void ShardBroker::BeginSites() {
                                                   .catalog = shared_->catalog,
                                                   .queues = shared_->reconciler,
                                                   .source = flow_source_.get(),
+                                                  .handles = handles_.get(),
                                                   .random = shared_->random,
                                                   .fence = fence,
                                                   .logger = logger_,

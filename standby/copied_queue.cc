@@ -1,5 +1,6 @@
 #include "standby/copied_queue.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -12,6 +13,42 @@
 #include "standby/take_over.h"
 
 namespace warren::standby {
+
+queue::NewMessage ToPublishAgain(queue::NewMessage published, KeptMessage kept, queue::Time now,
+                                 queue::Span ttl_extension) {
+  const auto until = [now](queue::Time time) { return std::max(time, now) - now; };
+  if (kept.due && published.ttl) {
+    const queue::Time own = queue::After(*kept.due, *published.ttl);
+    kept.expires = std::min(own, kept.expires.value_or(own));
+  }
+  published.producer.reset();
+  published.delay = kept.due ? until(*kept.due) : 0;
+  published.ttl.reset();
+  // The TTL begins at the end of the delay.
+  if (kept.expires)
+    published.ttl = until(queue::After(*kept.expires, ttl_extension)) - published.delay;
+  return published;
+}
+
+void CopiedQueue::ForEachMessage(absl::FunctionRef<void(const KeptMessage&)> visit) const {
+  constexpr size_t kPageMessages = 65'536;
+  queue::ListRequest request;
+  request.messages_max = kPageMessages;
+  for (std::vector<queue::MessageView> page; !(page = machine().ListMessages(request)).empty();) {
+    for (const queue::MessageView& view : page) visit({view.position, view.expires});
+    request.from = page.back().key + 1;
+  }
+  const std::optional<queue::Span> ttl = config().message_ttl;
+  queue::DelayKey from;
+  for (std::vector<queue::DelayedView> page;
+       !(page = machine().ListDelayed(from, kPageMessages)).empty();) {
+    for (const queue::DelayedView& view : page) {
+      visit({view.position, ttl ? std::optional(queue::After(view.due, *ttl)) : std::nullopt,
+             view.due});
+    }
+    from = page.back().key + 1;
+  }
+}
 
 absl::StatusOr<CopiedMachine::Outline> CopiedQueue::OutlineOf(const raft::Entry& entry) const {
   if (entry.type != raft::EntryType::kNormal || entry.payload.empty()) return Outline();

@@ -1,17 +1,31 @@
 // CopiedQueue: the CopiedMachine of a classic or quorum queue.
 #pragma once
 
+#include <optional>
+
+#include "absl/functional/function_ref.h"
+
 #include "queue/machine.h"
 #include "replication/session/queue_replica.h"
 #include "standby/copied_machine.h"
 
 namespace warren::standby {
 
+struct KeptMessage {
+  queue::Position position;
+  std::optional<queue::Time> expires{};  // Unknown for a delayed message with its own TTL.
+  std::optional<queue::Time> due{};      // Only if it was published with a delay.
+};
+// Returns the message for another queue, with the delay and the TTL that are left at `now`.
+queue::NewMessage ToPublishAgain(queue::NewMessage published, KeptMessage kept, queue::Time now,
+                                 queue::Span ttl_extension = 0);
+
 class CopiedQueue final : public CopiedMachine {
  public:
   explicit CopiedQueue(PlantedBug bug = PlantedBug::kNone) : bug_(bug) {}
 
   const queue::Machine& machine() const { return replica_.machine(); }
+  void ForEachMessage(absl::FunctionRef<void(const KeptMessage&)> visit) const;  // In any state.
 
   absl::StatusOr<Outline> OutlineOf(const raft::Entry& entry) const override;
   void Apply(const raft::Entry& outline) override { replica_.Apply(outline); }

@@ -13,10 +13,11 @@ Copy::Copy(Image image, PlantedBug bug)
       position_(image.position),
       applied_(image.applied),
       held_(image.held.begin(), image.held.end()),
-      ahead_(std::move(image.ahead)) {}
+      ahead_(std::move(image.ahead)),
+      history_(std::move(image.history)) {}
 
 Copy::Image Copy::TakeImage() const {
-  return {generation_, position_, applied_, {held_.begin(), held_.end()}, ahead_};
+  return {generation_, position_, applied_, {held_.begin(), held_.end()}, ahead_, history_};
 }
 
 void Copy::Open(Generation generation) { generation_ = std::max(generation_, generation); }
@@ -27,6 +28,9 @@ bool Copy::Store(Round round, const Piece& piece) {
   if (piece.from != position_) return false;
   generation_ = round.generation;
   position_ = piece.to;
+  if (!piece.history.empty()) history_.Continue(piece.history);
+  history_.SetLast(position_.as_of);
+  if (history_.empty() || history_.BranchAt(position_.as_of) != position_.branch) history_ = {};
   for (const raft::Entry& entry : piece.entries) ahead_.Insert(entry.id.index.value());
   if (piece.kind == Piece::Kind::kEntries) {
     held_.push_back({.round = round,
@@ -77,6 +81,20 @@ std::vector<raft::Entry> Copy::TakeOver(Round cut, CopiedMachine* machine) {
     entries.insert(entries.end(), held.entries.begin(), held.entries.end());
   }
   return entries;
+}
+
+// The messages of a held snapshot are worth more than the order of its removals.
+Index Copy::Salvage(CopiedMachine* machine) {
+  Round last_snapshot;
+  for (const Held& held : held_) {
+    if (held.state) last_snapshot = held.round;
+  }
+  const std::vector<raft::Entry> entries = TakeOver(last_snapshot, machine);
+  if (applied_ == Index()) return {};
+  const Index last = kept() + 1;
+  const auto same = [](Index index) { return index; };
+  machine->TakeOver(entries, {}, {.entry_of = same, .last = last});
+  return last;
 }
 
 Index Copy::kept() const {

@@ -43,6 +43,7 @@ class Copy {
     Index applied{};
     std::vector<Held> held{};
     base::IntervalSet ahead{};
+    History history{};
   };
 
   explicit Copy(PlantedBug bug = PlantedBug::kNone) : bug_(bug) {}
@@ -62,10 +63,14 @@ class Copy {
   // Releases the copy to the recorded cut. Returns the further entries up to kept(), from which a
   // failover takes only the new messages. A copy without a state uses its first snapshot, too.
   std::vector<raft::Entry> TakeOver(Round cut, CopiedMachine* machine);
+  // For a copy whose source is lost: takes it over as it is, with the indexes of the source.
+  // Returns an index after all its contents, or 0 if it has no state.
+  Index Salvage(CopiedMachine* machine);
 
   Generation generation() const { return generation_; }
   Position position() const { return position_; }
-  Index applied() const { return applied_; }  // 0: the machine has no state yet.
+  const History& history() const { return history_; }  // The source's, as far as it is known.
+  Index applied() const { return applied_; }           // 0: the machine has no state yet.
   // A failover would lose no message up to this entry. Confirms in the mode `both` wait for it.
   Index kept() const;
   const base::IntervalSet& ahead() const { return ahead_; }
@@ -77,6 +82,7 @@ class Copy {
   Index applied_;
   std::deque<Held> held_;
   base::IntervalSet ahead_;
+  History history_;
 };
 
 }  // namespace warren::standby

@@ -14,18 +14,24 @@
 #include "base/interval_set.h"
 #include "base/ordinal.h"
 #include "raft/types.h"
+#include "replication/protocol/history.h"
 
 namespace warren::standby {
 
 // All groups and indexes in this folder are those of the active cluster.
 using raft::GroupId;
 using raft::Index;
+using replication::BranchId;
+using replication::History;
 
 // How much a reader has of one queue. The default is that of a reader which has nothing.
 struct Position {
   Index through;  // The reader has the entries up to this one that were still live at `as_of`.
   Index as_of;
-  raft::Term term{};  // Of the entry `as_of`. Shows whether the source has lost that entry since.
+  // Both are of the entry `as_of`. The branch proves that a source still has that entry. Without
+  // kProtocolUpgradingMachines there is none, and the term is only a hint.
+  raft::Term term{};
+  BranchId branch{};
 
   // Returns whether the reader can compute the state at `through`. Otherwise it needs a snapshot.
   bool IsComplete() const { return through == as_of; }
@@ -47,9 +53,12 @@ struct Piece {
   std::vector<raft::Entry> entries{};
   base::IntervalSet live{};  // Includes the live entries at `to.as_of`. Not for kEntries.
   std::string state{};       // Only for kSnapshot.
-  // The source has lost entries that the reader has, so the reader must begin again with nothing.
+  // The source cannot prove that it has the reader's entries. The reader must keep what it has, and
+  // begin again with nothing.
   bool restarts = false;
   std::optional<uint64_t> digest{};  // Of the state at `to`. Only some pieces have one.
+  History history{};                 // The source's; only if `to` is on another branch than `from`.
+  uint64_t backlog_bytes = 0;        // The size of the queue; only in a first piece with a history.
 };
 
 struct Deletion {
@@ -73,7 +82,15 @@ struct Definitions {
   base::Bytes steps{};
 };
 
-using Item = std::variant<Piece, Deletion, RoundEnd, Definitions>;
+// Precedes Definitions and Deletions, if the positions have branches. A queue that the definitions
+// lack was deleted on purpose only if it is not `lost`, and if the first `catalog` of the
+// connection contains the one that the reader has seen last.
+struct SourceState {
+  History catalog{};
+  std::vector<GroupId> lost{};  // The source has lost these queues with a node, or never had them.
+};
+
+using Item = std::variant<Piece, Deletion, RoundEnd, Definitions, SourceState>;
 
 // Each start of a Receiver has a higher generation.
 using Generation = base::Ordinal<struct GenerationTag>;

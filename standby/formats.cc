@@ -24,6 +24,7 @@ using replication::codec_internal::MessageWriter;
 // No call to a stream begins with this byte.
 constexpr uint8_t kFormatVersion = 0x41;
 constexpr uint64_t kIndexMax = queue::MessageChunk::kEntryMax / 2;
+constexpr uint64_t kTermWithBranch = uint64_t{1} << 63;
 
 template <typename Io>
 class Fields : public FieldCodec<Fields<Io>, Io> {
@@ -37,6 +38,17 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
 
   explicit Fields(Io* io) : Base(io) {}
 
+  void Of(Ref<uint8_t> byte) { io().Byte(byte); }
+  void Of(Ref<BranchId> id) { io().LongName(id); }
+  void Of(Ref<History> history) {
+    std::string bytes = history.Encode();
+    Of(bytes);
+    if constexpr (Io::kReads) {
+      std::optional<History> read = History::Decode(bytes);
+      Require(read && read->last().value() <= kIndexMax, "a history is invalid");
+      if (read) history = *std::move(read);
+    }
+  }
   void Of(Ref<Index> index) {
     io().Place(index);
     if constexpr (Io::kReads) Require(index.value() <= kIndexMax, "an index is too large");
@@ -74,10 +86,17 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
 
   // ---- The flow
 
-  void Of(Ref<Position> v) { All(v.through, v.as_of, v.term); }
+  void Of(Ref<Position> v) {
+    uint64_t term = v.term.value() | (v.branch.IsNone() ? 0 : kTermWithBranch);
+    All(v.through, v.as_of, term);
+    if constexpr (Io::kReads) v.term = raft::Term(term & ~kTermWithBranch);
+    if ((term & kTermWithBranch) != 0) All(v.branch);
+  }
   void Of(Ref<Piece> v) {
     io().Choice(v.kind, Piece::Kind::kSnapshot);
-    All(v.queue, v.from, v.to, v.entries, v.live, v.state, v.restarts, v.digest);
+    All(v.queue, v.from, v.to, v.entries, v.live, v.state);
+    if (FlagAndMore(v.restarts, !v.history.empty())) All(v.history, v.backlog_bytes);
+    All(v.digest);
     if constexpr (Io::kReads) {
       Index previous = v.from.through;
       for (const raft::Entry& entry : v.entries) {
@@ -90,6 +109,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<Deletion> v) { All(v.queue); }
   void Of(Ref<RoundEnd> v) { All(v.is_safe, v.time, v.incomplete); }
   void Of(Ref<Definitions> v) { All(v.is_first, v.is_last, v.steps); }
+  void Of(Ref<SourceState> v) { All(v.catalog, v.lost); }
   void Of(Ref<Round> v) { All(v.generation, v.number); }
   void Of(Ref<Cut> v) { All(v.round, v.time, v.incomplete); }
 
@@ -97,13 +117,15 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
 
   void Of(Ref<QueuePosition> v) { All(v.queue, v.position); }
   void Of(Ref<Greeting> v) {
-    All(v.protocol, v.id, v.role, v.epoch, v.is_planned, v.taken_from, v.taken);
+    All(v.protocol, v.id, v.role, v.epoch);
+    if (FlagAndMore(v.is_planned, v.set_aside != 0)) All(v.set_aside);
+    All(v.taken_from, v.taken);
   }
   void Of(Ref<Refusal> v) { All(v.why); }
   void Of(Ref<FullCopy> v) { All(v.queue, v.entries); }
   void Of(Ref<Start> v) {
     All(v.positions, v.skipped);
-    if (io().HasTail(!v.full.empty())) All(v.full);
+    if (io().HasTail(!v.full.empty() || v.wants_branches)) All(v.full, v.wants_branches);
   }
   void Of(Ref<Batch> v) {
     All(v.now, v.bytes_behind, v.items);
@@ -123,6 +145,24 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<Digests> v) { All(v.queues); }
   void Of(Ref<Ready>) {}
 
+  // ---- Calls between the sites
+
+  void Of(Ref<KnownLog> v) { All(v.group, v.history); }
+  void Of(Ref<CompareLogs> v) { All(v.logs); }
+  void Of(Ref<LogVerdict> v) { All(v.shared, v.is_gone); }
+  void Of(Ref<ListTaken>) {}
+  void Of(Ref<TakenLog> v) { All(v.source, v.own); }
+  void Of(Ref<TakenLogs> v) { All(v.from, v.epoch, v.catalog, v.queues); }
+  void Of(Ref<queue::NewMessage> v) {
+    All(v.priority, v.ttl, v.delay, v.size, v.persistent, v.deduplication_id);
+  }
+  void Of(Ref<ReturnedMessage> v) { All(v.sequence, v.message, v.content); }
+  void Of(Ref<AppendReturned> v) {
+    All(v.declaration, v.producer, v.is_stream, v.waits_for_standby, v.messages);
+  }
+  void Of(Ref<SiteCall> v) { All(v.id, v.request); }
+  void Of(Ref<SiteAnswer> v) { All(v.id, v.code, v.why, v.result.verdicts, v.result.taken); }
+
   // ---- Notes
 
   void Of(Ref<ReplyAddress> v) { All(v.shard, v.reader, v.request); }
@@ -137,8 +177,16 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     All(v.cut, v.cut_age_us, v.bytes_behind);
     if (io().HasTail(v.covered.has_value())) All(v.covered);
   }
-  void Of(Ref<Poll> v) { All(v.reply_to, v.cursors, v.wants_digests, v.news); }
-  void Of(Ref<ReplicaState> v) { All(v.term, v.leads, v.applied, v.applied_term, v.voters); }
+  void Of(Ref<Poll> v) {
+    All(v.reply_to, v.cursors);
+    io().Flags(v.wants_digests, v.wants_branches);
+    All(v.news);
+  }
+  void Of(Ref<ReplicaState> v) {
+    All(v.term);
+    if (FlagAndMore(v.leads, !v.applied_branch.IsNone())) All(v.applied_branch);
+    All(v.applied, v.applied_term, v.voters);
+  }
   void Of(Ref<ReplicaRow> v) { All(v.group, v.state); }
   void Of(Ref<ShardReport> v) {
     io().Flags(v.is_whole, v.holds_confirms, v.serves_clients, v.is_quiet);
@@ -147,7 +195,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<PollAnswer> v) { All(v.reply_to, v.shards); }
   void Of(Ref<Read> v) {
     All(v.reply_to, v.queue, v.from);
-    if (io().HasTail(v.full_entries.has_value())) All(v.full_entries);
+    if (io().HasTail(v.full_entries || v.wants_branches)) All(v.full_entries, v.wants_branches);
   }
   void Of(Ref<ReadAnswer> v) {
     All(v.reply_to, v.piece, v.bytes_behind);
@@ -158,10 +206,18 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
 
   void Of(Ref<RoundPiece> v) { All(v.round, v.piece); }
   void Of(Ref<TakeOverOptions> v) { All(v.now, v.is_planned, v.ttl_extension_us); }
-  void Of(Ref<CopyCall> v) { All(v.generation, v.pieces, v.release, v.wants_digest, v.take_over); }
+  void Of(Ref<SalvageRequest> v) { All(v.after, v.bytes_max, v.now); }
+  void Of(Ref<SalvagePage> v) { All(v.messages, v.first, v.next); }
+  void Of(Ref<CopyCall> v) {
+    All(v.generation, v.pieces, v.release);
+    if (FlagAndMore(v.wants_digest, v.wants_histories || v.needs_bytes != 0 || v.salvage))
+      All(v.wants_histories, v.needs_bytes, v.salvage);
+    All(v.take_over);
+  }
   void Of(Ref<CopyAnswer> v) {
     All(v.position, v.applied, v.kept, v.digest, v.fault);
-    if (io().HasTail(v.entries != 0)) All(v.entries);
+    if (io().HasTail(v.entries != 0 || v.lacks_room || !v.own_history.empty() || v.page))
+      All(v.entries, v.lacks_room, v.history, v.own_history, v.page);
   }
   void Of(Ref<CopyRecord> v) { All(v.call, v.contents); }
   void Of(Ref<LooseEntry> v) { All(v.index, v.time, v.crc, v.bytes); }
@@ -170,9 +226,16 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<CopyImage> v) {
     All(v.applied, v.machine, v.copy, v.map.source, v.map.own, v.loose, v.unfinished_record);
     if constexpr (Io::kReads) Require(v.map.source.size() == v.map.own.size(), "an invalid map");
+    if (io().HasTail(!v.copy.history.empty())) All(v.copy.history);
   }
 
  private:
+  // A flag whose byte also tells whether fields follow that earlier versions lack. Returns that.
+  bool FlagAndMore(Ref<bool> flag, bool has_more) {
+    io().Flags(flag, has_more);
+    return has_more;
+  }
+
   void Require(bool holds, const char* fault) {
     if constexpr (Io::kReads) {
       if (!holds) io().Fail(fault);

@@ -20,6 +20,7 @@
 #include "standby/flow.h"
 #include "standby/head_table.h"
 #include "standby/index_map.h"
+#include "standby/site_calls.h"
 
 namespace warren::standby {
 
@@ -40,7 +41,8 @@ struct Greeting {
   uint64_t epoch = 0;
   bool is_planned = false;
   uint64_t taken_from = 0;
-  std::vector<QueuePosition> taken{};
+  std::vector<QueuePosition> taken{};  // For a site before kProtocolUpgradingMachines.
+  uint64_t set_aside = 0;              // The number of such copies; 0 for such a site.
 };
 struct Refusal {  // The last message of a connection.
   std::string why{};
@@ -55,6 +57,7 @@ struct Start {  // From the reader.
   std::vector<GroupId> skipped{};  // It wants no pieces of these queues.
   // It is low on disk, so these copies must only shrink. From kProtocolUpgradingMachines on.
   std::vector<FullCopy> full{};
+  bool wants_branches = false;  // And SourceStates. Requires: kProtocolUpgradingMachines.
 };
 struct Batch {
   raft::LogTime now{};        // The source's log clock, which the cuts use, when it was sent.
@@ -88,7 +91,8 @@ struct Digests {
 };
 struct Ready {};
 
-using Message = std::variant<Greeting, Refusal, Start, Batch, Progress, HandOver, Digests, Ready>;
+using Message = std::variant<Greeting, Refusal, Start, Batch, Progress, HandOver, Digests, Ready,
+                             SiteCall, SiteAnswer>;
 
 // ---- Between the nodes of the active cluster
 // ------------------------------------------------------
@@ -122,6 +126,7 @@ struct Poll {
   std::vector<Cursor> cursors{};  // By shard.
   bool wants_digests = false;
   std::optional<StandbyNews> news{};  // Not for a backup.
+  bool wants_branches = false;
 };
 struct ReplicaRow {
   GroupId group;
@@ -145,6 +150,7 @@ struct Read {
   GroupId queue;
   Position from;
   std::optional<uint64_t> full_entries{};  // See FullCopy.
+  bool wants_branches = false;
 };
 struct ReadAnswer {
   ReplyAddress reply_to{};
@@ -161,6 +167,17 @@ struct RoundPiece {
   Round round;
   Piece piece;
 };
+// Reads the messages of a copy that was set aside.
+struct SalvageRequest {
+  Index after{};           // Only those in later entries of the source.
+  uint64_t bytes_max = 0;  // 0: only count them.
+  raft::LogTime now{};
+};
+struct SalvagePage {
+  uint64_t messages = 0;  // All that were requested, also those of later pages.
+  std::vector<ReturnedMessage> first{};
+  std::optional<Index> next{};  // The value of `after` for the next page, if there is one.
+};
 // Executed in this order, wholly or not at all. It may be repeated.
 struct CopyCall {
   Generation generation{};  // See Copy::Open().
@@ -168,6 +185,10 @@ struct CopyCall {
   Round release{};
   bool wants_digest = false;
   std::optional<TakeOverOptions> take_over{};
+  // The others are not logged, and require kProtocolUpgradingMachines.
+  bool wants_histories = false;
+  uint64_t needs_bytes = 0;  // The call is executed only if the leader's disk has so much room.
+  std::optional<SalvageRequest> salvage{};  // Only without pieces.
 };
 struct CopyAnswer {
   Position position{};
@@ -176,6 +197,10 @@ struct CopyAnswer {
   uint64_t digest = 0;
   std::string fault{};   // Why the copy has asked for a new snapshot.
   uint64_t entries = 0;  // See FullCopy. 0 before kProtocolUpgradingMachines.
+  bool lacks_room = false;
+  History history{};      // Of the source.
+  History own_history{};  // After a take-over, it ends with the entry that has the take-over.
+  std::optional<SalvagePage> page{};
 };
 
 // The log entry of a call. Its pieces have outlines, and their contents are in earlier entries.

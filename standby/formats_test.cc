@@ -72,6 +72,35 @@ TEST(StandbyFormatsTest, EachKindIsDecodedOnlyIfItIsWhole) {
   ExpectOnlyTheWholeIsDecoded(image);
 }
 
+TEST(StandbyFormatsTest, BranchesAndHistoriesAreOnlyEncodedIfThereAreAny) {
+  EXPECT_EQ(BytesOf(Note(Read{{}, GroupId(1), {Index(2), Index(3), raft::Term(4)}})),
+            std::string("\x41\2\0\0\0\1\2\3\4", 9));
+  History history(Index(4));
+  history.Append(AnyPiece().entries[0], /*begins_term=*/true);
+  Piece piece = AnyPiece();
+  piece.to.branch = history.BranchAt(Index(5));
+  piece.history = history;
+  const Message batch = Batch{.items = {piece, SourceState{history, {GroupId(1030)}}}};
+  ExpectOnlyTheWholeIsDecoded(batch);
+  const Message read = Decode<Message>(Encode(batch).Flatten()).value();
+  EXPECT_EQ(std::get<Piece>(std::get<Batch>(read).items[0]).to, piece.to);
+  EXPECT_EQ(std::get<Piece>(std::get<Batch>(read).items[0]).history, history);
+
+  const KnownLog log{GroupId(1030), history};
+  ReturnedMessage returned{.sequence = 3, .content = base::Bytes::Copy("content")};
+  returned.message.priority = 4;
+  for (const Message& message : std::vector<Message>{
+           Greeting{.set_aside = 2}, SiteCall{1, CompareLogs{{log}}}, SiteCall{2, ListTaken()},
+           SiteCall{3, AppendReturned{.producer = "p", .messages = {returned}}},
+           SiteAnswer{4, 9, "why", {{{Index(3), true}}, {5, 6, history, {{log, log}}}}}}) {
+    ExpectOnlyTheWholeIsDecoded(message);
+  }
+  ExpectOnlyTheWholeIsDecoded(CopyCall{.wants_histories = true, .salvage = SalvageRequest()});
+  CopyImage image;
+  image.copy.history = history;
+  EXPECT_EQ(Decode<CopyImage>(Encode(image).Flatten()).value().copy.history, history);
+}
+
 TEST(StandbyFormatsTest, PieceKeepsAllItsFields) {
   const Piece piece = AnyPiece();
   const Note note = Decode<Note>(Encode(Note(ReadAnswer{{}, piece})).Flatten()).value();

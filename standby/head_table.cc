@@ -33,7 +33,7 @@ std::optional<Head> HeadTable::Find(GroupId queue) const {
   for (const auto& [node, state] : found->second) {
     if (!state.leads || !answered_.Contains(node) || !HasMajority(state, found->second)) continue;
     if (!head || state.applied > head->index)
-      head = {.leader = node, .index = state.applied, .term = state.applied_term};
+      head = {node, state.applied, state.applied_term, state.applied_branch};
   }
   return head;
 }

@@ -20,6 +20,7 @@ struct ReplicaState {
   Index applied{};         // Only if it leads.
   raft::NodeSet voters{};  // Only if it leads.
   raft::Term applied_term{};
+  BranchId applied_branch{};
   friend bool operator==(const ReplicaState&, const ReplicaState&) = default;
 };
 
@@ -36,6 +37,7 @@ struct Head {
   raft::NodeId leader;
   Index index;        // Nothing after it was confirmed before the poll began.
   raft::Term term{};  // Of that entry.
+  BranchId branch{};  // The same.
 };
 
 // A leader may have been replaced without knowing it. So its report counts only if a majority of

@@ -21,9 +21,16 @@ enum class PlantedBug : uint8_t {
   kSnapshotOfLaggingReplica,  // A replica continues a copy that a more advanced replica has begun.
   kRepeatedBatchAdded,        // A failover adds a batch as often as it is in the log.
   kLimitsKept,                // A failover applies the queue's limits to the messages that it adds.
+  kPositionTrustedByTerm,     // An index and a term count as proof of a shared history.
+  kLostCopyDeleted,           // A copy is deleted although its source has lost its messages.
+  kRejoinComparesIndexes,     // A rejoin ignores that its own log may have gone backwards.
+  kRejoinForgetsTakeOver,     // A rejoin ignores that its queues were copies of the other site's.
 };
 
-inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {"none",
+// The bugs before it need no loss of data.
+inline constexpr PlantedBug kFirstBugAboutLosses = PlantedBug::kPositionTrustedByTerm;
+
+inline constexpr std::array<std::string_view, 15> kPlantedBugNames = {"none",
                                                                       "no-cuts",
                                                                       "cut-without-next-round",
                                                                       "cut-before-stored",
@@ -33,6 +40,10 @@ inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {"none",
                                                                       "round-spans-connections",
                                                                       "snapshot-of-lagging-replica",
                                                                       "repeated-batch-added",
-                                                                      "limits-kept"};
+                                                                      "limits-kept",
+                                                                      "position-trusted-by-term",
+                                                                      "lost-copy-deleted",
+                                                                      "rejoin-compares-indexes",
+                                                                      "rejoin-forgets-take-over"};
 
 }  // namespace warren::standby

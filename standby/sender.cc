@@ -96,11 +96,21 @@ void Sender::EndPoll(std::span<const NodeReport> reports) {
   MaybeEndRound();
 }
 
+// Indexes are comparable only on one branch. Otherwise a read lets the leader decide.
+bool Sender::HasReached(const Queue& queue, const Head& target) const {
+  const Position& sent = queue.sent;
+  if (!sent.IsComplete()) return false;
+  if (base::IsPlanted<PlantedBug::kPositionTrustedByTerm>(config_.planted_bug))
+    return std::pair(sent.term, sent.through) >= std::pair(target.term, target.index);
+  if (sent.term != target.term || sent.branch != target.branch) return false;
+  return sent.through == target.index || (queue.was_read && sent.through > target.index);
+}
+
 // Their distance grows with the lag, so that they stay few.
 void Sender::AddWaypoint(Queue& queue) const {
   constexpr uint64_t kWaypointsPerLag = 8;
   std::vector<Waypoint>& waypoints = queue.waypoints;
-  if (!queue.head || queue.HasReached(*queue.head)) return;
+  if (!queue.head || HasReached(queue, *queue.head)) return;
   if (waypoints.empty() || kWaypointsPerLag * (polled_at_ - waypoints.back().time) >=
                                polled_at_ - waypoints.front().time)
     waypoints.push_back({*queue.head, polled_at_});
@@ -117,22 +127,27 @@ Coverage Sender::GetCoverage() const {
 
 // Call when the head or the position of a queue has changed.
 void Sender::Review(GroupId id, Queue& queue) {
+  const std::optional<Head>& head = queue.head;
+  const bool is_at_head = head && HasReached(queue, *head);
+  if (is_at_head) queue.has_failed = false;
   queue.held_up_since =
       queue.IsHeldUp() ? std::optional(queue.held_up_since.value_or(polled_at_)) : std::nullopt;
   if (targets_ && targets_->contains(id)) {
     std::optional<Head>& target = targets_->at(id);
-    if (!target) target = queue.head;
-    if (target && queue.HasReached(*target)) targets_->erase(id);
+    // The pieces may have left the branch of the target. A later target is as safe.
+    if (head && (!target || target->term != head->term || target->branch != head->branch))
+      target = head;
+    if (target && HasReached(queue, *target)) targets_->erase(id);
   }
   for (size_t count = queue.waypoints.size(); count > 0; --count) {
-    if (!queue.HasReached(queue.waypoints[count - 1].head)) continue;
+    if (!HasReached(queue, queue.waypoints[count - 1].head)) continue;
     queue.covered_at = queue.waypoints[count - 1].time;
     queue.waypoints.erase(queue.waypoints.begin(),
                           queue.waypoints.begin() + static_cast<ptrdiff_t>(count));
     break;
   }
-  if (!queue.head) return;
-  if (queue.HasReached(*queue.head)) {
+  if (!head) return;
+  if (is_at_head) {
     queue.waypoints.clear();
     behind_.erase(id);
   } else if (polled_at_ >= queue.next_read_at && !std::exchange(queue.has_turn, true)) {
@@ -173,6 +188,7 @@ void Sender::OnRead(GroupId id, std::optional<Piece> piece) {
   if (!queue.has_failed) {  // Otherwise the next poll gives the queue another turn.
     const bool is_snapshot = piece->kind == Piece::Kind::kSnapshot;
     queue.sent = piece->to;
+    queue.was_read = true;
     items_.emplace_back(*std::move(piece));
     if (is_snapshot) OnSnapshot(id);
     Review(id, queue);

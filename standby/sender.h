@@ -93,6 +93,7 @@ class Sender {
     std::optional<Head> head{};
     bool has_turn = false;  // It is in turns_, or is being read.
     bool has_failed = false;
+    bool was_read = false;  // Otherwise only the reader says that the source has had `sent`.
     std::optional<raft::LogTime> held_up_since{};
     Lane lane = Lane::kOrdinary;
     std::optional<uint64_t> full_entries{};
@@ -101,11 +102,6 @@ class Sender {
     raft::LogTime covered_at{};
     std::vector<Waypoint> waypoints{};
 
-    // A log that has lost entries has a later term at a lower index.
-    bool HasReached(const Head& target) const {
-      return sent.IsComplete() &&
-             std::pair(sent.term, sent.through) >= std::pair(target.term, target.index);
-    }
     bool IsHeldUp() const {
       return !head || has_failed || !sent.IsComplete() || full_entries.has_value();
     }
@@ -113,6 +109,7 @@ class Sender {
   // nullopt: the head is not known yet. Queues that have reached their targets are removed.
   using Targets = absl::btree_map<GroupId, std::optional<Head>>;
 
+  bool HasReached(const Queue& queue, const Head& target) const;
   void Review(GroupId id, Queue& queue);
   void AddWaypoint(Queue& queue) const;
   void OnSnapshot(GroupId id);

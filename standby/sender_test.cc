@@ -177,6 +177,26 @@ TEST_F(SenderTest, FullCopyDelaysNoRoundAndIsReadRarely) {
   EXPECT_TRUE(sender_.NextRead());
 }
 
+TEST_F(SenderTest, NoRoundEndsAtAPositionOfAnotherHistory) {
+  const raft::NodeId node(1);
+  const raft::Term term(3);
+  const auto ends_round = [&](BranchId own, uint64_t head, BranchId of_head) {
+    Sender sender({}, {{GroupId(1), {Index(5), Index(5), term, own}}}, At(0));
+    const ReplicaState state{term, true, Index(head), {node}, term, of_head};
+    const NodeReport report{.node = node, .replicas = {{GroupId(1), state}}};
+    sender.BeginPoll(At(1));
+    sender.EndPoll({&report, 1});
+    const bool has_ended = !sender.TakeItems().empty();
+    EXPECT_NE(sender.NextRead().has_value(), has_ended);
+    return has_ended;
+  };
+  EXPECT_TRUE(ends_round(BranchId(8), 5, BranchId(8)));
+  EXPECT_FALSE(ends_round(BranchId(8), 5, BranchId(9)));
+  EXPECT_FALSE(ends_round(BranchId(8), 3, BranchId(9)));
+  EXPECT_FALSE(ends_round(BranchId(), 5, BranchId(9)));
+  EXPECT_FALSE(ends_round(BranchId(), 3, BranchId()));
+}
+
 TEST_F(SenderTest, FailedReadIsRepeatedAfterTheNextPoll) {
   Poll(1, {{1, 7}, {2, 5}});
   sender_.OnRead(sender_.NextRead()->queue, std::nullopt);

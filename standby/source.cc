@@ -60,6 +60,23 @@ std::optional<Piece> RecentEntries::Read(GroupId queue, Position from, size_t by
   return piece;
 }
 
+bool IsRewound(const LeaderLog& log, Position reader, PlantedBug bug) {
+  const bool is_planted = base::IsPlanted<PlantedBug::kPositionTrustedByTerm>(bug);
+  if (std::max(reader.through, reader.as_of) > log.history.last())
+    return !is_planted || log.term > reader.term;
+  if (!reader.branch.IsNone() && !is_planted) {
+    const BranchId own = log.history.BranchAt(reader.as_of);
+    if (!own.IsNone() || log.history.MayHaveForgotten()) return own != reader.branch;
+  }
+  return reader.term != raft::Term() && log.known_term.value_or(reader.term) != reader.term;
+}
+
+void AddBranch(const History& history, Piece* piece) {
+  piece->to.branch = history.BranchAt(piece->to.as_of);
+  if (!piece->to.branch.IsNone() && piece->to.branch != piece->from.branch)
+    piece->history = history;
+}
+
 std::optional<Piece> CatchUpPiece(const ReplicaImage& replica, Position from,
                                   std::vector<raft::Entry> read, PlantedBug bug) {
   // An earlier state refers to entries that the reader has skipped.

@@ -62,6 +62,19 @@ class RecentEntries {
   std::deque<Added> added_;               // Oldest first. Some may have left their tails already.
 };
 
+// What a leader knows about its log. A majority must have confirmed the leader after the reader has
+// got its position.
+struct LeaderLog {
+  const History& history;
+  raft::Term term;                       // Of the last entry.
+  std::optional<raft::Term> known_term;  // Of the reader's entry `as_of`.
+};
+// Returns whether the log lacks entries that the reader has, or has forgotten the proof. A position
+// or a log from before kProtocolUpgradingMachines has no proof, so there only terms are compared.
+bool IsRewound(const LeaderLog& log, Position reader, PlantedBug bug = PlantedBug::kNone);
+// Sets the branch at the end of the piece, and adds the history if the reader needs it.
+void AddBranch(const History& history, Piece* piece);
+
 // A replica's state at one index.
 struct ReplicaImage {
   GroupId queue;

@@ -42,6 +42,24 @@ TEST(RecentEntriesTest, AllQueuesShareOneLimit) {
   EXPECT_EQ(recent.Read(kBusy, CompleteAt(2), 1000)->to, CompleteAt(5));
 }
 
+TEST(IsRewoundTest, ComparesBranchesAndFallsBackToTerms) {
+  const raft::Term term(2);
+  const auto log_at = [term](uint64_t time, uint64_t last) {
+    History history(Index(1));
+    for (uint64_t index = 2; index <= last; ++index)
+      history.Append({.id = {Index(index), term}, .time = raft::LogTime(time), .payload = {}},
+                     /*begins_term=*/index == 2);
+    return history;
+  };
+  const Position reader{Index(5), Index(5), term, log_at(10, 5).BranchAt(Index(5))};
+  EXPECT_FALSE(IsRewound({log_at(10, 9), term, term}, reader));
+  for (const uint64_t last : {3u, 5u, 9u})
+    EXPECT_TRUE(IsRewound({log_at(20, last), term, term}, reader)) << last;
+  EXPECT_FALSE(IsRewound({History(Index(9)), term, term}, reader));
+  EXPECT_TRUE(IsRewound({History(Index(9)), term + 1, term + 1}, reader));
+  EXPECT_TRUE(IsRewound({log_at(10, 3), term, std::nullopt}, {Index(5), Index(5), term}));
+}
+
 TEST(RecentEntriesTest, DoesNotBridgeARestoredSnapshot) {
   RecentEntries recent(1000);
   recent.Add(kBusy, Index(1), EmptyEntry(2));

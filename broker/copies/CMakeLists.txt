@@ -1,4 +1,4 @@
 warren_library(
   NAME broker_copies
-  SOURCES copy_replica.cc copy_replica_leader.cc
+  SOURCES copy_replica.cc copy_replica_leader.cc copy_replica_salvage.cc salvage.cc
   DEPS warren::broker_streams warren::replication warren::standby absl::status absl::statusor absl::strings)

@@ -15,11 +15,6 @@ namespace {
 using raft::Index;
 using replication::GroupKind;
 
-std::unique_ptr<standby::CopiedMachine> MakeCopiedMachine(GroupKind kind, standby::PlantedBug bug) {
-  if (kind == GroupKind::kStreamCopy) return std::make_unique<streams::CopiedStream>();
-  return std::make_unique<standby::CopiedQueue>(bug);
-}
-
 std::string EncodeImage(const standby::CopyImage& image) {
   return std::string(standby::Encode(image).Flatten().view());
 }
@@ -27,13 +22,19 @@ std::string EncodeImage(const standby::CopyImage& image) {
 }  // namespace
 
 CopyReplica::CopyReplica(GroupKind kind, replication::Group* group, base::Logger logger,
-                         standby::PlantedBug bug)
+                         standby::PlantedBug bug, std::function<uint64_t()> disk_room)
     : is_stream_(kind == GroupKind::kStreamCopy),
       group_(group),
       logger_(std::move(logger)),
       bug_(bug),
-      machine_(MakeCopiedMachine(kind, bug)),
+      disk_room_(std::move(disk_room)),
+      machine_(NewMachine()),
       copy_(bug) {}
+
+std::unique_ptr<standby::CopiedMachine> CopyReplica::NewMachine() const {
+  if (is_stream_) return std::make_unique<streams::CopiedStream>();
+  return std::make_unique<standby::CopiedQueue>(bug_);
+}
 
 std::string CopyReplica::InitialState(std::string machine) {
   return EncodeImage({.applied = Index(1), .machine = std::move(machine)});
@@ -60,6 +61,7 @@ void CopyReplica::Apply(const raft::Entry& entry) {
     return loose_.push_back({index, entry.time, entry.PayloadCrc(), entry.payload.size()});
   }
   absl::Status status;
+  salvage_.reset();
   if (tag == kRemove) {
     group_->Removed();
   } else {
@@ -71,7 +73,7 @@ void CopyReplica::Apply(const raft::Entry& entry) {
     status = record.ok() ? Execute(*record, index) : record.status();
   }
   if (!proposed_ || proposed_->index != index) return;
-  Answer(proposed_->asker, status, proposed_->wants_digest);
+  Answer(*proposed_, status);
   proposed_.reset();
   reusable_ = loose_;
 }
@@ -124,8 +126,9 @@ absl::Status CopyReplica::Execute(const standby::CopyRecord& record, Index index
   if (const absl::Status released = copy_.Release(call.release, machine_.get()); !released.ok()) {
     fault_ = std::string(released.message());
     logger_.Error("standby.copy_differs", {{"group", group_->group().value()}, {"why", fault_}});
-    // It may have dropped contents that the source still has, so a snapshot is not enough.
-    if (!call.take_over) {
+    // It may have dropped contents that the source still has, so a snapshot is not enough. A copy
+    // with a history stays as it is, because its cluster can set it aside.
+    if (!call.take_over && copy_.history().empty()) {
       copy_ = standby::Copy({.generation = copy_.generation()}, bug_);
       machine_->Clear();
       map_ = {};
@@ -195,6 +198,7 @@ absl::Status CopyReplica::Restore(std::string_view state) {
   WARREN_ASSIGN_OR_RETURN(standby::CopyImage image,
                           standby::Decode<standby::CopyImage>(base::Bytes::Copy(state)));
   WARREN_RETURN_IF_ERROR(machine_->Restore(image.machine));
+  salvage_.reset();
   copy_ = standby::Copy(std::move(image.copy), bug_);
   map_ = std::move(image.map);
   loose_ = std::move(image.loose);

@@ -2,18 +2,22 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "broker/ports/lifetime.h"
 #include "broker/streams/asker.h"
 #include "queue/machine.h"
 #include "replication/host/group.h"
 #include "standby/formats.h"
 
 namespace warren::broker {
+
+class Salvage;
 
 // Executes standby::CopyCalls. For each call, the leader appends the entries that have contents,
 // unchanged and with their times, and then a *record* with everything else:
@@ -30,9 +34,10 @@ namespace warren::broker {
 // Refuses sessions, which attach again until the take-over. Thread safety: its shard.
 class CopyReplica final : public replication::StateMachine {
  public:
-  // Requires: IsCopy(kind). `group` must outlive it.
+  // Requires: IsCopy(kind). `group` must outlive it. `disk_room` returns the number of bytes that
+  // the node can store without an alarm.
   CopyReplica(replication::GroupKind kind, replication::Group* group, base::Logger logger,
-              standby::PlantedBug bug);
+              standby::PlantedBug bug, std::function<uint64_t()> disk_room);
 
   // `machine` is the initial state of the queue or stream.
   static std::string InitialState(std::string machine);
@@ -69,8 +74,16 @@ class CopyReplica final : public replication::StateMachine {
     Asker asker;
     queue::MessageView message;
   };
+  struct Proposed {
+    Asker asker;
+    raft::Index index;
+    bool wants_digest = false;
+    bool wants_histories = false;
+  };
+  struct SalvageRead;
 
   // copy_replica.cc
+  std::unique_ptr<standby::CopiedMachine> NewMachine() const;
   absl::Status Execute(const standby::CopyRecord& record, raft::Index index);
   absl::Status Check(const standby::CopyCall& call) const;
   bool HasStored(const standby::CopyCall& call) const;
@@ -85,7 +98,12 @@ class CopyReplica final : public replication::StateMachine {
   absl::StatusOr<raft::Index> ProposeContents(const raft::Entry& entry, raft::Index after);
   absl::StatusOr<raft::Index> ProposeEntry(const replication::SealedPayload& payload,
                                            raft::LogTime time);
-  void Answer(const Asker& asker, const absl::Status& status, bool wants_digest);
+  void Answer(const Proposed& call, const absl::Status& status);
+  void Send(const Asker& asker, const standby::CopyAnswer& answer);
+
+  // copy_replica_salvage.cc
+  void StartSalvage(const Asker& asker, const standby::SalvageRequest& request);
+  void ReadSalvage(std::unique_ptr<SalvageRead> work);
 
   // The first byte of its own entries. No entry of a queue or stream begins with one of them. A
   // record can have several entries.
@@ -98,6 +116,7 @@ class CopyReplica final : public replication::StateMachine {
   replication::Group* const group_;
   const base::Logger logger_;
   const standby::PlantedBug bug_;
+  const std::function<uint64_t()> disk_room_;
   const std::unique_ptr<standby::CopiedMachine> machine_;
   standby::Copy copy_;
   standby::IndexMap map_;
@@ -110,15 +129,12 @@ class CopyReplica final : public replication::StateMachine {
   // The leader executes one call at a time.
   bool leads_ = false;
   std::deque<Waiting> waiting_;
-  struct Proposed {
-    Asker asker;
-    raft::Index index;
-    bool wants_digest = false;
-  };
   std::optional<Proposed> proposed_;
   std::vector<standby::LooseEntry> reusable_;  // Includes those that are not committed yet.
   std::map<uint64_t, Peek> peeks_;
   uint64_t last_tag_ = 0;
+  std::shared_ptr<const Salvage> salvage_;  // Null after any change of the copy.
+  Lifetime lifetime_;
 };
 
 }  // namespace warren::broker

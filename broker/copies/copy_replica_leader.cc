@@ -40,6 +40,7 @@ void CopyReplica::StartLeading(raft::Term) {
 
 void CopyReplica::StopLeading(NodeId leader) {
   leads_ = false;
+  salvage_.reset();
   const auto refuse = [&](const Asker& asker) {
     asker.Refuse(group_, StatusCode::kUnavailable, "is not the leader any more", leader);
   };
@@ -69,6 +70,10 @@ void CopyReplica::OnMessage(NodeId from, NodeId leader, replication::SessionMess
   if (const auto* const encoded = std::get_if<replication::MachineCall>(&request->what)) {
     auto call = standby::Decode<standby::CopyCall>(encoded->bytes);
     if (!call.ok()) return OnQuestion(asker, request->what);
+    if (call->salvage) return StartSalvage(asker, *call->salvage);
+    if (call->needs_bytes > 0 && call->needs_bytes > disk_room_())
+      return Send(asker, {.lacks_room = true});
+    call->needs_bytes = 0;
     waiting.call = *std::move(call);
   } else if (const auto* const remove = std::get_if<queue::Remove>(&request->what)) {
     if (remove->if_empty || remove->if_unused) return OnQuestion(asker, request->what);
@@ -150,6 +155,7 @@ void CopyReplica::Start(Waiting waiting) {
   } else {
     standby::CopyCall& call = *waiting.call;
     proposed_->wants_digest = call.wants_digest;
+    proposed_->wants_histories = std::exchange(call.wants_histories, false);
     status = Check(call);
     if (HasStored(call)) call.pieces.clear();
     const bool changes = !call.pieces.empty() || call.generation > copy_.generation() ||
@@ -157,7 +163,7 @@ void CopyReplica::Start(Waiting waiting) {
     if (status.ok() && changes) status = Propose(std::move(call));
   }
   if (status.ok() && proposed_->index != Index()) return;
-  Answer(proposed_->asker, status, proposed_->wants_digest);
+  Answer(*proposed_, status);
   proposed_.reset();
 }
 
@@ -214,17 +220,25 @@ absl::StatusOr<Index> CopyReplica::ProposeEntry(const replication::SealedPayload
       " bytes is too large for this cluster's log; raise warren.storage.segment_size"));
 }
 
-void CopyReplica::Answer(const Asker& asker, const absl::Status& status, bool wants_digest) {
-  if (!status.ok()) return asker.Refuse(group_, status.code(), std::string(status.message()));
+void CopyReplica::Answer(const Proposed& call, const absl::Status& status) {
+  if (!status.ok()) return call.asker.Refuse(group_, status.code(), std::string(status.message()));
   // The map keeps consumed entries until the next snapshot.
   const bool is_empty = !is_stream_ && machine_->LiveBytes() == 0 && copy_.ahead().empty();
   const bool may_count = group_->protocol() >= replication::kProtocolUpgradingMachines;
-  const standby::CopyAnswer answer{.position = copy_.position(),
-                                   .applied = copy_.applied(),
-                                   .kept = copy_.kept(),
-                                   .digest = wants_digest ? machine_->Digest() : 0,
-                                   .fault = std::exchange(fault_, {}),
-                                   .entries = may_count && !is_empty ? map_.source.size() : 0};
+  standby::CopyAnswer answer{.position = copy_.position(),
+                             .applied = copy_.applied(),
+                             .kept = copy_.kept(),
+                             .digest = call.wants_digest ? machine_->Digest() : 0,
+                             .fault = std::exchange(fault_, {}),
+                             .entries = may_count && !is_empty ? map_.source.size() : 0};
+  if (call.wants_histories) {
+    answer.history = copy_.history();
+    answer.own_history = group_->history();
+  }
+  Send(call.asker, answer);
+}
+
+void CopyReplica::Send(const Asker& asker, const standby::CopyAnswer& answer) {
   asker.Answer(group_, replication::MachineAnswer{standby::Encode(answer).Flatten()},
                group_->self());
 }

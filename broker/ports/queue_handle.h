@@ -36,6 +36,7 @@ class QueuePublisher {
                          replication::PublishOutcome::Kind kind, queue::Refusal reason) = 0;
   // Publish() may succeed again after it has returned false.
   virtual void OnRoom(QueueHandle& handle) = 0;
+  virtual bool WaitsForStandby() const { return true; }  // See the policy standby-confirm.
 };
 
 enum class ConsumerEnd : uint8_t {

@@ -31,7 +31,8 @@ class HeldConfirms {
   // Tells the publisher the outcome, now or later.
   void Tell(QueueHandle& handle, const PublishRuns::Told& told,
             replication::PublishOutcome::Kind kind, queue::Refusal reason) {
-    const bool is_held = kind == replication::PublishOutcome::Kind::kConfirmed && MustWait(handle);
+    const bool is_held = kind == replication::PublishOutcome::Kind::kConfirmed &&
+                         MustWait(handle) && told.publisher->WaitsForStandby();
     if (is_held) return Hold(handle, told);
     told.publisher->OnOutcome(handle, told.first, told.last, kind, reason);
   }
@@ -58,14 +59,14 @@ class HeldConfirms {
     return queue.standby_mode == cluster::StandbyMode::kBoth &&
            queue.durability() == cluster::Durability::kOnDisk && waits_for_standby_();
   }
-  void Hold(QueueHandle& handle, const PublishRuns::Told& told);
   uint64_t MarkFor(const QueueHandle& handle) const;
+  void Hold(QueueHandle& handle, const PublishRuns::Told& told);
   void Drop(Held& held);
 
   std::function<bool()> waits_for_standby_ = [] { return false; };
+  std::function<bool()> has_own_definitions_ = [] { return false; };
   std::vector<Held> held_;
   absl::flat_hash_map<const QueueHandle*, size_t> counts_;
-  std::function<bool()> has_own_definitions_ = [] { return false; };
   uint64_t next_mark_ = 1;
 };
 

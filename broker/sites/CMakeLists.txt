@@ -1,14 +1,16 @@
 warren_library(
   NAME broker_sites
   SOURCES
-    flow_follower.cc flow_follower_copies.cc flow_gateway.cc flow_gateway_polls.cc flow_gateway_switchover.cc
-    flow_source.cc roles.cc site_context.cc site_host.cc site_host_clients.cc site_host_lag.cc site_host_leader.cc
-    standby_lag.cc
+    flow_follower.cc flow_follower_copies.cc flow_follower_set_aside.cc flow_gateway.cc flow_gateway_polls.cc
+    flow_gateway_switchover.cc flow_source.cc rejoin_planner.cc request_server.cc returned_publisher.cc roles.cc
+    set_aside_copies.cc site_context.cc site_host.cc site_host_calls.cc site_host_clients.cc site_host_lag.cc
+    site_host_leader.cc standby_lag.cc
   DEPS
     warren::broker_catalog warren::broker_copies warren::broker_queues warren::catalog warren::standby absl::btree
+    warren::broker_message warren::stream absl::flat_hash_map
     absl::flat_hash_set absl::status absl::statusor absl::strings absl::time)
 
 warren_test(
   NAME broker_sites_tests
-  SOURCES roles_test.cc standby_lag_test.cc
+  SOURCES rejoin_planner_test.cc roles_test.cc standby_lag_test.cc
   DEPS warren::broker_sites warren::test_support)

@@ -62,6 +62,11 @@ void FlowFollower::OnSiteChanged() {
 }
 
 void FlowFollower::Tick() {
+  if (receiver_ && !has_failed_) {
+    FindPredecessors();
+    if (SetCopiesAside() || StopsForLowDisk()) return;
+    WatchHosts(/*asks_again=*/true);
+  }
   for (auto& [source, target] : targets_) {
     if (!has_failed_ && !target.group.IsNone()) Watch(source, target);
   }
@@ -137,6 +142,8 @@ void FlowFollower::Take(standby::Item& item, uint64_t batch) {
     Target& target = targets_[piece->queue];
     target.has_pieces = true;
     const GroupId source = piece->queue;
+    if (piece->restarts) NoteLoss(source, cluster::SetAside::Cause::kRewound);
+    if (target.loss) return Finish({{*round, std::move(*piece)}, batch});
     target.waiting.push_back({{*round, std::move(*piece)}, batch});
     if (target.group.IsNone()) Drop(source, target);
     return;
@@ -149,6 +156,8 @@ void FlowFollower::Take(standby::Item& item, uint64_t batch) {
     must_define_ = true;
   } else if (const auto* const deletion = std::get_if<standby::Deletion>(&item)) {
     receiver_->OnDeletion(*deletion);
+  } else if (const auto* const state = std::get_if<standby::SourceState>(&item)) {
+    TakeSourceState(*state);
   } else {
     receiver_->OnRoundEnd(std::get<standby::RoundEnd>(std::move(item)));
   }
@@ -169,6 +178,7 @@ void FlowFollower::CountStoredBatches() {
 }
 
 void FlowFollower::NoteKept(GroupId source, const CopyAnswer& answer) {
+  if (targets_.at(source).loss) return;
   unkept_.erase(source);
   if (answer.kept != answer.position.through) unkept_.insert(source);
   if (answer.kept != raft::Index()) included_.erase(source);
@@ -188,6 +198,9 @@ void FlowFollower::SendProgress() {
 // ----------------------------------------------------------------------------------
 
 void FlowFollower::FollowDefinitions() {
+  is_defining_ = FindLosses();  // Then Tick() ends the connection.
+  if (is_defining_) return;
+  if (source_catalog_) catalog_to_record_ = source_catalog_->Encode();
   const auto is_needed = [this](GroupId source) {
     const auto found = targets_.find(source);
     return found != targets_.end() && found->second.has_pieces;
@@ -212,11 +225,7 @@ void FlowFollower::FollowDefinitions() {
   }
   BeginIncludedCopies(&steps);
   context_.queues->PlaceAll(&steps);
-  // The recorded cut must not vouch for a copy that is gone.
-  std::optional<cluster::SiteCut> cut = context_.site().cut;
-  if (cut) cut->incomplete.assign(lacking_.begin(), lacking_.end());
-  if (cut) cut->incomplete.insert(cut->incomplete.end(), included_.begin(), included_.end());
-  steps.insert(steps.begin(), cluster::RecordCut{generation_.value(), std::move(cut)});
+  steps.insert(steps.begin(), CutWithoutLacking());
   is_defining_ = true;
   auto on_defined = [this](const cluster::Outcome& outcome) {
     if (outcome.error) return Fail("the standby refuses a definition: " + outcome.error->text);
@@ -224,6 +233,14 @@ void FlowFollower::FollowDefinitions() {
     Pump();
   };
   context_.catalog->SubmitHere(cluster::Batch{std::move(steps)}, lifetime_.Guard(on_defined));
+}
+
+// The recorded cut must not vouch for a copy that is gone.
+cluster::RecordCut FlowFollower::CutWithoutLacking() const {
+  std::optional<cluster::SiteCut> cut = context_.site().cut;
+  if (cut) cut->incomplete.assign(lacking_.begin(), lacking_.end());
+  if (cut) cut->incomplete.insert(cut->incomplete.end(), included_.begin(), included_.end());
+  return {generation_.value(), std::move(cut), catalog_to_record_};
 }
 
 void FlowFollower::FindTargets() {
@@ -267,10 +284,13 @@ void FlowFollower::Store(GroupId source, Target& target) {
     return;
   const cluster::Queue* const copy = FindCopy(target);
   if (copy == nullptr) return Fail("a copy was lost with its node");
-  standby::CopyCall call{.generation = generation_, .release = released()};
+  standby::CopyCall call{.generation = generation_};
+  if (!target.loss) call.release = released();  // Later cuts do not vouch for its removals.
   for (size_t bytes = 0; bytes < kCallBytes && call.pieces.size() < target.waiting.size();) {
     standby::RoundPiece& next = target.waiting[call.pieces.size()].piece;
     bytes += SizeOf(next.piece);
+    target.stored = next.piece.to;
+    if (predecessors_.contains(source)) call.needs_bytes += next.piece.backlog_bytes;
     call.pieces.push_back({next.round, std::move(next.piece)});
   }
   const bool has_entries = std::ranges::any_of(
@@ -296,6 +316,9 @@ void FlowFollower::OnStored(GroupId source, GroupId group,
   if (copy == nullptr) return Fail("a copy was lost with its node");
   if (!answer.ok()) return Fail(*copy, answer.status());
   if (!answer->fault.empty()) return Fail(*copy, absl::DataLossError(answer->fault));
+  if (answer->lacks_room) return StopForRoom(source);
+  if (answer->position != target.stored)
+    return Fail(*copy, absl::DataLossError("it has lost entries, and is filled again"));
   NoteKept(source, *answer);
   const auto end = target.waiting.begin() + static_cast<ptrdiff_t>(target.storing);
   std::for_each(target.waiting.begin(), end, [this](const Unstored& each) { Finish(each); });
@@ -329,7 +352,7 @@ void FlowFollower::Record() {
     if (outcome.error) return Fail("the standby cannot record a cut: " + outcome.error->text);
     OnRecorded(cut);
   };
-  context_.catalog->SubmitHere(cluster::RecordCut{generation_.value(), record},
+  context_.catalog->SubmitHere(cluster::RecordCut{generation_.value(), record, catalog_to_record_},
                                lifetime_.Guard(std::move(on_recorded)));
 }
 
@@ -337,6 +360,9 @@ void FlowFollower::Record() {
 void FlowFollower::OnRecorded(const standby::Cut& cut) {
   is_recording_ = false;
   recorded_ = cut;
+  absl::erase_if(doubted_, [&](GroupId source) {
+    return !std::ranges::binary_search(cut.incomplete, source);
+  });
   const standby::Receiver::Releases releases = receiver_->OnRecorded(cut);
   for (const GroupId source : releases.changed) {
     if (!targets_.contains(source)) continue;

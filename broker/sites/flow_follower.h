@@ -26,8 +26,12 @@ namespace warren::broker {
 // node that is low on disk is *full*: it gets only pieces that make it smaller. Both last for the
 // connection.
 //
-//   flow_follower.cc          items, definitions and cuts
-//   flow_follower_copies.cc   which copies take part in the connection
+// A copy is never overwritten, and deleted only if its source was deleted on purpose. Otherwise it
+// is *set aside*, and the next connection fills a new one.
+//
+//   flow_follower.cc             items, definitions and cuts
+//   flow_follower_copies.cc      which copies take part in the connection
+//   flow_follower_set_aside.cc   copies whose sources have lost messages
 //
 // Thread safety: the catalog's shard only.
 class FlowFollower {
@@ -59,7 +63,10 @@ class FlowFollower {
     base::MonotonicTime called_at{};  // While it is busy.
     bool needs_release = false;
     std::vector<Unstored> waiting{};
-    size_t storing = 0;  // The first ones are in the current call.
+    size_t storing = 0;          // The first ones are in the current call.
+    standby::Position stored{};  // After the current call.
+    uint64_t hosts = 0;          // A hash of the copy's members and their incarnations.
+    std::optional<cluster::SetAside::Cause> loss{};  // It gets no more pieces, and is set aside.
   };
   struct Comparison {
     size_t awaited = 0;
@@ -77,7 +84,9 @@ class FlowFollower {
   void Skip(GroupId source, const std::string& why);
   void CountOpened();
   void Watch(GroupId source, Target& target);
+  void WatchHosts(bool asks_again);
   cluster::DeclareQueue NewCopyOf(const cluster::Queue& queue, GroupId source) const;
+  void AddNewCopy(const cluster::Queue& old, std::vector<cluster::Step>* steps) const;
   std::string WhyFull(const cluster::Queue& copy) const;  // Empty: it has room.
   std::vector<cluster::Step> ReplaceConsumedCopies();
   void BeginIncludedCopies(std::vector<cluster::Step>* steps);
@@ -87,6 +96,7 @@ class FlowFollower {
   void Pump();
   void Take(standby::Item& item, uint64_t batch);
   void FollowDefinitions();
+  cluster::RecordCut CutWithoutLacking() const;
   void FindTargets();
   void Store(GroupId source, Target& target);
   void OnStored(GroupId source, GroupId group, const absl::StatusOr<standby::CopyAnswer>& answer);
@@ -101,6 +111,17 @@ class FlowFollower {
   void Fail(const std::string& why);
   void Fail(const cluster::Queue& copy, const absl::Status& why);
   void Compare(const standby::Digests& digests);
+
+  // flow_follower_set_aside.cc
+  void TakeSourceState(const standby::SourceState& state);
+  void NoteLoss(GroupId source, cluster::SetAside::Cause cause);
+  bool FindLosses();
+  bool SetCopiesAside();
+  void FindPredecessors();
+  bool WaitsForRoom(GroupId source) const;
+  bool StopsForLowDisk();
+  void StopForRoom(GroupId source);
+  void SubmitAndReconnect(std::vector<cluster::Step> steps, std::string why);
 
   const SiteContext& context_;
   const Conversation active_;
@@ -138,6 +159,14 @@ class FlowFollower {
   bool must_define_ = false;
   bool is_defining_ = false;  // Items wait meanwhile.
   std::vector<cluster::Step> last_steps_;
+
+  // The end of the source's catalog. It is recorded only when all lost copies were set aside.
+  std::optional<standby::History> source_catalog_;
+  std::string catalog_to_record_;
+  // Declared in a catalog that has gone backwards. No cut has had them since.
+  absl::btree_set<GroupId> doubted_;
+  // The copies that were set aside and wait for their successors, by their sources.
+  absl::btree_map<GroupId, cluster::Shared<cluster::Queue>> predecessors_;
 
   absl::btree_set<GroupId> lacking_;  // Copies that are skipped, or were deleted before their cut.
   absl::btree_set<GroupId> unkept_;   // See standby::Progress.

@@ -6,8 +6,10 @@
 #include <variant>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/rng.h"
 #include "broker/ports/availability.h"
 #include "broker/sites/flow_follower.h"
 
@@ -33,10 +35,14 @@ absl::Duration FlowFollower::Patience() const {
 
 void FlowFollower::OpenCopies() {
   FindTargets();
+  FindPredecessors();
+  WatchHosts(/*asks_again=*/false);
   last_opened_at_ = context_.shard->Now();
   unopened_ = targets_.size() + 1;
   for (auto& [source, target] : targets_) {
-    if (HasReachableMajority(*FindCopy(target), *context_.shard)) {
+    if (WaitsForRoom(source)) {
+      Skip(source, "there is no room beside a copy that was set aside");
+    } else if (HasReachableMajority(*FindCopy(target), *context_.shard)) {
       Open(source, target);
     } else {
       Skip(source, kNodesAreDown);
@@ -48,7 +54,12 @@ void FlowFollower::OpenCopies() {
 void FlowFollower::Open(GroupId source, Target& target) {
   target.is_busy = true;
   target.called_at = context_.shard->Now();
-  context_.Call(*FindCopy(target), {.generation = generation_}, kOpenTimeout,
+  standby::CopyCall call{.generation = generation_};
+  // The previous follower may not have released its last cut.
+  const std::optional<cluster::SiteCut>& cut = context_.site().cut;
+  if (cut && std::ranges::count(cut->incomplete, source) == 0)
+    call.release = context_.RecordedRound();
+  context_.Call(*FindCopy(target), call, kOpenTimeout,
                 lifetime_.Guard([this, source](const auto& answer) { OnOpened(source, answer); }));
 }
 
@@ -67,6 +78,11 @@ void FlowFollower::OnOpened(GroupId source, const absl::StatusOr<standby::CopyAn
   longest_opening_ = std::max(longest_opening_, now - std::exchange(last_opened_at_, now));
   const cluster::Queue* const copy = FindCopy(target);
   if (copy == nullptr) return Fail("a copy was lost with its node");
+  target.stored = answer->position;
+  if (target.stored.as_of == raft::Index() && !target.stored.IsComplete()) {
+    NoteLoss(source, cluster::SetAside::Cause::kDiffers);  // See standby::Copy::Release().
+    return Skip(source, "it differs from its queue");
+  }
   if (const std::string why = WhyFull(*copy); !why.empty()) {
     target.is_full = true;
     problem_ = why + ", so its copies take no new messages. Consume them, or enlarge the disk";
@@ -89,7 +105,7 @@ void FlowFollower::Skip(GroupId source, const std::string& why) {
 }
 
 void FlowFollower::CountOpened() {
-  if (--unopened_ > 0) return;
+  if (--unopened_ > 0 || StopsForLowDisk()) return;
   if (lacking_.empty()) patience_.OnSuccess(absl::ToChronoNanoseconds(longest_opening_));
   receiver_.emplace(generation_, std::move(opened_), context_.sender.planted_bug);
   standby::Start start{.skipped = {lacking_.begin(), lacking_.end()}, .full = std::move(full_)};
@@ -109,7 +125,8 @@ void FlowFollower::Watch(GroupId source, Target& target) {
   if (target.is_full && WhyFull(*copy).empty()) {
     Fail("a full copy has room again, or its node is down");
   } else if (target.is_skipped) {
-    if (is_reachable && !target.is_busy && !target.is_full) Open(source, target);
+    const bool is_stopped = target.is_full || target.loss || WaitsForRoom(source);
+    if (is_reachable && !target.is_busy && !is_stopped) Open(source, target);
   } else if (!receiver_) {
     // Many copies take long too, but answer one after the other.
     if (target.is_busy && (!is_reachable || shard.Now() - last_opened_at_ > Patience()))
@@ -125,10 +142,33 @@ void FlowFollower::Watch(GroupId source, Target& target) {
   }
 }
 
+// A node may lose its log and return between two ticks. An idle copy must not stay empty then.
+void FlowFollower::WatchHosts(bool asks_again) {
+  absl::flat_hash_map<cluster::NodeId, cluster::Incarnation> starts;
+  context_.shard->ForEachNode([&starts](cluster::NodeId node, replication::NodeNews,
+                                        cluster::Incarnation start) { starts[node] = start; });
+  for (auto& [source, target] : targets_) {
+    const cluster::Queue* const copy = FindCopy(target);
+    if (copy == nullptr) continue;
+    uint64_t hosts = 0;
+    for (const cluster::NodeId node : copy->members)
+      hosts += base::Rng(node.value(), starts[node].value()).Next();
+    if (std::exchange(target.hosts, hosts) != hosts && asks_again) target.needs_release = true;
+  }
+}
+
 cluster::DeclareQueue FlowFollower::NewCopyOf(const cluster::Queue& queue, GroupId source) const {
   cluster::DeclareQueue command = cluster::DeclarationOf(queue);
   command.copy_of = cluster::CopyOf{.source = source, .origin = context_.site().origin};
   return command;
+}
+
+// In the batch that removes `old`, so that a promotion always finds the queue and its bindings.
+void FlowFollower::AddNewCopy(const cluster::Queue& old, std::vector<cluster::Step>* steps) const {
+  steps->emplace_back(NewCopyOf(old, old.copy_of->source));
+  const cluster::BindingIndex& bindings = context_.state().FindVhost(old.vhost)->bindings;
+  for (const auto& binding : bindings.ToDestination(cluster::DestinationKind::kQueue, old.name))
+    steps->emplace_back(cluster::AddBinding{*binding});
 }
 
 // The alarm of a node that is down stays in the catalog, but the node stores nothing.
@@ -154,10 +194,7 @@ std::vector<cluster::Step> FlowFollower::ReplaceConsumedCopies() {
     if (copy == nullptr) continue;
     context_.logger.Info("standby.copy_emptied", {{"vhost", copy->vhost}, {"queue", copy->name}});
     steps.emplace_back(cluster::DeleteQueue{copy->vhost, copy->name, copy->group});
-    steps.emplace_back(NewCopyOf(*copy, source));
-    const auto& bindings = context_.state().FindVhost(copy->vhost)->bindings;
-    for (const auto& binding : bindings.ToDestination(cluster::DestinationKind::kQueue, copy->name))
-      steps.emplace_back(cluster::AddBinding{*binding});
+    AddNewCopy(*copy, &steps);
   }
   return steps;
 }

@@ -30,6 +30,8 @@ FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
     : context_(*context),
       reader_(std::move(reader)),
       which_(which),
+      is_upgraded_(context->HasHistories()),
+      has_branches_(is_upgraded_ && (is_for_standby() || start.wants_branches)),
       skipped_(start.skipped.begin(), start.skipped.end()),
       sender_(context->sender, PositionsIn(start), context->Now()),
       catalog_known_at_(context->shard->Now()),
@@ -60,6 +62,8 @@ void FlowGateway::Tick() {
   const absl::Duration limit = 5 * absl::FromChrono(poll_timeout_.limit());
   if (context_.catalog->is_alone() || now - catalog_known_at_ > limit)
     return reader_.fail("the node of the active site cannot reach a majority of its cluster");
+  if (!is_upgraded_ && context_.HasHistories())
+    return reader_.fail("the active site has been upgraded, so the flow begins again");
   const absl::Duration patience = absl::FromChrono(read_timeout_.limit());
   bool is_slow = false;
   std::erase_if(readings_, [&](const auto& each) {
@@ -74,8 +78,6 @@ void FlowGateway::Tick() {
   if (is_for_standby() && context_.site().runs_alone && cut_ && cut_->incomplete.empty()) {
     cluster::Site site = context_.site();
     site.runs_alone = false;
-    site.taken_from = 0;
-    site.taken.clear();
     context_.Put(std::move(site));
   }
 }
@@ -153,6 +155,7 @@ void FlowGateway::SendDefinitions() {
   if (is_whole) Describe();
   if (!is_whole && steps_.empty()) return;
   TakeItems();
+  SendSourceState(is_whole);
   const std::vector<cluster::Step> steps = std::exchange(steps_, {});
   for (size_t at = 0; at == 0 || at < steps.size(); at += kStepsPerItem) {
     const auto part = std::span(steps).subspan(at, std::min(kStepsPerItem, steps.size() - at));
@@ -166,6 +169,19 @@ void FlowGateway::SendDefinitions() {
   }
   has_sent_definitions_ = true;
   rounds_without_items_ = 0;
+}
+
+// A backup compares the whole state with an earlier series, whose queues are unknown here.
+void FlowGateway::SendSourceState(bool is_whole) {
+  if (!has_branches_) return;
+  const cluster::State& state = context_.state();
+  absl::btree_set<GroupId> lost = removed_;
+  lost.insert(skipped_.begin(), skipped_.end());
+  if (is_whole) lost.insert(state.lost_groups().begin(), state.lost_groups().end());
+  absl::erase_if(lost, [&state](GroupId queue) { return !state.IsLost(queue); });
+  batch_.items.emplace_back(standby::SourceState{
+      .catalog = context_.CatalogHistory().Tail(is_whole ? standby::History::kBranchesMax : 1),
+      .lost = {lost.begin(), lost.end()}});
 }
 
 // ---- Pieces
@@ -197,8 +213,8 @@ void FlowGateway::StartReads(standby::Lane lane) {
                       Reading{read->queue, read->node, context_.shard->Now(), lane});
     const standby::ReplyAddress reply_to{context_.shard->shard(), reader_.id.value(),
                                          last_request_};
-    context_.source->Ask(read->node,
-                         standby::Read{reply_to, read->queue, read->from, read->full_entries});
+    context_.source->Ask(read->node, standby::Read{reply_to, read->queue, read->from,
+                                                   read->full_entries, has_branches_});
   }
 }
 

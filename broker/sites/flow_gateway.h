@@ -101,6 +101,7 @@ class FlowGateway {
   void Describe();
   void SendDefinitions();
   void FollowPolicies(const cluster::Queue& queue);
+  void SendSourceState(bool is_whole);
   void Pump();
   void StartReads(standby::Lane lane);
   void TakeItems();
@@ -125,6 +126,8 @@ class FlowGateway {
   const SiteContext& context_;
   const Conversation reader_;
   const cluster::CopiedQueues which_;
+  const bool is_upgraded_;   // The cluster had kProtocolUpgradingMachines when the flow began.
+  const bool has_branches_;  // And the reader understands them.
   const absl::btree_set<GroupId> skipped_;
   standby::Sender sender_;
   standby::HeadTable catalog_heads_;

@@ -31,6 +31,7 @@ void FlowGateway::BeginPoll() {
   if (is_coverage_due_) Flush();  // Urgent queues are still being read.
   polled_at_ = std::max(context_.Now(), polled_at_ + 1);
   sender_.BeginPoll(polled_at_);
+  if (!removed_.empty()) SendSourceState(/*is_whole=*/false);
   for (const GroupId queue : std::exchange(removed_, {})) sender_.RemoveQueue(queue);
   const bool compares = switchover_ && switchover_->phase == Switchover::Phase::kComparing;
   poll_ = {.request = ++last_request_,
@@ -38,7 +39,8 @@ void FlowGateway::BeginPoll() {
            .began = shard.Now(),
            .wants_digests = compares};
   standby::Poll poll{.reply_to = {shard.shard(), reader_.id.value(), poll_->request},
-                     .wants_digests = compares};
+                     .wants_digests = compares,
+                     .wants_branches = has_branches_};
   if (is_for_standby()) poll.news = {cut_, cut_ ? polled_at_ - cut_->time : 0, BytesBehind()};
   if (has_coverage()) poll.news->covered = standby::CoverageNews{id_, polled_at_, {}, coverage_};
   poll_->awaited.Insert(shard.self());

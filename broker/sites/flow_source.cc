@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/coding.h"
+#include "broker/catalog/queue_types.h"
 #include "broker/copies/copy_replica.h"
 
 namespace warren::broker {
@@ -43,25 +44,19 @@ std::optional<standby::ReplicaState> StateOf(const Group* group,
   if ((!before || before->term != core.term()) && core.GetStatus().hard_state.amnesiac)
     return std::nullopt;
   if (!Leads(*group)) return standby::ReplicaState{.term = core.term()};
-  return standby::ReplicaState{.term = core.term(),
-                               .leads = true,
-                               .applied = group->last_applied().id.index,
-                               .voters = core.membership().AllVoters(),
-                               .applied_term = core.term()};
+  return standby::ReplicaState{
+      .term = core.term(),
+      .leads = true,
+      .applied = group->last_applied().id.index,
+      .voters = core.membership().AllVoters(),
+      .applied_term = core.term(),
+      .applied_branch = group->history().BranchAt(group->history().last())};
 }
 
 // A reader needs only the places of entries that are not for the machine.
 raft::Entry ForReader(const raft::Entry& entry) {
   if (entry.type == raft::EntryType::kNormal && !CopyReplica::IsRecord(entry)) return entry;
   return {.id = entry.id, .time = entry.time, .payload = {}};
-}
-
-// Returns whether the group has lost entries that the reader has. If the term is no longer known,
-// the reader has no live entry, and a snapshot replaces all that it has.
-bool IsRewound(const Group& group, standby::Position from) {
-  const raft::EntryId last = group.last_applied().id;
-  if (std::max(from.through, from.as_of) > last.index) return Leads(group) && last.term > from.term;
-  return from.term != raft::Term() && group.TermAt(from.as_of).value_or(from.term) != from.term;
 }
 
 }  // namespace
@@ -72,6 +67,8 @@ struct FlowSource::CatchUp {
   bool restarts = false;
   std::shared_ptr<Image> image;
   Index read_through;
+  standby::History history{};  // Empty unless the reader wants branches.
+  uint64_t backlog_bytes = 0;
   std::vector<raft::Entry> entries{};
   size_t bytes = 0;
   size_t reads = 0;
@@ -178,7 +175,9 @@ standby::ShardReport FlowSource::Report(const standby::Poll& poll) {
   report.is_quiet = !report.serves_clients && platform_.handles->AreQuiet();
   for (auto at = watch_->by_version.upper_bound(cursor.version); at != watch_->by_version.end();
        ++at) {
-    report.replicas.push_back({at->second, watch_->known.at(at->second).state});
+    std::optional<standby::ReplicaState> state = watch_->known.at(at->second).state;
+    if (state && !poll.wants_branches) state->applied_branch = {};
+    report.replicas.push_back({at->second, std::move(state)});
   }
   if (!poll.wants_digests) return report;
   shard.ForEachGroup([&report](const Group& group) {
@@ -250,29 +249,42 @@ void FlowSource::OnRead(NodeId from, const standby::Read& read) {
   Group* const group = platform_.shard->Find(read.queue);
   if (watch_ == nullptr || group == nullptr || !Leads(*group) || group->IsRemoved())
     return Send(from, read.reply_to.shard, std::move(answer));
-  const Index applied = group->last_applied().id.index;
-  const bool restarts = IsRewound(*group, read.from);
+  const auto [applied, term] = group->last_applied().id;
+  const standby::History none;
+  const standby::History& history = read.wants_branches ? group->history() : none;
+  const bool restarts = standby::IsRewound({group->history(), term, group->TermAt(read.from.as_of)},
+                                           read.from, platform_.bug);
   if (read.full_entries) {
     if (restarts || std::max(read.from.through, read.from.as_of) > applied)
       return Send(from, read.reply_to.shard, std::move(answer));
     return ReadForFullCopy(from, read, *group);
   }
   if (!restarts) answer.piece = watch_->recent.Read(read.queue, read.from, kPieceBytes);
+  const bool is_at_end = !restarts && read.from.IsComplete() && read.from.through == applied;
+  // A position from an earlier version gets its branch, even if the queue is idle.
+  if (is_at_end && read.from.branch != history.BranchAt(applied))
+    answer.piece = {.queue = read.queue, .from = read.from, .to = {applied, applied, term}};
   if (answer.piece) {
     const Index to = answer.piece->to.through;
     if (to == applied &&
         to.value() / kEntriesPerDigest != read.from.through.value() / kEntriesPerDigest)
       answer.piece->digest = group->machine()->Digest();
+    standby::AddBranch(history, &*answer.piece);
     answer.bytes_behind = watch_->recent.BytesAfter(read.queue, to);
   }
-  if (answer.piece || (!restarts && read.from.through > applied))
+  if (answer.piece || is_at_end || (!restarts && read.from.through > applied))
     return Send(from, read.reply_to.shard, std::move(answer));
   const standby::Position position = restarts ? standby::Position() : read.from;
-  ReadMore(std::make_unique<CatchUp>(CatchUp{.asker = from,
-                                             .request = {read.reply_to, read.queue, position},
-                                             .restarts = restarts,
-                                             .image = ImageFor(*group, position),
-                                             .read_through = position.through}));
+  const QueueMachineType* const type =
+      position == standby::Position() ? FindTypeOf(*group) : nullptr;
+  ReadMore(std::make_unique<CatchUp>(CatchUp{
+      .asker = from,
+      .request = {read.reply_to, read.queue, position},
+      .restarts = restarts,
+      .image = ImageFor(*group, position),
+      .read_through = position.through,
+      .history = history,
+      .backlog_bytes = type == nullptr ? 0 : type->counts(*group->machine()).total_bytes()}));
 }
 
 std::shared_ptr<FlowSource::Image> FlowSource::ImageFor(Group& group, standby::Position from) {
@@ -297,6 +309,7 @@ void FlowSource::ReadForFullCopy(NodeId from, const standby::Read& read, Group& 
                                                 .request = read,
                                                 .image = ImageFor(group, standby::Position()),
                                                 .read_through = read.from.through});
+  if (read.wants_branches) work->history = group.history();
   watch_->images.erase(read.queue);
   const base::IntervalSet& live = work->image->replica.live;
   const uint64_t needed = live.Rank(read.from.through.value() + 1);
@@ -341,6 +354,8 @@ void FlowSource::Finish(CatchUp& work) {
   answer.is_consumed = work.is_consumed && !answer.piece;
   if (answer.piece) {
     answer.piece->restarts = work.restarts;
+    standby::AddBranch(work.history, &*answer.piece);
+    if (!answer.piece->history.empty()) answer.piece->backlog_bytes = work.backlog_bytes;
     const uint64_t sent = replica.live.Rank(answer.piece->to.through.value() + 1);
     answer.bytes_behind = bytes_each * (replica.live.size() - sent);
     if (answer.piece->to.IsComplete() && watch_ != nullptr) watch_->images.erase(replica.queue);

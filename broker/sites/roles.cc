@@ -52,7 +52,9 @@ void ChangeRole(SiteRole role, Site* site) {
   site->switchover_timeout = 0;
   site->switchover_failure.clear();
   site->runs_alone = false;
-  site->taken_from = 0;
+  // A site that keeps its queues needs the record of their take-over for a later rejoin.
+  if (site->taken_epoch != 0 && (role == SiteRole::kReplaced || role == SiteRole::kActive)) return;
+  site->taken_from = site->taken_epoch = 0;
   site->taken.clear();
 }
 
@@ -73,10 +75,6 @@ void ReactAsReplaced(const standby::Greeting& peer, uint64_t random, Site* site)
     return BecomeStandby(random, site);
   site->is_planned = false;
   site->epoch = peer.epoch;
-  if (peer.taken_from != site->id) return;
-  site->taken_from = site->id;
-  site->taken.clear();
-  for (const auto& [queue, position] : peer.taken) site->taken.push_back({queue, position.through});
 }
 
 std::string WhyStrangers(const standby::Greeting& peer, const Site& site) {
@@ -160,7 +158,7 @@ absl::StatusOr<Site> ForcePromotion(Site site) {
   site.epoch = std::max<uint64_t>(site.epoch, 1) + 1;
   site.is_planned = false;
   site.runs_alone = true;
-  site.taken_from = site.peer_id;
+  if (has_copies) site.taken_from = site.peer_id;
   site.peer_id = 0;  // The other site may have to be set up again.
   return Successor(std::move(site));
 }
@@ -203,7 +201,8 @@ standby::Greeting GreetingOf(const Site& site, uint32_t protocol) {
                              .role = static_cast<uint32_t>(site.role),
                              .epoch = site.epoch,
                              .is_planned = site.is_planned};
-  if (site.role != SiteRole::kActive) return greeting;
+  const bool is_of_this_epoch = site.taken_epoch == 0 || site.taken_epoch == site.epoch;
+  if (site.role != SiteRole::kActive || !site.runs_alone || !is_of_this_epoch) return greeting;
   greeting.taken_from = site.taken_from;
   for (const cluster::TakenQueue& queue : site.taken) {
     greeting.taken.push_back({queue.group, {.through = queue.through, .as_of = {}}});

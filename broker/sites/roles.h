@@ -49,8 +49,8 @@ absl::StatusOr<cluster::Site> EndPairing(cluster::Site site);
 absl::StatusOr<cluster::Site> RequestSwitchover(cluster::Site site, absl::Duration timeout);
 // For a standby, or a site that was replaced. It is complete when the role is kActive.
 absl::StatusOr<cluster::Site> ForcePromotion(cluster::Site site);
-// Makes a replaced site the standby, which deletes all its queues. Site::taken says which of their
-// messages the other site has.
+// Makes a replaced site the standby, which deletes all its queues. The RejoinPlanner says which of
+// their messages the other site has.
 absl::StatusOr<cluster::Site> Rejoin(cluster::Site site, uint64_t random);
 
 // Empty if the site serves clients.

@@ -90,8 +90,21 @@ TEST_F(SiteRolesTest, SiteThatAFailoverHasReplacedWaitsForTheOperator) {
   Talk();
   EXPECT_FALSE(b_.WaitsForStandby());
   EXPECT_EQ(a_.role, SiteRole::kReplaced);
-  EXPECT_EQ(a_.taken, b_.taken);
+  EXPECT_EQ(GreetingOf(b_, 7).taken.size(), 1u);
   EXPECT_EQ(Rejoin(a_, 3).value().role, SiteRole::kStandby);
+}
+
+TEST_F(SiteRolesTest, TheRecordOfATakeOverLastsUntilTheSiteIsAStandbyAgain) {
+  FailOver();
+  b_.taken_epoch = b_.epoch;
+  Talk();
+  a_ = ForcePromotion(a_).value();
+  Talk();
+  ASSERT_EQ(b_.role, SiteRole::kReplaced);
+  EXPECT_EQ(GreetingOf(a_, 7).taken_from, 0u);
+  EXPECT_EQ(ForcePromotion(b_).value().taken.size(), 1u);
+  EXPECT_EQ(b_.taken_from, a_.id);
+  EXPECT_TRUE(Rejoin(b_, 3).value().taken.empty());
 }
 
 TEST_F(SiteRolesTest, FailoverDuringASwitchoverDeletesNothing) {

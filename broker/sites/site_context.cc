@@ -8,6 +8,11 @@ namespace warren::broker {
 
 raft::LogTime SiteContext::Now() const { return shard->EstimatedTime(); }
 
+standby::Round SiteContext::RecordedRound() const {
+  const std::optional<cluster::SiteCut>& cut = site().cut;
+  return cut ? standby::Round{standby::Generation(cut->generation), cut->round} : standby::Round();
+}
+
 void SiteContext::Put(cluster::Site next, base::Callback<void(absl::Status)> done) const {
   next.version = site().version + 1;
   catalog->SubmitHere(

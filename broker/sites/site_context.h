@@ -9,6 +9,7 @@
 #include "base/logging.h"
 #include "broker/catalog/catalog_host.h"
 #include "broker/catalog/queue_reconciler.h"
+#include "broker/ports/queue_handle.h"
 #include "broker/sites/flow_source.h"
 #include "broker/sites/site_link.h"
 #include "standby/formats.h"
@@ -22,6 +23,7 @@ struct SiteContext {
   CatalogHost* catalog = nullptr;
   QueueReconciler* queues = nullptr;
   FlowSource* source = nullptr;
+  QueueHandles* handles = nullptr;
   std::function<uint64_t()> random;
   // Makes this node refuse clients for a reason that the catalog does not have. Empty: none.
   std::function<void(const std::string& why)> fence;
@@ -32,6 +34,12 @@ struct SiteContext {
   const cluster::State& state() const { return catalog->catalog()->state(); }
   const cluster::Site& site() const { return *state().site(); }
   raft::LogTime Now() const;  // The cluster's log clock.
+  // Returns whether the cluster has branches in its positions, and can set copies aside.
+  bool HasHistories() const {
+    return state().settings().protocol >= replication::kProtocolUpgradingMachines;
+  }
+  standby::Round RecordedRound() const;  // Of Site::cut.
+  const standby::History& CatalogHistory() const { return shard->Find(kCatalogGroup)->history(); }
 
   // Submits the record as the successor of the current one, from which it must be derived. `done`
   // receives an error if the record has changed meanwhile, or if the outcome is unknown.
@@ -49,6 +57,11 @@ struct Conversation {
   std::function<void(const std::string& why)> fail;
   std::function<uint32_t()> protocol;  // That the other site uses now; 0 for a backup.
 };
+
+// Executes a request at one of the sites. UNAVAILABLE: try again. UNIMPLEMENTED: that site has an
+// earlier version. `done` may be called at once.
+using SiteResultFn = base::Callback<void(absl::StatusOr<standby::SiteResult>)>;
+using AskSiteFn = std::function<void(standby::SiteRequest request, SiteResultFn done)>;
 
 std::string NameOfQueue(const cluster::Queue& queue);  // "queue 'q' in vhost '/'"
 

@@ -1,6 +1,7 @@
 #include "broker/sites/site_host.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -45,7 +46,15 @@ void DropDeletedQueues(const cluster::State& state, std::vector<cluster::GroupId
 
 }  // namespace
 
-SiteHost::SiteHost(SiteContext context) : context_(std::move(context)) {}
+SiteHost::SiteHost(SiteContext context)
+    : context_(std::move(context)),
+      set_aside_(&context_,
+                 [this](standby::SiteRequest request, SiteResultFn done) {
+                   why_no_clients_.empty() ? server_.Execute(std::move(request), std::move(done))
+                                           : AskOtherSite(std::move(request), std::move(done));
+                 }),
+      rejoin_(&context_, std::bind_front(&RequestServer::Execute, &server_),
+              std::bind_front(&SiteHost::AskOtherSite, this)) {}
 SiteHost::~SiteHost() = default;
 
 void SiteHost::Begin(SitePlatform platform, FirstRole first_role) {
@@ -66,6 +75,10 @@ void SiteHost::Begin(SitePlatform platform, FirstRole first_role) {
 void SiteHost::End() {
   has_begun_ = false;
   links_.clear();
+  calls_ = {};
+  server_.End();
+  set_aside_.End();
+  rejoin_.End();
   lifetime_.End();
 }
 
@@ -100,7 +113,10 @@ void SiteHost::Send(Link& link, const standby::Message& message) {
 
 void SiteHost::Greet(Link& link) {
   if (link.kind != Peer::kSite) return;
-  Send(link, GreetingOf(context_.site(), context_.state().settings().protocol));
+  standby::Greeting greeting = GreetingOf(context_.site(), context_.state().settings().protocol);
+  if (link.peer && link.peer->protocol >= replication::kProtocolUpgradingMachines)
+    greeting.set_aside = cluster::SetAsideIn(context_.state()).size();
+  Send(link, std::move(greeting));
 }
 
 Conversation SiteHost::ConversationOf(SiteLinkId id) {
@@ -135,6 +151,7 @@ void SiteHost::Close(SiteLinkId id, const std::string& why) {
   if (found.empty()) return;
   Link& link = *found.mapped();
   if (link.gateway != nullptr) link.gateway->Abandon();
+  if (id == calls_.link) OnCallLinkClosed(link, why);
   if (id != outgoing_) return;
   outgoing_ = {};
   if (why.empty()) return;
@@ -164,10 +181,15 @@ void SiteHost::OnMessage(SiteLinkId id, const base::Bytes& bytes) {
   }
   if (const auto* const start = std::get_if<standby::Start>(&*message))
     return OnStart(link, *start);
+  if (auto* const call = std::get_if<standby::SiteCall>(&*message))
+    return OnSiteCall(link, std::move(*call));
+  if (auto* const answer = std::get_if<standby::SiteAnswer>(&*message))
+    return OnSiteAnswer(link, std::move(*answer));
   auto* const greeting = std::get_if<standby::Greeting>(&*message);
   if (greeting != nullptr && link.kind == Peer::kSite) {
     link.peer = std::move(*greeting);
     Review(link);
+    if (id == calls_.link) SendCalls();
   } else if (link.gateway != nullptr) {
     link.gateway->OnMessage(*message);
   } else if (link.follower != nullptr) {
@@ -181,7 +203,8 @@ void SiteHost::OnStart(Link& link, const standby::Start& start) {
   if (link.has_had_flow || (!is_backup && !link.peer)) return Fail(link.id, "an unexpected start");
   if (is_backup ? !HasOwnQueues(role) : !FeedsStandby(role))
     return Fail(link.id, WhyNoClients(context_.site()) + "; use the active site");
-  if (context_.state().settings().protocol < replication::kProtocolCopies)
+  if (context_.state().settings().protocol < replication::kProtocolCopies ||
+      (start.wants_branches && !context_.HasHistories()))
     return Fail(link.id, "first upgrade all nodes of the cluster");
   link.has_had_flow = true;
   link.gateway = std::make_shared<FlowGateway>(
@@ -234,6 +257,12 @@ void SiteHost::Follow(Link& link) {
   }
   if (link.peer->protocol > context_.state().settings().protocol)
     return Fail(link.id, "the active site has a later version; upgrade all nodes of the standby");
+  // It was restored from before its upgrade, and could not tell which queues it has lost.
+  if (link.peer->protocol < replication::kProtocolUpgradingMachines &&
+      !site.source_catalog.empty()) {
+    problem_ = "the active site has gone back to an earlier version; upgrade all its nodes";
+    return;
+  }
   if (std::exchange(link.has_had_flow, true)) return Fail(link.id, "the roles have changed");
   link.follower =
       std::make_shared<FlowFollower>(&context_, ConversationOf(link.id), &copy_patience_);
@@ -300,7 +329,7 @@ void SiteHost::Tick() {
     // A large message on a slow connection delays everything behind it.
     absl::Duration limit = absl::FromChrono(silence_timeout_.limit());
     if (!link->peer) limit = kFirstGreetingTakes * (1 << std::min(failures_, 3u));
-    if (id != outgoing_) limit = kSilenceOfIncoming * context_.shard->timeout_factor();
+    if (link->address.empty()) limit = kSilenceOfIncoming * context_.shard->timeout_factor();
     if (link->kind == Peer::kSite && now - link->heard_at > limit) {
       if (link->follower != nullptr) silence_timeout_.OnTimeout();
       Fail(id, absl::StrCat("no answer for ", absl::FormatDuration(limit)));
@@ -310,6 +339,9 @@ void SiteHost::Tick() {
       if (GetStatus().IsFollowing()) silence_timeout_.OnSuccess({});
     }
   }
+  CloseIdleCallLink();
+  server_.Tick();
+  if (context_.catalog->leads()) set_aside_.Tick();
   Lead();
 }
 
@@ -359,7 +391,9 @@ SiteStatus SiteHost::GetStatus() const {
     if (link->peer && !link->has_failed &&
         (!status.peer || status.peer->epoch <= link->peer->epoch))
       status.peer = {static_cast<SiteRole>(link->peer->role), link->peer->epoch};
+    if (link->peer) status.peer_set_aside = std::max(status.peer_set_aside, link->peer->set_aside);
   }
+  status.set_aside = cluster::SetAsideIn(context_.state());
   // An active site that its standby reaches needs no connection of its own.
   if (!FeedsStandby(site.role) || !status.IsFollowing()) status.problem = problem_;
   if (site.version == 0 && status.problem.empty() && !first_role_.standby_mark.empty())

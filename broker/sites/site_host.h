@@ -10,7 +10,10 @@
 
 #include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
+#include "broker/sites/rejoin_planner.h"
+#include "broker/sites/request_server.h"
 #include "broker/sites/roles.h"
+#include "broker/sites/set_aside_copies.h"
 #include "broker/sites/site_context.h"
 #include "broker/sites/site_status.h"
 
@@ -45,6 +48,8 @@ class SiteHost {
   SiteStatus GetStatus() const;
   const std::string& why_no_clients() const { return why_no_clients_; }  // Empty: it serves them.
   const SiteContext& context() const { return context_; }
+  SetAsideCopies& set_aside() { return set_aside_; }
+  RejoinPlanner& rejoin() { return rejoin_; }
 
   // ---- For the ShardBroker
 
@@ -61,12 +66,25 @@ class SiteHost {
     base::MonotonicTime opened_at;
     base::MonotonicTime heard_at = opened_at;
     std::unique_ptr<SiteLink> transport{};
-    std::string address{};  // Only for the outgoing one.
+    std::string address{};  // Only if this node has opened it.
     std::optional<standby::Greeting> peer{};
     std::shared_ptr<FlowGateway> gateway{};
     std::shared_ptr<FlowFollower> follower{};
     bool has_had_flow = false;
     bool has_failed = false;
+  };
+
+  struct Calls {  // To the other site.
+    struct Pending {
+      std::optional<standby::SiteRequest> request;  // Until it is sent.
+      SiteResultFn done;
+    };
+    std::map<uint64_t, Pending> pending;
+    uint64_t last_id = 0;
+    SiteLinkId link;
+    size_t next_address = 0;
+    size_t failures = 0;
+    base::MonotonicTime used_at;
   };
 
   SiteLinkId Add(Peer peer);
@@ -83,13 +101,14 @@ class SiteHost {
   void OnSiteChanged();
   void Greet(Link& link);
   void Lead();
-  void Connect();
+  void Connect(Link& link, size_t address);
   void TakeFirstRole();
   void FailSwitchover(const std::string& why);
   void EndLateSwitchover();
   void TakeOver();
   void WatchLimits(const cluster::Queue& queue);
   struct TakingOver;
+  void RecordTakeOver(const TakingOver& work, cluster::Site* site) const;
   void OnTakenOver(const TakingOver& work);
   // site_host_lag.cc
   void NoteCut();
@@ -98,7 +117,20 @@ class SiteHost {
   void AddIncompleteLags(raft::LogTime cut, SiteStatus* status) const;
   void AddBlockedQueues(SiteStatus* status) const;
 
+  // site_host_calls.cc
+  void AskOtherSite(standby::SiteRequest request, SiteResultFn done);
+  void SendCalls();
+  void OnCallLinkClosed(const Link& link, const std::string& why);
+  void EndCalls(const absl::Status& why, bool ends_unsent);
+  void CloseIdleCallLink();
+  void OnSiteAnswer(const Link& link, standby::SiteAnswer answer);
+  void OnSiteCall(const Link& link, standby::SiteCall call);
+
   SiteContext context_;
+  RequestServer server_{&context_};
+  SetAsideCopies set_aside_;
+  RejoinPlanner rejoin_;
+  Calls calls_;
   FirstRole first_role_;
   bool has_begun_ = false;
   cluster::Site seen_;  // At the last call of OnSiteChanged().

@@ -1,6 +1,8 @@
 // SiteHost: the tasks of the catalog's leader.
+#include <algorithm>
 #include <utility>
 
+#include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
 
 #include "broker/messages/message_position.h"
@@ -16,6 +18,20 @@ constexpr absl::Duration kTakeOverTimeout = absl::Seconds(20);
 constexpr absl::Duration kSwitchoverAnswerTakes = absl::Seconds(2);
 // Consumers have this long to take the messages that a take-over has returned to a full queue.
 constexpr absl::Duration kRaisedLimitsLast = absl::Minutes(5);
+// A rejoin needs the branches back to a fork, but the record of the site must stay small.
+constexpr size_t kTakenBranchesMax = 16;
+constexpr size_t kTakenBranchesOfAllMax = 65'536;
+
+cluster::TakenQueue TakenOf(const cluster::Queue& copy, standby::CopyAnswer answer, size_t queues) {
+  cluster::TakenQueue taken{.group = copy.copy_of->source, .through = answer.kept};
+  if (answer.own_history.empty()) return taken;
+  const size_t branches =
+      std::clamp<size_t>(kTakenBranchesOfAllMax / (queues + 1), 1, kTakenBranchesMax);
+  answer.history.SetLast(answer.kept);
+  taken.history = answer.history.Tail(branches).Encode();
+  taken.own_history = answer.own_history.Tail(1).Encode();
+  return taken;
+}
 
 }  // namespace
 
@@ -24,7 +40,7 @@ struct SiteHost::TakingOver {
   bool is_complete = true;
   bool knows_taken = true;  // False if an earlier attempt has taken over some of the copies.
   std::vector<cluster::GroupId> done{};
-  std::vector<cluster::TakenQueue> taken{};
+  absl::btree_map<cluster::GroupId, cluster::TakenQueue> taken{};  // By the group of the copy.
 };
 
 void SiteHost::Lead() {
@@ -35,8 +51,10 @@ void SiteHost::Lead() {
   if (!is_paired || (!leads && !is_cut_off)) {
     Close(outgoing_, "");
     problem_.clear();
-  } else if (outgoing_.IsNone() && context_.shard->Now() >= connect_at_) {
-    Connect();
+  } else if (outgoing_.IsNone() && context_.shard->Now() >= connect_at_ &&
+             !site.peer_addresses.empty()) {
+    outgoing_ = Add(Peer::kSite);
+    Connect(*links_.at(outgoing_), next_address_);
   }
   if (!leads || !is_paired) may_have_copies_ = true;
   if (!leads) return;
@@ -45,11 +63,9 @@ void SiteHost::Lead() {
   EndLateSwitchover();
 }
 
-void SiteHost::Connect() {
+void SiteHost::Connect(Link& link, size_t address) {
   const cluster::Site& site = context_.site();
-  if (site.peer_addresses.empty()) return;
-  Link& link = *links_.at(outgoing_ = Add(Peer::kSite));
-  link.address = site.peer_addresses[next_address_ % site.peer_addresses.size()];
+  link.address = site.peer_addresses[address % site.peer_addresses.size()];
   link.transport = context_.platform.connect(link.id, link.address, site.secret);
   Greet(link);
 }
@@ -109,14 +125,14 @@ void SiteHost::TakeOver() {
   const bool is_promoted = site.role == cluster::SiteRole::kTakingOver || site.ServesClients();
   if (!is_promoted || !may_have_copies_ || std::exchange(is_taking_over_, true)) return;
   const standby::CopyCall call{
-      .release = site.cut
-                     ? standby::Round{standby::Generation(site.cut->generation), site.cut->round}
-                     : standby::Round(),
-      .take_over = standby::TakeOverOptions{.now = context_.Now(), .is_planned = site.is_planned}};
+      .release = context_.RecordedRound(),
+      .take_over = standby::TakeOverOptions{.now = context_.Now(), .is_planned = site.is_planned},
+      .wants_histories = context_.HasHistories()};
   const auto work = std::make_shared<TakingOver>();
   for (const auto& [name, vhost] : context_.state().vhosts()) {
     for (const auto& [queue_name, queue] : vhost.queues) {
       if (!queue->copy_of || queue->copy_of->origin != site.origin) continue;
+      work->taken[queue->group] = {.group = queue->copy_of->source, .through = {}};
       if (!HasReachableMajority(*queue, *context_.shard)) {
         work->is_complete = false;
         continue;
@@ -124,7 +140,8 @@ void SiteHost::TakeOver() {
       ++work->awaited;
       auto on_answer = [this, work,
                         copy = queue](const absl::StatusOr<standby::CopyAnswer>& answer) {
-        if (answer.ok()) work->taken.push_back({copy->copy_of->source, answer->kept});
+        if (answer.ok())
+          work->taken[copy->group] = TakenOf(*copy, *answer, context_.state().queues());
         const bool is_done = answer.ok() || absl::IsInvalidArgument(answer.status());
         if (is_done) work->done.push_back(copy->group);
         work->knows_taken = work->knows_taken && (answer.ok() || !is_done);
@@ -154,19 +171,39 @@ void SiteHost::WatchLimits(const cluster::Queue& queue) {
   }));
 }
 
+// Without histories, the list is only for a site of an earlier version, and only after a failover.
+void SiteHost::RecordTakeOver(const TakingOver& work, cluster::Site* site) const {
+  const bool has_histories = context_.HasHistories();
+  if (!has_histories && site->is_planned) return;
+  if (!has_histories && !work.knows_taken) site->taken_from = 0;
+  if (has_histories) site->taken_epoch = site->epoch;
+  if (site->is_planned) site->taken_from = site->peer_id;
+  site->taken.clear();
+  for (const auto& [own, queue] : work.taken)
+    site->taken.emplace_back(queue).own = has_histories ? own : cluster::GroupId();
+}
+
 void SiteHost::OnTakenOver(const TakingOver& work) {
   cluster::Batch batch;
   if (!work.done.empty()) batch.steps.emplace_back(cluster::MarkTakenOver{work.done});
   if (cluster::Site site = context_.site(); site.role == cluster::SiteRole::kTakingOver) {
     ++site.version;
     site.role = cluster::SiteRole::kActive;
-    if (!site.is_planned) site.taken = work.taken;
-    if (!work.knows_taken) site.taken_from = 0;
+    RecordTakeOver(work, &site);
     batch.steps.emplace_back(cluster::PutSite{std::move(site)});
     // The queues know the other site's producers, whose names contain its groups.
     batch.steps.emplace_back(cluster::PutGlobalParameter{
         {.name = kHistoryParameter,
          .value_json = absl::StrCat("\"", context_.Now().value(), "\"")}});
+  } else if (site.taken_epoch != 0 && !work.done.empty()) {  // These copies were late.
+    ++site.version;
+    for (cluster::TakenQueue& queue : site.taken) {
+      const auto late = work.taken.find(queue.own);
+      if (late == work.taken.end() || late->second.own_history.empty()) continue;
+      queue = late->second;
+      queue.own = late->first;
+    }
+    batch.steps.emplace_back(cluster::PutSite{std::move(site)});
   }
   auto finish = [this, is_complete = work.is_complete](const cluster::Outcome& outcome) {
     is_taking_over_ = false;

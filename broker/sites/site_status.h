@@ -45,6 +45,9 @@ struct SiteStatus {
   std::string problem{};       // Why the last connection has failed, until one works.
   uint64_t bytes_sent = 0;     // By this node to the other site, before compression.
 
+  std::vector<std::shared_ptr<const cluster::Queue>> set_aside{};  // The copies at this site.
+  uint64_t peer_set_aside = 0;  // Their number at the other site. Valid with `peer`.
+
   bool IsFollowing() const { return lag && *lag <= kFollowingLagMax && incomplete.empty(); }
 };
 

@@ -1,5 +1,7 @@
 // The program warren-cut-sim: simulates the flow from an active site to its standby, and prints
 // violations.
+#include <span>
+
 #include "chaos/cuts/simulation.h"
 
 int main(int argc, char** argv) {
@@ -9,7 +11,8 @@ int main(int argc, char** argv) {
   program.command = "sim cuts";
   program.about = "Simulates the flow from an active site to its standby, and failovers.";
   program.figures = "cuts.sim";
-  program.bugs = standby::kPlantedBugNames;
+  program.bugs = std::span(standby::kPlantedBugNames)
+                     .first(static_cast<size_t>(standby::kFirstBugAboutLosses));
   program.planted_seeds_max = 1000;
   program.run = [](const seed_runs::SeedChoice& choice, const seed_runs::SeedTrace& trace) {
     cut_sim::CutSetup setup = cut_sim::DrawSetup(choice.seed);

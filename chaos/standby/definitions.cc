@@ -43,6 +43,7 @@ std::set<std::string> List(const cluster::State& state) {
     lines.insert(fmt::format("user {} with {} tags", name, user->tags.size()));
   }
   for (const auto& [vhost, content] : state.vhosts()) {
+    if (vhost == cluster::kSetAsideVhost) continue;
     const auto add = [&lines, prefix = vhost](const std::string& line) {
       lines.insert(fmt::format("vhost {}: {}", prefix, line));
     };

@@ -48,6 +48,7 @@ void SiteWatch::LookAtCatalog(Side side, const cluster::State& state) {
   Site& site = sites_[side];
   site.queues.clear();
   for (const auto& [vhost, content] : state.vhosts()) {
+    if (vhost == cluster::kSetAsideVhost) continue;
     for (const auto& [name, queue] : content.queues) {
       site.queues[name] = queue;
       site.names[queue->group] = name;

@@ -75,6 +75,9 @@ TEST(HistoryTest, SaysWhenItCannotKnow) {
   for (size_t i = 0; i < History::kBranchesMax; ++i) log.Elect();
   EXPECT_TRUE(log.history.MayHaveForgotten());
   EXPECT_EQ(LastShared(early, log.history), std::nullopt);
+  const History without_branches = *History::Decode(History(early.last()).Encode());
+  EXPECT_NE(without_branches, History());
+  EXPECT_FALSE(early.Contains(without_branches));
   HistoryLog other;
   other.term = raft::Term(5);
   EXPECT_EQ(LastShared(early, other.Elect().Write(20, 9).history), Index(1));

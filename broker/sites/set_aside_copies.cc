@@ -1,0 +1,192 @@
+#include "broker/sites/set_aside_copies.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "broker/ports/availability.h"
+#include "cluster/catalog/codec.h"
+#include "cluster/catalog/mirror.h"
+
+namespace warren::broker {
+namespace {
+
+constexpr absl::Duration kSetAsideCallTimeout = absl::Minutes(1);
+constexpr size_t kExaminedMax = 256;
+constexpr uint64_t kReturnedPageBytes = 1 << 20;
+
+cluster::DeleteQueue DeletionOf(const cluster::Queue& copy) {
+  return {copy.vhost, copy.name, copy.group};
+}
+
+}  // namespace
+
+struct SetAsideCopies::Work {
+  cluster::Shared<cluster::Queue> copy;
+  ReturnOptions options;
+  ReturnedFn done;
+  std::optional<raft::Index> shared{};  // See SetAside::shared.
+  std::optional<uint64_t> messages{};
+
+  const cluster::SetAside& record() const { return *copy->set_aside; }
+  raft::Index after() const { return shared.value_or(raft::Index()); }
+};
+
+SetAsideCopies::SetAsideCopies(const SiteContext* context, AskSiteFn ask_active_site)
+    : context_(*context), ask_active_site_(std::move(ask_active_site)) {}
+
+// Returns whether this site still follows the site whose groups the record names.
+bool SetAsideCopies::HasSameSource(const cluster::SetAside& copy) const {
+  const cluster::Site& site = context_.site();
+  return site.role == cluster::SiteRole::kStandby && site.origin == copy.origin;
+}
+
+void SetAsideCopies::Call(const WorkPointer& work, const cluster::Queue& copy,
+                          const standby::CopyCall& call, AnswerFn then) {
+  if (!HasReachableMajority(copy, *context_.shard))
+    return work->done(absl::UnavailableError("most nodes of the copy are down"));
+  auto on_answer = [work, wants_page = call.salvage.has_value(),
+                    then = std::move(then)](absl::StatusOr<standby::CopyAnswer> answer) mutable {
+    if (answer.ok() && wants_page && !answer->page) answer = absl::InternalError("no page");
+    if (answer.ok()) return then(*std::move(answer));
+    work->done(absl::UnavailableError(
+        absl::StrCat("the copy cannot be read: ", answer.status().message())));
+  };
+  context_.Call(copy, call, kSetAsideCallTimeout, lifetime_.Guard(std::move(on_answer)));
+}
+
+void SetAsideCopies::Submit(const WorkPointer& work, const cluster::Command& command) {
+  context_.catalog->SubmitHere(command, lifetime_.Guard([work](const cluster::Outcome& outcome) {
+    if (outcome.error) return work->done(absl::UnavailableError(outcome.error->text));
+    work->done(ReturnResult{work->messages.value_or(0), work->shared.has_value()});
+  }));
+}
+
+// ---- Comparing
+
+void SetAsideCopies::Tick() {
+  const std::optional<cluster::SiteCut>& cut = context_.site().cut;
+  absl::btree_set<cluster::GroupId> incomplete;
+  for (const cluster::Shared<cluster::Queue>& copy : cluster::SetAsideIn(context_.state())) {
+    const cluster::SetAside& record = *copy->set_aside;
+    if (record.messages || examined_.size() >= kExaminedMax) continue;
+    if (cut && incomplete.empty())
+      incomplete.insert(cut->incomplete.begin(), cut->incomplete.end());
+    const bool waits = record.HasSuccessor() && HasSameSource(record) &&
+                       (!cut || incomplete.contains(record.source));
+    if (waits || !examined_.insert(copy->group).second) continue;
+    Examine(std::make_shared<Work>(
+        Work{copy, {}, [this, id = copy->group](const auto&) { examined_.erase(id); }}));
+  }
+}
+
+void SetAsideCopies::Examine(const WorkPointer& work) {
+  const cluster::SetAside& record = work->record();
+  if (record.cause == cluster::SetAside::Cause::kLost) work->shared = raft::Index();
+  const auto* const successor = context_.state().FindQueue(record.vhost, record.name);
+  if (record.cause != cluster::SetAside::Cause::kRewound || !HasSameSource(record) ||
+      successor == nullptr ||
+      (*successor)->copy_of != cluster::CopyOf{record.source, record.origin})
+    return Record(work);
+  Call(work, **successor, {.wants_histories = true}, [this, work](standby::CopyAnswer current) {
+    // It has been replaced since the cut.
+    if (current.kept == raft::Index()) return work->done(absl::UnavailableError("it is empty"));
+    auto compare = [this, work, history = std::move(current.history)](const auto& old) {
+      work->shared = LastShared(old.history, history);
+      Record(work);
+    };
+    Call(work, *work->copy, {.wants_histories = true}, std::move(compare));
+  });
+}
+
+void SetAsideCopies::Record(const WorkPointer& work) {
+  const standby::CopyCall count{.salvage = standby::SalvageRequest{.after = work->after()}};
+  Call(work, *work->copy, count, [this, work](const standby::CopyAnswer& answer) {
+    cluster::SetAside record = work->record();
+    record.messages = answer.page->messages;
+    record.shared = work->shared;
+    context_.logger.Info("standby.copy_compared", {{"vhost", record.vhost},
+                                                   {"queue", record.name},
+                                                   {"id", work->copy->group.value()},
+                                                   {"messages", *record.messages}});
+    if (record.messages == 0u) return Submit(work, DeletionOf(*work->copy));
+    Submit(work, cluster::PutSetAside{work->copy->group, std::move(record)});
+  });
+}
+
+// ---- Returning
+
+void SetAsideCopies::Return(cluster::GroupId copy, ReturnOptions options, ReturnedFn done) {
+  const cluster::Shared<cluster::Queue>* const found = context_.state().FindQueue(copy);
+  if (found == nullptr || !(*found)->set_aside)
+    return done(absl::NotFoundError("this site has no such copy that was set aside"));
+  const auto work = std::make_shared<Work>(Work{*found, options, std::move(done)});
+  const cluster::SetAside& record = work->record();
+  work->shared = record.cause == cluster::SetAside::Cause::kLost ? raft::Index() : record.shared;
+  if (record.messages || record.cause != cluster::SetAside::Cause::kRewound ||
+      !HasSameSource(record))
+    return BeginReturn(work);
+  Call(work, *work->copy, {.wants_histories = true}, [this, work](standby::CopyAnswer answer) {
+    CompareWithSource(work, std::move(answer.history));
+  });
+}
+
+// The new copy is not complete, maybe for lack of room. So the source itself must tell.
+void SetAsideCopies::CompareWithSource(const WorkPointer& work, standby::History history) {
+  auto on_result = [this, work](const absl::StatusOr<standby::SiteResult>& result) {
+    if (!result.ok()) return work->done(result.status());
+    if (result->verdicts.size() == 1) work->shared = result->verdicts.front().shared;
+    BeginReturn(work);
+  };
+  ask_active_site_(standby::CompareLogs{{{work->record().source, std::move(history)}}},
+                   lifetime_.Guard(std::move(on_result)));
+}
+
+void SetAsideCopies::BeginReturn(const WorkPointer& work) {
+  if (work->shared || work->options.accepts_duplicates || work->options.is_dry_run)
+    return ReturnPage(work, work->after());
+  work->done(absl::FailedPreconditionError(
+      "Warren cannot know which of its messages the active site has, or has delivered. To return "
+      "all of them nevertheless, add --force"));
+}
+
+void SetAsideCopies::ReturnPage(const WorkPointer& work, raft::Index after) {
+  const standby::SalvageRequest request{after, work->options.is_dry_run ? 0 : kReturnedPageBytes,
+                                        context_.Now()};
+  Call(work, *work->copy, {.salvage = request},
+       [this, work](standby::CopyAnswer answer) { OnPage(work, *std::move(answer.page)); });
+}
+
+void SetAsideCopies::OnPage(const WorkPointer& work, standby::SalvagePage page) {
+  const cluster::SetAside& record = work->record();
+  if (!work->messages) work->messages = page.messages;
+  if (record.messages > work->messages) {
+    return work->done(absl::DataLossError(
+        absl::StrCat("the copy has lost messages with a node: it had ", *record.messages,
+                     ", and has ", *work->messages, ". Discard it")));
+  }
+  if (work->options.is_dry_run)
+    return work->done(ReturnResult{*work->messages, work->shared.has_value()});
+  if (page.first.empty()) return Submit(work, DeletionOf(*work->copy));
+  cluster::DeclareQueue declaration = cluster::DeclarationOf(*work->copy);
+  declaration.vhost = record.vhost;
+  declaration.name = record.name;
+  // Without room, the queue does not follow before this copy is gone.
+  standby::AppendReturned append{
+      .declaration = base::Bytes::Adopt(cluster::EncodeCommand(declaration)),
+      .producer = absl::StrCat("return-", absl::Hex(record.since.value()), "-",
+                               work->copy->group.value(), "-", work->after().value()),
+      .is_stream = work->copy->traits().is_stream,
+      .waits_for_standby = !record.LacksRoom(),
+      .messages = std::move(page.first)};
+  auto on_result = [this, work,
+                    next = page.next](const absl::StatusOr<standby::SiteResult>& result) {
+    if (!result.ok()) return work->done(result.status());
+    next ? ReturnPage(work, *next) : Submit(work, DeletionOf(*work->copy));
+  };
+  ask_active_site_(std::move(append), lifetime_.Guard(std::move(on_result)));
+}
+
+}  // namespace warren::broker
