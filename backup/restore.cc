@@ -226,7 +226,7 @@ bool Restore::Accept(Job& job, const RestoreReply& found) {
     scope_.set_keeps_routes(true);
     obstacle = absl::StrCat(" is a part of the unfinished ", found.restore(),
                             "; repeat that restore, or run `restore --abort`");
-  } else if (!job.IsOwn() && !job.appends) {
+  } else if (!job.IsOwn() && !options_.appends && (!is_early || manifest_.is_partial)) {
     obstacle = " exists; use --as for another name, or --append to add the messages to it";
   } else if (!job.IsOwn() && found.is_stream() != queue.is_stream()) {
     obstacle = found.is_stream() ? " is a stream now; use --as" : " is no stream now; use --as";
