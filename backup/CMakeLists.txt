@@ -2,8 +2,8 @@ warren_library(
   NAME backup
   COLD
   SOURCES
-    archive.cc clock_history.cc crypto.cc directory_store.cc flow_reader.cc queue_filler.cc recorder.cc replay.cc
-    restore.cc restored_definitions.cc s3_store.cc verify.cc
+    archive.cc clock_history.cc crypto.cc directory_store.cc earlier_series.cc flow_reader.cc queue_filler.cc
+    recorder.cc replay.cc restore.cc restored_definitions.cc s3_store.cc verify.cc
   DEPS
     warren::backup_admin_proto warren::base warren::broker_stream_machine warren::catalog warren::net_http_client
     warren::parameters warren::standby OpenSSL::Crypto absl::btree absl::cleanup absl::status absl::statusor

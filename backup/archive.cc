@@ -27,6 +27,9 @@ constexpr size_t kSaltBytes = 16;
 constexpr size_t kChecksumBytes = 4;
 constexpr size_t kKeyBytesMin = 32;
 constexpr size_t kKeyBytesMax = 4096;
+// The flags of a manifest.
+constexpr uint64_t kIsPartial = 1;
+constexpr uint64_t kHasHistories = 2;
 
 std::string FolderName(uint64_t series) { return absl::StrFormat("%06d", series); }
 std::string FlowName(uint64_t file) { return absl::StrFormat("%08d.flow", file); }
@@ -70,6 +73,30 @@ standby::Positions ReadPositions(base::Reader& in) {
   return positions;
 }
 
+// Empty if an earlier version could have written the manifest.
+std::string EncodeHistories(const Manifest& manifest) {
+  std::string bytes;
+  const auto has_branch = [](const auto& each) { return !each.second.branch.IsNone(); };
+  if (!manifest.is_kept && manifest.catalog.empty() && manifest.doubted.empty() &&
+      std::ranges::none_of(manifest.positions, has_branch))
+    return bytes;
+  base::PutVarint64(&bytes, uint64_t{manifest.is_kept});
+  base::PutLengthPrefixed(&bytes, manifest.catalog.Encode());
+  for (const auto& [queue, at] : manifest.positions) base::PutFixed64(&bytes, at.branch.value());
+  for (const raft::GroupId queue : manifest.doubted) base::PutVarint64(&bytes, queue.value());
+  return bytes;
+}
+
+bool ReadHistories(base::Reader in, Manifest* manifest) {
+  manifest->is_kept = in.Varint64().value_or(0) != 0;
+  const auto catalog = standby::History::Decode(in.LengthPrefixed().value_or(""));
+  manifest->catalog = catalog.value_or(standby::History());
+  for (auto& [queue, at] : manifest->positions)
+    at.branch = standby::BranchId(in.Fixed64().value_or(0));
+  while (in.ok() && !in.AtEnd()) manifest->doubted.emplace_back(in.Varint64().value_or(0));
+  return catalog && in.ok();
+}
+
 absl::StatusOr<base::Secret> ReadKey(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   if (!file) {
@@ -92,6 +119,13 @@ std::string ToText(raft::LogTime time) {
   return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ",
                           absl::FromUnixMicros(static_cast<int64_t>(time.value())),
                           absl::UTCTimeZone());
+}
+
+std::string WarningOfKept(const Manifest& manifest) {
+  return absl::StrCat("the cluster has gone backwards after series ", manifest.series,
+                      ", so later series may lack messages that it has. It is kept until you delete"
+                      " its folder; to restore it, use --time ",
+                      ToText(manifest.Shown(manifest.last)));
 }
 
 absl::StatusOr<Archive> Archive::Open(const std::string& target, const std::string& key_file) {
@@ -148,6 +182,7 @@ absl::StatusOr<std::vector<std::string>> Archive::NameHiddenSeries(const Manifes
   for (const uint64_t series : all) {
     const absl::StatusOr<Manifest> other = ReadManifest(series);
     if (!other.ok() || !other->IsUsable() || other->is_being_deleted) continue;
+    if (other->is_kept && series < chosen.series) warnings.push_back(WarningOfKept(*other));
     const bool is_own = other->cluster == chosen.cluster;
     if (is_own && (!is_incomplete || series >= chosen.series)) continue;
     if (!named.insert(other->cluster).second) continue;
@@ -214,16 +249,19 @@ absl::StatusOr<Archive::Sealed> Archive::Read(uint64_t series, uint64_t file) co
 }
 
 absl::Status Archive::WriteManifest(const Manifest& manifest, Store::IfExists rule) {
+  const std::string histories = EncodeHistories(manifest);
+  const uint64_t flags =
+      (manifest.is_partial ? kIsPartial : 0) | (histories.empty() ? 0 : kHasHistories);
   std::string body;
   for (const uint64_t number :
        {manifest.files, manifest.bytes, manifest.base_bytes, manifest.first.value(),
-        manifest.last.value(), uint64_t{manifest.is_being_deleted},
-        uint64_t{manifest.is_partial}}) {
+        manifest.last.value(), uint64_t{manifest.is_being_deleted}, flags}) {
     base::PutVarint64(&body, number);
   }
   base::PutLengthPrefixed(&body, manifest.cluster);
   PutPositions(manifest.start, &body);
   PutPositions(manifest.positions, &body);
+  if (!histories.empty()) base::PutLengthPrefixed(&body, histories);
   manifest.clock.AppendTo(&body);
   Sealed sealed{.id = manifest.id,
                 .previous = manifest.checksum,
@@ -242,12 +280,15 @@ absl::StatusOr<Manifest> Archive::ReadManifest(uint64_t series) const {
   manifest.first = raft::LogTime(next());
   manifest.last = raft::LogTime(next());
   manifest.is_being_deleted = next() != 0;
-  manifest.is_partial = next() != 0;
+  const uint64_t flags = next();
+  manifest.is_partial = (flags & kIsPartial) != 0;
   manifest.cluster = in.LengthPrefixed().value_or("");
   manifest.start = ReadPositions(in);
   manifest.positions = ReadPositions(in);
+  const bool is_valid = (flags & kHasHistories) == 0 ||
+                        ReadHistories(base::Reader(in.LengthPrefixed().value_or("")), &manifest);
   manifest.clock = ClockHistory::Read(in);
-  if (!in.AtEnd()) return absl::DataLossError(PathOf(series, 0) + " is damaged");
+  if (!is_valid || !in.AtEnd()) return absl::DataLossError(PathOf(series, 0) + " is damaged");
   return manifest;
 }
 

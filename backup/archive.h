@@ -36,6 +36,11 @@ struct Manifest {
   standby::Positions start{};
   standby::Positions positions{};  // After the last file.
   ClockHistory clock{};            // All stored times are log times.
+  // The cluster has gone backwards after it, so it may have the only copy of messages. It is
+  // neither continued nor deleted.
+  bool is_kept = false;
+  standby::History catalog{};  // The end of the cluster's catalog, if the positions have branches.
+  std::vector<raft::GroupId> doubted{};  // Partial: the active site may have these messages too.
 
   bool IsUsable() const { return first != raft::LogTime(); }
   raft::LogTime Shown(raft::LogTime logged) const { return clock.Shown(logged); }
@@ -65,8 +70,8 @@ class Archive {
   absl::StatusOr<std::vector<uint64_t>> ListFiles(uint64_t series) const;
   // Checks that the files of the manifest exist and have its size, without reading them.
   absl::Status CheckSizes(const Manifest& manifest) const;
-  // Returns a warning for what `chosen` hides: the last series of each other cluster, and if
-  // `chosen` is incomplete, the one before it. Skips the series that cannot be restored.
+  // Returns a warning for what `chosen` hides: the last series of each other cluster, the kept
+  // ones, and if `chosen` is incomplete, the one before it. Skips those that cannot be restored.
   absl::StatusOr<std::vector<std::string>> NameHiddenSeries(const Manifest& chosen,
                                                             bool is_incomplete) const;
 
@@ -95,5 +100,6 @@ class Archive {
 };
 
 std::string ToText(raft::LogTime time);  // As in RFC 3339, with microseconds.
+std::string WarningOfKept(const Manifest& manifest);
 
 }  // namespace warren::backup

@@ -280,6 +280,43 @@ TEST_F(BackupTest, TheSeriesOfAnotherClusterStayAndAreNamed) {
   EXPECT_EQ(WarningsOfRestore(), warnings);
 }
 
+TEST_F(BackupTest, ARestartingPieceEndsTheSeriesAndNoRetentionDeletesIt) {
+  Piece rewound = Snapshot();
+  rewound.restarts = true;
+  Publish();
+  Recorder recorder = Begin({.follows = true, .series_kept = 1}, Snapshot());
+  EXPECT_EQ(*Send(recorder, {rewound, Cut(), Cut()}), Kind::kReconnect);
+  EXPECT_EQ(Report().queues(0).messages(), 1);
+  for (int i = 0; i < 2; ++i) Begin({.series_kept = 1}, Snapshot());
+  EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 3));
+  EXPECT_THAT(WarningsOfRestore(), ElementsAre(Names(1, "backwards")));
+  EXPECT_EQ(Verify(archive_, kSilent)->warnings, WarningsOfRestore());
+}
+
+TEST_F(BackupTest, ANewSeriesKeepsAnEarlierOneWhoseEndIsLost) {
+  const auto record = [this](uint64_t queue_branch, uint64_t catalog_branch) {
+    const auto history = [](uint64_t branch) {
+      standby::History result;
+      result.Append({.id = {Index(2), raft::Term(1)}, .time = LogTime(branch), .payload = {}},
+                    true);
+      return result;
+    };
+    Piece piece = Snapshot();
+    piece.history = history(queue_branch);
+    piece.to.branch = piece.history.BranchAt(piece.to.as_of);
+    Recorder recorder(&archive_, {.series_kept = 1});
+    EXPECT_TRUE(recorder.OnConnected("one", /*has_histories=*/true).ok());
+    const standby::SourceState state{.catalog = history(catalog_branch)};
+    EXPECT_TRUE(Send(recorder, {state, Definitions(), piece, standby::RoundEnd(), Cut()}).ok());
+    return *archive_.ListSeries();
+  };
+  record(1, 1);
+  EXPECT_THAT(record(1, 1), ElementsAre(2));
+  EXPECT_THAT(record(2, 1), ElementsAre(2, 3));
+  EXPECT_THAT(record(2, 2), ElementsAre(2, 3, 4));
+  EXPECT_THAT(record(2, 2), ElementsAre(2, 3, 5));
+}
+
 TEST_F(BackupTest, AnotherRejoinIsNamedButNoRepeatedOne) {
   for (int i = 0; i < 2; ++i) Begin({.start = standby::Positions()}, Snapshot());
   EXPECT_THAT(WarningsOfRestore(), ElementsAre());

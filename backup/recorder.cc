@@ -42,20 +42,31 @@ std::string NameOfQueue(const std::string& vhost, const std::string& queue) {
 Recorder::Recorder(Archive* archive, RecorderOptions options)
     : archive_(*archive), options_(std::move(options)) {}
 
-absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster) {
+absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster, bool has_histories) {
   WARREN_RETURN_IF_ERROR(Flush());
-  const bool is_new_cluster = manifest_.series == 0 || manifest_.cluster != cluster;
-  if (is_new_cluster || IsFull()) WARREN_RETURN_IF_ERROR(ChooseSeries(cluster));
+  const uint64_t previous = manifest_.series;
+  const bool is_new_cluster = previous == 0 || manifest_.cluster != cluster;
+  if (is_new_cluster || manifest_.is_kept || IsFull())
+    WARREN_RETURN_IF_ERROR(ChooseSeries(cluster));
+  if (!has_histories && !manifest_.catalog.empty()) {  // It is back before its upgrade.
+    WARREN_RETURN_IF_ERROR(Keep(&manifest_));
+    WARREN_RETURN_IF_ERROR(ChooseSeries(cluster));
+  }
   if (is_new_cluster) {
     WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> hidden,
                             archive_.NameHiddenSeries(manifest_, /*is_incomplete=*/false));
     for (const std::string& warning : hidden) options_.warn(warning);
   }
+  if (manifest_.series != previous && !manifest_.is_partial) {
+    WARREN_ASSIGN_OR_RETURN(earlier_, EarlierSeries::Before(manifest_, archive_));
+  }
+  if (!has_histories) earlier_.Compare(standby::SourceState());
   frames_.emplace_back();
+  has_compared_catalog_ = false;
   batches_ = 0;
   is_complete_ = false;
   cuts_since_change_ = 0;
-  standby::Start start;
+  standby::Start start{.wants_branches = has_histories && !manifest_.is_partial};
   for (const auto& [queue, position] : manifest_.positions)
     start.positions.push_back({queue, position});
   return EncodeFrame(start);
@@ -76,7 +87,8 @@ absl::Status Recorder::ChooseSeries(const std::string& cluster) {
           "; use another target"));
     }
     manifest_ = *std::move(last);
-    if (!is_partial && manifest_.cluster == cluster && !manifest_.is_being_deleted) {
+    if (!is_partial && manifest_.cluster == cluster && !manifest_.is_being_deleted &&
+        !manifest_.is_kept) {
       status = AdoptFiles();
       if (status.ok() && (options_.follows ? !IsFull() : !manifest_.IsUsable())) return status;
     }
@@ -88,7 +100,8 @@ absl::Status Recorder::ChooseSeries(const std::string& cluster) {
                .cluster = cluster,
                .is_partial = is_partial,
                .start = options_.start.value_or(standby::Positions()),
-               .positions = options_.start.value_or(standby::Positions())};
+               .positions = options_.start.value_or(standby::Positions()),
+               .doubted = options_.doubted};
   return OtherWriter(archive_.WriteManifest(manifest_, Store::IfExists::kFail));
 }
 
@@ -129,6 +142,12 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
     return Next{Next::Kind::kRefused, refusal->why};
   const auto* const batch = std::get_if<standby::Batch>(&message);
   if (batch == nullptr) return absl::InternalError("the node has sent an unexpected message");
+  if (!manifest_.is_partial && GoesBackwards(*batch)) {
+    WARREN_RETURN_IF_ERROR(Flush());
+    WARREN_RETURN_IF_ERROR(Keep(&manifest_));
+    return Next{Next::Kind::kReconnect};
+  }
+  WARREN_RETURN_IF_ERROR(KeepEarlierSeries());
   const bool was_usable = manifest_.IsUsable();
   WARREN_RETURN_IF_ERROR(Note(*batch));
   frames_bytes_ += frame.size();
@@ -150,6 +169,39 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
     options_.warn("the backup continues without " + absl::StrJoin(IncompleteQueues(), ", "));
   if (IsFull()) return Next{Next::Kind::kReconnect};
   return Next{Next::Kind::kSend, EncodeFrame(standby::Progress{.batches = batches_})};
+}
+
+// Also compares the batch with the earlier series.
+bool Recorder::GoesBackwards(const standby::Batch& batch) {
+  const auto has_pieces = [this](raft::GroupId id) { return manifest_.positions.contains(id); };
+  for (const standby::Item& item : batch.items) {
+    if (const auto* const piece = std::get_if<standby::Piece>(&item)) {
+      if (piece->restarts) return true;
+      earlier_.Compare(*piece);
+    } else if (const auto* const state = std::get_if<standby::SourceState>(&item)) {
+      const bool is_first = !std::exchange(has_compared_catalog_, true);
+      if (is_first && HasLostCatalog(*state, manifest_.catalog)) return true;
+      if (std::ranges::any_of(state->lost, has_pieces)) return true;
+      earlier_.Compare(*state);
+    }
+  }
+  return false;
+}
+
+absl::Status Recorder::Keep(Manifest* series) {
+  if (std::exchange(series->is_kept, true)) return absl::OkStatus();
+  if (series->IsUsable()) options_.warn(WarningOfKept(*series));
+  return archive_.WriteManifest(*series, Store::IfExists::kReplace);
+}
+
+// Before the batch is stored: a later run cannot repeat its comparison.
+absl::Status Recorder::KeepEarlierSeries() {
+  for (const uint64_t series : earlier_.TakeLost()) {
+    absl::StatusOr<Manifest> old = archive_.ReadManifest(series);
+    if (IsDamage(old.status())) continue;
+    WARREN_RETURN_IF_ERROR(old.ok() ? Keep(&*old) : old.status());
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Recorder::Note(const standby::Batch& batch) {
@@ -177,6 +229,8 @@ absl::Status Recorder::Note(const standby::Batch& batch) {
       if (definitions->is_first) mirror_ = cluster::Mirror();
       // It only provides names, and adopted files begin in the middle of a connection.
       mirror_.Apply(definitions->steps).IgnoreError();
+    } else if (const auto* const state = std::get_if<standby::SourceState>(&item)) {
+      manifest_.catalog = state->catalog.Tail(1);
     }
   }
   return absl::OkStatus();
@@ -225,6 +279,7 @@ absl::Status Recorder::DeleteOldSeries() {
     if (series >= manifest_.series) continue;
     const absl::StatusOr<Manifest> old = archive_.ReadManifest(series);
     if (old.ok() && old->cluster != manifest_.cluster && !old->is_being_deleted) continue;
+    if (old.ok() && old->is_kept && old->IsUsable()) continue;
     if (!old.ok()) {
       options_.warn(absl::StrCat(old.status().message(), "; --keep leaves this series to you"));
     } else if (old->IsUsable() && !old->is_being_deleted && kept < options_.series_kept) {

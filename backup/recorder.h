@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 
 #include "backup/archive.h"
+#include "backup/earlier_series.h"
 #include "cluster/catalog/mirror.h"
 #include "standby/formats.h"
 
@@ -20,6 +21,7 @@ struct RecorderOptions {
   bool follows = false;
   uint64_t series_kept = 0;                   // Of this cluster. 0: all.
   std::optional<standby::Positions> start{};  // Makes a partial series; see Manifest.
+  std::vector<raft::GroupId> doubted{};       // For a partial series.
   std::function<void(const std::string&)> warn = [](const std::string&) {};
 
   // The following times are measured with the clock of the flow.
@@ -35,6 +37,7 @@ struct RecorderOptions {
 
 // Chooses the series, and continues it after any interruption. Writing a flow file is the step that
 // counts: only one writer can create it, and the next run adopts files that the manifest lacks.
+// If the cluster goes backwards, the series ends before the batch that shows it, and is kept.
 // After an error, the Recorder must not be used any more.
 //
 // Thread safety: one thread.
@@ -42,8 +45,8 @@ class Recorder {
  public:
   Recorder(Archive* archive, RecorderOptions options);
 
-  // Returns the first frame for the node. `cluster`: see proto/backup_admin.proto.
-  absl::StatusOr<std::string> OnConnected(const std::string& cluster);
+  // Returns the first frame for the node. The arguments are those of a BackupFrame.
+  absl::StatusOr<std::string> OnConnected(const std::string& cluster, bool has_histories = false);
 
   struct Next {
     enum class Kind : uint8_t { kSend, kRefused, kReconnect, kDone } kind = Kind::kSend;
@@ -60,6 +63,9 @@ class Recorder {
   absl::Status ChooseSeries(const std::string& cluster);
   absl::Status AdoptFiles();
   bool IsFull() const;
+  bool GoesBackwards(const standby::Batch& batch);
+  absl::Status Keep(Manifest* series);
+  absl::Status KeepEarlierSeries();
   absl::Status Note(const standby::Batch& batch);
   void OnCut(const standby::RoundEnd& end, raft::LogTime now);
   absl::Status DeleteOldSeries();
@@ -73,9 +79,11 @@ class Recorder {
   bool has_news_ = false;      // In `frames_`.
   int cuts_since_change_ = 0;  // A removal counts only with the second one.
   bool has_deleted_ = false;   // DeleteOldSeries() has run for this series.
+  EarlierSeries earlier_;
 
   // Of the connection.
   cluster::Mirror mirror_;
+  bool has_compared_catalog_ = false;
   uint64_t batches_ = 0;
   uint64_t bytes_behind_ = 0;
   bool is_complete_ = false;  // It has had a cut, and the last one names no queue.

@@ -209,6 +209,10 @@ absl::Status Restore::PlanQueue(const ReplayedQueue& queue, admin::v1::BackupRep
   row->set_result(is_done ? "restored earlier" : "planned");
   if (!is_done) CountExpired(job);
   if (queue.is_incomplete) warnings_.push_back("the backup may lack messages of " + name);
+  if (std::ranges::count(manifest_.doubted, queue.source) > 0) {
+    warnings_.push_back("the rejoin could not know which messages of " + name +
+                        " the active site has, or has delivered; they may be doubled");
+  }
   jobs_.push_back(std::move(job));
   return absl::OkStatus();
 }

@@ -40,6 +40,7 @@ void CheckSeries(const Archive& archive, const Manifest& manifest, const Progres
   } else {
     verdict->faults.emplace_back(report.status().message());
   }
+  if (manifest.is_kept && manifest.IsUsable()) verdict->warnings.push_back(WarningOfKept(manifest));
   for (uint64_t file = reader.file() + 1; file <= manifest.files; ++file)
     CheckFile(archive, manifest, file, verdict);
 }

@@ -100,7 +100,8 @@ absl::StatusOr<FlowEnd> RecordConnection(Node& node, backup::Recorder& recorder,
     if (std::exchange(has_begun, true)) {
       next = recorder.OnFrame(std::move(*frame.mutable_data()));
       end.had_frames = end.had_frames || (next.ok() && next->kind != Kind::kRefused);
-    } else if (auto start = recorder.OnConnected(frame.cluster()); start.ok()) {
+    } else if (auto start = recorder.OnConnected(frame.cluster(), frame.has_histories());
+               start.ok()) {
       next->text = *std::move(start);
     } else {
       next = start.status();

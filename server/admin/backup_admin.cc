@@ -9,6 +9,7 @@
 #include "broker/messages/message_position.h"
 #include "operations/restore.h"
 #include "proto/backup_admin.grpc.pb.h"
+#include "replication/protocol/versions.h"
 #include "server/admin/services.h"
 #include "server/sites/stream_link.h"
 
@@ -38,6 +39,8 @@ class BackupAdmin final : public api::BackupAdmin::Service {
     grpc::Status begun = admin_.Done(*call, {.event = "backup.started"}, absl::OkStatus());
     api::BackupFrame first;
     first.set_cluster(HistoryOfGroups(*admin_.broker().topology()));
+    first.set_has_histories(admin_.broker().topology()->settings().protocol >=
+                            replication::kProtocolUpgradingMachines);
     if (!stream->Write(first)) return begun;
     const auto read = [stream](std::string* data) {
       api::BackupFrame frame;
