@@ -54,6 +54,7 @@ warren_library(
     preview.cc
     rabbitmq_only.cc
     run.cc
+    standby_losses.cc
     status_json.cc
     status_text.cc
     table.cc

@@ -235,14 +235,15 @@ absl::Status RunBackup(Call& call) {
   return absl::OkStatus();
 }
 
-absl::Status SaveMessagesAfter(Call& call,
-                               const std::vector<std::pair<uint64_t, uint64_t>>& group_and_index) {
-  standby::Positions start;
-  for (const auto& [group, index] : group_and_index) {
-    if (index > 0) start[raft::GroupId(group)].through = raft::Index(index);
+absl::Status SaveMessagesOf(Call& call, const admin::v1::RejoinPlan& plan) {
+  backup::RecorderOptions options{.start = standby::Positions()};
+  for (const auto& queue : plan.taken()) {
+    if (queue.second > 0)
+      (*options.start)[raft::GroupId(queue.first)].through = raft::Index(queue.second);
   }
+  for (const auto& queue : plan.doubted()) options.doubted.emplace_back(queue.group());
   WARREN_ASSIGN_OR_RETURN(backup::Archive archive, OpenTarget(call));
-  WARREN_ASSIGN_OR_RETURN(const backup::Manifest written, Record(call, &archive, {.start = start}));
+  WARREN_ASSIGN_OR_RETURN(const backup::Manifest written, Record(call, &archive, options));
   WARREN_ASSIGN_OR_RETURN(const backup::Manifest stored, archive.ReadManifest(written.series));
   WARREN_ASSIGN_OR_RETURN(const BackupReport report,
                           backup::VerifySeries(archive, stored, ProgressPrinter(call)));

@@ -2,13 +2,10 @@
 // option --key-file, and print their progress to standard error.
 #pragma once
 
-#include <cstdint>
-#include <utility>
-#include <vector>
-
 #include "absl/status/status.h"
 
 #include "cli/call.h"
+#include "proto/standby_admin.pb.h"
 
 namespace warren::cli {
 
@@ -16,10 +13,8 @@ absl::Status RunBackup(Call& call);
 absl::Status RunRestore(Call& call);  // With --dry-run, it changes nothing.
 absl::Status RunVerifyBackup(Call& call);
 
-// Writes a backup that has, of the listed queues, only the messages in entries after these indexes;
-// of other queues it has all messages. Verifies the backup, and prints the number of messages per
-// queue. Fails if a queue is incomplete.
-absl::Status SaveMessagesAfter(Call& call,
-                               const std::vector<std::pair<uint64_t, uint64_t>>& group_and_index);
+// Writes a backup of the messages that the other site may lack. Verifies the backup, and prints the
+// number of messages per queue. Fails if a queue is incomplete.
+absl::Status SaveMessagesOf(Call& call, const admin::v1::RejoinPlan& plan);
 
 }  // namespace warren::cli

@@ -71,6 +71,8 @@ Each node answers for the whole cluster. This page is generated from the routes 
 | `peers`, `peer_role`, `peer_epoch`, `problem` | the other site's addresses; its role and epoch while it is connected; why the last connection has failed |
 | `max_lag_seconds`, `blocks_publishers` | the lowest `standby-max-lag` of any queue, if it is in force; whether the lag of a queue is above its limit |
 | `blocked_queues` | the queues whose publishers wait at this node, with `vhost`, `name`, `max_lag_seconds` and, if it is known, `lag_seconds` |
+| `set_aside` | the copies that this site has set aside, with `id`, `vhost`, `name`, `cause`, `since`, `state` and, if it is known, `messages`; see [the guide](disaster-recovery.md#when-the-active-site-goes-backwards) |
+| `peer_set_aside` | their number at the other site, while it is connected |
 | `runs_alone` | since a failover there was no complete standby, so `standby-confirm` and `standby-max-lag` are not in force |
 | `switchover_failure`, `kept_user` | why the last switchover has failed; the user that this cluster keeps as a standby |
 

@@ -110,6 +110,7 @@ Example ExampleOf(const Route& route) {
                                                    {"{key}", "paused"},
                                                    {"{state}", "down"},
                                                    {"{id}", "5f0c22a1"},
+                                                   {"{copy}", "4711"},
                                                    {"{port}", "5672"},
                                                    {"{protocols}", "amqp"},
                                                    {"{within}", "1"},

@@ -39,11 +39,11 @@ class ExampleTest : public ApiTest {
   const RouteTable table_;
 };
 
-// The test has no AMQP clients, no links and no OAuth provider.
+// The test has no AMQP clients, no links, no standby and no OAuth provider.
 bool NeedsMoreThanTheTestHas(const Route& route) {
   for (const char* const part :
        {"/connections/{name}", "/connections/{vhost}/{name}", "/channels/{name}",
-        "/{channel}/{name}", "/{node}/restart", "/auth/oauth/"}) {
+        "/{channel}/{name}", "/{node}/restart", "/auth/oauth/", "/set-aside/"}) {
     if (route.path.find(part) != std::string_view::npos) return true;
   }
   return false;

@@ -28,6 +28,8 @@ constexpr RouteAction kRouteActions[] = {
     {"DELETE", "/api/queues/quorum/", "/shrink", {"cluster.members_changed"}},
     {"DELETE", "/api/shovels/", "/restart", {"shovel.restarted"}},
     {"DELETE", "/api/federation-links/", "/restart", {"federation.link_restarted"}},
+    {"POST", "/api/standby/set-aside/", "/return", {"standby.copy_returned"}},
+    {"DELETE", "/api/standby/set-aside/", "", {"standby.copy_discarded"}},
 };
 
 bool MayChange(const Route& route) {

@@ -17,6 +17,7 @@ warren_library(
     diagnosis/rules/alarm_forecast.cc
     diagnosis/rules/blocked_publishers.cc
     diagnosis/rules/connection_churn.cc
+    diagnosis/rules/copy_set_aside.cc
     diagnosis/rules/cpu_starvation.cc
     diagnosis/rules/dead_link.cc
     diagnosis/rules/expiring_certificate.cc
@@ -71,6 +72,7 @@ warren_library(
     restore_additions.cc
     samples.cc
     standby.cc
+    standby_losses.cc
     standby_roles.cc
     statistics.cc
     stop_advisor.cc

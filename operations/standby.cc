@@ -30,6 +30,8 @@ std::string LagText(absl::Duration lag) {
 // The leader of the catalog keeps trying to connect. The problem of another node may be old.
 void MergeLinks(const Report& report, api::StandbyStatus* status) {
   for (const reports::SiteLink& link : report.site_links()) {
+    if (link.has_peer_set_aside())
+      status->set_peer_set_aside(std::max(status->peer_set_aside(), link.peer_set_aside()));
     if (link.blocks_publishers()) status->set_blocks_publishers(true);
     if (!link.problem().empty() && (link.leads_catalog() || status->problem().empty()))
       status->set_problem(link.problem());
@@ -144,6 +146,57 @@ void AddQueueLags(const broker::SiteStatus& own, api::StandbyStatus* status) {
   }
 }
 
+std::string TimeAsRfc3339(absl::Time time) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone());
+}
+
+const char* StateOfCopy(const cluster::SetAside& copy) {
+  if (!copy.messages) return copy.LacksRoom() ? "no_room" : "comparing";
+  return copy.shared ? "lacking" : "unknown";
+}
+
+// Also explains the queues that are incomplete because of them.
+void AddSetAside(broker::SiteStatus own, absl::Duration clock_correction,
+                 api::StandbyStatus* status) {
+  std::ranges::stable_sort(own.set_aside, {},
+                           [](const auto& copy) { return copy->set_aside->since; });
+  absl::flat_hash_map<uint64_t, const char*> whys;  // By source.
+  for (const broker::QueuePointer& record : own.set_aside) {
+    const cluster::SetAside& copy = *record->set_aside;
+    api::StandbyStatus::SetAsideCopy& row = *status->add_set_aside();
+    row.set_id(record->group.value());
+    row.set_vhost(copy.vhost);
+    row.set_name(copy.name);
+    row.set_cause(std::string(cluster::SetAsideCauseName(copy.cause)));
+    row.set_since(TimeAsRfc3339(absl::UnixEpoch() + absl::Microseconds(copy.since.value()) +
+                                clock_correction));
+    row.set_state(StateOfCopy(copy));
+    if (copy.messages) row.set_messages(*copy.messages);
+    if (copy.messages || copy.origin != own.site.origin) continue;
+    whys[copy.source.value()] = copy.LacksRoom()
+                                    ? "there is no room beside its copy that was set aside"
+                                    : "its copy was set aside, and a new one is being filled";
+  }
+  for (api::StandbyStatus::IncompleteQueue& row : *status->mutable_incomplete_queues()) {
+    if (whys.contains(row.group())) row.set_why(whys.at(row.group()));
+  }
+}
+
+boost::json::array SetAsideToJson(const api::StandbyStatus& status) {
+  boost::json::array rows;
+  for (const api::StandbyStatus::SetAsideCopy& copy : status.set_aside()) {
+    boost::json::object row{{"id", copy.id()},
+                            {"vhost", ValidText(copy.vhost())},
+                            {"name", ValidText(copy.name())},
+                            {"cause", ValidText(copy.cause())},
+                            {"since", ValidText(copy.since())},
+                            {"state", ValidText(copy.state())}};
+    if (copy.has_messages()) row["messages"] = copy.messages();
+    rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
 }  // namespace
 
 broker::SiteStatus OwnSiteStatus(const Context& context) {
@@ -161,6 +214,7 @@ absl::Status ReportSiteLink(const Context& context, const Question&, Report* rep
   if (own.peer) {
     link.set_peer_role(std::string(cluster::SiteRoleName(own.peer->role)));
     link.set_peer_epoch(own.peer->epoch);
+    link.set_peer_set_aside(own.peer_set_aside);
   }
   link.set_problem(own.problem);
   link.set_blocks_publishers(own.blocks_publishers);
@@ -182,7 +236,7 @@ std::vector<api::StandbyStatus::IncompleteQueue> NameIncomplete(
     bool are_copies) {
   absl::flat_hash_map<uint64_t, const cluster::Queue*> by_group;
   for (const broker::QueuePointer& queue : queues) {
-    if (are_copies && !queue->copy_of) continue;
+    if (queue->set_aside || (are_copies && !queue->copy_of)) continue;
     by_group[(are_copies ? queue->copy_of->source : queue->group).value()] = queue.get();
   }
   std::vector<api::StandbyStatus::IncompleteQueue> rows;
@@ -229,6 +283,7 @@ api::StandbyStatus GetStandby(const Context& context, const Report& report, bool
       *status.add_incomplete_queues() = std::move(row);
   }
   AddQueueLags(own, &status);
+  if (!own.set_aside.empty()) AddSetAside(own, context.broker.ClockCorrection(), &status);
   JudgeStandby(own, is_whole, &status);
   return status;
 }
@@ -254,8 +309,7 @@ boost::json::object ToJson(const api::StandbyStatus& status) {
   if (status.has_lag_bytes()) json["lag_bytes"] = status.lag_bytes();
   if (status.has_max_lag_seconds()) json["max_lag_seconds"] = status.max_lag_seconds();
   if (status.has_last_cut_us()) {
-    json["last_cut"] = absl::FormatTime(
-        "%Y-%m-%dT%H:%M:%E6SZ", absl::FromUnixMicros(status.last_cut_us()), absl::UTCTimeZone());
+    json["last_cut"] = TimeAsRfc3339(absl::FromUnixMicros(status.last_cut_us()));
     json["last_cut_us"] = status.last_cut_us();
   }
   if (status.has_last_cut_us() || status.has_excluded_queues())
@@ -276,6 +330,8 @@ boost::json::object ToJson(const api::StandbyStatus& status) {
   json["runs_alone"] = status.runs_alone();
   json["blocks_publishers"] = status.blocks_publishers();
   json["blocked_queues"] = BlockedToJson(status);
+  json["set_aside"] = SetAsideToJson(status);
+  if (status.has_peer_set_aside()) json["peer_set_aside"] = status.peer_set_aside();
   put_text("switchover_failure", status.switchover_failure());
   put_text("kept_user", status.kept_user());
   return json;

@@ -54,7 +54,14 @@ absl::StatusOr<api::StandbyStatus> Promote(
 // Also asks each copy, because one may have failed since the last cut.
 absl::StatusOr<api::StandbyStatus> PreviewPromotion(const Context& context);
 
-absl::StatusOr<api::RejoinPlan> PlanRejoin(const Context& context);
 absl::Status Rejoin(const Context& context, uint64_t planned_epoch);
+
+// ---- standby_losses.cc: messages that only this site has
+
+absl::StatusOr<api::RejoinPlan> PlanRejoin(const Context& context);
+// Both return NOT_FOUND if this site has no such copy. After DEADLINE_EXCEEDED, the work continues.
+absl::StatusOr<api::ReturnedCopy> ReturnCopy(const Context& context,
+                                             const api::SetAsideRequest& request, Effect effect);
+absl::Status DiscardCopy(const Context& context, uint64_t id);
 
 }  // namespace warren::operations

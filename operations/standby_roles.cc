@@ -206,7 +206,7 @@ void AddExcluded(const std::vector<broker::QueuePointer>& queues, api::StandbySt
 std::vector<broker::QueuePointer> ExcludedQueuesOf(const Context& context) {
   std::vector<broker::QueuePointer> queues = AllQueuesOf(context);
   std::erase_if(queues, [](const broker::QueuePointer& queue) {
-    return queue->standby_mode != cluster::StandbyMode::kExcluded;
+    return queue->standby_mode != cluster::StandbyMode::kExcluded || queue->set_aside;
   });
   return queues;
 }
@@ -383,18 +383,6 @@ absl::StatusOr<api::StandbyStatus> Promote(
   WARREN_ASSIGN_OR_RETURN(const Site site, AwaitActive(context, is_replaced));
   if (site.role == SiteRole::kActive) return StatusWith(context, prospect, cut);
   return absl::FailedPreconditionError("the other site has been promoted later than this one");
-}
-
-absl::StatusOr<api::RejoinPlan> PlanRejoin(const Context& context) {
-  const Site site = SiteOf(context);
-  WARREN_RETURN_IF_ERROR(broker::Rejoin(site, RandomId()).status());
-  api::RejoinPlan plan;
-  plan.set_epoch(site.epoch);
-  plan.set_knows_taken(site.taken_from == site.id);
-  if (!plan.knows_taken()) return plan;
-  for (const cluster::TakenQueue& queue : site.taken)
-    (*plan.mutable_taken())[queue.group.value()] = queue.through.value();
-  return plan;
 }
 
 absl::Status Rejoin(const Context& context, uint64_t planned_epoch) {

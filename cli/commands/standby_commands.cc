@@ -15,7 +15,7 @@
 
 #include "base/status_macros.h"
 #include "base/text.h"
-#include "cli/backup.h"
+#include "cli/standby_losses.h"
 #include "cli/table.h"
 #include "proto/standby_admin.grpc.pb.h"
 
@@ -91,6 +91,20 @@ void PrintBlocked(const StandbyStatus& status, Output* output) {
   PrintRows(status.blocked_queues(), {"vhost", "name", "lag_seconds", "max_lag_seconds"}, output);
 }
 
+std::string SetAsideText(const StandbyStatus& status) {
+  std::string text;
+  if (!status.set_aside().empty()) {
+    text =
+        "This site has set copies aside, because the active site has lost messages. Use `warrenctl "
+        "standby return ID` or `warrenctl standby discard ID`.\n";
+  }
+  if (status.peer_set_aside() > 0) {
+    absl::StrAppend(&text, "The other site has set copies aside: ", status.peer_set_aside(),
+                    ". Run `warrenctl standby status` there.\n");
+  }
+  return text;
+}
+
 void PrintStatus(const StandbyStatus& status, Output* output) {
   if (!output->WritesText()) return output->Write(status.json() + "\n");
   std::string text = absl::StrCat(status.summary(), "\n");
@@ -122,6 +136,10 @@ void PrintStatus(const StandbyStatus& status, Output* output) {
   output->Write(text);
   PrintBlocked(status, output);
   PrintIncomplete(status, output);
+  output->Write(SetAsideText(status));
+  if (status.set_aside().empty()) return;
+  PrintRows(status.set_aside(), {"id", "vhost", "name", "cause", "since", "state", "messages"},
+            output);
 }
 
 std::string ExcludedText(const StandbyStatus& status, const char* fate) {
@@ -150,6 +168,8 @@ absl::Status ShowPair(Call& call) {
 absl::Status CheckFollowing(Call& call) {
   StandbyStatus status;
   WARREN_RETURN_IF_ERROR(call.node().Ask(&Sites::GetStandby, StandbyRequest(), &status));
+  if (const std::string text = SetAsideText(status); !text.empty())
+    call.output().Warn(text.substr(0, text.size() - 1));
   if (!status.is_healthy()) {
     return absl::UnavailableError(absl::StrCat(
         status.summary(), status.problem().empty() ? "" : " The problem: ", status.problem()));
@@ -346,41 +366,18 @@ absl::Status Promote(Call& call) {
   return absl::OkStatus();
 }
 
-absl::Status SaveAndRejoin(Call& call) {
-  admin::v1::RejoinPlan plan;
-  WARREN_RETURN_IF_ERROR(call.node().Ask(&Sites::PreviewRejoin, StandbyRequest(), &plan));
-  if (!plan.knows_taken() && !call.Has("force")) {
-    return absl::FailedPreconditionError(
-        "the other site has not said yet which messages it has. Wait until it is active and "
-        "connected, or add --force to save all messages of this site");
-  }
-  call.output().Remark(absl::StrCat(
-      "This site saves ", plan.knows_taken() ? "the messages that only it has" : "all its messages",
-      " in durable queues. It then deletes all its queues, and becomes the standby."));
-  if (IsDryRun(call)) {
-    call.output().Remark("dry run: nothing was saved or changed");
-    return absl::OkStatus();
-  }
-  std::vector<std::pair<uint64_t, uint64_t>> taken;
-  for (const auto& queue : plan.taken()) taken.emplace_back(queue.first, queue.second);
-  std::ranges::sort(taken);
-  WARREN_RETURN_IF_ERROR(SaveMessagesAfter(call, taken));
-  admin::v1::RejoinRequest request;
-  request.set_epoch(plan.epoch());
-  admin::v1::StandbyReply reply;
-  WARREN_RETURN_IF_ERROR(call.node().Ask(&Sites::Rejoin, request, &reply));
-  call.output().Remark(absl::StrCat(
-      "This cluster is the standby. To add the saved messages to the active site, run `warrenctl "
-      "restore ",
-      call.Get("target"), " --append` there."));
-  return absl::OkStatus();
-}
-
 absl::Status Rejoin(Call& call) {
   Line line = call.line();
   line.values["target"] = WordsOf(call);
   return RunAs(call, line, TimeoutOr(call, absl::InfiniteDuration()), SaveAndRejoin);
 }
+
+absl::Status ReturnCopies(Call& call) {
+  return RunAs(call, call.line(), TimeoutOr(call, absl::InfiniteDuration()),
+               [](Call& patient) { return ReturnSetAside(patient, WordsOf(patient)); });
+}
+
+absl::Status DiscardCopies(Call& call) { return DiscardSetAside(call, WordsOf(call)); }
 
 struct StandbyStep {
   std::string_view name;
@@ -397,6 +394,8 @@ constexpr StandbyStep kStandbySteps[] = {
     {"switchover", SwitchOver},
     {"promote", Promote, " [--force]"},
     {"rejoin", Rejoin, " TARGET [--key-file FILE] [--force]"},
+    {"return", ReturnCopies, " ID|QUEUE... | --all [--force]"},
+    {"discard", DiscardCopies, " ID|QUEUE... | --all"},
     {"stop", StopPairing},
 };
 
@@ -406,6 +405,7 @@ bool FitsUsage(const Call& call, std::string_view usage) {
   }
   const size_t words = WordsOf(call).size();
   if (usage.starts_with(" ADDRESS")) return words > 0;
+  if (usage.starts_with(" ID")) return (words > 0) != call.Has("all");
   return words == (usage.starts_with(" TARGET") ? 1 : 0);
 }
 
@@ -413,7 +413,8 @@ absl::Status RunStandbyStep(Call& call) {
   const auto* const step = std::ranges::find(kStandbySteps, call.Get("step"), &StandbyStep::name);
   if (step == std::end(kStandbySteps)) {
     return absl::InvalidArgumentError(
-        "the step must be status, check, allow, follow, switchover, promote, rejoin or stop");
+        "the step must be status, check, allow, follow, switchover, promote, rejoin, return, "
+        "discard or stop");
   }
   if (FitsUsage(call, step->usage)) return step->run(call);
   return absl::InvalidArgumentError(absl::StrCat("expected: warrenctl standby ",
@@ -436,14 +437,19 @@ CommandGroup StandbyCommands() {
             "30 seconds) the active site continues. promote, on the standby: show what a failover "
             "would lose; with --force, become active without the other site. rejoin, on a site "
             "that "
-            "was replaced: save the messages that only it has, and become the standby. stop, on "
+            "was replaced: save the messages that only it has, and become the standby. return, on "
+            "a site that has set a copy aside: add the messages that the active site has lost to "
+            "its queue, and delete the copy. discard: only delete such a copy. stop, on "
             "the active site: end the pairing.",
-        .arguments = {{"step", "status, check, allow, follow, switchover, promote, rejoin or stop"},
-                      {"argument",
-                       "allow and follow: the other site's nodes, as host:port of "
-                       "warren.standby.listener. rejoin: a directory or s3://bucket/prefix for the "
-                       "saved messages",
-                       Count::kAny}},
+        .arguments =
+            {{"step",
+              "status, check, allow, follow, switchover, promote, rejoin, return, discard or stop"},
+             {"argument",
+              "allow and follow: the other site's nodes, as host:port of "
+              "warren.standby.listener. rejoin: a directory or s3://bucket/prefix for the "
+              "saved messages. return and discard: copies, by their ids or the names of their "
+              "queues",
+              Count::kAny}},
         .options =
             {{"secret", "secret",
               "allow and follow: the secret of both sites, at least 32 bytes; allow makes one "
@@ -453,9 +459,11 @@ CommandGroup StandbyCommands() {
               "allow and follow: the user that this cluster keeps as a standby; default: the "
               "first administrator in the alphabet"},
              {"key-file", "file", "rejoin: encrypt the saved messages with this key"},
+             {"all", "", "return and discard: all copies that were set aside, or those of --vhost"},
              {"force", "",
               "follow: delete the queues of this cluster; a standby starts over. promote: "
-              "act. rejoin: save all messages if the other site has not said which it has"}},
+              "act. rejoin: save all messages if the other site has not said which it has. return: "
+              "return all messages if it is unknown which ones the active site lacks"}},
         .is_harmful = true,
         .run = RunStandbyStep,
         .preview = RunStandbyStep}}};

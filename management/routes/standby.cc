@@ -3,10 +3,15 @@
 
 #include <utility>
 
+#include "absl/strings/numbers.h"
+
+#include "management/http/body.h"
 #include "management/route.h"
 
 namespace warren::management {
 namespace {
+
+constexpr absl::Duration kReturnRequestTakes = absl::Seconds(15);  // The work continues afterwards.
 
 net::HttpResponse ShowStandby(const Context& context, const Request&) {
   return Json(200, json::value(operations::ToJson(operations::GetStandby(context))));
@@ -21,6 +26,30 @@ net::HttpResponse CheckStandby(const Context& context, const Request&) {
   return Json(status.is_healthy() ? 200 : 503, json::value(std::move(answer)));
 }
 
+uint64_t IdOfCopy(const Request& request) {  // No copy has the id 0.
+  uint64_t id = 0;
+  return absl::SimpleAtoi(request.Argument("copy"), &id) ? id : 0;
+}
+
+net::HttpResponse ReturnCopy(const Context& context, const Request& request) {
+  Body body(request.http.body);
+  api::SetAsideRequest asked;
+  asked.set_id(IdOfCopy(request));
+  asked.set_force(body.Flag("force").value_or(false));
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  Context brief = context;
+  brief.time_left = kReturnRequestTakes;
+  const auto returned = operations::ReturnCopy(brief, asked, operations::Effect::kChange);
+  if (!returned.ok()) return Refused(returned.status());
+  return Json(200, json::value(json::object{{"messages", returned->messages()},
+                                            {"is_exact", returned->is_exact()}}));
+}
+
+net::HttpResponse DiscardCopy(const Context& context, const Request& request) {
+  const absl::Status status = operations::DiscardCopy(context, IdOfCopy(request));
+  return status.ok() ? Empty(204) : Refused(status);
+}
+
 }  // namespace
 
 void AddStandbyRoutes(Routes* routes) {
@@ -29,6 +58,12 @@ void AddStandbyRoutes(Routes* routes) {
   routes->push_back(
       {"GET", "/api/health/checks/standby", Access::kManagement, CheckStandby,
        "The standby follows the active site; either site can be asked. Not in RabbitMQ"});
+  routes->push_back({"POST", "/api/standby/set-aside/{copy}/return", Access::kAdministrator,
+                     ReturnCopy,
+                     "Publishes the messages of a copy that the active site lacks, and deletes the "
+                     "copy: force. Repeat it after status 503. Not in RabbitMQ"});
+  routes->push_back({"DELETE", "/api/standby/set-aside/{copy}", Access::kAdministrator, DiscardCopy,
+                     "Deletes a copy that was set aside, with its messages. Not in RabbitMQ"});
 }
 
 }  // namespace warren::management

@@ -27,6 +27,7 @@ RuleFn FindLostMessages;
 RuleFn FindUnfinishedRestore;
 RuleFn FindSecondCluster;
 RuleFn FindHungDisk;
+RuleFn FindCopySetAside;
 
 struct Rule {
   std::string_view kind;  // docs/troubleshooting.md has a section with this name.
@@ -40,6 +41,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"hung_disk", FindHungDisk},
     {"missing_data", FindMissingData},
     {"replaced_site", FindReplacedSite},
+    {"copy_set_aside", FindCopySetAside},
     {"standby_behind", FindStandbyBehind},
     {"blocked_publishers", FindBlockedPublishers},
     {"unfinished_restore", FindUnfinishedRestore},

@@ -90,6 +90,14 @@ TEST_F(RuleTest, MessagesMayWaitAtAStandbyButNotAtTheActiveSite) {
   EXPECT_THAT(Found(), ElementsAre("warning no_consumer waits", "warning growing_queue grows"));
 }
 
+TEST_F(RuleTest, CopiesThatWereSetAsideAreReportedAtBothSites) {
+  Merge("role: 'active' epoch: 1 is_healthy: true peer_set_aside: 1", &seen_.standby);
+  EXPECT_THAT(Found(), ElementsAre("warning copy_set_aside prod"));
+  Merge("peer_set_aside: 0 set_aside {id: 7 state: 'lacking' messages: 2}", &seen_.standby);
+  EXPECT_THAT(Found(), ElementsAre("warning copy_set_aside prod"));
+  EXPECT_THAT(First().evidence, HasSubstr("has 2 messages"));
+}
+
 TEST_F(RuleTest, AbsentStandbyIsCriticalWhileConfirmsWaitForIt) {
   Queue("q");
   Merge("role: 'active' epoch: 1 state: 'disconnected'", &seen_.standby);

@@ -116,6 +116,26 @@ class StandbyAdmin final : public api::StandbyAdmin::Service {
                        operations::Rejoin(admin_.For(*call), request->epoch()));
   }
 
+  grpc::Status ReturnCopy(Call* call, const api::SetAsideRequest* request,
+                          api::ReturnedCopy* reply) override {
+    const absl::Status status =
+        Take(operations::ReturnCopy(admin_.For(*call), *request, Effect::kChange), reply);
+    return admin_.Done(*call, {.event = "standby.copy_returned", .details = DetailsOf(*request)},
+                       status);
+  }
+
+  grpc::Status PreviewReturnCopy(Call* call, const api::SetAsideRequest* request,
+                                 api::ReturnedCopy* reply) override {
+    return ToGrpc(
+        Take(operations::ReturnCopy(admin_.For(*call), *request, Effect::kPreview), reply));
+  }
+
+  grpc::Status DiscardCopy(Call* call, const api::SetAsideRequest* request,
+                           api::StandbyReply*) override {
+    return admin_.Done(*call, {.event = "standby.copy_discarded", .details = DetailsOf(*request)},
+                       operations::DiscardCopy(admin_.For(*call), request->id()));
+  }
+
  private:
   template <typename Message>
   static absl::Status Take(absl::StatusOr<Message> result, Message* reply) {
@@ -138,6 +158,10 @@ class StandbyAdmin final : public api::StandbyAdmin::Service {
   static decltype(AuditEntry::details) DetailsOf(const api::PairingRequest& request) {
     return {{"peers", absl::StrJoin(request.peers(), ",")},
             {"force", request.force() ? "true" : "false"}};
+  }
+
+  static decltype(AuditEntry::details) DetailsOf(const api::SetAsideRequest& request) {
+    return {{"id", absl::StrCat(request.id())}, {"force", request.force() ? "true" : "false"}};
   }
 
   const AdminContext& admin_;

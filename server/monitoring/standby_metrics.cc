@@ -35,6 +35,9 @@ void AddStandbyMetrics(const broker::SiteStatus& status, MetricsText* page) {
       status.cut ? absl::ToDoubleSeconds(*status.cut - absl::UnixEpoch()) : Seconds());
   add("warren_standby_incomplete_queues", kGauge, "Queues that the last cut does not include.",
       status.cut ? status.incomplete.size() : Number());
+  page->Family("warren_standby_set_aside_copies", kGauge,
+               "Copies at this site that may have messages which the active site has lost.");
+  if (is_paired || !status.set_aside.empty()) page->Value(uint64_t{status.set_aside.size()});
   add("warren_standby_blocks_publishers", kGauge,
       "1 if the publishers of a queue are blocked because of its standby-max-lag.",
       Number(status.blocks_publishers));

@@ -57,6 +57,7 @@ class DisasterRecoveryTest(unittest.TestCase):
         self.assertEqual(bodies_of(take(sites.active, "mail")), [b"first", b"at the lost site"])
         sites.await_copy()
 
+        self.follow("When the active site goes backwards")
         lost = sites.standby.node
         lost.kill()
         self.follow("The link between the sites is lost")

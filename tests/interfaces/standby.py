@@ -153,3 +153,7 @@ class IncompleteQueueTest(unittest.TestCase):
         self.assertIn("idle\tits copy has no reachable majority", sites.west.node.ctl("standby", "promote"))
         report = sites.west.node.rows("standby", "promote", "--force")
         self.assertEqual([each["name"] for each in report["incomplete_queues"]], ["idle"])
+        rejoin = ("standby", "rejoin", sites.east.node.folder / "saved", "--dry-run")
+        ended = await_that(lambda: (each := sites.east.node.attempt(*rejoin)).returncode == 0 and each,
+                           "east has compared its queues")
+        self.assertIn("cannot know which messages of queue 'idle'", ended.stderr)

@@ -72,6 +72,20 @@ tests:
               summary: Fewer nodes of cluster shop answer than 15 minutes ago
               runbook_url: docs/troubleshooting.md#other-alerts
 
+  - name: a copy that stays set aside alerts
+    interval: 1m
+    input_series:
+      - {series: 'rabbitmq_warren_standby_set_aside_copies{job="shop",instance="a"}', values: 0 1 0x3 2x10}
+    alert_rule_test:
+      - {alertname: WarrenStandbyCopySetAside, eval_time: 8m, exp_alerts: []}
+      - alertname: WarrenStandbyCopySetAside
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {job: shop, severity: warning}
+            exp_annotations:
+              summary: shop has messages that the active site has lost; see warrenctl standby status
+              runbook_url: docs/troubleshooting.md#copy-set-aside
+
   - name: a standby alerts if no node has a recent cut, also without any cut
     interval: 1m
     input_series:

@@ -99,6 +99,13 @@ spec:
           annotations:
             summary: The queues of {{ $labels.job }} have grown for more than an hour
             runbook_url: docs/troubleshooting.md#other-alerts
+        - alert: WarrenStandbyCopySetAside
+          expr: max by (namespace, job) (rabbitmq_warren_standby_set_aside_copies) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.job }} has messages that the active site has lost; see warrenctl standby status"
+            runbook_url: docs/troubleshooting.md#copy-set-aside
         # A node that is cut off has an old cut, so these two rules take the best node of a site.
         - alert: WarrenStandbyNotFollowing
           expr: max by (namespace, job) (rabbitmq_warren_standby_following) == 0

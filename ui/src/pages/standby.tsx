@@ -61,6 +61,23 @@ const BLOCKED: Column[] = [
   { label: "Limit", field: "max_lag_seconds", show: (queue) => seconds(queue.max_lag_seconds) },
 ];
 
+const SET_ASIDE_STATES: Record<string, string> = {
+  comparing: "waits for the comparison",
+  no_room: "no room for a new copy",
+  lacking: "the active site lacks these messages",
+  unknown: "the active site may have some of these messages",
+};
+
+const SET_ASIDE: Column[] = [
+  { label: "Id", field: "id", show: (copy) => String(copy.id) },
+  { label: "Virtual host", isMinor: true, field: "vhost" },
+  { label: "Queue", field: "name" },
+  { label: "Cause", isMinor: true, field: "cause" },
+  { label: "Since", isMinor: true, field: "since", show: (copy) => time(Date.parse(copy.since)) },
+  { label: "Messages", field: "messages", show: (copy) => count(copy.messages) },
+  { label: "State", field: "state", show: (copy) => SET_ASIDE_STATES[copy.state] ?? copy.state },
+];
+
 const Pair = ({ of }: { of: Row }) => (
   <div class="columns">
     <Panel title="Sites">
@@ -92,7 +109,7 @@ const Pair = ({ of }: { of: Row }) => (
   </div>
 );
 
-const KINDS = ["replaced_site", "standby_behind", "standby_policy", "blocked_publishers"];
+const KINDS = ["replaced_site", "copy_set_aside", "standby_behind", "standby_policy", "blocked_publishers"];
 
 export function Standby() {
   const { data, error } = useLive<Row>("/api/standby");
@@ -117,6 +134,20 @@ export function Standby() {
           A standby is a second cluster that keeps a copy of the queues, and can take over. To add one, run{" "}
           <code>warrenctl standby allow ADDRESS</code> here.
         </Empty>
+      )}
+      {data?.set_aside?.length > 0 && (
+        <Panel title="Copies that were set aside">
+          <LocalTable
+            name="copies"
+            rows={data!.set_aside}
+            columns={SET_ASIDE}
+            rowKey={(copy) => String(copy.id)}
+          />
+          <p class="hint">
+            <code>warrenctl standby return ID</code> adds the messages to the active site.{" "}
+            <code>warrenctl standby discard ID</code> deletes them.
+          </p>
+        </Panel>
       )}
       {data?.blocked_queues?.length > 0 && (
         <Panel title="Queues whose publishers wait">

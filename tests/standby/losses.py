@@ -1,0 +1,193 @@
+"""An active site that has gone backwards: what its standby, a rejoin and a backup keep."""
+
+import shutil
+
+from tests.harness.waiting import await_that
+from tests.harness.warren import Node
+from tests.interfaces.answers import samples
+from tests.standby.clients import (QUORUM, STREAM, ask, bodies_of, consume, declare, lengths, numbers, publish,
+                                   set_policy, take)
+from tests.standby.promotions import PairTest
+from tests.warrenctl import backup
+
+OLD, NEW = numbers(100, 120), numbers(200, 240)
+
+
+def save_directory(node):
+    node.stop()
+    shutil.copytree(node.data, node.folder / "saved-data", ignore=shutil.ignore_patterns("*.sock"))
+    node.start()
+
+
+def restore_directory(node):
+    node.kill()
+    node.wipe()
+    (node.folder / "saved-data").rename(node.data)
+    node.start()
+
+
+def publish_singly(node, queue, bodies):
+    """Gives each message an entry of its own, so that the number of messages decides which log is longer."""
+    client = node.client()
+    ask(client, "confirm.select", {})
+    for body in bodies:
+        client.publish("", queue, body, **{"delivery-mode": 2})
+        assert client.next().name == "basic.ack"
+    client.close()
+
+
+def read_stream(site, stream):
+    publish(site, stream, [b"end"])
+    client, frames = consume(site, stream, 1, arguments={"x-stream-offset": "first"})
+    while frames[-1].body != b"end":
+        frames.append(client.next())
+    client.close()
+    return bodies_of(frames[:-1])
+
+
+def compared_copies(site):
+    """Returns the cause, the state and the number of messages of each copy that was set aside, by its name."""
+    def look():
+        copies = site.status().get("set_aside", [])
+        return all("messages" in each for each in copies) and [copies]
+    return {each["name"]: (each["cause"], each["state"], each["messages"])
+            for each in await_that(look, lambda: f"the copies are compared: {site.status()}")[0]}
+
+
+class SetAsideTest(PairTest):
+    def test_a_restored_directory_costs_no_confirmed_message(self):
+        sites = self.start()
+        east, west = sites.east, sites.west
+        for queue, arguments in (("classic", {}), ("stream", STREAM), ("untouched", QUORUM)):
+            declare(east, queue, arguments)
+            publish(east, queue, numbers(10))
+        set_policy(east, "q", {"standby-confirm": "both"})
+        save_directory(east.node)
+        declare(east, "later", QUORUM)
+        for queue in ("q", "classic", "stream", "later"):
+            publish_singly(east.node, queue, OLD)
+        sites.await_copy()
+        west.kill()
+        restore_directory(east.node)
+        for queue in ("classic", "stream"):  # These logs pass the positions of their copies.
+            publish_singly(east.node, queue, NEW)
+        west.start()
+        publish(east, "q", [b"new"])
+        sites.await_copy()
+        copies = compared_copies(west)
+
+        east.kill()
+        west.node.restart()
+        sites.failover()
+        self.assertEqual(bodies_of(take(west, "q")), [*numbers(10), b"new"])
+        rewound = ("rewound", "lacking", len(OLD))
+        self.assertEqual(copies, {"q": rewound, "classic": rewound, "stream": rewound,
+                                  "later": ("lost", "lacking", len(OLD))})
+        west.node.ctl("standby", "discard", "q", "--dry-run")
+        west.node.ctl("standby", "return", "--all")
+        self.assertEqual(west.status()["set_aside"], [])
+        for queue in ("q", "later"):
+            self.assertEqual(bodies_of(take(west, queue)), OLD)
+        self.assertEqual(bodies_of(take(west, "classic")), [*numbers(10), *NEW, *OLD])
+        self.assertEqual(read_stream(west, "stream"), [*numbers(10), *NEW, *OLD])
+
+    def test_the_copies_of_a_wiped_node_wait_for_an_operator(self):
+        sites = self.start(3, 1, management=True, metrics=True)
+        east, west, home = sites.east, sites.west, sites.east["east3"]
+        client = home.client()
+        for queue in ("returned", "discarded", "purged", "deleted"):
+            ask(client, "queue.declare", {"queue": queue, "durable": True})
+            publish(east, queue, OLD)
+        sites.await_copy()
+        ask(client, "queue.purge", {"queue": "purged"})
+        ask(client, "queue.delete", {"queue": "deleted"})
+        await_that(lambda: lengths(west) == {"q": 10, "returned": 20, "discarded": 20, "purged": 0},
+                   "the standby has applied the removals")
+        east.await_votes()
+        home.kill()
+        home.wipe()
+        home.start()
+        await_that(lambda: lengths(east).get("returned") == 0, "the queues are created again")
+        publish(east, "returned", [b"new"])
+        sites.await_copy()
+        lost = ("lost", "lacking", len(OLD))
+        self.assertEqual(compared_copies(west), {"returned": lost, "discarded": lost})
+        east.await_status(peer_set_aside=2)
+        for site in (east, west):
+            self.assertIn("aside", site.node.attempt("doctor").stdout)
+        self.assertEqual(samples([west.node], "/metrics")["warren_standby_set_aside_copies"], [({}, 2)])
+        self.assertIn("run the command there", east.node.ctl("standby", "return", "--all", code=69))
+
+        west.node.ctl("standby", "return", "returned", "--dry-run")
+        west.node.ctl("standby", "return", "returned")
+        self.assertEqual(bodies_of(take(east, "returned")), [b"new", *OLD])
+        sites.await_copy()
+        sites.switchover()
+        self.assertIn("standby return", str(west.node.api("DELETE", "/vhosts/warren-set-aside")))
+        [copy] = west.status()["set_aside"]
+        self.assertEqual(west.node.api("DELETE", f"/standby/set-aside/{copy['id']}")[0], 204)
+        self.assertEqual(west.status()["set_aside"], [])
+        self.assertEqual(take(west, "discarded"), [])
+
+
+class RejoinTest(PairTest):
+    def rejoin(self, site):
+        site.await_status(role="replaced")
+        saved = site.node.folder / "saved"
+        await_that(lambda: site.node.attempt("standby", "rejoin", saved, "--dry-run").returncode == 0,
+                   "the sites have compared their queues")
+        site.node.ctl("standby", "rejoin", saved)
+        return saved
+
+    def test_a_site_that_has_gone_backwards_saves_what_it_has_confirmed_since(self):
+        sites = self.start()
+        east, west = sites.east, sites.west
+        save_directory(east.node)
+        publish_singly(east.node, "q", OLD)
+        sites.await_copy()
+        east.node.group.freeze()
+        sites.failover()
+        west.kill()
+        restore_directory(east.node)
+        publish_singly(east.node, "q", NEW)
+        west.start()
+        saved = self.rejoin(east)
+        west.node.ctl("restore", saved, "--append")
+        self.assertEqual(bodies_of(take(west, "q")), [*numbers(10), *OLD, *NEW])
+
+    def test_a_false_alarm_doubles_nothing(self):
+        sites = self.start()
+        east, west = sites.east, sites.west
+        declare(east, "stream", STREAM)
+        publish(east, "stream", numbers(10))
+        sites.await_copy()
+        sites.failover()
+        for queue in ("q", "stream"):
+            publish(west, queue, [b"west"])
+        east.await_status(role="replaced")
+        sites.failover()
+        saved = self.rejoin(west)
+        refused = east.node.attempt("restore", saved)
+        east.node.ctl("restore", saved, "--append")
+        self.assertEqual(bodies_of(take(east, "q")), [*numbers(10), b"west"])
+        self.assertEqual(read_stream(east, "stream"), [*numbers(10), b"west"])
+        self.assertIn("exists; use --as for another name, or --append", refused.stderr)
+
+
+class RewoundBackupTest(backup._Test):
+    def test_a_following_backup_keeps_its_series_and_begins_a_new_one(self):
+        node = self.enterContext(Node())
+        backup.publish(node, "q", b"first")
+        save_directory(node)
+        follower = self.start(node, "backup", self.target, "--follow", "--keep", "1")
+        publish_singly(node, "q", OLD)
+        before = self.await_cut(node)
+        restore_directory(node)
+        publish_singly(node, "q", [b"new"])
+        self.await_cut(node)
+        self.stop(follower)
+        node.ctl("restore", self.target, "--queue", "q", "--as", "latest")
+        self.assertEqual(backup.bodies(node, "latest"), [b"first", b"new"])
+        node.ctl("restore", self.target, "--queue", "q", "--as", "earlier", "--time", before)
+        self.assertEqual(backup.bodies(node, "earlier"), [b"first", *OLD])
+        self.assertIn("gone backwards after series 1", node.attempt("verify_backup", self.target).stderr)
