@@ -69,7 +69,7 @@ struct HostConfig {
   // refuse them until there is space again. If the application stops its publishers itself, set the
   // time that this takes: afterwards, queues accept the messages that were already on their way.
   absl::Duration pause_when_short_of_space = absl::InfiniteDuration();
-  // Rate limit for fetching missing entries from other nodes, divided equally among the shards.
+  // Rate limit for fetching missing entries from other nodes, for all shards together.
   // Higher values: faster repair, more disk and network load on the other nodes.
   uint64_t fetch_bytes_per_second = uint64_t{256} << 20;
   // Maximum size of the messages from sessions and queue leaders that wait until a peer's stream

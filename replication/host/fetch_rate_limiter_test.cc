@@ -1,5 +1,7 @@
 #include "replication/host/fetch_rate_limiter.h"
 
+#include <memory>
+
 #include "gtest/gtest.h"
 
 namespace warren::replication {
@@ -14,7 +16,8 @@ class FetchRateLimiterTest : public ::testing::Test {
   FetchRateLimiterTest() { budget_.Wait(kFirst); }
 
   base::MonotonicTime now_ = base::MonotonicTime() + 1000 * kSecond;
-  FetchRateLimiter budget_{4, 1'000'000};
+  const std::shared_ptr<FetchBandwidth> bandwidth_ = std::make_shared<FetchBandwidth>();
+  FetchRateLimiter budget_{4, 1'000'000, bandwidth_};
 };
 
 TEST_F(FetchRateLimiterTest, ParallelRequestsAreLimited) {
@@ -52,6 +55,13 @@ TEST_F(FetchRateLimiterTest, ContinuousAnswersKeepToTheRate) {
   }
   EXPECT_GE(at - now_, absl::Milliseconds(4800));
   EXPECT_LE(at - now_, absl::Milliseconds(5000));
+}
+
+TEST_F(FetchRateLimiterTest, ShardsShareOneRate) {
+  FetchRateLimiter other(4, 1'000'000, bandwidth_);
+  other.OnBytes(now_, 600'000);
+  budget_.OnBytes(now_, 500'000);
+  EXPECT_EQ(budget_.NextDeadline(), now_ + kSecond);
 }
 
 TEST_F(FetchRateLimiterTest, PausesDoNotAccumulateCredit) {

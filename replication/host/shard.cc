@@ -53,8 +53,7 @@ Shard::Shard(const HostConfig& config, ShardPlatform platform)
       held_repair_(config.held_back_bytes_max +
                    kFetchesPerShard * config.group.core.entry_bytes_max),
       relay_(platform_.self),
-      fetch_budget_(kFetchesPerShard,
-                    std::max<uint64_t>(1, config.fetch_bytes_per_second / platform_.shards)) {
+      fetch_budget_(kFetchesPerShard, config.fetch_bytes_per_second, platform_.fetch_bandwidth) {
   reached_.Insert(self());
 }
 
