@@ -38,6 +38,7 @@ std::optional<uint64_t> SocketsMax(const NodeLimits& limits) {
 
 // Incomplete messages may use an eighth of the memory at which the alarm starts, so that they
 // cannot cause the alarm alone. But each connection may have two messages of the maximum size.
+// Each shard keeps its share even if another one has taken the whole eighth.
 UnfinishedLimits UnfinishedLimitsOf(const BrokerConfig& config,
                                     const absl::StatusOr<Resources>& resources, size_t shards) {
   constexpr uint64_t kShardBytesMax = uint64_t{1} << 30;
@@ -48,8 +49,10 @@ UnfinishedLimits UnfinishedLimitsOf(const BrokerConfig& config,
       resources.ok() ? LimitsOf(config.alarms, *resources).memory_used_max : 0;
   const uint64_t two_messages = 2 * config.clients.message_bytes_max;
   const uint64_t share = std::min(memory_max / 8 / shards, kShardBytesMax);
-  return {.connection_bytes_max = std::max(share / 2, two_messages),
-          .shard_bytes_max = std::max(share, two_messages)};
+  const uint64_t whole = std::min(memory_max / 8, kShardBytesMax);
+  return {.connection_bytes_max = std::max(whole / 2, two_messages),
+          .shard_bytes_max = std::max(share, two_messages),
+          .node_bytes_max = whole};
 }
 
 // After the loss of a majority, streams may give the offsets of lost messages to new ones.

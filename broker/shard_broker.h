@@ -1,6 +1,7 @@
 // ShardBroker: the part of the broker that runs on one shard.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -76,6 +77,7 @@ struct SharedState {
   LoginThrottle logins;
   ReplyConsumers replies;
   AlarmState alarms;
+  std::atomic<uint64_t> unfinished_bytes = 0;  // See UnfinishedBodies.
   base::Logger logger;
 };
 
@@ -215,7 +217,7 @@ class ShardBroker {
   SystemEventPublisher event_publisher_;
   ClientList clients_;
   ShardAccess access_;
-  UnfinishedBodies unfinished_;
+  UnfinishedBodies unfinished_{&shared_->unfinished_bytes};
   ExchangeWatchers exchange_watchers_;
   Latencies latencies_;
   std::unique_ptr<Replies> replies_;

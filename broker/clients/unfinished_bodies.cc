@@ -15,6 +15,7 @@ void UnfinishedBodies::Grow(BodyId* body, uint64_t bytes, const ClientContext& c
   bodies_.at(*body).bytes += bytes;
   bytes_of_[client.id()] += bytes;
   bytes_ += bytes;
+  node_bytes_.fetch_add(bytes, std::memory_order_relaxed);
   while (Receiver* const oldest = FindExcess(client.id(), client.config().unfinished)) {
     oldest->RefuseUnfinished(amqp::Refuse(
         amqp::ReplyCode::kContentTooLarge,
@@ -31,6 +32,7 @@ void UnfinishedBodies::End(BodyId* id) {
     bytes_of_.erase(of_connection);
   }
   bytes_ -= body.bytes;
+  node_bytes_.fetch_sub(body.bytes, std::memory_order_relaxed);
   bodies_.erase(at);
 }
 
@@ -39,7 +41,9 @@ UnfinishedBodies::Receiver* UnfinishedBodies::FindExcess(uint64_t connection,
   const auto of_connection = bytes_of_.find(connection);
   const bool connection_exceeds =
       of_connection != bytes_of_.end() && of_connection->second > limits.connection_bytes_max;
-  if (!connection_exceeds && bytes_ <= limits.shard_bytes_max) return nullptr;
+  const bool has_room = bytes_ <= limits.shard_bytes_max ||
+                        node_bytes_.load(std::memory_order_relaxed) <= limits.node_bytes_max;
+  if (!connection_exceeds && has_room) return nullptr;
   const auto first = std::find_if(bodies_.begin(), bodies_.end(), [&](const auto& each) {
     return !connection_exceeds || each.second.connection == connection;
   });

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 
 #include "absl/container/btree_map.h"
@@ -30,6 +31,9 @@ class UnfinishedBodies {
     virtual void RefuseUnfinished(const amqp::ReplyError& error) = 0;
   };
 
+  // `node_bytes` is the sum of all shards, and must outlive this object.
+  explicit UnfinishedBodies(std::atomic<uint64_t>* node_bytes) : node_bytes_(*node_bytes) {}
+
   // Adds received bytes to the body `*body`, or begins one if it is 0. If that exceeds a limit,
   // refuses bodies, possibly this one.
   void Grow(BodyId* body, uint64_t bytes, const ClientContext& client, Receiver* receiver);
@@ -46,6 +50,7 @@ class UnfinishedBodies {
   // Returns null if the connection and the shard are within their limits.
   Receiver* FindExcess(uint64_t connection, const UnfinishedLimits& limits) const;
 
+  std::atomic<uint64_t>& node_bytes_;
   absl::btree_map<BodyId, Body> bodies_;
   // Only connections with an incomplete body.
   absl::flat_hash_map<uint64_t, uint64_t> bytes_of_;

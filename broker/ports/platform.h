@@ -41,6 +41,8 @@ struct ShardAccess;
 struct UnfinishedLimits {
   uint64_t connection_bytes_max = uint64_t{128} << 20;  // Per connection.
   uint64_t shard_bytes_max = uint64_t{256} << 20;       // Of all connections of a shard.
+  // A shard may exceed its limit while all shards together have no more than this.
+  uint64_t node_bytes_max = 0;
 };
 
 struct ClientConfig {

@@ -1,6 +1,7 @@
 // InMemoryBroker: a broker in one thread, without sockets or a clock, for tests of connections.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -82,6 +83,7 @@ class InMemoryBroker {
   Counters Count() const;
   const ClientPlatform& platform() const { return platform_; }
   uint64_t unfinished_bytes() const { return unfinished_.bytes(); }
+  void AddUnfinishedOfOtherShards(uint64_t bytes) { unfinished_of_node_ += bytes; }
   const Latencies& latencies() const { return latencies_; }
   const DeadLetterPublisher& dead_letters() const { return dead_letters_; }
 
@@ -104,7 +106,8 @@ class InMemoryBroker {
   const Authenticator authenticator_{
       {.clients = {std::shared_ptr<AuthBackend>(&backend, [](AuthBackend*) {})}}, {}};
   ShardAccess access_;
-  UnfinishedBodies unfinished_;
+  std::atomic<uint64_t> unfinished_of_node_ = 0;
+  UnfinishedBodies unfinished_{&unfinished_of_node_};
   ExchangeWatchers exchange_watchers_;
   Latencies latencies_;
   ClientPlatform platform_;

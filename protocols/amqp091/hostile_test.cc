@@ -218,6 +218,21 @@ TEST_F(HostileTest, IncompleteMessagesOnManyConnections) {
   EXPECT_EQ(broker_.unfinished_bytes(), 40'000u);
 }
 
+TEST_F(HostileTest, IncompleteMessagesMayUseTheRoomOfOtherShards) {
+  broker_.config.unfinished = {.shard_bytes_max = 70'000, .node_bytes_max = 200'000};
+  TestClient first(&broker_);
+  TestClient second(&broker_);
+  TestClient third(&broker_);
+  for (TestClient* const client : {&first, &second, &third}) Open(*client);
+  first.SendBytes(BeginningOfMessage(1, 0, 40'000));
+  second.SendBytes(BeginningOfMessage(1, 0, 40'000));
+  EXPECT_TRUE(first.HearsNothing());
+  broker_.AddUnfinishedOfOtherShards(100'000);
+  third.SendBytes(BeginningOfMessage(1, 0, 40'000));
+  EXPECT_EQ(first.Expect<amqp::ChannelClose>(1).reply_code, 311);
+  EXPECT_EQ(broker_.unfinished_bytes(), 80'000u);
+}
+
 // CVE-2026-69220: nested tables.
 TEST_F(HostileTest, DeeplyNestedTables) {
   const std::string table = NestedTables(10'000);
