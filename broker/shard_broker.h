@@ -77,7 +77,8 @@ struct SharedState {
   LoginThrottle logins;
   ReplyConsumers replies;
   AlarmState alarms;
-  std::atomic<uint64_t> unfinished_bytes = 0;  // See UnfinishedBodies.
+  std::atomic<uint64_t> unfinished_bytes = 0;      // See UnfinishedBodies.
+  std::atomic<uint64_t> recent_entries_total = 0;  // See FlowSource.
   base::Logger logger;
 };
 

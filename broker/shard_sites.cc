@@ -22,7 +22,8 @@ void ShardBroker::BeginSites() {
       .serves_clients = [this] { return is_active_site_; },
       .on_answer = [this](replication::NodeId from,
                           standby::Note note) { sites_->OnAnswer(from, std::move(note)); },
-      .recent_bytes_max = config.recent_entries_bytes / shared_->shards.size(),
+      .recent_bytes_max = config.recent_entries_bytes,
+      .recent_total = &shared_->recent_entries_total,
       .bug = config.flows.planted_bug});
   const auto fence = [this](const std::string& why) {
     for (ShardBroker* const each : shared_->shards) {

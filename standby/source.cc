@@ -14,9 +14,17 @@ void RecentEntries::Add(GroupId queue, Index previous, const raft::Entry& entry)
   }
   tail.entries.push_back({.entry = entry, .bytes_before = tail.bytes_added});
   tail.bytes_added += raft::AccountedBytes(entry);
-  added_.push_back({.queue = queue, .index = entry.id.index, .bytes = raft::AccountedBytes(entry)});
+  added_.push_back({.queue = queue,
+                    .index = entry.id.index,
+                    .bytes = raft::AccountedBytes(entry),
+                    .total_before = total_});
   bytes_ += added_.back().bytes;
-  while (bytes_ > bytes_max_) DropOldest();
+  AdvanceTo(total_ + added_.back().bytes);
+}
+
+void RecentEntries::AdvanceTo(uint64_t total) {
+  total_ = std::max(total_, total);
+  while (!added_.empty() && total_ - added_.front().total_before > bytes_max_) DropOldest();
 }
 
 void RecentEntries::DropOldest() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -22,11 +23,14 @@ namespace warren::standby {
 // Thread safety: a plain value.
 class RecentEntries {
  public:
-  // Beyond `bytes_max` for all queues together, the oldest entries are dropped.
+  // An entry is dropped when it and all later ones of the whole node exceed `bytes_max`. So a busy
+  // queue can use all of it, however many shards the node has.
   explicit RecentEntries(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // `previous` is the last entry that the queue's machine had applied or restored before.
   void Add(GroupId queue, Index previous, const raft::Entry& entry);
+  // `total` is the sum of raft::AccountedBytes() of all entries that any shard has added so far.
+  void AdvanceTo(uint64_t total);
 
   // Returns the entries after `from`: at least one, and about `bytes_max` bytes at most. Returns
   // nullopt if they are not here; use CatchUpPiece() then.
@@ -52,12 +56,14 @@ class RecentEntries {
     GroupId queue;
     Index index;
     size_t bytes = 0;
+    uint64_t total_before = 0;
   };
 
   void DropOldest();
 
   size_t bytes_max_;
   size_t bytes_ = 0;
+  uint64_t total_ = 0;
   absl::btree_map<GroupId, Tail> tails_;  // None is empty.
   std::deque<Added> added_;               // Oldest first. Some may have left their tails already.
 };

@@ -60,6 +60,16 @@ TEST(IsRewoundTest, ComparesBranchesAndFallsBackToTerms) {
   EXPECT_TRUE(IsRewound({log_at(10, 3), term, std::nullopt}, {Index(5), Index(5), term}));
 }
 
+TEST(RecentEntriesTest, TheEntriesOfOtherShardsCountTowardsTheLimit) {
+  RecentEntries recent(3 * raft::kEntryOverheadBytes);
+  recent.Add(kQuiet, Index(1), EmptyEntry(2));
+  recent.AdvanceTo(3 * raft::kEntryOverheadBytes);
+  EXPECT_TRUE(recent.Read(kQuiet, CompleteAt(1), 1000));
+
+  recent.AdvanceTo(4 * raft::kEntryOverheadBytes);
+  EXPECT_EQ(recent.bytes(), 0u);
+}
+
 TEST(RecentEntriesTest, DoesNotBridgeARestoredSnapshot) {
   RecentEntries recent(1000);
   recent.Add(kBusy, Index(1), EmptyEntry(2));

@@ -80,11 +80,15 @@ void FlowSource::OnApplied(const Group& group, Index previous, const raft::Entry
   if (group.group() < cluster::kFirstQueueGroup || IsCopy(group.kind()) || group.IsRemoved() ||
       group.durability() != replication::Durability::kOnDisk)
     return;
-  watch_->recent.Add(group.group(), previous, ForReader(entry));
+  const raft::Entry kept = ForReader(entry);
+  watch_->recent.AdvanceTo(
+      platform_.recent_total->fetch_add(raft::AccountedBytes(kept), std::memory_order_relaxed));
+  watch_->recent.Add(group.group(), previous, kept);
 }
 
 void FlowSource::Tick() {
   if (watch_ == nullptr) return;
+  watch_->recent.AdvanceTo(*platform_.recent_total);
   const base::MonotonicTime now = platform_.shard->Now();
   std::erase_if(watch_->images,
                 [now](const auto& each) { return now - each.second->used_at > kKeepImage; });
@@ -160,6 +164,7 @@ standby::ShardReport FlowSource::Report(const standby::Poll& poll) {
     shard.SetWatcher(this);
   }
   watch_->polled_at = shard.Now();
+  watch_->recent.AdvanceTo(*platform_.recent_total);
   UpdateKnown();
   standby::Cursor cursor;
   if (shard.shard() < poll.cursors.size()) cursor = poll.cursors[shard.shard()];

@@ -1,6 +1,8 @@
 // FlowSource: answers the polls and reads of FlowGateways, for the groups of one shard.
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -35,6 +37,7 @@ class FlowSource final : private replication::GroupWatcher {
     // Receives the answers for the gateways of this shard.
     std::function<void(replication::NodeId from, standby::Note note)> on_answer;
     size_t recent_bytes_max = 0;
+    std::atomic<uint64_t>* recent_total = nullptr;  // Of the node; see RecentEntries::AdvanceTo().
     standby::PlantedBug bug = standby::PlantedBug::kNone;
   };
   explicit FlowSource(Platform platform) : platform_(std::move(platform)) {}

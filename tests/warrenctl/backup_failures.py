@@ -1,7 +1,9 @@
 """Tests that backup and restore fail when they cannot do what was asked."""
 
+import os
 import signal
 
+from tests.harness.amqp.wire import Value
 from tests.harness.sites import Sites
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Node
@@ -45,3 +47,14 @@ class BackupFailureTest(_Test):
         node.ctl("delete_queue", "first")
         node.ctl(*first)
         self.assertEqual(bodies(node, "first"), [b"one"])
+
+    def test_a_follower_gets_every_entry_of_a_node_with_many_shards(self):
+        """A reader that misses entries needs a snapshot, and a round with a snapshot makes no cut."""
+        node = self.enterContext(Node(settings={"shards": 64}))
+        publish(node, "short", **{"x-max-length": Value("I", 1)})
+        backup = self.start(node, "backup", self.target, "--follow")
+        self.await_cut(node)
+        node.client().publish_confirmed("short", [os.urandom(1 << 20) for _ in range(8)])
+        self.await_cut(node)
+        self.stop(backup)
+        self.assertGreater(self.series(node)[0]["bytes"], 8 << 20)
