@@ -1,8 +1,8 @@
 warren_library(
   NAME standby
   SOURCES
-    copied_queue.cc copy.cc coverage.cc formats.cc head_table.cc index_map.cc receiver.cc send_window.cc
-    sender.cc source.cc take_over.cc
+    copied_queue.cc copy.cc copy_log.cc coverage.cc formats.cc head_table.cc index_map.cc receiver.cc
+    send_window.cc sender.cc source.cc take_over.cc
   DEPS warren::base warren::queue warren::raft warren::replication_protocol warren::session absl::btree absl::status
     absl::statusor absl::time zstd)
 

@@ -13,23 +13,20 @@
 #include "broker/streams/asker.h"
 #include "queue/machine.h"
 #include "replication/host/group.h"
+#include "standby/copy_log.h"
 #include "standby/formats.h"
 
 namespace warren::broker {
 
 class Salvage;
 
-// Executes standby::CopyCalls. For each call, the leader appends the entries that have contents,
-// unchanged and with their times, and then a *record* with everything else:
-//
-//     source   | 7 publish | 8 ack | 9 publish |
-//     own log  | 3 publish | 4 publish | 5 record: outlines of 7, 8 and 9; 7 is in 3, 9 is in 4 |
+// Executes standby::CopyCalls. standby::CopyLog describes the entries that the leader appends.
 //
 // A take-over renames the entries in the machine's state. Then the group becomes an ordinary queue
 // or stream, whose contents are already in its log.
 //
-// Contents without their record are *loose*. The next call uses them again, because readers of a
-// stream would see a chunk that is in the log twice.
+// The next call uses loose contents again, because readers of a stream would see a chunk that is in
+// the log twice.
 //
 // Refuses sessions, which attach again until the take-over. Thread safety: its shard.
 class CopyReplica final : public replication::StateMachine {
@@ -41,19 +38,17 @@ class CopyReplica final : public replication::StateMachine {
 
   // `machine` is the initial state of the queue or stream.
   static std::string InitialState(std::string machine);
-  // Records stay between the chunks of a stream after its take-over.
-  static bool IsRecord(const raft::Entry& entry);
 
-  const standby::CopiedMachine& machine() const { return *machine_; }
-  const standby::Copy& copy() const { return copy_; }
+  const standby::CopiedMachine& machine() const { return log_.machine(); }
+  const standby::Copy& copy() const { return log_.copy(); }
   queue::Counts GetCounts() const;  // At the last cut that it has applied.
 
   void Apply(const raft::Entry& entry) override;
   Image TakeImage() override;
   bool IsLive(raft::Index index) const override;
-  uint64_t LiveBytes() const override { return machine_->LiveBytes(); }
+  uint64_t LiveBytes() const override { return machine().LiveBytes(); }
   absl::Status Restore(std::string_view state) override;
-  uint64_t Digest() const override { return machine_->Digest(); }
+  uint64_t Digest() const override { return machine().Digest(); }
   void StartLeading(raft::Term term) override;
   void StopLeading(replication::NodeId leader) override;
   void OnMessage(replication::NodeId from, replication::NodeId leader,
@@ -85,9 +80,6 @@ class CopyReplica final : public replication::StateMachine {
   // copy_replica.cc
   std::unique_ptr<standby::CopiedMachine> NewMachine() const;
   absl::Status Execute(const standby::CopyRecord& record, raft::Index index);
-  absl::Status Check(const standby::CopyCall& call) const;
-  bool HasStored(const standby::CopyCall& call) const;
-  void TakeOver(const standby::CopyCall& call, raft::Index index);
   base::IntervalSet DropUnneeded();
 
   // copy_replica_leader.cc
@@ -105,23 +97,12 @@ class CopyReplica final : public replication::StateMachine {
   void StartSalvage(const Asker& asker, const standby::SalvageRequest& request);
   void ReadSalvage(std::unique_ptr<SalvageRead> work);
 
-  // The first byte of its own entries. No entry of a queue or stream begins with one of them. A
-  // record can have several entries.
-  static constexpr uint8_t kRemove = 0xFB;
-  static constexpr uint8_t kRecord = 0xFC;  // Plus the next two.
-  static constexpr uint8_t kFirstPart = 1;
-  static constexpr uint8_t kLastPart = 2;
-
   const bool is_stream_;
   replication::Group* const group_;
   const base::Logger logger_;
   const standby::PlantedBug bug_;
   const std::function<uint64_t()> disk_room_;
-  const std::unique_ptr<standby::CopiedMachine> machine_;
-  standby::Copy copy_;
-  standby::IndexMap map_;
-  std::vector<standby::LooseEntry> loose_;
-  std::string unfinished_record_;
+  standby::CopyLog log_;
   base::IntervalSet live_;  // At imaged_at_.
   raft::Index imaged_at_;
   std::string fault_;  // For the next answer.

@@ -18,6 +18,7 @@ namespace {
 using absl::StatusCode;
 using raft::Index;
 using replication::NodeId;
+using standby::CopyLog;
 
 constexpr size_t kWaitingMax = 8;
 constexpr size_t kRecordPartBytes = 32 << 10;  // Small enough for any log.
@@ -35,7 +36,7 @@ replication::SealedPayload Tagged(uint8_t tag, std::string_view bytes) {
 
 void CopyReplica::StartLeading(raft::Term) {
   leads_ = true;
-  reusable_ = loose_;
+  reusable_ = log_.loose();
 }
 
 void CopyReplica::StopLeading(NodeId leader) {
@@ -95,7 +96,8 @@ void CopyReplica::OnQuestion(const Asker& asker, const replication::Question& qu
   if (std::holds_alternative<replication::GetStats>(question))
     return answer(replication::QueueStats{GetCounts(), {}});
   if (!is_stream_) {
-    const queue::Machine& machine = static_cast<standby::CopiedQueue&>(*machine_).machine();
+    const queue::Machine& machine =
+        static_cast<const standby::CopiedQueue&>(log_.machine()).machine();
     if (const auto* const peek = std::get_if<replication::PeekMessage>(&question))
       return StartPeek(asker, machine, peek->place);
     if (const auto* const list = std::get_if<replication::ListMessages>(&question)) {
@@ -115,7 +117,7 @@ void CopyReplica::OnQuestion(const Asker& asker, const replication::Question& qu
 void CopyReplica::StartPeek(const Asker& asker, const queue::Machine& machine, uint64_t place) {
   const std::optional<queue::MessageView> message = machine.Peek(place);
   const std::optional<Index> own =
-      message ? map_.AtOrAfter(Index(message->position.entry.value())) : std::nullopt;
+      message ? log_.map().AtOrAfter(Index(message->position.entry.value())) : std::nullopt;
   if (!own)
     return asker.Refuse(group_, StatusCode::kNotFound, "there is no message at this position");
   peeks_.emplace(++last_tag_, Peek{asker, *message});
@@ -149,17 +151,17 @@ void CopyReplica::Start(Waiting waiting) {
   proposed_ = {.asker = waiting.asker, .index = {}};
   absl::Status status;
   if (!waiting.call) {
-    const absl::StatusOr<Index> index = ProposeEntry(Tagged(kRemove, ""), {});
+    const absl::StatusOr<Index> index = ProposeEntry(Tagged(CopyLog::kRemove, ""), {});
     status = index.status();
     proposed_->index = index.value_or(Index());
   } else {
     standby::CopyCall& call = *waiting.call;
     proposed_->wants_digest = call.wants_digest;
     proposed_->wants_histories = std::exchange(call.wants_histories, false);
-    status = Check(call);
-    if (HasStored(call)) call.pieces.clear();
-    const bool changes = !call.pieces.empty() || call.generation > copy_.generation() ||
-                         copy_.HoldsUpTo(call.release) || call.take_over;
+    status = log_.Check(call);
+    if (log_.HasStored(call)) call.pieces.clear();
+    const bool changes = !call.pieces.empty() || call.generation > copy().generation() ||
+                         copy().HoldsUpTo(call.release) || call.take_over;
     if (status.ok() && changes) status = Propose(std::move(call));
   }
   if (status.ok() && proposed_->index != Index()) return;
@@ -172,7 +174,7 @@ absl::Status CopyReplica::Propose(standby::CopyCall call) {
   Index latest;
   for (auto& [round, piece] : call.pieces) {
     for (raft::Entry& entry : piece.entries) {
-      WARREN_ASSIGN_OR_RETURN(const auto outline, machine_->OutlineOf(entry));
+      WARREN_ASSIGN_OR_RETURN(const auto outline, machine().OutlineOf(entry));
       WARREN_ASSIGN_OR_RETURN(const Index contents,
                               outline.has_contents ? ProposeContents(entry, latest) : Index());
       if (outline.has_contents) latest = contents;
@@ -187,8 +189,8 @@ absl::Status CopyReplica::Propose(standby::CopyCall call) {
   const base::Bytes bytes = standby::Encode(record).Flatten();
   for (size_t at = 0; at < bytes.size(); at += kRecordPartBytes) {
     const bool is_last = at + kRecordPartBytes >= bytes.size();
-    const auto tag =
-        static_cast<uint8_t>(kRecord | (at == 0 ? kFirstPart : 0) | (is_last ? kLastPart : 0));
+    const auto tag = static_cast<uint8_t>(CopyLog::kRecord | (at == 0 ? CopyLog::kFirstPart : 0) |
+                                          (is_last ? CopyLog::kLastPart : 0));
     WARREN_ASSIGN_OR_RETURN(
         proposed_->index, ProposeEntry(Tagged(tag, bytes.view().substr(at, kRecordPartBytes)), {}));
   }
@@ -223,16 +225,16 @@ absl::StatusOr<Index> CopyReplica::ProposeEntry(const replication::SealedPayload
 void CopyReplica::Answer(const Proposed& call, const absl::Status& status) {
   if (!status.ok()) return call.asker.Refuse(group_, status.code(), std::string(status.message()));
   // The map keeps consumed entries until the next snapshot.
-  const bool is_empty = !is_stream_ && machine_->LiveBytes() == 0 && copy_.ahead().empty();
+  const bool is_empty = !is_stream_ && machine().LiveBytes() == 0 && copy().ahead().empty();
   const bool may_count = group_->protocol() >= replication::kProtocolUpgradingMachines;
-  standby::CopyAnswer answer{.position = copy_.position(),
-                             .applied = copy_.applied(),
-                             .kept = copy_.kept(),
-                             .digest = call.wants_digest ? machine_->Digest() : 0,
+  standby::CopyAnswer answer{.position = copy().position(),
+                             .applied = copy().applied(),
+                             .kept = copy().kept(),
+                             .digest = call.wants_digest ? machine().Digest() : 0,
                              .fault = std::exchange(fault_, {}),
-                             .entries = may_count && !is_empty ? map_.source.size() : 0};
+                             .entries = may_count && !is_empty ? log_.map().source.size() : 0};
   if (call.wants_histories) {
-    answer.history = copy_.history();
+    answer.history = copy().history();
     answer.own_history = group_->history();
   }
   Send(call.asker, answer);

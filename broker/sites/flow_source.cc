@@ -7,7 +7,7 @@
 
 #include "base/coding.h"
 #include "broker/catalog/queue_types.h"
-#include "broker/copies/copy_replica.h"
+#include "standby/copy_log.h"
 
 namespace warren::broker {
 namespace {
@@ -55,7 +55,7 @@ std::optional<standby::ReplicaState> StateOf(const Group* group,
 
 // A reader needs only the places of entries that are not for the machine.
 raft::Entry ForReader(const raft::Entry& entry) {
-  if (entry.type == raft::EntryType::kNormal && !CopyReplica::IsRecord(entry)) return entry;
+  if (entry.type == raft::EntryType::kNormal && !standby::CopyLog::IsRecord(entry)) return entry;
   return {.id = entry.id, .time = entry.time, .payload = {}};
 }
 
