@@ -179,9 +179,10 @@ void Sender::OnRead(GroupId id, std::optional<Piece> piece) {
   if (found == queues_.end()) return;
   Queue& queue = found->second;
   queue.has_turn = false;
-  if (queue.full_entries) {  // Each read costs an image of the queue.
-    constexpr uint64_t kFullReadEveryUs = 2'000'000;
-    queue.next_read_at = polled_at_ + kFullReadEveryUs;
+  if (queue.full_entries) {                    // Each read costs an image of the queue.
+    constexpr uint64_t kPauseUsPerEntry = 20;  // So from 2 s to 30 s.
+    queue.next_read_at = polled_at_ + kPauseUsPerEntry * std::clamp<uint64_t>(*queue.full_entries,
+                                                                              100'000, 1'500'000);
     if (piece) queue.full_entries = piece->live.size();
   }
   queue.has_failed = !piece || piece->from != (piece->restarts ? Position() : queue.sent);

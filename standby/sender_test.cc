@@ -197,6 +197,16 @@ TEST_F(SenderTest, NoRoundEndsAtAPositionOfAnotherHistory) {
   EXPECT_FALSE(ends_round(BranchId(), 3, BranchId()));
 }
 
+TEST_F(SenderTest, LargeFullCopyIsReadMoreRarely) {
+  sender_.SetFull(GroupId(2), 1'000'000);
+  Poll(1, {{1, 5}, {2, 9}});
+  sender_.OnRead(sender_.NextRead().value().queue, std::nullopt);
+  Poll(20, {{1, 5}, {2, 9}});
+  EXPECT_FALSE(sender_.NextRead());
+  Poll(21, {{1, 5}, {2, 9}});
+  EXPECT_TRUE(sender_.NextRead());
+}
+
 TEST_F(SenderTest, FailedReadIsRepeatedAfterTheNextPoll) {
   Poll(1, {{1, 7}, {2, 5}});
   sender_.OnRead(sender_.NextRead()->queue, std::nullopt);
