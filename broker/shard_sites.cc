@@ -36,15 +36,17 @@ void ShardBroker::BeginSites() {
   platform_.exceeds_standby_lag = [this](const cluster::Queue& queue) {
     return flow_source_->lag().IsTooLarge(queue, shard_->Now());
   };
-  sites_ = std::make_unique<SiteHost>(SiteContext{.shard = shard_,
-                                                  .catalog = shared_->catalog,
-                                                  .queues = shared_->reconciler,
-                                                  .source = flow_source_.get(),
-                                                  .handles = handles_.get(),
-                                                  .random = shared_->random,
-                                                  .fence = fence,
-                                                  .logger = logger_,
-                                                  .sender = config.flows});
+  sites_ = std::make_unique<SiteHost>(
+      SiteContext{.shard = shard_,
+                  .catalog = shared_->catalog,
+                  .queues = shared_->reconciler,
+                  .source = flow_source_.get(),
+                  .handles = handles_.get(),
+                  .random = shared_->random,
+                  .fence = fence,
+                  .logger = logger_,
+                  .sender = config.flows,
+                  .lost_nodes = UnreachableNodes(config.cluster.replace_after)});
 }
 
 std::string ShardBroker::WhyNotActiveSite() {

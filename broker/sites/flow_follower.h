@@ -84,6 +84,7 @@ class FlowFollower {
   void Skip(GroupId source, const std::string& why);
   void CountOpened();
   void Watch(GroupId source, Target& target);
+  bool HasLostItsNode(const cluster::Queue& copy) const;
   void WatchHosts(bool asks_again);
   cluster::DeclareQueue NewCopyOf(const cluster::Queue& queue, GroupId source) const;
   void AddNewCopy(const cluster::Queue& old, std::vector<cluster::Step>* steps) const;

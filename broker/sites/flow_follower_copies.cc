@@ -127,6 +127,8 @@ void FlowFollower::Watch(GroupId source, Target& target) {
   } else if (target.is_skipped) {
     const bool is_stopped = target.is_full || target.loss || WaitsForRoom(source);
     if (is_reachable && !target.is_busy && !is_stopped) Open(source, target);
+    if (!is_reachable && HasLostItsNode(*copy))
+      NoteLoss(source, cluster::SetAside::Cause::kNodeLost);
   } else if (!receiver_) {
     // Many copies take long too, but answer one after the other.
     if (target.is_busy && (!is_reachable || shard.Now() - last_opened_at_ > Patience()))
@@ -140,6 +142,13 @@ void FlowFollower::Watch(GroupId source, Target& target) {
   } else {
     Store(source, target);
   }
+}
+
+// A replicated copy gets a new member instead. Without a flow, a new copy would stay empty, while a
+// promotion can still use the old one if its node returns.
+bool FlowFollower::HasLostItsNode(const cluster::Queue& copy) const {
+  return copy.members.size() == 1 && has_recorded() && context_.HasHistories() &&
+         context_.lost_nodes.IsLong(copy.members.front(), context_.shard->Now());
 }
 
 // A node may lose its log and return between two ticks. An idle copy must not stay empty then.

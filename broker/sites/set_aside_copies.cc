@@ -71,7 +71,9 @@ void SetAsideCopies::Tick() {
   absl::btree_set<cluster::GroupId> incomplete;
   for (const cluster::Shared<cluster::Queue>& copy : cluster::SetAsideIn(context_.state())) {
     const cluster::SetAside& record = *copy->set_aside;
-    if (record.messages || examined_.size() >= kExaminedMax) continue;
+    if (record.messages || examined_.size() >= kExaminedMax ||
+        !HasReachableMajority(*copy, *context_.shard))
+      continue;
     if (cut && incomplete.empty())
       incomplete.insert(cut->incomplete.begin(), cut->incomplete.end());
     const bool waits = record.HasSuccessor() && HasSameSource(record) &&
@@ -86,8 +88,7 @@ void SetAsideCopies::Examine(const WorkPointer& work) {
   const cluster::SetAside& record = work->record();
   if (record.cause == cluster::SetAside::Cause::kLost) work->shared = raft::Index();
   const auto* const successor = context_.state().FindQueue(record.vhost, record.name);
-  if (record.cause != cluster::SetAside::Cause::kRewound || !HasSameSource(record) ||
-      successor == nullptr ||
+  if (!record.IsComparable() || !HasSameSource(record) || successor == nullptr ||
       (*successor)->copy_of != cluster::CopyOf{record.source, record.origin})
     return Record(work);
   Call(work, **successor, {.wants_histories = true}, [this, work](standby::CopyAnswer current) {
@@ -125,9 +126,7 @@ void SetAsideCopies::Return(cluster::GroupId copy, ReturnOptions options, Return
   const auto work = std::make_shared<Work>(Work{*found, options, std::move(done)});
   const cluster::SetAside& record = work->record();
   work->shared = record.cause == cluster::SetAside::Cause::kLost ? raft::Index() : record.shared;
-  if (record.messages || record.cause != cluster::SetAside::Cause::kRewound ||
-      !HasSameSource(record))
-    return BeginReturn(work);
+  if (record.messages || !record.IsComparable() || !HasSameSource(record)) return BeginReturn(work);
   Call(work, *work->copy, {.wants_histories = true}, [this, work](standby::CopyAnswer answer) {
     CompareWithSource(work, std::move(answer.history));
   });

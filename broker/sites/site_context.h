@@ -10,6 +10,7 @@
 #include "broker/catalog/catalog_host.h"
 #include "broker/catalog/queue_reconciler.h"
 #include "broker/ports/queue_handle.h"
+#include "broker/queues/unreachable_nodes.h"
 #include "broker/sites/flow_source.h"
 #include "broker/sites/site_link.h"
 #include "standby/formats.h"
@@ -29,6 +30,7 @@ struct SiteContext {
   std::function<void(const std::string& why)> fence;
   base::Logger logger;
   standby::SenderConfig sender;
+  UnreachableNodes lost_nodes{absl::InfiniteDuration()};  // Their copies begin again elsewhere.
   SitePlatform platform{};
 
   const cluster::State& state() const { return catalog->catalog()->state(); }

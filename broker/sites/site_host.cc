@@ -321,6 +321,10 @@ void SiteHost::Tick() {
   if (!has_begun_) return;
   const base::MonotonicTime now = context_.shard->Now();
   if (successor_) React(*successor_);
+  for (const auto& [node, member] : context_.state().members()) {
+    const bool is_there = node == context_.shard->self() || context_.shard->Trusts(node);
+    context_.lost_nodes.Note(node, is_there, now);
+  }
   for (const auto& [id, link] : links_) {
     if (link->has_failed) continue;
     Greet(*link);

@@ -282,7 +282,7 @@ CopyOf WireReader::Read(const wire::CopyOf& from) {
 }
 
 SetAside WireReader::Read(const wire::SetAside& from) {
-  const bool is_known = from.cause() <= static_cast<uint32_t>(SetAside::Cause::kDiffers);
+  const bool is_known = from.cause() <= static_cast<uint32_t>(SetAside::Cause::kNodeLost);
   if (!is_known) Fail(absl::UnimplementedError(absl::StrCat("cause ", from.cause(), " of a copy")));
   SetAside read{.vhost = from.vhost(),
                 .name = from.name(),

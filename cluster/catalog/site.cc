@@ -57,7 +57,8 @@ std::string_view SiteRoleName(SiteRole role) {
 }
 
 std::string_view SetAsideCauseName(SetAside::Cause cause) {
-  constexpr std::array<std::string_view, 4> kNames = {"rewound", "lost", "missing", "differs"};
+  constexpr std::array<std::string_view, 5> kNames = {"rewound", "lost", "missing", "differs",
+                                                      "node_lost"};
   return kNames.at(static_cast<size_t>(cause));
 }
 

@@ -93,10 +93,12 @@ inline constexpr char kSetAsideVhost[] = "warren-set-aside";
 // takes it over. See docs/decisions/0050.
 struct SetAside {
   enum class Cause : uint8_t {
-    kRewound,  // The log of its source has gone backwards.
-    kLost,     // The active site has lost the whole queue, or has never had it.
-    kMissing,  // The queue is missing in a catalog that has gone backwards.
-    kDiffers,  // Its state differs from that of its source.
+    kRewound,   // The log of its source has gone backwards.
+    kLost,      // The active site has lost the whole queue, or has never had it.
+    kMissing,   // The queue is missing in a catalog that has gone backwards.
+    kDiffers,   // Its state differs from that of its source.
+    kNodeLost,  // Its only node has been unreachable for long. The source has probably lost
+                // nothing.
   };
   std::string vhost{};  // Of its source.
   std::string name{};
@@ -112,11 +114,13 @@ struct SetAside {
   std::optional<raft::Index> shared{};
 
   // Returns whether a new copy of the same source has taken its place.
-  bool HasSuccessor() const { return cause == Cause::kRewound || cause == Cause::kDiffers; }
+  bool HasSuccessor() const { return IsComparable() || cause == Cause::kDiffers; }
+  // Returns whether its history tells which of its messages the source has had.
+  bool IsComparable() const { return cause == Cause::kRewound || cause == Cause::kNodeLost; }
   bool LacksRoom() const { return !messages && retry_at != queue::Time(); }
   friend bool operator==(const SetAside&, const SetAside&) = default;
 };
-// Returns "rewound", "lost", "missing" or "differs".
+// Returns "rewound", "lost", "missing", "differs" or "node_lost".
 std::string_view SetAsideCauseName(SetAside::Cause cause);
 
 // Returns whether this global parameter describes one cluster, so that no standby copies it.

@@ -116,7 +116,8 @@ void AddPlacementKeys(Keys* keys) {
           {{"client-local", false}, {"balanced", true}}));
   keys->push_back(DurationKey({"warren.cluster.replace_after", kCluster,
                                "Time after which a quorum queue replaces the replica of an "
-                               "unreachable node, if another node is available."},
+                               "unreachable node, if another node is available. On a standby, the "
+                               "copies of that node's classic queues then begin again."},
                               Place{&Config::cluster, &ClusterSettings::replace_after},
                               {.unit = absl::Seconds(1), .min = absl::Seconds(1)}));
 }

@@ -83,7 +83,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: shop, severity: warning}
             exp_annotations:
-              summary: shop has messages that the active site has lost; see warrenctl standby status
+              summary: shop may have messages that the active site has lost; see warrenctl standby status
               runbook_url: docs/troubleshooting.md#copy-set-aside
 
   - name: a standby alerts if no node has a recent cut, also without any cut

@@ -185,3 +185,24 @@ class FullDiskTest(unittest.TestCase):
         self.assertIn("amq.fanout", west.node.ctl("list_bindings"))
         self.assertEqual([bodies_of(take(west, queue)) for queue in wanted],
                          [[b"0"], backlog, numbers(10) + backlog])
+
+
+class LostNodeTest(unittest.TestCase):
+    def test_a_copy_begins_again_and_the_old_one_stays_until_it_is_compared(self):
+        sites = self.enterContext(Sites(1, 3, {"warren.cluster.replace_after": "1s"}, management=True))
+        east, west = sites.east, sites.west
+        declare(east, "classic")
+        set_policy(east, "classic", BOTH)
+        publish(east, "classic", [b"before"])
+        sites.await_copy()
+        lost = stop_home_of(west, "classic")
+        publish(east, "classic", [b"after"])
+        sites.await_copy()
+        await_that(lambda: [(each["name"], each["cause"], each["state"]) for each in west.status()["set_aside"]]
+                   == [("classic", "node_lost", "comparing")], west.status)
+        self.assertIn("their node was lost", west.node.attempt("doctor").stdout)
+        lost.start()
+        await_that(lambda: not west.status().get("set_aside"), west.status)
+        east.kill()
+        sites.failover()
+        self.assertEqual(bodies_of(take(west, "classic")), [b"before", b"after"])

@@ -94,7 +94,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }} has messages that the active site has lost; see warrenctl standby status"
+          summary: "{{ $labels.job }} may have messages that the active site has lost; see warrenctl standby status"
           runbook_url: docs/troubleshooting.md#copy-set-aside
       # A node that is cut off has an old cut, so these two rules take the best node of a site.
       - alert: WarrenStandbyNotFollowing

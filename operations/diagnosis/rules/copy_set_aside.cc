@@ -1,5 +1,6 @@
 // A site has copies with messages that the active site has lost.
 #include <algorithm>
+#include <cstdint>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -7,6 +8,20 @@
 #include "operations/diagnosis/rule.h"
 
 namespace warren::operations {
+namespace {
+
+void FindCopiesOfLostNodes(const Observation& seen, Findings* found) {
+  const auto copies = static_cast<uint64_t>(seen.standby.set_aside_size());
+  found->push_back(
+      {.object = ClusterOf(seen),
+       .summary = "Copies of queues were set aside, because their node was lost",
+       .evidence = absl::StrCat("New copies of ", CountText(copies, "queue"),
+                                " have begun on other nodes. The old ones are not compared yet."),
+       .next_step = "Start the node. If it is gone for good, wait until `warrenctl standby check` "
+                    "passes, and run `warrenctl forget_cluster_node`."});
+}
+
+}  // namespace
 
 void FindCopySetAside(const Observation& seen, Findings* found) {
   const api::StandbyStatus& status = seen.standby;
@@ -19,13 +34,17 @@ void FindCopySetAside(const Observation& seen, Findings* found) {
          .next_step = "Run `warrenctl doctor` at the other site."});
   }
   if (status.set_aside().empty()) return;
-  const api::StandbyStatus::SetAsideCopy& first = status.set_aside(0);
+  const auto suspect = std::ranges::find_if(status.set_aside(), [](const auto& copy) {
+    return copy.cause() != "node_lost" || copy.state() != "comparing";
+  });
+  if (suspect == status.set_aside().end()) return FindCopiesOfLostNodes(seen, found);
+  const api::StandbyStatus::SetAsideCopy& first = *suspect;
   const bool lacks_room = std::ranges::any_of(
       status.set_aside(), [](const auto& copy) { return copy.state() == "no_room"; });
   const int more = status.set_aside_size() - 1;
   found->push_back(
       {.object = ClusterOf(seen),
-       .summary = "Copies of queues were set aside, because the active site has gone backwards",
+       .summary = "Copies that were set aside may have messages that the active site has lost",
        .evidence = absl::StrCat(
            "The copy of '", first.name(), "' in vhost '", first.vhost(), "'",
            first.state() == "lacking" ? " has " + CountText(first.messages(), "message")
