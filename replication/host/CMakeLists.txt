@@ -9,7 +9,7 @@ warren_library(
     removed_groups.cc
     group.cc
     group_elections.cc
-    group_lost_chunks.cc
+    group_kinds.cc group_lost_chunks.cc
     group_members.cc
     group_output.cc
     group_requests.cc

@@ -178,6 +178,8 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
   WARREN_RETURN_IF_ERROR(RestoreResults(sealed.results.view()),
                          absl::StrCat("group ", id_.value()));
   protocol_ = sealed.protocol;
+  copy_version_ = sealed.copy_version;
+  legacy_.reset();
   applied_ = snapshot->last;
   history_ = sealed.history.empty() ? History(applied_.id.index) : sealed.history;
   terms_ = snapshot->terms.empty() ? raft::TermRuns(snapshot->last.id) : snapshot->terms;

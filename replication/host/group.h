@@ -224,8 +224,15 @@ class Group final : public GroupHandle {
   void Send(NodeId to, ShardNo shard, SessionMessage message) override;
   void Removed() override { removed_ = true; }
   // Call in StateMachine::Apply(). When that returns, a machine of this kind replaces the caller,
-  // and gets all later entries.
-  void Become(GroupKind kind, std::string state);
+  // and gets all later entries. `legacy` describes the entries before this one.
+  void Become(GroupKind kind, std::string state, base::Bytes legacy = {});
+  // Returns the legacy if Become() was called at this entry. It is only in the memory of replicas
+  // that have applied the entry, until a snapshot needs no earlier one. Otherwise it is empty.
+  base::Bytes LegacyAt(raft::Index index) const;
+  // Returns whether a queue, a stream or a copy has this entry for the request BecomeCopy.
+  static bool IsBecomeCopy(const raft::Entry& entry) {
+    return !entry.payload.empty() && static_cast<uint8_t>(entry.payload.data()[0]) == kBecomeCopy;
+  }
 
  private:
   Group(GroupId id, const GroupConfig& config, GroupPorts* ports, const MachineFactory& machines,
@@ -256,6 +263,15 @@ class Group final : public GroupHandle {
   void OnTicketRequest(NodeId from, Request request);
   std::string EncodeResults() const;
   absl::Status RestoreResults(std::string_view bytes);
+
+  // group_kinds.cc: the change between a queue or stream and a copy.
+  static constexpr uint8_t kBecomeCopy = 0xF9;  // The first byte of its entry.
+  bool CanBeCopy() const {
+    return kind_ == GroupKind::kQueue || kind_ == GroupKind::kStream || IsCopy(kind_);
+  }
+  absl::Status OnBecomeCopy(const BecomeCopy& request);
+  absl::Status ApplyBecomeCopy(const raft::Entry& entry);
+  absl::Status ChangeKind(GroupKind kind);
 
   // group_stalled.cc: members whose disks hang.
   bool HasFasterMajority(uint32_t than_seconds) const;
@@ -336,6 +352,9 @@ class Group final : public GroupHandle {
   std::unique_ptr<StateMachine> machine_;  // Null until a snapshot has been restored.
   GroupKind kind_ = GroupKind::kQueue;
   std::unique_ptr<std::pair<GroupKind, std::string>> successor_;  // Only during Apply().
+  std::unique_ptr<std::pair<raft::Index, base::Bytes>> legacy_;
+  uint64_t copy_version_ = 0;    // The highest BecomeCopy::version that was applied.
+  raft::Term copy_proposed_in_;  // Until such an entry is applied.
   Durability durability_ = Durability::kOnDisk;
   uint32_t protocol_ = 0;  // The version of the last restored snapshot. A later one may be in use.
   raft::EntryHead applied_;  // The last entry that the machine has applied.

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/check.h"
+#include "base/status_macros.h"
 #include "replication/host/group.h"
 
 namespace warren::replication {
@@ -291,11 +292,8 @@ void Group::Apply() {
   AnnounceCommit();
 }
 
-void Group::Become(GroupKind kind, std::string state) {
-  successor_ = std::make_unique<std::pair<GroupKind, std::string>>(kind, std::move(state));
-}
-
 absl::Status Group::ApplyToMachine(const raft::Entry& entry) {
+  if (IsBecomeCopy(entry) && CanBeCopy()) return ApplyBecomeCopy(entry);
   if (const Ticket ticket = TicketOf(kind_, entry.payload); ticket.IsNone()) {
     machine_->Apply(entry);
   } else {
@@ -304,14 +302,7 @@ absl::Status Group::ApplyToMachine(const raft::Entry& entry) {
   }
   if (successor_ == nullptr) return absl::OkStatus();
   const auto successor = std::move(successor_);
-  // StartOrStopLeading() tells the new machine.
-  if (std::exchange(leading_, false)) machine_->StopLeading(NodeId());
-  std::erase_if(machine_reads_, [](const auto& read) { return read.second.done == nullptr; });
-  kind_ = successor->first;
-  machine_ = machines_(kind_, this);
-  if (machine_ == nullptr) return UnknownKindError(id_, kind_, self());
-  SendCommitIfAwaited();
-  wants_snapshot_ = true;
+  WARREN_RETURN_IF_ERROR(ChangeKind(successor->first));
   return machine_->Restore(successor->second);
 }
 

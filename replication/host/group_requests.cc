@@ -32,6 +32,10 @@ bool Group::AnswerWithoutMachine(NodeId asker, const Request& request) {
                                 .commit = core_->commit()};
   } else if (std::holds_alternative<GetHistory>(request.what)) {
     reply.answer = MachineAnswer{base::Bytes::Adopt(history_.Encode())};
+  } else if (const auto* const become = std::get_if<BecomeCopy>(&request.what)) {
+    const absl::Status status = OnBecomeCopy(*become);
+    reply.code = status.code();
+    reply.text = std::string(status.message());
   } else {
     return false;
   }

@@ -21,6 +21,7 @@ constexpr uint8_t kPlainState = 1;
 constexpr uint8_t kCompressedState = 2;
 constexpr uint8_t kStateWithResults = 3;
 constexpr uint8_t kStateWithHistory = 4;
+constexpr uint8_t kStateWithCopyVersion = 5;
 constexpr size_t kCompressedFrom = size_t{64} << 10;
 constexpr int kCompressionLevel = 1;     // Fast, because the shard waits meanwhile.
 constexpr size_t kBlockHeaderBytes = 3;  // Defined by the zstd format.
@@ -143,8 +144,15 @@ base::Bytes AddHistory(base::Bytes sealed, const History& history) {
   return AddPart(kStateWithHistory, history.empty() ? "" : history.Encode(), std::move(sealed));
 }
 
+base::Bytes AddCopyVersion(base::Bytes sealed, uint64_t version) {
+  std::string part;
+  if (version != 0) base::PutVarint64(&part, version);
+  return AddPart(kStateWithCopyVersion, part, std::move(sealed));
+}
+
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
   base::Bytes rest = state;
+  WARREN_ASSIGN_OR_RETURN(const base::Bytes copy_version, TakePart(kStateWithCopyVersion, &rest));
   WARREN_ASSIGN_OR_RETURN(const base::Bytes history_bytes, TakePart(kStateWithHistory, &rest));
   WARREN_ASSIGN_OR_RETURN(const base::Bytes results, TakePart(kStateWithResults, &rest));
   std::optional<History> history = History::Decode(history_bytes.view());
@@ -152,6 +160,7 @@ absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
   WARREN_ASSIGN_OR_RETURN(KindAndState opened, OpenMachineState(rest));
   if (rest.size() < state.size()) opened.protocol = kProtocolUpgradingMachines;
   opened.results = results;
+  opened.copy_version = base::Reader(copy_version.view()).Varint64().value_or(0);
   opened.history = *std::move(history);
   return opened;
 }

@@ -43,6 +43,8 @@ base::Bytes SealState(GroupKind kind, std::string_view state, uint32_t protocol)
 base::Bytes AddResults(base::Bytes sealed, std::string_view results);
 // Adds a history to either result, unless it is empty. Requires: kProtocolUpgradingMachines.
 base::Bytes AddHistory(base::Bytes sealed, const History& history);
+// Adds the highest BecomeCopy::version to any of these results, unless it is 0.
+base::Bytes AddCopyVersion(base::Bytes sealed, uint64_t version);
 struct KindAndState {
   GroupKind kind = GroupKind::kQueue;
   uint32_t protocol = 0;  // The first version of the protocol with this format.
@@ -50,6 +52,7 @@ struct KindAndState {
   size_t begin = 0;
   base::Bytes results = {};
   History history = {};
+  uint64_t copy_version = 0;
   std::string_view state() const { return bytes.view().substr(begin); }
 };
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state);

@@ -157,10 +157,11 @@ TEST(GroupSpecTest, SnapshotStateKeepsItsHistoryAndResults) {
   history.Append({.id = {raft::Index(2), raft::Term(2)}, .time = {}, .payload = {}}, true);
   const base::Bytes sealed = SealState(GroupKind::kStream, "state", kProtocolMax);
   for (const char* const results : {"", "results"}) {
-    const base::Bytes whole = AddHistory(AddResults(sealed, results), history);
+    const base::Bytes whole = AddCopyVersion(AddHistory(AddResults(sealed, results), history), 7);
     const auto opened = OpenState(whole);
     ASSERT_THAT(opened, IsOk());
     EXPECT_EQ(opened->history, history);
+    EXPECT_EQ(opened->copy_version, 7u);
     EXPECT_EQ(opened->results.view(), results);
     EXPECT_EQ(opened->state(), "state");
     EXPECT_EQ(opened->protocol, kProtocolUpgradingMachines);

@@ -75,6 +75,7 @@ raft::SnapshotRef Group::TakeSnapshot() {
   const raft::Index from(std::min(first, applied_.id.index.value()));
   if (from > terms_.first()) terms_.DropBefore(from);
   snapshot->terms = terms_;
+  if (legacy_ != nullptr && image.live.Rank(legacy_->first.value()) == 0) legacy_.reset();
   snapshot->live = std::move(image.live);
   const uint32_t protocol = std::max(protocol_, ports_->protocol());
   snapshot->state = SealState(kind_, image.state, protocol);
@@ -92,6 +93,7 @@ raft::SnapshotRef Group::TakeSnapshot() {
   snapshot->state = AddResults(std::move(snapshot->state), EncodeResults());
   if (protocol >= kProtocolUpgradingMachines && durability_ == Durability::kOnDisk)
     snapshot->state = AddHistory(std::move(snapshot->state), history_);
+  snapshot->state = AddCopyVersion(std::move(snapshot->state), copy_version_);
   if (durability_ == Durability::kInMemory) claims_at_snapshot_ = machine_->HasClaims();
   return snapshot;
 }

@@ -11,6 +11,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 
 #include "base/clock.h"
@@ -136,6 +137,8 @@ class Shard final : public GroupPorts, public SessionHost {
   // told.
   Session* OpenSession(const SessionConfig& config, GroupId group, std::vector<NodeId> members,
                        SessionListener* listener);
+  // Ends the sessions to these groups as if their queues had been deleted. Visits all sessions.
+  void EndSessionsTo(absl::FunctionRef<bool(GroupId)> is_gone);
   // Sends a request. `answer` is called once, in a later pass, unless GiveUp() cancels it. The
   // commands of queues, except Touch, are sent as by AskOnce(). Other questions may be executed
   // repeatedly.

@@ -264,6 +264,13 @@ void Shard::OnToSession(NodeId from, GroupId group, SessionMessage message) {
   found->second.session->OnMessage(from, std::move(message));
 }
 
+void Shard::EndSessionsTo(absl::FunctionRef<bool(GroupId)> is_gone) {
+  AdmitSessions();
+  for (auto& [id, slot] : sessions_) {
+    if (is_gone(slot.session->group())) slot.session->OnQueueGone();
+  }
+}
+
 // ---- From the log
 
 void Shard::On(const WritesCompleted& item) {

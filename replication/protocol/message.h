@@ -80,15 +80,24 @@ struct GetTicket {
 struct GetHistory {
   friend bool operator==(const GetHistory&, const GetHistory&) = default;
 };
+// Turns a queue or stream into a copy that has its entries; see StateMachine::Succeed(). A group
+// executes it only with a higher `version` than before, so a late repetition cannot turn a later
+// queue into a copy. Requires kProtocolUpgradingMachines.
+struct BecomeCopy {
+  uint64_t version = 0;
+  base::Bytes note{};  // For the new machine.
+  friend bool operator==(const BecomeCopy&, const BecomeCopy&) = default;
+};
 // Maximum number of messages in one answer.
 inline constexpr size_t kListedMax = 1000;
 
 // The first five are written to the log; a MachineCall may cause log entries. The others read the
 // leader's state. That state includes everything that was committed before the leader was elected;
 // it may be slightly outdated if the leader has been replaced.
-using Question = std::variant<queue::Configure, queue::Remove, queue::Purge, queue::Touch,
-                              queue::CancelDelayed, GetStats, PeekMessage, ListMessages,
-                              ListDelayed, MachineCall, GetMembers, GetTicket, GetHistory>;
+using Question =
+    std::variant<queue::Configure, queue::Remove, queue::Purge, queue::Touch, queue::CancelDelayed,
+                 GetStats, PeekMessage, ListMessages, ListDelayed, MachineCall, GetMembers,
+                 GetTicket, GetHistory, BecomeCopy>;
 
 // A request to a group that needs no session. Without a ticket, each copy that reaches a leader is
 // executed. After UNAVAILABLE it is unknown whether it was executed.

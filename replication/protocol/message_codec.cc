@@ -121,7 +121,8 @@ enum class QuestionKind : uint8_t {
   kMembers,
   kGetTicket,
   kWithTicket,  // The ticket, then one of the other kinds.
-  kHistory
+  kHistory,
+  kBecomeCopy
 };
 
 template <typename Io>
@@ -170,6 +171,10 @@ void Fields(MessageWriter& out, const Request& request) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kMembers));
         } else if constexpr (std::is_same_v<What, GetHistory>) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kHistory));
+        } else if constexpr (std::is_same_v<What, BecomeCopy>) {
+          out.Byte(static_cast<uint8_t>(QuestionKind::kBecomeCopy));
+          out.Number(what.version);
+          out.Content(what.note);
         } else if constexpr (std::is_same_v<What, GetTicket>) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kGetTicket));
           out.Small(what.life_ms);
@@ -233,6 +238,10 @@ void Fields(MessageParser& in, Request& request) {
       return;
     case QuestionKind::kHistory:
       request.what = GetHistory();
+      return;
+    case QuestionKind::kBecomeCopy:
+      in.Number(request.what.emplace<BecomeCopy>().version);
+      in.Content(std::get<BecomeCopy>(request.what).note);
       return;
     case QuestionKind::kGetTicket:
       in.Small(request.what.emplace<GetTicket>().life_ms);

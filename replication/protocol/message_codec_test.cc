@@ -122,6 +122,7 @@ std::vector<SessionMessage> AllMessages() {
           ask(MachineCall{base::Bytes::Copy("anything")}),
           ask(GetMembers()),
           ask(GetHistory()),
+          ask(BecomeCopy{.version = 3, .note = base::Bytes::Copy("note")}),
           ask(GetTicket{.life_ms = 30'000, .version = 9}),
           reply(NewerVersion{.version = 9}),
           Request{.id = RequestId(5), .what = queue::Purge(), .ticket = {raft::Term(2), 3, 4}},

@@ -5,12 +5,14 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
+#include "base/bytes.h"
 #include "base/interval_set.h"
 #include "raft/event.h"
 #include "raft/node_set.h"
@@ -102,6 +104,12 @@ class StateMachine {
   virtual uint64_t LiveBytes() const { return 0; }
   // Replaces the state. Returns DATA_LOSS if `state` is invalid.
   virtual absl::Status Restore(std::string_view state) = 0;
+  // For a copy, instead of Restore(): begins with the state of the queue or stream that its group
+  // has been until the entry `index`. `note` is that of the request BecomeCopy.
+  virtual absl::Status Succeed(std::string_view /*state*/, const base::Bytes& /*note*/,
+                               raft::Index /*index*/) {
+    return absl::UnimplementedError("this state machine cannot succeed another one");
+  }
   // Equal states have equal digests.
   virtual uint64_t Digest() const = 0;
 

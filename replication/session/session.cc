@@ -435,6 +435,11 @@ void Session::OnNode(NodeId node, NodeNews news) {
   impl_->OnNode(node, news);
   impl_->Notify();
 }
+void Session::OnQueueGone() {
+  Touch();
+  impl_->OnQueueGone();
+  impl_->Notify();
+}
 void Session::Flush() {
   wants_flush_ = false;
   impl_->Flush();

@@ -211,6 +211,7 @@ class Session {
   // Handles the leader's messages: Outcome and SessionRefused.
   void OnMessage(NodeId from, SessionMessage&& message);
   void OnNode(NodeId node, NodeNews news);
+  void OnQueueGone();  // Ends the session as the deletion of its queue does.
   // Call at the end of each pass of the shard. Sends the commands that the batching rules permit.
   void Flush();
   // Call when NextDeadline() has passed.

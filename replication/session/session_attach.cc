@@ -192,6 +192,8 @@ void Session::Impl::GiveUp() {
   events_.Ended(absl::UnavailableError("the queue's leader cannot be reached"));
 }
 
+void Session::Impl::OnQueueGone() { End(absl::NotFoundError("the queue has been deleted")); }
+
 void Session::Impl::End(const absl::Status& why) {
   if (state_ == State::kEnded) return;
   state_ = State::kEnded;

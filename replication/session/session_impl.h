@@ -53,6 +53,7 @@ class Session::Impl {
   // session_attach.cc
   void Start();
   void OnNode(NodeId node, NodeNews news);
+  void OnQueueGone();
   void Advance();
   std::optional<base::MonotonicTime> NextDeadline() const;
 

@@ -66,7 +66,7 @@ void Session::Impl::OnRefused(NodeId from, const SessionRefused& refused) {
       if (state_ == State::kAttached) AttachAgain(from);
       return;
     case SessionRefusal::kGone:
-      return End(absl::NotFoundError("the queue has been deleted"));
+      return OnQueueGone();
     case SessionRefusal::kDamaged:
       if (++damaged_ > kDamagedMax) {
         End(absl::InternalError(
