@@ -371,16 +371,16 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   for (const cluster::Change& change : changes) {
     const auto* const put = std::get_if<cluster::QueuePut>(&change);
     const auto* const gone = std::get_if<cluster::QueueGone>(&change);
-    const bool concerns = (put != nullptr && (put->queue->has_moved || put->config_changed)) ||
-                          (gone != nullptr && gone->queue->traits().is_replicated) ||
-                          (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
-                          BeginsNewHistory(change) ||
-                          std::holds_alternative<cluster::ExchangeGone>(change) ||
-                          std::holds_alternative<cluster::BindingRemoved>(change) ||
-                          std::holds_alternative<cluster::UserGone>(change) ||
-                          std::holds_alternative<cluster::UserPut>(change) ||
-                          std::holds_alternative<cluster::VhostGone>(change) ||
-                          std::holds_alternative<cluster::PermissionsChanged>(change);
+    const bool concerns =
+        (put != nullptr && (put->queue->has_moved || put->config_changed || put->queue->kept)) ||
+        (gone != nullptr && gone->queue->traits().is_replicated) ||
+        (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
+        BeginsNewHistory(change) || std::holds_alternative<cluster::ExchangeGone>(change) ||
+        std::holds_alternative<cluster::BindingRemoved>(change) ||
+        std::holds_alternative<cluster::UserGone>(change) ||
+        std::holds_alternative<cluster::UserPut>(change) ||
+        std::holds_alternative<cluster::VhostGone>(change) ||
+        std::holds_alternative<cluster::PermissionsChanged>(change);
     if (concerns) news->push_back(change);
   }
   if (news->empty()) return;
@@ -394,6 +394,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
 void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   clients_.OnChanges(changes);
   exchange_watchers_.OnChanges(changes);
+  LeaveKeptQueues(changes);
   if (std::ranges::any_of(changes, BeginsNewHistory)) {
     clients_.DisconnectIf(
         [this](const Client& client) { return ConsumesFromStream(client, *topology_->Current()); },

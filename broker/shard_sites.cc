@@ -1,4 +1,10 @@
 // ShardBroker: its parts for a standby and for backups.
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/container/btree_set.h"
+
 #include "broker/shard_broker.h"
 #include "broker/sites/flow_source.h"
 #include "broker/sites/site_host.h"
@@ -44,6 +50,7 @@ void ShardBroker::BeginSites() {
                   .handles = handles_.get(),
                   .random = shared_->random,
                   .fence = fence,
+                  .supported_protocol = [this] { return members_->SupportedProtocol(); },
                   .logger = logger_,
                   .sender = config.flows,
                   .lost_nodes = UnreachableNodes(config.cluster.replace_after)});
@@ -51,6 +58,21 @@ void ShardBroker::BeginSites() {
 
 std::string ShardBroker::WhyNotActiveSite() {
   return why_fenced_.empty() ? WhyNoClients(topology_->Current()->site()) : why_fenced_;
+}
+
+// Their sessions would repeat old commands until the next promotion, and then execute them.
+void ShardBroker::LeaveKeptQueues(const std::vector<cluster::Change>& changes) {
+  if (topology_->Current()->site().role != cluster::SiteRole::kStandby) return;
+  absl::btree_set<replication::GroupId> kept;
+  for (const cluster::Change& change : changes) {
+    const auto* const put = std::get_if<cluster::QueuePut>(&change);
+    if (put == nullptr || !put->queue->kept) continue;
+    kept.insert(put->queue->group);
+    if (put->queue->traits().is_stream)
+      handles_->OnDeleted(put->queue->group);  // It has no session.
+  }
+  if (kept.empty()) return;
+  shard_->EndSessionsTo([&kept](replication::GroupId group) { return kept.contains(group); });
 }
 
 void ShardBroker::FollowSite() {

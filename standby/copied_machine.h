@@ -62,6 +62,7 @@ class CopiedMachine {
   struct OtherLog {
     absl::FunctionRef<Index(Index)> entry_of;  // Returns any entry for one without live contents.
     Index last;
+    const base::IntervalSet* dropped = nullptr;  // Entries between contents that it no longer has.
   };
   // Makes State() that of a queue which can serve clients in the other log: ends the sessions of
   // the active cluster, and adds the messages of `held`, the result of Copy::TakeOver().

@@ -14,10 +14,20 @@ Copy::Copy(Image image, PlantedBug bug)
       applied_(image.applied),
       held_(image.held.begin(), image.held.end()),
       ahead_(std::move(image.ahead)),
-      history_(std::move(image.history)) {}
+      history_(std::move(image.history)),
+      own_through_(image.own_through) {}
+
+Copy::Image Copy::OfOwnQueue(Index own_through, const History& source) {
+  const Index taken = source.last();
+  return {.position = {.through = {}, .as_of = taken, .branch = source.BranchAt(taken)},
+          .applied = std::max(taken, Index(1)),
+          .history = source,
+          .own_through = own_through};
+}
 
 Copy::Image Copy::TakeImage() const {
-  return {generation_, position_, applied_, {held_.begin(), held_.end()}, ahead_, history_};
+  return {generation_, position_, applied_,    {held_.begin(), held_.end()},
+          ahead_,      history_,  own_through_};
 }
 
 void Copy::Open(Generation generation) { generation_ = std::max(generation_, generation); }
@@ -32,6 +42,7 @@ bool Copy::Store(Round round, const Piece& piece) {
   history_.SetLast(position_.as_of);
   if (history_.empty() || history_.BranchAt(position_.as_of) != position_.branch) history_ = {};
   for (const raft::Entry& entry : piece.entries) ahead_.Insert(entry.id.index.value());
+  if (piece.kind == Piece::Kind::kKept) ahead_.UnionWith(piece.live);
   if (piece.kind == Piece::Kind::kEntries) {
     held_.push_back({.round = round,
                      .through = piece.to.through,
@@ -61,6 +72,7 @@ absl::Status Copy::Release(Round round, CopiedMachine* machine) {
     }
     for (const raft::Entry& entry : held.entries) machine->Apply(entry);
     applied_ = held.through;
+    own_through_ = {};
     ahead_.EraseRange(0, applied_.value());
     if (held.digest && *held.digest != machine->Digest()) {
       status.Update(absl::DataLossError(
@@ -91,7 +103,7 @@ Index Copy::Salvage(CopiedMachine* machine) {
   }
   const std::vector<raft::Entry> entries = TakeOver(last_snapshot, machine);
   if (applied_ == Index()) return {};
-  const Index last = kept() + 1;
+  const Index last = std::max(kept(), own_through_) + 1;
   const auto same = [](Index index) { return index; };
   machine->TakeOver(entries, {}, {.entry_of = same, .last = last});
   return last;

@@ -27,6 +27,9 @@ namespace warren::standby {
 // The host stores the contents of the pieces by their indexes, and passes outlines to this class.
 // It must keep the contents that are live in the machine, and those in ahead().
 //
+// After a switchover, the machine begins with the state of the site's own queue, which has the
+// indexes of its own log. That state stays until the first snapshot is released.
+//
 // Deterministic. Thread safety: a plain value.
 class Copy {
  public:
@@ -44,10 +47,14 @@ class Copy {
     std::vector<Held> held{};
     base::IntervalSet ahead{};
     History history{};
+    Index own_through{};
   };
 
   explicit Copy(PlantedBug bug = PlantedBug::kNone) : bug_(bug) {}
   explicit Copy(Image image, PlantedBug bug = PlantedBug::kNone);
+  // For a queue that has ended at its entry `own_through`. `source` ends with the take-over of its
+  // copy by the other site; it is empty if that is unknown.
+  static Image OfOwnQueue(Index own_through, const History& source);
   Image TakeImage() const;
 
   // Refuses the pieces of earlier generations from now on. They would be released too early.
@@ -74,6 +81,9 @@ class Copy {
   // A failover would lose no message up to this entry. Confirms in the mode `both` wait for it.
   Index kept() const;
   const base::IntervalSet& ahead() const { return ahead_; }
+  // Not 0: the machine has the state of the own queue at this entry, not that at applied().
+  Index own_through() const { return own_through_; }
+  bool SalvagesOwnState() const { return own_through_ != Index() && held_.empty(); }
 
  private:
   PlantedBug bug_;
@@ -83,6 +93,7 @@ class Copy {
   std::deque<Held> held_;
   base::IntervalSet ahead_;
   History history_;
+  Index own_through_;
 };
 
 }  // namespace warren::standby

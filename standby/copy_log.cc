@@ -1,5 +1,6 @@
 #include "standby/copy_log.h"
 
+#include <algorithm>
 #include <span>
 
 #include "absl/strings/str_cat.h"
@@ -62,6 +63,7 @@ absl::Status CopyLog::Execute(const CopyRecord& record) {
       map_ = {};
     }
     copy_.Store(round, piece);
+    if (piece.kind == Piece::Kind::kKept) map_ = {.source = piece.live, .own = piece.kept};
     for (const raft::Entry& entry : piece.entries) {
       const Index own = contents == record.contents.end() ? Index() : *contents++;
       if (own != Index()) map_.Add(entry.id.index, own);
@@ -84,6 +86,7 @@ absl::Status CopyLog::Execute(const CopyRecord& record) {
 void CopyLog::TakeOver(Round cut, const TakeOverOptions& options, Index last) {
   const std::vector<raft::Entry> held = copy_.TakeOver(cut, machine_.get());
   DropUnneeded();  // Other replicas have done that at other times, but must get the same result.
+  if (has_own_state()) map_ = MapOfOwnState();
   // Most entries are requested in their order, and the next one is much cheaper to find.
   base::IntervalSet::Run next_in_source;
   base::IntervalSet::Run next_own;
@@ -95,11 +98,42 @@ void CopyLog::TakeOver(Round cut, const TakeOverOptions& options, Index last) {
     next_own = map_.own.NextRun(own.value() + 1).value_or(base::IntervalSet::Run());
     return own;
   };
-  machine_->TakeOver(held, options, {.entry_of = entry_of, .last = last});
+  machine_->TakeOver(held, options, {.entry_of = entry_of, .last = last, .dropped = &dropped_});
+}
+
+absl::Status CopyLog::Succeed(std::string_view state, Index last, Succession succession) {
+  WARREN_RETURN_IF_ERROR(machine_->Restore(state));
+  copy_ = Copy(Copy::OfOwnQueue(last, succession.source), bug_);
+  copied_ = std::move(succession.own);
+  // A stream may have holes where the log of its successor has no entries, and so no holes.
+  const base::IntervalSet live = machine_->Live(last);
+  if (!machine_->config().stream || live.empty()) return absl::OkStatus();
+  dropped_.InsertRange(*live.First(), last.value());
+  dropped_.Subtract(live);
+  return absl::OkStatus();
+}
+
+IndexMap CopyLog::MapOfOwnState() const {
+  const base::IntervalSet live = machine_->Live(copy_.own_through());
+  return {.source = live, .own = live};
+}
+
+// The own entries are the source's only if this log still is the one that the source has copied.
+bool CopyLog::LacksKept(const CopyCall& call, const History& history) const {
+  return std::ranges::any_of(call.pieces, [&](const RoundPiece& each) {
+    const Piece& piece = each.piece;
+    if (piece.kind != Piece::Kind::kKept) return false;
+    if (!has_own_state() || !piece.from.IsOfPredecessor()) return true;
+    if (piece.kept.empty()) return false;
+    base::IntervalSet lacking = piece.kept;
+    lacking.Subtract(machine_->Live(copy_.own_through()));
+    return !lacking.empty() || *piece.kept.Last() > copied_.last().value() ||
+           !history.Contains(copied_);
+  });
 }
 
 base::IntervalSet CopyLog::DropUnneeded() {
-  base::IntervalSet live = machine_->Live(copy_.applied());
+  base::IntervalSet live = has_own_state() ? base::IntervalSet() : machine_->Live(copy_.applied());
   base::IntervalSet needed = live;
   needed.UnionWith(copy_.ahead());
   map_.KeepOnly(needed);
@@ -107,7 +141,8 @@ base::IntervalSet CopyLog::DropUnneeded() {
 }
 
 CopyImage CopyLog::TakeImage(Index applied) const {
-  return {applied, machine_->State(), copy_.TakeImage(), map_, loose_, unfinished_record_};
+  return {applied, machine_->State(),  copy_.TakeImage(), map_,
+          loose_,  unfinished_record_, copied_,           dropped_};
 }
 
 absl::StatusOr<Index> CopyLog::Restore(std::string_view image) {
@@ -117,6 +152,8 @@ absl::StatusOr<Index> CopyLog::Restore(std::string_view image) {
   map_ = std::move(read.map);
   loose_ = std::move(read.loose);
   unfinished_record_ = std::move(read.unfinished_record);
+  copied_ = std::move(read.copied);
+  dropped_ = std::move(read.dropped);
   return read.applied;
 }
 

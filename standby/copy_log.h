@@ -26,6 +26,9 @@ namespace warren::standby {
 // Contents without their record are *loose*. The replicas of a copy apply this log, and so does the
 // reader of a backup that was taken from a standby.
 //
+// After a switchover, the log begins as that of the site's own queue. The first piece says which of
+// its entries the new source has. The machine keeps the queue's state until a snapshot is released.
+//
 // Deterministic. Thread safety: one thread.
 class CopyLog {
  public:
@@ -47,9 +50,19 @@ class CopyLog {
   // Requires: Check() accepts the call. Does not take over. Returns the result of Copy::Release().
   absl::Status Execute(const CopyRecord& record);
   // Makes the machine that of a queue or stream in the own log, whose last entry is `last`.
+  // Afterwards map() has the indexes that the machine had before.
   void TakeOver(Round cut, const TakeOverOptions& options, Index last);
 
-  // Removes consumed entries from map(). Returns the source's entries that the machine needs.
+  // Begins with the state that the own queue or stream has had at its entry `last`.
+  absl::Status Succeed(std::string_view state, Index last, Succession succession);
+  bool has_own_state() const { return copy_.own_through() != Index(); }
+  IndexMap MapOfOwnState() const;  // For the machine, instead of map(). Requires: has_own_state().
+  // Returns whether a kKept piece names entries that this log lacks. `history` is that of this log.
+  bool LacksKept(const CopyCall& call, const History& history) const;
+  const base::IntervalSet& dropped() const { return dropped_; }  // See CopyImage.
+
+  // Removes consumed entries from map(). Returns the source's entries that the machine needs:
+  // none while it has its own state.
   base::IntervalSet DropUnneeded();
   CopyImage TakeImage(Index applied) const;
   absl::StatusOr<Index> Restore(std::string_view image);  // Returns CopyImage::applied.
@@ -67,6 +80,8 @@ class CopyLog {
   IndexMap map_;
   std::vector<LooseEntry> loose_;
   std::string unfinished_record_;
+  History copied_;
+  base::IntervalSet dropped_;
 };
 
 }  // namespace warren::standby

@@ -41,6 +41,20 @@ TEST_F(CopyTest, FailoverKeepsTheEntriesBeforeTheFirstHeldSnapshot) {
   EXPECT_EQ(held[0].id.index, Index(4));
 }
 
+TEST_F(CopyTest, FormerQueueKeepsItsOwnStateUntilACutReleasesASnapshot) {
+  copy_ = Copy(Copy::OfOwnQueue(Index(50), History(Index(5))));
+  ASSERT_TRUE(copy_.position().IsOfPredecessor());
+  ASSERT_TRUE(Store(2, Piece::Kind::kSnapshot, 9));
+
+  copy_.TakeOver(RoundNumber(1), &machine_);
+  EXPECT_EQ(Copy(copy_.TakeImage()).own_through(), Index(50));
+  EXPECT_EQ(copy_.kept(), Index(5));
+
+  copy_.TakeOver(RoundNumber(2), &machine_);
+  EXPECT_EQ(copy_.own_through(), Index());
+  EXPECT_EQ(copy_.kept(), Index(9));
+}
+
 TEST_F(CopyTest, ContentsThatWereConsumedDuringTheCatchUpAreFreed) {
   for (uint64_t index = 1; index <= 10; ++index) {
     const Position to{Index(index), Index(index + 5)};

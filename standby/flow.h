@@ -35,6 +35,9 @@ struct Position {
 
   // Returns whether the reader can compute the state at `through`. Otherwise it needs a snapshot.
   bool IsComplete() const { return through == as_of; }
+  // Returns whether the reader is the queue from which the source was taken over at `as_of`. It has
+  // the contents of the earlier entries, but does not know yet which of its own entries they are.
+  bool IsOfPredecessor() const { return through == Index() && as_of != Index(); }
   friend bool operator==(const Position&, const Position&) = default;
 };
 using Positions = absl::btree_map<GroupId, Position>;
@@ -45,6 +48,7 @@ struct Piece {
     kEntries,   // All entries in between.
     kContents,  // The live entries in between. More of them follow.
     kSnapshot,  // The last live entries, and the state.
+    kKept,      // No entries: the reader has the live ones. See Position::IsOfPredecessor().
   };
   GroupId queue;
   Kind kind = Kind::kEntries;
@@ -59,6 +63,7 @@ struct Piece {
   std::optional<uint64_t> digest{};  // Of the state at `to`. Only some pieces have one.
   History history{};                 // The source's; only if `to` is on another branch than `from`.
   uint64_t backlog_bytes = 0;        // The size of the queue; only in a first piece with a history.
+  base::IntervalSet kept{};  // For kKept: the n-th entry of `live` is this n-th one of the reader.
 };
 
 struct Deletion {

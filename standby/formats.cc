@@ -93,10 +93,14 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     if ((term & kTermWithBranch) != 0) All(v.branch);
   }
   void Of(Ref<Piece> v) {
-    io().Choice(v.kind, Piece::Kind::kSnapshot);
+    io().Choice(v.kind, Piece::Kind::kKept);
     All(v.queue, v.from, v.to, v.entries, v.live, v.state);
     if (FlagAndMore(v.restarts, !v.history.empty())) All(v.history, v.backlog_bytes);
     All(v.digest);
+    if (v.kind == Piece::Kind::kKept) {
+      All(v.kept);
+      Require(v.kept.size() == v.live.size() && v.entries.empty(), "a piece has an invalid map");
+    }
     if constexpr (Io::kReads) {
       Index previous = v.from.through;
       for (const raft::Entry& entry : v.entries) {
@@ -216,17 +220,26 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   }
   void Of(Ref<CopyAnswer> v) {
     All(v.position, v.applied, v.kept, v.digest, v.fault);
-    if (io().HasTail(v.entries != 0 || v.lacks_room || !v.own_history.empty() || v.page))
-      All(v.entries, v.lacks_room, v.history, v.own_history, v.page);
+    if (!io().HasTail(v.entries != 0 || v.lacks_room || !v.own_history.empty() || v.page ||
+                      v.has_own_state || v.lacks_kept))
+      return;
+    All(v.entries, v.lacks_room, v.history, v.own_history, v.page);
+    io().Flags(v.has_own_state, v.lacks_kept);
+  }
+  void Of(Ref<Succession> v) { All(v.own, v.source); }
+  void Of(Ref<IndexMap> v) {
+    All(v.source, v.own);
+    Require(v.source.size() == v.own.size(), "an invalid map");
   }
   void Of(Ref<CopyRecord> v) { All(v.call, v.contents); }
   void Of(Ref<LooseEntry> v) { All(v.index, v.time, v.crc, v.bytes); }
   void Of(Ref<Copy::Held> v) { All(v.round, v.through, v.entries, v.state, v.digest); }
   void Of(Ref<Copy::Image> v) { All(v.generation, v.position, v.applied, v.held, v.ahead); }
   void Of(Ref<CopyImage> v) {
-    All(v.applied, v.machine, v.copy, v.map.source, v.map.own, v.loose, v.unfinished_record);
-    if constexpr (Io::kReads) Require(v.map.source.size() == v.map.own.size(), "an invalid map");
-    if (io().HasTail(!v.copy.history.empty())) All(v.copy.history);
+    All(v.applied, v.machine, v.copy, v.map, v.loose, v.unfinished_record);
+    const bool was_queue = v.copy.own_through != Index() || !v.dropped.empty();
+    if (io().HasTail(!v.copy.history.empty() || was_queue)) All(v.copy.history);
+    if (io().HasTail(was_queue)) All(v.copy.own_through, v.copied, v.dropped);
   }
 
  private:
@@ -276,6 +289,8 @@ WARREN_STANDBY_FORMAT(CopyCall);
 WARREN_STANDBY_FORMAT(CopyAnswer);
 WARREN_STANDBY_FORMAT(CopyRecord);
 WARREN_STANDBY_FORMAT(CopyImage);
+WARREN_STANDBY_FORMAT(Succession);
+WARREN_STANDBY_FORMAT(IndexMap);
 #undef WARREN_STANDBY_FORMAT
 
 size_t SizeOf(const Piece& piece) {

@@ -201,6 +201,14 @@ struct CopyAnswer {
   History history{};      // Of the source.
   History own_history{};  // After a take-over, it ends with the entry that has the take-over.
   std::optional<SalvagePage> page{};
+  bool has_own_state = false;  // See Copy::SalvagesOwnState().
+  bool lacks_kept = false;     // It has stored nothing, because it lacks entries of a kKept piece.
+};
+
+// The two ends of a take-over, for the queue that was its source. Both are empty if it is unknown.
+struct Succession {
+  History own{};     // Ends with the last entry that was copied.
+  History source{};  // Of the other site's queue. Ends with the take-over.
 };
 
 // The log entry of a call. Its pieces have outlines, and their contents are in earlier entries.
@@ -222,12 +230,16 @@ struct CopyImage {  // The snapshot of the group.
   IndexMap map{};
   std::vector<LooseEntry> loose{};
   std::string unfinished_record{};
+  // If the group has been a queue before.
+  History copied{};             // See Succession::own.
+  base::IntervalSet dropped{};  // See CopiedMachine::OtherLog.
 };
 
 // ---- Encoding
 // -------------------------------------------------------------------------------------
 
-// For Message, Note, CopyCall, CopyAnswer, CopyRecord and CopyImage. Shares the memory of entries.
+// For Message, Note, CopyCall, CopyAnswer, CopyRecord, CopyImage, Succession and IndexMap. Shares
+// the memory of entries.
 template <typename T>
 base::BytesChain Encode(const T& value);
 // Accepts any bytes, and shares their memory. Returns UNIMPLEMENTED for a later version, and

@@ -56,6 +56,11 @@ void Sender::SetFull(GroupId id, uint64_t entries) {
   excused_.insert(id);
 }
 
+Index Sender::SentThrough(GroupId id) const {
+  const auto found = queues_.find(id);
+  return found == queues_.end() ? Index() : found->second.sent.through;
+}
+
 Lane Sender::LaneOf(GroupId id) const {
   const auto found = queues_.find(id);
   return found == queues_.end() ? Lane::kOrdinary : found->second.lane;

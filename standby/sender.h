@@ -76,6 +76,7 @@ class Sender {
   std::vector<Item> TakeItems() { return std::exchange(items_, {}); }
   // Returns what the reader has when it has stored all items so far. No queue delays another.
   Coverage GetCoverage() const;
+  Index SentThrough(GroupId queue) const;  // 0 for an unknown queue.
 
   void SetLane(GroupId queue, Lane lane);  // From its next turn on.
   Lane LaneOf(GroupId queue) const;

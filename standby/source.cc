@@ -85,6 +85,19 @@ void AddBranch(const History& history, Piece* piece) {
     piece->history = history;
 }
 
+std::optional<Piece> KeptPiece(const ReplicaImage& replica, Position from, const IndexMap& taken) {
+  if (taken.own.empty() && replica.live.Rank(from.as_of.value()) > 0) return std::nullopt;
+  IndexMap map{.source = taken.own, .own = taken.source};
+  map.KeepOnly(replica.live);
+  // The take-over itself has no contents. The position is incomplete, so that a snapshot follows.
+  return Piece{.queue = replica.queue,
+               .kind = Piece::Kind::kKept,
+               .from = from,
+               .to = {.through = from.as_of - 1, .as_of = replica.applied, .term = replica.term},
+               .live = std::move(map.source),
+               .kept = std::move(map.own)};
+}
+
 std::optional<Piece> CatchUpPiece(const ReplicaImage& replica, Position from,
                                   std::vector<raft::Entry> read, PlantedBug bug) {
   // An earlier state refers to entries that the reader has skipped.

@@ -13,6 +13,7 @@
 
 #include "base/interval_set.h"
 #include "standby/flow.h"
+#include "standby/index_map.h"
 #include "standby/planted_bug.h"
 
 namespace warren::standby {
@@ -98,5 +99,9 @@ struct ReplicaImage {
 std::optional<Piece> CatchUpPiece(const ReplicaImage& replica, Position from,
                                   std::vector<raft::Entry> read,
                                   PlantedBug bug = PlantedBug::kNone);
+
+// Returns the first piece for a reader whose position IsOfPredecessor(). `taken` is the map of the
+// copy that has become this replica, as far as it is known. Returns nullopt if the piece needs it.
+std::optional<Piece> KeptPiece(const ReplicaImage& replica, Position from, const IndexMap& taken);
 
 }  // namespace warren::standby

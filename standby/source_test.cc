@@ -19,6 +19,20 @@ ReplicaImage ImageAt(uint64_t applied, std::initializer_list<uint64_t> live) {
   return replica;
 }
 
+TEST(KeptPieceTest, NamesTheLiveEntriesOfTheFormerQueue) {
+  const Position from{.through = {}, .as_of = Index(9)};
+  IndexMap taken;
+  for (const uint64_t own : {3u, 4u, 7u}) taken.Add(Index(10 * own), Index(own));
+
+  const Piece piece = KeptPiece(ImageAt(12, {3, 7, 11}), from, taken).value();
+
+  EXPECT_EQ(piece.live, ImageAt(12, {3, 7}).live);
+  EXPECT_EQ(piece.kept, ImageAt(12, {30, 70}).live);
+  EXPECT_FALSE(KeptPiece(ImageAt(9, {3}), from, taken)->to.IsComplete());
+  EXPECT_FALSE(KeptPiece(ImageAt(12, {7, 11}), from, {})) << "the map is forgotten";
+  EXPECT_TRUE(KeptPiece(ImageAt(12, {11}), from, {})) << "it is not needed";
+}
+
 TEST(RecentEntriesTest, ContinuesAReaderWithinTheSizeOfAPiece) {
   RecentEntries recent(1000);
   recent.Add(kBusy, Index(1), EmptyEntry(3));

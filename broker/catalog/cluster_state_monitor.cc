@@ -51,13 +51,18 @@ void ClusterStateMonitor::Submit(const cluster::MemberRecord& known, const Alarm
   platform_.catalog->SubmitHere(mark, [this](const cluster::Outcome&) { is_submitting_ = false; });
 }
 
-void ClusterStateMonitor::RaiseProtocol(const cluster::State& state) {
-  if (is_raising_ || platform_.catalog->is_alone()) return;
+uint32_t ClusterStateMonitor::SupportedProtocol() const {
   const replication::NodeIdentity& self = platform_.node->identity();
   uint32_t common = self.protocol_max;
-  for (const auto& [node, member] : state.members()) {
+  for (const auto& [node, member] : platform_.catalog->catalog()->state().members()) {
     if (node != self.node) common = std::min(common, platform_.node->ProtocolOf(node));
   }
+  return common;
+}
+
+void ClusterStateMonitor::RaiseProtocol(const cluster::State& state) {
+  if (is_raising_ || platform_.catalog->is_alone()) return;
+  const uint32_t common = SupportedProtocol();
   if (common <= protocol_) return;
   if (state.site()->HasStandby() && standby_protocol_ < common) {
     if (!std::exchange(has_reported_waiting_, true))

@@ -42,6 +42,7 @@ class ClusterStateMonitor {
   // Call at the start, and when the catalog has changed: until the shards know the protocol
   // version, they send requests without tickets.
   void FollowProtocol();
+  uint32_t SupportedProtocol() const;  // By all members. Requires: the node has the catalog.
   void SetStandbyProtocol(uint32_t version) { standby_protocol_ = version; }  // 0: unknown.
   // A later Tick() writes them to the catalog, when all nodes support streams.
   void Advertise(const cluster::StreamAddresses& addresses) { addresses_ = addresses; }

@@ -72,7 +72,18 @@ absl::Status CopyReplica::Execute(const standby::CopyRecord& record, Index index
   }
   if (!call.take_over) return absl::OkStatus();
   log_.TakeOver(call.release, *call.take_over, index);
-  group_->Become(is_stream_ ? GroupKind::kStream : GroupKind::kQueue, machine().State());
+  // The former queue of the other site needs the map, to stay as the copy.
+  const bool has_legacy = call.take_over->is_planned && !log_.has_own_state();
+  group_->Become(is_stream_ ? GroupKind::kStream : GroupKind::kQueue, machine().State(),
+                 has_legacy ? standby::Encode(log_.map()).Flatten() : base::Bytes());
+  return absl::OkStatus();
+}
+
+absl::Status CopyReplica::Succeed(std::string_view state, const base::Bytes& note, Index index) {
+  WARREN_RETURN_IF_ERROR(log_.Succeed(
+      state, index, standby::Decode<standby::Succession>(note).value_or(standby::Succession())));
+  imaged_at_ = index;
+  live_ = DropUnneeded();
   return absl::OkStatus();
 }
 
@@ -84,6 +95,7 @@ base::IntervalSet CopyReplica::DropUnneeded() {
   const base::IntervalSet live = log_.DropUnneeded();
   base::IntervalSet own = log_.map().own;
   for (const standby::LooseEntry& each : log_.loose()) own.Insert(each.index.value());
+  if (log_.has_own_state()) own.UnionWith(machine().Live(copy().own_through()));
   if (!is_stream_) return own;
   // Readers of a stream need the records between its chunks, also up to chunks that are to come.
   std::optional<Index> tail = log_.map().AtOrAfter(copy().applied() + 1);
@@ -96,6 +108,7 @@ base::IntervalSet CopyReplica::DropUnneeded() {
     if (run.last >= copy().applied().value()) tail = last;
   }
   if (tail && *tail <= imaged_at_) own.InsertRange(tail->value(), imaged_at_.value());
+  own.Subtract(log_.dropped());
   return own;
 }
 

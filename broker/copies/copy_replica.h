@@ -23,7 +23,7 @@ class Salvage;
 // Executes standby::CopyCalls. standby::CopyLog describes the entries that the leader appends.
 //
 // A take-over renames the entries in the machine's state. Then the group becomes an ordinary queue
-// or stream, whose contents are already in its log.
+// or stream, whose contents are already in its log. Succeed() is the way back.
 //
 // The next call uses loose contents again, because readers of a stream would see a chunk that is in
 // the log twice.
@@ -48,6 +48,7 @@ class CopyReplica final : public replication::StateMachine {
   bool IsLive(raft::Index index) const override;
   uint64_t LiveBytes() const override { return machine().LiveBytes(); }
   absl::Status Restore(std::string_view state) override;
+  absl::Status Succeed(std::string_view state, const base::Bytes& note, raft::Index index) override;
   uint64_t Digest() const override { return machine().Digest(); }
   void StartLeading(raft::Term term) override;
   void StopLeading(replication::NodeId leader) override;
@@ -74,6 +75,7 @@ class CopyReplica final : public replication::StateMachine {
     raft::Index index;
     bool wants_digest = false;
     bool wants_histories = false;
+    bool lacks_kept = false;
   };
   struct SalvageRead;
 

@@ -22,6 +22,8 @@ using standby::CopyLog;
 
 constexpr size_t kWaitingMax = 8;
 constexpr size_t kRecordPartBytes = 32 << 10;  // Small enough for any log.
+// Messages that have expired in the former queue get so long to expire in its successor, too.
+constexpr queue::Span kExpiryMayLag = 5 * queue::kSecond;
 
 replication::SealedPayload Tagged(uint8_t tag, std::string_view bytes) {
   base::BytesBuilder entry(1 + bytes.size());
@@ -116,8 +118,9 @@ void CopyReplica::OnQuestion(const Asker& asker, const replication::Question& qu
 
 void CopyReplica::StartPeek(const Asker& asker, const queue::Machine& machine, uint64_t place) {
   const std::optional<queue::MessageView> message = machine.Peek(place);
-  const std::optional<Index> own =
-      message ? log_.map().AtOrAfter(Index(message->position.entry.value())) : std::nullopt;
+  std::optional<Index> own;
+  if (message) own = Index(message->position.entry.value());
+  if (own && !log_.has_own_state()) own = log_.map().AtOrAfter(*own);
   if (!own)
     return asker.Refuse(group_, StatusCode::kNotFound, "there is no message at this position");
   peeks_.emplace(++last_tag_, Peek{asker, *message});
@@ -162,7 +165,10 @@ void CopyReplica::Start(Waiting waiting) {
     if (log_.HasStored(call)) call.pieces.clear();
     const bool changes = !call.pieces.empty() || call.generation > copy().generation() ||
                          copy().HoldsUpTo(call.release) || call.take_over;
-    if (status.ok() && changes) status = Propose(std::move(call));
+    proposed_->lacks_kept = status.ok() && log_.LacksKept(call, group_->history());
+    if (proposed_->lacks_kept && group_->Clock() < group_->last_applied().time + kExpiryMayLag)
+      status = absl::FailedPreconditionError("it has dropped messages that its source still has");
+    if (status.ok() && changes && !proposed_->lacks_kept) status = Propose(std::move(call));
   }
   if (status.ok() && proposed_->index != Index()) return;
   Answer(*proposed_, status);
@@ -232,7 +238,9 @@ void CopyReplica::Answer(const Proposed& call, const absl::Status& status) {
                              .kept = copy().kept(),
                              .digest = call.wants_digest ? machine().Digest() : 0,
                              .fault = std::exchange(fault_, {}),
-                             .entries = may_count && !is_empty ? log_.map().source.size() : 0};
+                             .entries = may_count && !is_empty ? log_.map().source.size() : 0,
+                             .has_own_state = copy().SalvagesOwnState(),
+                             .lacks_kept = call.lacks_kept};
   if (call.wants_histories) {
     answer.history = copy().history();
     answer.own_history = group_->history();

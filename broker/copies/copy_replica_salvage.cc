@@ -43,7 +43,9 @@ void CopyReplica::StartSalvage(const Asker& asker, const standby::SalvageRequest
     const std::unique_ptr<standby::CopiedMachine> clone = NewMachine();
     if (const absl::Status status = clone->Restore(machine().State()); !status.ok())
       return asker.Refuse(group_, status.code(), std::string(status.message()));
-    salvage = std::make_shared<const Salvage>(copy(), clone.get(), log_.map(), is_stream_);
+    salvage = std::make_shared<const Salvage>(
+        copy(), clone.get(), copy().SalvagesOwnState() ? log_.MapOfOwnState() : log_.map(),
+        is_stream_);
   }
   if (request.bytes_max > 0) salvage_ = salvage;  // More pages will follow.
   ReadSalvage(std::make_unique<SalvageRead>(SalvageRead{asker, request, std::move(salvage)}));

@@ -33,7 +33,8 @@ absl::Status Salvage::Read(raft::Index source, const base::Bytes& payload, raft:
                            std::vector<standby::ReturnedMessage>* to) const {
   if (is_stream_) {
     const auto head = streams::Decode<streams::RecordHead>(payload);
-    if (!head) return absl::DataLossError("a chunk of the copy is invalid");
+    // The map of a former stream also has the entries between its chunks.
+    if (!head || head->content.records == 0) return absl::OkStatus();
     to->push_back({.sequence = head->offset.value() + 1, .content = head->content.data});
     return absl::OkStatus();
   }

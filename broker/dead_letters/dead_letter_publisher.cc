@@ -196,10 +196,12 @@ DeadLetterPublisher::Routed DeadLetterPublisher::Route(const Letter& letter,
     return Routed::kNowhere;
   }
   for (RoutedMessage& copy : routed.copies) {
-    const auto is_cycle = [&](const QueuePointer* target) {
-      return dead.deaths.IsCycle((*target)->name, letter.dead.letter.reason);
+    // The copy of a standby gets the dead letter from the active site.
+    const auto is_skipped = [&](const QueuePointer* target) {
+      return dead.deaths.IsCycle((*target)->name, letter.dead.letter.reason) ||
+             ((*target)->copy_of && topology->site().role == cluster::SiteRole::kStandby);
     };
-    copy.queues.erase(std::remove_if(copy.queues.begin(), copy.queues.end(), is_cycle),
+    copy.queues.erase(std::remove_if(copy.queues.begin(), copy.queues.end(), is_skipped),
                       copy.queues.end());
   }
   if (MustAwaitRestore(*topology, queue, routed, topology->AwaitsRestore(*vhost, *exchange, keys)))

@@ -164,6 +164,7 @@ struct StepDescriber {
   Entry operator()(const cluster::PutSite&) const { return std::nullopt; }
   Entry operator()(const cluster::RecordCut&) const { return std::nullopt; }
   Entry operator()(const cluster::MarkTakenOver&) const { return std::nullopt; }
+  Entry operator()(const cluster::KeepAsCopy&) const { return std::nullopt; }
   Entry operator()(const cluster::PutSetAside&) const { return std::nullopt; }
   Entry operator()(const cluster::Batch&) const { return std::nullopt; }
 

@@ -33,7 +33,8 @@ FlowFollower::FlowFollower(const SiteContext* context, Conversation active,
   context_.Put(std::move(site), lifetime_.Guard([this](const absl::Status& status) {
     if (!status.ok()) return Fail(absl::StrCat("the standby: ", status.message()));
     has_generation_ = true;
-    OpenCopies();
+    StopOwnQueues();
+    AskForSuccessors();
   }));
 }
 
@@ -77,6 +78,8 @@ void FlowFollower::Tick() {
 // ----------------------------------------------------------------------------------------
 
 void FlowFollower::OnMessage(standby::Message message) {
+  if (const auto* const answer = std::get_if<standby::SiteAnswer>(&message))
+    return OnSuccessors(*answer);
   if (!receiver_) return;
   if (const auto* const digests = std::get_if<standby::Digests>(&message)) return Compare(*digests);
   auto* const batch = std::get_if<standby::Batch>(&message);
@@ -142,7 +145,9 @@ void FlowFollower::Take(standby::Item& item, uint64_t batch) {
     Target& target = targets_[piece->queue];
     target.has_pieces = true;
     const GroupId source = piece->queue;
-    if (piece->restarts) NoteLoss(source, cluster::SetAside::Cause::kRewound);
+    using Cause = cluster::SetAside::Cause;
+    if (piece->restarts)
+      NoteLoss(source, target.stored.IsOfPredecessor() ? Cause::kSwitchover : Cause::kRewound);
     if (target.loss) return Finish({{*round, std::move(*piece)}, batch});
     target.waiting.push_back({{*round, std::move(*piece)}, batch});
     if (target.group.IsNone()) Drop(source, target);
@@ -198,6 +203,7 @@ void FlowFollower::SendProgress() {
 // ----------------------------------------------------------------------------------
 
 void FlowFollower::FollowDefinitions() {
+  if (SetOwnQueuesAside()) return;
   is_defining_ = FindLosses();  // Then Tick() ends the connection.
   if (is_defining_) return;
   if (source_catalog_) catalog_to_record_ = source_catalog_->Encode();
@@ -317,6 +323,11 @@ void FlowFollower::OnStored(GroupId source, GroupId group,
   if (!answer.ok()) return Fail(*copy, answer.status());
   if (!answer->fault.empty()) return Fail(*copy, absl::DataLossError(answer->fault));
   if (answer->lacks_room) return StopForRoom(source);
+  if (answer->lacks_kept) {
+    NoteLoss(source, cluster::SetAside::Cause::kSwitchover);
+    target.stored = answer->position;
+    target.storing = target.waiting.size();  // All are dropped.
+  }
   if (answer->position != target.stored)
     return Fail(*copy, absl::DataLossError("it has lost entries, and is filled again"));
   NoteKept(source, *answer);

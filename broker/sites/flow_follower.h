@@ -32,6 +32,7 @@ namespace warren::broker {
 //   flow_follower.cc             items, definitions and cuts
 //   flow_follower_copies.cc      which copies take part in the connection
 //   flow_follower_set_aside.cc   copies whose sources have lost messages
+//   flow_follower_own_queues.cc  the queues that the site has had before a switchover
 //
 // Thread safety: the catalog's shard only.
 class FlowFollower {
@@ -117,6 +118,8 @@ class FlowFollower {
   void TakeSourceState(const standby::SourceState& state);
   void NoteLoss(GroupId source, cluster::SetAside::Cause cause);
   bool FindLosses();
+  cluster::PutSetAside SettingAside(const cluster::Queue& copy, GroupId source,
+                                    cluster::SetAside::Cause cause) const;
   bool SetCopiesAside();
   void FindPredecessors();
   bool WaitsForRoom(GroupId source) const;
@@ -124,11 +127,20 @@ class FlowFollower {
   void StopForRoom(GroupId source);
   void SubmitAndReconnect(std::vector<cluster::Step> steps, std::string why);
 
+  // flow_follower_own_queues.cc
+  std::vector<cluster::Shared<cluster::Queue>> FindOwnQueues() const;
+  void AskForSuccessors();
+  void OnSuccessors(const standby::SiteAnswer& answer);
+  void KeepQueues(std::vector<cluster::Step> steps);
+  bool SetOwnQueuesAside();
+  void StopOwnQueues();
+
   const SiteContext& context_;
   const Conversation active_;
   base::GrowingTimeout& patience_;
   const standby::Generation generation_;
   bool has_generation_ = false;
+  bool awaits_successors_ = false;
   bool has_failed_ = false;
 
   absl::btree_map<GroupId, Target> targets_;  // By the group of the active site.

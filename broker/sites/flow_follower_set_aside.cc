@@ -78,6 +78,22 @@ bool FlowFollower::FindLosses() {
 
 // ---- Setting aside
 
+// Logs it, and returns the command.
+cluster::PutSetAside FlowFollower::SettingAside(const cluster::Queue& copy, GroupId source,
+                                                Cause cause) const {
+  context_.logger.Warning("standby.copy_set_aside", {{"vhost", copy.vhost},
+                                                     {"queue", copy.name},
+                                                     {"id", copy.group.value()},
+                                                     {"cause", SetAsideCauseName(cause)}});
+  return {copy.group,
+          {.vhost = copy.vhost,
+           .name = copy.name,
+           .source = source,
+           .origin = context_.site().origin,
+           .cause = cause,
+           .since = queue::Time(context_.Now().value())}};
+}
+
 // Returns whether the connection ends. A copy first stores the pieces that came before its loss.
 bool FlowFollower::SetCopiesAside() {
   if (!context_.HasHistories()) return false;
@@ -88,22 +104,13 @@ bool FlowFollower::SetCopiesAside() {
     has_losses = true;
     const cluster::Queue* const copy = FindCopy(target);
     if (copy == nullptr) continue;
-    const cluster::SetAside set_aside{.vhost = copy->vhost,
-                                      .name = copy->name,
-                                      .source = source,
-                                      .origin = context_.site().origin,
-                                      .cause = *target.loss,
-                                      .since = queue::Time(context_.Now().value())};
+    const cluster::PutSetAside put = SettingAside(*copy, source, *target.loss);
     if (base::IsPlanted<standby::PlantedBug::kLostCopyDeleted>(context_.sender.planted_bug)) {
       steps.emplace_back(cluster::DeleteQueue{copy->vhost, copy->name, copy->group});
     } else {
-      steps.emplace_back(cluster::PutSetAside{copy->group, set_aside});
+      steps.emplace_back(put);
     }
-    if (set_aside.HasSuccessor()) AddNewCopy(*copy, &steps);
-    context_.logger.Warning("standby.copy_set_aside", {{"vhost", copy->vhost},
-                                                       {"queue", copy->name},
-                                                       {"id", copy->group.value()},
-                                                       {"cause", SetAsideCauseName(*target.loss)}});
+    if (put.set_aside.HasSuccessor()) AddNewCopy(*copy, &steps);
   }
   if (has_losses) SubmitAndReconnect(std::move(steps), "copies were set aside, and new ones begin");
   return has_losses;

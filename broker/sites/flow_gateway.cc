@@ -249,10 +249,7 @@ void FlowGateway::TakeItems() {
       if (!is_awaited && now - round_sent_at_ < idle) continue;
       round_sent_at_ = now;
       end->incomplete.insert(end->incomplete.end(), untaken_.begin(), untaken_.end());
-      if (switchover_ && switchover_->phase == Switchover::Phase::kDraining &&
-          end->time > switchover_->quiet_at && end->incomplete.empty() &&
-          ++switchover_->safe_rounds == 2)
-        switchover_->final_cut = end->time;
+      if (switchover_) CountSafeRound(*end);
     }
     rounds_without_items_ = is_safe_end ? std::min(rounds_without_items_ + 1, 2) : 0;
     const auto* const piece = std::get_if<standby::Piece>(&item);

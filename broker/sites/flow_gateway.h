@@ -86,6 +86,7 @@ class FlowGateway {
     raft::LogTime quiet_at{};
     int safe_rounds = 0;  // That began later.
     raft::LogTime final_cut{};
+    std::map<GroupId, raft::Index> sent{};  // For cluster::Site::handed_over.
   };
 
   bool has_coverage() const {
@@ -121,6 +122,7 @@ class FlowGateway {
   // flow_gateway_switchover.cc
   void OnHandOver(const standby::HandOver& request);
   void AdvanceSwitchover(const Polling& poll);
+  void CountSafeRound(const standby::RoundEnd& end);
   void OnReady();
 
   const SiteContext& context_;

@@ -65,6 +65,17 @@ void FlowGateway::AdvanceSwitchover(const Polling& poll) {
   }
 }
 
+// The first round has sent all confirmed messages. The second one lets the standby apply them.
+void FlowGateway::CountSafeRound(const standby::RoundEnd& end) {
+  Switchover& work = *switchover_;
+  if (work.phase != Switchover::Phase::kDraining || end.time <= work.quiet_at ||
+      !end.incomplete.empty())
+    return;
+  if (++work.safe_rounds == 2) work.final_cut = end.time;
+  if (work.safe_rounds > 1) return;
+  for (const GroupId queue : copied_) work.sent[queue] = sender_.SentThrough(queue);
+}
+
 void FlowGateway::OnReady() {
   cluster::Site site = context_.site();
   if (!switchover_ || switchover_->phase != Switchover::Phase::kAwaitingReady ||
@@ -73,6 +84,7 @@ void FlowGateway::OnReady() {
   switchover_->phase = Switchover::Phase::kHandingOver;
   site.role = SiteRole::kReplaced;
   site.is_planned = true;
+  if (context_.HasHistories()) site.handed_over = std::move(switchover_->sent);
   site.switchover_timeout = 0;
   ++site.epoch;
   context_.Put(std::move(site), lifetime_.Guard([this](const absl::Status& status) {

@@ -55,7 +55,9 @@ std::optional<standby::ReplicaState> StateOf(const Group* group,
 
 // A reader needs only the places of entries that are not for the machine.
 raft::Entry ForReader(const raft::Entry& entry) {
-  if (entry.type == raft::EntryType::kNormal && !standby::CopyLog::IsRecord(entry)) return entry;
+  if (entry.type == raft::EntryType::kNormal && !standby::CopyLog::IsRecord(entry) &&
+      !Group::IsBecomeCopy(entry))
+    return entry;
   return {.id = entry.id, .time = entry.time, .payload = {}};
 }
 
@@ -83,7 +85,10 @@ void FlowSource::OnApplied(const Group& group, Index previous, const raft::Entry
   const raft::Entry kept = ForReader(entry);
   watch_->recent.AdvanceTo(
       platform_.recent_total->fetch_add(raft::AccountedBytes(kept), std::memory_order_relaxed));
-  watch_->recent.Add(group.group(), previous, kept);
+  // Only a snapshot leads from the log of a queue to that of a copy, or back.
+  const bool changes_kind =
+      Group::IsBecomeCopy(entry) || (!IsCopy(group.kind()) && standby::CopyLog::IsRecord(entry));
+  watch_->recent.Add(group.group(), changes_kind ? entry.id.index : previous, kept);
 }
 
 void FlowSource::Tick() {
@@ -257,7 +262,10 @@ void FlowSource::OnRead(NodeId from, const standby::Read& read) {
   const auto [applied, term] = group->last_applied().id;
   const standby::History none;
   const standby::History& history = read.wants_branches ? group->history() : none;
-  const bool restarts = standby::IsRewound({group->history(), term, group->TermAt(read.from.as_of)},
+  if (read.from.IsOfPredecessor()) answer.piece = ReadForPredecessor(*group, read.from);
+  if (answer.piece) return Send(from, read.reply_to.shard, std::move(answer));
+  const bool restarts = read.from.IsOfPredecessor() ||
+                        standby::IsRewound({group->history(), term, group->TermAt(read.from.as_of)},
                                            read.from, platform_.bug);
   if (read.full_entries) {
     if (restarts || std::max(read.from.through, read.from.as_of) > applied)
@@ -290,6 +298,19 @@ void FlowSource::OnRead(NodeId from, const standby::Read& read) {
       .read_through = position.through,
       .history = history,
       .backlog_bytes = type == nullptr ? 0 : type->counts(*group->machine()).total_bytes()}));
+}
+
+// Returns nullopt if this log has lost the take-over, or if this replica has forgotten its map.
+std::optional<standby::Piece> FlowSource::ReadForPredecessor(Group& group, standby::Position from) {
+  if (from.branch.IsNone() || group.history().BranchAt(from.as_of) != from.branch)
+    return std::nullopt;
+  const auto taken = standby::Decode<standby::IndexMap>(group.LegacyAt(from.as_of));
+  // Not the image of an earlier attempt: the reader asks again until messages have expired here.
+  const std::shared_ptr<Image> image = ImageFor(group, standby::Position());
+  std::optional<standby::Piece> piece =
+      KeptPiece(image->replica, from, taken.value_or(standby::IndexMap()));
+  if (piece) standby::AddBranch(group.history(), &*piece);
+  return piece;
 }
 
 std::shared_ptr<FlowSource::Image> FlowSource::ImageFor(Group& group, standby::Position from) {

@@ -92,6 +92,8 @@ class FlowSource final : private replication::GroupWatcher {
   void TakeCoverage(const standby::CoverageNews& news, bool has_own_marks);
   void UpdateKnown();
   void OnRead(replication::NodeId from, const standby::Read& read);
+  std::optional<standby::Piece> ReadForPredecessor(replication::Group& group,
+                                                   standby::Position from);
   std::shared_ptr<Image> ImageFor(replication::Group& group, standby::Position from);
   void ReadForFullCopy(replication::NodeId from, const standby::Read& read,
                        replication::Group& group);

@@ -52,6 +52,7 @@ void ChangeRole(SiteRole role, Site* site) {
   site->switchover_timeout = 0;
   site->switchover_failure.clear();
   site->runs_alone = false;
+  site->handed_over.clear();
   // A site that keeps its queues needs the record of their take-over for a later rejoin.
   if (site->taken_epoch != 0 && (role == SiteRole::kReplaced || role == SiteRole::kActive)) return;
   site->taken_from = site->taken_epoch = 0;
@@ -61,6 +62,7 @@ void ChangeRole(SiteRole role, Site* site) {
 void BecomeStandby(uint64_t random, Site* site) {
   ChangeRole(SiteRole::kStandby, site);
   site->origin = random;
+  site->is_planned = false;
 }
 
 bool Serves(SiteRole role) {
@@ -71,8 +73,13 @@ bool Serves(SiteRole role) {
 void ReactAsReplaced(const standby::Greeting& peer, uint64_t random, Site* site) {
   if (static_cast<SiteRole>(peer.role) != SiteRole::kActive || peer.epoch < site->epoch) return;
   // After a switchover, the other site has everything.
-  if (site->is_planned && peer.is_planned && peer.epoch == site->epoch)
-    return BecomeStandby(random, site);
+  if (site->is_planned && peer.is_planned && peer.epoch == site->epoch) {
+    auto handed_over = std::move(site->handed_over);
+    BecomeStandby(random, site);
+    site->is_planned = true;  // It keeps its queues as the copies.
+    site->handed_over = std::move(handed_over);
+    return;
+  }
   site->is_planned = false;
   site->epoch = peer.epoch;
 }

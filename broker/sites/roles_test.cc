@@ -82,6 +82,8 @@ TEST_F(SiteRolesTest, OldSiteKeepsItsQueuesUntilTheSwitchoverIsComplete) {
   Talk();
   EXPECT_EQ(a_.role, SiteRole::kStandby);
   EXPECT_EQ(a_.epoch, b_.epoch);
+  EXPECT_TRUE(a_.is_planned) << "it keeps its queues as the copies";
+  EXPECT_FALSE(StartOver(a_, 4).value().is_planned);
   EXPECT_TRUE(b_.WaitsForStandby());
 }
 

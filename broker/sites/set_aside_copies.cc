@@ -21,6 +21,16 @@ cluster::DeleteQueue DeletionOf(const cluster::Queue& copy) {
   return {copy.vhost, copy.name, copy.group};
 }
 
+// Returns the entry of the copy after which its source lacks the messages. `in_source` is the last
+// one that their histories share. A former queue has its own indexes, and only its take-over
+// counts.
+std::optional<raft::Index> SharedIn(const standby::CopyAnswer& copy,
+                                    std::optional<raft::Index> in_source) {
+  if (!copy.has_own_state || !in_source) return in_source;
+  if (*in_source <= raft::Index(1)) return raft::Index();  // The source has begun again.
+  return *in_source >= copy.applied ? std::optional(copy.own_history.last()) : std::nullopt;
+}
+
 }  // namespace
 
 struct SetAsideCopies::Work {
@@ -95,7 +105,10 @@ void SetAsideCopies::Examine(const WorkPointer& work) {
     // It has been replaced since the cut.
     if (current.kept == raft::Index()) return work->done(absl::UnavailableError("it is empty"));
     auto compare = [this, work, history = std::move(current.history)](const auto& old) {
-      work->shared = LastShared(old.history, history);
+      work->shared = SharedIn(old, LastShared(old.history, history));
+      // A site of an earlier version has no proofs, so the switchover must be enough.
+      if (old.has_own_state && old.history.empty() && context_.site().source_catalog.empty())
+        work->shared = old.own_history.last();
       Record(work);
     };
     Call(work, *work->copy, {.wants_histories = true}, std::move(compare));
@@ -127,19 +140,19 @@ void SetAsideCopies::Return(cluster::GroupId copy, ReturnOptions options, Return
   const cluster::SetAside& record = work->record();
   work->shared = record.cause == cluster::SetAside::Cause::kLost ? raft::Index() : record.shared;
   if (record.messages || !record.IsComparable() || !HasSameSource(record)) return BeginReturn(work);
-  Call(work, *work->copy, {.wants_histories = true}, [this, work](standby::CopyAnswer answer) {
-    CompareWithSource(work, std::move(answer.history));
-  });
+  Call(work, *work->copy, {.wants_histories = true},
+       [this, work](const standby::CopyAnswer& answer) { CompareWithSource(work, answer); });
 }
 
 // The new copy is not complete, maybe for lack of room. So the source itself must tell.
-void SetAsideCopies::CompareWithSource(const WorkPointer& work, standby::History history) {
-  auto on_result = [this, work](const absl::StatusOr<standby::SiteResult>& result) {
+void SetAsideCopies::CompareWithSource(const WorkPointer& work, const standby::CopyAnswer& copy) {
+  auto on_result = [this, work, copy](const absl::StatusOr<standby::SiteResult>& result) {
     if (!result.ok()) return work->done(result.status());
-    if (result->verdicts.size() == 1) work->shared = result->verdicts.front().shared;
+    if (result->verdicts.size() == 1)
+      work->shared = SharedIn(copy, result->verdicts.front().shared);
     BeginReturn(work);
   };
-  ask_active_site_(standby::CompareLogs{{{work->record().source, std::move(history)}}},
+  ask_active_site_(standby::CompareLogs{{{work->record().source, copy.history}}},
                    lifetime_.Guard(std::move(on_result)));
 }
 

@@ -52,7 +52,7 @@ class SetAsideCopies {
             AnswerFn then);
   void Examine(const WorkPointer& work);
   void Record(const WorkPointer& work);
-  void CompareWithSource(const WorkPointer& work, standby::History history);
+  void CompareWithSource(const WorkPointer& work, const standby::CopyAnswer& copy);
   void BeginReturn(const WorkPointer& work);
   void ReturnPage(const WorkPointer& work, raft::Index after);
   void OnPage(const WorkPointer& work, standby::SalvagePage page);

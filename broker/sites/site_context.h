@@ -28,6 +28,7 @@ struct SiteContext {
   std::function<uint64_t()> random;
   // Makes this node refuse clients for a reason that the catalog does not have. Empty: none.
   std::function<void(const std::string& why)> fence;
+  std::function<uint32_t()> supported_protocol;  // By all nodes of the cluster.
   base::Logger logger;
   standby::SenderConfig sender;
   UnreachableNodes lost_nodes{absl::InfiniteDuration()};  // Their copies begin again elsewhere.
@@ -46,7 +47,8 @@ struct SiteContext {
   // Submits the record as the successor of the current one, from which it must be derived. `done`
   // receives an error if the record has changed meanwhile, or if the outcome is unknown.
   void Put(cluster::Site next, base::Callback<void(absl::Status)> done = nullptr) const;
-  // Executes a call on the leader of a copy. INVALID_ARGUMENT: it has become a queue.
+  // Executes a call on the leader of a copy. A queue that is kept as a copy first becomes one.
+  // INVALID_ARGUMENT: it has become a queue.
   void Call(const cluster::Queue& copy, const standby::CopyCall& call, absl::Duration timeout,
             base::Callback<void(absl::StatusOr<standby::CopyAnswer>)> done) const;
 };

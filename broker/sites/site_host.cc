@@ -183,8 +183,8 @@ void SiteHost::OnMessage(SiteLinkId id, const base::Bytes& bytes) {
     return OnStart(link, *start);
   if (auto* const call = std::get_if<standby::SiteCall>(&*message))
     return OnSiteCall(link, std::move(*call));
-  if (auto* const answer = std::get_if<standby::SiteAnswer>(&*message))
-    return OnSiteAnswer(link, std::move(*answer));
+  auto* const answer = std::get_if<standby::SiteAnswer>(&*message);
+  if (answer != nullptr && link.follower == nullptr) return OnSiteAnswer(link, std::move(*answer));
   auto* const greeting = std::get_if<standby::Greeting>(&*message);
   if (greeting != nullptr && link.kind == Peer::kSite) {
     link.peer = std::move(*greeting);
@@ -263,6 +263,10 @@ void SiteHost::Follow(Link& link) {
     problem_ = "the active site has gone back to an earlier version; upgrade all its nodes";
     return;
   }
+  // Its own standby has kept it at an earlier version, in which it would delete its queues.
+  if (site.is_planned && !context_.HasHistories() &&
+      context_.supported_protocol() >= replication::kProtocolUpgradingMachines)
+    return;
   if (std::exchange(link.has_had_flow, true)) return Fail(link.id, "the roles have changed");
   link.follower =
       std::make_shared<FlowFollower>(&context_, ConversationOf(link.id), &copy_patience_);

@@ -131,6 +131,11 @@ void CopiedStream::TakeOver(std::span<const raft::Entry> held, const standby::Ta
     if (segment.gap) segment.gap = log.entry_of(*segment.gap - 1) + 1;
   }
   image.last_chunk.index = log.entry_of(image.last_chunk.index);
+  if (log.dropped != nullptr) {
+    base::IntervalSet holes = Segments(image).KeptUpTo(image.last_chunk.index);
+    holes.IntersectWith(*log.dropped);
+    image.holes.UnionWith(holes);
+  }
   image.end.index = log.last + 1;
   image.attendants.clear();
   image.members.clear();

@@ -75,6 +75,28 @@ TEST_F(CopiedStreamTest, TakeOverKeepsNothingOfTheOtherLogWhereTheSourceHasAHole
   EXPECT_EQ(segments.FirstKeptFrom(raft::Index(2)), raft::Index(4));
 }
 
+TEST_F(CopiedStreamTest, TakeOverMakesHolesWhereTheOtherLogHasDroppedEntries) {
+  copy_.Apply(
+      {.id = {raft::Index(5), raft::Term(1)},
+       .time = {},
+       .payload = copy_
+                      .OutlineOf({.id = {},
+                                  .time = {},
+                                  .payload = Encode(Record{{}, queue::Upgrade{kSecondVersion}})})
+                      .value()
+                      .payload});
+  copy_.Apply(NextOutline(1));
+  copy_.Apply(NextOutline(1));
+  base::IntervalSet dropped;
+  dropped.InsertRange(11, 19);
+  dropped.InsertRange(21, 40);
+  const auto same = [](raft::Index source) { return source; };
+  copy_.TakeOver({}, {}, {.entry_of = same, .last = raft::Index(50), .dropped = &dropped});
+  const Segments& segments = copy_.machine().segments();
+  EXPECT_EQ(segments.LastKeptFrom(raft::Index(10)), raft::Index(10));
+  EXPECT_EQ(segments.FirstKeptFrom(raft::Index(11)), raft::Index(20));
+}
+
 TEST_F(CopiedStreamTest, ReadersSkipTheEntriesAfterTheLastChunkOfTheOtherLog) {
   copy_.Apply(NextOutline(5));
   TakeOver({NextOutline(3)});

@@ -92,7 +92,9 @@ void SiteWatch::LookAtGroup(Side side, const replication::Group& group) {
   const auto& replica = static_cast<const broker::CopyReplica&>(*group.machine());
   if (is_latest) replicas.copy = replica.copy();
   has_news_ = true;
-  if (!site.sources.contains(group.group())) return;
+  // The state of a former queue is not that of its source.
+  if (!site.sources.contains(group.group()) || replica.copy().own_through() != raft::Index())
+    return;
   const auto& digests = sites_[OtherSide(side)].groups[site.sources.at(group.group())].digests;
   const auto expected = digests.find(replica.copy().applied());
   if (expected == digests.end()) return;

@@ -288,9 +288,9 @@ absl::Status SwitchOver(Call& call) {
     StandbyStatus status;
     WARREN_RETURN_IF_ERROR(patient.node().Ask(&Sites::PreviewSwitchOver, request, &status));
     output.Remark(
-        "The active site disconnects its clients, and becomes the standby. It then deletes its "
-        "queues, and copies the backlog again.\nUntil that is complete, only this site has the "
-        "messages, and publishers wait where `standby-confirm: both` or `standby-max-lag` is in "
+        "The active site disconnects its clients, and becomes the standby. It keeps its queues as "
+        "the copies; with an earlier version at either site, it copies the backlog again.\nUntil "
+        "it follows, publishers wait where `standby-confirm: both` or `standby-max-lag` is in "
         "force.\nTransient queues lose their messages.");
     if (status.excluded_queues() > 0) output.Remark(ExcludedText(status, "lose their messages"));
     output.Flush();

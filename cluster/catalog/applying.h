@@ -38,6 +38,7 @@ Refusal Apply(const PlaceQueue& command, Work& work);
 Refusal Apply(const PutSite& command, Work& work);
 Refusal Apply(const RecordCut& command, Work& work);
 Refusal Apply(const MarkTakenOver& command, Work& work);
+Refusal Apply(const KeepAsCopy& command, Work& work);
 Refusal Apply(const PutSetAside& command, Work& work);
 // Refuses changes of definitions while the cluster serves no clients: they would be lost.
 Refusal CheckRole(const Command& command, const Site& site);

@@ -264,6 +264,13 @@ struct MarkTakenOver {
   std::vector<GroupId> groups;
   friend bool operator==(const MarkTakenOver&, const MarkTakenOver&) = default;
 };
+// Makes a durable queue of a standby the copy of another one. Requires: kProtocolUpgradingMachines.
+struct KeepAsCopy {
+  GroupId group;
+  GroupId source;
+  std::string succession = {};  // See KeptQueue.
+  friend bool operator==(const KeepAsCopy&, const KeepAsCopy&) = default;
+};
 // Moves a copy to kSetAsideVhost, without its bindings, or changes the record of one that is there.
 // Requires: kProtocolUpgradingMachines.
 struct PutSetAside {
@@ -280,7 +287,7 @@ using OneOfCommands =
                  ClearTopicPermission, PutPolicy, DeletePolicy, PutParameter, DeleteParameter,
                  PutGlobalParameter, DeleteGlobalParameter, SetClusterSettings, ForgetGroups,
                  DropOwner, PutMember, RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut,
-                 MarkTakenOver, PutSetAside, More...>;
+                 MarkTakenOver, PutSetAside, KeepAsCopy, More...>;
 
 using Step = OneOfCommands<>;
 

@@ -204,6 +204,11 @@ void Write(const RecordCut& from, wire::Command* to) {
   if (from.cut) ToWire(*from.cut, to->mutable_record_cut()->mutable_cut());
   to->mutable_record_cut()->set_catalog(from.catalog);
 }
+void Write(const KeepAsCopy& from, wire::Command* to) {
+  to->mutable_keep_as_copy()->set_group(from.group.value());
+  to->mutable_keep_as_copy()->set_source(from.source.value());
+  to->mutable_keep_as_copy()->set_succession(from.succession);
+}
 void Write(const PutSetAside& from, wire::Command* to) {
   to->mutable_put_set_aside()->set_group(from.group.value());
   ToWire(from.set_aside, to->mutable_put_set_aside()->mutable_set_aside());
@@ -324,6 +329,10 @@ PlaceQueue Read(const wire::PlaceQueue& from) {
   return command;
 }
 
+KeepAsCopy Read(const wire::KeepAsCopy& from) {
+  return {GroupId(from.group()), GroupId(from.source()), from.succession()};
+}
+
 RecordCut Read(const wire::RecordCut& from) {
   return {.generation = from.generation(),
           .cut = from.has_cut() ? std::optional(WireReader::Read(from.cut())) : std::nullopt,
@@ -419,6 +428,8 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
       return Read(from.record_cut());
     case Kind::kMarkTakenOver:
       return MarkTakenOver{Ids<GroupId>(from.mark_taken_over().groups())};
+    case Kind::kKeepAsCopy:
+      return Read(from.keep_as_copy());
     case Kind::kPutSetAside:
       return PutSetAside{GroupId(from.put_set_aside().group()),
                          reader->Read(from.put_set_aside().set_aside())};

@@ -37,6 +37,12 @@ bool IsInSetAsideVhost(const Step& step) {
       step);
 }
 
+// The "user" who declares the queues that are not copied. Older queues with their names may have
+// messages of this cluster's own.
+std::string DeclarerIn(const Site& site) {
+  return absl::StrCat("standby ", absl::Hex(site.origin));
+}
+
 bool IsDeclaredAlike(const Queue& a, const Queue& b) {
   return a.arguments == b.arguments && a.auto_delete == b.auto_delete &&
          a.durability() == b.durability();
@@ -205,10 +211,6 @@ class Differences {
     return CopyOf{.source = wanted.copy_of->source, .origin = site_.origin};
   }
 
-  // The "user" who declares the queues that are not copied. Older queues with their names may have
-  // messages of this cluster's own.
-  std::string Declarer() const { return absl::StrCat("standby ", absl::Hex(site_.origin)); }
-
   // Returns whether a copy stays although its source was deleted.
   bool DeleteQueues(const VhostContent& own, const VhostContent& wanted) {
     bool keeps_one = false;
@@ -220,8 +222,8 @@ class Differences {
       }
       if (found != wanted.queues.end()) {
         const Queue& other = *found->second;
-        const bool is_own = !queue->copy_of && queue->user != Declarer();
-        if (!is_own && queue->copy_of == InStandby(other) && IsDeclaredAlike(*queue, other))
+        if (!IsOwnQueue(*queue, site_) && queue->copy_of == InStandby(other) &&
+            IsDeclaredAlike(*queue, other))
           continue;
       } else if (queue->copy_of && queue->copy_of->origin == site_.origin &&
                  is_needed_(queue->copy_of->source)) {
@@ -285,7 +287,7 @@ class Differences {
     ForEachMissing(wanted.queues, own.queues, [this](const Queue& each) {
       DeclareQueue command = DeclarationOf(each);
       command.copy_of = InStandby(each);
-      if (!command.copy_of) command.user = Declarer();
+      if (!command.copy_of) command.user = DeclarerIn(site_);
       steps_.emplace_back(std::move(command));
     });
     wanted.bindings.ForEach([&](const Shared<Binding>& binding) {
@@ -352,6 +354,10 @@ DeclareQueue DeclarationOf(const Queue& queue) {
   command.user = queue.user;
   command.if_exists = IfExists::kKeep;
   return command;
+}
+
+bool IsOwnQueue(const Queue& queue, const Site& site) {
+  return !queue.copy_of && queue.user != DeclarerIn(site);
 }
 
 bool IsWanted(const Queue& copy, const State& wanted) {

@@ -50,6 +50,9 @@ DeclareQueue DeclarationOf(const Queue& queue);
 // Returns whether `copy`, in a standby, is the copy of a queue in `wanted`.
 bool IsWanted(const Queue& copy, const State& wanted);
 
+// Returns whether a queue of a standby is from the time before it became one.
+bool IsOwnQueue(const Queue& queue, const Site& site);
+
 // Returns the next steps that make the catalog of a standby equal to `wanted`; none if it is equal.
 // Call it again when they have been executed. Declarations of queues lack their members.
 //

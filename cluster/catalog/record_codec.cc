@@ -40,6 +40,9 @@ void ToWire(const Queue& from, wire::Queue* to) {
   to->set_has_moved(from.has_moved);
   if (from.copy_of) ToWire(*from.copy_of, to->mutable_copy_of());
   if (from.set_aside) ToWire(*from.set_aside, to->mutable_set_aside());
+  if (!from.kept) return;
+  to->mutable_kept()->set_epoch(from.kept->epoch);
+  to->mutable_kept()->set_succession(from.kept->succession);
 }
 
 void ToWire(const CopyOf& from, wire::CopyOf* to) {
@@ -92,6 +95,10 @@ void ToWire(const Site& from, wire::Site* to) {
   }
   to->set_source_catalog(from.source_catalog);
   to->set_taken_epoch(from.taken_epoch);
+  for (const auto& [group, index] : from.handed_over) {
+    to->add_handed_over(group.value());
+    to->add_handed_over(index.value());
+  }
   to->set_origin(from.origin);
   to->set_generation(from.generation);
   if (from.cut) ToWire(*from.cut, to->mutable_cut());
@@ -274,6 +281,7 @@ Queue WireReader::Read(const wire::Queue& from) {
   queue.has_moved = from.has_moved();
   if (from.has_copy_of()) queue.copy_of = Read(from.copy_of());
   if (from.has_set_aside()) queue.set_aside = Read(from.set_aside());
+  if (from.has_kept()) queue.kept = KeptQueue{from.kept().epoch(), from.kept().succession()};
   return queue;
 }
 
@@ -282,7 +290,7 @@ CopyOf WireReader::Read(const wire::CopyOf& from) {
 }
 
 SetAside WireReader::Read(const wire::SetAside& from) {
-  const bool is_known = from.cause() <= static_cast<uint32_t>(SetAside::Cause::kNodeLost);
+  const bool is_known = from.cause() <= static_cast<uint32_t>(SetAside::Cause::kSwitchover);
   if (!is_known) Fail(absl::UnimplementedError(absl::StrCat("cause ", from.cause(), " of a copy")));
   SetAside read{.vhost = from.vhost(),
                 .name = from.name(),
@@ -331,6 +339,8 @@ Site WireReader::Read(const wire::Site& from) {
     site.taken.push_back({GroupId(from.taken(i)), raft::Index(from.taken(i + 1)), more.source(),
                           GroupId(more.own_group()), more.own()});
   }
+  for (int i = 0; i + 1 < from.handed_over_size(); i += 2)
+    site.handed_over[GroupId(from.handed_over(i))] = raft::Index(from.handed_over(i + 1));
   if (from.has_cut()) site.cut = Read(from.cut());
   return site;
 }

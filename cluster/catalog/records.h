@@ -94,6 +94,14 @@ struct CopyOf {
   friend bool operator==(const CopyOf&, const CopyOf&) = default;
 };
 
+// The copy is the queue of the former active site; see docs/decisions/0053. Its group may still
+// have to become a copy.
+struct KeptQueue {
+  uint64_t epoch = 0;        // Of the switchover.
+  std::string succession{};  // An encoded standby::Succession.
+  friend bool operator==(const KeptQueue&, const KeptQueue&) = default;
+};
+
 // The effect of the policy keys standby and standby-confirm on a queue.
 enum class StandbyMode : uint8_t {
   kLocal,     // Confirms do not wait for the standby.
@@ -131,6 +139,7 @@ struct Queue {
   queue::Span standby_lag_max = 0;  // The policy key standby-max-lag; 0: none, or not copied.
   std::optional<CopyOf> copy_of = {};
   std::optional<SetAside> set_aside = {};  // If it is set, `copy_of` has no source and no origin.
+  std::optional<KeptQueue> kept = {};      // Only with `copy_of`.
 
   const QueueTraits& traits() const { return TraitsOf(type); }
   Durability durability() const {

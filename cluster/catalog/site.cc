@@ -44,7 +44,7 @@ bool IsLocalStep(const T& step, const Site& site) {
   } else {
     return kIsOneOf<T, DeleteQueue, SetClusterSettings, ForgetGroups, DropOwner, PutMember,
                     RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut, MarkTakenOver,
-                    PutSetAside>;
+                    PutSetAside, KeepAsCopy>;
   }
 }
 
@@ -57,8 +57,8 @@ std::string_view SiteRoleName(SiteRole role) {
 }
 
 std::string_view SetAsideCauseName(SetAside::Cause cause) {
-  constexpr std::array<std::string_view, 5> kNames = {"rewound", "lost", "missing", "differs",
-                                                      "node_lost"};
+  constexpr std::array<std::string_view, 6> kNames = {"rewound", "lost",      "missing",
+                                                      "differs", "node_lost", "switchover"};
   return kNames.at(static_cast<size_t>(cause));
 }
 
@@ -103,6 +103,7 @@ Refusal Apply(const RecordCut& command, Work& work) {
   if (!command.catalog.empty()) site.source_catalog = command.catalog;
   if (command.cut && (!stored.cut || round_of(*stored.cut) < round_of(*command.cut))) {
     site.cut = command.cut;
+    site.handed_over.clear();
   } else if (command.cut) {  // A copy was deleted before its cut.
     std::vector<GroupId>& incomplete = site.cut->incomplete;
     for (const GroupId group : command.cut->incomplete) {
@@ -119,6 +120,7 @@ Refusal Apply(const MarkTakenOver& command, Work& work) {
     if (found == nullptr || !(*found)->copy_of || (*found)->set_aside) continue;
     auto queue = std::make_shared<Queue>(**found);
     queue->copy_of.reset();
+    queue->kept.reset();
     // A replica that is created now would not begin as a copy, unlike the others.
     queue->has_moved = queue->has_moved || queue->members.size() > 1;
     const Shared<Queue> put = std::move(queue);
@@ -130,6 +132,25 @@ Refusal Apply(const MarkTakenOver& command, Work& work) {
     work.changes.emplace_back(
         QueuePut{.queue = put, .config_changed = !drops_oldest || put->traits().is_stream});
   }
+  return std::nullopt;
+}
+
+Refusal Apply(const KeepAsCopy& command, Work& work) {
+  const Site& site = *work.state.site();
+  if (work.state.settings().protocol < replication::kProtocolUpgradingMachines)
+    return PreconditionFailed("first upgrade all nodes of the cluster");
+  if (site.role != SiteRole::kStandby) return PreconditionFailed("the cluster is not a standby");
+  const Shared<Queue>* const found = work.state.FindQueue(command.group);
+  if (found == nullptr || (*found)->copy_of || (*found)->durability() != Durability::kOnDisk)
+    return std::nullopt;
+  auto queue = std::make_shared<Queue>(**found);
+  queue->copy_of = CopyOf{.source = command.source, .origin = site.origin};
+  queue->kept = KeptQueue{.epoch = site.epoch, .succession = command.succession};
+  // A replica that is created now would begin as a copy, unlike the others.
+  queue->has_moved = queue->has_moved || queue->members.size() > 1;
+  const Shared<Queue> put = std::move(queue);
+  work.state.PutQueue(put);
+  work.changes.emplace_back(QueuePut{.queue = put, .config_changed = false});
   return std::nullopt;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -70,9 +71,12 @@ struct Site {
   uint64_t generation = 0;       // Of the one standby::Receiver that may record cuts.
   std::optional<SiteCut> cut{};  // Only RecordCut sets it. A new origin removes it.
 
-  // The next two require kProtocolUpgradingMachines.
+  // The next three require kProtocolUpgradingMachines.
   std::string source_catalog{};  // See RecordCut::catalog. It lasts as long as `cut`.
   uint64_t taken_epoch = 0;      // That began with the take-over.
+  // From the handover in a switchover until the next cut: for each queue of this site that was
+  // copied, an entry after which it has no confirmed message.
+  std::map<replication::GroupId, raft::Index> handed_over{};
 
   bool ServesClients() const { return role == SiteRole::kAlone || role == SiteRole::kActive; }
   bool WaitsForStandby() const { return role != SiteRole::kAlone && !runs_alone; }
@@ -93,12 +97,12 @@ inline constexpr char kSetAsideVhost[] = "warren-set-aside";
 // takes it over. See docs/decisions/0050.
 struct SetAside {
   enum class Cause : uint8_t {
-    kRewound,   // The log of its source has gone backwards.
-    kLost,      // The active site has lost the whole queue, or has never had it.
-    kMissing,   // The queue is missing in a catalog that has gone backwards.
-    kDiffers,   // Its state differs from that of its source.
-    kNodeLost,  // Its only node has been unreachable for long. The source has probably lost
-                // nothing.
+    kRewound,     // The log of its source has gone backwards.
+    kLost,        // The active site has lost the whole queue, or has never had it.
+    kMissing,     // The queue is missing in a catalog that has gone backwards.
+    kDiffers,     // Its state differs from that of its source.
+    kNodeLost,    // Its only node has been unreachable for long. The source may have lost nothing.
+    kSwitchover,  // It is a queue of the former active site that cannot continue as the copy.
   };
   std::string vhost{};  // Of its source.
   std::string name{};
@@ -116,11 +120,13 @@ struct SetAside {
   // Returns whether a new copy of the same source has taken its place.
   bool HasSuccessor() const { return IsComparable() || cause == Cause::kDiffers; }
   // Returns whether its history tells which of its messages the source has had.
-  bool IsComparable() const { return cause == Cause::kRewound || cause == Cause::kNodeLost; }
+  bool IsComparable() const {
+    return cause == Cause::kRewound || cause == Cause::kNodeLost || cause == Cause::kSwitchover;
+  }
   bool LacksRoom() const { return !messages && retry_at != queue::Time(); }
   friend bool operator==(const SetAside&, const SetAside&) = default;
 };
-// Returns "rewound", "lost", "missing", "differs" or "node_lost".
+// Returns "rewound", "lost", "missing", "differs", "node_lost" or "switchover".
 std::string_view SetAsideCauseName(SetAside::Cause cause);
 
 // Returns whether this global parameter describes one cluster, so that no standby copies it.

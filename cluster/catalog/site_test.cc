@@ -122,6 +122,23 @@ class SetAsideTest : public SiteTest {
   }
 };
 
+TEST_F(SetAsideTest, QueueThatIsKeptAsACopyKeepsItsGroupUntilItIsTakenOver) {
+  const GroupId group = Do(QueueOf("q")).queue->group;
+  Do(PutSite{{.version = 1,
+              .role = SiteRole::kStandby,
+              .epoch = 2,
+              .origin = 6,
+              .handed_over = {{group, raft::Index(9)}}}});
+  Do(KeepAsCopy{group, GroupId(2000), "succession"});
+  const auto restored = DecodeSnapshot(EncodeSnapshot(catalog_.state())).value();
+  const Queue& copy = **restored->FindQueue(group);
+  EXPECT_EQ(copy.copy_of, (CopyOf{GroupId(2000), 6}));
+  EXPECT_EQ(copy.kept, (KeptQueue{2, "succession"}));
+  EXPECT_EQ(restored->site()->handed_over.at(group), raft::Index(9));
+  Do(MarkTakenOver{{group}});
+  EXPECT_FALSE(FindQueue("q").kept);
+}
+
 TEST_F(SetAsideTest, CopyKeepsItsDataOutsideOfTheDefinitionsUntilItIsDeleted) {
   const Shared<Queue> copy = SetCopyAside();
   EXPECT_FALSE(HasQueue("q"));

@@ -15,7 +15,7 @@ class Link:
     def __init__(self, sites, bytes_per_second=None):
         self._rate = bytes_per_second
         self.bytes = 0  # In both directions, as they are on the wire.
-        self._must_cut, self._is_cut, self._ends = None, False, False
+        self._must_cut, self._has_cut, self._ends = None, None, False
         self._targets, self._partners = {}, {}  # By listener, and by connection.
         for site in (sites.east, sites.west):
             for number, address in enumerate(site.addresses):
@@ -37,6 +37,10 @@ class Link:
     def cut_when(self, holds):
         """No byte passes that a site has sent after holds() became true."""
         self._must_cut = holds
+
+    @property
+    def is_cut(self):
+        return self._must_cut is not None and self._has_cut is self._must_cut
 
     def heal(self):
         self._must_cut = None
@@ -66,8 +70,9 @@ class Link:
         """Returns whether the connection stays."""
         with contextlib.suppress(OSError):
             data, holds = connection.recv(1 << 16 if self._rate else 1 << 20), self._must_cut
-            self._is_cut = holds is not None and (self._is_cut or holds())
-            if data and not self._is_cut:
+            if holds and (self._has_cut is holds or holds()):
+                self._has_cut = holds
+            elif data:
                 self.bytes += len(data)
                 if self._rate:
                     time.sleep(len(data) / self._rate)

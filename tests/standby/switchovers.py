@@ -1,14 +1,28 @@
 """The steps of a switchover: a lost link between them, and the queues that the old site keeps."""
 
 import contextlib
+import os
 import subprocess
 import unittest
 
 from tests.harness import programs
 from tests.harness.sites import Sites
-from tests.harness.waiting import TIMEOUT
-from tests.standby.clients import QUORUM, bodies_of, declare, numbers, publish, take
+from tests.harness.stream_app import StreamApp
+from tests.harness.waiting import TIMEOUT, await_that
+from tests.standby.clients import QUORUM, STREAM, ask, bodies_of, consume, declare, numbers, publish, take
 from tests.standby.link import Link
+from tests.standby.losses import read_stream, restore_directory, save_directory
+
+KINDS = {"classic": {}, "quorum": QUORUM, "stream": STREAM}
+
+
+def noise(count):
+    """Returns bodies of 10 kB that cannot be compressed."""
+    return [os.urandom(10_000) for _ in range(count)]
+
+
+def contents(site, queue):
+    return read_stream(site, queue) if queue == "stream" else bodies_of(take(site, queue))
 
 
 def role_of(site):
@@ -29,10 +43,9 @@ def switching_over(site):
 
 class LinkTest(unittest.TestCase):
     def start(self, *sizes, **choices):
+        """Returns two sites that are not paired yet, and their link."""
         sites = self.enterContext(Sites(*sizes, paired=False, management=True, **choices))
-        link = self.enterContext(Link(sites))
-        sites.pair()
-        return sites, link
+        return sites, self.enterContext(Link(sites))
 
 
 class LostLinkTest(LinkTest):
@@ -41,7 +54,7 @@ class LostLinkTest(LinkTest):
         east, west = sites.east, sites.west
         declare(east, "q", QUORUM)
         publish(east, "q", numbers(10))
-        sites.await_copy()
+        sites.pair()
         link.cut_when(lambda: role_of(east) == "replaced")
         with switching_over(west) as switchover:
             status = east.await_status(role="replaced")
@@ -53,3 +66,122 @@ class LostLinkTest(LinkTest):
         sites.exchange_roles()
         sites.await_copy()
         self.assertEqual(bodies_of(take(west, "q")), numbers(10))
+
+
+class KeptQueuesTest(LinkTest):
+    def fill(self, site):
+        """Returns the bodies of each queue, 1 MB."""
+        bodies = {queue: noise(100) for queue in KINDS}
+        for queue, arguments in KINDS.items():
+            declare(site, queue, arguments)
+            publish(site, queue, bodies[queue])
+        return bodies
+
+    def switch_over_and_cut(self, sites, link):
+        """The old site becomes the standby, but does not begin to follow."""
+        old = sites.active
+        link.cut_when(lambda: role_of(old) == "standby")
+        sites.switchover()
+        old.await_status(role="standby")
+
+    def pass_only(self, link, count):
+        """Lets so many more bytes pass."""
+        limit = link.bytes + count
+        link.cut_when(lambda: link.bytes > limit)
+        await_that(lambda: link.is_cut, "the link is cut")
+
+    def assert_contents(self, site, bodies):
+        for queue, expected in bodies.items():
+            self.assertTrue(contents(site, queue) == expected, f"{queue} has other messages")
+
+    def test_the_backlog_does_not_cross_the_link_again(self):
+        sites, link = self.start(1, 3, streams=True)
+        bodies = self.fill(sites.east)
+        app = StreamApp(sites.east.node)
+        for number in range(350):  # The log of east gets a hole between two chunks, and that of west none.
+            app.store_offset("stream", "r" * 200, number)
+        app.close()
+        publish(sites.east, "stream", [b"after the hole"])
+        bodies["stream"].append(b"after the hole")
+        sites.pair()
+        for turn in range(3):
+            before = link.bytes
+            sites.switchover()
+            for queue, expected in bodies.items():
+                expected.append(b"%d" % turn)
+                publish(sites.active, queue, expected[-1:])
+            client, frames = consume(sites.active, "quorum", 2, prefetch=2)
+            client.say("basic.ack", {"delivery-tag": frames[1].fields["delivery-tag"]})
+            del bodies["quorum"][1]
+            self.assertEqual(client.next().name, "basic.deliver")  # So the acknowledgement was applied.
+            ask(client, "basic.cancel", {"consumer-tag": "c"})
+            client.close()
+            sites.await_copy()
+            self.assertLess(link.bytes - before, 900_000)
+        sites.west.kill()
+        sites.east.node.restart()
+        sites.failover()
+        self.assert_contents(sites.east, bodies)
+
+    def test_the_old_site_can_be_promoted_before_it_follows(self):
+        sites, link = self.start()
+        bodies = self.fill(sites.east)
+        sites.pair()
+        self.switch_over_and_cut(sites, link)
+        for queue in KINDS:
+            publish(sites.west, queue, noise(200))
+        self.pass_only(link, 1_000_000)
+        sites.west.kill()
+        sites.east.node.restart()
+        sites.failover()
+        self.assert_contents(sites.east, bodies)
+
+    def test_a_restart_of_the_new_site_loses_no_copy(self):
+        sites, link = self.start()
+        bodies = self.fill(sites.east)
+        sites.pair()
+        self.switch_over_and_cut(sites, link)
+        sites.west.node.stop()
+        sites.west.start()
+        link.heal()
+        self.assert_is_copied_again(sites, bodies)
+
+    def test_the_queues_stay_until_a_site_of_an_earlier_version_has_sent_them(self):
+        sites, link = self.start(settings={"warren.cluster.protocol_max": 7})
+        bodies = self.fill(sites.east)
+        sites.pair()
+        del sites.east.node.settings["warren.cluster.protocol_max"]
+        sites.east.node.restart()
+        sites.await_copy()
+        self.switch_over_and_cut(sites, link)
+        link.heal()
+        self.assert_is_copied_again(sites, bodies)
+        self.assertEqual(sites.east.node.log().count("cause=switchover"), len(KINDS))
+
+    def assert_is_copied_again(self, sites, bodies):
+        sites.await_copy()
+        await_that(lambda: not sites.east.status().get("set_aside"), sites.east.status)
+        sites.west.kill()
+        sites.failover()
+        self.assert_contents(sites.east, bodies)
+
+    def test_queues_with_messages_that_the_new_site_has_lost_are_set_aside(self):
+        sites, link = self.start()
+        east, west = sites.east, sites.west
+        bodies = self.fill(east)
+        sites.pair()
+        save_directory(west.node)
+        for queue in KINDS:
+            publish(east, queue, [b"only at east"])
+        sites.await_copy()
+        link.cut_when(lambda: role_of(east) == "replaced")
+        with switching_over(west):
+            east.await_status(role="replaced")
+        restore_directory(west.node)
+        link.heal()
+        sites.exchange_roles()
+        sites.await_copy()
+        await_that(lambda: [copy["state"] for copy in east.status().get("set_aside", [])] == ["unknown"] * len(KINDS),
+                   east.status)
+        east.node.ctl("standby", "return", "--all", "--force")
+        self.assert_contents(west, {queue: [*old, *old, b"only at east"] for queue, old in bodies.items()})

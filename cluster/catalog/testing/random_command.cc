@@ -245,6 +245,7 @@ Step AnyAboutSites(base::Rng& rng) {
   if (RandomBool(rng)) return RecordCut{.generation = rng.Below(3)};
   const GroupId group(1024 + rng.Below(64));
   if (group.value() % 2 == 0) return MarkTakenOver{{group}};
+  if (group.value() % 4 == 1) return KeepAsCopy{group, group, "succession"};
   return PutSetAside{group, {.vhost = "/", .name = "q", .source = group, .messages = 0}};
 }
 

@@ -44,7 +44,10 @@ void FindCopySetAside(const Observation& seen, Findings* found) {
   const int more = status.set_aside_size() - 1;
   found->push_back(
       {.object = ClusterOf(seen),
-       .summary = "Copies that were set aside may have messages that the active site has lost",
+       .summary =
+           first.cause() == "switchover"
+               ? "Queues of this site were set aside after a switchover"
+               : "Copies that were set aside may have messages that the active site has lost",
        .evidence = absl::StrCat(
            "The copy of '", first.name(), "' in vhost '", first.vhost(), "'",
            first.state() == "lacking" ? " has " + CountText(first.messages(), "message")
