@@ -110,6 +110,12 @@ absl::Status SaveAndRejoin(Call& call) {
       "This site saves ", plan.knows_taken() ? "the messages that only it has" : "all its messages",
       " in durable queues. It then deletes all its queues, and becomes the standby."));
   if (call.Has("dry-run")) {
+    for (const auto& queue : plan.queues()) {
+      call.output().Remark(absl::StrCat("  '", queue.name(), "' in vhost '", queue.vhost(), "': ",
+                                        plan.taken().count(queue.group()) > 0
+                                            ? "the messages after the copied ones"
+                                            : "all messages"));
+    }
     call.output().Remark("dry run: nothing was saved or changed");
     return absl::OkStatus();
   }

@@ -77,12 +77,13 @@ absl::StatusOr<api::RejoinPlan> PlanRejoin(const Context& context) {
   for (const broker::RejoinPlan::Queue& queue : planned->queues) {
     const uint64_t group = queue.record->group.value();
     if (queue.after != raft::Index()) (*plan.mutable_taken())[group] = queue.after.value();
-    if (queue.doubt.empty()) continue;
-    api::StandbyStatus::IncompleteQueue& row = *plan.add_doubted();
+    api::StandbyStatus::IncompleteQueue row;
     row.set_vhost(queue.record->vhost);
     row.set_name(queue.record->name);
     row.set_group(group);
+    *plan.add_queues() = row;
     row.set_why(queue.doubt);
+    if (!queue.doubt.empty()) *plan.add_doubted() = std::move(row);
   }
   return plan;
 }

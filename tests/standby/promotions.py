@@ -175,6 +175,9 @@ class FailoverTest(PairTest):
         self.assertFalse(accepts_connections(east.node.port))
 
         saved = east.node.folder / "saved"
+        preview = await_that(lambda: east.node.attempt("standby", "rejoin", saved, "--dry-run").stdout, east.status)
+        self.assertIn("'only-east' in vhost '/': all messages", preview)
+        self.assertIn("'q' in vhost '/': the messages after the copied ones", preview)
         self.assertIn("only-east", east.node.ctl("standby", "rejoin", saved))
         west.node.ctl("restore", saved, "--append")
         sites.await_copy()
