@@ -133,12 +133,15 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   }
   void Of(Ref<Batch> v) {
     All(v.now, v.bytes_behind, v.items);
-    if (!io().HasTail(v.clock_correction_us != 0 || v.acknowledged != 0 || !v.consumed.empty()))
+    if (!io().HasTail(v.clock_correction_us != 0 || v.acknowledged != 0 || !v.consumed.empty() ||
+                      v.standby_cut))
       return;
     auto correction = static_cast<uint64_t>(v.clock_correction_us);
     All(correction, v.acknowledged);
     if constexpr (Io::kReads) v.clock_correction_us = static_cast<int64_t>(correction);
-    if (io().HasTail(!v.consumed.empty())) All(v.consumed);
+    if (!io().HasTail(!v.consumed.empty() || v.standby_cut)) return;
+    All(v.consumed);
+    if (io().HasTail(v.standby_cut.has_value())) All(v.standby_cut);
   }
   void Of(Ref<Progress> v) {
     All(v.batches, v.cut);
@@ -199,7 +202,9 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<PollAnswer> v) { All(v.reply_to, v.shards); }
   void Of(Ref<Read> v) {
     All(v.reply_to, v.queue, v.from);
-    if (io().HasTail(v.full_entries || v.wants_branches)) All(v.full_entries, v.wants_branches);
+    if (!io().HasTail(v.full_entries || v.wants_branches || v.is_of_copy)) return;
+    All(v.full_entries);
+    io().Flags(v.wants_branches, v.is_of_copy);
   }
   void Of(Ref<ReadAnswer> v) {
     All(v.reply_to, v.piece, v.bytes_behind);

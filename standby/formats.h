@@ -68,6 +68,9 @@ struct Batch {
   uint64_t acknowledged = 0;        // For a standby: the last Progress::batches that has arrived.
   // Full copies that have only consumed messages, but no room for the new ones.
   std::vector<GroupId> consumed{};
+  // For a backup of a standby, if the last item is a safe RoundEnd: the cut of the standby that it
+  // describes. The logs of all copies have the pieces for that cut.
+  std::optional<Round> standby_cut{};
 };
 struct Progress {            // From the reader. Without it, the source stops after a few megabytes.
   uint64_t batches = 0;      // It has stored the first ones of this connection.
@@ -151,6 +154,7 @@ struct Read {
   Position from;
   std::optional<uint64_t> full_entries{};  // See FullCopy.
   bool wants_branches = false;
+  bool is_of_copy = false;  // The group must be a copy; otherwise it must be none.
 };
 struct ReadAnswer {
   ReplyAddress reply_to{};

@@ -101,6 +101,16 @@ TEST(StandbyFormatsTest, BranchesAndHistoriesAreOnlyEncodedIfThereAreAny) {
   EXPECT_EQ(Decode<CopyImage>(Encode(image).Flatten()).value().copy.history, history);
 }
 
+TEST(StandbyFormatsTest, ABackupOfAStandbyHasItsFieldsAtTheEnd) {
+  const Round cut{Generation(3), 9};
+  const auto batch = Decode<Message>(Encode(Message(Batch{.standby_cut = cut})).Flatten());
+  EXPECT_EQ(std::get<Batch>(*batch).standby_cut, cut);
+  const auto read = Decode<Note>(
+      Encode(Note(Read{.queue = GroupId(1), .from = {}, .is_of_copy = true})).Flatten());
+  EXPECT_TRUE(std::get<Read>(*read).is_of_copy);
+  EXPECT_FALSE(std::get<Read>(*read).wants_branches);
+}
+
 TEST(StandbyFormatsTest, PieceKeepsAllItsFields) {
   const Piece piece = AnyPiece();
   const Note note = Decode<Note>(Encode(Note(ReadAnswer{{}, piece})).Flatten()).value();

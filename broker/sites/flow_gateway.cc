@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
+
 #include "cluster/catalog/codec.h"
 
 namespace warren::broker {
@@ -35,7 +37,9 @@ FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
       skipped_(start.skipped.begin(), start.skipped.end()),
       sender_(context->sender, PositionsIn(start), context->Now()),
       catalog_known_at_(context->shard->Now()),
-      id_(context->random()) {
+      id_(context->random()),
+      origin_(context->site().origin),
+      began_at_(context->Now()) {
   for (const standby::QueuePosition& each : start.positions) copied_.insert(each.queue);
   for (const standby::FullCopy& each : start.full) sender_.SetFull(each.queue, each.entries);
   last_request_ = context_.random() >> 16;  // Answers for an earlier process may still arrive.
@@ -61,7 +65,9 @@ void FlowGateway::Tick() {
   // The reader then tries another node.
   const absl::Duration limit = 5 * absl::FromChrono(poll_timeout_.limit());
   if (context_.catalog->is_alone() || now - catalog_known_at_ > limit)
-    return reader_.fail("the node of the active site cannot reach a majority of its cluster");
+    return reader_.fail(absl::StrCat("the node of the ", is_of_copies() ? "standby" : "active site",
+                                     " cannot reach a majority of its cluster"));
+  if (is_of_copies() && !HasSameCopies()) return reader_.fail("the role of the site has changed");
   if (!is_upgraded_ && context_.HasHistories())
     return reader_.fail("the active site has been upgraded, so the flow begins again");
   const absl::Duration patience = absl::FromChrono(read_timeout_.limit());
@@ -101,7 +107,7 @@ void FlowGateway::AddChange(const cluster::Change& change) {
     SetCopied(queue.group, is_copied);
     FollowPolicies(queue);
     if (!is_copied) untaken_.erase(queue.group);
-    if (queue.copy_of && queue.copy_of->origin == context_.site().origin)
+    if (!is_copied && queue.copy_of && queue.copy_of->origin == context_.site().origin)
       untaken_.insert(queue.group);
     const auto [known, is_new] = durable_.try_emplace({queue.vhost, queue.name}, is_copied);
     // It may have old messages, of which the current round knows nothing.
@@ -213,8 +219,9 @@ void FlowGateway::StartReads(standby::Lane lane) {
                       Reading{read->queue, read->node, context_.shard->Now(), lane});
     const standby::ReplyAddress reply_to{context_.shard->shard(), reader_.id.value(),
                                          last_request_};
-    context_.source->Ask(read->node, standby::Read{reply_to, read->queue, read->from,
-                                                   read->full_entries, has_branches_});
+    context_.source->Ask(read->node,
+                         standby::Read{reply_to, read->queue, read->from, read->full_entries,
+                                       has_branches_, is_of_copies()});
   }
 }
 
@@ -242,18 +249,22 @@ void FlowGateway::TakeItems() {
   const base::MonotonicTime now = context_.shard->Now();
   for (standby::Item& item : sender_.TakeItems()) {
     auto* const end = std::get_if<standby::RoundEnd>(&item);
+    const auto standby_cut = end != nullptr && is_of_copies() ? UseStandbyCut(end) : std::nullopt;
     const bool is_safe_end = end != nullptr && end->is_safe;
     if (is_safe_end) {
       const absl::Duration idle = is_for_standby() ? kIdleRoundOfStandby : kIdleRoundOfBackup;
       const bool is_awaited = rounds_without_items_ < 2 || has_held_confirms_ || switchover_;
       if (!is_awaited && now - round_sent_at_ < idle) continue;
       round_sent_at_ = now;
+      batch_.standby_cut = standby_cut;
       end->incomplete.insert(end->incomplete.end(), untaken_.begin(), untaken_.end());
       if (switchover_) CountSafeRound(*end);
     }
     rounds_without_items_ = is_safe_end ? std::min(rounds_without_items_ + 1, 2) : 0;
     const auto* const piece = std::get_if<standby::Piece>(&item);
     if (piece != nullptr && piece->to.IsComplete()) untaken_.erase(piece->queue);
+    if (piece != nullptr && piece->kind == standby::Piece::Kind::kSnapshot)
+      has_sent_snapshot_ = true;
     const size_t bytes = piece != nullptr ? SizeOf(*piece) : raft::kEntryOverheadBytes;
     batch_bytes_ += bytes;
     if (piece != nullptr && sender_.LaneOf(piece->queue) == standby::Lane::kUrgent)

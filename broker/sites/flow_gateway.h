@@ -24,6 +24,7 @@ namespace warren::broker {
 //
 //   flow_gateway.cc             definitions, reads and batches
 //   flow_gateway_polls.cc       polls
+//   flow_gateway_copies.cc      the cuts of a backup that is taken from a standby
 //   flow_gateway_switchover.cc
 //
 // Thread safety: the catalog's shard only.
@@ -94,6 +95,7 @@ class FlowGateway {
            context_.shard->protocol() >= replication::kProtocolUpgradingMachines;
   }
   bool is_for_standby() const { return which_ == cluster::CopiedQueues::kForStandby; }
+  bool is_of_copies() const { return which_ == cluster::CopiedQueues::kCopies; }
   LaneLoad& LoadOf(standby::Lane lane) { return loads_.at(static_cast<size_t>(lane)); }
 
   // flow_gateway.cc
@@ -118,6 +120,11 @@ class FlowGateway {
   void WatchPoll(uint64_t request);
   void CheckPoll();
   void EndPoll(bool knows_catalog);
+
+  // flow_gateway_copies.cc
+  bool HasSameCopies() const;
+  void NoteStandbyCut();
+  std::optional<standby::Round> UseStandbyCut(standby::RoundEnd* end);
 
   // flow_gateway_switchover.cc
   void OnHandOver(const standby::HandOver& request);
@@ -150,6 +157,7 @@ class FlowGateway {
   base::MonotonicTime catalog_known_at_;
   base::GrowingTimeout poll_timeout_{std::chrono::seconds(1), std::chrono::seconds(30)};
   bool has_held_confirms_ = false;
+  bool has_sent_snapshot_ = false;  // Since the last poll.
 
   uint64_t last_request_ = 0;
   std::map<uint64_t, Reading> readings_;
@@ -173,6 +181,11 @@ class FlowGateway {
   bool is_coverage_due_ = false;
   base::MonotonicTime coverage_taken_at_;
   standby::Coverage coverage_;  // That the standby has confirmed.
+
+  const uint64_t origin_;  // Of the site, when the flow began.
+  const raft::LogTime began_at_;
+  // The cuts that the standby had recorded when these polls began.
+  std::deque<std::pair<raft::LogTime, cluster::SiteCut>> standby_cuts_;
 
   std::optional<Switchover> switchover_;
   Lifetime lifetime_;

@@ -31,6 +31,7 @@ void FlowGateway::BeginPoll() {
   if (is_coverage_due_) Flush();  // Urgent queues are still being read.
   polled_at_ = std::max(context_.Now(), polled_at_ + 1);
   sender_.BeginPoll(polled_at_);
+  if (is_of_copies()) NoteStandbyCut();
   if (!removed_.empty()) SendSourceState(/*is_whole=*/false);
   for (const GroupId queue : std::exchange(removed_, {})) sender_.RemoveQueue(queue);
   const bool compares = switchover_ && switchover_->phase == Switchover::Phase::kComparing;
@@ -146,7 +147,9 @@ void FlowGateway::EndPoll(bool knows_catalog) {
   Pump();
   absl::Duration pause = rounds_without_items_ < 2 ? kPauseWhileBusy : kPauseWhileIdle;
   if (has_held_confirms_ || switchover_) pause = kPauseWhileAwaited;
-  context_.platform.after(is_for_standby() ? pause : kPauseOfBackup,
+  // A fast queue must not outrun its recent entries in each pause, or no round would be safe.
+  const bool hurries = std::exchange(has_sent_snapshot_, false);
+  context_.platform.after(is_for_standby() || hurries ? pause : kPauseOfBackup,
                           lifetime_.Guard([this] { BeginPoll(); }));
 }
 

@@ -29,8 +29,7 @@ constexpr size_t kCoverageMarksMax = 512;
 constexpr size_t kDeletedGroupsMax = 10'000;
 
 bool Leads(const Group& group) {
-  return group.IsRunning() && group.leads() && !IsCopy(group.kind()) &&
-         group.core()->role().role == raft::Role::kLeader &&
+  return group.IsRunning() && group.leads() && group.core()->role().role == raft::Role::kLeader &&
          group.core()->term() == group.last_applied().id.term;
 }
 
@@ -79,10 +78,14 @@ struct FlowSource::CatchUp {
 
 void FlowSource::OnApplied(const Group& group, Index previous, const raft::Entry& entry) {
   // A reader learns of a deletion from the catalog.
-  if (group.group() < cluster::kFirstQueueGroup || IsCopy(group.kind()) || group.IsRemoved() ||
+  if (group.group() < cluster::kFirstQueueGroup || group.IsRemoved() ||
       group.durability() != replication::Durability::kOnDisk)
     return;
-  const raft::Entry kept = ForReader(entry);
+  const bool is_copy = IsCopy(group.kind());
+  if (is_copy && !watch_->has_read_copies) return;
+  // The reader of a copy's log applies its records.
+  const raft::Entry kept =
+      is_copy && entry.type == raft::EntryType::kNormal ? entry : ForReader(entry);
   watch_->recent.AdvanceTo(
       platform_.recent_total->fetch_add(raft::AccountedBytes(kept), std::memory_order_relaxed));
   // Only a snapshot leads from the log of a queue to that of a copy, or back.
@@ -191,7 +194,7 @@ standby::ShardReport FlowSource::Report(const standby::Poll& poll) {
   }
   if (!poll.wants_digests) return report;
   shard.ForEachGroup([&report](const Group& group) {
-    if (group.group() < cluster::kFirstQueueGroup || !Leads(group)) return;
+    if (group.group() < cluster::kFirstQueueGroup || !Leads(group) || IsCopy(group.kind())) return;
     report.digests.push_back(
         {group.group(), group.last_applied().id.index, group.machine()->Digest()});
   });
@@ -257,8 +260,10 @@ void FlowSource::UpdateKnown() {
 void FlowSource::OnRead(NodeId from, const standby::Read& read) {
   standby::ReadAnswer answer{.reply_to = read.reply_to};
   Group* const group = platform_.shard->Find(read.queue);
-  if (watch_ == nullptr || group == nullptr || !Leads(*group) || group->IsRemoved())
+  if (watch_ == nullptr || group == nullptr || !Leads(*group) || group->IsRemoved() ||
+      IsCopy(group->kind()) != read.is_of_copy)
     return Send(from, read.reply_to.shard, std::move(answer));
+  watch_->has_read_copies = watch_->has_read_copies || read.is_of_copy;
   const auto [applied, term] = group->last_applied().id;
   const standby::History none;
   const standby::History& history = read.wants_branches ? group->history() : none;

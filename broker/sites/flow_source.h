@@ -77,6 +77,7 @@ class FlowSource final : private replication::GroupWatcher {
     absl::btree_map<uint64_t, GroupId> by_version{};
     uint64_t version = 0;
     std::map<GroupId, std::shared_ptr<Image>> images{};
+    bool has_read_copies = false;  // Until then, a restore does not displace recent entries.
   };
   struct CatchUp;
 

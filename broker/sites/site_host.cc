@@ -44,6 +44,16 @@ void DropDeletedQueues(const cluster::State& state, std::vector<cluster::GroupId
   std::erase_if(*sources, [&](cluster::GroupId source) { return !existing.contains(source); });
 }
 
+// A backup that connects again gets the kind that fits the new role.
+std::string WhyNoBackup(SiteHost::Peer kind, const cluster::Site& site) {
+  const bool is_of_standby = kind == SiteHost::Peer::kBackupOfStandby;
+  if (is_of_standby ? site.role != SiteRole::kStandby : !HasOwnQueues(site.role))
+    return "the role of the site is changing; try again";
+  return is_of_standby && !site.cut
+             ? "the standby has no cut yet; wait for `warrenctl standby check`"
+             : "";
+}
+
 }  // namespace
 
 SiteHost::SiteHost(SiteContext context)
@@ -199,17 +209,26 @@ void SiteHost::OnMessage(SiteLinkId id, const base::Bytes& bytes) {
 
 void SiteHost::OnStart(Link& link, const standby::Start& start) {
   const SiteRole role = context_.site().role;
-  const bool is_backup = link.kind == Peer::kBackup;
+  const bool is_backup = link.kind != Peer::kSite;
   if (link.has_had_flow || (!is_backup && !link.peer)) return Fail(link.id, "an unexpected start");
-  if (is_backup ? !HasOwnQueues(role) : !FeedsStandby(role))
+  // A backup without branches may be too old for the logs of copies.
+  if (is_backup && start.wants_branches) {
+    const std::string why = WhyNoBackup(link.kind, context_.site());
+    if (!why.empty()) return Fail(link.id, why);
+  } else if (link.kind == Peer::kBackupOfStandby) {
+    return Fail(link.id,
+                "a backup of a standby needs upgraded nodes and an upgraded warrenctl; until then, "
+                "use the active site");
+  } else if (is_backup ? !HasOwnQueues(role) : !FeedsStandby(role)) {
     return Fail(link.id, WhyNoClients(context_.site()) + "; use the active site");
+  }
   if (context_.state().settings().protocol < replication::kProtocolCopies ||
       (start.wants_branches && !context_.HasHistories()))
     return Fail(link.id, "first upgrade all nodes of the cluster");
   link.has_had_flow = true;
-  link.gateway = std::make_shared<FlowGateway>(
-      &context_, ConversationOf(link.id),
-      is_backup ? cluster::CopiedQueues::kAll : cluster::CopiedQueues::kForStandby, start);
+  auto which = is_backup ? cluster::CopiedQueues::kAll : cluster::CopiedQueues::kForStandby;
+  if (link.kind == Peer::kBackupOfStandby) which = cluster::CopiedQueues::kCopies;
+  link.gateway = std::make_shared<FlowGateway>(&context_, ConversationOf(link.id), which, start);
 }
 
 void SiteHost::OnAnswer(replication::NodeId from, standby::Note note) {
@@ -226,8 +245,9 @@ void SiteHost::OnAnswer(replication::NodeId from, standby::Note note) {
 void SiteHost::Review(Link& link) {
   const cluster::Site& site = context_.site();
   if (link.has_failed) return;
-  if (link.kind == Peer::kBackup) {
-    if (link.gateway != nullptr && !HasOwnQueues(site.role)) Fail(link.id, WhyNoClients(site));
+  if (link.kind != Peer::kSite) {
+    const std::string why = WhyNoBackup(link.kind, site);
+    if (link.gateway != nullptr && !why.empty()) Fail(link.id, why);
     return;
   }
   // The connection stays, so that the other site learns the new role at once.

@@ -40,7 +40,8 @@ class SiteHost {
   void End();  // Closes all connections, and calls the platform no more.
 
   // A backup gets all durable queues, and sends no Greeting. The caller has authenticated the peer.
-  enum class Peer : uint8_t { kSite, kBackup };
+  // kBackupOfStandby gets the copies instead.
+  enum class Peer : uint8_t { kSite, kBackup, kBackupOfStandby };
   SiteLinkId Accept(std::unique_ptr<SiteLink> link, Peer peer);
   void OnMessage(SiteLinkId id, const base::Bytes& message);
   void OnClosed(SiteLinkId id, const absl::Status& why);

@@ -81,7 +81,9 @@ class StepWriter {
     if (put.queue->durability() != Durability::kOnDisk) return;
     DeclareQueue command = DeclarationOf(*put.queue);
     command.members = {NodeId(1)};
-    if (IsCopied(*put.queue, which_)) command.copy_of = {.source = put.queue->group};
+    if (IsCopied(*put.queue, which_))
+      command.copy_of = {.source = put.queue->group,
+                         .origin = put.queue->copy_of ? kOriginOfCopiedCopy : 0};
     steps_.emplace_back(std::move(command));
   }
   void operator()(const QueueGone& gone) const {
@@ -313,9 +315,10 @@ std::unique_ptr<State> EmptyState() {
 }  // namespace
 
 bool IsCopied(const Queue& queue, CopiedQueues which) {
-  return queue.durability() == Durability::kOnDisk && !queue.copy_of &&
+  return queue.durability() == Durability::kOnDisk &&
+         queue.copy_of.has_value() == (which == CopiedQueues::kCopies) &&
          queue.vhost != kSetAsideVhost &&
-         (which == CopiedQueues::kAll || queue.standby_mode != StandbyMode::kExcluded);
+         (which != CopiedQueues::kForStandby || queue.standby_mode != StandbyMode::kExcluded);
 }
 
 void AppendSteps(const Change& change, CopiedQueues which,

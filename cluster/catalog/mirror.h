@@ -16,7 +16,9 @@ namespace warren::cluster {
 
 // ---- In the source
 
-enum class CopiedQueues : uint8_t { kAll, kForStandby };
+// kCopies: for a backup of a standby, which gets the own logs of the copies.
+enum class CopiedQueues : uint8_t { kAll, kForStandby, kCopies };
+inline constexpr uint64_t kOriginOfCopiedCopy = 1;
 // Returns whether a reader gets the queue's messages. It gets the definitions of all durable
 // queues.
 bool IsCopied(const Queue& queue, CopiedQueues which);
@@ -30,7 +32,7 @@ void AppendSteps(const Change& change, CopiedQueues which,
 // ---- In the reader
 
 // The definitions of the source, as the reader knows them. A queue whose messages are copied has
-// Queue::copy_of with the origin 0. Members and groups mean nothing.
+// Queue::copy_of with the origin 0, or kOriginOfCopiedCopy. Members and groups mean nothing.
 //
 // Thread safety: a plain value.
 class Mirror {
