@@ -76,6 +76,15 @@ Each node answers for the whole cluster. This page is generated from the routes 
 | `runs_alone` | since a failover there was no complete standby, so `standby-confirm` and `standby-max-lag` are not in force |
 | `switchover_failure`, `kept_user` | why the last switchover has failed; the user that this cluster keeps as a standby |
 
+**Backups.** `/api/backup` has the fields of `warrenctl backup_status`.
+
+| field | meaning |
+|---|---|
+| `last_backup`, `last_backup_us`, `age_seconds` | the cut of the last complete backup that was taken from this cluster, and its age |
+| `follows` | `warrenctl backup --follow` has stored it |
+| `max_age_seconds`, `is_overdue` | the limit of `warren.backup.max_age`; whether the age is above it |
+| `summary` | the age as a sentence |
+
 **Unknown values** are absent.
 
 - A queue without a reachable leader has no counts. In `queue_totals` and in virtual hosts, `unknown_queues` is the number

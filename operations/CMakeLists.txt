@@ -4,6 +4,7 @@ warren_library(
   SOURCES
     access.cc
     accounts.cc
+    backup_status.cc
     batch_publisher.cc
     catalog_differences.cc
     clients.cc
@@ -31,6 +32,7 @@ warren_library(
     diagnosis/rules/no_consumer.cc
     diagnosis/rules/no_majority.cc
     diagnosis/rules/node_down.cc
+    diagnosis/rules/overdue_backup.cc
     diagnosis/rules/queue_churn.cc
     diagnosis/rules/queue_unavailable.cc
     diagnosis/rules/repeated_elections.cc

@@ -37,6 +37,8 @@ struct NodeFacts {
   bool locks_operator_policies = false;  // Requests cannot change operator policies.
   bool locks_replicas = false;           // Requests cannot add or delete replicas.
   uint32_t target_nodes = 1;             // A health check fails while fewer nodes are running.
+  // An older backup is overdue. 0: it depends on the kind of the last backup. Unset: none is.
+  std::optional<absl::Duration> backup_age_max = absl::ZeroDuration();
 };
 
 struct Descriptors {

@@ -6,6 +6,8 @@
 
 #include "absl/container/flat_hash_map.h"
 
+#include "cluster/catalog/site.h"
+
 namespace warren::broker {
 namespace {
 
@@ -245,6 +247,7 @@ class EventBuilder {
     AddParameterEvent("parameter.cleared", *change.parameter);
   }
   void On(const cluster::GlobalParameterPut& change) {
+    if (change.parameter->name == cluster::kLastBackupParameter) return;  // Once a minute.
     Add("parameter.set", {{"name", change.parameter->name}, {"component", "global"}});
   }
   void On(const cluster::GlobalParameterGone& change) {

@@ -131,5 +131,7 @@ std::string_view SetAsideCauseName(SetAside::Cause cause);
 
 // Returns whether this global parameter describes one cluster, so that no standby copies it.
 bool IsLocalParameter(std::string_view name);
+// One of them; see operations/backup_status.h.
+inline constexpr char kLastBackupParameter[] = "internal_last_backup";
 
 }  // namespace warren::cluster

@@ -1,4 +1,4 @@
-// The routes for the pair of an active cluster and its standby.
+// The routes for the pair of an active cluster and its standby, and for backups.
 #include "operations/standby.h"
 
 #include <utility>
@@ -7,6 +7,7 @@
 
 #include "management/http/body.h"
 #include "management/route.h"
+#include "operations/backup_status.h"
 
 namespace warren::management {
 namespace {
@@ -50,9 +51,15 @@ net::HttpResponse DiscardCopy(const Context& context, const Request& request) {
   return status.ok() ? Empty(204) : Refused(status);
 }
 
+net::HttpResponse ShowBackup(const Context& context, const Request&) {
+  return Json(200, json::value(operations::ToJson(operations::GetBackupStatus(context))));
+}
+
 }  // namespace
 
 void AddStandbyRoutes(Routes* routes) {
+  routes->push_back({"GET", "/api/backup", Access::kMonitoring, ShowBackup,
+                     "The age of the last backup. Not in RabbitMQ"});
   routes->push_back({"GET", "/api/standby", Access::kMonitoring, ShowStandby,
                      "The role of this site, and the lag of the standby. Not in RabbitMQ"});
   routes->push_back(

@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/clock.h"
 
+#include "operations/backup_status.h"
 #include "operations/diagnosis/rule.h"
 #include "operations/queues.h"
 #include "operations/reporter.h"
@@ -174,6 +175,8 @@ Observation Observe(const Context& context) {
   const bool is_silent = std::ranges::any_of(
       seen.nodes, [](const auto& node) { return node.second.is_up && !node.second.recent; });
   seen.standby = GetStandby(context, report, !is_silent);
+  // A node without a majority does not learn of new backups.
+  if (seen.HasMajority()) seen.backup = GetBackupStatus(context);
   if (context.host.HasStarted()) {
     context.LookAtState([&seen](const cluster::State& state) {
       for (const auto& [name, vhost] : state.vhosts()) AddStandbyPolicies(vhost, &seen);

@@ -12,6 +12,7 @@
 
 #include "cluster/catalog/unfinished_restore.h"
 #include "operations/context.h"
+#include "proto/backup_admin.pb.h"
 #include "proto/standby_admin.pb.h"
 
 namespace warren::operations {
@@ -58,6 +59,7 @@ struct Observation {
   api::StandbyStatus standby{};
   // The policies that ask for confirms of a standby, or limit its lag.
   std::vector<std::shared_ptr<const cluster::Policy>> standby_policies{};
+  api::BackupStatus backup{};
 
   // The reports of the nodes that have answered.
   std::vector<const reports::Recent*> Reports() const;

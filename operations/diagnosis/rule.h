@@ -25,6 +25,7 @@ RuleFn FindNoMajority, FindNodeDown, FindMissingData, FindBlockedPublishers, Fin
     FindStandbyPolicy;
 RuleFn FindLostMessages;
 RuleFn FindUnfinishedRestore;
+RuleFn FindOverdueBackup;
 RuleFn FindSecondCluster;
 RuleFn FindHungDisk;
 RuleFn FindCopySetAside;
@@ -62,6 +63,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"unroutable_messages", FindUnroutableMessages},
     {"connection_churn", FindConnectionChurn},
     {"queue_churn", FindQueueChurn},
+    {"overdue_backup", FindOverdueBackup},
     {"expiring_certificate", FindExpiringCertificate},
     {"unsafe_configuration", FindUnsafeConfiguration},
     {"standby_policy", FindStandbyPolicy},

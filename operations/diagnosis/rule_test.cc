@@ -109,6 +109,14 @@ TEST_F(RuleTest, AbsentStandbyIsCriticalWhileConfirmsWaitForIt) {
   EXPECT_THAT(First().evidence, HasSubstr("not in force"));
 }
 
+TEST_F(RuleTest, OnlyAnOverdueBackupIsReported) {
+  Merge("last_backup: 'yesterday' max_age_seconds: 600 follows: true", &seen_.backup);
+  EXPECT_THAT(Found(), IsEmpty());
+  seen_.backup.set_is_overdue(true);
+  EXPECT_THAT(Found(), ElementsAre("warning overdue_backup prod"));
+  EXPECT_THAT(First().evidence, HasSubstr("The limit is 10 min"));
+}
+
 TEST_F(RuleTest, RestartIsNoWarningButALongAbsenceIs) {
   Queue("q");
   Stop('c', absl::Seconds(10));

@@ -7,6 +7,7 @@
 
 #include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
+#include "operations/backup_status.h"
 #include "operations/restore.h"
 #include "proto/backup_admin.grpc.pb.h"
 #include "replication/protocol/versions.h"
@@ -28,6 +29,8 @@ std::string HistoryOfGroups(const broker::Topology& topology) {
   return history;
 }
 
+std::string SuffixOfStandby(uint64_t active_site) { return absl::StrCat(" of site ", active_site); }
+
 class BackupAdmin final : public api::BackupAdmin::Service {
  public:
   explicit BackupAdmin(const AdminContext* admin) : admin_(*admin) {}
@@ -38,8 +41,14 @@ class BackupAdmin final : public api::BackupAdmin::Service {
     // Recorded at once, because the call may last for days.
     grpc::Status begun = admin_.Done(*call, {.event = "backup.started"}, absl::OkStatus());
     api::BackupFrame first;
-    first.set_cluster(HistoryOfGroups(*admin_.broker().topology()));
-    first.set_has_histories(admin_.broker().topology()->settings().protocol >=
+    const std::shared_ptr<const broker::Topology> topology = admin_.broker().topology();
+    const cluster::Site& site = topology->site();
+    const bool is_standby = site.role == cluster::SiteRole::kStandby;
+    first.set_cluster(HistoryOfGroups(*topology));
+    if (is_standby)
+      absl::StrAppend(first.mutable_cluster(), "standby ", site.origin,
+                      SuffixOfStandby(site.peer_id));
+    first.set_has_histories(topology->settings().protocol >=
                             replication::kProtocolUpgradingMachines);
     if (!stream->Write(first)) return begun;
     const auto read = [stream](std::string* data) {
@@ -53,9 +62,9 @@ class BackupAdmin final : public api::BackupAdmin::Service {
       frame.set_data(std::move(data));
       return stream->Write(frame);
     };
-    ServeStream(&admin_.broker(),
-                {.read = read, .write = write, .cancel = [call] { call->TryCancel(); }},
-                broker::SiteHost::Peer::kBackup);
+    ServeStream(
+        &admin_.broker(), {.read = read, .write = write, .cancel = [call] { call->TryCancel(); }},
+        is_standby ? broker::SiteHost::Peer::kBackupOfStandby : broker::SiteHost::Peer::kBackup);
     return begun;
   }
 
@@ -73,12 +82,27 @@ class BackupAdmin final : public api::BackupAdmin::Service {
       status = reply.status();
       if (!reply.ok()) break;
       reply->set_cluster(HistoryOfGroups(*admin_.broker().topology()));
+      if (const uint64_t id = admin_.broker().topology()->site().id; id != 0)
+        reply->set_standby_suffix(SuffixOfStandby(id));
       reply->set_has_stages(true);
       reply->set_clock_correction_us(absl::ToInt64Microseconds(admin_.broker().ClockCorrection()));
       if (!stream->Write(*reply)) break;
     }
     if (call->IsCancelled()) status.Update(absl::CancelledError("the client has gone"));
     return has_actions ? admin_.Done(*call, {.event = "backup.restored"}, status) : ToGrpc(status);
+  }
+
+  grpc::Status NoteBackup(ServerContext*, const api::StoredCut* cut,
+                          api::BackupStatus* status) override {
+    const absl::Status noted = operations::NoteBackup(admin_.context(), *cut);
+    *status = operations::GetBackupStatus(admin_.context());
+    return ToGrpc(noted);
+  }
+
+  grpc::Status GetBackupStatus(ServerContext*, const api::BackupStatusRequest*,
+                               api::BackupStatus* status) override {
+    *status = operations::GetBackupStatus(admin_.context());
+    return grpc::Status::OK;
   }
 
  private:

@@ -296,6 +296,10 @@ struct StandbySettings {
   std::string kept_user;
 };
 
+struct BackupSettings {
+  std::optional<absl::Duration> age_max = absl::ZeroDuration();  // See operations::NodeFacts.
+};
+
 // How a node finds the other nodes of its cluster: server/cluster/seeds.h.
 enum class Discovery : uint8_t { kListed, kOrdinals, kDns, kConsul, kEtcd };
 
@@ -420,6 +424,7 @@ struct Config {
   net::TlsSettings management_tls = TlsSettingsOf("management.ssl");
   AdminSettings admin;
   StandbySettings standby;
+  BackupSettings backup;
   std::set<std::string> plugins;  // Enabled, unless an operator has disabled them.
   broker::stomp::Config stomp;
   ProtocolListeners stomp_listeners;

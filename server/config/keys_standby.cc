@@ -40,6 +40,14 @@ void AddStandbyKeys(Keys* keys) {
                            "For the first role: the user whose password and tags are not copied "
                            "from the other site. By default, the first administrator."},
                           place(&StandbySettings::kept_user), "a user"));
+  keys->push_back(DurationKey({"warren.backup.max_age", "Backups",
+                               "An older backup is reported as overdue. So is the lack of any "
+                               "backup, when the node has run "
+                               "for this long. With 0s, the limit is 26h after a single backup and "
+                               "10m after `--follow`, and "
+                               "a cluster that has never had a backup is not reported."},
+                              Place{&Config::backup, &BackupSettings::age_max},
+                              {.unit = absl::Seconds(1)}));
 }
 
 }  // namespace warren::server

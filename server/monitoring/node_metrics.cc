@@ -410,6 +410,7 @@ void AddNodeMetrics(const NodeSnapshot& node, MetricsText* page) {
   AddDiagnosisMetrics(node, page);
   AddLinkMetrics(node, page);
   AddStandbyMetrics(node.site, page);
+  AddBackupMetrics(node.backup, page);
   AddBackends(node, page);
   page->Counter("warren_audit_lines_written_total", "Lines that were written to the audit log.",
                 node.audit_lines_written);

@@ -46,4 +46,17 @@ void AddStandbyMetrics(const broker::SiteStatus& status, MetricsText* page) {
       Number(status.bytes_sent));
 }
 
+void AddBackupMetrics(const admin::v1::BackupStatus& status, MetricsText* page) {
+  using enum MetricsText::Type;
+  page->Family("warren_backup_age_seconds", kGauge,
+               "Age of the last complete backup that was taken from this cluster.");
+  if (status.has_age_seconds()) page->Value(status.age_seconds());
+  page->Family("warren_backup_last_cut_timestamp_seconds", kGauge,
+               "That backup has the messages that were confirmed before this time.");
+  if (status.has_last_backup_us()) page->Value(static_cast<double>(status.last_backup_us()) / 1e6);
+  page->Family("warren_backup_overdue", kGauge,
+               "1 if the last backup is older than warren.backup.max_age allows.");
+  if (status.has_max_age_seconds()) page->Value(uint64_t{status.is_overdue()});
+}
+
 }  // namespace warren::server

@@ -7,6 +7,7 @@
 #include "broker/cluster_name.h"
 #include "broker/member_list.h"
 #include "federation/link_json.h"
+#include "operations/backup_status.h"
 #include "operations/diagnosis/diagnose.h"
 #include "operations/node.h"
 #include "operations/standby.h"
@@ -107,6 +108,7 @@ NodeSnapshot RunningServer::TakeSnapshot() {
   snapshot.latencies = broker_->CollectLatencies();
   snapshot.load = operations::LoadOf(*reporter_->statistics().node_samples());
   snapshot.site = operations::OwnSiteStatus(reporter_->context());
+  snapshot.backup = operations::GetBackupStatus(reporter_->context());
   snapshot.message_ages = reporter_->statistics().message_ages();
   if (const auto samples = reporter_->statistics().node_samples(); !samples->empty())
     snapshot.max_offset_lag = samples->back()->max_offset_lag;

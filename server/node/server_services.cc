@@ -145,7 +145,8 @@ void RunningServer::MakeReporter(broker::Broker* broker) {
                             .has_statistics = config_.management.has_statistics,
                             .locks_operator_policies = config_.management.locks_operator_policies,
                             .locks_replicas = config_.management.locks_replicas,
-                            .target_nodes = config_.cluster.target_nodes},
+                            .target_nodes = config_.cluster.target_nodes,
+                            .backup_age_max = config_.backup.age_max},
       began_);
   reporter_ =
       std::make_unique<operations::Reporter>(broker, host_.get(), platform_.clock, platform_.log);

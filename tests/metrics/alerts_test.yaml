@@ -112,6 +112,21 @@ tests:
               summary: new reports that the standby does not follow; see warrenctl standby status
               runbook_url: docs/troubleshooting.md#standby-behind
 
+  - name: a backup is overdue if no node knows a recent one
+    interval: 1m
+    input_series:
+      - {series: 'rabbitmq_warren_backup_overdue{job="shop",instance="a"}', values: 0x9 1x10}
+      - {series: 'rabbitmq_warren_backup_overdue{job="shop",instance="b"}', values: 1x20}
+    alert_rule_test:
+      - {alertname: WarrenBackupOverdue, eval_time: 9m, exp_alerts: []}
+      - alertname: WarrenBackupOverdue
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {job: shop, severity: warning}
+            exp_annotations:
+              summary: shop has no recent backup; see warrenctl backup_status
+              runbook_url: docs/troubleshooting.md#overdue-backup
+
   - name: the backlog of a standby is no reason for an alert
     interval: 1m
     input_series:

@@ -11,6 +11,7 @@ import { isAdministrator, logout, mayMonitor, user } from "./base/session";
 import { Dialogs } from "./parts/dialog";
 import { openPalette, Palette } from "./parts/palette";
 import { choice, choose, type Choice } from "./parts/theme";
+import { Backups } from "./pages/backups";
 import { Cluster, Node } from "./pages/cluster";
 import { refusingNode } from "./pages/nodes";
 import { Channel, Channels, Connection, Connections } from "./pages/connections";
@@ -78,6 +79,7 @@ const SECTIONS: [title: string, sections: Section[]][] = [
       { path: "cluster", label: "Nodes", isVisible: () => mayMonitor.value, page: () => <Cluster /> },
       { path: "replication", label: "Replication", page: () => <Replication /> },
       { path: "standby", label: "Standby", isVisible: () => mayMonitor.value, page: () => <Standby /> },
+      { path: "backups", label: "Backups", isVisible: () => mayMonitor.value, page: () => <Backups /> },
     ],
   ],
   [

@@ -68,6 +68,7 @@ export const PAGES = [
   "#/cluster",
   "#/replication",
   "#/standby",
+  "#/backups",
   "#/users",
   "#/vhosts",
   "#/policies",

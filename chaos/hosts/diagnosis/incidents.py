@@ -195,6 +195,13 @@ def a_certificate_expires_soon(scene):
     certificates.issue(scene.folder, days=300)
 
 
+def backups_have_stopped(scene):
+    yield Expected("overdue_backup", ".*", says="last complete backup"),
+    scene.operate(0, "set_global_parameter", "internal_last_backup", '{"cut": 1}')
+    yield
+    scene.operate(0, "clear_global_parameter", "internal_last_backup")
+
+
 def guest_can_log_in_from_anywhere(scene):
     yield Expected("unsafe_configuration", "warren@n.", says="guest"),
     scene.api("PUT", "/users/guest", {"password": "guest", "tags": "administrator"})

@@ -111,6 +111,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} reports that the standby is {{ $value | humanizeDuration }} behind"
           runbook_url: docs/troubleshooting.md#standby-behind
+      - alert: WarrenBackupOverdue
+        expr: min by (namespace, job) (rabbitmq_warren_backup_overdue) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has no recent backup; see warrenctl backup_status"
+          runbook_url: docs/troubleshooting.md#overdue-backup
       - alert: WarrenThreadStuck
         expr: rabbitmq_warren_thread_silence_seconds > 10
         for: 30s
