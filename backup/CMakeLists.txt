@@ -2,8 +2,9 @@ warren_library(
   NAME backup
   COLD
   SOURCES
-    archive.cc clock_history.cc crypto.cc directory_store.cc earlier_series.cc flow_reader.cc queue_filler.cc
-    recorder.cc replay.cc restore.cc restored_definitions.cc s3_store.cc verify.cc
+    archive.cc archive_streams.cc clock_history.cc crypto.cc directory_store.cc earlier_series.cc flow_reader.cc
+    inventory.cc queue_filler.cc recorder.cc replay.cc restore.cc restored_definitions.cc retention.cc s3_store.cc
+    standby_copy.cc stream_sharer.cc verify.cc
   DEPS
     warren::backup_admin_proto warren::base warren::broker_stream_machine warren::catalog warren::net_http_client
     warren::parameters warren::standby OpenSSL::Crypto absl::btree absl::cleanup absl::status absl::statusor
@@ -11,5 +12,5 @@ warren_library(
 
 warren_test(
   NAME backup_tests
-  SOURCES backup_test.cc clock_history_test.cc
+  SOURCES backup_test.cc clock_history_test.cc retention_test.cc
   DEPS warren::backup warren::test_support)

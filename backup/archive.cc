@@ -30,9 +30,9 @@ constexpr size_t kKeyBytesMax = 4096;
 // The flags of a manifest.
 constexpr uint64_t kIsPartial = 1;
 constexpr uint64_t kHasHistories = 2;
+constexpr uint64_t kSharesStreams = 4;
+constexpr char kIndexFolder[] = "index";
 
-std::string FolderName(uint64_t series) { return absl::StrFormat("%06d", series); }
-std::string FlowName(uint64_t file) { return absl::StrFormat("%08d.flow", file); }
 std::string NameOf(uint64_t series, uint64_t file) {
   return absl::StrCat(FolderName(series), "/", file == 0 ? "manifest" : FlowName(file));
 }
@@ -77,7 +77,7 @@ standby::Positions ReadPositions(base::Reader& in) {
 std::string EncodeHistories(const Manifest& manifest) {
   std::string bytes;
   const auto has_branch = [](const auto& each) { return !each.second.branch.IsNone(); };
-  if (!manifest.is_kept && manifest.catalog.empty() && manifest.doubted.empty() &&
+  if (!manifest.is_kept && manifest.catalog == standby::History() && manifest.doubted.empty() &&
       std::ranges::none_of(manifest.positions, has_branch))
     return bytes;
   base::PutVarint64(&bytes, uint64_t{manifest.is_kept});
@@ -115,6 +115,12 @@ absl::StatusOr<base::Secret> ReadKey(const std::string& path) {
 
 }  // namespace
 
+std::string FolderName(uint64_t series) { return absl::StrFormat("%06d", series); }
+std::string FlowName(uint64_t file) { return absl::StrFormat("%08d.flow", file); }
+std::string IndexName(uint64_t series) {
+  return absl::StrCat(kIndexFolder, "/", FolderName(series));
+}
+
 std::string ToText(raft::LogTime time) {
   return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ",
                           absl::FromUnixMicros(static_cast<int64_t>(time.value())),
@@ -124,7 +130,8 @@ std::string ToText(raft::LogTime time) {
 std::string WarningOfKept(const Manifest& manifest) {
   return absl::StrCat("the cluster has gone backwards after series ", manifest.series,
                       ", so later series may lack messages that it has. It is kept until you delete"
-                      " its folder; to restore it, use --time ",
+                      " its folder and ",
+                      IndexName(manifest.series), "; to restore it, use --time ",
                       ToText(manifest.Shown(manifest.last)));
 }
 
@@ -157,19 +164,29 @@ absl::StatusOr<std::vector<uint64_t>> Archive::ListFiles(uint64_t series) const 
   return NumbersIn(*store_, FolderName(series), FlowName);
 }
 
+absl::StatusOr<std::vector<uint64_t>> Archive::ListIndex() const {
+  return NumbersIn(*store_, kIndexFolder, FolderName);
+}
+
 absl::Status Archive::CheckSizes(const Manifest& manifest) const {
-  const std::string folder = FolderName(manifest.series);
+  for (const StreamFolder& folder : manifest.streams)
+    WARREN_RETURN_IF_ERROR(CheckFolder(folder.name(), folder.files, folder.bytes));
+  return CheckFolder(FolderName(manifest.series), manifest.files, manifest.bytes);
+}
+
+absl::Status Archive::CheckFolder(const std::string& folder, uint64_t files,
+                                  uint64_t expected) const {
   WARREN_ASSIGN_OR_RETURN(const Store::Sizes sizes, store_->ListSizes(folder));
   uint64_t bytes = 0;
-  for (uint64_t file = 1; file <= manifest.files; ++file) {
+  for (uint64_t file = 1; file <= files; ++file) {
     const auto found = sizes.find(FlowName(file));
     if (found == sizes.end())
-      return absl::NotFoundError(PathOf(manifest.series, file) + " is missing");
+      return absl::NotFoundError(PathOf(folder + "/" + FlowName(file)) + " is missing");
     bytes += found->second;
   }
-  if (bytes == manifest.bytes) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat(store_->PathOf(folder), " is damaged: its files have ",
-                                          bytes, " bytes instead of ", manifest.bytes));
+  if (bytes == expected) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(PathOf(folder), " is damaged: its files have ", bytes,
+                                          " bytes instead of ", expected));
 }
 
 // The series of a repeated rejoin have the same cluster, so only the last one of them is named.
@@ -196,7 +213,7 @@ absl::StatusOr<std::vector<std::string>> Archive::NameHiddenSeries(const Manifes
   return warnings;
 }
 
-absl::Status Archive::Write(uint64_t series, Sealed* sealed, Store::IfExists rule) {
+absl::Status Archive::Write(const std::string& name, Sealed* sealed, Store::IfExists rule) {
   std::string bytes(kMagic);
   base::PutFixed8(&bytes, kArchiveVersion);
   base::PutFixed8(&bytes, key_.empty() ? 0 : 1);
@@ -212,12 +229,12 @@ absl::Status Archive::Write(uint64_t series, Sealed* sealed, Store::IfExists rul
   sealed->checksum = base::Crc32c(bytes);
   base::PutFixed32(&bytes, sealed->checksum);
   sealed->bytes = bytes.size();
-  return store_->Write(NameOf(series, sealed->file), bytes, rule);
+  return store_->Write(name, bytes, rule);
 }
 
-absl::StatusOr<Archive::Sealed> Archive::Read(uint64_t series, uint64_t file) const {
-  const std::string path = PathOf(series, file);
-  WARREN_ASSIGN_OR_RETURN(std::string stored, store_->Read(NameOf(series, file)));
+absl::StatusOr<Archive::Sealed> Archive::Read(const std::string& name, uint64_t file) const {
+  const std::string path = PathOf(name);
+  WARREN_ASSIGN_OR_RETURN(std::string stored, store_->Read(name));
   const base::Bytes all = base::Bytes::Adopt(std::move(stored));
   const std::string_view covered =
       all.view().substr(0, all.size() - std::min(all.size(), kChecksumBytes));
@@ -249,9 +266,29 @@ absl::StatusOr<Archive::Sealed> Archive::Read(uint64_t series, uint64_t file) co
 }
 
 absl::Status Archive::WriteManifest(const Manifest& manifest, Store::IfExists rule) {
+  return WriteManifestTo(NameOf(manifest.series, 0), manifest, rule);
+}
+
+absl::StatusOr<Manifest> Archive::ReadManifest(uint64_t series) const {
+  return ReadManifestFrom(NameOf(series, 0), series);
+}
+
+absl::Status Archive::WriteIndex(const Manifest& manifest) {
+  return WriteManifestTo(IndexName(manifest.series), manifest, Store::IfExists::kReplace);
+}
+
+absl::StatusOr<Manifest> Archive::ReadIndex(uint64_t series) const {
+  return ReadManifestFrom(IndexName(series), series);
+}
+
+absl::Status Archive::RemoveFromIndex(uint64_t series) { return store_->Remove(IndexName(series)); }
+
+absl::Status Archive::WriteManifestTo(const std::string& name, const Manifest& manifest,
+                                      Store::IfExists rule) {
   const std::string histories = EncodeHistories(manifest);
-  const uint64_t flags =
-      (manifest.is_partial ? kIsPartial : 0) | (histories.empty() ? 0 : kHasHistories);
+  const uint64_t flags = (manifest.is_partial ? kIsPartial : 0) |
+                         (histories.empty() ? 0 : kHasHistories) |
+                         (manifest.shares_streams ? kSharesStreams : 0);
   std::string body;
   for (const uint64_t number :
        {manifest.files, manifest.bytes, manifest.base_bytes, manifest.first.value(),
@@ -262,15 +299,16 @@ absl::Status Archive::WriteManifest(const Manifest& manifest, Store::IfExists ru
   PutPositions(manifest.start, &body);
   PutPositions(manifest.positions, &body);
   if (!histories.empty()) base::PutLengthPrefixed(&body, histories);
+  if (manifest.shares_streams) PutStreamFolders(manifest.streams, &body);
   manifest.clock.AppendTo(&body);
   Sealed sealed{.id = manifest.id,
                 .previous = manifest.checksum,
                 .body = base::Bytes::Adopt(std::move(body))};
-  return Write(manifest.series, &sealed, rule);
+  return Write(name, &sealed, rule);
 }
 
-absl::StatusOr<Manifest> Archive::ReadManifest(uint64_t series) const {
-  WARREN_ASSIGN_OR_RETURN(const Sealed sealed, Read(series, 0));
+absl::StatusOr<Manifest> Archive::ReadManifestFrom(const std::string& name, uint64_t series) const {
+  WARREN_ASSIGN_OR_RETURN(const Sealed sealed, Read(name, 0));
   base::Reader in(sealed.body.view());
   const auto next = [&in] { return in.Varint64().value_or(0); };
   Manifest manifest{.series = series, .id = sealed.id, .checksum = sealed.previous};
@@ -287,13 +325,17 @@ absl::StatusOr<Manifest> Archive::ReadManifest(uint64_t series) const {
   manifest.positions = ReadPositions(in);
   const bool is_valid = (flags & kHasHistories) == 0 ||
                         ReadHistories(base::Reader(in.LengthPrefixed().value_or("")), &manifest);
+  manifest.shares_streams = (flags & kSharesStreams) != 0;
+  auto streams = ReadStreamFolders(manifest.shares_streams ? in.LengthPrefixed().value_or("") : "");
   manifest.clock = ClockHistory::Read(in);
-  if (!is_valid || !in.AtEnd()) return absl::DataLossError(PathOf(series, 0) + " is damaged");
+  if (!is_valid || !streams || !in.AtEnd())
+    return absl::DataLossError(PathOf(name) + " is damaged");
+  manifest.streams = *std::move(streams);
   return manifest;
 }
 
 absl::StatusOr<FlowFile> Archive::ReadFile(const Manifest& manifest, uint64_t file) const {
-  WARREN_ASSIGN_OR_RETURN(const Sealed sealed, Read(manifest.series, file));
+  WARREN_ASSIGN_OR_RETURN(const Sealed sealed, Read(NameOf(manifest.series, file), file));
   const std::string path = PathOf(manifest.series, file);
   if (manifest.id != 0 && sealed.id != manifest.id)
     return absl::DataLossError(path + " is damaged: it belongs to another series");
@@ -304,17 +346,26 @@ absl::StatusOr<FlowFile> Archive::ReadFile(const Manifest& manifest, uint64_t fi
     const size_t end = sealed.body.size() - in.remaining();
     result.frames.push_back(sealed.body.Slice(end - frame->size(), frame->size()));
   }
+  if (!manifest.shares_streams) return result;
+  auto attached =
+      result.frames.empty() ? std::nullopt : ReadStreamFolders(result.frames.front().view());
+  if (!attached) return absl::DataLossError(path + " is damaged");
+  result.attached = *std::move(attached);
+  result.frames.erase(result.frames.begin());
   return result;
 }
 
-absl::Status Archive::AddFile(const std::vector<base::Bytes>& frames, Manifest* manifest) {
+absl::Status Archive::AddFile(const std::vector<base::Bytes>& frames, Manifest* manifest,
+                              const std::vector<StreamFolder>& attached) {
   std::string body;
+  if (manifest->shares_streams) PutStreamFolders(attached, &body);
   for (const base::Bytes& frame : frames) base::PutLengthPrefixed(&body, frame.view());
   Sealed sealed{.id = manifest->id,
                 .file = manifest->files + 1,
                 .previous = manifest->checksum,
                 .body = base::Bytes::Adopt(std::move(body))};
-  WARREN_RETURN_IF_ERROR(Write(manifest->series, &sealed, Store::IfExists::kFail));
+  WARREN_RETURN_IF_ERROR(
+      Write(NameOf(manifest->series, sealed.file), &sealed, Store::IfExists::kFail));
   manifest->files = sealed.file;
   manifest->checksum = sealed.checksum;
   manifest->bytes += sealed.bytes;
@@ -325,6 +376,7 @@ absl::Status Archive::AddFile(const std::vector<base::Bytes>& frames, Manifest* 
 absl::Status Archive::Delete(Manifest manifest) {
   manifest.is_being_deleted = true;
   WARREN_RETURN_IF_ERROR(WriteManifest(manifest, Store::IfExists::kReplace));
+  WARREN_RETURN_IF_ERROR(RemoveFromIndex(manifest.series));
   WARREN_ASSIGN_OR_RETURN(std::vector<uint64_t> files, ListFiles(manifest.series));
   files.push_back(0);
   for (const uint64_t file : files)

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -18,6 +19,21 @@
 
 namespace warren::backup {
 
+// Numbered files with consecutive chunks of one stream. Several series may need them.
+struct StreamFolder {
+  raft::GroupId stream{};
+  uint64_t series = 0;  // That has written it.
+  uint64_t id = 0;      // Random.
+  uint64_t files = 0;
+  uint64_t bytes = 0;
+  // With the earlier folders, it has the live chunks up to this entry. 0: the stream was deleted.
+  raft::Index through{};
+
+  std::string name() const;
+};
+void PutStreamFolders(const std::vector<StreamFolder>& folders, std::string* out);
+std::optional<std::vector<StreamFolder>> ReadStreamFolders(std::string_view bytes);
+
 // A series is one flow, from its beginning.
 struct Manifest {
   uint64_t series = 0;  // The number of its folder.
@@ -26,7 +42,7 @@ struct Manifest {
   uint64_t files = 0;
   uint32_t checksum = 0;  // Of the last file.
   uint64_t bytes = 0;
-  uint64_t base_bytes = 0;  // Up to `first`.
+  uint64_t base_bytes = 0;  // TotalBytes() at `first`.
   // When the first usable cut and the last cut were sent. 0: the series cannot be restored yet.
   raft::LogTime first{};
   raft::LogTime last{};
@@ -41,8 +57,12 @@ struct Manifest {
   bool is_kept = false;
   standby::History catalog{};  // The end of the cluster's catalog, if the positions have branches.
   std::vector<raft::GroupId> doubted{};  // Partial: the active site may have these messages too.
+  bool shares_streams = false;
+  std::vector<StreamFolder> streams{};  // Oldest first. Those of earlier series are *reused*.
 
   bool IsUsable() const { return first != raft::LogTime(); }
+  bool IsRestorable() const { return IsUsable() && !is_being_deleted; }
+  uint64_t TotalBytes() const;  // With all of `streams`.
   raft::LogTime Shown(raft::LogTime logged) const { return clock.Shown(logged); }
 };
 
@@ -51,6 +71,8 @@ struct FlowFile {
   uint32_t previous = 0;              // The checksum of the file before it.
   uint32_t checksum = 0;
   uint64_t bytes = 0;
+  // The last file of each folder has the chunks that the frames lack.
+  std::vector<StreamFolder> attached{};
 };
 
 // Errors name the file. NOT_FOUND: it is missing. DATA_LOSS: it is damaged. INVALID_ARGUMENT: the
@@ -64,11 +86,12 @@ class Archive {
   Archive(std::unique_ptr<Store> store, base::Secret key);
 
   std::string path() const { return store_->PathOf(""); }
+  std::string PathOf(const std::string& name) const { return store_->PathOf(name); }
   std::string PathOf(uint64_t series, uint64_t file) const;  // File 0 is the manifest.
 
   absl::StatusOr<std::vector<uint64_t>> ListSeries() const;  // Ascending.
   absl::StatusOr<std::vector<uint64_t>> ListFiles(uint64_t series) const;
-  // Checks that the files of the manifest exist and have its size, without reading them.
+  // Checks that the files of the series and its streams have their sizes, without reading them.
   absl::Status CheckSizes(const Manifest& manifest) const;
   // Returns a warning for what `chosen` hides: the last series of each other cluster, the kept
   // ones, and if `chosen` is incomplete, the one before it. Skips those that cannot be restored.
@@ -80,8 +103,21 @@ class Archive {
   // A manifest with the id 0 accepts the files of any series.
   absl::StatusOr<FlowFile> ReadFile(const Manifest& manifest, uint64_t file) const;
   // Writes the next file, and counts it in `manifest`. ALREADY_EXISTS: another writer was faster.
-  absl::Status AddFile(const std::vector<base::Bytes>& frames, Manifest* manifest);
-  absl::Status Delete(Manifest manifest);
+  absl::Status AddFile(const std::vector<base::Bytes>& frames, Manifest* manifest,
+                       const std::vector<StreamFolder>& attached = {});
+  absl::Status Delete(Manifest manifest);  // Leaves the folders of its streams.
+
+  // The *index* has a copy of each manifest, which may be older. It shows what a target has lost.
+  absl::StatusOr<std::vector<uint64_t>> ListIndex() const;  // Ascending.
+  absl::StatusOr<Manifest> ReadIndex(uint64_t series) const;
+  absl::Status WriteIndex(const Manifest& manifest);
+  absl::Status RemoveFromIndex(uint64_t series);
+
+  absl::StatusOr<std::vector<StreamFolder>> ListStreamFolders() const;  // Only `series` and `id`.
+  absl::StatusOr<std::vector<raft::Entry>> ReadChunks(const StreamFolder& folder,
+                                                      uint64_t file) const;
+  absl::Status AddChunks(std::vector<raft::Entry> chunks, StreamFolder* folder);  // As one file.
+  absl::Status Delete(const StreamFolder& folder);
 
  private:
   struct Sealed {
@@ -92,12 +128,21 @@ class Archive {
     uint32_t checksum = 0;
     uint64_t bytes = 0;
   };
-  absl::Status Write(uint64_t series, Sealed* sealed, Store::IfExists rule);
-  absl::StatusOr<Sealed> Read(uint64_t series, uint64_t file) const;
+  absl::Status Write(const std::string& name, Sealed* sealed, Store::IfExists rule);
+  absl::StatusOr<Sealed> Read(const std::string& name, uint64_t file) const;
+  absl::Status WriteManifestTo(const std::string& name, const Manifest& manifest,
+                               Store::IfExists rule);
+  absl::StatusOr<Manifest> ReadManifestFrom(const std::string& name, uint64_t series) const;
+  absl::Status CheckFolder(const std::string& folder, uint64_t files, uint64_t expected) const;
 
   std::unique_ptr<Store> store_;
   base::Secret key_;
 };
+
+// Names within a target.
+std::string FolderName(uint64_t series);
+std::string IndexName(uint64_t series);
+std::string FlowName(uint64_t file);  // Within a folder.
 
 std::string ToText(raft::LogTime time);  // As in RFC 3339, with microseconds.
 std::string WarningOfKept(const Manifest& manifest);

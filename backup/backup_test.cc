@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 #include "backup/recorder.h"
 #include "backup/restore.h"
 #include "backup/verify.h"
+#include "broker/streams/formats.h"
 #include "cluster/catalog/codec.h"
 #include "replication/session/queue_entry.h"
 #include "standby/copied_queue.h"
@@ -110,12 +112,13 @@ class BackupTest : public ::testing::Test {
     return piece;
   }
 
-  static standby::Definitions Definitions(bool has_queue = true) {
+  static standby::Definitions Definitions(bool has_queue = true, const char* type = nullptr) {
     cluster::DeclareQueue declare;
     declare.vhost = "/";
     declare.name = "q";
     declare.members = {raft::NodeId(1)};
     declare.copy_of = {.source = kQueue};
+    if (type != nullptr) declare.arguments = {{"x-queue-type", type}};
     cluster::Batch batch{{cluster::PutVhost{"/", {}, {}, {}, {}, {}}}};
     if (has_queue) batch.steps.emplace_back(declare);
     return {.is_first = true, .steps = base::Bytes::Adopt(cluster::EncodeCommand(batch))};
@@ -246,7 +249,8 @@ TEST_F(BackupTest, AFileThatASecondWriterHasReplacedIsFound) {
 
 TEST_F(BackupTest, AnotherClusterAndAGrownSeriesBeginANewOne) {
   Begin({.follows = true}, Snapshot());
-  Recorder recorder = Begin({.follows = true, .series_kept = 1, .files_max = 2}, Snapshot(), "two");
+  Recorder recorder =
+      Begin({.follows = true, .retention = {.series = 1}, .files_max = 2}, Snapshot(), "two");
   EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 2));
   EXPECT_EQ(*Send(recorder, {Publish(), Cut()}), Kind::kReconnect);
   ASSERT_TRUE(recorder.OnConnected("two").ok());
@@ -255,9 +259,53 @@ TEST_F(BackupTest, AnotherClusterAndAGrownSeriesBeginANewOne) {
   EXPECT_EQ(Report().series(), 2);
 }
 
+TEST_F(BackupTest, RetentionByAgeKeepsTheSeriesThatRestoresTheEarliestTime) {
+  const auto back_up_after = [this](uint64_t seconds, Retention retention) {
+    now_ = now_ + (seconds - 1) * kSecond;
+    Begin({.retention = retention}, Snapshot());
+    return *archive_.ListSeries();
+  };
+  const Retention by_age{.age_us = 150 * kSecond};
+  for (int i = 0; i < 3; ++i) back_up_after(100, by_age);
+  EXPECT_THAT(back_up_after(100, by_age), ElementsAre(2, 3, 4));
+  EXPECT_THAT(back_up_after(1000, {.series = 3, .age_us = by_age.age_us}), ElementsAre(3, 4, 5));
+  EXPECT_THAT(back_up_after(1000, by_age), ElementsAre(5, 6));
+  EXPECT_THAT(*archive_.ListIndex(), ElementsAre(5, 6));
+}
+
+TEST_F(BackupTest, AFollowerAppliesTheRetentionWhileItsSeriesContinues) {
+  for (int i = 0; i < 2; ++i) Begin({}, Snapshot());
+  Recorder recorder(&archive_, {.follows = true, .retention = {.age_us = 5 * kSecond}});
+  ASSERT_TRUE(recorder.OnConnected("one").ok());
+  ASSERT_TRUE(Send(recorder, {Definitions(), Cut()}).ok());
+  ASSERT_TRUE(Send(recorder, {Publish(), Cut()}).ok());
+  EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 2));
+  for (int i = 0; i < 5; ++i) ASSERT_TRUE(Send(recorder, {Publish(), Cut()}).ok());
+  EXPECT_THAT(*archive_.ListSeries(), ElementsAre(2));
+}
+
+TEST_F(BackupTest, AMissingSeriesIsNamedUntilTheRetentionWouldDeleteIt) {
+  for (int i = 0; i < 2; ++i) Begin({}, Snapshot());
+  std::erase_if(files_, [](const auto& file) { return file.first.starts_with("000002/"); });
+  Begin({.retention = {.series = 2}}, Snapshot());
+  EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 3));
+  EXPECT_THAT(Faults(), ElementsAre(HasSubstr("series 2 was deleted")));
+  Begin({.retention = {.series = 2}}, Snapshot());
+  EXPECT_THAT(Faults(), ElementsAre());
+}
+
+TEST_F(BackupTest, AnOlderManifestIsFoundWithoutTheIndexToo) {
+  Recorder recorder = Begin({.follows = true}, Snapshot());
+  const std::string manifest = files_["000001/manifest"];
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(Send(recorder, {Publish(), Cut()}).ok());
+  files_["000001/manifest"] = manifest;
+  files_.erase("index/000001");
+  EXPECT_THAT(Faults(), ElementsAre(HasSubstr("it has 1 of 3 files")));
+}
+
 TEST_F(BackupTest, AStalledQueueIsNamedAndOlderSeriesStay) {
   Begin({}, Snapshot());
-  Recorder recorder(&archive_, {.series_kept = 1, .stall_us = 2 * kSecond});
+  Recorder recorder(&archive_, {.retention = {.series = 1}, .stall_us = 2 * kSecond});
   ASSERT_TRUE(recorder.OnConnected("one").ok());
   EXPECT_EQ(*Send(recorder, {Definitions(), Cut({kQueue})}), Kind::kSend);
   EXPECT_EQ(*Send(recorder, {Cut({kQueue})}), Kind::kSend);
@@ -271,9 +319,10 @@ TEST_F(BackupTest, AStalledQueueIsNamedAndOlderSeriesStay) {
 TEST_F(BackupTest, TheSeriesOfAnotherClusterStayAndAreNamed) {
   for (int i = 0; i < 2; ++i) Begin({}, Snapshot());
   EXPECT_THAT(WarningsOfRestore(), ElementsAre());
-  Begin({.series_kept = 1}, Snapshot(), "two");
+  Begin({.retention = {.series = 1}}, Snapshot(), "two");
   std::vector<std::string> warnings;
-  Begin({.series_kept = 1, .warn = [&](const std::string& text) { warnings.push_back(text); }},
+  Begin({.retention = {.series = 1},
+         .warn = [&](const std::string& text) { warnings.push_back(text); }},
         Snapshot(), "two");
   EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 2, 4));
   EXPECT_THAT(warnings, ElementsAre(Names(2, "another cluster")));
@@ -284,10 +333,10 @@ TEST_F(BackupTest, ARestartingPieceEndsTheSeriesAndNoRetentionDeletesIt) {
   Piece rewound = Snapshot();
   rewound.restarts = true;
   Publish();
-  Recorder recorder = Begin({.follows = true, .series_kept = 1}, Snapshot());
+  Recorder recorder = Begin({.follows = true, .retention = {.series = 1}}, Snapshot());
   EXPECT_EQ(*Send(recorder, {rewound, Cut(), Cut()}), Kind::kReconnect);
   EXPECT_EQ(Report().queues(0).messages(), 1);
-  for (int i = 0; i < 2; ++i) Begin({.series_kept = 1}, Snapshot());
+  for (int i = 0; i < 2; ++i) Begin({.retention = {.series = 1}}, Snapshot());
   EXPECT_THAT(*archive_.ListSeries(), ElementsAre(1, 3));
   EXPECT_THAT(WarningsOfRestore(), ElementsAre(Names(1, "backwards")));
   EXPECT_EQ(Verify(archive_, kSilent)->warnings, WarningsOfRestore());
@@ -304,7 +353,7 @@ TEST_F(BackupTest, ANewSeriesKeepsAnEarlierOneWhoseEndIsLost) {
     Piece piece = Snapshot();
     piece.history = history(queue_branch);
     piece.to.branch = piece.history.BranchAt(piece.to.as_of);
-    Recorder recorder(&archive_, {.series_kept = 1});
+    Recorder recorder(&archive_, {.retention = {.series = 1}});
     EXPECT_TRUE(recorder.OnConnected("one", /*has_histories=*/true).ok());
     const standby::SourceState state{.catalog = history(catalog_branch)};
     EXPECT_TRUE(Send(recorder, {state, Definitions(), piece, standby::RoundEnd(), Cut()}).ok());
@@ -368,6 +417,78 @@ TEST_F(BackupTest, APartialSeriesHasOnlyTheLaterMessagesAndItsOwnTarget) {
   Begin({.start = standby::Positions{{kQueue, {.through = taken, .as_of = {}}}}}, Snapshot(taken));
   EXPECT_EQ(Report().queues(0).messages(), 2);
   EXPECT_TRUE(absl::IsFailedPrecondition(Recorder(&archive_, {}).OnConnected("one").status()));
+}
+
+// The stream's chunks are large enough for a file each.
+class SharedStreamTest : public BackupTest {
+ protected:
+  static standby::Position At(uint64_t index) {
+    return {Index(index), Index(index), raft::Term(1), standby::BranchId(7)};
+  }
+  static raft::Entry Chunk(uint64_t index) {
+    broker::streams::Record record{.head = {.offset = stream::Offset(index)}};
+    record.head.content = {
+        .entries = 1, .records = 1, .data = base::Bytes::Adopt(std::string(300'000, 'x'))};
+    return {.id = {Index(index), raft::Term(1)},
+            .time = {},
+            .payload = broker::streams::Encode(record)};
+  }
+
+  // Sends the chunks that the recorder lacks. Returns the position that it has asked for.
+  standby::Position Record(Recorder recorder, uint64_t first, uint64_t last) {
+    EXPECT_TRUE(recorder.OnConnected("one", /*has_histories=*/true).ok());
+    standby::Positions asked = recorder.manifest().positions;
+    Piece piece{
+        .queue = kQueue, .kind = Piece::Kind::kSnapshot, .from = asked[kQueue], .to = At(last)};
+    piece.live.InsertRange(first, last);
+    for (uint64_t index = std::max(first, piece.from.through.value() + 1); index <= last; ++index)
+      piece.entries.push_back(Chunk(index));
+    EXPECT_TRUE(
+        Send(recorder, {Definitions(true, "stream"), piece, standby::RoundEnd(), Cut()}).ok());
+    return piece.from;
+  }
+
+  std::vector<uint64_t> ChunksOf(uint64_t series) const {
+    const Manifest manifest = *archive_.ReadManifest(series);
+    FlowReader reader(&archive_, &manifest, kSilent, "");
+    std::vector<uint64_t> indexes;
+    standby::Position position;
+    while (const auto read = reader.Next([](raft::GroupId) { return true; }).value()) {
+      for (const standby::Item& item : read->batch.items) {
+        const auto* const piece = std::get_if<Piece>(&item);
+        if (piece == nullptr) continue;
+        EXPECT_EQ(std::exchange(position, piece->to), piece->from);
+        for (const raft::Entry& entry : piece->entries) {
+          EXPECT_TRUE(entry == Chunk(entry.id.index.value()));
+          indexes.push_back(entry.id.index.value());
+        }
+      }
+    }
+    return indexes;
+  }
+};
+
+TEST_F(SharedStreamTest, FoldersStayAsLongAsASeriesNeedsThem) {
+  const RecorderOptions one{.retention = {.series = 1}};
+  Record(Recorder(&archive_, one), 2, 3);
+  EXPECT_EQ(Record(Recorder(&archive_, one), 2, 5).through, Index(2));
+  EXPECT_THAT(ChunksOf(2), ElementsAre(2, 3, 4, 5));
+  EXPECT_EQ(archive_.ListStreamFolders()->size(), 2u);
+
+  Record(Recorder(&archive_, one), 4, 5);
+  EXPECT_THAT(ChunksOf(3), ElementsAre(4, 5));
+  EXPECT_EQ(archive_.ListStreamFolders()->size(), 1u);
+}
+
+TEST_F(SharedStreamTest, AFolderThatTheManifestLacksIsAdopted) {
+  Recorder crashed(&archive_, {});
+  ASSERT_TRUE(crashed.OnConnected("one", /*has_histories=*/true).ok());
+  const Files empty = files_;
+  Record(Recorder(&archive_, {}), 2, 3);
+  for (const auto& [name, bytes] : empty) files_[name] = bytes;
+  EXPECT_EQ(Record(Recorder(&archive_, {}), 2, 4), At(3));
+  EXPECT_EQ(archive_.ReadManifest(1)->streams.size(), 2u);
+  EXPECT_THAT(ChunksOf(1), ElementsAre(2, 3, 4));
 }
 
 }  // namespace

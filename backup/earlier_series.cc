@@ -10,8 +10,12 @@
 
 namespace warren::backup {
 
+// After an upgrade, a node may know no branch until the next election. A log loses entries only
+// with an election, so until then its length is proof enough. Afterwards there is no proof.
 bool HasLostCatalog(const standby::SourceState& state, const standby::History& known) {
-  return !known.empty() && !state.catalog.Contains(known);
+  if (known == standby::History()) return false;
+  if (known.empty() && state.catalog.empty()) return state.catalog.last() < known.last();
+  return !state.catalog.Contains(known);
 }
 
 absl::StatusOr<EarlierSeries> EarlierSeries::Before(const Manifest& current,
@@ -27,7 +31,7 @@ absl::StatusOr<EarlierSeries> EarlierSeries::Before(const Manifest& current,
     if (old->is_kept) break;
     if (earlier.last_ == 0) {
       earlier.last_ = series;
-      if (current.catalog.empty()) earlier.catalog_ = old->catalog;
+      if (current.catalog == standby::History()) earlier.catalog_ = old->catalog;
     }
     for (const auto& [queue, position] : old->positions) {
       if (!current.positions.contains(queue))

@@ -14,6 +14,15 @@
 namespace warren::backup {
 namespace {
 
+constexpr uint64_t kAnnounceEveryUs = 60'000'000;
+// Before the first cut, files only let an interrupted backup continue, and larger ones are faster.
+constexpr uint64_t kFlushesPerFileOfChunks = 10;
+// Each application of the retention reads all manifests, so both their number and that work are
+// bounded for any rate of messages.
+constexpr uint64_t kSeriesPerAgeMax = 1000;
+constexpr uint64_t kRetentionsPerAge = 50;
+constexpr uint64_t kStaleCutUs = 10'000'000;
+
 std::string EncodeFrame(const standby::Message& message) {
   return standby::Compress(standby::Encode(message).Flatten().view());
 }
@@ -35,6 +44,8 @@ absl::StatusOr<standby::Message> DecodeFrame(std::string_view frame) {
   return standby::Decode<standby::Message>(bytes);
 }
 
+bool IsStale(raft::LogTime cut, raft::LogTime sent) { return cut + kStaleCutUs < sent; }
+
 std::string NameOfQueue(const std::string& vhost, const std::string& queue) {
   return absl::StrCat("queue '", queue, "' in vhost '", vhost, "'");
 }
@@ -47,15 +58,18 @@ absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster, bo
   const uint64_t previous = manifest_.series;
   const bool is_new_cluster = previous == 0 || manifest_.cluster != cluster;
   if (is_new_cluster || manifest_.is_kept || IsFull())
-    WARREN_RETURN_IF_ERROR(ChooseSeries(cluster));
-  if (!has_histories && !manifest_.catalog.empty()) {  // It is back before its upgrade.
+    WARREN_RETURN_IF_ERROR(ChooseSeries(cluster, has_histories));
+  // It is back before its upgrade.
+  if (!has_histories && manifest_.catalog != standby::History()) {
     WARREN_RETURN_IF_ERROR(Keep(&manifest_));
-    WARREN_RETURN_IF_ERROR(ChooseSeries(cluster));
+    WARREN_RETURN_IF_ERROR(ChooseSeries(cluster, has_histories));
   }
   if (is_new_cluster) {
     WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> hidden,
                             archive_.NameHiddenSeries(manifest_, /*is_incomplete=*/false));
     for (const std::string& warning : hidden) options_.warn(warning);
+    WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> losses, NameLosses(archive_));
+    for (const std::string& warning : losses) options_.warn(warning);
   }
   if (manifest_.series != previous && !manifest_.is_partial) {
     WARREN_ASSIGN_OR_RETURN(earlier_, EarlierSeries::Before(manifest_, archive_));
@@ -72,13 +86,16 @@ absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster, bo
   return EncodeFrame(start);
 }
 
-absl::Status Recorder::ChooseSeries(const std::string& cluster) {
+absl::Status Recorder::ChooseSeries(const std::string& cluster, bool has_histories) {
   WARREN_ASSIGN_OR_RETURN(const std::vector<uint64_t> all, archive_.ListSeries());
   const bool is_partial = options_.start.has_value();
-  has_deleted_ = false;
+  if (!options_.retention.age_us || manifest_.cluster != cluster) retained_at_.reset();
+  streams_ = StreamSharer();
+  announced_at_ = {};
   moved_at_.clear();
   absl::StatusOr<Manifest> last = all.empty() ? Manifest() : archive_.ReadManifest(all.back());
   absl::Status status = last.status();
+  bool may_reuse = false;
   if (last.ok() && !all.empty()) {
     // A restore takes the newest series, which must not hide one of the other kind.
     if (last->is_partial != is_partial) {
@@ -91,18 +108,27 @@ absl::Status Recorder::ChooseSeries(const std::string& cluster) {
         !manifest_.is_kept) {
       status = AdoptFiles();
       if (status.ok() && (options_.follows ? !IsFull() : !manifest_.IsUsable())) return status;
+      may_reuse = status.ok() && has_histories;
     }
   }
   if (!status.ok() && !IsDamage(status)) return status;
   if (!status.ok()) options_.warn(absl::StrCat(status.message(), "; a new series begins"));
-  manifest_ = {.series = all.empty() ? 1 : all.back() + 1,
+  // The number of a missing series is not used again.
+  WARREN_ASSIGN_OR_RETURN(const std::vector<uint64_t> indexed, archive_.ListIndex());
+  const Manifest earlier = std::exchange(
+      manifest_,
+      Manifest{.series =
+                   std::max(all.empty() ? 0 : all.back(), indexed.empty() ? 0 : indexed.back()) + 1,
                .id = *base::Reader(RandomBytes(8)).Fixed64() | 1,
                .cluster = cluster,
                .is_partial = is_partial,
                .start = options_.start.value_or(standby::Positions()),
                .positions = options_.start.value_or(standby::Positions()),
-               .doubted = options_.doubted};
-  return OtherWriter(archive_.WriteManifest(manifest_, Store::IfExists::kFail));
+               .doubted = options_.doubted,
+               .shares_streams = has_histories && !is_partial});
+  if (may_reuse) streams_.Reuse(earlier, &manifest_);
+  WARREN_RETURN_IF_ERROR(OtherWriter(archive_.WriteManifest(manifest_, Store::IfExists::kFail)));
+  return archive_.WriteIndex(manifest_);
 }
 
 // The times of the adopted files do not count, so a run without --follow gets a cut of its own.
@@ -115,6 +141,10 @@ absl::Status Recorder::AdoptFiles() {
     WARREN_ASSIGN_OR_RETURN(const FlowFile file, archive_.ReadFile(manifest_, manifest_.files + 1));
     if (file.previous != manifest_.checksum)
       return absl::DataLossError(path + " does not continue the previous file");
+    for (const StreamFolder& folder : file.attached) {
+      const auto known = std::ranges::find(manifest_.streams, folder.id, &StreamFolder::id);
+      (known == manifest_.streams.end() ? manifest_.streams.emplace_back() : *known) = folder;
+    }
     for (const base::Bytes& frame : file.frames) {
       if (frame.empty()) continue;
       WARREN_ASSIGN_OR_RETURN(const standby::Message message, DecodeFrame(frame.view()), path);
@@ -127,20 +157,26 @@ absl::Status Recorder::AdoptFiles() {
   }
   manifest_.first = first;
   moved_at_.clear();
-  return absl::OkStatus();
+  complete_cut_ = {};
+  const absl::StatusOr<Manifest> indexed = archive_.ReadIndex(manifest_.series);
+  if (!indexed.ok() || (indexed->id == manifest_.id && indexed->files <= manifest_.files))
+    return absl::OkStatus();
+  return absl::DataLossError(archive_.PathOf(manifest_.series, 0) + " is not the last version");
 }
 
 bool Recorder::IsFull() const {
-  return manifest_.IsUsable() &&
-         (manifest_.bytes > 4 * manifest_.base_bytes + options_.growth_bytes ||
-          manifest_.files >= options_.files_max);
+  if (!manifest_.IsUsable()) return false;
+  const uint64_t duration_min = options_.retention.age_us.value_or(0) / kSeriesPerAgeMax;
+  return manifest_.files >= options_.files_max ||
+         (manifest_.last >= manifest_.first + duration_min &&
+          manifest_.TotalBytes() > 4 * manifest_.base_bytes + options_.growth_bytes);
 }
 
 absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
-  WARREN_ASSIGN_OR_RETURN(const standby::Message message, DecodeFrame(frame), "the node's answer");
+  WARREN_ASSIGN_OR_RETURN(standby::Message message, DecodeFrame(frame), "the node's answer");
   if (const auto* const refusal = std::get_if<standby::Refusal>(&message))
     return Next{Next::Kind::kRefused, refusal->why};
-  const auto* const batch = std::get_if<standby::Batch>(&message);
+  auto* const batch = std::get_if<standby::Batch>(&message);
   if (batch == nullptr) return absl::InternalError("the node has sent an unexpected message");
   if (!manifest_.is_partial && GoesBackwards(*batch)) {
     WARREN_RETURN_IF_ERROR(Flush());
@@ -150,25 +186,66 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
   WARREN_RETURN_IF_ERROR(KeepEarlierSeries());
   const bool was_usable = manifest_.IsUsable();
   WARREN_RETURN_IF_ERROR(Note(*batch));
-  frames_bytes_ += frame.size();
-  frames_.push_back(base::Bytes::Adopt(std::move(frame)));
   bytes_behind_ = batch->bytes_behind;
-
+  const raft::LogTime now = batch->now;
   const bool becomes_usable = !was_usable && manifest_.IsUsable();
-  if (becomes_usable) manifest_.base_bytes = manifest_.bytes + frames_bytes_;
-  if (batches_++ == 0) flushed_at_ = batch->now;
-  if (becomes_usable || frames_bytes_ >= options_.file_bytes_max ||
-      batch->now >= flushed_at_ + (has_news_ ? options_.flush_us : options_.idle_flush_us)) {
-    flushed_at_ = batch->now;
-    WARREN_RETURN_IF_ERROR(Flush());
-    if (is_complete_ && !std::exchange(has_deleted_, true))
-      WARREN_RETURN_IF_ERROR(DeleteOldSeries());
+  if (becomes_usable) WarnOfGaps(*batch);
+  Hold(std::move(frame), std::move(*batch));
+
+  if (batches_++ == 0) flushed_at_ = now;
+  if (becomes_usable || IsFileDue(now)) {
+    flushed_at_ = now;
+    WARREN_RETURN_IF_ERROR(
+        WriteFiles(becomes_usable ? StreamSharer::Rest::kWrite : StreamSharer::Rest::kHold));
+    WARREN_RETURN_IF_ERROR(Maintain());
   }
   if (becomes_usable && !options_.follows) return Next{Next::Kind::kDone};
-  if (becomes_usable && !incomplete_.empty())
-    options_.warn("the backup continues without " + absl::StrJoin(IncompleteQueues(), ", "));
   if (IsFull()) return Next{Next::Kind::kReconnect};
   return Next{Next::Kind::kSend, EncodeFrame(standby::Progress{.batches = batches_})};
+}
+
+void Recorder::WarnOfGaps(const standby::Batch& first_usable) const {
+  if (options_.follows && !incomplete_.empty())
+    options_.warn("the backup continues without " + absl::StrJoin(IncompleteQueues(), ", "));
+  if (!first_usable.standby_cut) return;
+  const auto* const end = first_usable.items.empty()
+                              ? nullptr
+                              : std::get_if<standby::RoundEnd>(&first_usable.items.back());
+  if (end != nullptr && IsStale(end->time, first_usable.now)) {
+    options_.warn("the standby is behind, so the backup may lack the messages after " +
+                  ToText(manifest_.Shown(end->time)));
+  }
+  std::vector<std::string> names;
+  for (const auto& [vhost, content] : mirror_.state().vhosts()) {
+    for (const auto& [name, queue] : content.queues) {
+      if (!queue->copy_of) names.push_back(NameOfQueue(vhost, name));
+    }
+  }
+  if (names.empty()) return;
+  options_.warn(absl::StrCat("the standby, and so the backup, has no messages of ",
+                             absl::StrJoin(names, ", ")));
+}
+
+void Recorder::Hold(std::string frame, standby::Batch batch) {
+  const std::optional<size_t> chunk_bytes =
+      manifest_.shares_streams ? streams_.Add(&batch, mirror_.state(), &manifest_) : std::nullopt;
+  if (!chunk_bytes) {
+    frames_bytes_ += frame.size();
+    return frames_.push_back({.bytes = base::Bytes::Adopt(std::move(frame))});
+  }
+  for (const standby::Item& item : batch.items) {
+    const auto* const piece = std::get_if<standby::Piece>(&item);
+    frames_bytes_ += piece != nullptr ? SizeOf(*piece) : raft::kEntryOverheadBytes;
+  }
+  frames_bytes_ -= *chunk_bytes;
+  frames_.push_back({.with_chunks = std::move(batch)});
+}
+
+bool Recorder::IsFileDue(raft::LogTime now) const {
+  uint64_t pause_us = has_news_ ? options_.flush_us : options_.idle_flush_us;
+  if (!manifest_.IsUsable() && streams_.has_news()) pause_us *= kFlushesPerFileOfChunks;
+  return frames_bytes_ >= options_.file_bytes_max || streams_.IsFull() ||
+         now >= flushed_at_ + pause_us;
 }
 
 // Also compares the batch with the earlier series.
@@ -191,7 +268,26 @@ bool Recorder::GoesBackwards(const standby::Batch& batch) {
 absl::Status Recorder::Keep(Manifest* series) {
   if (std::exchange(series->is_kept, true)) return absl::OkStatus();
   if (series->IsUsable()) options_.warn(WarningOfKept(*series));
+  // Until a reused stream has its snapshot, only an earlier series can restore its chunks.
+  const auto lacks_state = [series](const StreamFolder& folder) {
+    const auto at = series->positions.find(folder.stream);
+    return folder.series != series->series && at != series->positions.end() &&
+           !at->second.IsComplete();
+  };
+  if (std::ranges::any_of(series->streams, lacks_state))
+    WARREN_RETURN_IF_ERROR(KeepPredecessorOf(*series));
   return archive_.WriteManifest(*series, Store::IfExists::kReplace);
+}
+
+absl::Status Recorder::KeepPredecessorOf(const Manifest& series) {
+  WARREN_ASSIGN_OR_RETURN(std::vector<uint64_t> all, archive_.ListSeries());
+  std::ranges::reverse(all);
+  for (const uint64_t number : all) {
+    if (number >= series.series) continue;
+    absl::StatusOr<Manifest> old = archive_.ReadManifest(number);
+    if (old.ok() && old->IsRestorable() && old->cluster == series.cluster) return Keep(&*old);
+  }
+  return absl::OkStatus();
 }
 
 // Before the batch is stored: a later run cannot repeat its comparison.
@@ -211,7 +307,7 @@ absl::Status Recorder::Note(const standby::Batch& batch) {
   if (manifest_.clock.Note(from, batch.clock_correction_us)) has_news_ = true;
   for (const standby::Item& item : batch.items) {
     if (const auto* const end = std::get_if<standby::RoundEnd>(&item)) {
-      if (end->is_safe) OnCut(*end, batch.now);
+      if (end->is_safe) OnCut(*end, batch);
       continue;
     }
     has_news_ = true;
@@ -236,14 +332,18 @@ absl::Status Recorder::Note(const standby::Batch& batch) {
   return absl::OkStatus();
 }
 
-void Recorder::OnCut(const standby::RoundEnd& end, raft::LogTime now) {
+void Recorder::OnCut(const standby::RoundEnd& end, const standby::Batch& batch) {
+  const raft::LogTime now = batch.now;
   if (cuts_since_change_ < 2) {
     ++cuts_since_change_;
     has_news_ = true;
   }
   incomplete_ = end.incomplete;
   is_complete_ = incomplete_.empty();
-  manifest_.last = std::max(manifest_.last, now);
+  if (is_complete_) complete_cut_ = end.time;
+  // A standby that does not follow repeats its last cut, which restores no later time.
+  const bool is_behind = batch.standby_cut && manifest_.IsUsable() && IsStale(end.time, now);
+  manifest_.last = std::max(manifest_.last, is_behind ? end.time : now);
   bool may_improve = false;
   for (const raft::GroupId queue : incomplete_) {
     if (now < moved_at_.try_emplace(queue, now).first->second + options_.stall_us)
@@ -253,42 +353,68 @@ void Recorder::OnCut(const standby::RoundEnd& end, raft::LogTime now) {
 }
 
 absl::Status Recorder::Flush() {
-  if (frames_bytes_ == 0) {
-    frames_.clear();
-    return absl::OkStatus();
-  }
+  if (frames_bytes_ > 0 || streams_.HasRest(manifest_))
+    WARREN_RETURN_IF_ERROR(WriteFiles(StreamSharer::Rest::kWrite));
+  frames_.clear();
+  return Announce();
+}
+
+absl::Status Recorder::WriteFiles(StreamSharer::Rest rest) {
   WARREN_ASSIGN_OR_RETURN(const Manifest stored, archive_.ReadManifest(manifest_.series));
   if (stored.id != manifest_.id || stored.is_being_deleted) {
     return absl::AbortedError(absl::StrCat("another backup has deleted series ", manifest_.series,
                                            " of ", archive_.path(), "; give each its own target"));
   }
-  WARREN_RETURN_IF_ERROR(OtherWriter(archive_.AddFile(std::exchange(frames_, {}), &manifest_)));
+  std::vector<standby::Batch*> batches;
+  for (Frame& frame : frames_) {
+    if (frame.with_chunks) batches.push_back(&*frame.with_chunks);
+  }
+  WARREN_ASSIGN_OR_RETURN(const std::vector<StreamFolder> attached,
+                          streams_.Write(batches, rest, &archive_, &manifest_));
+  std::vector<base::Bytes> frames;
+  for (Frame& frame : std::exchange(frames_, {})) {
+    frames.push_back(frame.with_chunks
+                         ? base::Bytes::Adopt(EncodeFrame(*std::move(frame.with_chunks)))
+                         : std::move(frame.bytes));
+  }
+  WARREN_RETURN_IF_ERROR(OtherWriter(archive_.AddFile(frames, &manifest_, attached)));
+  if (manifest_.IsUsable() && manifest_.base_bytes == 0)
+    manifest_.base_bytes = manifest_.TotalBytes();
   frames_bytes_ = 0;
   has_news_ = false;
+  is_index_behind_ = true;
   return archive_.WriteManifest(manifest_, Store::IfExists::kReplace);
 }
 
-// A series that cannot be read stays: it may have another key. That of another cluster stays, too:
-// this one may be its empty replacement.
-absl::Status Recorder::DeleteOldSeries() {
-  if (options_.series_kept == 0) return absl::OkStatus();
-  WARREN_ASSIGN_OR_RETURN(std::vector<uint64_t> all, archive_.ListSeries());
-  std::ranges::reverse(all);
-  uint64_t kept = 1;
-  for (const uint64_t series : all) {
-    if (series >= manifest_.series) continue;
-    const absl::StatusOr<Manifest> old = archive_.ReadManifest(series);
-    if (old.ok() && old->cluster != manifest_.cluster && !old->is_being_deleted) continue;
-    if (old.ok() && old->is_kept && old->IsUsable()) continue;
-    if (!old.ok()) {
-      options_.warn(absl::StrCat(old.status().message(), "; --keep leaves this series to you"));
-    } else if (old->IsUsable() && !old->is_being_deleted && kept < options_.series_kept) {
-      ++kept;
-    } else {
-      WARREN_RETURN_IF_ERROR(archive_.Delete(*old));
-    }
-  }
+// Tells the index and the cluster what is durable. Requires: no frame is waiting.
+absl::Status Recorder::Announce() {
+  if (!std::exchange(is_index_behind_, false)) return absl::OkStatus();
+  WARREN_RETURN_IF_ERROR(archive_.WriteIndex(manifest_));
+  const raft::LogTime cut = std::exchange(complete_cut_, {});
+  if (cut != raft::LogTime()) options_.on_stored(cut);
   return absl::OkStatus();
+}
+
+absl::Status Recorder::Maintain() {
+  if (!manifest_.IsUsable()) return absl::OkStatus();
+  const raft::LogTime now = manifest_.last;
+  if (announced_at_ == raft::LogTime() || now >= announced_at_ + kAnnounceEveryUs) {
+    announced_at_ = now;
+    WARREN_RETURN_IF_ERROR(Announce());
+  }
+  const std::optional<uint64_t> age_us = options_.retention.age_us;
+  const bool is_due =
+      !retained_at_ || (age_us && now > *retained_at_ + *age_us / kRetentionsPerAge);
+  if (!is_complete_ || !is_due) return absl::OkStatus();
+  retained_at_ = now;
+  WARREN_ASSIGN_OR_RETURN(const Inventory staying,
+                          ApplyRetention(options_.retention, manifest_, options_.warn, &archive_));
+  restorable_ = TimesIn(staying);
+  return absl::OkStatus();
+}
+
+raft::LogTime Recorder::EarliestTime() const {
+  return restorable_ ? restorable_->first : manifest_.Shown(manifest_.first);
 }
 
 std::vector<std::string> Recorder::IncompleteQueues() const {

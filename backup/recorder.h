@@ -12,6 +12,8 @@
 
 #include "backup/archive.h"
 #include "backup/earlier_series.h"
+#include "backup/retention.h"
+#include "backup/stream_sharer.h"
 #include "cluster/catalog/mirror.h"
 #include "standby/formats.h"
 
@@ -19,10 +21,12 @@ namespace warren::backup {
 
 struct RecorderOptions {
   bool follows = false;
-  uint64_t series_kept = 0;                   // Of this cluster. 0: all.
+  Retention retention{};
   std::optional<standby::Positions> start{};  // Makes a partial series; see Manifest.
   std::vector<raft::GroupId> doubted{};       // For a partial series.
   std::function<void(const std::string&)> warn = [](const std::string&) {};
+  // Gets the time of a cut with all queues when it is durable; about once a minute, and at the end.
+  std::function<void(raft::LogTime)> on_stored = [](raft::LogTime) {};
 
   // The following times are measured with the clock of the flow.
   uint64_t file_bytes_max = 8 << 20;
@@ -53,32 +57,49 @@ class Recorder {
     std::string text{};  // The frame to send, or why the node has refused.
   };
   absl::StatusOr<Next> OnFrame(std::string frame);
-  absl::Status Flush();
+  absl::Status Flush();  // Call when a connection ends.
 
   const Manifest& manifest() const { return manifest_; }  // Its files are durable after Flush().
   uint64_t bytes_behind() const { return bytes_behind_; }
+  raft::LogTime EarliestTime() const;  // That the target can restore. Requires: a usable series.
   std::vector<std::string> IncompleteQueues() const;  // Their names, as of the last cut.
 
  private:
-  absl::Status ChooseSeries(const std::string& cluster);
+  struct Frame {
+    base::Bytes bytes{};
+    std::optional<standby::Batch> with_chunks{};  // Instead of the bytes.
+  };
+
+  absl::Status ChooseSeries(const std::string& cluster, bool has_histories);
   absl::Status AdoptFiles();
   bool IsFull() const;
   bool GoesBackwards(const standby::Batch& batch);
   absl::Status Keep(Manifest* series);
+  absl::Status KeepPredecessorOf(const Manifest& series);
   absl::Status KeepEarlierSeries();
   absl::Status Note(const standby::Batch& batch);
-  void OnCut(const standby::RoundEnd& end, raft::LogTime now);
-  absl::Status DeleteOldSeries();
+  void OnCut(const standby::RoundEnd& end, const standby::Batch& batch);
+  void Hold(std::string frame, standby::Batch batch);
+  bool IsFileDue(raft::LogTime now) const;
+  absl::Status WriteFiles(StreamSharer::Rest rest);
+  absl::Status Announce();
+  absl::Status Maintain();
+  void WarnOfGaps(const standby::Batch& first_usable) const;
 
   Archive& archive_;
   const RecorderOptions options_;
   Manifest manifest_;  // Its positions and times include `frames_`.
-  std::vector<base::Bytes> frames_;
-  uint64_t frames_bytes_ = 0;
+  std::vector<Frame> frames_;
+  uint64_t frames_bytes_ = 0;  // Without the chunks of streams.
+  StreamSharer streams_;
   raft::LogTime flushed_at_;
   bool has_news_ = false;      // In `frames_`.
   int cuts_since_change_ = 0;  // A removal counts only with the second one.
-  bool has_deleted_ = false;   // DeleteOldSeries() has run for this series.
+  bool is_index_behind_ = false;
+  raft::LogTime announced_at_;
+  raft::LogTime complete_cut_;                 // The last one, unless `on_stored` has got it.
+  std::optional<raft::LogTime> retained_at_;   // When the retention was applied last.
+  std::optional<RestorableTimes> restorable_;  // At that time.
   EarlierSeries earlier_;
 
   // Of the connection.
@@ -94,6 +115,8 @@ class Recorder {
 
 // Accepts any bytes.
 absl::StatusOr<standby::Message> DecodeFrame(std::string_view frame);
+// Returns whether a cut is too old to stand for the time at which it was sent.
+bool IsStale(raft::LogTime cut, raft::LogTime sent);
 std::string NameOfQueue(const std::string& vhost, const std::string& queue);
 
 }  // namespace warren::backup

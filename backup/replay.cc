@@ -67,8 +67,9 @@ Replay::Replay(const Manifest* manifest, Selection is_selected)
 
 absl::Status Replay::Run(FlowReader* reader, raft::LogTime until) {
   while (true) {
-    absl::StatusOr<std::optional<FlowReader::Read>> read = reader->Next();
-    if (!read.ok() && sent_at_ < until) return read.status();
+    absl::StatusOr<std::optional<FlowReader::Read>> read =
+        reader->Next([this](raft::GroupId queue) { return tracked_.contains(queue); });
+    if (!read.ok() && (sent_at_ < until || reader->is_within_batch())) return read.status();
     if (!read.ok() || !read->has_value() || (*read)->batch.now > until) return FailOver();
     if ((*read)->begins_connection) receiver_.OnConnected();
     for (standby::Item& item : (*read)->batch.items) {
@@ -76,7 +77,9 @@ absl::Status Replay::Run(FlowReader* reader, raft::LogTime until) {
           std::visit([this](auto& each) { return this->Add(std::move(each)); }, item),
           reader->path());
     }
-    ++batches_;
+    if (reader->is_within_batch()) continue;
+    standby_cut_ = (*read)->batch.standby_cut.value_or(standby_cut_);
+    batches_ = reader->batches();
     sent_at_ = std::max(sent_at_, (*read)->batch.now);
   }
 }
@@ -105,6 +108,11 @@ void Replay::Track(const std::shared_ptr<const cluster::Queue>& record) {
   Tracked& tracked = at->second;
   tracked.queue = {.record = record, .source = source};
   tracked.queue.machine = NewMachine(tracked.queue);
+  if (record->copy_of->origin == cluster::kOriginOfCopiedCopy) {
+    auto copy = std::make_unique<StandbyCopy>(std::move(tracked.queue.machine));
+    tracked.of_standby = copy.get();
+    tracked.queue.machine = std::move(copy);
+  }
   if (const auto start = manifest_.start.find(source); start != manifest_.start.end()) {
     tracked.copy = standby::Copy(standby::Copy::Image{.position = start->second});
     tracked.queue.after = start->second.through;
@@ -151,7 +159,8 @@ absl::Status Replay::Add(standby::Deletion deletion) {
 
 absl::Status Replay::Add(standby::RoundEnd end) {
   const bool is_safe = end.is_safe;
-  if (is_safe && receiver_.cut()) previous_cut_ = cut().time;
+  // A backup of a standby can have the same cut again.
+  if (is_safe && receiver_.cut() && cut().time != end.time) previous_cut_ = cut().time;
   receiver_.OnRoundEnd(std::move(end));
   if (!is_safe) return absl::OkStatus();
   const standby::Receiver::Releases releases = receiver_.OnRecorded(cut());
@@ -169,6 +178,12 @@ absl::Status Replay::Add(standby::RoundEnd end) {
 // A queue that was deleted after the cut stays, unless another one has its name.
 absl::Status Replay::FailOver() {
   if (!receiver_.cut()) return absl::DataLossError("the series has no cut");
+  // If one copy has applied a later cut of its standby, the others have the pieces for it.
+  standby::Round standby_cut = standby_cut_;
+  for (const auto& [source, tracked] : tracked_) {
+    if (tracked.of_standby != nullptr)
+      standby_cut = std::max(standby_cut, tracked.of_standby->cut());
+  }
   std::map<std::pair<std::string, std::string>, ReplayedQueue> by_name;
   for (auto& [source, tracked] : tracked_) {
     const cluster::Queue& record = *tracked.queue.record;
@@ -177,10 +192,10 @@ absl::Status Replay::FailOver() {
                            : tracked.copy.applied() == raft::Index()) {
       continue;
     }
-    WARREN_RETURN_IF_ERROR(TakeOver(tracked));
+    WARREN_RETURN_IF_ERROR(TakeOver(tracked, standby_cut));
     by_name[{record.vhost, record.name}] = std::move(tracked.queue);
   }
-  // The source was still filling these itself.
+  // The source was still filling these itself, or is a standby that does not copy them.
   for (const auto& [vhost, content] : definitions().vhosts()) {
     for (const auto& [name, record] : content.queues) {
       if (!record->copy_of && is_selected_(*record))
@@ -193,7 +208,7 @@ absl::Status Replay::FailOver() {
 }
 
 // No time passes here: the restored queue must execute the effects of that.
-absl::Status Replay::TakeOver(Tracked& tracked) const {
+absl::Status Replay::TakeOver(Tracked& tracked, standby::Round standby_cut) const {
   ReplayedQueue& queue = tracked.queue;
   const std::vector<raft::Entry> held = tracked.copy.TakeOver(cut().round, queue.machine.get());
   queue.is_incomplete = std::ranges::count(cut().incomplete, queue.source) > 0;
@@ -204,7 +219,10 @@ absl::Status Replay::TakeOver(Tracked& tracked) const {
   }
   queue.last = tracked.copy.kept() + 1;
   const auto same = [](raft::Index index) { return index; };
+  StandbyCopy* const of_standby = std::exchange(tracked.of_standby, nullptr);
+  if (of_standby != nullptr) of_standby->NoteCut(standby_cut);
   queue.machine->TakeOver(held, {}, {.entry_of = same, .last = queue.last});
+  if (of_standby != nullptr) queue.machine = std::move(*of_standby).ReleaseMachine();
   if (CountMessages(tracked.present, queue)) return absl::OkStatus();
   return absl::DataLossError(
       absl::StrCat("series ", manifest_.series, " lacks messages of ", NameOf(queue)));

@@ -12,6 +12,7 @@
 #include "absl/functional/function_ref.h"
 
 #include "backup/flow_reader.h"
+#include "backup/standby_copy.h"
 #include "cluster/catalog/mirror.h"
 #include "standby/copied_queue.h"
 #include "standby/copy.h"
@@ -68,7 +69,8 @@ class Replay {
   struct Tracked {
     ReplayedQueue queue{};
     standby::Copy copy = standby::Copy();
-    base::IntervalSet present{};  // The indexes of its entries; for a stream, the offsets.
+    base::IntervalSet present{};        // The indexes of its entries; for a stream, the offsets.
+    StandbyCopy* of_standby = nullptr;  // Is `queue.machine`, if the backup is of a standby.
   };
 
   absl::Status Add(standby::Definitions definitions);
@@ -78,7 +80,7 @@ class Replay {
   static absl::Status Add(const standby::SourceState&) { return absl::OkStatus(); }
   void Track(const std::shared_ptr<const cluster::Queue>& record);
   absl::Status FailOver();
-  absl::Status TakeOver(Tracked& tracked) const;
+  absl::Status TakeOver(Tracked& tracked, standby::Round standby_cut) const;
 
   const Manifest& manifest_;
   const Selection is_selected_;
@@ -88,6 +90,7 @@ class Replay {
   std::optional<cluster::Mirror> next_mirror_;  // Of a new connection, until it is complete.
   absl::btree_map<raft::GroupId, Tracked> tracked_;
   std::optional<raft::LogTime> previous_cut_;
+  standby::Round standby_cut_{};  // See standby::Batch.
   uint64_t batches_ = 0;
   raft::LogTime sent_at_;
   std::vector<ReplayedQueue> result_;

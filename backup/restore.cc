@@ -7,12 +7,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
+#include "backup/inventory.h"
 #include "backup/recorder.h"
 #include "backup/verify.h"
 #include "base/clock.h"
 #include "base/status_macros.h"
 #include "broker/streams/copied_stream.h"
 #include "cluster/catalog/codec.h"
+#include "standby/copy_log.h"
 
 namespace warren::backup {
 namespace {
@@ -31,6 +33,12 @@ bool EndsEarlier(const Manifest& series, const Manifest& other, raft::LogTime un
                                          : series.Shown(series.last) < other.Shown(other.last);
 }
 
+// Returns whether the backup was taken from the node's cluster, or from its standby.
+bool IsOwnBackup(const Manifest& manifest, const RestoreReply& node) {
+  return manifest.cluster == node.cluster() ||
+         (!node.standby_suffix().empty() && manifest.cluster.ends_with(node.standby_suffix()));
+}
+
 // Returns how far the log clock of the node's cluster is ahead of that of the backup's cluster. It
 // is rounded, so that a repeated restore gets the same result from another node.
 int64_t ClockShiftOf(const Manifest& manifest, const RestoreReply& node) {
@@ -40,7 +48,7 @@ int64_t ClockShiftOf(const Manifest& manifest, const RestoreReply& node) {
       absl::ToInt64Microseconds(absl::Floor(ahead + absl::Milliseconds(500), absl::Seconds(1)));
   // In the same cluster, the difference is a step after the backup, which is no age. A positive one
   // is kept, because another cluster may have imported the id.
-  return node.cluster() == manifest.cluster ? std::max<int64_t>(rounded, 0) : rounded;
+  return IsOwnBackup(manifest, node) ? std::max<int64_t>(rounded, 0) : rounded;
 }
 
 }  // namespace
@@ -95,7 +103,7 @@ absl::Status Restore::Plan() {
   scope_.set_backup(manifest_.cluster + (manifest_.is_partial ? "rejoin" : ""));
   scope_.set_vhost(options_.vhost.value_or(""));
   scope_.set_queue(options_.as.value_or(options_.queue.value_or("")));
-  scope_.set_replaces_cluster(node.cluster() != manifest_.cluster && !IsOfQueuesOnly());
+  scope_.set_replaces_cluster(!IsOwnBackup(manifest_, node) && !IsOfQueuesOnly());
   absl::Status planned = MakePlan(node);
   if (planned.ok() || !is_announced_ || End(RestoreStep::END_WITHDRAWN).ok()) return planned;
   return {planned.code(),
@@ -154,6 +162,8 @@ absl::Status Restore::MakePlan(const RestoreReply& node) {
     WARREN_RETURN_IF_ERROR(PlanQueue(queue, report_.mutable_queues(row++)));
   if (options_.appends) NameRestoredEarlier();
   warnings_.insert(warnings_.end(), hidden.begin(), hidden.end());
+  WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> losses, NameLosses(archive_));
+  warnings_.insert(warnings_.end(), losses.begin(), losses.end());
   return absl::OkStatus();
 }
 
@@ -383,6 +393,7 @@ absl::Status Restore::SendContents(bool appends) {
     job.restarts += piece.restarts ? 1 : 0;
     if (job.restarts != job.to.queue->restarts) return absl::OkStatus();
     for (const raft::Entry& entry : piece.entries) {
+      if (standby::CopyLog::IsRecord(entry)) continue;  // In a backup of a standby.
       unsent -= job.filler->bytes();
       WARREN_RETURN_IF_ERROR(job.filler->Add(entry));
       if (job.filler->bytes() >= kStepBytes) WARREN_RETURN_IF_ERROR(job.filler->Send());
@@ -394,8 +405,9 @@ absl::Status Restore::SendContents(bool appends) {
     return absl::OkStatus();
   };
   FlowReader reader(&archive_, &manifest_, options_.progress, "restoring");
-  for (uint64_t count = 0; count < replay_->batches() && !filled.empty(); ++count) {
-    WARREN_ASSIGN_OR_RETURN(const std::optional<FlowReader::Read> read, reader.Next());
+  const auto is_filled = [&filled](raft::GroupId queue) { return filled.contains(queue); };
+  while (reader.batches() < replay_->batches() && !filled.empty()) {
+    WARREN_ASSIGN_OR_RETURN(const std::optional<FlowReader::Read> read, reader.Next(is_filled));
     if (!read) return absl::DataLossError("the backup has changed during the restore");
     for (const standby::Item& item : read->batch.items) {
       const auto* const piece = std::get_if<standby::Piece>(&item);

@@ -1,71 +1,128 @@
 #include "backup/verify.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
+#include "backup/inventory.h"
 #include "backup/recorder.h"
 #include "base/status_macros.h"
 
 namespace warren::backup {
 namespace {
 
-absl::StatusOr<admin::v1::BackupReport> ReplayAll(const Manifest& manifest, FlowReader* reader) {
-  Replay replay(&manifest, [](const cluster::Queue&) { return true; });
-  WARREN_RETURN_IF_ERROR(replay.Run(reader, raft::LogTime(UINT64_MAX)));
-  return ReportOf(manifest, replay);
+Replay ReplayOfAll(const Manifest* manifest) {
+  return {manifest, [](const cluster::Queue&) { return true; }};
 }
 
-void CheckFile(const Archive& archive, const Manifest& manifest, uint64_t file, Verdict* verdict) {
-  const absl::Status status = archive.ReadFile(manifest, file).status();
-  if (!status.ok()) verdict->faults.emplace_back(status.message());
+// Series share the files of streams, and so their faults.
+void AddFault(std::string_view text, Verdict* verdict) {
+  if (std::ranges::count(verdict->faults, text) == 0) verdict->faults.emplace_back(text);
+}
+void AddFault(const absl::Status& status, Verdict* verdict) {
+  if (!status.ok()) AddFault(std::string(status.message()), verdict);
+}
+
+void CheckStreams(const Archive& archive, const Manifest& manifest, Verdict* verdict) {
+  for (const StreamFolder& folder : manifest.streams) {
+    for (uint64_t file = 1; file <= folder.files; ++file) {
+      const absl::Status status = archive.ReadChunks(folder, file).status();
+      AddFault(status, verdict);
+      if (absl::IsDataLoss(status))
+        AddFault("delete the damaged files of streams, so that the next backup does not use them",
+                 verdict);
+    }
+  }
 }
 
 void CheckSeries(const Archive& archive, const Manifest& manifest, const ProgressFn& progress,
                  Verdict* verdict) {
   admin::v1::SeriesReport::Series& row = *verdict->report.add_series() = RowOf(manifest);
   FlowReader reader(&archive, &manifest, progress, "verifying");
+  Replay replay = ReplayOfAll(&manifest);
   if (!manifest.IsUsable()) {
     verdict->warnings.push_back(absl::StrCat("series ", manifest.series,
                                              " cannot be restored: its backup has not finished"));
-  } else if (const auto report = ReplayAll(manifest, &reader); report.ok()) {
+  } else if (const absl::Status status = replay.Run(&reader, raft::LogTime(UINT64_MAX));
+             status.ok()) {
     row.set_messages(0);
-    for (const admin::v1::BackupReport::Queue& queue : report->queues()) {
-      row.set_messages(row.messages() + queue.messages());
-      if (!queue.is_incomplete()) continue;
-      verdict->warnings.push_back(absl::StrCat("series ", manifest.series, " ends with incomplete ",
-                                               NameOfQueue(queue.vhost(), queue.name())));
+    for (const ReplayedQueue& queue : replay.queues()) {
+      row.set_messages(row.messages() + queue.messages);
+      if (!queue.is_incomplete) continue;
+      verdict->warnings.push_back(
+          absl::StrCat("series ", manifest.series, " ends with incomplete ",
+                       NameOfQueue(queue.record->vhost, queue.record->name)));
     }
+    if (IsStale(replay.cut().time, manifest.last)) {
+      verdict->warnings.push_back(absl::StrCat("series ", manifest.series,
+                                               " may lack the messages after its last cut, of ",
+                                               ToText(manifest.Shown(replay.cut().time))));
+    }
+    if (replay.cut().incomplete.empty())
+      verdict->last_cut =
+          std::max(verdict->last_cut.value_or(raft::LogTime()), manifest.Shown(replay.cut().time));
   } else {
-    verdict->faults.emplace_back(report.status().message());
+    AddFault(status, verdict);
   }
   if (manifest.is_kept && manifest.IsUsable()) verdict->warnings.push_back(WarningOfKept(manifest));
   for (uint64_t file = reader.file() + 1; file <= manifest.files; ++file)
-    CheckFile(archive, manifest, file, verdict);
+    AddFault(archive.ReadFile(manifest, file).status(), verdict);
+  // The replay has read them, unless a stream has had no piece.
+  if (!row.has_messages() || !replay.cut().incomplete.empty())
+    CheckStreams(archive, manifest, verdict);
+}
+
+absl::Status CheckItem(const Archive& archive, const InventoryItem& item,
+                       const ProgressFn& progress, Verdict* verdict) {
+  if (const std::optional<std::string> loss = NameLoss(archive, item)) AddFault(*loss, verdict);
+  if (!item.has_folder) return absl::OkStatus();
+  const absl::StatusOr<Manifest> manifest = archive.ReadManifest(item.series);
+  if (!manifest.ok()) {
+    AddFault(manifest.status(), verdict);
+    if (!absl::IsNotFound(manifest.status()) && !absl::IsDataLoss(manifest.status()))
+      return absl::OkStatus();
+    WARREN_ASSIGN_OR_RETURN(const std::vector<uint64_t> files, archive.ListFiles(item.series));
+    for (const uint64_t file : files)
+      AddFault(archive.ReadFile({.series = item.series}, file).status(), verdict);
+    return absl::OkStatus();
+  }
+  if (manifest->is_being_deleted) return absl::OkStatus();
+  if (!absl::IsNotFound(item.indexed.status())) {
+    AddFault(item.indexed.status(), verdict);
+  } else if (manifest->IsUsable()) {
+    verdict->warnings.push_back(absl::StrCat(
+        item.indexed.status().message(),
+        ", so a loss of this series would not be noticed; the next backup adds the file"));
+  }
+  CheckSeries(archive, *manifest, progress, verdict);
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 absl::StatusOr<Verdict> Verify(const Archive& archive, const ProgressFn& progress) {
-  WARREN_ASSIGN_OR_RETURN(const std::vector<uint64_t> all, archive.ListSeries());
+  WARREN_ASSIGN_OR_RETURN(const Inventory inventory, TakeInventory(archive, FileListing::kList));
   Verdict verdict;
-  for (const uint64_t series : all) {
-    const absl::StatusOr<Manifest> manifest = archive.ReadManifest(series);
-    if (manifest.ok()) {
-      if (!manifest->is_being_deleted) CheckSeries(archive, *manifest, progress, &verdict);
-      continue;
-    }
-    verdict.faults.emplace_back(manifest.status().message());
-    if (!absl::IsNotFound(manifest.status()) && !absl::IsDataLoss(manifest.status())) continue;
-    WARREN_ASSIGN_OR_RETURN(const std::vector<uint64_t> files, archive.ListFiles(series));
-    for (const uint64_t file : files) CheckFile(archive, {.series = series}, file, &verdict);
+  for (const InventoryItem& item : inventory) {
+    const size_t faults = verdict.faults.size();
+    const int rows = verdict.report.series_size();
+    WARREN_RETURN_IF_ERROR(CheckItem(archive, item, progress, &verdict));
+    WARREN_ASSIGN_OR_RETURN(const bool is_deleted, WasDeleted(archive, item.series));
+    if (!is_deleted) continue;
+    verdict.faults.resize(faults);  // A running backup has applied its retention meanwhile.
+    if (verdict.report.series_size() > rows) verdict.report.mutable_series()->RemoveLast();
   }
-  const auto& rows = verdict.report.series();
-  if (verdict.faults.empty() &&
-      std::none_of(rows.begin(), rows.end(), [](const auto& row) { return row.has_first(); })) {
+  // These texts have a fixed length, so they compare as their times do.
+  admin::v1::SeriesReport& report = verdict.report;
+  for (const admin::v1::SeriesReport::Series& row : report.series()) {
+    if (!row.has_first()) continue;
+    if (!report.has_first() || row.first() < report.first()) report.set_first(row.first());
+    if (row.last() > report.last()) report.set_last(row.last());
+  }
+  if (verdict.faults.empty() && !verdict.report.has_first())
     return absl::NotFoundError(archive.path() + " contains no finished backup");
-  }
   return verdict;
 }
 
@@ -73,14 +130,23 @@ absl::StatusOr<admin::v1::BackupReport> VerifySeries(const Archive& archive,
                                                      const Manifest& manifest,
                                                      const ProgressFn& progress) {
   FlowReader reader(&archive, &manifest, progress, "verifying");
-  return ReplayAll(manifest, &reader);
+  Replay replay = ReplayOfAll(&manifest);
+  WARREN_RETURN_IF_ERROR(replay.Run(&reader, raft::LogTime(UINT64_MAX)));
+  return ReportOf(manifest, replay);
 }
 
 admin::v1::SeriesReport::Series RowOf(const Manifest& manifest) {
   admin::v1::SeriesReport::Series row;
   row.set_number(manifest.series);
   row.set_files(manifest.files);
-  row.set_bytes(manifest.bytes);
+  for (const StreamFolder& folder : manifest.streams) {
+    if (folder.series == manifest.series) {
+      row.set_files(row.files() + folder.files);
+    } else {
+      row.set_reused_bytes(row.reused_bytes() + folder.bytes);
+    }
+  }
+  row.set_bytes(manifest.TotalBytes() - row.reused_bytes());
   if (manifest.IsUsable()) {
     row.set_first(ToText(manifest.Shown(manifest.first)));
     row.set_last(ToText(manifest.Shown(manifest.last)));

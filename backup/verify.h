@@ -1,6 +1,7 @@
 // Checks a backup without a cluster.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@ struct Verdict {
   admin::v1::SeriesReport report{};   // The series whose manifests can be read.
   std::vector<std::string> faults{};  // One for each damaged or missing file, at least.
   std::vector<std::string> warnings{};
+  std::optional<raft::LogTime> last_cut{};  // At the end of an intact series with all queues.
 };
 // Reads every file of every series, and replays each series up to its first fault.
 absl::StatusOr<Verdict> Verify(const Archive& archive, const ProgressFn& progress);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
+#include "backup/inventory.h"
 #include "backup/restore.h"
 #include "backup/verify.h"
 #include "base/clock.h"
@@ -26,6 +28,9 @@ using admin::v1::SeriesReport;
 
 // Without --follow, a backup gives up if its node is away for so long.
 constexpr absl::Duration kBackupPatience = absl::Seconds(60);
+// With --follow, series end by their size, so --keep alone could keep only minutes.
+constexpr absl::Duration kFollowerKeepsFor = absl::Hours(24);
+constexpr absl::Duration kClocksDifferBy = absl::Minutes(5);
 
 // The user must see these before the command has ended.
 void WarnNow(const std::string& text) { std::cerr << "warning: " << text << "\n"; }
@@ -48,15 +53,48 @@ absl::StatusOr<backup::Archive> OpenTarget(const Call& call) {
   return backup::Archive::Open(call.Get("target"), call.Get("key-file"));
 }
 
-void PrintSeries(Output& output, const SeriesReport& report) {
+// Accepts for example "7d", "36h" and "1h30m".
+absl::StatusOr<absl::Duration> DurationOption(const Call& call, const char* name) {
+  const std::string text = call.Get(name);
+  const bool has_days = text.ends_with('d') || text.ends_with('D');
+  absl::Duration duration;
+  if (!absl::ParseDuration(has_days ? text.substr(0, text.size() - 1) + "h" : text, &duration) ||
+      duration < absl::ZeroDuration() || duration == absl::InfiniteDuration()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--", name, ": '", text, "' is not a duration like 7d, 36h or 15m"));
+  }
+  return std::min(duration * (has_days ? 24 : 1), absl::Hours(24) * 36'600);
+}
+
+absl::StatusOr<backup::Retention> RetentionOf(const Call& call) {
+  backup::Retention retention;
+  if (call.Has("keep") &&
+      (!absl::SimpleAtoi(call.Get("keep"), &retention.series) || retention.series == 0))
+    return absl::InvalidArgumentError("--keep needs a number of series, at least 1");
+  if (call.Has("keep-for")) {
+    WARREN_ASSIGN_OR_RETURN(const absl::Duration age, DurationOption(call, "keep-for"));
+    retention.age_us = static_cast<uint64_t>(absl::ToInt64Microseconds(age));
+  } else if (call.Has("keep") && call.Has("follow")) {
+    retention.age_us = static_cast<uint64_t>(absl::ToInt64Microseconds(kFollowerKeepsFor));
+    WarnNow(
+        "with --follow, --keep also keeps the last 24 hours; choose another time with --keep-for");
+  }
+  return retention;
+}
+
+void PrintSeries(Output& output, const SeriesReport& report, const std::string& target) {
   if (!output.WritesText()) return output.Show(report);
   for (const SeriesReport::Series& row : report.series()) {
     output.Remark(absl::StrCat(
         "series ", row.number(), ": ", row.files(), " files, ", row.bytes(), " bytes",
+        row.reused_bytes() > 0 ? absl::StrCat(", and ", row.reused_bytes(), " reused") : "",
         row.has_messages() ? absl::StrCat(", ", row.messages(), " messages") : "",
         row.has_first() ? absl::StrCat("; restores times from ", row.first(), " to ", row.last())
                         : "; not finished"));
   }
+  if (!report.has_first()) return;
+  output.Remark(absl::StrCat(target, " restores times from ", report.first(), " to ", report.last(),
+                             "; a time between two series gets the end of the earlier one"));
 }
 
 void PrintQueue(Output& output, const BackupReport::Queue& row) {
@@ -223,15 +261,25 @@ absl::Status AbortRestore(Call& call, const backup::RestoreOptions& options) {
 
 absl::Status RunBackup(Call& call) {
   backup::RecorderOptions options{.follows = call.Has("follow")};
-  if (call.Has("keep") &&
-      (!absl::SimpleAtoi(call.Get("keep"), &options.series_kept) || options.series_kept == 0)) {
-    return absl::InvalidArgumentError("--keep needs a number of series, at least 1");
-  }
+  WARREN_ASSIGN_OR_RETURN(options.retention, RetentionOf(call));
+  options.on_stored = [&call](raft::LogTime time) {
+    admin::v1::StoredCut cut;
+    cut.set_log_time_us(time.value());
+    cut.set_follows(call.Has("follow"));
+    if (const absl::Status status = ReportStoredCut(&call.node(), cut); !status.ok())
+      WarnNow(absl::StrCat("the cluster may not know of this backup: ", status.message()));
+  };
   WARREN_ASSIGN_OR_RETURN(backup::Archive archive, OpenTarget(call));
   WARREN_ASSIGN_OR_RETURN(const backup::Manifest manifest, Record(call, &archive, options));
   SeriesReport report;
   if (manifest.series > 0) *report.add_series() = backup::RowOf(manifest);
-  PrintSeries(call.output(), report);
+  WARREN_ASSIGN_OR_RETURN(const backup::Inventory inventory,
+                          backup::TakeInventory(archive, backup::FileListing::kSkip));
+  if (const std::optional<backup::RestorableTimes> times = backup::TimesIn(inventory)) {
+    report.set_first(backup::ToText(times->first));
+    report.set_last(backup::ToText(times->last));
+  }
+  PrintSeries(call.output(), report, archive.path());
   return absl::OkStatus();
 }
 
@@ -294,12 +342,37 @@ absl::Status RunRestore(Call& call) {
 }
 
 absl::Status RunVerifyBackup(Call& call) {
+  absl::Duration age_max = absl::InfiniteDuration();
+  if (call.Has("max-age")) {
+    WARREN_ASSIGN_OR_RETURN(age_max, DurationOption(call, "max-age"));
+  }
+  const absl::Time began = base::SystemClock().WallNow();  // The verification can take hours.
   WARREN_ASSIGN_OR_RETURN(const backup::Archive archive, OpenTarget(call));
   WARREN_ASSIGN_OR_RETURN(const backup::Verdict verdict,
                           backup::Verify(archive, ProgressPrinter(call)));
   for (const std::string& warning : verdict.warnings) call.output().Warn(warning);
   if (!verdict.faults.empty()) return absl::DataLossError(absl::StrJoin(verdict.faults, "\n"));
-  PrintSeries(call.output(), verdict.report);
+  PrintSeries(call.output(), verdict.report, archive.path());
+  if (!call.Has("max-age")) return absl::OkStatus();
+  if (!verdict.last_cut)
+    return absl::FailedPreconditionError("--max-age: no series ends with all queues complete");
+  const absl::Time cut = absl::FromUnixMicros(static_cast<int64_t>(verdict.last_cut->value()));
+  if (cut - base::SystemClock().WallNow() > std::max(age_max, kClocksDifferBy)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("--max-age: the age is unknown, because the backup of ",
+                     backup::ToText(*verdict.last_cut), " is in the future; check the clocks"));
+  }
+  if (began - cut <= age_max) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the last complete backup, of ", backup::ToText(*verdict.last_cut),
+                   ", is older than --max-age; check that backups still run"));
+}
+
+absl::Status RunBackupStatus(Call& call) {
+  admin::v1::BackupStatus status;
+  WARREN_RETURN_IF_ERROR(call.node().Ask(&admin::v1::BackupAdmin::Stub::GetBackupStatus,
+                                         admin::v1::BackupStatusRequest(), &status));
+  call.output().Show(status);
   return absl::OkStatus();
 }
 

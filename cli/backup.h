@@ -12,6 +12,7 @@ namespace warren::cli {
 absl::Status RunBackup(Call& call);
 absl::Status RunRestore(Call& call);  // With --dry-run, it changes nothing.
 absl::Status RunVerifyBackup(Call& call);
+absl::Status RunBackupStatus(Call& call);
 
 // Writes a backup of the messages that the other site may lack. Verifies the backup, and prints the
 // number of messages per queue. Fails if a queue is incomplete.

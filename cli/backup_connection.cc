@@ -13,6 +13,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 
+#include "backup/verify.h"
 #include "base/clock.h"
 #include "base/notification.h"
 #include "base/status_macros.h"
@@ -25,6 +26,7 @@ using admin::v1::BackupFrame;
 
 constexpr absl::Duration kFlowSilenceMax = absl::Seconds(90);
 constexpr absl::Duration kFlowPause = absl::Milliseconds(100);  // Also between looks at signals.
+constexpr absl::Duration kReportTakes = absl::Seconds(15);
 constexpr int kPausesBeforeReconnect = 5;
 
 // A refusal has no code. SiteHost::OnStart() ends with these words if waiting does not help.
@@ -61,12 +63,14 @@ class FlowWatchdog {
 
 std::string ProgressOf(const backup::Recorder& recorder) {
   const backup::Manifest& manifest = recorder.manifest();
-  return absl::StrFormat(
-      "series %d: %.1f MB written, %s", manifest.series, static_cast<double>(manifest.bytes) / 1e6,
-      manifest.IsUsable()
-          ? "following; last cut at " + backup::ToText(manifest.Shown(manifest.last))
-          : absl::StrFormat("at least %.1f MB to read",
-                            static_cast<double>(recorder.bytes_behind()) / 1e6));
+  return absl::StrFormat("series %d: %.1f MB written, %s", manifest.series,
+                         static_cast<double>(backup::RowOf(manifest).bytes()) / 1e6,
+                         manifest.IsUsable()
+                             ? absl::StrCat("following; the target restores times from ",
+                                            backup::ToText(recorder.EarliestTime()), " to ",
+                                            backup::ToText(manifest.Shown(manifest.last)))
+                             : absl::StrFormat("at least %.1f MB to read",
+                                               static_cast<double>(recorder.bytes_behind()) / 1e6));
 }
 
 absl::Status NotConnected(const Node& node, const backup::Recorder& recorder,
@@ -128,6 +132,16 @@ absl::StatusOr<FlowEnd> RecordConnection(Node& node, backup::Recorder& recorder,
 }
 
 }  // namespace
+
+absl::Status ReportStoredCut(Node* node, const admin::v1::StoredCut& cut) {
+  if (node->channel() == nullptr) return absl::UnavailableError("the node is not connected");
+  const auto context = node->NewContext();
+  context->set_deadline(absl::ToChronoTime(base::SystemClock().WallNow() + kReportTakes));
+  admin::v1::BackupStatus status;
+  const grpc::Status noted =
+      admin::v1::BackupAdmin::Stub(node->channel()).NoteBackup(context.get(), cut, &status);
+  return noted.error_code() == grpc::StatusCode::UNIMPLEMENTED ? absl::OkStatus() : FromGrpc(noted);
+}
 
 absl::Status RecordFlow(Node* node, backup::Recorder* recorder, absl::Duration patience,
                         const backup::ProgressFn& progress) {

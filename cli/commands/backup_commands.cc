@@ -15,12 +15,17 @@ CommandGroup BackupCommands() {
           {.name = "backup",
            .help = "Copy the definitions and all durable queues and streams while clients use "
                    "them. Each run adds a series to the target, or continues an interrupted one. "
+                   "The node may belong to a standby. "
                    "A backup contains password hashes and the credentials of links.",
            .arguments = {target},
            .options = {{"follow", "",
                         "continue the last series until SIGINT or SIGTERM, so that any time can "
                         "be restored"},
-                       {"keep", "count", "when a series is complete, delete all but so many"},
+                       {"keep-for", "duration",
+                        "delete the series that no time within this duration needs, such as 7d"},
+                       {"keep", "count",
+                        "keep the last so many series, and delete the others unless --keep-for "
+                        "needs them; with --follow, that is 1d by default"},
                        key},
            .timeout = absl::InfiniteDuration(),
            .run = RunBackup},
@@ -52,11 +57,16 @@ CommandGroup BackupCommands() {
            .preview = RunRestore},
           {.name = "verify_backup",
            .help = "Check all files of a backup, replay it, and show the times that it can "
-                   "restore. Needs no node.",
+                   "restore. Fails if a series is missing. Needs no node.",
            .arguments = {target},
-           .options = {key},
+           .options = {{"max-age", "duration",
+                        "fail if the last complete backup is older, such as 26h"},
+                       key},
            .needs_node = false,
            .run = RunVerifyBackup},
+          {.name = "backup_status",
+           .help = "Show the age of the last complete backup that was taken from this cluster.",
+           .run = RunBackupStatus},
       }};
 }
 

@@ -53,6 +53,7 @@ def _create_one_of_each(node):
     node.client().publish_confirmed("stream", [b"a message"])
     node.ctl("set_parameter", "shovel", "dynamic", json.dumps(
         {"src-uri": "amqp://", "src-queue": "source", "dest-uri": "amqp://", "dest-queue": "target"}))
+    node.ctl("backup", node.folder / "backup")
     node.ctl("add_vhost", "upstream")
     node.ctl("set_parameter", "federation-upstream", "upstream", '{"uri": "amqp:///upstream"}')
     node.ctl("set_policy", "federated", "^amq.direct$", '{"federation-upstream": "upstream"}', "--apply-to", "exchanges")

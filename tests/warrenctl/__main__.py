@@ -8,8 +8,9 @@ import unittest
 
 from tests.harness import runner
 from tests.harness.warren import Node
-from tests.warrenctl import (backup, backup_failures, cluster, control, diagnostics, formation, membership, messages,
-                             objects, peer_tls, plugins, recovery, replicas, reports, restore, scripts, streams)
+from tests.warrenctl import (backup, backup_failures, backup_series, backup_status, cluster, control, diagnostics,
+                             formation, membership, messages, objects, peer_tls, plugins, recovery, replicas, reports,
+                             restore, scripts, streams)
 
 _typed = tempfile.TemporaryFile("a+b", buffering=0)  # The words of all commands, from the processes of all tests.
 _attempt = Node.attempt
@@ -38,4 +39,5 @@ class EveryCommandTest(unittest.TestCase):
 if __name__ == "__main__":
     Node.attempt = _record_and_attempt
     runner.main(peer_tls, cluster, formation, recovery, replicas, membership, control, backup, backup_failures,
-                restore, messages, diagnostics, objects, reports, scripts, plugins, streams, sys.modules[__name__])
+                backup_series, backup_status, restore, messages, diagnostics, objects, reports, scripts, plugins, streams,
+                sys.modules[__name__])

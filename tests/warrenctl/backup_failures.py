@@ -4,7 +4,6 @@ import os
 import signal
 
 from tests.harness.amqp.wire import Value
-from tests.harness.sites import Sites
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Node
 from tests.warrenctl.backup import _Test, bodies
@@ -12,15 +11,6 @@ from tests.warrenctl.queues import publish
 
 
 class BackupFailureTest(_Test):
-    def test_a_follower_fails_when_its_site_becomes_the_standby(self):
-        sites = self.enterContext(Sites())
-        backup = self.start(sites.east.node, "backup", self.target, "--follow")
-        self.await_cut(sites.east.node)
-        sites.await_copy()
-        sites.switchover()
-        self.assertEqual(backup.process.wait(TIMEOUT), 69, self.output())
-        self.assertIn("is a standby; use the active site; nothing was stored since 2", self.output())
-
     def test_a_follower_without_its_node_says_so_and_fails(self):
         node = self.enterContext(Node())
         backup = self.start(node, "backup", self.target, "--follow")

@@ -79,7 +79,10 @@ standby:
 backup:
   enabled: false
   schedule: "0 3 * * *"
-  keep: 3   # Older backups are deleted.
+  keepFor: ""   # Such as 7d: each time within this duration stays restorable.
+  keep: 3   # So many backups stay in any case.
+  onStandby: false   # Also take backups while this site is the standby.
+  maxAge: 26h   # The alert WarrenBackupOverdue fires if there was no backup for this long. Change it with the schedule.
   # A secret with the key `key`, to encrypt the backups. Keep a copy of it outside of Kubernetes.
   existingKeySecret: ""
   # The job reaches the nodes with mutual TLS. A secret with ca.crt, tls.key and a tls.crt for the name NAME-admin.

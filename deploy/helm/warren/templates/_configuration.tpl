@@ -88,6 +88,9 @@ warren.standby.peers = {{ join "," .Values.standby.peers | required "standby.pee
 # The administrator keeps the password in the secret of this release.
 warren.standby.kept_user = {{ include "warren.quoted" .Values.auth.username }}
 {{- end }}
+{{- if and .Values.backup.enabled .Values.backup.maxAge }}
+warren.backup.max_age = {{ .Values.backup.maxAge }}
+{{- end }}
 {{- if .Values.loadDefinition.enabled }}
 load_definitions = /etc/warren/definitions/load_definition.json
 {{- end }}

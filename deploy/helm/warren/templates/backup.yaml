@@ -73,6 +73,8 @@ spec:
                 - {name: ADMIN_TLS, value: /etc/warren/admin-tls}
                 - {name: TARGET, value: {{ $backup.s3.url | default "/backups/warren" | quote }}}
                 - {name: KEEP, value: {{ $backup.keep | quote }}}
+                - {name: KEEP_FOR, value: {{ $backup.keepFor | quote }}}
+                - {name: ON_STANDBY, value: {{ $backup.onStandby | quote }}}
                 {{- if $backup.existingKeySecret }}
                 - {name: KEY_FILE, value: /etc/warren/backup-key/key}
                 {{- end }}
