@@ -53,9 +53,9 @@ def _manage(machine):
         machine.shell(line)
     admin("declare queue name=kept queue_type=quorum")
     admin("publish routing_key=kept payload=one")
-    for heading, restore in (("Back up definitions and messages", "warrenctl import_definitions"),
-                             ("Back up the data directory", "systemctl stop")):
-        lines = documents.commands("operations.md", heading)
+    of_cluster = [f"warrenctl {command} /var/backups/warren" for command in ("backup", "verify_backup", "restore")]
+    for lines, restore in ((of_cluster, "warrenctl restore"),
+                           (documents.commands("operations.md", "Back up the data directory"), "systemctl stop")):
         saved = max(at for at, line in enumerate(lines) if line.startswith(restore))
         for line in lines[:saved]:
             machine.shell(line)

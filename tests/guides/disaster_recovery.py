@@ -40,7 +40,8 @@ class DisasterRecoveryTest(unittest.TestCase):
         for queue in ("orders", "mail"):
             declare(sites.east, queue, QUORUM)
             publish(sites.east, queue, [b"first"])
-        for heading in ("Set up a standby", "Policies", "Monitor the standby", "Backups", "A planned switchover"):
+        for heading in ("Set up a standby", "Policies", "Monitor the standby", "Backups", "Back up the standby",
+                        "A planned switchover"):
             self.follow(heading)
         sites.exchange_roles()
         sites.await_copy()
