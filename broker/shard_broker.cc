@@ -359,6 +359,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   const std::shared_ptr<const Topology> before = std::exchange(followed_, topology_->Current());
   members_->FollowProtocol();
   if (shared_->catalog->leads()) WarnOfIneffectiveSettings(*before, changes, logger_);
+  RefuseConfirmsOfLostQueues(changes);
   sites_->OnChanges(changes);
   if (before->site().role != followed_->site().role) {
     OnAllShards([](ShardBroker& each) { each.FollowSite(); });
@@ -396,6 +397,7 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
   exchange_watchers_.OnChanges(changes);
   LeaveKeptQueues(changes);
   if (std::ranges::any_of(changes, BeginsNewHistory)) {
+    handles_->confirms().RefuseIf([](GroupId) { return true; });
     clients_.DisconnectIf(
         [this](const Client& client) { return ConsumesFromStream(client, *topology_->Current()); },
         "the cluster was recovered after the loss of its majority; streams may have lost messages");

@@ -195,6 +195,7 @@ class ShardBroker {
   void BeginEvents();
   void BeginSites();
   void FollowSite();
+  void RefuseConfirmsOfLostQueues(std::span<const cluster::Change> changes);
   void LeaveKeptQueues(const std::vector<cluster::Change>& changes);
   bool Exists(const cluster::Queue& queue) const;
   void UpdateServerProperties();

@@ -1,4 +1,7 @@
 // ShardBroker: its parts for a standby and for backups.
+#include <algorithm>
+#include <memory>
+#include <span>
 #include <string>
 #include <variant>
 #include <vector>
@@ -58,6 +61,25 @@ void ShardBroker::BeginSites() {
 
 std::string ShardBroker::WhyNotActiveSite() {
   return why_fenced_.empty() ? WhyNoClients(topology_->Current()->site()) : why_fenced_;
+}
+
+// No later cut names a queue that has vanished with its node.
+void ShardBroker::RefuseConfirmsOfLostQueues(std::span<const cluster::Change> changes) {
+  const auto removes_node = [](const cluster::Change& change) {
+    return std::holds_alternative<cluster::MemberGone>(change);
+  };
+  if (std::ranges::none_of(changes, removes_node)) return;
+  const auto lost = std::make_shared<absl::btree_set<replication::GroupId>>();
+  for (const cluster::Change& change : changes) {
+    if (const auto* const gone = std::get_if<cluster::QueueGone>(&change))
+      lost->insert(gone->queue->group);
+  }
+  for (ShardBroker* const each : shared_->shards) {
+    shared_->node->Post(each->number_, [each, lost](replication::Shard&) {
+      each->handles_->confirms().RefuseIf(
+          [&lost](replication::GroupId queue) { return lost->contains(queue); });
+    });
+  }
 }
 
 // Their sessions would repeat old commands until the next promotion, and then execute them.

@@ -31,6 +31,17 @@ void HeldConfirms::Forget(const QueueHandle& handle, const QueuePublisher* publi
   }
 }
 
+void HeldConfirms::RefuseIf(absl::FunctionRef<bool(cluster::GroupId queue)> has_lost) {
+  for (size_t i = 0, end = held_.size(); i < end; ++i) {
+    const Held held = held_[i];
+    if (held.handle == nullptr || !has_lost(held.handle->queue()->group)) continue;
+    Drop(held_[i]);
+    held.told.publisher->OnOutcome(*held.handle, held.told.first, held.told.last,
+                                   replication::PublishOutcome::Kind::kUnknown,
+                                   queue::Refusal::kNone);
+  }
+}
+
 void HeldConfirms::Release(uint64_t mark, std::span<const cluster::GroupId> incomplete) {
   ReleaseEach([&](cluster::GroupId queue) {
     return std::ranges::binary_search(incomplete, queue) ? uint64_t{0} : mark;

@@ -46,6 +46,9 @@ class HeldConfirms {
   void Release(uint64_t mark, std::span<const cluster::GroupId> incomplete);
   // The same with a mark for each queue.
   void ReleaseEach(absl::FunctionRef<uint64_t(cluster::GroupId queue)> safe_mark);
+  // Refuses the messages that these queues may have lost since they stored them. Otherwise a later
+  // cut would confirm them, although no site has them.
+  void RefuseIf(absl::FunctionRef<bool(cluster::GroupId queue)> has_lost);
 
  private:
   struct Held {

@@ -28,9 +28,10 @@ class HeldConfirmsTest : public ::testing::Test, public QueuePublisher {
   void Tell(QueueHandle& handle, uint64_t ticket, Kind kind = Kind::kConfirmed) {
     confirms_.Tell(handle, {this, PublishTicket(ticket), PublishTicket(ticket)}, kind, {});
   }
-  void OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket, Kind,
+  void OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket, Kind kind,
                  queue::Refusal) override {
     told_.push_back(first.value());
+    if (kind != Kind::kConfirmed) refused_.push_back(first.value());
     if (leaves_) confirms_.Forget(handle, this);
   }
   void OnRoom(QueueHandle&) override {}
@@ -42,6 +43,7 @@ class HeldConfirmsTest : public ::testing::Test, public QueuePublisher {
   bool waits_ = true;
   bool leaves_ = false;
   std::vector<uint64_t> told_;
+  std::vector<uint64_t> refused_;
 };
 
 TEST_F(HeldConfirmsTest, ConfirmWaitsForALaterMark) {
@@ -76,6 +78,16 @@ TEST_F(HeldConfirmsTest, QueueThatWasDeclaredAloneWaitsForAMarkAfterTheHealing) 
   EXPECT_THAT(told_, IsEmpty());
   confirms_.Release(confirms_.TakeMark(), {});
   EXPECT_THAT(told_, ElementsAre(1));
+}
+
+TEST_F(HeldConfirmsTest, NoCutConfirmsAMessageThatItsQueueHasLost) {
+  Tell(one_, 1);
+  Tell(two_, 2);
+  confirms_.RefuseIf([](cluster::GroupId queue) { return queue == cluster::GroupId(1); });
+  confirms_.Release(confirms_.TakeMark(), {});
+  EXPECT_THAT(told_, ElementsAre(1, 2));
+  EXPECT_THAT(refused_, ElementsAre(1));
+  EXPECT_TRUE(confirms_.empty());
 }
 
 TEST_F(HeldConfirmsTest, RefusalDoesNotWait) {

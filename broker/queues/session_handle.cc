@@ -433,6 +433,8 @@ void SessionHandle::OnEnded(const absl::Status& why) {
   given_up_ = false;
   leaderless_ = false;
   gone_ = gone_ || absl::IsNotFound(why);
+  if (absl::IsDataLoss(why))
+    context_->confirms->RefuseIf([this](cluster::GroupId id) { return id == queue_->group; });
   runs_.Clear();  // All outcomes were reported.
   unresolved_ = 0;
   while (!gets_.empty()) {

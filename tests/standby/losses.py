@@ -129,6 +129,25 @@ class SetAsideTest(PairTest):
         self.assertEqual(west.status()["set_aside"], [])
         self.assertEqual(take(west, "discarded"), [])
 
+    def test_a_held_confirm_is_refused_when_its_queue_is_lost(self):
+        sites = self.start(3, 1)
+        east, home = sites.east, sites.east["east3"]
+        ask(home.client(), "queue.declare", {"queue": "safe", "durable": True})
+        set_policy(east, "safe", {"standby-confirm": "both"})
+        sites.await_copy()
+        east.await_votes()
+        sites.west.kill()
+        client = east.node.client()
+        ask(client, "confirm.select", {})
+        client.publish("", "safe", b"at no site", **{"delivery-mode": 2})
+        await_that(lambda: lengths(east)["safe"] == 1, "the queue has stored the message")
+        home.kill()
+        home.wipe()
+        home.start()
+        sites.west.start()
+        sites.await_copy()
+        self.assertEqual(client.next().name, "basic.nack")
+
 
 class RejoinTest(PairTest):
     def rejoin(self, site):
