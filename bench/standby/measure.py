@@ -34,9 +34,10 @@ class Scale:
     queues: int = 2000
     messages: int = 5_000_000
     absent_mib: int = 1024  # Published in each half of the standby's absence.
+    backlog_mib: int = 2048  # At the switchover.
 
 
-TINY = Scale(nodes=1, seconds=0.2, rate=500, queues=5, messages=100, absent_mib=1)
+TINY = Scale(nodes=1, seconds=0.2, rate=500, queues=5, messages=100, absent_mib=1, backlog_mib=1)
 
 
 def _start(stack, brokers):
@@ -99,6 +100,24 @@ def promote(stack, scale):
     print_figure("standby.promote.s", time.monotonic() - begun, "s")
     await_that(lambda: _messages(sites.west) == scale.messages + scale.queues,
                lambda: f"the promoted site has all messages, not {_messages(sites.west)}")
+
+
+def switchover(stack, scale):
+    sites = _sites(stack, 1, 1)
+    _declare(sites.east, [f"q{number}" for number in range(4)])
+    count = scale.backlog_mib * 1024
+    _fill(sites.east, count // 4, 1024)
+    sites.pair(seconds=_TIMEOUT)
+    begun = time.monotonic()
+    sites.switchover()
+    await_that(lambda: sites.east.node.attempt("standby", "check").returncode == 0,
+               lambda: f"the old site follows: {sites.east.status()}", _TIMEOUT)
+    print_figure("standby.switchover.check.s", time.monotonic() - begun, "s")
+    print_figure("standby.switchover.backlog", scale.backlog_mib, "MiB")
+    sites.west.kill()
+    sites.failover()
+    await_that(lambda: _messages(sites.east) == count,
+               lambda: f"the old site had all {count} messages when the check passed, not {_messages(sites.east)}")
 
 
 def lag(stack, scale):
@@ -218,16 +237,18 @@ def backup(stack, scale):
     print_figure("backup.rate.ratio", during / statistics.mean((before, rate())), "times")
 
 
-ROWS = {row.__name__: row for row in (promote, lag, cpu, idle, absent, backup)}
+ROWS = {row.__name__: row for row in (promote, switchover, lag, cpu, idle, absent, backup)}
 
 
 def run(options, _):
-    failed = []
+    failed, scale = [], TINY if options.tiny else Scale()
+    if options.backlog:
+        scale = dataclasses.replace(scale, backlog_mib=options.backlog)
     for name in options.only or ROWS:
         begun = time.monotonic()
         try:
             with contextlib.ExitStack() as stack:
-                ROWS[name](stack, TINY if options.tiny else Scale())
+                ROWS[name](stack, scale)
         except (Failed, AssertionError) as failure:
             say(f"{name}: {failure}")
             failed.append(name)
@@ -239,6 +260,8 @@ def main(arguments):
     parser = new_parser("standby", __doc__, compares=False)
     parser.add_argument("--only", action="extend", nargs="+", choices=list(ROWS), metavar="ROW",
                         help=f"measure only these rows: {', '.join(ROWS)}")
+    parser.add_argument("--backlog", type=int, metavar="MIB",
+                        help=f"the size of the backlog in the row switchover (default: {Scale.backlog_mib})")
     parser.add_argument("--tiny", action="store_true", help="only check that the measurement works")
     return run_and_clean_up(run, parser.parse_args(arguments))
 
