@@ -16,6 +16,8 @@ from tests.harness.sites import Sites
 from tests.harness.waiting import TIMEOUT
 from tests.harness.warren import Node
 from tests.standby.clients import QUORUM, bodies_of, declare, publish, take
+from tests.standby.link import Link
+from tests.standby.switchovers import role_of, switching_over
 
 
 class DisasterRecoveryTest(unittest.TestCase):
@@ -26,7 +28,8 @@ class DisasterRecoveryTest(unittest.TestCase):
         """The first line of each block says where it runs."""
         sites, blocks = self.sites, [block for block in self.blocks if block.heading == heading]
         self.assertTrue(blocks, heading)
-        nodes = {"active site": sites.active, "standby": sites.standby, "old site": sites.standby}
+        nodes = {"active site": sites.active, "promoted site": sites.active, "standby": sites.standby,
+                 "old site": sites.standby}
         for block in blocks:
             place = block.code.split("\n")[0].removeprefix("# On the ").split(",")[0]
             Reader({"east-1.*east-3:25682": sites.active.addresses[0],
@@ -36,8 +39,9 @@ class DisasterRecoveryTest(unittest.TestCase):
 
     def test_runbooks(self):
         self.blocks = blocks_of("docs/disaster-recovery.md")
-        self.sites = sites = self.enterContext(Sites(paired=False))
-        for queue in ("orders", "mail"):
+        self.sites = sites = self.enterContext(Sites(paired=False, management=True))
+        link = self.enterContext(Link(sites))
+        for queue in ("orders", "mail", "archive"):
             declare(sites.east, queue, QUORUM)
             publish(sites.east, queue, [b"first"])
         for heading in ("Set up a standby", "Policies", "Monitor the standby", "Backups", "Back up the standby",
@@ -58,9 +62,30 @@ class DisasterRecoveryTest(unittest.TestCase):
         self.assertEqual(bodies_of(take(sites.active, "mail")), [b"first", b"at the lost site"])
         sites.await_copy()
 
+        sites.failover()
+        publish(sites.active, "mail", [b"during the false alarm"])
+        self.follow("Going back after a false alarm")
+        sites.exchange_roles()
+        self.assertEqual(bodies_of(take(sites.active, "mail")), [b"during the false alarm"])
+        sites.await_copy()
+
+        drill = self.enterContext(Node("drill"))
+        self.follow("A drill that leaves production alone", drill)
+        self.assertEqual(bodies_of(drill.client().take_all("orders")), [b"first", b"at both sites"])
         self.follow("When the active site goes backwards")
-        lost = sites.standby.node
-        lost.kill()
+        self.follow("A disk of the standby is full")
+        sites.await_copy()
+
+        old, lost = sites.active, sites.standby.node
+        link.cut_when(lambda: role_of(old) == "replaced")
+        with switching_over(sites.standby):
+            old.await_status(role="replaced")
+            lost.kill()
+        link.heal()
+        sites.active, sites.standby = sites.standby, old
+        self.follow("A switchover has not ended")
+        sites.exchange_roles()
+
         self.follow("The link between the sites is lost")
         publish(sites.active, "orders", [b"without a standby"])
         lost.wipe()
