@@ -9,6 +9,7 @@ warren_library(
     exclusive_user.cc
     limited_user.cc
     message_ledger.cc
+    procedures.cc
     publisher.cc
     purger.cc
     racer.cc

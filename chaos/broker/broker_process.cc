@@ -19,14 +19,14 @@ constexpr uint64_t kTickLabel = 601;
 constexpr uint64_t kDiskLabel = 602;
 constexpr uint64_t kLookLabel = 603;
 
+}  // namespace
+
 replication::PeerAddress AddressOf(NodeId node) {
-  const std::string name = fmt::format("n{}", node.value());
+  const std::string name = fmt::format("n{}", node.value() % kIdStepOfSuccessor);
   return {.node = node, .name = name, .address = name + ":1"};
 }
 
-}  // namespace
-
-broker::BrokerConfig BrokerProcess::ConfigOf(const BrokerSetup& setup, NodeId self) {
+broker::BrokerConfig BrokerProcess::ConfigOf(const BrokerSetup& setup, const Admission& admission) {
   constexpr uint64_t kBackendLabel = 613;
   broker::BrokerConfig config = setup.broker;
   const broker::LaterFn later = [this](absl::AnyInvocable<void()> task) {
@@ -36,29 +36,28 @@ broker::BrokerConfig BrokerProcess::ConfigOf(const BrokerSetup& setup, NodeId se
     return broker::AuthChains{.clients = {broker::MakeLateBackend(topology, later, [] {}),
                                           broker::MakeCatalogBackend(topology)}};
   };
-  const replication::PeerAddress address = AddressOf(self);
+  const replication::PeerAddress address = AddressOf(node_->id());
   config.node_name = address.name;
   config.cluster_name = "simulated";
   config.cluster.name = address.name;
   config.cluster.address = address.address;
-  config.cluster.founds = self == NodeId(1);
-  for (uint64_t node = 1; node <= setup.nodes; ++node) {
-    config.cluster.peers.push_back(AddressOf(NodeId(node)));
-  }
+  config.cluster.founds = node_->id() == admission.founder;
+  for (const NodeId node : admission.nodes) config.cluster.peers.push_back(AddressOf(node));
   return config;
 }
 
-BrokerProcess::BrokerProcess(Node* node, const BrokerSetup& setup, node_sim::Timeline* timeline)
+BrokerProcess::BrokerProcess(Node* node, const BrokerSetup& setup, const Admission& admission,
+                             node_sim::Timeline* timeline)
     : node_(node),
       setup_(setup),
       timeline_(timeline),
       rng_(timeline->MakeRng(node_sim::RngUse::kProcess, node->id().value() << 16 | node->life())),
       secrets_(rng_.Fork(1)),
-      config_(ConfigOf(setup, node->id())),
+      config_(ConfigOf(setup, admission)),
       identity_({.cluster = kClusterId,
                  .node = node->id(),
                  .name = config_.cluster.name,
-                 .incarnation = replication::Incarnation(node->life())}),
+                 .incarnation = node->incarnation()}),
       scratch_(std::make_shared<replication::QueueScratch>()),
       attention_(setup.shards) {
   broker::CorePlatform platform;

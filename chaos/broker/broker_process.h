@@ -25,6 +25,17 @@ namespace warren::broker_sim {
 
 using SocketId = uint64_t;  // Unique within a process; 0: none.
 
+// A machine that replaces another one has the same name and address, and an id that is this much
+// higher.
+inline constexpr uint64_t kIdStepOfSuccessor = 10;
+replication::PeerAddress AddressOf(NodeId node);
+
+// The cluster, as a node knows it before it has a catalog.
+struct Admission {
+  NodeId founder{};
+  std::vector<NodeId> nodes{};
+};
+
 // Replaces broker::Broker and net/ in a simulated process, with events instead of threads and
 // sockets. Starts the real parts of a broker, runs their periodic tasks each second, applies
 // partition handling, and connects them to clients.
@@ -33,7 +44,8 @@ using SocketId = uint64_t;  // Unique within a process; 0: none.
 //   sockets.cc          connections of clients
 class BrokerProcess final : public replication::ShardedNode {
  public:
-  BrokerProcess(Node* node, const BrokerSetup& setup, node_sim::Timeline* timeline);
+  BrokerProcess(Node* node, const BrokerSetup& setup, const Admission& admission,
+                node_sim::Timeline* timeline);
   ~BrokerProcess() override;
 
   std::unique_ptr<replication::StateMachine> MakeMachine(replication::GroupKind kind,
@@ -81,7 +93,7 @@ class BrokerProcess final : public replication::ShardedNode {
   };
 
   // broker_process.cc
-  broker::BrokerConfig ConfigOf(const BrokerSetup& setup, NodeId self);
+  broker::BrokerConfig ConfigOf(const BrokerSetup& setup, const Admission& admission);
   void RunBootstrap();
   void Serve();
   void TickForEver(ShardNo shard);

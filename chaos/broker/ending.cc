@@ -71,7 +71,9 @@ void Ending::Run() {
   for (const auto& [queue, message] : world_->ledger().owed()) owing.insert(queue);
   for (const std::string& queue : owing) world_->AddConsumer(queue);
   ForEachQueue(world_->CatalogOf(*world_->nodes().front()), [this](const cluster::Queue& queue) {
-    if (queue.name.find(kHealed) != std::string::npos) world_->AddConsumer(queue.name);
+    // Simulations with other users have their own books.
+    if (queue.name.find(kHealed) != std::string::npos && world_->ledger().published() > 0)
+      world_->AddConsumer(queue.name);
   });
   const std::pair<std::string_view, std::string (Ending::*)() const> rules[] = {
       {"ConfirmedMessagesAreDelivered", &Ending::OwedMessage},
@@ -194,6 +196,7 @@ std::string Ending::UnsettledQueue() const {
 }
 
 std::string Ending::StrayGroup() const {
+  if (world_->has_lost_data()) return "";  // Nodes keep such groups, and log queue.orphaned.
   const cluster::State& catalog = world_->CatalogOf(*world_->nodes().front());
   if (!catalog.groups_to_delete().empty()) {
     return fmt::format("group {} is not deleted",

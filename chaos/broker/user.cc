@@ -43,8 +43,10 @@ void User::ConnectSoon() {
 
 void User::Connect() {
   if (client_.IsConnected()) return;
+  if (!world_->admits_users()) return ConnectSoon();
   const BrokerSetup& setup = world_->setup();
-  std::shared_ptr<BrokerProcess> process = world_->ProcessOn(NodeId(number_ % setup.nodes + 1));
+  std::shared_ptr<BrokerProcess> process =
+      world_->ProcessOn(world_->nodes()[number_ % setup.nodes]->id());
   const bool is_ready = process != nullptr && process->IsReady();
   if (!is_ready || !(prefers_one_node_ || setup.DefinesAlone())) process = world_->AnyReady(rng_);
   if (process == nullptr) return ConnectSoon();

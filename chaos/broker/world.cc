@@ -47,6 +47,11 @@ std::vector<std::string> LastingQueues() {
 
 std::string QuorumArguments() { return amqp::EncodeTable({{"x-queue-type", "quorum"}}); }
 
+cluster::MemberRecord RecordOf(NodeId node) {
+  const replication::PeerAddress peer = AddressOf(node);
+  return {.node = node, .name = peer.name, .address = peer.address, .zone = ""};
+}
+
 World::World(const BrokerSetup& setup, node_sim::Timeline::TraceSink trace)
     : setup_(setup),
       timeline_(setup.seed, std::move(trace)),
@@ -54,15 +59,28 @@ World::World(const BrokerSetup& setup, node_sim::Timeline::TraceSink trace)
       network_(setup_.network, &timeline_),
       faults_({.setup = &setup_, .timeline = &timeline_, .network = &network_, .owner = this},
               &nodes_, &rng_) {
-  std::set<NodeId> members;
+  WARREN_CHECK(setup_.nodes < kIdStepOfSuccessor);
   for (uint64_t number = 1; number <= setup_.nodes; ++number) {
-    members.insert(NodeId(number));
-    nodes_.push_back(std::make_unique<Node>(
-        NodeId(number),
-        Node::Ground{
-            .setup = &setup_, .timeline = &timeline_, .network = &network_, .owner = this}));
+    nodes_.push_back(MakeNode(NodeId(number)));
   }
-  network_.SetMembers(members);
+  ConnectNodes();
+}
+
+std::unique_ptr<Node> World::MakeNode(NodeId id) {
+  return std::make_unique<Node>(
+      id,
+      Node::Ground{.setup = &setup_, .timeline = &timeline_, .network = &network_, .owner = this});
+}
+
+std::vector<NodeId> World::Ids() const {
+  std::vector<NodeId> ids;
+  for (const auto& node : nodes_) ids.push_back(node->id());
+  return ids;
+}
+
+void World::ConnectNodes() {
+  const std::vector<NodeId> ids = Ids();
+  network_.SetMembers(std::set<NodeId>(ids.begin(), ids.end()));
 }
 
 World::~World() {
@@ -94,7 +112,8 @@ bool World::Await(std::string_view rule, const node_sim::Timeline::Condition& ho
 
 bool World::Order(cluster::Command command) {
   const auto is_done = std::make_shared<std::optional<bool>>();
-  Submit(*ProcessOn(NodeId(1)), std::move(command), [is_done](bool done) { *is_done = done; });
+  Submit(*ProcessOn(nodes_.front()->id()), std::move(command),
+         [is_done](bool done) { *is_done = done; });
   return Await("OrdersAreAnswered", [is_done] { return is_done->has_value(); }) && **is_done;
 }
 
@@ -141,28 +160,28 @@ cluster::Batch World::FirstDeclarations() const {
   return batch;
 }
 
-bool World::Prepare() {
+bool World::Prepare() { return Form() && Order(FirstDeclarations()); }
+
+bool World::Form() {
   const auto is_ready = [this](NodeId node) {
     const auto process = ProcessOn(node);
     return process != nullptr && process->IsReady();
   };
-  admitted_ = {NodeId(1)};
+  founder_ = nodes_.front()->id();
+  admitted_ = {founder_};
   nodes_.front()->Start();
-  if (!Await("TheFirstNodeServes", [&] { return is_ready(NodeId(1)); })) return false;
+  if (!Await("TheFirstNodeServes", [&] { return is_ready(founder_); })) return false;
   cluster::Batch members;  // Adds the other nodes, like server/cluster/join_service.h.
-  for (uint64_t number = 2; number <= setup_.nodes; ++number) {
-    const std::string name = fmt::format("n{}", number);
-    members.steps.emplace_back(cluster::PutMember{
-        {.node = NodeId(number), .name = name, .address = name + ":1", .zone = ""}});
-    admitted_.emplace_back(number);
+  admitted_ = Ids();
+  for (const NodeId node : admitted_) {
+    if (node != founder_) members.steps.emplace_back(cluster::PutMember{RecordOf(node)});
   }
   if (!Order(std::move(members))) return false;
   for (const auto& node : nodes_) node->Start();
-  const bool all_serve = Await("AllNodesServe", [&] {
+  return Await("AllNodesServe", [&] {
     return std::all_of(nodes_.begin(), nodes_.end(),
                        [&](const auto& node) { return is_ready(node->id()); });
   });
-  return all_serve && Order(FirstDeclarations());
 }
 
 void World::AddConsumer(const std::string& queue) {
@@ -216,6 +235,7 @@ void World::Schedule(node_sim::FaultKind kind) {
   const auto index = static_cast<size_t>(kind);
   timeline_.In(seed_runs::DrawAround(rng_, setup_.every[index]), kFaultLabel, [this, kind, index] {
     if (!is_disturbed_) return;
+    if (are_faults_suspended_) return Schedule(kind);
     timeline_.Trace([&] { return fmt::format("-- {} --", node_sim::kFaultNames[index]); });
     faults_.Strike(kind);
     // Only after a restart of all nodes does a forgotten step count as age.
@@ -233,6 +253,7 @@ void World::MoveQueues() {
   timeline_.In(seed_runs::DrawAround(rng_, setup_.move_every), kMoveLabel, [this] {
     if (!is_disturbed_) return;
     MoveQueues();
+    if (are_faults_suspended_) return;
     const std::shared_ptr<BrokerProcess> process = AnyReady(rng_);
     if (process == nullptr) return;
     const auto queue = process->core().publisher().Get()->FindVhost("/")->FindQueue(
@@ -241,7 +262,7 @@ void World::MoveQueues() {
     cluster::PlaceQueue place;
     place.group = (*queue)->group;
     while (place.members.size() < 3) {
-      const NodeId node(rng_.Between(1, setup_.nodes));
+      const NodeId node = nodes_[rng_.Between(1, setup_.nodes) - 1]->id();
       const auto found = std::find(place.members.begin(), place.members.end(), node);
       if (found == place.members.end()) place.members.push_back(node);
     }
@@ -251,30 +272,57 @@ void World::MoveQueues() {
 
 void World::CalmDown() {
   is_disturbed_ = false;
+  EndFaults();
+  if (setup_.DefinesAlone() && !setup_.partitions.Heals()) MergeForEver();
+}
+
+void World::EndFaults() {
   network_.Calm();
   network_.HealAll();
   for (const auto& node : nodes_) {
     node->CalmDown();
     node->Start();
   }
-  if (setup_.DefinesAlone() && !setup_.partitions.Heals()) MergeForEver();
 }
 
-// Merges the definitions of all nodes, like an operator with `warrenctl heal`.
+void World::SuspendFaults() {
+  EndFaults();
+  are_faults_suspended_ = true;
+}
+
+void World::ResumeFaults() {
+  are_faults_suspended_ = false;
+  network_.EndCalm();
+  for (const auto& node : nodes_) node->Start();
+}
+
+void World::ReplaceMachine(size_t position) {
+  std::unique_ptr<Node>& node = nodes_[position];
+  node->Discard();
+  const NodeId successor(node->id().value() + kIdStepOfSuccessor);
+  replaced_.push_back(std::exchange(node, MakeNode(successor)));
+  admitted_ = Ids();
+  ConnectNodes();
+}
+
 void World::MergeForEver() {
   timeline_.In(Seconds(2), kMergeLabel, [this] {
     MergeForEver();
-    const std::shared_ptr<BrokerProcess> process = AnyReady(rng_);
-    if (process == nullptr) return;
-    broker::CatalogHost& catalog = process->core().catalog();
-    const std::shared_ptr<const cluster::Healing> healing = catalog.healing();
-    if (!std::holds_alternative<cluster::Healing::Idle>(healing->phase())) return;
-    cluster::BeginHealing begin{.round = healing->round() + 1, .members = {}};
-    for (const auto& node : nodes_) {
-      begin.members.push_back({.node = node->id(), .name = fmt::format("n{}", node->id().value())});
-    }
-    catalog.Execute(cluster::Propose{std::move(begin)});
+    Merge();
   });
+}
+
+void World::Merge() {
+  const std::shared_ptr<BrokerProcess> process = AnyReady(rng_);
+  if (process == nullptr) return;
+  broker::CatalogHost& catalog = process->core().catalog();
+  const std::shared_ptr<const cluster::Healing> healing = catalog.healing();
+  if (!std::holds_alternative<cluster::Healing::Idle>(healing->phase())) return;
+  cluster::BeginHealing begin{.round = healing->round() + 1, .members = {}};
+  for (const auto& node : nodes_) {
+    begin.members.push_back({.node = node->id(), .name = AddressOf(node->id()).name});
+  }
+  catalog.Execute(cluster::Propose{std::move(begin)});
 }
 
 // ---- NodeOwner ----------------------------------------------------------------------------------
@@ -286,19 +334,20 @@ std::unique_ptr<replication::StateMachine> World::MakeMachine(Node& node,
 }
 
 void World::OnProcessBegins(Node& node) {
-  processes_[node.id()] = std::make_shared<BrokerProcess>(&node, setup_, &timeline_);
+  processes_[node.id()] =
+      std::make_shared<BrokerProcess>(&node, setup_, Admission{founder_, Ids()}, &timeline_);
 }
 
 void World::OnStarted(Node& node) { processes_.at(node.id())->Start(); }
 
 void World::OnPass(Node& node, Shard& shard) {
   processes_.at(node.id())->OnPass(shard);
-  if (after_each_pass_) after_each_pass_(node);
+  if (after_each_pass_) after_each_pass_(node, shard);
 }
 
 void World::OnProcessEnds(Node& node) {
   processes_.at(node.id())->End();
-  if (!users_.empty()) faults_.RestartLater(node);
+  if (!users_.empty() && !are_faults_suspended_) faults_.RestartLater(node);
 }
 
 void World::OnGone(Node& node) { processes_.erase(node.id()); }

@@ -29,6 +29,7 @@ namespace warren::broker_sim {
 std::vector<std::string> LastingQueues();
 // Returns the encoded arguments of queue.declare for a quorum queue.
 std::string QuorumArguments();
+cluster::MemberRecord RecordOf(NodeId node);
 
 // Contains all parts of a run, which uses a single thread: timeline, nodes with their brokers,
 // users and faults.
@@ -93,11 +94,29 @@ class World final : public node_sim::NodeOwner {
   void AddConsumer(const std::string& queue, std::unique_ptr<User> consumer) {
     consumers_[queue] = Add(std::move(consumer));
   }
-  void AfterEachPass(std::function<void(Node&)> look) { after_each_pass_ = std::move(look); }
+  using PassFn = std::function<void(Node&, Shard&)>;
+  void AfterEachPass(PassFn look) { after_each_pass_ = std::move(look); }
   // Runs until the condition holds. If that takes too long, reports a violation and returns false.
   bool Await(std::string_view rule, const node_sim::Timeline::Condition& holds);
   // Executes a command through the first node. Returns false if it failed.
   bool Order(cluster::Command command);
+
+  // ---- For procedures of operators
+
+  void Merge();  // Merges the definitions of all nodes, like `warrenctl heal`.
+  // In between, no fault strikes, and no process restarts by itself.
+  void SuspendFaults();
+  void ResumeFaults();
+  // Destroys a machine with its disk. An empty one, which does not run and is no member yet, takes
+  // its place in nodes().
+  void ReplaceMachine(size_t position);
+  // Makes a cluster of nodes that are all empty. Returns false if that failed.
+  bool Form();
+  bool admits_users() const { return admits_users_; }
+  void set_admits_users(bool admits) { admits_users_ = admits; }
+  // Whether the catalog and the groups may have gone back to different times.
+  bool has_lost_data() const { return has_lost_data_; }
+  void SetLostData() { has_lost_data_ = true; }
 
   // ---- NodeOwner
 
@@ -112,8 +131,12 @@ class World final : public node_sim::NodeOwner {
   bool Explains(const Node& node, std::string_view event) const override;
 
  private:
+  std::unique_ptr<Node> MakeNode(NodeId id);
+  std::vector<NodeId> Ids() const;
+  void ConnectNodes();
   cluster::Batch FirstDeclarations() const;
   void Schedule(node_sim::FaultKind kind);
+  void EndFaults();
   void MoveQueues();
   void MergeForEver();
 
@@ -122,12 +145,17 @@ class World final : public node_sim::NodeOwner {
   base::Rng rng_;
   node_sim::Network network_;
   std::shared_ptr<MessageLedger> ledger_ = std::make_shared<MessageLedger>();
+  NodeId founder_;
   std::vector<NodeId> admitted_;  // The members of the cluster.
   std::map<NodeId, std::shared_ptr<BrokerProcess>> processes_;
-  std::vector<std::unique_ptr<Node>> nodes_;  // Destroyed before the objects that they call.
+  std::vector<std::unique_ptr<Node>> nodes_;     // Destroyed before the objects that they call.
+  std::vector<std::unique_ptr<Node>> replaced_;  // Pending events refer to them.
   node_sim::Faults faults_;
   bool is_disturbed_ = false;
-  std::function<void(Node&)> after_each_pass_;
+  bool are_faults_suspended_ = false;
+  bool admits_users_ = true;
+  bool has_lost_data_ = false;
+  PassFn after_each_pass_;
   std::map<std::string, const User*> consumers_;  // One consumer of each queue.
   std::vector<const Binder*> binders_;
   std::vector<const ExclusiveUser*> exclusive_users_;

@@ -66,8 +66,9 @@ class Network {
   void DisturbRequests(Duration lasts) { requests_disturbed_until_ = timeline_->now() + lasts; }
   void Break(NodeId from, NodeId to, StreamClass stream);  // No effect if the stream is closed.
   bool IsCut(NodeId from, NodeId to) const { return cuts_.contains({from, to}); }
-  // From now on, Cut() has no effect, and the messages of a broken stream never arrive.
+  // Until EndCalm(), Cut() has no effect, and the messages of a broken stream never arrive.
   void Calm() { calm_ = true; }
+  void EndCalm() { calm_ = false; }
 
  private:
   using Key = std::tuple<NodeId, NodeId, StreamClass>;  // From, to.

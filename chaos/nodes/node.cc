@@ -78,6 +78,7 @@ void Node::Start() {
   if (disk_->is_off()) disk_->Crash();
   SyncClock();
   ++life_;
+  incarnation_ = incarnation_ + 1;
   ++timeline_->stats().starts;
   timeline_->Trace([&] { return fmt::format("n{} starts for the {}th time", id_.value(), life_); });
   paused_ = false;
@@ -119,7 +120,7 @@ void Node::OpenShards() {
   replication::ShardPlatform platform;
   platform.shards = setup_.shards;
   platform.self = id_;
-  platform.incarnation = Incarnation(life_);
+  platform.incarnation = incarnation_;
   platform.clock = &clock_;
   const replication::ClockChoice clocks(replication::ReadClocks(clock_), clock_file_, clock_.Now(),
                                         setup_.liveness.clock_bug);
@@ -138,7 +139,7 @@ void Node::OpenShards() {
     process_->shards[shard].shard = std::make_unique<replication::Shard>(setup_.host, platform);
   }
   process_->liveness =
-      std::make_unique<replication::Liveness>(setup_.liveness, id_, Incarnation(life_), clocks);
+      std::make_unique<replication::Liveness>(setup_.liveness, id_, incarnation_, clocks);
 }
 
 absl::Status Node::RecoverGroups(const log::Recovery& recovery) {
@@ -146,8 +147,7 @@ absl::Status Node::RecoverGroups(const log::Recovery& recovery) {
   for (const log::RecoveredGroup& group : recovery.groups) {
     if (group.group == replication::kNodeGroup) own = &group;
   }
-  WARREN_RETURN_IF_ERROR(
-      process_->removed_groups->Open(process_->log.get(), own, Incarnation(life_)));
+  WARREN_RETURN_IF_ERROR(process_->removed_groups->Open(process_->log.get(), own, incarnation_));
   for (const log::RecoveredGroup& group : recovery.groups) {
     if (group.group == replication::kNodeGroup) continue;
     WARREN_RETURN_IF_ERROR(shard(ShardOfGroup(group.group)).Recover(group));
@@ -203,6 +203,21 @@ void Node::LoseLog() {
   disk_ = MakeDisk(rng_.Next());
   env_ = log::MakeSimulatedEnv(disk_.get());
   damaged_ = true;
+}
+
+Node::Directory Node::SaveDirectory() {
+  CutPower(0);
+  disk_->Crash();
+  return {.disk = disk_->Copy(), .clock_file = clock_file_, .incarnation = incarnation_};
+}
+
+void Node::RestoreDirectory(Directory saved) {
+  WARREN_CHECK(!IsUp());
+  env_.reset();
+  disk_ = std::move(saved.disk);
+  env_ = log::MakeSimulatedEnv(disk_.get());
+  clock_file_ = saved.clock_file;
+  incarnation_ = saved.incarnation;
 }
 
 void Node::StepWall(absl::Duration by) {

@@ -54,8 +54,9 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   NodeId id() const { return id_; }
   bool IsUp() const { return process_ != nullptr; }
   bool IsPaused() const { return paused_; }
-  bool IsGone() const { return gone_; }  // Permanently.
-  uint64_t life() const { return life_; }
+  bool IsGone() const { return gone_; }    // Permanently.
+  uint64_t life() const { return life_; }  // Counts the starts.
+  Incarnation incarnation() const { return incarnation_; }
 
   // ---- Faults
 
@@ -67,6 +68,13 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   void Resume();
   void Discard();  // Permanently removes the machine with its disk.
   void LoseLog();  // Deletes everything except the identity. Requires: not IsUp().
+  struct Directory {
+    std::unique_ptr<log::SimulatedDisk> disk{};
+    replication::ClockRecord clock_file{};
+    Incarnation incarnation{};
+  };
+  Directory SaveDirectory();  // Cuts the power, and returns a copy of the data directory.
+  void RestoreDirectory(Directory saved);  // Requires: not IsUp().
   void StepWall(absl::Duration by);
   // Faults of the disk, until RepairDisk().
   void SlowDown(Duration delay) { disk_delay_ = delay; }  // Of each operation.
@@ -194,7 +202,8 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   std::unique_ptr<rocksdb::Env> env_;
 
   std::unique_ptr<Process> process_;
-  uint64_t life_ = 0;  // The number of the process's life, and its incarnation.
+  uint64_t life_ = 0;
+  Incarnation incarnation_;  // Equals life_, unless a directory was restored.
   bool paused_ = false;
   bool gone_ = false;
   bool damaged_ = false;

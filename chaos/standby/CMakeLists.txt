@@ -1,6 +1,18 @@
 warren_library(
   NAME standby_sim
-  SOURCES definitions.cc job_book.cc setup.cc simulation.cc site_watch.cc wan.cc workers.cc
+  SOURCES
+    definitions.cc
+    deposit_book.cc
+    depositors.cc
+    depot_watch.cc
+    job_book.cc
+    salvage.cc
+    setup.cc
+    simulation.cc
+    site_watch.cc
+    sites.cc
+    wan.cc
+    workers.cc
   DEPS warren::broker_sim warren::standby absl::any_invocable absl::statusor absl::strings absl::time fmt::fmt)
 
 warren_program(
@@ -10,6 +22,6 @@ warren_program(
 
 warren_test(
   NAME standby_sim_tests
-  SOURCES simulation_test.cc
+  SOURCES deposit_book_test.cc simulation_test.cc
   DEPS warren::standby_sim
   TIMEOUT 300)

@@ -70,25 +70,43 @@ std::set<std::string> List(const cluster::State& state) {
 
 }  // namespace
 
-cluster::Batch FirstDefinitions(const StandbySetup& setup) {
+cluster::Batch MissingDefinitions(const StandbySetup& setup, const broker_sim::World& world,
+                                  const Node& node) {
+  const cluster::VhostContent& vhost = *world.CatalogOf(node).FindVhost("/");
+  const auto& nodes = world.nodes();
+  cluster::Batch batch;
+  const auto declare = [&](const std::string& name, const std::string& type) {
+    if (vhost.queues.contains(name)) return;
+    cluster::DeclareQueue queue;
+    queue.vhost = "/";
+    queue.name = name;
+    queue.arguments = {{"x-queue-type", type}};
+    if (type == "stream") queue.arguments.Set("x-stream-max-segment-size-bytes", 10'000);
+    for (size_t i = 0; i < std::min<size_t>(nodes.size(), 3); ++i) {
+      queue.members.push_back(nodes[(batch.steps.size() + i) % nodes.size()]->id());
+    }
+    queue.home_incarnation = replication::Incarnation(1);
+    batch.steps.emplace_back(std::move(queue));
+  };
+  for (const std::string& name : setup.chain) {
+    declare(name, name == setup.chain.back() ? "stream" : name.substr(0, name.find('-')));
+  }
+  for (const Depot& depot : setup.depots) declare(depot.name(), depot.type);
+  const cluster::AddBinding delaying = BindingOf(kDelayingExchange, setup.chain[1]);
+  if (vhost.bindings.Find(delaying.binding) == nullptr) batch.steps.emplace_back(delaying);
+  return batch;
+}
+
+cluster::Batch FirstDefinitions(const StandbySetup& setup, const broker_sim::World& world) {
   cluster::Batch batch;
   for (const char* const name : {"classic-0", "classic-1"}) {
     if (name != setup.chain[1]) batch.steps.emplace_back(cluster::DeleteQueue{"/", name, {}});
   }
-  cluster::DeclareQueue stream;
-  stream.vhost = "/";
-  stream.name = setup.chain.back();
-  stream.arguments = {{"x-queue-type", "stream"}, {"x-stream-max-segment-size-bytes", 10'000}};
-  for (uint64_t node = 1; node <= std::min<size_t>(setup.sites[0].nodes, 3); ++node) {
-    stream.members.emplace_back(node);
-  }
-  stream.home_incarnation = replication::Incarnation(1);
-  batch.steps.emplace_back(std::move(stream));
-
   cluster::DeclareExchange delaying = ExchangeOf("/", kDelayingExchange, "x-delayed-message");
   delaying.arguments = {{"x-delayed-type", "direct"}};
   batch.steps.emplace_back(std::move(delaying));
-  batch.steps.emplace_back(BindingOf(kDelayingExchange, setup.chain[1]));
+  std::ranges::move(MissingDefinitions(setup, world, *world.nodes().front()).steps,
+                    std::back_inserter(batch.steps));
 
   for (size_t stage = 0; stage < kStages; ++stage) {
     amqp::Table definition = {{"standby-confirm", setup.confirms_in_both ? "both" : "local"}};
@@ -98,6 +116,11 @@ cluster::Batch FirstDefinitions(const StandbySetup& setup) {
       definition.Set("overflow", "reject-publish");
     }
     batch.steps.emplace_back(PolicyFor(setup.chain[stage], std::move(definition)));
+  }
+  for (const Depot& depot : setup.depots) {
+    amqp::Table definition = {{"standby-confirm", depot.confirms_in_both ? "both" : "local"}};
+    if (depot.type == "quorum") definition.Set("delivery-limit", -1);
+    batch.steps.emplace_back(PolicyFor(depot.name(), std::move(definition)));
   }
   return batch;
 }

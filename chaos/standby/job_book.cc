@@ -33,6 +33,18 @@ void JobBook::OnFailover(raft::LogTime cut, Stages incomplete) {
   ++failovers_;
 }
 
+void JobBook::OnFalseAlarm() {
+  for (Job& job : jobs_) job.may_be_lost = true;
+  OnFailover(raft::LogTime(), Stages());
+  ++false_alarms_;
+}
+
+void JobBook::OnLoss(Side side) {
+  for (Job& job : jobs_) job.may_be_lost |= side == active_;
+  results_[side].clear();
+  ++losses_;
+}
+
 JobId JobBook::NewJob(Side side, bool is_in_both) {
   jobs_.push_back({.promotions = switchovers_ + failovers_,
                    .is_in_both = is_in_both,
@@ -92,6 +104,7 @@ std::vector<JobId> JobBook::Owed() const {
 void JobBook::AddTo(seed_runs::Tally& tally) const {
   tally.Add("switchovers", switchovers_, "times");
   tally.Add("failovers", failovers_, "times");
+  tally.Add("false_alarms", false_alarms_, "times");
   for (const Job& job : jobs_) {
     if (job.confirmed) tally.Add(job.may_be_lost ? "jobs.excused" : "jobs.checked", 1, "jobs");
   }

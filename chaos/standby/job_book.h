@@ -36,6 +36,13 @@ class JobBook {
   void OnClock(Side side, raft::LogTime now) { clocks_[side] = std::max(clocks_[side], now); }
   void OnSwitchover();
   void OnFailover(raft::LogTime cut, Stages incomplete);
+  void OnFalseAlarm();  // The site that a failover has replaced is active again.
+  // The site loses data. The DepositBook has the exact rules for that, and this book none.
+  void OnLoss(Side side);
+  uint64_t losses() const { return losses_; }
+  // The operator has returned messages although Warren has warned of duplicates.
+  void AcceptDuplicates() { accepts_duplicates_ = true; }
+  bool accepts_duplicates() const { return accepts_duplicates_; }
 
   // ---- Clients
 
@@ -75,6 +82,9 @@ class JobBook {
   bool has_failed_over_ = false;
   uint64_t switchovers_ = 0;
   uint64_t failovers_ = 0;
+  uint64_t false_alarms_ = 0;  // They also count as failovers.
+  uint64_t losses_ = 0;
+  bool accepts_duplicates_ = false;
   std::array<raft::LogTime, 2> clocks_{};
   std::vector<Job> jobs_;
   std::vector<Message> messages_;

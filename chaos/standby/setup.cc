@@ -9,6 +9,7 @@
 namespace warren::standby_sim {
 namespace {
 
+using broker_sim::Procedure;
 using seed_runs::DrawBetween;
 using seed_runs::DrawOneOf;
 
@@ -37,12 +38,78 @@ broker_sim::BrokerSetup DrawSite(base::Rng& rng, bool may_lose) {
   return site;
 }
 
+// New machines would not have the clocks of the old ones, and a damaged node would be a second
+// loss.
+void PrepareForLosses(StandbySetup& setup) {
+  for (broker_sim::BrokerSetup& site : setup.sites) {
+    const auto first = static_cast<size_t>(node_sim::FaultKind::kClockAll);
+    std::fill(site.every.begin() + first, site.every.end(), Duration(0));
+    const bool heals =
+        std::ranges::count(setup.losses, Procedure::kHealPartition, &Loss::procedure) > 0;
+    if (heals && site.nodes > 1 && !site.DefinesAlone())
+      site.partitions.mode = cluster::PartitionMode::kAutoheal;
+  }
+}
+
+void DrawLosses(base::Rng& rng, StandbySetup& setup) {
+  for (int count = rng.OneIn(3) ? 2 : 1; count > 0; --count) {
+    setup.losses.push_back(
+        {.after = DrawBetween(rng, Duration(0), Seconds(3)),
+         .procedure = static_cast<Procedure>(rng.Below(broker_sim::kProcedureNames.size())),
+         .is_at_standby = rng.OneIn(3),
+         .link = static_cast<Loss::Link>(rng.Below(3))});
+  }
+  setup.discards = rng.OneIn(8);
+  PrepareForLosses(setup);
+}
+
+// Each of these bugs shows only after one kind of event, which few seeds select.
+void AimAtLosses(standby::PlantedBug bug, StandbySetup& setup) {
+  using standby::PlantedBug;
+  setup.promotions.clear();
+  setup.discards = false;
+  setup.chaos = Seconds(4);
+  // An old site confirms only locally.
+  const bool in_both =
+      bug == PlantedBug::kPositionTrustedByTerm || bug == PlantedBug::kLostCopyDeleted;
+  setup.depots = {{"classic", in_both}, {"quorum", in_both}, {"stream", in_both}};
+  if (bug == PlantedBug::kPositionTrustedByTerm) {
+    setup.losses = {{.procedure = Procedure::kRestoreCluster}};
+  } else if (bug == PlantedBug::kLostCopyDeleted) {
+    setup.losses = {{.after = Seconds(3), .procedure = Procedure::kEmptyDisk},
+                    {.procedure = Procedure::kRecoverMajority}};
+  } else if (bug == PlantedBug::kRejoinComparesIndexes) {
+    setup.losses = {{.procedure = Procedure::kRestoreCluster, .link = Loss::Link::kFailover}};
+  } else {
+    setup.promotions = {{.after = Seconds(1), .is_forced = true, .is_false_alarm = true}};
+    setup.chaos = Seconds(10);
+  }
+  PrepareForLosses(setup);
+}
+
 int64_t InMs(Duration duration) { return duration.count() / 1000; }
+
+std::string DescribeLosses(const StandbySetup& setup) {
+  constexpr std::array<const char*, 3> kLinks = {"", " without a link", " with a failover"};
+  std::string text = "depots:";
+  for (const Depot& depot : setup.depots)
+    text += fmt::format(" {}{}", depot.type, depot.confirms_in_both ? " (both)" : "");
+  for (const Loss& loss : setup.losses) {
+    text += fmt::format("\nloss after {} ms: {} at the {}{}", InMs(loss.after),
+                        broker_sim::kProcedureNames[static_cast<size_t>(loss.procedure)],
+                        loss.is_at_standby ? "standby" : "active site",
+                        kLinks[static_cast<size_t>(loss.link)]);
+  }
+  return text + (setup.discards ? ", old copies are discarded\n" : "\n");
+}
 
 }  // namespace
 
 void StandbySetup::Plant(standby::PlantedBug bug) {
   for (broker_sim::BrokerSetup& site : sites) site.broker.flows.planted_bug = bug;
+  if (bug == standby::PlantedBug::kNone) return;
+  losses.clear();
+  if (bug >= standby::kFirstBugAboutLosses) return AimAtLosses(bug, *this);
   if (bug != standby::PlantedBug::kLimitsKept) return;
   // It shows only in a failover with full queues, which few seeds select.
   max_length = 3;
@@ -74,6 +141,16 @@ StandbySetup DrawSetup(uint64_t seed) {
         {.after = DrawBetween(rng, Seconds(1), Seconds(8)), .is_forced = rng.OneIn(2)});
   }
   setup.ends_with_switchover = rng.OneIn(3);
+  for (Promotion& each : setup.promotions) each.is_false_alarm = each.is_forced && rng.OneIn(3);
+  for (broker_sim::BrokerSetup& site : setup.sites) {
+    if (rng.OneIn(6)) site.shards = DrawOneOf<replication::ShardNo>(rng, {3, 8, 21, 64});
+  }
+  for (Depot& depot : setup.depots) depot.confirms_in_both = !rng.OneIn(3);
+  if (setup.MayLose()) {
+    setup.depots.erase(setup.depots.begin());
+  } else {
+    DrawLosses(rng, setup);
+  }
   return setup;
 }
 
@@ -85,6 +162,7 @@ std::string Describe(const StandbySetup& setup) {
                         broker.recent_entries_bytes, absl::FormatDuration(broker.flows.patience),
                         broker_sim::Describe(setup.sites[side]));
   }
+  text += DescribeLosses(setup);
   text += fmt::format(
       "link: {} ms, {} bytes/s, a fault every {} ms\nwork: {} ms, through {}{}{}{}\n"
       "for {} ms:",
@@ -93,7 +171,8 @@ std::string Describe(const StandbySetup& setup) {
       setup.has_delays ? ", delays" : "", setup.max_length ? ", a length limit" : "",
       InMs(setup.chaos));
   for (const Promotion& each : setup.promotions) {
-    text += fmt::format(" {} after {} ms,", each.is_forced ? "failover" : "switchover",
+    const char* const kind = each.is_forced ? "failover" : "switchover";
+    text += fmt::format(" {} after {} ms,", each.is_false_alarm ? "false alarm" : kind,
                         InMs(each.after));
   }
   return text + (setup.ends_with_switchover ? " a switchover at the end\n" : " no more\n");

@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "chaos/broker/procedures.h"
 #include "chaos/broker/setup.h"
 
 namespace warren::standby_sim {
@@ -29,6 +31,14 @@ constexpr Side OtherSide(Side side) { return 1 - side; }
 inline constexpr size_t kStages = 4;
 using Chain = std::array<std::string, kStages>;
 
+// A queue or stream with a backlog; see DepositBook.
+inline constexpr std::string_view kDepotPrefix = "depot-";
+struct Depot {
+  std::string type{};  // The value of x-queue-type.
+  bool confirms_in_both = false;
+  std::string name() const { return std::string(kDepotPrefix) + type; }
+};
+
 struct WanSetup {
   Duration delay = Milliseconds(25);
   uint64_t bytes_per_second = 1'000'000;  // Of each direction of a connection.
@@ -39,6 +49,19 @@ struct WanSetup {
 struct Promotion {
   Duration after;  // Since the faults have begun, or the previous promotion has ended.
   bool is_forced = false;
+  bool is_false_alarm = false;  // After the failover, the operator goes back to the old site.
+};
+
+struct Loss {
+  enum class Link : uint8_t {
+    kWorks,
+    kSevered,   // From just before the loss until after the procedure.
+    kFailover,  // The standby is also promoted then, unless it has the loss itself.
+  };
+  Duration after{0};
+  broker_sim::Procedure procedure = broker_sim::Procedure::kEmptyDisk;
+  bool is_at_standby = false;
+  Link link = Link::kWorks;
 };
 
 struct StandbySetup {
@@ -51,12 +74,16 @@ struct StandbySetup {
   std::optional<int64_t> max_length;   // Of the first and third queue, which refuse messages.
   Duration work_time{0};               // The mean time that a worker needs for a job.
   Duration change_every = Seconds(1);  // Mean time between two changes of definitions.
+  // Publishers declare further ones like the first.
+  std::vector<Depot> depots = {{"classic"}, {"quorum"}, {"stream"}};
 
   Duration backlog{0};  // For this time, the first site works before the sites are paired.
   Duration chaos = Seconds(10);
   std::vector<Promotion> promotions;  // During the faults, as far as their time suffices.
+  std::vector<Loss> losses;  // Each precedes the promotion at its position. Requires: !MayLose().
+  bool discards = false;     // The operator discards the copies that were set aside.
   bool ends_with_switchover = false;  // After the faults.
-  bool watches_cuts = true;           // False: only clients notice that work is lost.
+  bool watches_cuts = true;           // False: only clients notice that messages are lost.
 
   void Plant(standby::PlantedBug bug);
   // Whether a node may lose synced data. No queue may be classic then.

@@ -1,174 +1,156 @@
 #include "chaos/standby/simulation.h"
 
+#include <algorithm>
+#include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 
 #include "chaos/broker/ending.h"
-#include "chaos/broker/simulation.h"
+#include "chaos/broker/procedures.h"
 #include "chaos/seed_runs/draw.h"
 #include "chaos/standby/definitions.h"
-#include "chaos/standby/site_watch.h"
-#include "chaos/standby/wan.h"
+#include "chaos/standby/depositors.h"
+#include "chaos/standby/salvage.h"
+#include "chaos/standby/sites.h"
 #include "chaos/standby/workers.h"
 #include "fmt/format.h"
 
 namespace warren::standby_sim {
 namespace {
 
+using broker_sim::Procedure;
 using cluster::Site;
 using cluster::SiteRole;
 using seed_runs::DrawBetween;
 
-constexpr uint64_t kStepLabel = 710;
 constexpr uint64_t kChangeLabel = 711;
 constexpr uint64_t kResumeLabel = 712;
-constexpr Duration kStep = Milliseconds(1);
-constexpr Duration kLookEvery = Milliseconds(100);
 constexpr Duration kTimeout = Seconds(60);
+// No site can know at once that a disk of the standby was destroyed. The check accepts a cut of
+// five seconds, and the clocks of the sites may differ.
+constexpr Duration kCheckNoticesLoss = Seconds(7);
 
-seed_runs::SeedTrace WithPrefix(Side side, const seed_runs::SeedTrace& trace) {
-  if (trace == nullptr) return nullptr;
-  return [=](std::string_view line) { trace(fmt::format("{} {}", kSideNames[side], line)); };
-}
-
-// Acts as the operator of both sites. Each site has its own timeline. The one that runs takes the
-// other along in small steps.
+// Acts as the operator of both sites.
 class Simulation {
  public:
   Simulation(const StandbySetup& setup, const seed_runs::SeedTrace& trace)
-      : setup_(setup),
-        a_(setup.sites[0], WithPrefix(0, trace)),
-        b_(setup.sites[1], WithPrefix(1, trace)) {}
+      : setup_(setup), sites_(setup, trace) {}
 
   seed_runs::SeedResult Run() {
-    for (const Side side : kSides) {
-      worlds_[side]->AfterEachPass([this, side](Node& node) {
-        wan_.LookAt(side, node);
-        if (wan_.HasBegun(side, node))
-          book_.OnClock(side, SiteHostOf(*worlds_[side]->ProcessOn(node.id())).context().Now());
-        watch_.LookAt(side, node);
-      });
-    }
-    if (a_.Prepare() && b_.Prepare() && Begin()) {
-      RunWithFaults();
-      End();
-    }
-    seed_runs::SeedResult result = broker_sim::ResultOf(a_);
-    const seed_runs::SeedResult of_b = broker_sim::ResultOf(b_);
-    if (!result.violation) result.violation = of_b.violation;
-    result.hash = result.hash.value_or(0) ^ of_b.hash.value_or(0);
-    result.tally.Add(of_b.tally);
-    result.tally.Add("fault.site_link", wan_.faults(), "times");
-    book_.AddTo(result.tally);
-    watch_.AddTo(result.tally);
+    if (sites_.Prepare() && Begin() && RunWithFaults()) End();
+    seed_runs::SeedResult result = sites_.Result();
+    salvage_.AddTo(result.tally);
+    result.tally.Add(tally_);
     return result;
   }
 
  private:
   using MissingFn = absl::FunctionRef<std::string()>;  // Describes what is missing; empty: nothing.
 
-  Side active() const { return book_.active(); }
-  Side standby() const { return OtherSide(book_.active()); }
-  bool IsClean() { return timeline_.verdict().IsClean() && b_.timeline().verdict().IsClean(); }
+  Side active() const { return sites_.active(); }
+  Side standby() const { return sites_.standby(); }
+  const Site& record(Side side) const { return sites_.record(side); }
 
-  void StepForEver(World* world, World* other) {
-    world->timeline().In(kStep, kStepLabel, [this, world, other] {
-      StepForEver(world, other);
-      if (std::exchange(is_stepping_, true)) return;
-      other->timeline().Run(kStep);
-      is_stepping_ = false;
-      if (setup_.watches_cuts) watch_.CheckCut();
-      const auto& violation = other->timeline().verdict().first();
-      if (violation) world->timeline().Violated(violation->rule, violation->details);
-    });
-  }
-
-  // Submits the next record of a site, through any node. It may be refused, or get lost.
-  void Order(Side side, absl::FunctionRef<absl::StatusOr<Site>(const Site&)> next) {
-    const std::shared_ptr<BrokerProcess> process = worlds_[side]->AnyReady(rng_);
+  // The operator's duties at any time.
+  void Tend() {
+    salvage_.RejoinIfReplaced();
+    if (!sites_.world(0).has_lost_data() && !sites_.world(1).has_lost_data()) return;
+    World& world = sites_.world(active());
+    BrokerProcess* const process = MostCurrentIn(world);
     if (process == nullptr) return;
-    const Site& now = watch_.record(side);
-    absl::StatusOr<Site> record = next(now);
-    if (!record.ok()) return;
-    record->version = now.version + 1;
-    process->Submit(cluster::PutSite{*std::move(record)}, nullptr);
+    cluster::Batch batch = MissingDefinitions(setup_, world, process->node());
+    if (!batch.steps.empty()) process->Submit(std::move(batch), nullptr);
   }
 
-  // Returns false if the time is over, or a rule was violated.
-  bool RunUntil(Time end, absl::FunctionRef<bool()> holds) {
-    while (IsClean() && timeline_.now() < end) {
-      if (holds()) return true;
-      timeline_.Run(kLookEvery);
-    }
-    return false;
+  bool TendUntil(Time end) {
+    sites_.RunUntil(end, [this] {
+      Tend();
+      return false;
+    });
+    return sites_.IsClean();
   }
 
+  // Requires: no faults strike.
   bool Await(std::string rule, MissingFn what_is_missing) {
     std::string missing;
-    const bool holds = RunUntil(timeline_.now() + kTimeout, [&] {
-      for (World* const world : worlds_) broker_sim::Ending(world).ResumeVoting();
+    const bool holds = sites_.RunUntil(timeline_.now() + kTimeout, [&] {
+      for (World* const world : sites_.worlds()) {
+        for (const auto& node : world->nodes()) node->Start();
+        broker_sim::Ending(world).ResumeVoting();
+      }
+      Tend();
       missing = what_is_missing();
       return missing.empty();
     });
-    if (!holds && IsClean()) timeline_.Violated(std::move(rule), std::move(missing));
+    if (!holds && sites_.IsClean()) timeline_.Violated(std::move(rule), std::move(missing));
     return holds;
   }
 
-  // ---- The start
+  // ---- Pairing
 
   bool Begin() {
-    if (!a_.Order(FirstDefinitions(setup_))) {
-      timeline_.Violated("ChainIsDefined", "the catalog has refused the first definitions");
-      return false;
-    }
-    StepForEver(&a_, &b_);
-    StepForEver(&b_, &a_);
-    AddWorkers(setup_, 0, &a_, &book_);
+    AddUsers(0);
     timeline_.Run(setup_.backlog);
-    if (!Await("SitesArePaired", [this] { return Pair(0) + Pair(1); })) return false;
-    AddWorkers(setup_, 1, &b_, &book_);
+    if (!Await("SitesArePaired", [this] { return PairIfAlone(0) + PairIfAlone(1); })) return false;
+    AddUsers(1);
     return true;
   }
 
+  void AddUsers(Side side) {
+    AddWorkers(sites_.GroundOf(side));
+    AddDepositors(sites_.GroundOf(side));
+  }
+
   std::string Pair(Side side) {
-    if (watch_.record(side).role != SiteRole::kAlone) return "";
-    Order(side, [&](const Site& site) {
+    sites_.Order(side, [&](const Site& site) {
       const broker::Pairing pairing{.secret = std::string(broker::kSiteSecretBytesMin, 's'),
                                     .peer_addresses = AddressesOf(OtherSide(side), setup_)};
-      return (side == 0 ? broker::AllowStandby : broker::FollowActiveSite)(site, pairing, Random());
+      const auto pair = side == active() ? broker::AllowStandby : broker::FollowActiveSite;
+      return pair(site, pairing, sites_.NewId());
     });
-    return fmt::format("site {} is alone. ", kSideNames[side]);
+    return fmt::format("site {} is not paired. ", kSideNames[side]);
   }
-  uint64_t Random() { return rng_.Next() | 1; }
+  std::string PairIfAlone(Side side) {
+    return record(side).role == SiteRole::kAlone ? Pair(side) : "";
+  }
 
-  // ---- Faults and promotions
-
-  void RunWithFaults() {
-    for (World* const world : worlds_) world->StartFaults();
-    wan_.StartFaults();
-    ChangeForEver();
-    const Time end = timeline_.now() + setup_.chaos;
-    for (const Promotion& promotion : setup_.promotions) {
-      // A standby without a cut promises nothing.
-      const auto has_cut = [this] {
-        RejoinIfReplaced();
-        const Site& site = watch_.record(standby());
-        return site.role == SiteRole::kStandby && site.cut.has_value();
-      };
-      if (!RunUntil(end, has_cut) || timeline_.now() + promotion.after > end) break;
-      timeline_.Run(promotion.after);
-      if (promotion.is_forced) {
-        FailOver(end);
-      } else {
-        SwitchOver(end);
-      }
-    }
-    RunUntil(end, [this] {
-      RejoinIfReplaced();
-      return false;
+  // Waits until the standby has all that the active site has now.
+  bool AwaitFreshCut() {
+    const auto not_following = [this] { return sites_.WhyNotFollowing(); };
+    if (!Await("StandbyFollows", not_following)) return false;
+    const raft::LogTime since = SiteHostOf(*MostCurrentIn(sites_.world(active()))).context().Now();
+    const bool holds = Await("StandbyFollows", [&]() -> std::string {
+      if (std::string why = not_following(); !why.empty()) return why;
+      const std::optional<cluster::SiteCut>& cut = record(standby()).cut;
+      if (!cut || cut->time.value() <= since.value()) return "the cut is not recent";
+      return salvage_.FindUncompared(0) + salvage_.FindUncompared(1);
     });
+    sites_.watch().Resume();
+    return holds;
+  }
+
+  // ---- Faults
+
+  bool RunWithFaults() {
+    for (World* const world : sites_.worlds()) world->StartFaults();
+    sites_.wan().StartFaults();
+    ChangeForEver();
+    Time end = timeline_.now() + setup_.chaos;
+    for (size_t i = 0; i < std::max(setup_.losses.size(), setup_.promotions.size()); ++i) {
+      if (i < setup_.losses.size()) {
+        if (!TendUntil(timeline_.now() + setup_.losses[i].after)) return false;
+        const Time begin = timeline_.now();
+        if (!Suffer(setup_.losses[i])) return false;
+        end += timeline_.now() - begin;
+      }
+      if (i < setup_.promotions.size()) Promote(setup_.promotions[i], end);
+    }
+    return TendUntil(end);
   }
 
   void ChangeForEver() {
@@ -176,9 +158,42 @@ class Simulation {
       if (!is_disturbed_) return;
       ChangeForEver();
       // A standby must refuse them.
-      const auto process = worlds_[rng_.OneIn(8) ? standby() : active()]->AnyReady(rng_);
+      const auto process = sites_.world(rng_.OneIn(8) ? standby() : active()).AnyReady(rng_);
       if (process != nullptr) process->Submit(DrawChange(rng_), nullptr);
     });
+  }
+
+  void SuspendFaults() {
+    for (World* const world : sites_.worlds()) world->SuspendFaults();
+    sites_.wan().SetCalm(true);
+  }
+  void ResumeFaults() {
+    for (World* const world : sites_.worlds()) world->ResumeFaults();
+    sites_.wan().SetCalm(false);
+  }
+
+  // ---- Promotions
+
+  bool CanPromote(Side side) const {
+    return record(side).role == SiteRole::kStandby && record(side).cut.has_value();
+  }
+
+  void Promote(const Promotion& promotion, Time end) {
+    // A standby without a cut promises nothing.
+    const auto has_cut = [this] {
+      Tend();
+      return CanPromote(standby());
+    };
+    if (!sites_.RunUntil(end, has_cut) || timeline_.now() + promotion.after > end) return;
+    if (!TendUntil(timeline_.now() + promotion.after)) return;
+    if (setup_.watches_cuts) sites_.depots().Compare();
+    if (!promotion.is_forced) {
+      SwitchOver(end);
+    } else if (CanPromote(standby())) {
+      const bool has_failed_over = FailOver(end);
+      RestoreLink();
+      if (has_failed_over && promotion.is_false_alarm) GoBack();
+    }
   }
 
   // Returns whether the sites have changed their roles. During faults, a failover may follow while
@@ -188,118 +203,187 @@ class Simulation {
     const Duration timeout =
         is_disturbed_ ? DrawBetween(rng_, Seconds(1), Seconds(8)) : Seconds(30);
     timeline_.Trace([] { return "-- switchover --"; });
-    const auto is_requested = [&] { return watch_.record(side).switchover_timeout != 0; };
-    RunUntil(end, [&] {
-      if (is_requested() || watch_.record(side).role != SiteRole::kStandby) return true;
-      Order(side, [&](const Site& site) {
+    const auto is_requested = [&] { return record(side).switchover_timeout != 0; };
+    sites_.RunUntil(end, [&] {
+      if (is_requested() || record(side).role != SiteRole::kStandby) return true;
+      sites_.Order(side, [&](const Site& site) {
         return broker::RequestSwitchover(site, absl::FromChrono(timeout));
       });
       return false;
     });
     if (is_disturbed_ && rng_.OneIn(4)) return false;
-    RunUntil(end, [&] {
-      const SiteRole role = watch_.record(side).role;
+    sites_.RunUntil(end, [&] {
+      const SiteRole role = record(side).role;
       return role == SiteRole::kActive || (role == SiteRole::kStandby && !is_requested());
     });
     return side == active();
   }
 
-  void FailOver(Time end) {
+  // Leaves the link severed. Returns whether the sites have changed their roles.
+  bool FailOver(Time end) {
     const Side side = standby();
-    const auto can_promote = [&] {
-      return watch_.record(side).role == SiteRole::kStandby && watch_.record(side).cut;
-    };
-    if (!can_promote()) return;
     timeline_.Trace([] { return "-- failover --"; });
-    wan_.SetSevered(true);
+    sites_.wan().SetSevered(true);
     if (rng_.OneIn(3)) {
-      for (const auto& node : worlds_[active()]->nodes()) node->Kill();
+      for (const auto& node : sites_.world(active()).nodes()) node->Kill();
     }
     if (rng_.OneIn(3)) PauseANode(side);
-    RunUntil(end, [&] {
-      if (can_promote()) Order(side, broker::ForcePromotion);
+    return sites_.RunUntil(end, [&] {
+      if (CanPromote(side)) sites_.Order(side, broker::ForcePromotion);
       return side == active();
     });
-    timeline_.Run(DrawBetween(rng_, Duration(0), Seconds(3)));
-    timeline_.Trace([] { return "-- the link is back --"; });
-    wan_.SetSevered(false);
   }
 
   // Its classic copies can then become queues only after the promotion, or even after the rejoin.
   void PauseANode(Side side) {
-    Node* const node = seed_runs::DrawOneOf(rng_, worlds_[side]->nodes()).get();
+    World& world = sites_.world(side);
+    Node* const node = seed_runs::DrawOneOf(rng_, world.nodes()).get();
     node->Pause();
-    worlds_[side]->timeline().In(DrawBetween(rng_, Seconds(1), Seconds(15)), kResumeLabel,
-                                 [node] { node->Resume(); });
+    world.timeline().In(DrawBetween(rng_, Seconds(1), Seconds(15)), kResumeLabel,
+                        [node] { node->Resume(); });
   }
 
-  // After a switchover, the site must become the standby by itself.
-  void RejoinIfReplaced() {
-    if (!book_.has_failed_over() || watch_.record(standby()).role != SiteRole::kReplaced) return;
-    Order(standby(), [this](const Site& site) { return broker::Rejoin(site, Random()); });
+  void RestoreLink() {
+    timeline_.Run(DrawBetween(rng_, Duration(0), Seconds(3)));
+    timeline_.Trace([] { return "-- the link is back --"; });
+    sites_.wan().SetSevered(false);
+  }
+
+  // The operator promotes the old site again, instead of letting it rejoin.
+  void GoBack() {
+    const Side side = standby();
+    const auto is_replaced = [&] { return record(side).role == SiteRole::kReplaced; };
+    if (!sites_.RunUntil(timeline_.now() + Seconds(15), is_replaced)) return;
+    timeline_.Trace([] { return "-- false alarm --"; });
+    // A rejoin must not begin while this command may still take effect.
+    SuspendFaults();
+    const bool has_returned = sites_.RunUntil(timeline_.now() + kTimeout, [&] {
+      const bool knows_epoch = record(side).epoch >= record(OtherSide(side)).epoch;
+      if (is_replaced() && knows_epoch) sites_.Order(side, broker::ForcePromotion);
+      return side == active();
+    });
+    if (!has_returned) timeline_.Violated("PromotionSucceeds", "the old site is not active again");
+    ResumeFaults();
+  }
+
+  // ---- Losses
+
+  // Data is lost at one site at a time, and only while the other site has all messages. So no
+  // procedure destroys the last copy of a message that was promised.
+  bool Suffer(const Loss& loss) {
+    SuspendFaults();
+    const auto not_upgraded = [this] { return WhyNotUpgraded(); };
+    if (!AwaitFreshCut() || !Await("SitesAreUpgraded", not_upgraded)) return false;
+    const Side side = loss.is_at_standby ? standby() : active();
+    if ((!salvage_.FindSetAside(side).empty() || rng_.OneIn(2)) && !EndSetAside()) return false;
+    World& world = sites_.world(side);
+    const Procedure procedure =
+        world.nodes().size() == 1 ? broker_sim::ForSingleNode(loss.procedure) : loss.procedure;
+    const bool is_new = procedure == Procedure::kNewCluster;
+    const bool fails_over = !loss.is_at_standby && (is_new || loss.link == Loss::Link::kFailover);
+    if (!fails_over) sites_.world(OtherSide(side)).ResumeFaults();
+    sites_.wan().SetCalm(false);
+    const uint64_t id = record(side).id;
+    const auto on_loss = [&] { OnLoss(loss, side, fails_over); };
+    if (!broker_sim::Procedures(&world, &rng_, on_loss).Run(procedure)) return false;
+    const std::string_view name = broker_sim::kProcedureNames[static_cast<size_t>(procedure)];
+    tally_.Add(fmt::format("procedure.{}", name), 1, "times");
+    sites_.watch().AfterLoss(side);
+    ResumeFaults();
+    RestoreLink();
+    if (is_new && !ReplaceStandby(id)) return false;
+    if (!TendUntil(timeline_.now() + DrawBetween(rng_, Duration(0), Seconds(3)))) return false;
+    // After a loss at the active site, the next promotion may precede the new copies.
+    if (side == active() && rng_.OneIn(2)) return true;
+    SuspendFaults();
+    const bool follows = AwaitFreshCut();
+    world.set_admits_users(true);
+    ResumeFaults();
+    return follows;
+  }
+
+  // Earlier versions set no copies aside.
+  std::string WhyNotUpgraded() {
+    for (World* const world : sites_.worlds()) {
+      BrokerProcess* const process = MostCurrentIn(*world);
+      if (process == nullptr || !SiteHostOf(*process).context().HasHistories())
+        return "a site does not use the latest protocol";
+    }
+    return "";
+  }
+
+  void OnLoss(const Loss& loss, Side side, bool fails_over) {
+    sites_.depots().PassingCut();
+    if (fails_over) {
+      if (!FailOver(timeline_.now() + kTimeout))
+        timeline_.Violated("PromotionSucceeds", "the standby has not become active");
+    } else if (loss.link != Loss::Link::kWorks) {
+      sites_.wan().SetSevered(true);
+      timeline_.Run(DrawBetween(rng_, Duration(0), Seconds(1)));
+    }
+    if (loss.is_at_standby) {
+      sites_.depots().SuspendUntil(timeline_.now() + kCheckNoticesLoss);
+    } else {
+      sites_.deposits().OnLoss(side, sites_.depots().last_passing_cut());
+    }
+    sites_.book().OnLoss(side);
+    sites_.watch().OnLoss(side);
+  }
+
+  // Pairs a new cluster in place of the one with this id.
+  bool ReplaceStandby(uint64_t id) {
+    SuspendFaults();
+    const bool is_paired = Await("SitesArePaired", [&]() -> std::string {
+      if (record(standby()).id == id) return "the new cluster does not serve";
+      return record(active()).peer_id == id ? Pair(active()) : PairIfAlone(standby());
+    });
+    ResumeFaults();
+    return is_paired;
+  }
+
+  // Requires: AwaitFreshCut().
+  bool EndSetAside() {
+    if (salvage_.FindSetAside(0).empty() && salvage_.FindSetAside(1).empty()) return true;
+    const auto fate = setup_.discards ? Salvage::Fate::kDiscarded : Salvage::Fate::kReturned;
+    // Returned messages are new to the active site, although their confirms are old.
+    sites_.depots().SuspendUntil(Time::max());
+    const bool has_ended =
+        Await("CopiesCanBeReturned", [&] { return salvage_.EndSetAside(fate); }) && AwaitFreshCut();
+    sites_.depots().SuspendUntil(timeline_.now());
+    return has_ended;
   }
 
   // ---- The end
 
   void End() {
     is_disturbed_ = false;
-    wan_.CalmDown();
-    for (World* const world : worlds_) world->CalmDown();
+    sites_.wan().CalmDown();
+    for (World* const world : sites_.worlds()) world->CalmDown();
     timeline_.Trace([] { return "-- calm --"; });
-    const auto not_following = [this] { return WhyNotFollowing(); };
-    if (!Await("StandbyFollows", not_following)) return;
+    if (!AwaitFreshCut()) return;
     if (setup_.ends_with_switchover) {
       // The nodes may have reported a cut from before the last fault.
       timeline_.Run(absl::ToChronoMicroseconds(broker::kFollowingLagMax));
-      if (!Await("StandbyFollows", not_following)) return;
-      if (!SwitchOver(timeline_.now() + kTimeout) && IsClean())
-        timeline_.Violated("SwitchoverSucceeds", watch_.record(standby()).switchover_failure);
+      if (!AwaitFreshCut()) return;
+      if (!SwitchOver(timeline_.now() + kTimeout) && sites_.IsClean())
+        timeline_.Violated("SwitchoverSucceeds", record(standby()).switchover_failure);
     }
-    for (World* const world : worlds_) world->FinishUsers();
-    if (!Await("StandbyFollows", not_following) || !AwaitJobs()) return;
+    for (World* const world : sites_.worlds()) world->FinishUsers();
+    if (!AwaitFreshCut() || !EndSetAside()) return;
+    if (setup_.watches_cuts) sites_.depots().Compare();
+    if (!AwaitJobs() || !AwaitDeposits()) return;
     if (!Await("StandbyCatchesUp", [this] { return FindInequality(); })) return;
-    for (World* const world : worlds_) {
-      if (IsClean()) broker_sim::Ending(world).Run();
+    for (World* const world : sites_.worlds()) {
+      if (sites_.IsClean()) broker_sim::Ending(world).Run();
     }
-  }
-
-  std::string WhyNotFollowing() {
-    RejoinIfReplaced();
-    const Site& first = watch_.record(active());
-    const Site& second = watch_.record(standby());
-    if (first.role != SiteRole::kActive || second.role != SiteRole::kStandby ||
-        second.switchover_timeout != 0 || first.runs_alone) {
-      return fmt::format("site {} is {}{}, and the other is {}{}", kSideNames[active()],
-                         SiteRoleName(first.role), first.runs_alone ? " and runs alone" : "",
-                         SiteRoleName(second.role), second.switchover_timeout ? ", switching" : "");
-    }
-    uint64_t active_clock = 0;
-    for (const Side side : {active(), standby()}) {
-      for (const auto& node : worlds_[side]->nodes()) {
-        const std::string name =
-            fmt::format("n{} of site {}", node->id().value(), kSideNames[side]);
-        const auto process = worlds_[side]->ProcessOn(node->id());
-        if (process == nullptr || !process->IsReady()) return name + " is not ready";
-        broker::SiteStatus status = SiteHostOf(*process).GetStatus();
-        // The lag that a standby reports includes the time by which its clock is ahead.
-        const uint64_t clock = SiteHostOf(*process).context().Now().value();
-        if (side == active()) active_clock = clock;
-        if (status.lag && clock > active_clock)
-          *status.lag -= absl::Microseconds(clock - active_clock);
-        if (status.IsFollowing()) continue;
-        return fmt::format("{} reports a lag of {} and {} incomplete queues. {}", name,
-                           absl::FormatDuration(status.lag.value_or(absl::InfiniteDuration())),
-                           status.incomplete.size(), status.problem);
-      }
-    }
-    return "";
   }
 
   // A backlog may need a long time, so the timeout applies to each job.
   bool AwaitJobs() {
-    for (size_t left = book_.Owed().size(); left > 0; left = book_.Owed().size()) {
+    const JobBook& book = sites_.book();
+    for (size_t left = book.Owed().size(); left > 0; left = book.Owed().size()) {
       const bool has_progress = Await("NoWorkIsLost", [&]() -> std::string {
-        const std::vector<JobId> owed = book_.Owed();
+        const std::vector<JobId> owed = book.Owed();
         if (owed.size() < left) return "";
         return fmt::format("{} confirmed jobs are not in the stream, such as job {}", owed.size(),
                            owed.front());
@@ -309,25 +393,38 @@ class Simulation {
     return true;
   }
 
+  bool AwaitDeposits() {
+    std::set<std::string> audited;
+    return Await("ConfirmedMessagesStay", [&]() -> std::string {
+      World& world = sites_.world(active());
+      BrokerProcess* const process = MostCurrentIn(world);
+      if (process == nullptr) return "a node does not serve";
+      for (const auto& [name, queue] : world.CatalogOf(process->node()).FindVhost("/")->queues) {
+        if (name.starts_with(kDepotPrefix) && audited.insert(name).second)
+          AddAuditor(sites_.GroundOf(active()), *queue);
+      }
+      const std::vector<DepositId> owed = sites_.deposits().Owed();
+      if (owed.empty()) return "";
+      return fmt::format("{} confirmed deposits exist nowhere, such as {}", owed.size(),
+                         owed.front());
+    });
+  }
+
   std::string FindInequality() {
-    const auto first = worlds_[active()]->AnyReady(rng_);
-    const auto second = worlds_[standby()]->AnyReady(rng_);
+    const auto first = sites_.world(active()).AnyReady(rng_);
+    const auto second = sites_.world(standby()).AnyReady(rng_);
     if (first == nullptr || second == nullptr) return "no node of a site is ready";
     const std::string difference =
         FindDifference(SiteHostOf(*first).context().state(), SiteHostOf(*second).context().state());
-    return difference.empty() ? watch_.FindCopyBehind() : difference;
+    return difference.empty() ? sites_.watch().FindCopyBehind() : difference;
   }
 
   const StandbySetup& setup_;
-  World a_;
-  World b_;
-  const Worlds worlds_ = {&a_, &b_};
-  node_sim::Timeline& timeline_ = a_.timeline();
-  base::Rng rng_ = timeline_.MakeRng(node_sim::RngUse::kWorkload);
-  JobBook book_{&timeline_};
-  Wan wan_{setup_.wan, worlds_};
-  SiteWatch watch_{&setup_, worlds_, &book_};
-  bool is_stepping_ = false;
+  Sites sites_;
+  node_sim::Timeline& timeline_ = sites_.timeline();
+  base::Rng& rng_ = sites_.rng();
+  Salvage salvage_{&sites_};
+  seed_runs::Tally tally_;
   bool is_disturbed_ = true;
 };
 

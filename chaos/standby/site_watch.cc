@@ -28,25 +28,52 @@ void SiteWatch::Violated(std::string rule, std::string details) const {
   worlds_[0]->timeline().Violated(std::move(rule), std::move(details));
 }
 
-void SiteWatch::LookAt(Side side, Node& node) {
+void SiteWatch::OnLoss(Side side) {
+  is_suspended_ = sites_[side].is_recovering = true;
+  sites_[side].catalog_index = raft::Index();
+}
+
+void SiteWatch::AfterLoss(Side side) {
+  if (!is_suspended_) return;  // The procedure has destroyed nothing.
+  sites_[side].groups.clear();
+  for (const auto& node : worlds_[side]->nodes()) {
+    for (replication::ShardNo shard = 0; shard < node->shards(); ++shard)
+      LookAtShard(side, node->shard(shard));
+  }
+}
+
+void SiteWatch::Resume() {
+  if (!std::exchange(is_suspended_, false)) return;
+  for (Site& site : sites_) {
+    for (auto& [group, replicas] : site.groups) {
+      if (!replicas.steps.empty()) replicas.compared_after = replicas.steps.back().index;
+    }
+  }
+}
+
+void SiteWatch::LookAt(Side side, Node& node, replication::Shard& shard) {
   ++passes_;
   BrokerProcess& process = *worlds_[side]->ProcessOn(node.id());
   const broker::CatalogHost& catalog = process.core().catalog();
-  if (catalog.applied() > sites_[side].catalog_index) {
+  const bool is_current = !sites_[side].is_recovering || process.IsReady();
+  if (is_current && catalog.applied() > sites_[side].catalog_index) {
     sites_[side].catalog_index = catalog.applied();
     LookAtCatalog(side, catalog.catalog()->state());
   }
-  for (replication::ShardNo shard = 0; shard < node.shards(); ++shard) {
-    node.shard(shard).ForEachGroup([&](const replication::Group& group) {
-      if (group.group() >= cluster::kFirstQueueGroup && group.machine() != nullptr)
-        LookAtGroup(side, group);
-    });
-  }
+  LookAtShard(side, shard);
+}
+
+void SiteWatch::LookAtShard(Side side, replication::Shard& shard) {
+  shard.ForEachGroup([&](const replication::Group& group) {
+    if (group.group() >= cluster::kFirstQueueGroup && group.machine() != nullptr)
+      LookAtGroup(side, group);
+  });
 }
 
 void SiteWatch::LookAtCatalog(Side side, const cluster::State& state) {
   Site& site = sites_[side];
   site.queues.clear();
+  site.sources.clear();
   for (const auto& [vhost, content] : state.vhosts()) {
     if (vhost == cluster::kSetAsideVhost) continue;
     for (const auto& [name, queue] : content.queues) {
@@ -62,13 +89,15 @@ void SiteWatch::LookAtCatalog(Side side, const cluster::State& state) {
   }
   const bool was_active =
       site.record->ServesClients() || site.record->role == SiteRole::kHandingOver;
-  if (now.role == SiteRole::kActive && !was_active) OnPromoted(side, now);
+  const bool has_gone_back = std::exchange(site.is_recovering, false);
+  if (now.role == SiteRole::kActive && !was_active && !has_gone_back) OnPromoted(side, now);
   site.record = state.site();
   has_news_ = true;
 }
 
 void SiteWatch::OnPromoted(Side side, const cluster::Site& record) {
   if (side == book_.active()) return Violated("OneSiteServes", "a site was promoted twice");
+  if (sites_[side].record->role == SiteRole::kReplaced) return book_.OnFalseAlarm();
   if (record.is_planned) return book_.OnSwitchover();
   const cluster::SiteCut cut = record.cut.value_or(sites_[side].record->cut.value());
   worlds_[side]->timeline().Trace([&] {
@@ -92,6 +121,7 @@ void SiteWatch::LookAtGroup(Side side, const replication::Group& group) {
   const auto& replica = static_cast<const broker::CopyReplica&>(*group.machine());
   if (is_latest) replicas.copy = replica.copy();
   has_news_ = true;
+  if (is_suspended_ || index <= replicas.compared_after) return;
   // The state of a former queue is not that of its source.
   if (!site.sources.contains(group.group()) || replica.copy().own_through() != raft::Index())
     return;
@@ -138,8 +168,10 @@ void SiteWatch::CheckCut() {
   const cluster::Site& standby = record(OtherSide(book_.active()));
   if (!std::exchange(has_news_, false) || standby.role != SiteRole::kStandby || !standby.cut)
     return;
-  ++cuts_checked_;
   const auto& queues = sites_[book_.active()].queues;
+  const auto exists = [&queues](const std::string& name) { return queues.contains(name); };
+  if (is_suspended_ || !std::ranges::all_of(setup_.chain, exists)) return;
+  ++cuts_checked_;
   uint64_t applied_in_pass = 0;
   for (const std::string& name : setup_.chain) {
     const std::vector<Step>& steps = SourceOf(*queues.at(name)).steps;

@@ -20,8 +20,14 @@ class SiteWatch {
   SiteWatch(const StandbySetup* setup, Worlds worlds, JobBook* book)
       : setup_(*setup), worlds_(worlds), book_(*book) {}
 
-  void LookAt(Side side, Node& node);  // Call after each pass.
-  void CheckCut();                     // Call often.
+  void LookAt(Side side, Node& node, replication::Shard& shard);  // Call after each pass.
+  void CheckCut();                                                // Call often.
+
+  // A loss lets indexes go backwards, so the checks pause. Call these just before the nodes end,
+  // after the procedure, and when the standby has a complete cut from after that.
+  void OnLoss(Side side);
+  void AfterLoss(Side side);  // Requires: all its nodes run.
+  void Resume();
 
   const cluster::Site& record(Side side) const { return *sites_[side].record; }
   // Describes a queue of the active site that its copy has not applied wholly; empty if none.
@@ -40,18 +46,21 @@ class SiteWatch {
     std::vector<Step> steps;
     std::map<raft::Index, uint64_t> digests;  // Unless it is a copy.
     standby::Copy copy;                       // At the last step.
+    raft::Index compared_after;  // Earlier entries of a copy may be from before a loss.
   };
   struct Site {
     raft::Index catalog_index;
+    bool is_recovering = false;  // Its nodes may be applying old entries of the catalog.
     cluster::Shared<cluster::Site> record = std::make_shared<const cluster::Site>();
     std::map<std::string, cluster::Shared<cluster::Queue>> queues;
     std::map<GroupId, std::string> names;  // Includes deleted queues.
-    std::map<GroupId, GroupId> sources;    // The same, for copies.
+    std::map<GroupId, GroupId> sources;    // Of the current copies.
     std::map<GroupId, Replicas> groups;
   };
 
   void LookAtCatalog(Side side, const cluster::State& state);
   void OnPromoted(Side side, const cluster::Site& record);
+  void LookAtShard(Side side, replication::Shard& shard);
   void LookAtGroup(Side side, const replication::Group& group);
   Stages IncompleteIn(const cluster::SiteCut& cut) const;
   const Replicas& SourceOf(const cluster::Queue& queue) const;
@@ -63,6 +72,7 @@ class SiteWatch {
   JobBook& book_;
   std::array<Site, 2> sites_;
   uint64_t passes_ = 0;
+  bool is_suspended_ = false;
   bool has_news_ = false;  // The standby has changed since the last check.
   uint64_t digests_compared_ = 0;
   uint64_t cuts_checked_ = 0;

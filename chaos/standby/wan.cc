@@ -1,5 +1,6 @@
 #include "chaos/standby/wan.h"
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 
@@ -108,12 +109,13 @@ std::unique_ptr<broker::SiteLink> Wan::Connect(EndPointer from, const std::strin
   connections_.emplace_back(from, to);
   uint64_t number = 0;
   WARREN_CHECK(absl::SimpleAtoi(address.substr(address.find(':') + 1), &number));
-  TimelineOf(to->side).In(3 * setup_.delay, kWanLabel, [=, this, node = NodeId(number)] {
+  TimelineOf(to->side).In(3 * setup_.delay, kWanLabel, [=, this] {
     if (is_severed_) return;
+    const NodeId node = worlds_[to->side]->nodes()[number - 1]->id();
     const std::shared_ptr<BrokerProcess> process = worlds_[to->side]->ProcessOn(node);
     const bool listens = process != nullptr && HasBegun(to->side, process->node());
-    if (!listens ||
-        (is_disturbed_ && setup_.refused_one_in > 0 && rng_.OneIn(setup_.refused_one_in)))
+    if (!listens || (is_disturbed_ && !is_calm_ && setup_.refused_one_in > 0 &&
+                     rng_.OneIn(setup_.refused_one_in)))
       return Reset(from, "connection refused");
     to->process = process;
     Accept(from, to, secret);
@@ -136,7 +138,9 @@ void Wan::Transmit(const EndPointer& to) {
   const uint64_t bytes = to->incoming.front().value_or(base::Bytes()).size();
   const bool waits = is_severed_ || timeline.now() < to->stalled_until;
   to->is_transmitting = true;
-  const Duration takes(static_cast<int64_t>(bytes * 1'000'000 / setup_.bytes_per_second));
+  const uint64_t rate =
+      std::max(setup_.bytes_per_second, is_calm_ ? WanSetup().bytes_per_second : 0);
+  const Duration takes(static_cast<int64_t>(bytes * 1'000'000 / rate));
   timeline.In(waits ? kRetryEvery : takes, kWanLabel, [this, to, waits, &timeline] {
     to->is_transmitting = false;
     if (waits || to->incoming.empty()) return Transmit(to);
@@ -180,14 +184,14 @@ void Wan::StartFaults() {
 
 void Wan::CalmDown() {
   is_disturbed_ = is_severed_ = false;
-  setup_.bytes_per_second = std::max(setup_.bytes_per_second, WanSetup().bytes_per_second);
+  is_calm_ = true;
 }
 
 void Wan::StrikeForEver() {
   TimelineOf(0).In(seed_runs::DrawAround(rng_, setup_.fault_every), kWanLabel, [this] {
     if (!is_disturbed_) return;
     StrikeForEver();
-    if (connections_.empty()) return;
+    if (is_calm_ || connections_.empty()) return;
     auto [one, other] = seed_runs::DrawOneOf(rng_, connections_);
     if (rng_.OneIn(2)) std::swap(one, other);
     const bool stalls = rng_.OneIn(2);

@@ -36,7 +36,8 @@ class Wan {
   bool HasBegun(Side side, const Node& node) { return begun_[{side, node.id()}] == node.life(); }
 
   void StartFaults();
-  void CalmDown();  // Also makes the link fast.
+  void CalmDown();
+  void SetCalm(bool is_calm) { is_calm_ = is_calm; }  // A calm link is fast, and has no faults.
   // While the link is severed, nothing arrives, and neither end is told.
   void SetSevered(bool is_severed) { is_severed_ = is_severed; }
   uint64_t faults() const { return faults_; }
@@ -55,13 +56,14 @@ class Wan {
   void Reset(const EndPointer& end, const std::string& why);
   void StrikeForEver();
 
-  WanSetup setup_;
+  const WanSetup setup_;
   const Worlds worlds_;
   base::Rng rng_;
   std::map<std::pair<Side, NodeId>, uint64_t> begun_;  // The life in which a SiteHost has begun.
   std::vector<std::pair<EndPointer, EndPointer>> connections_;
   const std::shared_ptr<Wan*> self_ = std::make_shared<Wan*>(this);  // Null after destruction.
   bool is_disturbed_ = false;
+  bool is_calm_ = false;
   bool is_severed_ = false;
   uint64_t faults_ = 0;
 };

@@ -1,6 +1,5 @@
 #include "chaos/standby/workers.h"
 
-#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -15,34 +14,13 @@ namespace warren::standby_sim {
 namespace {
 
 using broker_sim::ReceivedMessage;
-using broker_sim::World;
 
 constexpr size_t kUnconfirmedMax = 50;
-
-void IgnoreReply(const amqp::Method&) {}
-
-struct Ground {
-  const StandbySetup& setup;
-  Side side;
-  World* world;
-  JobBook& book;
-};
-
-class SiteUser : public broker_sim::User {
- public:
-  explicit SiteUser(const Ground& ground)
-      : User(ground.world, ground.world->users().size()), ground_(ground) {}
-  std::string Describe() const override { return fmt::format("user {} waits", number_); }
-  void OnConsumerCancelled() override { Reconnect(); }
-
- protected:
-  const Ground ground_;
-};
 
 // Publishes to one stage. In stage 0 it makes the jobs, and otherwise takes them from the previous.
 class Worker final : public SiteUser {
  public:
-  Worker(const Ground& ground, size_t stage) : SiteUser(ground), stage_(stage) {}
+  Worker(const UserGround& ground, size_t stage) : SiteUser(ground), stage_(stage) {}
 
   bool IsDone() const override { return unconfirmed_.empty(); }
 
@@ -56,19 +34,24 @@ class Worker final : public SiteUser {
 
   void OnLost() override {
     unconfirmed_.clear();
+    returned_.clear();
     User::OnLost();
   }
 
   void OnMessage(const ReceivedMessage& message) override {
-    const std::optional<MessageId> id = ground_.book.Deliver(stage_ - 1, message.body);
-    if (id) PublishAfter(ground_.setup.work_time, ground_.book.JobOf(*id), message.tag);
+    const size_t stage = message.returned ? stage_ : stage_ - 1;
+    const std::optional<MessageId> id = ground_.book.Deliver(stage, message.body);
+    if (id && message.returned) returned_.insert(*id);
+    if (id && !message.returned)
+      PublishAfter(ground_.setup.work_time, ground_.book.JobOf(*id), message.tag);
   }
 
-  void OnConfirm(uint64_t last, bool multiple, bool is_stored) override {
+  void OnConfirm(uint64_t last, bool multiple, bool is_confirmed) override {
     const auto first = multiple ? unconfirmed_.begin() : unconfirmed_.lower_bound(last);
     const auto end = unconfirmed_.upper_bound(last);
     for (auto at = first; at != end; ++at) {
       const auto [id, tag] = at->second;
+      const bool is_stored = returned_.erase(id) == 0 && is_confirmed;
       if (is_stored) ground_.book.Confirm(ground_.side, id);
       if (stage_ == 0) continue;
       if (is_stored) client_.Tell(amqp::BasicAck{.delivery_tag = tag});
@@ -83,17 +66,9 @@ class Worker final : public SiteUser {
     ActLater([this] { Produce(); });
     if (unconfirmed_.size() >= kUnconfirmedMax) return;
     for (uint64_t count = rng_.Between(1, 2); count > 0; --count) {
-      Publish(ground_.book.NewJob(ground_.side, ConfirmsInBoth()), /*tag=*/0);
+      const bool is_in_both = ground_.setup.confirms_in_both && WaitsForStandby();
+      Publish(ground_.book.NewJob(ground_.side, is_in_both), /*tag=*/0);
     }
-  }
-
-  bool ConfirmsInBoth() const {
-    return ground_.setup.confirms_in_both &&
-           std::ranges::all_of(world_->nodes(), [this](const auto& node) {
-             const auto process = world_->ProcessOn(node->id());
-             return process == nullptr ||
-                    process->core().publisher().Get()->site().WaitsForStandby();
-           });
   }
 
   void PublishAfter(Duration delay, JobId job, uint64_t tag) {
@@ -103,7 +78,7 @@ class Worker final : public SiteUser {
   void Publish(JobId job, uint64_t tag) {
     const size_t padding = rng_.Below(rng_.OneIn(50) ? 6000 : 100);
     const MessageId id = ground_.book.Publish(ground_.side, job, stage_, padding);
-    amqp::BasicPublish method{.routing_key = ground_.setup.chain[stage_]};
+    amqp::BasicPublish method{.routing_key = ground_.setup.chain[stage_], .mandatory = true};
     amqp::Properties properties;
     properties.delivery_mode = amqp::kPersistent;
     if (stage_ == 1 && ground_.setup.has_delays) {
@@ -115,6 +90,7 @@ class Worker final : public SiteUser {
 
   const size_t stage_;
   std::map<uint64_t, std::pair<MessageId, uint64_t>> unconfirmed_;  // With the tags to acknowledge.
+  std::set<MessageId> returned_;  // Their queue was lost, and is not declared again yet.
 };
 
 class Reader final : public SiteUser {
@@ -123,6 +99,8 @@ class Reader final : public SiteUser {
 
   void OnOpen() override {
     read_.clear();
+    next_offset_ = 0;
+    losses_ = ground_.book.losses();
     const std::string arguments = amqp::EncodeTable({{"x-stream-offset", "first"}});
     client_.Call(amqp::BasicQos{.prefetch_count = 4 * kAckEvery}, IgnoreReply);
     client_.Call(amqp::BasicConsume{.queue = ground_.setup.chain.back(),
@@ -131,13 +109,14 @@ class Reader final : public SiteUser {
   }
 
   void OnMessage(const ReceivedMessage& message) override {
+    if (losses_ != ground_.book.losses()) return Reconnect();  // The stream may have gone back.
     const std::optional<MessageId> id = ground_.book.Deliver(kStages - 1, message.body);
     if (!id) return;
     const amqp::Properties properties = amqp::Properties::DecodeValid(message.properties);
     const auto offset =
         static_cast<uint64_t>(*properties.headers->Find("x-stream-offset")->AsInteger());
-    const size_t expected = read_.size();
-    if (offset != expected || !read_.insert(*id).second) {
+    const uint64_t expected = next_offset_++;
+    if (offset != expected || (!read_.insert(*id).second && !ground_.book.accepts_duplicates())) {
       world_->timeline().Violated(
           "StreamHasNoGapsOrDuplicates",
           fmt::format("message {} has offset {}, after {} others", *id, offset, expected));
@@ -150,6 +129,8 @@ class Reader final : public SiteUser {
  private:
   static constexpr uint16_t kAckEvery = 50;
   std::set<MessageId> read_;
+  uint64_t next_offset_ = 0;
+  uint64_t losses_ = 0;  // Before this connection.
 };
 
 // Only the digests and the definitions show what becomes of these queues.
@@ -206,8 +187,8 @@ class Declarer final : public SiteUser {
 
 }  // namespace
 
-void AddWorkers(const StandbySetup& setup, Side side, World* world, JobBook* book) {
-  const Ground ground{setup, side, world, *book};
+void AddWorkers(const UserGround& ground) {
+  broker_sim::World* const world = ground.world;
   for (size_t stage = 0; stage < kStages; ++stage) {
     world->Add(std::make_unique<Worker>(ground, stage));
   }

@@ -1,8 +1,7 @@
-// The clients of each site. They always run, and are refused while their site is not active.
+// The clients of the chain of queues.
 #pragma once
 
-#include "chaos/broker/world.h"
-#include "chaos/standby/job_book.h"
+#include "chaos/standby/site_user.h"
 
 namespace warren::standby_sim {
 
@@ -13,8 +12,6 @@ namespace warren::standby_sim {
 //   waits for the confirm, and acknowledges it.
 // - A reader of the stream, which begins at its first message with each connection.
 // - A user that declares, fills and deletes further queues.
-//
-// All arguments must outlive the users.
-void AddWorkers(const StandbySetup& setup, Side side, broker_sim::World* world, JobBook* book);
+void AddWorkers(const UserGround& ground);
 
 }  // namespace warren::standby_sim

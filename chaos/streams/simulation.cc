@@ -67,7 +67,7 @@ class Simulation {
   seed_runs::SeedResult Run() {
     if (world_.Prepare() && DeclareStreams(world_, setup_.streams)) {
       for (const StreamSetup& each : setup_.streams) AddUsers(books_.emplace_back(&world_, each));
-      world_.AfterEachPass([this](Node& node) {
+      world_.AfterEachPass([this](Node& node, replication::Shard&) {
         for (StreamBook& book : books_) book.LookAt(node);
       });
       WatchForEver();
