@@ -200,6 +200,16 @@ class Node(Member):
         for log in self._disk.glob("[0-9]*"):  # New files may get the same inode numbers.
             log.unlink()
 
+    def save_data(self):
+        """Copies the data directory of a node that does not run, for restore_data()."""
+        shutil.copytree(self._data, self._box / "saved-data", ignore=shutil.ignore_patterns("*.sock"))
+
+    def restore_data(self):
+        self.lose_data()
+        for path in (self._box / "saved-data").iterdir():
+            shutil.move(path, self._data)
+        (self._box / "saved-data").rmdir()
+
     def files(self, which):
         """Returns the files of the "log", of the "store" behind it, of "streams", or "all"."""
         folders = {"log": ["log"], "store": ["store", "streams"], "streams": ["streams"],

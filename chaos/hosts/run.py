@@ -5,7 +5,7 @@
   warren-chaos run partitions hostile  suites
   warren-chaos run slow-world          recovery with a slow network, DNS, CPU and disk
   warren-chaos run diagnosis           warrenctl doctor names planted incidents, and nothing else
-  warren-chaos run standby             switchovers and failovers between two sites, for 10 minutes
+  warren-chaos run standby             promotions and losses of data at two sites, for 10 minutes
   warren-chaos run my-test.toml        a scenario of your own; docs/chaos.md describes the format
   warren-chaos show smoke              what a scenario does; also: show partition, show work, show lost
 

@@ -44,6 +44,14 @@ class Site(Cluster):
             raise Failed(f"{self[0].name}: warrenctl {' '.join(map(str, words))}: {done.stderr}")
         return json.loads(done.stdout or "{}")
 
+    async def restart(self, meanwhile):
+        """Kills all nodes, calls meanwhile(node) for each, and starts them."""
+        await asyncio.to_thread(self.kill, range(NODES))
+        for node in self.nodes:
+            await asyncio.to_thread(meanwhile, node)
+        self.start()
+        await self.await_serving()
+
     async def await_serving(self):
         for node in self.nodes:
             await await_that(node.serves, f"{node.name} serves clients")
@@ -87,6 +95,14 @@ class Pair:
         self.active, self.standby = self.standby, self.active
         return report
 
+    async def return_copies(self):
+        """Returns the copies that the standby has set aside to the active site, and counts their messages."""
+        await self.await_copy()
+        await await_that(lambda: all("messages" in copy for copy in self.standby.status().get("set_aside", [{}])),
+                         lambda: f"the standby has compared its old copies: {self.standby.status()}", every=0.2)
+        returned = await self.standby.ctl("standby", "return", "--all")
+        return sum(int(copy["messages"]) for copy in returned)
+
     async def rejoin(self):
         """Makes the replaced site the standby. Returns the folder with the messages that only it had."""
         saved = self.folder / f"saved-{time.monotonic_ns()}"
@@ -103,6 +119,7 @@ class TimedLedger(Ledger):
         super().__init__(record=self)
         self.longest_gap = 0  # Seconds between two confirms of a publisher. May be reset.
         self.last_confirms = {}  # Publisher -> (seconds since 1970, address of the host)
+        self.repeated = []  # (queue, name) of each message that was received again.
         self._confirmed_at = collections.defaultdict(lambda: array.array("d"))
 
     def confirmed(self, *_):
@@ -121,6 +138,11 @@ class TimedLedger(Ledger):
             self.longest_gap = max(self.longest_gap, now - self.last_confirms.get(stream.publisher, (now,))[0])
             self.last_confirms[stream.publisher] = now, stream.route
 
+    def receive(self, stream, number, now):
+        if not (is_first := super().receive(stream, number, now)):
+            self.repeated.append((stream.queue, stream.name(number)))
+        return is_first
+
     def missing(self):
         """Returns (time of the confirm, name) for each confirmed message that was not received."""
         return [(at, stream.name(number)) for stream, times in self._confirmed_at.items()
@@ -134,13 +156,14 @@ class _Publisher(clients.Publisher):
 
 
 class Traffic:
-    """Two quorum queues and a classic one, whose names begin with `name`. The queue NAME-backlog has no consumer before
-    drain(). The clients try one node after the other, and know nothing about sites."""
+    """A quorum queue, a classic one, and a queue of the type `backlog`, whose names begin with `name`. The queue
+    NAME-backlog has no consumer before drain(). The clients try one node after the other, and know nothing about
+    sites."""
 
-    def __init__(self, pair, name):
+    def __init__(self, pair, name, backlog="quorum"):
         self.ledger, self._pair = TimedLedger(), pair
         self._queues = {f"{name}-{role}": {"x-queue-type": wire.Value("S", kind)}
-                        for role, kind in (("work", "quorum"), ("classic", "classic"), ("backlog", "quorum"))}
+                        for role, kind in (("work", "quorum"), ("classic", "classic"), ("backlog", backlog))}
         self._tasks, self._publishers = {}, []
 
     async def __aenter__(self):
@@ -181,7 +204,8 @@ class Traffic:
             await await_that(is_served, f"{publisher.name} gets a confirm from one of {addresses}")
 
     async def drain(self):
-        """Stops the publishers, and receives all messages of the active site."""
+        """Stops the publishers, and receives all messages of the active site. Returns those that came twice from the
+        backlog."""
         nodes = self._pair.active.nodes
         for publisher in self._publishers:
             publisher.stops = True
@@ -197,3 +221,4 @@ class Traffic:
         backlog.stops = True
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(self._tasks[backlog], 10)
+        return [name for queue, name in self.ledger.repeated if queue == list(self._queues)[-1]]

@@ -1,4 +1,4 @@
-"""The case `standby`: promotions between two sites under load."""
+"""The case `standby`: promotions between two sites, and losses of data at the active one, under load."""
 
 import asyncio
 import collections
@@ -11,6 +11,7 @@ import time
 from chaos.hosts import amqp
 from chaos.hosts.bounds import AtLeast, AtMost, Within
 from chaos.hosts.network import Network
+from chaos.hosts.nodes import Node
 from chaos.hosts.sites import NODES, Pair, Traffic, await_that
 from chaos.hosts.stage import Failed, NotStarted, Outcome
 from chaos.hosts.trial import Verdict
@@ -27,6 +28,8 @@ _FAULTS = {
     "both.lost": "Messages that a failover has lost, though they were confirmed with standby-confirm: both.",
     "local.lost_before_cut": "Messages that a failover has lost, though they were confirmed before its reported cut.",
     "rejoin.unaccounted": "Confirmed messages that were neither consumed, nor in a queue, nor saved by rejoin.",
+    "return.lost": "Messages confirmed with both that were neither consumed nor returned after a loss of data.",
+    "return.duplicated": "Messages that came twice from a backlog after the return of its copy.",
     "unflagged": "Messages that came again without the redelivered flag.",
     "disordered": "Messages that came after a later one of the same publisher.",
     "unexpected": "Messages that were never published.",
@@ -36,6 +39,8 @@ _FAULTS = {
 _PROOFS = {
     "local.lost": "Messages that were confirmed after the cut of a failover, and missing until the rejoin.",
     "rejoin.restored": "Messages that only the replaced one of two active sites had.",
+    "return.empty_disk": "Messages that the standby has returned after a node of the active site lost its disk.",
+    "return.restored_directory": "Messages that it has returned after the active site's directories were restored.",
 }
 
 
@@ -104,9 +109,12 @@ class _Run:
         pair.standby.start()
         return report
 
-    async def failover_with_both(self, name):
+    async def confirm_in_both(self, name):
         await self.pair.await_copy()  # Until then, a promoted site ignores the policy.
         await self.pair.active.ctl("set_policy", "both", f"^{name}-", '{"standby-confirm": "both"}')
+
+    async def failover_with_both(self, name):
+        await self.confirm_in_both(name)
         async with Traffic(self.pair, name) as traffic:
             await self.lose_site(traffic, random.choice((0, 0.5)))
             self.note_missing("both.lost", traffic)
@@ -141,6 +149,38 @@ class _Run:
             self.note_faults(traffic)
             await self.restore(traffic)
 
+    async def empty_disk(self, name):
+        """The node of a classic queue with a backlog starts again without its data."""
+        site = self.pair.active
+        await self.confirm_in_both(name)
+        async with Traffic(self.pair, name, backlog="classic") as traffic:
+            await asyncio.sleep(random.uniform(0.5, 2))
+            home = site[await asyncio.to_thread(site.leader, f"{name}-backlog")]
+            home.kill()
+            await asyncio.to_thread(home.lose_data)
+            home.start()
+            await self.return_copies(traffic, "return.empty_disk")
+
+    async def restored_directory(self, name):
+        """The active site goes back to a copy of its data directories."""
+        site = self.pair.active
+        await self.confirm_in_both(name)
+        async with Traffic(self.pair, name) as traffic:
+            await site.restart(Node.save_data)
+            await traffic.await_confirms()
+            await asyncio.sleep(random.uniform(0.5, 2))
+            await site.restart(Node.restore_data)
+            await self.return_copies(traffic, "return.restored_directory")
+
+    async def return_copies(self, traffic, proof):
+        await self.pair.active.await_serving()
+        await traffic.await_confirms()  # Production continues, with new copies.
+        self.counts[proof] += await self.pair.return_copies()
+        repeated = await traffic.drain()
+        self.note_missing("return.lost", traffic)
+        self.note("return.duplicated", repeated)
+        self.note_faults(traffic)
+
     async def restore(self, traffic):
         await self.pair.active.ctl("restore", await self.pair.rejoin(), "--append")
         await traffic.drain()
@@ -153,7 +193,8 @@ class _Run:
             raise NotStarted(str(failure)) from None
         end = time.monotonic() + lasts
         await self.switchovers(max(2, round(lasts / 2 / _SWITCHOVER_EVERY)))
-        rounds = (self.failover_with_both, self.failover_with_local, self.two_active_sites)
+        rounds = (self.failover_with_both, self.empty_disk, self.failover_with_local, self.restored_directory,
+                  self.two_active_sites)
         for number, play_round in enumerate(itertools.cycle(rounds)):
             if number >= len(rounds) and time.monotonic() > end:
                 break
@@ -176,7 +217,7 @@ class _Run:
 
 
 def standby(programs, lasts):
-    """An active cluster and its standby: switchovers, failovers, two active sites, and rejoins."""
+    """An active cluster and its standby: switchovers, failovers, two active sites, rejoins, and losses of data."""
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="warren-chaos-"))
         network = stack.enter_context(contextlib.closing(Network(2 * NODES)))
