@@ -8,6 +8,8 @@
 #include "absl/strings/str_join.h"
 
 #include "backup/crypto.h"
+#include "backup/flow_reader.h"
+#include "backup/replay.h"
 #include "base/coding.h"
 #include "base/status_macros.h"
 
@@ -35,6 +37,20 @@ absl::Status OtherWriter(const absl::Status& status) {
 
 bool IsDamage(const absl::Status& status) {
   return absl::IsNotFound(status) || absl::IsDataLoss(status);
+}
+
+// A standby's cut does not name the copies that still hold a snapshot. Only their logs show that.
+absl::StatusOr<std::vector<raft::GroupId>> FindIncompleteCopies(const Archive& archive,
+                                                                const Manifest& series) {
+  const ProgressFn silent = [](const std::string&) {};
+  FlowReader reader(&archive, &series, silent, "verifying");
+  Replay replay(&series, [](const cluster::Queue& queue) { return queue.copy_of.has_value(); });
+  WARREN_RETURN_IF_ERROR(replay.Run(&reader, raft::LogTime(UINT64_MAX)));
+  std::vector<raft::GroupId> copies;
+  for (const ReplayedQueue& queue : replay.queues()) {
+    if (queue.is_incomplete) copies.push_back(queue.source);
+  }
+  return copies;
 }
 
 }  // namespace
@@ -189,6 +205,7 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
   bytes_behind_ = batch->bytes_behind;
   const raft::LogTime now = batch->now;
   const bool becomes_usable = !was_usable && manifest_.IsUsable();
+  const bool checks_copies = becomes_usable && !options_.follows && batch->standby_cut.has_value();
   if (becomes_usable) WarnOfGaps(*batch);
   Hold(std::move(frame), std::move(*batch));
 
@@ -197,6 +214,17 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
     flushed_at_ = now;
     WARREN_RETURN_IF_ERROR(
         WriteFiles(becomes_usable ? StreamSharer::Rest::kWrite : StreamSharer::Rest::kHold));
+    std::vector<raft::GroupId> copies;
+    if (checks_copies) {
+      WARREN_ASSIGN_OR_RETURN(copies, FindIncompleteCopies(archive_, manifest_));
+    }
+    if (!copies.empty()) {  // So the series replaces no other, and the cluster is not told of it.
+      incomplete_.insert(incomplete_.end(), copies.begin(), copies.end());
+      is_complete_ = false;
+      complete_cut_ = {};
+      manifest_.is_incomplete = true;
+      WARREN_RETURN_IF_ERROR(archive_.WriteManifest(manifest_, Store::IfExists::kReplace));
+    }
     WARREN_RETURN_IF_ERROR(Maintain());
   }
   if (becomes_usable && !options_.follows) return Next{Next::Kind::kDone};

@@ -222,7 +222,12 @@ absl::Status Replay::TakeOver(Tracked& tracked, standby::Round standby_cut) cons
   StandbyCopy* const of_standby = std::exchange(tracked.of_standby, nullptr);
   if (of_standby != nullptr) of_standby->NoteCut(standby_cut);
   queue.machine->TakeOver(held, {}, {.entry_of = same, .last = queue.last});
-  if (of_standby != nullptr) queue.machine = std::move(*of_standby).ReleaseMachine();
+  if (of_standby != nullptr) {
+    // The image of another copy does not name the cut that it has released. If that is later than
+    // the known one, this snapshot has the messages that have moved here from that copy.
+    queue.is_incomplete = queue.is_incomplete || of_standby->HoldsSnapshot();
+    queue.machine = std::move(*of_standby).ReleaseMachine();
+  }
   if (CountMessages(tracked.present, queue)) return absl::OkStatus();
   return absl::DataLossError(
       absl::StrCat("series ", manifest_.series, " lacks messages of ", NameOf(queue)));

@@ -1,5 +1,6 @@
 #include "backup/standby_copy.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "base/status_macros.h"
@@ -34,6 +35,11 @@ void StandbyCopy::TakeOver(std::span<const raft::Entry> held,
                            const standby::TakeOverOptions& options, const OtherLog& log) {
   for (const raft::Entry& outline : held) Execute(outline, Release::kSkip);
   log_.TakeOver(cut_, options, log.last);
+}
+
+bool StandbyCopy::HoldsSnapshot() const {
+  return std::ranges::any_of(log_.copy().TakeImage().held,
+                             [](const auto& held) { return held.state.has_value(); });
 }
 
 }  // namespace warren::backup

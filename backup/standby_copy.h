@@ -28,6 +28,7 @@ class StandbyCopy final : public standby::CopiedMachine {
   // Of `held`, it takes the pieces, but not their release: other copies may lack that cut.
   void TakeOver(std::span<const raft::Entry> held, const standby::TakeOverOptions& options,
                 const OtherLog& log) override;
+  bool HoldsSnapshot() const;  // That no known cut has released.
   std::unique_ptr<standby::CopiedMachine> ReleaseMachine() && {
     return std::move(log_).ReleaseMachine();
   }

@@ -48,9 +48,11 @@ void CheckSeries(const Archive& archive, const Manifest& manifest, const Progres
   } else if (const absl::Status status = replay.Run(&reader, raft::LogTime(UINT64_MAX));
              status.ok()) {
     row.set_messages(0);
+    bool is_complete = replay.cut().incomplete.empty();
     for (const ReplayedQueue& queue : replay.queues()) {
       row.set_messages(row.messages() + queue.messages);
       if (!queue.is_incomplete) continue;
+      is_complete = is_complete && !queue.record->copy_of;  // Others are left out on purpose.
       verdict->warnings.push_back(
           absl::StrCat("series ", manifest.series, " ends with incomplete ",
                        NameOfQueue(queue.record->vhost, queue.record->name)));
@@ -60,7 +62,7 @@ void CheckSeries(const Archive& archive, const Manifest& manifest, const Progres
                                                " may lack the messages after its last cut, of ",
                                                ToText(manifest.Shown(replay.cut().time))));
     }
-    if (replay.cut().incomplete.empty())
+    if (is_complete)
       verdict->last_cut =
           std::max(verdict->last_cut.value_or(raft::LogTime()), manifest.Shown(replay.cut().time));
   } else {

@@ -184,7 +184,14 @@ void FlowGateway::SendSourceState(bool is_whole) {
   absl::btree_set<GroupId> lost = removed_;
   lost.insert(skipped_.begin(), skipped_.end());
   if (is_whole) lost.insert(state.lost_groups().begin(), state.lost_groups().end());
-  absl::erase_if(lost, [&state](GroupId queue) { return !state.IsLost(queue); });
+  if (is_whole && is_of_copies()) {
+    for (const auto& copy : cluster::SetAsideIn(state)) lost.insert(copy->group);
+  }
+  // The flow has no copy that was set aside, so only the reader's earlier pieces have its messages.
+  absl::erase_if(lost, [&](GroupId id) {
+    const auto* const queue = state.FindQueue(id);
+    return !state.IsLost(id) && !(is_of_copies() && queue != nullptr && (*queue)->set_aside);
+  });
   batch_.items.emplace_back(standby::SourceState{
       .catalog = context_.CatalogHistory().Tail(is_whole ? standby::History::kBranchesMax : 1),
       .lost = {lost.begin(), lost.end()}});

@@ -6,11 +6,13 @@ import datetime
 import os
 import random
 import threading
+import time
 
 from tests.harness.sites import Sites
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Node
 from tests.standby.clients import QUORUM, STREAM, bodies_of, consume, declare, numbers, publish, set_policy, take
+from tests.standby.losses import restore_directory, save_directory
 from tests.warrenctl.backup import _Test, text_of
 
 
@@ -57,6 +59,20 @@ class BackupOfStandbyTest(_Test):
         self.assertEqual(bodies_of(take(self.east, "q")), numbers(10))
         self.assertEqual(bodies_of(consume(self.east, "log", 10, arguments={"x-stream-offset": "first"})[1]), log)
         self.assertEqual(self.west.status()["role"], "standby")
+
+    def test_the_series_of_a_copy_that_is_set_aside_is_kept(self):
+        save_directory(self.east.node)
+        declare(self.east, "lost", QUORUM)
+        publish(self.east, "lost", numbers(10))
+        self.sites.await_copy()
+        self.west.node.ctl("backup", self.target)
+        before = text_of(time.time())
+        restore_directory(self.east.node)
+        await_that(lambda: self.west.status().get("set_aside"), "the copy is set aside")
+        self.sites.await_copy()
+        self.west.node.ctl("backup", self.target, "--keep", "1")
+        self.east.node.ctl("restore", self.target, "--time", before, "--queue", "lost")
+        self.assertEqual(bodies_of(take(self.east, "lost")), numbers(10))
 
     def test_a_backup_without_the_active_site_has_all_that_a_promotion_keeps(self):
         declare(self.east, "safe", QUORUM)
