@@ -31,6 +31,7 @@ constexpr size_t kKeyBytesMax = 4096;
 constexpr uint64_t kIsPartial = 1;
 constexpr uint64_t kHasHistories = 2;
 constexpr uint64_t kSharesStreams = 4;
+constexpr uint64_t kIsIncomplete = 8;
 constexpr char kIndexFolder[] = "index";
 
 std::string NameOf(uint64_t series, uint64_t file) {
@@ -288,7 +289,8 @@ absl::Status Archive::WriteManifestTo(const std::string& name, const Manifest& m
   const std::string histories = EncodeHistories(manifest);
   const uint64_t flags = (manifest.is_partial ? kIsPartial : 0) |
                          (histories.empty() ? 0 : kHasHistories) |
-                         (manifest.shares_streams ? kSharesStreams : 0);
+                         (manifest.shares_streams ? kSharesStreams : 0) |
+                         (manifest.shares_streams && manifest.is_incomplete ? kIsIncomplete : 0);
   std::string body;
   for (const uint64_t number :
        {manifest.files, manifest.bytes, manifest.base_bytes, manifest.first.value(),
@@ -325,6 +327,7 @@ absl::StatusOr<Manifest> Archive::ReadManifestFrom(const std::string& name, uint
   manifest.positions = ReadPositions(in);
   const bool is_valid = (flags & kHasHistories) == 0 ||
                         ReadHistories(base::Reader(in.LengthPrefixed().value_or("")), &manifest);
+  manifest.is_incomplete = (flags & kIsIncomplete) != 0;
   manifest.shares_streams = (flags & kSharesStreams) != 0;
   auto streams = ReadStreamFolders(manifest.shares_streams ? in.LengthPrefixed().value_or("") : "");
   manifest.clock = ClockHistory::Read(in);

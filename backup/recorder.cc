@@ -368,6 +368,7 @@ void Recorder::OnCut(const standby::RoundEnd& end, const standby::Batch& batch) 
   }
   incomplete_ = end.incomplete;
   is_complete_ = incomplete_.empty();
+  manifest_.is_incomplete = !is_complete_;
   if (is_complete_) complete_cut_ = end.time;
   // A standby that does not follow repeats its last cut, which restores no later time.
   const bool is_behind = batch.standby_cut && manifest_.IsUsable() && IsStale(end.time, now);

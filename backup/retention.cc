@@ -31,9 +31,10 @@ raft::LogTime OwnWallTime() {
 // Judges the series before the current one, from the newest to the oldest.
 class SeriesChooser {
  public:
-  SeriesChooser(const Retention& retention, const Manifest& current)
+  SeriesChooser(const Retention& retention, const Manifest& current, const Archive& archive)
       : retention_(retention),
         current_(current),
+        archive_(archive),
         since_(WindowBegin(current.last, retention)),
         shown_since_(WindowBegin(std::min(current.Shown(current.last), OwnWallTime()), retention)),
         lacks_times_(IsRecent(current, current.first)) {}
@@ -46,9 +47,13 @@ class SeriesChooser {
     const bool is_needed =
         kept_ < retention_.series || lacks_times_ || IsRecent(series, series.last);
     if (!is_needed || !has_folder) return is_needed;
-    ++kept_;
     // A time between two series is restored from the earlier one.
-    lacks_times_ = lacks_times_ && IsRecent(series, series.first);
+    const bool ends_window = lacks_times_ && !IsRecent(series, series.first);
+    if (kept_ >= retention_.series && !ends_window) return true;
+    // A series that lacks a queue or a file replaces no earlier one.
+    if (series.is_incomplete || !archive_.CheckSizes(series).ok()) return true;
+    ++kept_;
+    if (ends_window) lacks_times_ = false;
     return true;
   }
 
@@ -61,6 +66,7 @@ class SeriesChooser {
 
   const Retention& retention_;
   const Manifest& current_;
+  const Archive& archive_;
   const raft::LogTime since_;
   const raft::LogTime shown_since_;
   bool lacks_times_;
@@ -107,7 +113,7 @@ absl::StatusOr<Inventory> ApplyRetention(const Retention& retention, const Manif
   WARREN_ASSIGN_OR_RETURN(const std::vector<StreamFolder> folders, archive->ListStreamFolders());
   WARREN_ASSIGN_OR_RETURN(Inventory all, TakeInventory(*archive, FileListing::kSkip));
   std::ranges::reverse(all);
-  SeriesChooser chooser(retention, current);
+  SeriesChooser chooser(retention, current, *archive);
   Inventory staying;
   for (InventoryItem& item : all) {
     const Manifest* const series = KnownManifestOf(item);

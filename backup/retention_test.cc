@@ -59,6 +59,22 @@ TEST_F(RetentionTest, AClusterWhoseClockIsAheadDeletesNothing) {
   EXPECT_THAT(BackUp(day), ::testing::ElementsAre(1, 2, 3));
 }
 
+TEST_F(RetentionTest, ASeriesThatLacksAQueueOrAFileDoesNotCount) {
+  const Retention two{.series = 2};
+  BackUp(two);
+  Recorder recorder(&archive_, {});
+  ASSERT_TRUE(recorder.OnConnected("one", /*has_histories=*/true).ok());
+  for (int i = 0; i < 2; ++i) {
+    Pass(absl::Minutes(1));
+    Send(recorder, {.items = {standby::RoundEnd{
+                        .is_safe = true, .time = now_, .incomplete = {raft::GroupId(100)}}}});
+  }
+  EXPECT_THAT(BackUp(two), ::testing::ElementsAre(1, 2, 3));
+  std::filesystem::remove(archive_.PathOf(3, 1));
+  EXPECT_THAT(BackUp(two), ::testing::ElementsAre(1, 2, 3, 4));
+  EXPECT_THAT(BackUp(two), ::testing::ElementsAre(4, 5));
+}
+
 TEST_F(RetentionTest, ACatalogWithoutBranchesProvesOnlyItsLength) {
   const Retention one{.series = 1};
   BackUp(one, standby::History(raft::Index(10)));

@@ -72,6 +72,13 @@ class BackupSeriesTest(_Test):
             (self.target / "index" / name).unlink()
         self.assertEqual(self.numbers(), [2, 4])
 
+    def test_a_series_that_lacks_a_file_replaces_no_earlier_one(self):
+        for _ in range(2):
+            self.back_up()
+        min(self.target.glob("000002/*.flow")).unlink()
+        self.back_up("--keep", "2")
+        self.assertTrue((self.target / "000001").exists())
+
     def test_an_older_manifest_is_noticed(self):
         self.back_up()
         manifest = self.target / "000001/manifest"
