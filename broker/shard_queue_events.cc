@@ -5,6 +5,7 @@
 
 #include "broker/catalog/queue_types.h"
 #include "broker/shard_broker.h"
+#include "broker/sites/flow_source.h"
 
 namespace warren::broker {
 
@@ -46,9 +47,18 @@ void ShardBroker::OnUnused(GroupId group) {
   if (serves_ && queue != nullptr && queue->auto_delete) DeleteIfUnused(*queue);
 }
 
+// A restored directory may have lost the last uses of a queue, and messages that only the standby
+// has. So the standby first reads the queue once after each start. The event is repeated.
 void ShardBroker::OnExpired(GroupId group) {
   const auto queue = FindQueue(group);
-  if (serves_ && queue != nullptr) DeleteIfUnused(*queue);
+  if (!serves_ || queue == nullptr) return;
+  const auto topology = topology_->Current();
+  const StandbyLag& lag = flow_source_->lag();
+  const bool is_copied = topology->site().HasStandby() && topology->site().WaitsForStandby() &&
+                         queue->durability() == cluster::Durability::kOnDisk &&
+                         queue->standby_mode != cluster::StandbyMode::kExcluded;
+  // The first news may be from before the start.
+  if (!is_copied || lag.coverage().TimeOf(group) > lag.known_since()) DeleteIfUnused(*queue);
 }
 
 void ShardBroker::DeleteIfUnused(const cluster::Queue& queue) {
