@@ -1,9 +1,11 @@
 #include "broker/sites/request_server.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -13,7 +15,7 @@
 namespace warren::broker {
 namespace {
 
-constexpr absl::Duration kHistoryTimeout = absl::Seconds(10);
+constexpr absl::Duration kLeaderAnswerTimeout = absl::Seconds(10);
 constexpr absl::Duration kReturnedPageTimeout = absl::Minutes(1);  // A repetition continues.
 constexpr ptrdiff_t kReturnedPagesMax = 16;
 
@@ -25,6 +27,28 @@ const char* WhyNoTarget(const cluster::Queue& queue, bool is_stream) {
   if (queue.copy_of) return "it is not ready, because of a restore or a promotion";
   if (queue.durability() != cluster::Durability::kOnDisk) return "it is not durable now; delete it";
   return queue.traits().is_stream == is_stream ? nullptr : "it has another type now; delete it";
+}
+
+bool DropsOldest(const cluster::Queue& queue) {
+  const queue::QueueConfig& config = queue.config;
+  return !queue.traits().is_stream && config.overflow == queue::Overflow::kDropHead &&
+         (config.max_length || config.max_length_bytes);
+}
+
+// Removes the first messages of the request, as far as the limits have room, and returns them.
+standby::AppendReturned TakeFitting(const queue::QueueConfig& config, const queue::Counts& counts,
+                                    standby::AppendReturned* request) {
+  std::vector<standby::ReturnedMessage> rest = std::exchange(request->messages, {});
+  standby::AppendReturned fitting = *request;
+  uint64_t messages = counts.ready + counts.dead_letters;
+  uint64_t bytes = counts.ready_bytes + counts.dead_letters_bytes;
+  for (standby::ReturnedMessage& each : rest) {
+    bytes += each.message.size;
+    const bool fits = ++messages <= config.max_length.value_or(UINT64_MAX) &&
+                      bytes <= config.max_length_bytes.value_or(UINT64_MAX);
+    (fits ? fitting : *request).messages.push_back(std::move(each));
+  }
+  return fitting;
 }
 
 }  // namespace
@@ -113,7 +137,7 @@ void RequestServer::AskLeader(const std::shared_ptr<Comparison>& work, size_t lo
   };
   ++work->awaited;
   context_.shard->Ask(queue.group, queue.members, replication::GetHistory(),
-                      kHistoryTimeout * context_.shard->timeout_factor(),
+                      kLeaderAnswerTimeout * context_.shard->timeout_factor(),
                       lifetime_.Guard(std::move(on_reply)));
 }
 
@@ -142,17 +166,38 @@ void RequestServer::Publish(const cluster::Shared<cluster::Queue>& queue,
                             standby::AppendReturned request, SiteResultFn done) {
   if (const char* const why = WhyNoTarget(*queue, request.is_stream))
     return done(absl::FailedPreconditionError(absl::StrCat("at the active site, ", why)));
-  const auto is_busy = [](const Publishing& each) { return !each.publisher->is_finished(); };
-  if (std::ranges::count_if(publishing_, is_busy) >= kReturnedPagesMax)
-    return done(absl::UnavailableError("too many copies are being returned; repeat the command"));
-  auto on_done = [done = std::move(done)](const absl::Status& status) mutable {
-    status.ok() ? done(standby::SiteResult()) : done(status);
+  const auto start = [this, queue](standby::AppendReturned part, SiteResultFn then) {
+    const auto is_busy = [](const Publishing& each) { return !each.publisher->is_finished(); };
+    if (std::ranges::count_if(publishing_, is_busy) >= kReturnedPagesMax)
+      return then(absl::UnavailableError("too many copies are being returned; repeat the command"));
+    auto on_done = [then = std::move(then)](const absl::Status& status) mutable {
+      status.ok() ? then(standby::SiteResult()) : then(status);
+    };
+    publishing_.push_back(
+        {std::make_unique<ReturnedPublisher>(context_.handles->Open(queue), std::move(part),
+                                             std::move(on_done)),
+         context_.shard->Now() + kReturnedPageTimeout * context_.shard->timeout_factor()});
+    publishing_.back().publisher->Start();
   };
-  publishing_.push_back(
-      {std::make_unique<ReturnedPublisher>(context_.handles->Open(queue), std::move(request),
-                                           std::move(on_done)),
-       context_.shard->Now() + kReturnedPageTimeout * context_.shard->timeout_factor()});
-  publishing_.back().publisher->Start();
+  if (!DropsOldest(*queue)) return start(std::move(request), std::move(done));
+  // Such a queue would confirm all messages, and drop others for them.
+  auto on_stats = [this, queue, start, request = std::move(request),
+                   done = std::move(done)](const replication::Reply& reply) mutable {
+    const auto* const stats = std::get_if<replication::QueueStats>(&reply.answer);
+    if (stats == nullptr)
+      return done(absl::UnavailableError("it does not answer; repeat the command later"));
+    standby::AppendReturned part = TakeFitting(queue->config, stats->counts, &request);
+    if (request.messages.empty()) return start(std::move(part), std::move(done));
+    if (part.messages.empty())
+      return done(absl::FailedPreconditionError("it is full; make room, and repeat the command"));
+    start(std::move(part), [this, queue, rest = std::move(request), done = std::move(done)](
+                               absl::StatusOr<standby::SiteResult> result) mutable {
+      result.ok() ? Publish(queue, std::move(rest), std::move(done)) : done(std::move(result));
+    });
+  };
+  context_.shard->Ask(queue->group, queue->members, replication::GetStats(),
+                      kLeaderAnswerTimeout * context_.shard->timeout_factor(),
+                      lifetime_.Guard(std::move(on_stats)));
 }
 
 }  // namespace warren::broker

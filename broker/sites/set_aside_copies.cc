@@ -31,6 +31,15 @@ std::optional<raft::Index> SharedIn(const standby::CopyAnswer& copy,
   return *in_source >= copy.applied ? std::optional(copy.own_history.last()) : std::nullopt;
 }
 
+// Returns the last entry that the copy shares with its source, as far as this site has taken that
+// one over.
+std::optional<raft::Index> SharedWithTaken(const cluster::Site& site, cluster::GroupId source,
+                                           const standby::History& copy) {
+  const auto taken = std::ranges::find(site.taken, source, &cluster::TakenQueue::group);
+  if (taken == site.taken.end()) return std::nullopt;
+  return LastShared(standby::History::Decode(taken->history).value_or(standby::History()), copy);
+}
+
 }  // namespace
 
 struct SetAsideCopies::Work {
@@ -139,18 +148,28 @@ void SetAsideCopies::Return(cluster::GroupId copy, ReturnOptions options, Return
   const auto work = std::make_shared<Work>(Work{*found, options, std::move(done)});
   const cluster::SetAside& record = work->record();
   work->shared = record.cause == cluster::SetAside::Cause::kLost ? raft::Index() : record.shared;
-  if (record.messages || !record.IsComparable() || !HasSameSource(record)) return BeginReturn(work);
+  if (!work->shared && (record.messages || !record.IsComparable() || !HasSameSource(record)))
+    return BeginReturn(work);
   Call(work, *work->copy, {.wants_histories = true},
        [this, work](const standby::CopyAnswer& answer) { CompareWithSource(work, answer); });
 }
 
-// The new copy is not complete, maybe for lack of room. So the source itself must tell.
+// The new copy may be incomplete, for lack of room. Or the source has regained messages since the
+// comparison, from a newer directory. What it has lost since then is in a later copy.
 void SetAsideCopies::CompareWithSource(const WorkPointer& work, const standby::CopyAnswer& copy) {
-  auto on_result = [this, work, copy](const absl::StatusOr<standby::SiteResult>& result) {
-    if (!result.ok()) return work->done(result.status());
-    if (result->verdicts.size() == 1)
-      work->shared = SharedIn(copy, result->verdicts.front().shared);
+  const auto proceed = [this, work, copy](std::optional<raft::Index> in_source) {
+    if (!work->shared) {
+      work->shared = SharedIn(copy, in_source);
+    } else if (in_source > raft::Index(1)) {  // All logs share the first entry.
+      work->shared = std::max(work->shared, SharedIn(copy, in_source));
+    }
     BeginReturn(work);
+  };
+  if (!HasSameSource(work->record()))
+    return proceed(SharedWithTaken(context_.site(), work->record().source, copy.history));
+  auto on_result = [work, proceed](const absl::StatusOr<standby::SiteResult>& result) {
+    if (!result.ok()) return work->done(result.status());
+    proceed(result->verdicts.size() == 1 ? result->verdicts.front().shared : std::nullopt);
   };
   ask_active_site_(standby::CompareLogs{{{work->record().source, copy.history}}},
                    lifetime_.Guard(std::move(on_result)));
@@ -174,7 +193,7 @@ void SetAsideCopies::ReturnPage(const WorkPointer& work, raft::Index after) {
 void SetAsideCopies::OnPage(const WorkPointer& work, standby::SalvagePage page) {
   const cluster::SetAside& record = work->record();
   if (!work->messages) work->messages = page.messages;
-  if (record.messages > work->messages) {
+  if (work->shared == record.shared && record.messages > work->messages) {
     return work->done(absl::DataLossError(
         absl::StrCat("the copy has lost messages with a node: it had ", *record.messages,
                      ", and has ", *work->messages, ". Discard it")));

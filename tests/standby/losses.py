@@ -129,6 +129,66 @@ class SetAsideTest(PairTest):
         self.assertEqual(west.status()["set_aside"], [])
         self.assertEqual(take(west, "discarded"), [])
 
+    def test_a_return_displaces_no_message(self):
+        sites = self.start()
+        east, west = sites.east, sites.west
+        declare(east, "short", {"x-max-length": len(OLD)})
+        save_directory(east.node)
+        publish(east, "short", OLD)
+        sites.await_copy()
+        restore_directory(east.node)
+        publish(east, "short", NEW[:15])
+        sites.await_copy()
+        self.assertIn("it is full", west.node.attempt("standby", "return", "short").stderr)
+        self.assertEqual(bodies_of(take(east, "short")), [*NEW[:15], *OLD[:5]])
+        west.node.ctl("standby", "return", "short")
+        self.assertEqual(bodies_of(take(east, "short")), OLD[5:])
+
+    def test_a_return_leaves_out_what_a_newer_directory_has_brought_back(self):
+        sites = self.start()
+        east, west, source = sites.east, sites.west, sites.east.node
+        newer = source.folder / "newer-data"
+        save_directory(source)
+        declare(east, "later", QUORUM)
+        declare(east, "promoted", QUORUM)
+        for queue in ("q", "later", "promoted"):
+            publish(east, queue, OLD)
+        sites.await_copy()
+        source.stop()
+        shutil.copytree(source.data, newer, ignore=shutil.ignore_patterns("*.sock"))
+        restore_directory(source)
+        sites.await_copy()
+        self.assertEqual(len(compared_copies(west)), 3)
+        newer.rename(source.folder / "saved-data")
+        restore_directory(source)
+        sites.await_copy()
+        compared_copies(west)
+        west.node.ctl("standby", "return", "q", "later")
+        sites.await_copy()
+        east.kill()
+        sites.failover()
+        west.node.ctl("standby", "return", "promoted")
+        self.assertEqual([bodies_of(take(west, queue)) for queue in ("q", "later", "promoted")],
+                         [[*numbers(10), *OLD], OLD, OLD])
+
+    def test_a_rewound_queue_expires_only_after_the_standby_has_read_it(self):
+        sites = self.start(3, 1)
+        east, west, home = sites.east, sites.west, sites.east["east3"]
+        for queue in ("copied", "excluded"):
+            ask(home.client(), "queue.declare", {"queue": queue, "durable": True})
+        east.await_votes()
+        save_directory(home)
+        publish(east, "copied", OLD)
+        sites.await_copy()
+        west.kill()
+        restore_directory(home)
+        set_policy(east, "copied", {"expires": 1})
+        set_policy(east, "excluded", {"expires": 1000, "standby": False})
+        await_that(lambda: "excluded" not in lengths(east), "the queue without a copy expires")
+        west.start()
+        sites.await_copy()
+        self.assertEqual({name: copy[2] for name, copy in compared_copies(west).items()}, {"copied": len(OLD)})
+
     def test_a_held_confirm_is_refused_when_its_queue_is_lost(self):
         sites = self.start(3, 1)
         east, home = sites.east, sites.east["east3"]
