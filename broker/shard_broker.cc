@@ -364,7 +364,8 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
   if (before->site().role != followed_->site().role) {
     OnAllShards([](ShardBroker& each) { each.FollowSite(); });
   }
-  if (before->HasRestores())
+  // Dead letters also wait for the end of a switchover.
+  if (before->HasRestores() || before->site().version != followed_->site().version)
     OnAllShards([](ShardBroker& each) { each.dead_letters_.OnRestoreProgress(); });
   history_.OnChanges(*topology_->Current(), changes, handles_.get());
   event_publisher_.OnChanges(topology_->Current(), changes, shared_->catalog->leads());

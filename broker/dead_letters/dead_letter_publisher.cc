@@ -143,10 +143,19 @@ void DeadLetterPublisher::Run() {
 // ---- Publishing a letter ----------------------------------------------------------------------
 
 bool DeadLetterPublisher::Publish(const Letter& letter) {
+  const bool confirm = letter.dead.letter.confirm;
+  // The new site publishes it. Otherwise that site could get it in both queues. And the source
+  // could not become the copy, because it would lack a message that its successor has.
+  const cluster::Site& site = platform_.topology()->site();
+  if (confirm && (site.role == cluster::SiteRole::kHandingOver || site.HasHandedOver()))
+    return false;
+  if (confirm && site.role == cluster::SiteRole::kStandby) {
+    Answer(letter.group, letter.dead.letter.key, false);
+    return true;
+  }
   const auto queue = platform_.find_queue(letter.group);
   const Routed routed = queue == nullptr ? Routed::kNowhere : Route(letter, *queue);
   if (routed == Routed::kAwaitsRestore) return false;
-  const bool confirm = letter.dead.letter.confirm;
   // With confirms, a letter may be published several times, so it is counted when confirmed.
   if (!confirm) Count(letter.dead.letter.reason, platform_.counters);
   if (routed == Routed::kSent) return true;

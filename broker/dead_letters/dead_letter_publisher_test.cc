@@ -13,6 +13,7 @@
 #include "cluster/catalog/catalog.h"
 #include "cluster/catalog/codec.h"
 #include "protocols/amqp091/testing/test_client.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 namespace {
@@ -237,6 +238,25 @@ TEST_F(DeadLetterPublisherTest, QueueLearnsWhichDeadLettersWereConfirmed) {
   EXPECT_EQ(Get(kTarget)->body, "waits");
   EXPECT_EQ(kept(), 0u);
   EXPECT_EQ(broker_.counters.dead_lettered_expired, 1u);
+}
+
+TEST_F(DeadLetterPublisherTest, SiteThatHandsOverLeavesDeadLettersInTheirQueue) {
+  Apply(Declare("careful", {{"x-queue-type", "quorum"},
+                            {"x-message-ttl", 1000},
+                            {"x-overflow", "reject-publish"},
+                            {"x-dead-letter-strategy", "at-least-once"},
+                            {"x-dead-letter-exchange", "amq.fanout"}}));
+  Apply(cluster::SetClusterSettings{{.protocol = replication::kProtocolCopies}});
+  Start(catalog_.state());
+  client_.Publish(1, "", "careful", "waits");
+  cluster::Site site;
+  site.version = 1;
+  site.role = cluster::SiteRole::kHandingOver;
+  broker_.Apply(cluster::PutSite{site});
+  broker_.Pass(absl::Seconds(2));
+  const auto queue = broker_.directory.Find("/", "careful");
+  EXPECT_EQ(broker_.handles.Find(queue->group)->GetCounts().dead_letters, 1u);
+  EXPECT_EQ(broker_.Ready(kTarget), 0u);
 }
 
 }  // namespace

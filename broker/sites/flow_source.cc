@@ -185,7 +185,7 @@ standby::ShardReport FlowSource::Report(const standby::Poll& poll) {
                               .is_whole = is_whole,
                               .holds_confirms = !confirms.empty(),
                               .serves_clients = platform_.serves_clients()};
-  report.is_quiet = !report.serves_clients && platform_.handles->AreQuiet();
+  report.is_quiet = !report.serves_clients && confirms.empty() && platform_.handles->AreQuiet();
   for (auto at = watch_->by_version.upper_bound(cursor.version); at != watch_->by_version.end();
        ++at) {
     std::optional<standby::ReplicaState> state = watch_->known.at(at->second).state;
