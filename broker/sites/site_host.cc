@@ -270,6 +270,11 @@ void SiteHost::Follow(Link& link) {
   if (role != SiteRole::kActive || link.peer->epoch != site.epoch) {
     problem_ = absl::StrCat(link.address, ": the other site is not active; its role is ",
                             std::string(SiteRoleName(role)));
+    if (role == SiteRole::kActive && link.peer->epoch < site.epoch) {
+      problem_ = absl::StrCat(link.address,
+                              ": the other site is active in an earlier epoch. If it "
+                              "was restored from before a promotion, promote this site");
+    }
     // That node may be cut off from its cluster.
     if (context_.shard->Now() - std::max(role_since_, link.opened_at) > kFirstGreetingTakes)
       Fail(link.id, problem_.substr(link.address.size() + 2));
