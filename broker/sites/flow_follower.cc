@@ -350,6 +350,10 @@ void FlowFollower::Finish(const Unstored& unstored) {
 void FlowFollower::Record() {
   std::optional<standby::Cut> cut = receiver_->cut();
   if (has_failed_ || is_recording_ || !cut || (recorded_ && recorded_->round == cut->round)) return;
+  for (const auto& [source, target] : targets_) {
+    if (!target.group.IsNone() && FindCopy(target) == nullptr)
+      return Fail("a copy was lost with its node");
+  }
   absl::btree_set<GroupId> incomplete = lacking_;
   incomplete.insert(included_.begin(), included_.end());
   incomplete.insert(cut->incomplete.begin(), cut->incomplete.end());

@@ -9,6 +9,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 
+#include "broker/ports/availability.h"
 #include "broker/sites/flow_follower.h"
 #include "broker/sites/flow_gateway.h"
 
@@ -44,6 +45,40 @@ void DropDeletedQueues(const cluster::State& state, std::vector<cluster::GroupId
   std::erase_if(*sources, [&](cluster::GroupId source) { return !existing.contains(source); });
 }
 
+// Returns the sources of the standby's copies that match.
+template <typename Predicate>
+std::vector<cluster::GroupId> SourcesOfCopies(const cluster::State& state, Predicate matches) {
+  std::vector<cluster::GroupId> sources;
+  for (const auto& [name, vhost] : state.vhosts()) {
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      if (queue->copy_of && queue->copy_of->origin == state.site()->origin && matches(*queue))
+        sources.push_back(queue->copy_of->source);
+    }
+  }
+  return sources;
+}
+
+std::vector<cluster::GroupId> SourcesOfUnreachableCopies(const SiteContext& context) {
+  const auto is_trusted = [&](const auto& member) { return context.shard->Trusts(member.first); };
+  if (std::ranges::all_of(context.state().members(), is_trusted)) return {};
+  return SourcesOfCopies(context.state(), [&](const cluster::Queue& copy) {
+    return !HasReachableMajority(copy, *context.shard);
+  });
+}
+
+// A node of the standby that starts, returns or is removed may have lost data. So a cut proves
+// nothing unless it is later than that event. Requires: the status has a cut.
+void AddDoubtedCopies(const SiteContext& context, raft::LogTime event, SiteStatus* status) {
+  if (status->site.cut->time.value() > event.value()) {
+    status->incomplete = SourcesOfUnreachableCopies(context);
+    return;
+  }
+  status->incomplete = SourcesOfCopies(context.state(), [](const auto&) { return true; });
+  for (const cluster::GroupId source : status->site.cut->incomplete) {
+    if (std::ranges::count(status->incomplete, source) == 0) status->incomplete.push_back(source);
+  }
+}
+
 // A backup that connects again gets the kind that fits the new role.
 std::string WhyNoBackup(SiteHost::Peer kind, const cluster::Site& site) {
   const bool is_of_standby = kind == SiteHost::Peer::kBackupOfStandby;
@@ -72,6 +107,7 @@ void SiteHost::Begin(SitePlatform platform, FirstRole first_role) {
   first_role_ = std::move(first_role);
   has_begun_ = true;
   role_since_ = cut_changed_at_ = context_.shard->Now();
+  copied_since_[kCatalogGroup] = context_.Now();  // The catalog's entry concerns all copies.
   for (const auto& [name, vhost] : context_.state().vhosts()) {
     for (const auto& [queue_name, queue] : vhost.queues) {
       WatchLimits(*queue);
@@ -306,6 +342,8 @@ void SiteHost::OnChanges(std::span<const cluster::Change> changes) {
     } else if (const auto* const gone = std::get_if<cluster::QueueGone>(&change)) {
       limited_copies_.erase(gone->queue->group);
       copied_since_.erase(gone->queue->group);
+    } else if (std::holds_alternative<cluster::MemberGone>(change)) {
+      copied_since_[kCatalogGroup] = context_.Now();
     }
   }
   for (const auto& [id, link] : links_) {
@@ -354,6 +392,10 @@ void SiteHost::Tick() {
     const bool is_there = node == context_.shard->self() || context_.shard->Trusts(node);
     context_.lost_nodes.Note(node, is_there, now);
   }
+  std::optional<raft::LogTime>& doubted_at = copied_since_[kCatalogGroup];
+  const bool has_clock_gone_back = doubted_at > context_.Now();
+  if (has_clock_gone_back || !SourcesOfUnreachableCopies(context_).empty())
+    doubted_at = context_.Now();
   for (const auto& [id, link] : links_) {
     if (link->has_failed) continue;
     Greet(*link);
@@ -416,6 +458,8 @@ SiteStatus SiteHost::GetStatus() const {
     status.lag_bytes = news->bytes_behind;
   }
   DropDeletedQueues(context_.state(), &status.incomplete);
+  if (has_begun_ && site.role == SiteRole::kStandby && status.IsFollowing())
+    AddDoubtedCopies(context_, *copied_since_.at(kCatalogGroup), &status);
   if (status.lag > kFollowingLagMax) status.lag_bytes.reset();
   if (status.lag) AddIncompleteLags(cut, &status);
   AddBlockedQueues(&status);

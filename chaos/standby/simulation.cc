@@ -31,9 +31,6 @@ using seed_runs::DrawBetween;
 constexpr uint64_t kChangeLabel = 711;
 constexpr uint64_t kResumeLabel = 712;
 constexpr Duration kTimeout = Seconds(60);
-// No site can know at once that a disk of the standby was destroyed. The check accepts a cut of
-// five seconds, and the clocks of the sites may differ.
-constexpr Duration kCheckNoticesLoss = Seconds(7);
 
 // Acts as the operator of both sites.
 class Simulation {
@@ -321,11 +318,7 @@ class Simulation {
       sites_.wan().SetSevered(true);
       timeline_.Run(DrawBetween(rng_, Duration(0), Seconds(1)));
     }
-    if (loss.is_at_standby) {
-      sites_.depots().SuspendUntil(timeline_.now() + kCheckNoticesLoss);
-    } else {
-      sites_.deposits().OnLoss(side, sites_.depots().last_passing_cut());
-    }
+    if (!loss.is_at_standby) sites_.deposits().OnLoss(side, sites_.depots().last_passing_cut());
     sites_.book().OnLoss(side);
     sites_.watch().OnLoss(side);
   }

@@ -14,6 +14,18 @@
 namespace warren::cluster {
 namespace {
 
+// The recorded cut must not vouch for a copy that is lost: a promotion may come before the next
+// one.
+void TakeOutOfCut(const Queue& lost, Work& work) {
+  const Site& site = *work.state.site();
+  if (!site.cut || !lost.copy_of || lost.copy_of->origin != site.origin ||
+      work.state.settings().protocol < replication::kProtocolUpgradingMachines)
+    return;
+  RecordCut command{.generation = site.generation, .cut = site.cut};
+  command.cut->incomplete = {lost.copy_of->source};
+  Apply(command, work);  // Only a standby accepts it.
+}
+
 // Removes the node from the queue. Deletes the queue if it is exclusive to a connection of this
 // node, or if it has no other member and cannot be recreated.
 void RemoveFrom(const Shared<Queue>& queue, const RemoveMember& command, Work& work) {
@@ -21,6 +33,7 @@ void RemoveFrom(const Shared<Queue>& queue, const RemoveMember& command, Work& w
   const bool owner_gone = queue->owner && queue->owner->node == node;
   if (queue->members.size() == 1 && queue->members.front() == node) {
     NoteLoss(*queue, work);
+    TakeOutOfCut(*queue, work);
     if (command.successor && queue->durability() == Durability::kOnDisk && !queue->set_aside) {
       return Recreate(queue, command.successor->node, work);
     }

@@ -171,6 +171,18 @@ TEST_F(SetAsideTest, VhostOfTheCopiesIsNeitherDeletedNorUsedForQueues) {
   EXPECT_EQ(SetAsideIn(catalog_.state()).size(), 1u);
 }
 
+TEST_F(SetAsideTest, TheCutDoesNotVouchForACopyThatIsLostWithItsNode) {
+  DeclareQueue declare = QueueOf("q");
+  declare.copy_of = {.source = GroupId(2000)};
+  Do(declare);
+  Do(Next(SiteRole::kStandby));
+  Do(CutAt(1));
+
+  Do(RemoveMember{kNode});
+
+  EXPECT_THAT(site().cut->incomplete, ::testing::ElementsAre(GroupId(1030), GroupId(2000)));
+}
+
 TEST_F(SetAsideTest, LostQueuesAreRememberedButDeletedOnesAreNot) {
   SetCopyAside();
   const GroupId deleted = Do(QueueOf("deleted")).queue->group;
