@@ -379,7 +379,10 @@ void SiteHost::OnSiteChanged() {
   if (before.version != site.version || site.version == 0) context_.platform.changed(site);
   for (const auto& [id, link] : links_) {
     if (before.role != site.role || before.epoch != site.epoch) Greet(*link);
-    Review(*link);
+    // Only a new greeting may fill the free place. The last one can be from a site that is lost.
+    const bool awaits_peer = site.peer_id == 0 && link->kind == Peer::kSite && !link->follower &&
+                             (!link->gateway || FeedsStandby(site.role));
+    if (!awaits_peer) Review(*link);
   }
   Lead();
 }

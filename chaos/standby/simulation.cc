@@ -328,7 +328,10 @@ class Simulation {
     SuspendFaults();
     const bool is_paired = Await("SitesArePaired", [&]() -> std::string {
       if (record(standby()).id == id) return "the new cluster does not serve";
-      return record(active()).peer_id == id ? Pair(active()) : PairIfAlone(standby());
+      // A late greeting of the lost cluster may arrive after the command, which is then repeated.
+      if (record(active()).peer_id == id) return Pair(active());
+      const bool have_met = record(active()).peer_id != 0;
+      return PairIfAlone(standby()) + (have_met ? "" : "the sites have not met");
     });
     ResumeFaults();
     return is_paired;
