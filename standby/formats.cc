@@ -163,7 +163,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<queue::NewMessage> v) {
     All(v.priority, v.ttl, v.delay, v.size, v.persistent, v.deduplication_id);
   }
-  void Of(Ref<ReturnedMessage> v) { All(v.sequence, v.message, v.content); }
+  void Of(Ref<ReturnedMessage> v) { All(v.sequence, v.message, v.content, v.filter); }
   void Of(Ref<AppendReturned> v) {
     All(v.declaration, v.producer, v.is_stream, v.waits_for_standby, v.messages);
   }

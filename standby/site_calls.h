@@ -46,6 +46,7 @@ struct ReturnedMessage {
   uint64_t sequence = 0;        // Ascending. For a stream, that of the first message.
   queue::NewMessage message{};  // Without a producer. Not for a stream.
   base::Bytes content{};        // In the stored form; for a stream, the entries of a chunk.
+  base::Bytes filter{};         // Of that chunk.
 };
 // Publishes each sequence of the producer once.
 struct AppendReturned {

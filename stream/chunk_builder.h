@@ -46,6 +46,7 @@ class ChunkBuilder {
   // kMessageBytesMax bytes, and HasRoomFor() its size plus kMessagePrefixBytes.
   void AddMessage(std::string_view head, const base::BytesChain& body,
                   std::optional<std::string_view> filter_value = std::nullopt);
+  void MergeFilter(std::string_view filter) { filter_.Merge(filter); }
 
   // Afterwards the builder is empty and can be reused. Requires: !empty().
   BuiltChunk Finish();

@@ -44,6 +44,13 @@ void FilterBuilder::Add(std::optional<std::string_view> value) {
   for (const size_t bit : FilterBits(FilterHash(*value), size_)) SetFilterBit(bits_.data(), bit);
 }
 
+void FilterBuilder::Merge(std::string_view filter) {
+  if (filter.empty()) return;
+  has_value_ = true;
+  for (size_t i = 0; i < size_; ++i)
+    bits_[i] = static_cast<char>(bits_[i] | (filter.size() == size_ ? filter[i] : '\xff'));
+}
+
 void FilterBuilder::Clear() {
   std::fill_n(bits_.begin(), size_, '\0');
   has_value_ = false;

@@ -24,6 +24,8 @@ class FilterBuilder {
   explicit FilterBuilder(size_t size = kFilterBytesMin);
 
   void Add(std::optional<std::string_view> value);  // nullopt: a message without a value.
+  // Adds the values of another filter. If that has another size, this one then matches all values.
+  void Merge(std::string_view filter);
   std::string_view bytes() const { return {bits_.data(), has_value_ ? size_ : 0}; }
   void Clear();
 

@@ -35,7 +35,9 @@ absl::Status Salvage::Read(raft::Index source, const base::Bytes& payload, raft:
     const auto head = streams::Decode<streams::RecordHead>(payload);
     // The map of a former stream also has the entries between its chunks.
     if (!head || head->content.records == 0) return absl::OkStatus();
-    to->push_back({.sequence = head->offset.value() + 1, .content = head->content.data});
+    to->push_back({.sequence = head->offset.value() + 1,
+                   .content = head->content.data,
+                   .filter = head->content.filter});
     return absl::OkStatus();
   }
   replication::QueueEntry entry;

@@ -113,6 +113,7 @@ class StreamHandle {
     // publisher. It is confirmed in both cases. At most kReferenceBytesMax bytes.
     std::string_view reference = {};
     stream::PublishingId id = {};
+    std::string_view chunk_filter = {};  // Of the chunk that it comes from, which has no values.
   };
   // The outcome arrives in QueuePublisher::OnOutcome(); see also QueueHandle::Forget().
   virtual void Append(QueuePublisher* publisher, PublishTicket ticket, const NewEntry& entry) = 0;

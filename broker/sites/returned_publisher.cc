@@ -50,7 +50,7 @@ absl::Status ReturnedPublisher::Prepare() {
   if (request_.producer.empty() || request_.producer.size() > kProducerNameBytesMax)
     return absl::InvalidArgumentError("the name of the producer is invalid");
   const base::Bytes producer = ProducerId(ProducerOwner(), request_.producer);
-  for (auto& [sequence, message, content] : request_.messages) {
+  for (auto& [sequence, message, content, filter] : request_.messages) {
     if (std::max({sequence, message.delay, message.ttl.value_or(0)}) > queue::kCommandOrdinalMax ||
         message.deduplication_id.size() > queue::kDeduplicationIdBytesMax)
       return absl::InvalidArgumentError("a message is invalid");
@@ -63,8 +63,10 @@ absl::Status ReturnedPublisher::Prepare() {
     for (uint64_t id = sequence; const std::optional<stream::Entry> entry = reader.Next();
          id += entry->records()) {
       if (!stream::IsAcceptable(*entry)) return absl::InvalidArgumentError("a chunk is invalid");
-      entries_.push_back(
-          {.entry = *entry, .reference = request_.producer, .id = stream::PublishingId(id)});
+      entries_.push_back({.entry = *entry,
+                          .reference = request_.producer,
+                          .id = stream::PublishingId(id),
+                          .chunk_filter = filter.view()});
     }
   }
   count_ = request_.is_stream ? entries_.size() : request_.messages.size();

@@ -85,6 +85,7 @@ void Writer::Append(QueuePublisher* publisher, PublishTicket ticket,
   const std::optional<uint32_t> position = MakeRoom(publisher, ticket, entry.entry.EncodedSize());
   if (!position) return;
   builder_->Add(entry.entry, entry.filter_value);
+  builder_->MergeFilter(entry.chunk_filter);
   if (entry.reference.empty()) return;
   std::vector<AppendCall::Named>& runs = open_.call.named;
   if (runs.empty() || runs.back().first + runs.back().ids.size() != *position ||

@@ -6,7 +6,7 @@ from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 from tests.interfaces.answers import samples
 from tests.standby.clients import (QUORUM, STREAM, ask, bodies_of, consume, declare, lengths, numbers, publish,
-                                   set_policy, take)
+                                   set_policy, table, take)
 from tests.standby.promotions import PairTest
 from tests.warrenctl import backup
 
@@ -143,6 +143,21 @@ class SetAsideTest(PairTest):
         self.assertEqual(bodies_of(take(east, "short")), [*NEW[:15], *OLD[:5]])
         west.node.ctl("standby", "return", "short")
         self.assertEqual(bodies_of(take(east, "short")), OLD[5:])
+
+    def test_returned_messages_of_a_stream_keep_their_filter_values(self):
+        sites = self.start()
+        east = sites.east
+        declare(east, "stream", STREAM)
+        save_directory(east.node)
+        red = table({"x-stream-filter-value": "red"})
+        publish(east, "stream", [b"old"], headers=red)
+        sites.await_copy()
+        restore_directory(east.node)
+        sites.await_copy()
+        sites.west.node.ctl("standby", "return", "stream")
+        publish(east, "stream", [b"new"], headers=red)
+        _, frames = consume(east, "stream", 1, arguments={"x-stream-offset": "first", "x-stream-filter": "red"})
+        self.assertEqual(bodies_of(frames), [b"old"])
 
     def test_a_return_leaves_out_what_a_newer_directory_has_brought_back(self):
         sites = self.start()
