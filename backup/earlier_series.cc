@@ -26,6 +26,8 @@ absl::StatusOr<EarlierSeries> EarlierSeries::Before(const Manifest& current,
   for (const uint64_t series : all) {
     if (series >= current.series) continue;
     const absl::StatusOr<Manifest> old = archive.ReadManifest(series);
+    // Without the comparison, the retention could delete the last series before a loss.
+    if (earlier.last_ == 0 && absl::IsUnavailable(old.status())) return old.status();
     if (!old.ok() || old->cluster != current.cluster || !old->IsUsable() || old->is_being_deleted)
       continue;
     if (old->is_kept) break;

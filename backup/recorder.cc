@@ -313,6 +313,7 @@ absl::Status Recorder::KeepPredecessorOf(const Manifest& series) {
   for (const uint64_t number : all) {
     if (number >= series.series) continue;
     absl::StatusOr<Manifest> old = archive_.ReadManifest(number);
+    if (absl::IsUnavailable(old.status())) return old.status();
     if (old.ok() && old->IsRestorable() && old->cluster == series.cluster) return Keep(&*old);
   }
   return absl::OkStatus();

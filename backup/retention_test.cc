@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 
 #include "backup/crypto.h"
+#include "backup/earlier_series.h"
 #include "backup/recorder.h"
 #include "base/clock.h"
 #include "base/coding.h"
@@ -85,6 +86,17 @@ TEST_F(RetentionTest, ACatalogWithoutBranchesProvesOnlyItsLength) {
   elected.SetLast(raft::Index(30));
   EXPECT_THAT(BackUp(one, elected), ::testing::ElementsAre(2, 3, 4));
   EXPECT_THAT(BackUp(one, elected), ::testing::ElementsAre(2, 3, 5));
+}
+
+TEST_F(RetentionTest, AnUnreadablePredecessorIsNotSkipped) {
+  BackUp({});
+  Manifest next = *archive_.ReadManifest(1);
+  next.series = 2;
+  const std::string manifest = archive_.PathOf(1, 0);
+  std::filesystem::remove(manifest);
+  EXPECT_TRUE(EarlierSeries::Before(next, archive_).ok());
+  std::filesystem::create_symlink(manifest, manifest);  // Nobody can open it.
+  EXPECT_TRUE(absl::IsUnavailable(EarlierSeries::Before(next, archive_).status()));
 }
 
 TEST_F(RetentionTest, AStandbyThatDoesNotFollowAddsNoRestorableTime) {
