@@ -40,6 +40,12 @@ std::optional<raft::Index> SharedWithTaken(const cluster::Site& site, cluster::G
   return LastShared(standby::History::Decode(taken->history).value_or(standby::History()), copy);
 }
 
+// Returns whether this site was promoted while its copy of the source had no state.
+bool HasTakenNothing(const cluster::Site& site, cluster::GroupId source) {
+  const auto taken = std::ranges::find(site.taken, source, &cluster::TakenQueue::group);
+  return taken != site.taken.end() && taken->through == raft::Index();
+}
+
 }  // namespace
 
 struct SetAsideCopies::Work {
@@ -134,8 +140,16 @@ void SetAsideCopies::Record(const WorkPointer& work) {
                                                    {"queue", record.name},
                                                    {"id", work->copy->group.value()},
                                                    {"messages", *record.messages}});
-    if (record.messages == 0u) return Submit(work, DeletionOf(*work->copy));
-    Submit(work, cluster::PutSetAside{work->copy->group, std::move(record)});
+    if (record.messages != 0u)
+      return Submit(work, cluster::PutSetAside{work->copy->group, std::move(record)});
+    if (record.HasSuccessor()) return Submit(work, DeletionOf(*work->copy));
+    // An unfinished first copy has contents, but no state that would count them.
+    record.shared.reset();
+    Call(work, *work->copy, {.wants_histories = true}, [this, work, record](const auto& old) {
+      if (old.kept != raft::Index() || old.entries == 0)
+        return Submit(work, DeletionOf(*work->copy));
+      Submit(work, cluster::PutSetAside{work->copy->group, record});
+    });
   });
 }
 
@@ -147,7 +161,13 @@ void SetAsideCopies::Return(cluster::GroupId copy, ReturnOptions options, Return
     return done(absl::NotFoundError("this site has no such copy that was set aside"));
   const auto work = std::make_shared<Work>(Work{*found, options, std::move(done)});
   const cluster::SetAside& record = work->record();
-  work->shared = record.cause == cluster::SetAside::Cause::kLost ? raft::Index() : record.shared;
+  if (record.messages == 0u && !options.accepts_duplicates && !options.is_dry_run) {
+    return work->done(absl::FailedPreconditionError(
+        "its queue was lost before the copy was complete, so its messages cannot be returned. "
+        "To delete it, use `warrenctl standby discard`"));
+  }
+  const bool is_lost = record.cause == cluster::SetAside::Cause::kLost && record.messages != 0u;
+  work->shared = is_lost ? raft::Index() : record.shared;
   if (!work->shared && (record.messages || !record.IsComparable() || !HasSameSource(record)))
     return BeginReturn(work);
   Call(work, *work->copy, {.wants_histories = true},
@@ -165,8 +185,14 @@ void SetAsideCopies::CompareWithSource(const WorkPointer& work, const standby::C
     }
     BeginReturn(work);
   };
-  if (!HasSameSource(work->record()))
+  if (!HasSameSource(work->record())) {
+    // The new copy was lost after the comparison, and the shared messages with it.
+    if (work->after() != raft::Index() && HasTakenNothing(context_.site(), work->record().source)) {
+      work->shared.reset();
+      return BeginReturn(work);
+    }
     return proceed(SharedWithTaken(context_.site(), work->record().source, copy.history));
+  }
   auto on_result = [work, proceed](const absl::StatusOr<standby::SiteResult>& result) {
     if (!result.ok()) return work->done(result.status());
     proceed(result->verdicts.size() == 1 ? result->verdicts.front().shared : std::nullopt);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
+
 #include "fmt/format.h"
 
 namespace warren::standby_sim {
@@ -114,7 +116,8 @@ std::string Salvage::EndSetAside(Fate fate) {
         ->Submit(cluster::DeleteQueue{copy.vhost, copy.name, copy.group}, nullptr);
     return left;
   }
-  const broker::ReturnOptions options{.accepts_duplicates = !copy.set_aside->shared};
+  const bool needs_force = absl::StartsWith(returning_->status.message(), "Warren cannot know");
+  const broker::ReturnOptions options{.accepts_duplicates = !copy.set_aside->shared || needs_force};
   if (options.accepts_duplicates) sites_.book().AcceptDuplicates();
   const absl::Status last_error = returning_->status;
   returning_ = Start(side, [id = copy.group, options](broker::SiteHost& host,
