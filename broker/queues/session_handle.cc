@@ -433,7 +433,8 @@ void SessionHandle::OnEnded(const absl::Status& why) {
   given_up_ = false;
   leaderless_ = false;
   gone_ = gone_ || absl::IsNotFound(why);
-  if (absl::IsDataLoss(why))
+  // Only the session could tell that the queue has gone backwards, and has lost these messages.
+  if (!why.ok() && !absl::IsNotFound(why))
     context_->confirms->RefuseIf([this](cluster::GroupId id) { return id == queue_->group; });
   runs_.Clear();  // All outcomes were reported.
   unresolved_ = 0;
