@@ -125,7 +125,8 @@ TEST_F(SenderTest, RewoundLogIsReadAlthoughTheReaderHasAHigherIndex) {
                                    .from = {},
                                    .to = head,
                                    .restarts = true});
-  Poll(2, {{1, 3}, {2, 5}});
+  sender_.BeginPoll(At(2));
+  sender_.EndPoll({&report, 1});
   EXPECT_EQ(Sent(), "safe at 0; piece of 1; end; safe at 2; ");
 }
 
