@@ -279,6 +279,7 @@ class HungDiskTest(WithHungDisk):
         self.resume()
         self.a.await_log("catalog.current")
         self.assertEqual(self.a.request("GET", "/vhosts/last").status, 200)
+        await_that(lambda: self.a.attempt("check_protocol_listener", "amqp").returncode == 0, "a listens", every=0.2)
         self.a.client()
 
     def test_a_recovery_ends_the_outdated_state_for_good(self):
