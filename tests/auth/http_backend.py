@@ -147,6 +147,8 @@ class HttpBackendTest(BackendCase):
         file.write_text(file.read_text().replace(other.cacertfile, own.cacertfile))
         self.node.group.process.send_signal(signal.SIGHUP)
         self.node.await_log("config.reloaded")
+        # After a slow failure, a login waits only a second for the server.
+        await_that(lambda: self.node.rows("explain_access", "ann")[0]["answer"] == "allowed", "the server answers")
         self.assertTrue(self.declares(self.node.client(**ANN), "q"))
 
 
