@@ -32,42 +32,29 @@ TEST(StandbySimTest, ASeedDeterminesItsRun) {
   EXPECT_EQ(Simulate(setup).hash, Simulate(setup).hash);
 }
 
-// Three nodes at each site, without faults.
-StandbySetup CalmSetup(uint64_t seed) {
-  StandbySetup setup;
-  for (broker_sim::BrokerSetup& site : setup.sites) {
-    site = broker_sim::DrawSetup(seed);
-    site.nodes = 3;
-    site.every = {};
-    site.partitions = {};
-    site.partitions.mode = cluster::PartitionMode::kPauseMinority;
-  }
-  setup.chain = {"quorum-0", "classic-0", "quorum-2", "results"};
-  return setup;
-}
-
 TEST(StandbySimTest, ARestoredSiteGetsItsMessagesBack) {
-  StandbySetup setup = CalmSetup(1);
-  setup.chaos = Seconds(1);
-  setup.losses = {{.procedure = broker_sim::Procedure::kRestoreCluster}};
+  StandbySetup setup = DrawSetup(1);
+  setup.Plant(standby::PlantedBug::kPositionTrustedByTerm);  // Selects a restore of all nodes.
+  setup.Plant(standby::PlantedBug::kNone);
   const seed_runs::SeedResult result = Simulate(setup);
   EXPECT_EQ(result.violation.value_or(seed_runs::Violation()).details, "");
   EXPECT_GT(result.tally.Of("set_aside"), 0u);
 }
 
-// Slow disks make the copy of the classic queue lag behind the others.
 TEST(StandbySimTest, ClientsLoseWorkWithoutCuts) {
-  std::string rule;
-  for (uint64_t seed = 1; seed <= 40 && rule.empty(); ++seed) {
-    StandbySetup setup = CalmSetup(seed);
-    setup.sites[1].every[static_cast<size_t>(node_sim::FaultKind::kSlowDisk)] = Seconds(1);
-    setup.promotions = {{.after = Seconds(2), .is_forced = true}};
-    setup.chaos = Seconds(5);
+  for (uint64_t seed = 8; seed <= 80; ++seed) {  // Few seeds lose work; 8 is the first.
+    StandbySetup setup = DrawSetup(seed);
     setup.watches_cuts = false;
     setup.Plant(standby::PlantedBug::kNoCuts);
-    rule = Simulate(setup).violation.value_or(seed_runs::Violation()).rule;
+    const seed_runs::SeedResult without_cuts = Simulate(setup);
+    if (!without_cuts.violation) continue;
+    EXPECT_EQ(without_cuts.violation->rule, "NoWorkIsLost") << "seed " << seed;
+    setup.Plant(standby::PlantedBug::kNone);
+    const seed_runs::SeedResult with_cuts = Simulate(setup);
+    EXPECT_EQ(with_cuts.violation.value_or(seed_runs::Violation()).details, "") << "seed " << seed;
+    return;
   }
-  EXPECT_EQ(rule, "NoWorkIsLost");
+  FAIL() << "no seed has lost work";
 }
 
 }  // namespace
