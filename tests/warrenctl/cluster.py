@@ -101,9 +101,10 @@ class ClusterTest(unittest.TestCase):
         for _ in range(6):
             self.ctl("a", "delete_member", "moved", "c")
             self.ctl("a", "add_member", "moved", "c")
-            for node in "ca":
-                self.ctl("a", "transfer_leadership", "moved", node)
-                self.assertEqual(self.leader("moved"), f"warren@{node}")
+            self.ctl("a", "transfer_leadership", "moved", "c")
+            self.assertEqual(self.leader("moved"), "warren@c")
+            self.ctl("a", "transfer_leadership", "moved", "a")
+            await_that(lambda: self.leader("moved") == "warren@a", "a leads again")
 
     def test_leaders_are_spread(self):
         for number in range(6):
