@@ -147,14 +147,21 @@ void Group::SendCommitIfAwaited() {
   if (core_.has_value() && is_awaited) core_->SendCommitsAtOnce();
 }
 
-// Starts a replica whose log is complete.
+// Starts a replica whose log is complete. If reading it reveals new damage, repairs that first.
 absl::Status Group::StartWithCompleteLog() {
   WARREN_ASSIGN_OR_RETURN(const log::RecoveredGroup found, ports_->log().Describe(id_));
   raft::Recovered recovered = log::ToRecovered(found);
   recovered.incarnation = ports_->incarnation();
   for (raft::Index next = found.base.id.index + 1; next <= found.last.index;) {
-    WARREN_ASSIGN_OR_RETURN(std::vector<raft::Entry> entries,
-                            ports_->log().Read(id_, next, found.last.index, SIZE_MAX),
+    auto read = ports_->log().Read(id_, next, found.last.index, SIZE_MAX);
+    if (absl::IsDataLoss(read.status())) {
+      auto now = ports_->log().Describe(id_);
+      if (now.ok() && now->missing.NextRun(next.value()).has_value()) {
+        StartFetching(std::move(now->missing));
+        return absl::OkStatus();
+      }
+    }
+    WARREN_ASSIGN_OR_RETURN(std::vector<raft::Entry> entries, std::move(read),
                             absl::StrCat("group ", id_.value()));
     next = entries.back().id.index + 1;
     std::move(entries.begin(), entries.end(), std::back_inserter(recovered.entries));
