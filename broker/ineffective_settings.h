@@ -9,7 +9,7 @@
 namespace warren::broker {
 
 // Logs a warning for each new queue and each policy with settings that RabbitMQ accepts but that
-// have no effect, such as "x-queue-mode" and "ha-mode". `before` is the topology before the
+// have no effect, such as "x-queue-mode" and "ha-sync-mode". `before` is the topology before the
 // changes.
 void WarnOfIneffectiveSettings(const Topology& before, std::span<const cluster::Change> changes,
                                const base::Logger& logger);

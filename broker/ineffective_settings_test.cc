@@ -55,16 +55,15 @@ TEST_F(IneffectiveSettingsTest, NewQueueIsReportedOnce) {
   EXPECT_THAT(Warnings(*before->With(made), lazy), IsEmpty());
 }
 
-TEST_F(IneffectiveSettingsTest, MirroringPolicyIsReported) {
+TEST_F(IneffectiveSettingsTest, SynchronisationOfMirrorsIsReported) {
   cluster::Policy policy;
   policy.vhost = "/";
   policy.name = "ha";
   policy.definition = {{"ha-mode", "all"}, {"ha-sync-mode", "automatic"}};
   const cluster::PolicyPut put{cluster::PolicyKind::kUser,
                                std::make_shared<const cluster::Policy>(policy)};
-  EXPECT_THAT(
-      Warnings(*Topology::Empty(), put),
-      ElementsAre("policy.keys_without_effect policy=ha vhost=/ keys=\"ha-mode, ha-sync-mode\""));
+  EXPECT_THAT(Warnings(*Topology::Empty(), put),
+              ElementsAre("policy.keys_without_effect policy=ha vhost=/ keys=ha-sync-mode"));
 }
 
 }  // namespace

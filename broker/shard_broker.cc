@@ -375,7 +375,7 @@ void ShardBroker::FollowCatalog(std::span<const cluster::Change> changes) {
     const auto* const gone = std::get_if<cluster::QueueGone>(&change);
     const bool concerns =
         (put != nullptr && (put->queue->has_moved || put->config_changed || put->queue->kept)) ||
-        (gone != nullptr && gone->queue->traits().is_replicated) ||
+        (gone != nullptr && gone->queue->is_replicated()) ||
         (gone != nullptr && gone->cause != cluster::DeletionCause::kRequest) ||
         BeginsNewHistory(change) || std::holds_alternative<cluster::ExchangeGone>(change) ||
         std::holds_alternative<cluster::BindingRemoved>(change) ||

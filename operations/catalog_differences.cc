@@ -162,8 +162,7 @@ void Describe(const cluster::Queue& queue, Properties* to) {
     to->SetSpan("delayed-retry-min", config.delayed_retry_min);
     to->SetSpan("delayed-retry-max", config.delayed_retry_max);
   }
-  if (queue.traits().is_replicated)
-    to->Set("target-group-size", absl::StrCat(queue.target_group_size));
+  if (queue.is_movable()) to->Set("target-group-size", absl::StrCat(queue.target_group_size));
   if (!config.stream) return;
   to->SetSpan("max-age", config.stream->max_age);
   to->Set("stream-max-segment-size-bytes", absl::StrCat(config.stream->segment_bytes));

@@ -22,7 +22,7 @@ using cluster::NodeId;
 constexpr absl::Duration kReplicaTimeout = absl::Hours(1);
 constexpr size_t kNamed = 5;
 
-bool IsReplicated(const cluster::Queue& queue) { return queue.traits().is_replicated; }
+bool IsReplicated(const cluster::Queue& queue) { return queue.is_movable(); }
 
 uint64_t MessagesIn(const queue::Counts& counts) {
   return counts.ready + counts.leased + counts.delayed + counts.retrying + counts.dead_letters;

@@ -123,7 +123,7 @@ api::Queue ToRow(const cluster::Queue& queue, const QueueFigures& figures,
   if (state == nullptr) return row;
   row.set_leader(state->node());
   PutCounts(*state, &row);
-  if (queue.traits().is_replicated)
+  if (queue.is_movable())
     row.set_missing_members(broker::MissingMembers(queue, state->voters(), nodes.nodes().size()));
   return row;
 }
@@ -178,7 +178,7 @@ absl::Status ReportQueues(const Context& context, const Question& question, Repo
 
 absl::Status ReportLogs(const Context& context, const Question&, Report* report) {
   for (const broker::QueueRow& row : context.broker.ListQueues()) {
-    if (!row.queue->traits().is_replicated) continue;
+    if (!row.queue->is_replicated()) continue;
     reports::Log& log = *report->add_logs();
     log.set_group(row.queue->group.value());
     log.set_node(context.name());

@@ -79,7 +79,7 @@ BatchPublisher::Copy CopyForSource(const broker::Message& stored,
 // again after a restart, and new messages would count as duplicates.
 std::optional<std::string> ProducerPrefixOf(const cluster::Queue& queue,
                                             const broker::Topology& topology) {
-  if (queue.durability() != cluster::Durability::kOnDisk) return std::nullopt;
+  if (!queue.is_durable()) return std::nullopt;
   const auto* const history = topology.FindGlobalParameter(broker::kHistoryParameter);
   return absl::StrCat(
       "redrive/", history == nullptr ? "" : history->value_json.substr(0, broker::kHistoryBytesMax),

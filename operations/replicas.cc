@@ -46,7 +46,7 @@ absl::StatusOr<QueuePointer> FindReplicatedQueue(const Context& context, const s
                                                  const std::string& name) {
   QueuePointer queue;
   WARREN_RETURN_IF_ERROR(context.FindQueue(vhost, name, &queue));
-  if (queue->traits().is_replicated) return queue;
+  if (queue->is_movable()) return queue;
   return absl::InvalidArgumentError(
       absl::StrCat("queue '", name, "' is not a quorum queue or a stream"));
 }
@@ -60,7 +60,7 @@ absl::StatusOr<std::vector<QueuePointer>> SelectQueues(const Context& context,
   context.LookAtState([&](const cluster::State& state) {
     for (const auto& [name, vhost] : state.vhosts()) {
       for (const auto& [queue_name, queue] : vhost.queues) {
-        if (queue->traits().is_replicated) selected.push_back(queue);
+        if (queue->is_movable()) selected.push_back(queue);
       }
     }
   });

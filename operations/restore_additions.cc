@@ -125,8 +125,7 @@ class RouteGraph {
 
  private:
   bool Serves(const cluster::Queue& queue) const {
-    const bool is_early = queue.durability() != cluster::Durability::kOnDisk ||
-                          wanted_queues_.contains({queue.vhost, queue.name});
+    const bool is_early = !queue.is_durable() || wanted_queues_.contains({queue.vhost, queue.name});
     return !queue.copy_of && !(replaces_ && is_early);
   }
   void Connect(const cluster::Binding& binding) {

@@ -97,7 +97,7 @@ void CatalogDirectory::AskInOrder(const std::shared_ptr<const cluster::Queue>& q
 void CatalogDirectory::CountMessages(std::shared_ptr<const cluster::Queue> queue,
                                      ResultFn<QueueDeclared> done) {
   Touch(*queue);
-  const bool is_replicated = queue->traits().is_replicated;
+  const bool is_replicated = queue->is_replicated();
   AskInOrder(queue, is_replicated ? kNoMajorityTimeout : kTimeout, replication::GetStats{},
              [queue, is_replicated, shard = platform_.shard,
               done = std::move(done)](const Reply& reply) mutable {

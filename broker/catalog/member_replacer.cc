@@ -83,7 +83,7 @@ void MemberReplacer::Tick() {
   cluster::Batch batch;
   for (const auto& [name, vhost] : platform_.catalog->catalog()->state().vhosts()) {
     for (const auto& [queue_name, queue] : vhost.queues) {
-      if (!queue->traits().is_replicated) continue;
+      if (!queue->traits().is_always_replicated) continue;
       if (batch.steps.size() == kChangedMax) break;
       std::vector<NodeId> members = MembersOf(*queue, now, &places);
       if (members == queue->members) continue;

@@ -211,8 +211,8 @@ void QueueReconciler::Submit(Declaration declaration) {
   cluster::DeclareQueue& command = declaration.command;
   const QueuePointer* const known =
       platform_.catalog->catalog()->state().FindQueue(command.vhost, command.name);
-  if (known != nullptr && (*known)->durability() == cluster::Durability::kInMemory &&
-      IsDown(**known, *platform_.shard) && !platform_.catalog->is_alone()) {
+  if (known != nullptr && (*known)->is_temporary() && IsDown(**known, *platform_.shard) &&
+      !platform_.catalog->is_alone()) {
     if (platform_.shard->Now() >= declaration.deadline)
       return declaration.done(HomeIsDown(**known));
     return postponed_.push_back(std::move(declaration));
@@ -430,7 +430,7 @@ void QueueReconciler::DeleteIfUnused(GroupId group) {
   // know of it yet. The command changes nothing, but brings the catalog up to date.
   const bool is_paired =
       platform_.catalog->catalog()->state().site()->role != cluster::SiteRole::kAlone;
-  if (!is_paired || (*queue)->durability() != cluster::Durability::kOnDisk) return remove({});
+  if (!is_paired || !(*queue)->is_durable()) return remove({});
   platform_.catalog->SubmitHere(cluster::ForgetGroups{.groups = {}}, remove);
 }
 

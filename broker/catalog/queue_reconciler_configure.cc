@@ -57,8 +57,8 @@ void QueueReconciler::OnConfigChanged(const cluster::Queue& queue) {
   }
   unconfirmed_[queue.group] = {.version = CurrentVersion(*platform_.catalog)};
   // The responsible node may be paused or lag, and the old limits delete messages meanwhile.
-  const bool helps = has_versions && queue.traits().is_replicated &&
-                     IsSecondInLine(queue.members, *platform_.shard);
+  const bool helps =
+      has_versions && queue.is_replicated() && IsSecondInLine(queue.members, *platform_.shard);
   if (helps || IsResponsibleFor(queue.members)) Configure(queue.group, {});
 }
 

@@ -22,7 +22,7 @@ bool IsAmong(const std::vector<NodeId>& nodes, NodeId node) {
 
 std::shared_ptr<const cluster::Queue> ReplicaReconciler::FindQuorumQueue(GroupId id) const {
   auto queue = id < cluster::kFirstQueueGroup ? nullptr : find_(id);
-  const bool is_one = queue != nullptr && queue->traits().is_replicated;
+  const bool is_one = queue != nullptr && queue->is_movable();
   return is_one ? std::move(queue) : nullptr;
 }
 

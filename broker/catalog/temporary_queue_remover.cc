@@ -30,8 +30,7 @@ void TemporaryQueueRemover::Tick() {
   cluster::Batch batch;
   for (const auto& [vhost, content] : catalog_.catalog()->state().vhosts()) {
     for (const auto& [name, queue] : content.queues) {
-      if (queue->durability() == cluster::Durability::kInMemory &&
-          std::ranges::count(lost, queue->members.front()) > 0 &&
+      if (queue->is_temporary() && std::ranges::count(lost, queue->members.front()) > 0 &&
           batch.steps.size() < kQueuesPerCommandMax) {
         batch.steps.emplace_back(cluster::DeleteQueue{
             .vhost = vhost, .name = name, .group = queue->group, .cause = cause_});

@@ -221,7 +221,7 @@ Refusal Declarer::CheckQueue(const Topology& topology, const cluster::DeclareQue
   const QueuePointer* const found = vhost->FindQueue(name);
   const cluster::Queue* known = found == nullptr ? nullptr : found->get();
   // The cluster is about to delete such a queue, and the declaration waits for that.
-  if (known != nullptr && known->durability() == cluster::Durability::kInMemory && IsDown(*known)) {
+  if (known != nullptr && known->is_temporary() && IsDown(*known)) {
     known = nullptr;
   }
   if (known != nullptr) {

@@ -15,7 +15,7 @@ namespace warren::broker {
 
 // `host` is the shard, which knows the reachable nodes.
 inline bool IsDown(const cluster::Queue& queue, const replication::SessionHost& host) {
-  return !queue.traits().is_replicated && !host.Trusts(queue.members.front());
+  return !queue.is_replicated() && !host.Trusts(queue.members.front());
 }
 
 // Returns whether most members of the queue are reachable. Such a queue that does not answer is

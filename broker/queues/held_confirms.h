@@ -59,8 +59,8 @@ class HeldConfirms {
 
   bool MustWait(const QueueHandle& handle) const {
     const cluster::Queue& queue = *handle.queue();
-    return queue.standby_mode == cluster::StandbyMode::kBoth &&
-           queue.durability() == cluster::Durability::kOnDisk && waits_for_standby_();
+    return queue.standby_mode == cluster::StandbyMode::kBoth && queue.is_durable() &&
+           waits_for_standby_();
   }
   uint64_t MarkFor(const QueueHandle& handle) const;
   void Hold(QueueHandle& handle, const PublishRuns::Told& told);

@@ -102,7 +102,7 @@ void FlowGateway::OnChanges(std::span<const cluster::Change> changes) {
 void FlowGateway::AddChange(const cluster::Change& change) {
   if (const auto* const put = std::get_if<cluster::QueuePut>(&change)) {
     const cluster::Queue& queue = *put->queue;
-    if (queue.durability() != cluster::Durability::kOnDisk) return;
+    if (!queue.is_durable()) return;
     const bool is_copied = IsCopied(queue, which_);
     SetCopied(queue.group, is_copied);
     FollowPolicies(queue);

@@ -14,7 +14,7 @@ void SiteHost::NoteCut() {
 }
 
 void SiteHost::WatchInclusion(const cluster::Queue& queue) {
-  if (queue.durability() != cluster::Durability::kOnDisk) return;
+  if (!queue.is_durable()) return;
   const bool is_being_restored = queue.copy_of && queue.copy_of->origin != context_.site().origin;
   if (is_being_restored || queue.standby_mode == cluster::StandbyMode::kExcluded) {
     copied_since_[queue.group] = std::nullopt;

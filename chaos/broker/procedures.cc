@@ -296,7 +296,7 @@ std::string Procedures::WhyNotRedundant() const {
     return "the catalog " + why;
   for (const auto& queue : DurableQueuesIn(Catalog())) {
     const bool lacks_members =
-        queue->traits().is_replicated &&
+        queue->is_movable() &&
         queue->members.size() < std::min<size_t>({queue->target_group_size, nodes.size(), 3});
     const std::string why =
         lacks_members ? "has too few members" : WhyIncomplete(queue->group, queue->members);

@@ -32,7 +32,7 @@ struct DeclareQueue {
   bool auto_delete = false;
   std::optional<ExclusiveOwner> exclusive;  // If set, the queue is exclusive to this connection.
   amqp::Table arguments;
-  // The nodes on which to create the queue. Queues other than quorum queues use only the first one.
+  // The nodes on which to create the queue. A classic queue uses as many as its policy asks for.
   std::vector<NodeId> members;
   Incarnation home_incarnation;  // The current incarnation of members[0].
   // Used if neither the arguments nor the vhost specify a type.
@@ -220,6 +220,7 @@ struct MarkMember {
   std::optional<bool> low_on_memory = {};
   std::optional<bool> low_on_disk = {};
   std::optional<StreamAddresses> stream_addresses = {};  // Requires: kProtocolStreams.
+  std::optional<uint64_t> disk_room = {};                // Requires: kProtocolMirroredQueues.
   friend bool operator==(const MarkMember&, const MarkMember&) = default;
 };
 // Removes a node from the cluster, and the queues that existed only on it.
@@ -230,7 +231,7 @@ struct RemoveMember {
   std::optional<MemberRecord> successor = {};
   friend bool operator==(const RemoveMember&, const RemoveMember&) = default;
 };
-// Sets the members of a quorum queue.
+// Sets the members of a queue. Refused unless Queue::is_movable().
 struct PlaceQueue {
   GroupId group;
   std::vector<NodeId> members;

@@ -188,6 +188,7 @@ void Write(const MarkMember& from, wire::Command* command) {
   if (from.drained) to->set_drained(*from.drained);
   if (from.low_on_memory) to->set_low_on_memory(*from.low_on_memory);
   if (from.low_on_disk) to->set_low_on_disk(*from.low_on_disk);
+  if (from.disk_room) to->set_disk_room(*from.disk_room);
   if (from.stream_addresses) ToWire(*from.stream_addresses, to->mutable_stream_addresses());
 }
 void Write(const PlaceQueue& from, wire::Command* command) {
@@ -316,6 +317,7 @@ MarkMember Read(const wire::MarkMember& from) {
   if (from.has_drained()) command.drained = from.drained();
   if (from.has_low_on_memory()) command.low_on_memory = from.low_on_memory();
   if (from.has_low_on_disk()) command.low_on_disk = from.low_on_disk();
+  if (from.has_disk_room()) command.disk_room = from.disk_room();
   if (from.has_stream_addresses()) {
     command.stream_addresses = WireReader::Read(from.stream_addresses());
   }

@@ -5,6 +5,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "cluster/catalog/config_keys.h"
 #include "stream/filter.h"
@@ -18,8 +19,6 @@ using amqp::Value;
 using queue::Span;
 
 constexpr int64_t kDeliveryLimitByDefault = 20;
-constexpr uint32_t kGroupSizeByDefault = 3;
-constexpr uint32_t kGroupSizeMax = 7;
 constexpr Span kExpiresMax = Span{10} * 365 * 86'400 * queue::kSecond;
 
 // ---- Merging two values -----------------------------------------------------------------------
@@ -43,6 +42,15 @@ bool IsLimit(std::string_view key) {
     if (key == limit) return true;
   }
   return false;
+}
+
+// Orders the values of ha-mode, and those of ha-params, as RabbitMQ does: "all" is the strongest,
+// and a number for "exactly" is stronger than any list for "nodes".
+std::pair<int, int64_t> StrengthOfMirroring(const Value& value) {
+  if (const std::string* const mode = value.AsString())
+    return {*mode == "all" ? 2 : 0, *mode == "exactly" ? 1 : 0};
+  if (const auto count = value.AsInteger()) return {1, *count};
+  return {0, value.AsArray() == nullptr ? 0 : std::ssize(*value.AsArray())};
 }
 
 // ---- Reading settings -------------------------------------------------------------------------
@@ -140,7 +148,7 @@ void SetDeadLetters(QueueType type, const Settings& from, EffectiveConfig* effec
   }
   // If messages may be dropped, they cannot be kept until they are dead-lettered.
   const std::string* strategy = from.ArgumentElsePolicy("dead-letter-strategy");
-  const bool at_least_once = TraitsOf(type).is_replicated && strategy != nullptr &&
+  const bool at_least_once = TraitsOf(type).is_always_replicated && strategy != nullptr &&
                              *strategy == "at-least-once" &&
                              effective->config.overflow == queue::Overflow::kRejectPublish;
   effective->config.dead_letter = at_least_once ? queue::DeadLetterStrategy::kAtLeastOnce
@@ -220,6 +228,8 @@ void SetDeduplication(const Settings& from, queue::QueueConfig* config) {
 }  // namespace
 
 Value StricterSetting(std::string_view key, const Value& operators, const Value& users) {
+  if (key == "ha-mode" || key == "ha-params")
+    return StrengthOfMirroring(users) > StrengthOfMirroring(operators) ? users : operators;
   const auto a = operators.AsInteger();
   const auto b = users.AsInteger();
   if (!a || !b) return operators;

@@ -34,7 +34,7 @@ void RemoveFrom(const Shared<Queue>& queue, const RemoveMember& command, Work& w
   if (queue->members.size() == 1 && queue->members.front() == node) {
     NoteLoss(*queue, work);
     TakeOutOfCut(*queue, work);
-    if (command.successor && queue->durability() == Durability::kOnDisk && !queue->set_aside) {
+    if (command.successor && queue->is_durable() && !queue->set_aside) {
       return Recreate(queue, command.successor->node, work);
     }
     Remove(queue, DataCleanup::kDone, work);
@@ -86,6 +86,7 @@ Refusal Apply(const MarkMember& command, Work& work) {
   member.low_on_memory = command.low_on_memory.value_or(member.low_on_memory);
   member.low_on_disk = command.low_on_disk.value_or(member.low_on_disk);
   member.stream_addresses = command.stream_addresses.value_or(member.stream_addresses);
+  if (command.disk_room) member.disk_room = command.disk_room;
   return Apply(PutMember{std::move(member)}, work);
 }
 
@@ -136,9 +137,10 @@ Refusal Apply(const PlaceQueue& command, Work& work) {
   if (!is_expected) {
     return ChangedConcurrently({.kind = "queue", .name = queue->name, .vhost = queue->vhost});
   }
-  if (!queue->traits().is_replicated) {
-    return PreconditionFailed(absl::StrCat("queue '", queue->name, "' in vhost '", queue->vhost,
-                                           "' is not a quorum queue, so it cannot be moved"));
+  if (!queue->is_movable()) {
+    return PreconditionFailed(
+        absl::StrCat("queue '", queue->name, "' in vhost '", queue->vhost,
+                     "' is not a quorum queue and not mirrored, so it cannot be moved"));
   }
   std::vector<NodeId> sorted = command.members;
   std::sort(sorted.begin(), sorted.end());
@@ -150,6 +152,10 @@ Refusal Apply(const PlaceQueue& command, Work& work) {
   auto placed = std::make_shared<Queue>(*queue);
   placed->members = command.members;
   placed->has_moved = queue->has_moved || queue->members != command.members;
+  if (placed->has_moved && !placed->is_durable()) {
+    placed->uses_disk = true;
+    placed->born = {};
+  }
   placed->chosen_group_size = command.chosen_group_size.value_or(queue->chosen_group_size);
   Resolve(*work.state.FindVhost(queue->vhost), work.state.settings(), placed.get());
   const Shared<Queue> put = std::move(placed);

@@ -45,7 +45,7 @@ std::string DeclarerIn(const Site& site) {
 
 bool IsDeclaredAlike(const Queue& a, const Queue& b) {
   return a.arguments == b.arguments && a.auto_delete == b.auto_delete &&
-         a.durability() == b.durability();
+         a.is_durable() == b.is_durable();
 }
 
 // ---- The steps that create and delete each kind of record
@@ -78,7 +78,7 @@ class StepWriter {
       : which_(which), is_durable_(is_durable), steps_(*steps) {}
 
   void operator()(const QueuePut& put) const {
-    if (put.queue->durability() != Durability::kOnDisk) return;
+    if (!put.queue->is_durable()) return;
     DeclareQueue command = DeclarationOf(*put.queue);
     command.members = {NodeId(1)};
     if (IsCopied(*put.queue, which_))
@@ -87,7 +87,7 @@ class StepWriter {
     steps_.emplace_back(std::move(command));
   }
   void operator()(const QueueGone& gone) const {
-    if (gone.queue->durability() != Durability::kOnDisk) return;
+    if (!gone.queue->is_durable()) return;
     steps_.emplace_back(DeleteQueue{gone.queue->vhost, gone.queue->name, GroupId()});
   }
   void operator()(const BindingAdded& added) const {
@@ -315,8 +315,7 @@ std::unique_ptr<State> EmptyState() {
 }  // namespace
 
 bool IsCopied(const Queue& queue, CopiedQueues which) {
-  return queue.durability() == Durability::kOnDisk &&
-         queue.copy_of.has_value() == (which == CopiedQueues::kCopies) &&
+  return queue.is_durable() && queue.copy_of.has_value() == (which == CopiedQueues::kCopies) &&
          queue.vhost != kSetAsideVhost &&
          (which != CopiedQueues::kForStandby || queue.standby_mode != StandbyMode::kExcluded);
 }

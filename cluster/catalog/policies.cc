@@ -7,7 +7,9 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/effective_config.h"
+#include "cluster/catalog/mirroring.h"
 #include "cluster/catalog/policy_keys.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -58,8 +60,7 @@ StandbyMode StandbyModeOf(const amqp::Table& policy) {
 
 queue::Span StandbyLagMaxOf(const Queue& queue, const amqp::Table& policy) {
   const amqp::Value* const limit = policy.Find("standby-max-lag");
-  if (limit == nullptr || queue.durability() != Durability::kOnDisk ||
-      queue.standby_mode == StandbyMode::kExcluded)
+  if (limit == nullptr || !queue.is_durable() || queue.standby_mode == StandbyMode::kExcluded)
     return 0;
   return static_cast<queue::Span>(limit->AsInteger().value_or(0)) * queue::kMillisecond;
 }
@@ -130,9 +131,17 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
                                StandbyModeOf(operator_policy->definition) == StandbyMode::kBoth;
   queue->standby_mode = must_be_at_both ? StandbyMode::kBoth : StandbyModeOf(merged);
   queue->standby_lag_max = StandbyLagMaxOf(*queue, merged);
-  if (!queue->traits().is_replicated) return;
-  queue->target_group_size =
-      queue->chosen_group_size != 0 ? queue->chosen_group_size : GroupSizeOf(arguments, merged);
+  const bool is_classic = !queue->traits().is_always_replicated;
+  const bool may_mirror =
+      is_classic && !queue->owner && settings.protocol >= replication::kProtocolMirroredQueues;
+  queue->mirroring = may_mirror ? MirroringOf(merged) : std::nullopt;
+  if (is_classic && !queue->mirroring) {
+    queue->target_group_size = 1;
+  } else if (queue->chosen_group_size != 0) {
+    queue->target_group_size = queue->chosen_group_size;
+  } else {
+    queue->target_group_size = is_classic ? queue->mirroring->size : GroupSizeOf(arguments, merged);
+  }
 }
 
 void Resolve(const VhostContent& vhost, Exchange* exchange) {

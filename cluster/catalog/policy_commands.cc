@@ -44,6 +44,10 @@ void ResolveQueues(const std::string& vhost, PolicyKind kind, MayChange may_chan
       continue;
     Queue resolved = *queue;
     Resolve(content, work.state.settings(), &resolved);
+    if (resolved.mirroring != queue->mirroring && resolved.chosen_group_size != 0) {
+      resolved.chosen_group_size = 0;  // The policy is the operator's later choice.
+      Resolve(content, work.state.settings(), &resolved);
+    }
     if (resolved == *queue) continue;
     const bool config_changed = resolved.config != queue->config ||
                                 resolved.standby_mode != queue->standby_mode ||

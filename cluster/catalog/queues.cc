@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -144,11 +145,16 @@ Queue Make(const DeclareQueue& command, QueueType type, GroupId group) {
   arguments.Set("x-queue-type", QueueTypeName(type));
   queue.arguments = arguments;
   queue.members = command.members;
-  if (!TraitsOf(type).is_replicated) queue.members.resize(1);
-  if (queue.durability() == Durability::kInMemory) queue.born = command.home_incarnation;
   queue.user = command.user;
   queue.copy_of = command.copy_of;
   return queue;
+}
+
+// The declaring node may have known other policies. Requires: Resolve() was called.
+void FitToMirroring(const DeclareQueue& command, Queue* queue) {
+  queue->members.resize(std::min<size_t>(queue->members.size(), queue->target_group_size));
+  queue->uses_disk = !queue->is_durable() && queue->is_replicated();
+  if (queue->durability() == Durability::kInMemory) queue->born = command.home_incarnation;
 }
 
 }  // namespace
@@ -170,6 +176,7 @@ Refusal Apply(const DeclareQueue& command, Work& work) {
   Queue queue = Make(command, type, group);
   if (type == QueueType::kStream) ApplyInitialSize(*vhost, &queue);
   Resolve(*vhost, work.state.settings(), &queue);
+  if (!queue.traits().is_always_replicated) FitToMirroring(command, &queue);
   const auto made = std::make_shared<const Queue>(std::move(queue));
   work.state.PutQueue(made);
   work.changes.emplace_back(QueuePut{.queue = made, .config_changed = false});
@@ -202,10 +209,10 @@ Refusal Apply(const DropOwner& command, Work& work) {
       for (const auto& [queue_name, queue] : vhost.queues) {
         const bool owner_gone = queue->owner && queue->owner->node == command.node &&
                                 queue->owner->incarnation < command.incarnation;
-        const bool data_gone = queue->durability() == Durability::kInMemory &&
-                               queue->members.front() == command.node &&
+        const bool has_ended = queue->is_temporary() && queue->members.front() == command.node &&
                                queue->born < command.incarnation;
-        if (!owner_gone && !data_gone) continue;
+        if (!owner_gone && !has_ended) continue;
+        const bool data_gone = has_ended && !queue->uses_disk;
         dropped.emplace_back(queue, data_gone ? DataCleanup::kDone : DataCleanup::kNeeded);
       }
     }

@@ -38,6 +38,7 @@ void ToWire(const Queue& from, wire::Queue* to) {
   to->set_user(from.user);
   to->set_chosen_group_size(from.chosen_group_size);
   to->set_has_moved(from.has_moved);
+  to->set_uses_disk(from.uses_disk);
   if (from.copy_of) ToWire(*from.copy_of, to->mutable_copy_of());
   if (from.set_aside) ToWire(*from.set_aside, to->mutable_set_aside());
   if (!from.kept) return;
@@ -217,6 +218,7 @@ void ToWire(const MemberRecord& from, wire::Member* to) {
   to->set_drained(from.drained);
   to->set_low_on_memory(from.low_on_memory);
   to->set_low_on_disk(from.low_on_disk);
+  if (from.disk_room) to->set_disk_room(*from.disk_room);
   if (from.stream_addresses != StreamAddresses()) {
     ToWire(from.stream_addresses, to->mutable_stream_addresses());
   }
@@ -279,6 +281,7 @@ Queue WireReader::Read(const wire::Queue& from) {
   queue.user = from.user();
   queue.chosen_group_size = from.chosen_group_size();
   queue.has_moved = from.has_moved();
+  queue.uses_disk = from.uses_disk();
   if (from.has_copy_of()) queue.copy_of = Read(from.copy_of());
   if (from.has_set_aside()) queue.set_aside = Read(from.set_aside());
   if (from.has_kept()) queue.kept = KeptQueue{from.kept().epoch(), from.kept().succession()};
@@ -474,7 +477,8 @@ MemberRecord WireReader::Read(const wire::Member& from) {
           .drained = from.drained(),
           .low_on_memory = from.low_on_memory(),
           .low_on_disk = from.low_on_disk(),
-          .stream_addresses = Read(from.stream_addresses())};
+          .stream_addresses = Read(from.stream_addresses()),
+          .disk_room = from.has_disk_room() ? std::optional(from.disk_room()) : std::nullopt};
 }
 
 Tombstone WireReader::Read(const wire::Tombstone& from) {

@@ -43,8 +43,8 @@ enum class QueueType : uint8_t { kClassic = 1, kQuorum = 2, kStream = 3 };
 // these traits, and does not compare types.
 struct QueueTraits {
   std::string_view name;
-  // Has replicas on several nodes, and stays available while a majority of them runs.
-  bool is_replicated = false;
+  // Has replicas on several nodes without a policy. Most code asks Queue::is_replicated().
+  bool is_always_replicated = false;
   // Cannot be transient, exclusive, auto-delete or named by the server.
   bool is_always_durable = false;
   // Reports earlier deliveries in headers, and has a delivery limit.
@@ -59,10 +59,12 @@ inline constexpr QueueTraits kClassicTraits = {.name = "classic",
                                                .has_exclusive_consumers = true,
                                                .has_channel_prefetch = true,
                                                .declaring_renews_expiry = true};
-inline constexpr QueueTraits kQuorumTraits = {
-    .name = "quorum", .is_replicated = true, .is_always_durable = true, .counts_deliveries = true};
+inline constexpr QueueTraits kQuorumTraits = {.name = "quorum",
+                                              .is_always_replicated = true,
+                                              .is_always_durable = true,
+                                              .counts_deliveries = true};
 inline constexpr QueueTraits kStreamTraits = {
-    .name = "stream", .is_replicated = true, .is_always_durable = true, .is_stream = true};
+    .name = "stream", .is_always_replicated = true, .is_always_durable = true, .is_stream = true};
 constexpr const QueueTraits& TraitsOf(QueueType type) {
   if (type == QueueType::kStream) return kStreamTraits;
   return type == QueueType::kQuorum ? kQuorumTraits : kClassicTraits;
@@ -109,6 +111,13 @@ enum class StandbyMode : uint8_t {
   kExcluded,  // The standby gets only the queue's definition.
 };
 
+// The effect of the policy keys ha-mode and ha-params on a classic queue; see mirroring.h.
+struct Mirroring {
+  uint32_t size = 1;                    // The number of members, if the cluster has as many nodes.
+  std::vector<std::string> nodes = {};  // The names of the nodes to prefer.
+  friend bool operator==(const Mirroring&, const Mirroring&) = default;
+};
+
 struct Queue {
   std::string vhost;
   std::string name;
@@ -138,12 +147,28 @@ struct Queue {
   StandbyMode standby_mode = StandbyMode::kLocal;
   queue::Span standby_lag_max = 0;  // The policy key standby-max-lag; 0: none, or not copied.
   std::optional<CopyOf> copy_of = {};
-  std::optional<SetAside> set_aside = {};  // If it is set, `copy_of` has no source and no origin.
-  std::optional<KeptQueue> kept = {};      // Only with `copy_of`.
+  std::optional<SetAside> set_aside = {};   // If it is set, `copy_of` has no source and no origin.
+  std::optional<KeptQueue> kept = {};       // Only with `copy_of`.
+  std::optional<Mirroring> mirroring = {};  // Given by policies, from kProtocolMirroredQueues.
+  // The queue is not durable, but has or had replicas, which need a log on disk.
+  bool uses_disk = false;
 
   const QueueTraits& traits() const { return TraitsOf(type); }
+  // A policy asks for replicas. The queue may not have them yet.
+  bool is_mirrored() const { return mirroring.has_value(); }
+  // Stays available while a majority of its members runs.
+  bool is_replicated() const { return traits().is_always_replicated || members.size() > 1; }
+  // Its members can change.
+  bool is_movable() const { return is_replicated() || is_mirrored(); }
+  // Only these queues are copied to a standby and to backups.
+  bool is_durable() const { return durable && !owner; }
+  // Is deleted when its only node restarts or cannot be reached.
+  bool is_temporary() const {
+    return !is_durable() && !is_replicated() && !(uses_disk && is_mirrored());
+  }
+  // Where its log is.
   Durability durability() const {
-    return durable && !owner ? Durability::kOnDisk : Durability::kInMemory;
+    return is_durable() || uses_disk ? Durability::kOnDisk : Durability::kInMemory;
   }
   friend bool operator==(const Queue&, const Queue&) = default;
 };
@@ -327,6 +352,9 @@ struct MemberRecord {
   bool low_on_memory = false;
   bool low_on_disk = false;
   StreamAddresses stream_addresses = {};
+  // About how many bytes its disk can take before the alarm. Updated only while a policy mirrors
+  // queues.
+  std::optional<uint64_t> disk_room = {};
   friend bool operator==(const MemberRecord&, const MemberRecord&) = default;
 };
 

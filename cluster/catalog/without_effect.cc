@@ -14,7 +14,7 @@ constexpr std::string_view kNames[] = {"queue-mode", "queue-master-locator", "ma
                                        "max-in-memory-bytes"};
 
 bool IsWithoutEffect(std::string_view name) {
-  if (name.starts_with("ha-")) return true;
+  if (name.starts_with("ha-")) return name != "ha-mode" && name != "ha-params";
   if (name.starts_with("x-")) name.remove_prefix(2);
   return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
 }

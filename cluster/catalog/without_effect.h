@@ -8,8 +8,8 @@
 
 namespace warren::cluster {
 
-// Returns the names of queue arguments ("x-queue-mode") or policy keys ("ha-mode") in `table` that
-// RabbitMQ and Warren accept without effect, separated by commas. Empty if there are none.
+// Returns the names of queue arguments ("x-queue-mode") or policy keys ("ha-sync-mode") in `table`
+// that RabbitMQ and Warren accept without effect, separated by commas. Empty if there are none.
 std::string NamesWithoutEffect(const amqp::Table& table);
 
 // Returns the reason why Warren ignores the runtime parameters of this component.

@@ -248,7 +248,7 @@ Outcome OverlayCatalog::Do(const DeclareQueue& command, std::vector<Change>* cha
   std::vector<Change> made;
   Outcome outcome = view_->Apply(own.declare, &made);
   if (outcome.error) return outcome;
-  if (outcome.queue->traits().is_replicated) {
+  if (outcome.queue->traits().is_always_replicated) {
     view_.reset();
     return StateWithoutMajority();
   }

@@ -155,7 +155,7 @@ HttpResponse CheckLeaders(const Context& context, const Request& request, std::s
     // Even the result of a pattern would reveal names.
     if (!MaySee(context, request, view.record().name)) return;
     view.ForEachQueue([&](const broker::QueuePointer& queue) {
-      if (!queue->traits().is_replicated || figures.StateOf(*queue) != nullptr) return;
+      if (!queue->is_replicated() || figures.StateOf(*queue) != nullptr) return;
       const cluster::Pattern::Result result = (*compiled)->Compare(queue->name, &budget);
       if (result == cluster::Pattern::Result::kAborted) {
         refusal = BadRequest("the regular expression takes too long");

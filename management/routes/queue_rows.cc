@@ -156,7 +156,7 @@ json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns
     const broker::VhostView* const vhost = topology_->FindVhost(queue.vhost);
     return vhost == nullptr ? json::object() : cluster::TableToJson(vhost->EffectivePolicy(queue));
   });
-  if (queue.traits().is_replicated) {
+  if (queue.traits().is_always_replicated) {
     PutMembers(queue, state, &fields);
   } else {
     fields.Put("storage_version", 2);
@@ -166,7 +166,7 @@ json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns
   }
   if (state != nullptr && state->has_head_message_timestamp()) {
     fields.Put("head_message_timestamp", json::value(state->head_message_timestamp()));
-  } else if (!queue.traits().is_replicated) {
+  } else if (!queue.traits().is_always_replicated) {
     fields.Put("head_message_timestamp", json::value());  // RabbitMQ's clients expect the field.
   }
   if (columns.Has("redelivery_rate")) {

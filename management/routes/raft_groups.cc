@@ -52,7 +52,7 @@ net::HttpResponse ListRaftGroups(const Context& context, const Request& request)
     };
     if (std::any_of(request.arguments.begin(), request.arguments.end(), is_other)) continue;
     vhost->ForEachQueue([&](const broker::QueuePointer& queue) {
-      if (queue->traits().is_replicated) queues.push_back(queue);
+      if (queue->is_replicated()) queues.push_back(queue);
     });
   }
   const operations::ClusterReport report = context.AskAll(Question::LOGS);

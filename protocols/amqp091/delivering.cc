@@ -15,7 +15,7 @@ std::optional<PositionWriter> PositionsFor(const Consumer* consumer,
                                            const ClientPlatform& platform) {
   if (consumer == nullptr || !consumer->options().wants_positions) return std::nullopt;
   const cluster::Queue& queue = *consumer->handle()->queue();
-  if (queue.durability() != cluster::Durability::kOnDisk) return std::nullopt;
+  if (!queue.is_durable()) return std::nullopt;
   const cluster::GlobalParameter* const history =
       platform.topology()->FindGlobalParameter(kHistoryParameter);
   return PositionWriter(

@@ -24,8 +24,9 @@ Reply RefusalOfRequest(absl::StatusCode code, std::string why, NodeId leader = {
 bool Group::AnswerWithoutMachine(NodeId asker, const Request& request) {
   Reply reply;
   reply.id = request.id;
-  if (std::holds_alternative<GetMembers>(request.what)) {
-    const raft::NodeSet members = core_->membership().AllMembers();
+  if (const auto* const get = std::get_if<GetMembers>(&request.what)) {
+    const raft::Membership& now = core_->membership();
+    const raft::NodeSet members = get->voters_only ? now.AllVoters() : now.AllMembers();
     reply.answer = GroupMembers{.nodes = {members.begin(), members.end()},
                                 .settled = core_->MembershipIsSettled(),
                                 .term = core_->term(),

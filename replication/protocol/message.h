@@ -68,6 +68,7 @@ struct MachineCall {
 // Requests the members of the group. A node uses this to decide whether it may delete its replica.
 // Works for groups of any kind.
 struct GetMembers {
+  bool voters_only = false;  // Requires kProtocolMirroredQueues.
   friend bool operator==(const GetMembers&, const GetMembers&) = default;
 };
 // Requests a Ticket. Works for groups of any kind. Requires kProtocolUpgradingMachines.
@@ -240,7 +241,7 @@ struct MachineParts {
   friend bool operator==(const MachineParts&, const MachineParts&) = default;
 };
 struct GroupMembers {
-  std::vector<NodeId> nodes;  // Voters and learners.
+  std::vector<NodeId> nodes;  // Voters and learners, unless GetMembers::voters_only.
   // See raft::Core::MembershipIsSettled().
   bool settled = false;
   // The leader's term, and its last committed entry.

@@ -122,7 +122,8 @@ enum class QuestionKind : uint8_t {
   kGetTicket,
   kWithTicket,  // The ticket, then one of the other kinds.
   kHistory,
-  kBecomeCopy
+  kBecomeCopy,
+  kVoters
 };
 
 template <typename Io>
@@ -168,7 +169,8 @@ void Fields(MessageWriter& out, const Request& request) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kCall));
           out.Content(what.bytes);
         } else if constexpr (std::is_same_v<What, GetMembers>) {
-          out.Byte(static_cast<uint8_t>(QuestionKind::kMembers));
+          out.Byte(static_cast<uint8_t>(what.voters_only ? QuestionKind::kVoters
+                                                         : QuestionKind::kMembers));
         } else if constexpr (std::is_same_v<What, GetHistory>) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kHistory));
         } else if constexpr (std::is_same_v<What, BecomeCopy>) {
@@ -234,7 +236,8 @@ void Fields(MessageParser& in, Request& request) {
       in.Content(request.what.emplace<MachineCall>().bytes);
       return;
     case QuestionKind::kMembers:
-      request.what = GetMembers();
+    case QuestionKind::kVoters:
+      request.what = GetMembers{.voters_only = kind == QuestionKind::kVoters};
       return;
     case QuestionKind::kHistory:
       request.what = GetHistory();

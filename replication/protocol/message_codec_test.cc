@@ -121,6 +121,7 @@ std::vector<SessionMessage> AllMessages() {
           ask(GetStats()),
           ask(MachineCall{base::Bytes::Copy("anything")}),
           ask(GetMembers()),
+          ask(GetMembers{.voters_only = true}),
           ask(GetHistory()),
           ask(BecomeCopy{.version = 3, .note = base::Bytes::Copy("note")}),
           ask(GetTicket{.life_ms = 30'000, .version = 9}),

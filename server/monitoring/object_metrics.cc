@@ -184,7 +184,7 @@ constexpr std::array<Figure<TrafficRow>, 8> kTrafficFigures = {{
 }};
 
 std::string_view MembershipOf(const QueueRow& row) {
-  if (!row.queue->traits().is_replicated) return "undefined";
+  if (!row.queue->is_replicated()) return "undefined";
   return row.serves ? "leader" : "follower";
 }
 
@@ -212,7 +212,7 @@ void AddQueues(const ObjectSelection& selection, const ObjectSnapshot& objects, 
   AddFigures(selection, kTrafficFigures, objects.traffic, page, put);
   std::vector<QueueRow> replicated;
   std::copy_if(objects.queues.begin(), objects.queues.end(), std::back_inserter(replicated),
-               [](const QueueRow& row) { return row.queue->traits().is_replicated; });
+               [](const QueueRow& row) { return row.queue->is_replicated(); });
   AddFigures(selection, kRaftFigures, replicated, page, put);
 }
 

@@ -12,7 +12,7 @@ void FindLostRedundancy(const Observation& seen, Findings* found) {
   if (!seen.HasMajority()) return;
   for (const ObservedQueue& queue : seen.queues) {
     const cluster::Queue& record = *queue.record;
-    if (!record.traits().is_replicated || !queue.has_leader) continue;
+    if (!record.is_movable() || !queue.has_leader) continue;
     const size_t target = std::min<size_t>(record.target_group_size, seen.nodes.size());
     size_t present = 0;
     std::vector<std::string> away;
