@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "broker/access/authenticator.h"
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 
 namespace warren::auth {
 

@@ -17,7 +17,7 @@
 #include "base/percent_encoding.h"
 #include "base/secret.h"
 #include "base/status_macros.h"
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 
 namespace warren::backup {
 namespace {

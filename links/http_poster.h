@@ -8,7 +8,7 @@
 
 #include "base/growing_timeout.h"
 #include "links/link_platform.h"
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 
 namespace warren::links {
 

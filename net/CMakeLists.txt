@@ -21,6 +21,12 @@ warren_library(
     absl::cleanup absl::flat_hash_map absl::flat_hash_set absl::status absl::statusor absl::strings
     absl::synchronization absl::time OpenSSL::SSL OpenSSL::Crypto)
 
+warren_library(
+  NAME net_http_client
+  COLD
+  SOURCES http_client.cc
+  DEPS warren::base absl::status absl::statusor absl::strings absl::synchronization absl::time PkgConfig::CURL)
+
 add_subdirectory(http)
 add_subdirectory(testing)
 

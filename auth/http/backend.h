@@ -7,7 +7,7 @@
 
 #include "auth/http/settings.h"
 #include "broker/access/authenticator.h"
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 
 namespace warren::auth::http {
 

@@ -9,7 +9,7 @@
 
 #include "auth/oauth/settings.h"
 #include "auth/oauth/token.h"
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 
 namespace warren::auth::oauth {
 

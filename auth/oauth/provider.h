@@ -14,7 +14,7 @@
 #include "auth/oauth/signing_key.h"
 #include "base/clock.h"
 #include "base/logging.h"
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 
 namespace warren::auth::oauth {
 

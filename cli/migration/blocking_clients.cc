@@ -11,7 +11,7 @@
 
 #include "amqp/client/connection.h"
 #include "base/status_macros.h"
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 #include "net/peer.h"
 
 namespace warren::cli {

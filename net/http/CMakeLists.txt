@@ -14,12 +14,6 @@ warren_library(
     warren::base warren::net absl::status absl::statusor absl::strings absl::synchronization absl::time
     Boost::headers)
 
-warren_library(
-  NAME net_http_client
-  COLD
-  SOURCES http_client.cc
-  DEPS warren::base absl::status absl::statusor absl::strings absl::synchronization absl::time PkgConfig::CURL)
-
 warren_test(
   NAME net_http_tests
   SOURCES

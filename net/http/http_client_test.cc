@@ -1,4 +1,4 @@
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 #include "server/config/config.h"
 
 namespace warren::server {

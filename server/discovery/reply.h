@@ -8,7 +8,7 @@
 
 #include "base/secret.h"
 #include "boost/json.hpp"
-#include "net/http/http_client.h"
+#include "net/http_client.h"
 
 namespace warren::server {
 
