@@ -5,19 +5,21 @@ warren_library(
     address.cc
     certificate_name.cc
     half_open.cc
+    list_downloads.cc
     listen.cc
     listeners.cc
     loop.cc
     loop_thread.cc
     network.cc
     proxy_header.cc
+    revocation_lists.cc
     socket_connection.cc
     socket_shard.cc
     stream.cc
     tls_context.cc
     tls_stream.cc
   DEPS
-    warren::base warren::base_logging absl::any_invocable absl::btree
+    warren::base warren::base_logging warren::net_http_client absl::any_invocable absl::btree
     absl::cleanup absl::flat_hash_map absl::flat_hash_set absl::status absl::statusor absl::strings
     absl::synchronization absl::time OpenSSL::SSL OpenSSL::Crypto)
 
@@ -34,6 +36,7 @@ warren_test(
   NAME net_tests
   SOURCES
     half_open_test.cc
+    list_downloads_test.cc
     listen_test.cc
     network_test.cc
     loop_test.cc

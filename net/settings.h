@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -57,6 +58,21 @@ enum class TlsVersion : uint8_t { k1_2, k1_3 };  // NOLINT(readability-identifie
 enum class CertificateName : uint8_t { kDistinguishedName, kCommonName, kAlternativeName };
 enum class AlternativeNameType : uint8_t { kDns, kIp, kEmail, kUri, kOther };
 
+// Which certificates of a client's chain are compared with revocation lists.
+enum class RevocationCheck : uint8_t {
+  kNone,
+  kChain,
+  kPeer,        // Only the client's own.
+  kBestEffort,  // Like kChain, but a certificate without a current list is accepted.
+};
+
+struct RevocationSource {
+  enum class Kind : uint8_t { kUnset, kHttp, kDirectory };
+  Kind kind = Kind::kUnset;
+  std::string directory;
+  absl::Duration wait = absl::Seconds(5);  // How long a handshake waits for a download.
+};
+
 struct TlsSettings {
   // The configuration section. Errors name it, for example "ssl_options.certfile".
   std::string section = "ssl_options";
@@ -70,6 +86,8 @@ struct TlsSettings {
   std::vector<TlsVersion> versions = {TlsVersion::k1_2, TlsVersion::k1_3};
   std::vector<std::string> ciphers;  // OpenSSL's names. Empty: OpenSSL's default.
   bool honor_cipher_order = true;
+  RevocationCheck revocation_check = RevocationCheck::kNone;
+  std::map<std::string, RevocationSource> revocation_sources;  // By name. Empty: HTTP.
 
   CertificateName login_from = CertificateName::kDistinguishedName;
   AlternativeNameType login_alternative_name = AlternativeNameType::kDns;

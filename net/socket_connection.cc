@@ -15,6 +15,7 @@
 namespace warren::net {
 namespace {
 
+constexpr absl::Duration kListPollInterval = absl::Milliseconds(25);
 constexpr size_t kBlockBytes = 256 * 1024;
 // Larger reads keep the shared block. Smaller reads are copied, so that a few bytes do not keep a
 // whole block in memory.
@@ -140,6 +141,8 @@ bool SocketConnection::RunHandshake() {
   }
   const IoResult result = stream_->Handshake();
   waits_for_writing_ = result.waits_for_writing;
+  const bool has_waited = std::exchange(waits_for_list_, result.waits_for_list);
+  if (waits_for_list_) tls_deadline_ = shard_->loop_->Now() + kListPollInterval;
   if (result.status == IoStatus::kWouldBlock) {
     WatchSocket();
     return false;
@@ -148,7 +151,15 @@ bool SocketConnection::RunHandshake() {
     Fail(stream_->Fault());
     return false;
   }
-  if (tls_) static_cast<TlsStream*>(stream_.get())->Describe(peer_.get());
+  if (has_waited) WatchSocket();
+  if (tls_) {
+    const auto& tls = static_cast<const TlsStream&>(*stream_);
+    tls.Describe(peer_.get());
+    if (!tls.unchecked_reason().empty()) {
+      service_.plan->log.Warning("connection.revocation_unknown",
+                                 {{"peer", peer_->address}, {"reason", tls.unchecked_reason()}});
+    }
+  }
   stage_ = Stage::kConversation;
   return true;
 }
@@ -178,6 +189,8 @@ void SocketConnection::Fail(const std::string& reason) {
 void SocketConnection::OnReady(uint32_t events) {
   if (stage_ == Stage::kGone) return;
   ticket_.EndSilence();
+  if (waits_for_list_ && (events & (EPOLLERR | EPOLLHUP)) != 0)
+    return Fail("the peer has closed the connection");
   if (stage_ == Stage::kProxyHeader || stage_ == Stage::kTls) {
     Advance();
     return SetTimer();  // The next stage may have an earlier deadline.
@@ -351,7 +364,7 @@ void SocketConnection::Break(const std::string& reason) {
 void SocketConnection::WatchSocket() {
   uint32_t events = 0;
   const bool reads = conversation_ == nullptr || conversation_->WantsToRead();
-  if (reads) events |= EPOLLIN;
+  if (reads && !waits_for_list_) events |= EPOLLIN;
   // Without EPOLLIN, only this event reports that the peer closed its side.
   if (!reads && conversation_->IsBlocked()) events |= EPOLLRDHUP;
   if (waits_for_writing_) events |= EPOLLOUT;
@@ -379,6 +392,10 @@ void SocketConnection::OnTimer() {
   const std::optional<base::MonotonicTime> next = NextDeadline();
   if (!next.has_value() || *next > now) return SetTimer();
   if (stage_ == Stage::kEnding) return Break("");
+  if (waits_for_list_ && now < deadline_) {
+    Advance();
+    return SetTimer();
+  }
   if (conversation_ == nullptr) return Fail("the handshake took too long");
   if (is_over_) return Break("the peer did not receive the last data in time");
   if (!conversation_->IsOpen() && deadline_ <= now) {

@@ -73,6 +73,7 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
   bool tls_ = false;
   bool wants_attention_ = false;
   bool waits_for_writing_ = false;  // The kernel did not accept all output, or TLS must write.
+  bool waits_for_list_ = false;     // The handshake waits for a certificate revocation list.
   bool reads_by_writing_ = false;   // TLS must write before it can read.
   // The conversation is complete, but its last output may not be written yet.
   bool is_over_ = false;
@@ -86,7 +87,7 @@ class SocketConnection final : public DescriptorListener, public ConversationPor
   base::BytesChain out_;  // Taken from the conversation, but not written yet.
 
   base::MonotonicTime deadline_;      // For the handshake, then for closing the connection.
-  base::MonotonicTime tls_deadline_;  // For the TLS handshake.
+  base::MonotonicTime tls_deadline_;  // For the TLS handshake, or the next look for its list.
   Timer timer_;
 };
 

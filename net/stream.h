@@ -21,6 +21,8 @@ struct IoResult {
   size_t bytes = 0;
   // For kWouldBlock. TLS may need to write before it can read, and vice versa.
   bool waits_for_writing = false;
+  // For kWouldBlock of a handshake. The socket reports no event when the list has arrived.
+  bool waits_for_list = false;
 };
 
 // Thread safety: one thread at a time.

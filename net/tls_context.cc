@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 
 #include "base/status_macros.h"
+#include "net/revocation_lists.h"
 
 namespace warren::net {
 namespace {
@@ -126,12 +127,17 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::Load(const TlsSett
   SetBehaviour(context, settings);
   WARREN_RETURN_IF_ERROR(SetCiphers(context, settings));
   WARREN_RETURN_IF_ERROR(LoadFiles(context, settings));
+  std::unique_ptr<const RevocationLists> revocations;
+  if (settings.revocation_check != RevocationCheck::kNone) {
+    WARREN_ASSIGN_OR_RETURN(revocations, RevocationLists::Load(settings));
+  }
   return std::shared_ptr<const TlsContext>(
-      new TlsContext(std::exchange(context, nullptr), settings));
+      new TlsContext(std::exchange(context, nullptr), settings, std::move(revocations)));
 }
 
-TlsContext::TlsContext(SSL_CTX* context, TlsSettings settings)
-    : context_(context), settings_(std::move(settings)) {}
+TlsContext::TlsContext(SSL_CTX* context, TlsSettings settings,
+                       std::unique_ptr<const RevocationLists> revocations)
+    : context_(context), settings_(std::move(settings)), revocations_(std::move(revocations)) {}
 TlsContext::~TlsContext() { SSL_CTX_free(context_); }
 
 absl::Status TlsSlot::Reload(const TlsSettings& settings) {

@@ -16,6 +16,8 @@ struct ssl_ctx_st;
 
 namespace warren::net {
 
+class RevocationLists;
+
 // Immutable. Each connection keeps the context with which it began.
 class TlsContext {
  public:
@@ -27,12 +29,15 @@ class TlsContext {
 
   ssl_ctx_st* get() const { return context_; }
   const TlsSettings& settings() const { return settings_; }
+  const RevocationLists* revocations() const { return revocations_.get(); }  // Null: no check.
 
  private:
-  TlsContext(ssl_ctx_st* context, TlsSettings settings);
+  TlsContext(ssl_ctx_st* context, TlsSettings settings,
+             std::unique_ptr<const RevocationLists> revocations);
 
   ssl_ctx_st* const context_;
   const TlsSettings settings_;
+  const std::unique_ptr<const RevocationLists> revocations_;
 };
 
 // TlsSlot: the context for new connections.

@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -20,6 +21,13 @@ namespace {
 // tag.
 constexpr size_t kRecordBytes = 16'384;
 
+RevocationVerdict CheckRevocation(const TlsContext& context, STACK_OF(X509) * verified) {
+  std::vector<X509*> chain;
+  for (int i = 0; i < sk_X509_num(verified); ++i) chain.push_back(sk_X509_value(verified, i));
+  if (chain.empty()) return {.error = X509_V_ERR_UNSPECIFIED, .reason = "no verified certificate"};
+  return context.revocations()->Check(SSL_CTX_get_cert_store(context.get()), chain);
+}
+
 }  // namespace
 
 std::unique_ptr<TlsStream> TlsStream::Accept(std::shared_ptr<const TlsContext> context,
@@ -31,7 +39,25 @@ std::unique_ptr<TlsStream> TlsStream::Accept(std::shared_ptr<const TlsContext> c
     SSL_free(ssl);
     return nullptr;
   }
-  return std::unique_ptr<TlsStream>(new TlsStream(std::move(context), ssl, socket));
+  std::unique_ptr<TlsStream> stream(new TlsStream(std::move(context), ssl, socket));
+  if (stream->context_->revocations() != nullptr) {
+    SSL_set_app_data(ssl, stream.get());
+    SSL_set_verify(ssl, SSL_get_verify_mode(ssl), &OnCertificate);
+  }
+  return stream;
+}
+
+// OpenSSL reports success for the client's own certificate last, when all signatures are verified.
+// A refusal here gives the client an alert with the reason.
+int TlsStream::OnCertificate(int is_ok, X509_STORE_CTX* verification) {
+  if (is_ok != 1 || X509_STORE_CTX_get_error_depth(verification) != 0) return is_ok;
+  const auto* const ssl = static_cast<const SSL*>(
+      X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  auto* const self = static_cast<TlsStream*>(SSL_get_app_data(ssl));
+  self->revocation_ = CheckRevocation(*self->context_, X509_STORE_CTX_get0_chain(verification));
+  if (self->revocation_.error == X509_V_OK) return 1;
+  X509_STORE_CTX_set_error(verification, self->revocation_.error);
+  return 0;
 }
 
 TlsStream::~TlsStream() { SSL_free(ssl_); }
@@ -65,7 +91,14 @@ IoResult TlsStream::ResultOf(int returned) {
 IoResult TlsStream::Handshake() {
   ERR_clear_error();
   errno = 0;
-  return ResultOf(SSL_do_handshake(ssl_));
+  const IoResult result = ResultOf(SSL_do_handshake(ssl_));
+  if (result.status == IoStatus::kDone && revocation_.is_pending) {
+    revocation_ = CheckRevocation(*context_, SSL_get0_verified_chain(ssl_));
+    if (revocation_.is_pending) return {.status = IoStatus::kWouldBlock, .waits_for_list = true};
+  }
+  if (revocation_.error == X509_V_OK) return result;
+  fault_ = absl::StrCat("TLS: the client's certificate is refused: ", revocation_.reason);
+  return {.status = IoStatus::kBroken};
 }
 
 IoResult TlsStream::Read(char* into, size_t bytes_max) {

@@ -175,7 +175,7 @@ TEST(ConfigAssembleTest, ShortSecretWithoutTlsIsAWarning) {
 
 TEST(ConfigAssembleTest, UnsupportedProtectionIsAnError) {
   const Assembled assembled =
-      Of("ssl_options.crl_check = true\nauth_backends.1 = amqp\ntrust_store.directory = a\n");
+      Of("ssl_options.psk_identity = a\nauth_backends.1 = amqp\ntrust_store.directory = a\n");
   EXPECT_THAT(assembled.remarks.faults, SizeIs(3));
   EXPECT_THAT(
       Texts(Of("ssl_options.crl_check = false\nauth_backends.1 = internal\n").remarks.faults),

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <set>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -240,6 +242,28 @@ class Checker {
       Fault(section + ".fail_if_no_peer_cert",
             absl::StrCat("is true, but has no effect unless ", section, ".verify is verify_peer"));
     }
+    CheckRevocation(tls);
+  }
+
+  void CheckRevocation(const net::TlsSettings& tls) {
+    using Kind = net::RevocationSource::Kind;
+    const bool checks = tls.revocation_check != net::RevocationCheck::kNone;
+    if (checks && !tls.verify_peer) {
+      Warning(tls.section + ".crl_check",
+              absl::StrCat("has no effect unless ", tls.section, ".verify is verify_peer"));
+    }
+    if (!checks && !tls.revocation_sources.empty()) {
+      Warning(tls.section + ".crl_sources",
+              absl::StrCat("has no effect unless ", tls.section, ".crl_check is set"));
+    }
+    for (const auto& [name, source] : tls.revocation_sources) {
+      const std::string key = absl::StrCat(tls.section, ".crl_sources.", name);
+      if (source.kind == Kind::kUnset) {
+        Fault(key, "is not set; use http or dir");
+      } else if ((source.kind == Kind::kDirectory) == source.directory.empty()) {
+        Fault(key + ".path", absl::StrCat("must be set if and only if ", key, " is dir"));
+      }
+    }
   }
 
   void CheckTls() {
@@ -372,6 +396,17 @@ std::vector<NamedFile> ServerTlsFiles(const Config& config) {
     files.push_back({tls.section + ".certfile", tls.certificate_file});
     files.push_back({tls.section + ".keyfile", tls.key_file});
     files.push_back({tls.section + ".cacertfile", tls.ca_file});
+    if (tls.revocation_check == net::RevocationCheck::kNone) return;
+    for (const auto& [name, source] : tls.revocation_sources) {
+      const std::string key = absl::StrCat(tls.section, ".crl_sources.", name, ".path");
+      files.push_back({key, source.directory});
+      std::error_code error;
+      for (std::filesystem::directory_iterator each(source.directory, error), end;
+           !error && each != end; each.increment(error)) {
+        if (std::error_code ignored; each->is_regular_file(ignored))
+          files.push_back({key, each->path().string()});
+      }
+    }
   };
   std::set<const net::TlsSettings*> added;
   for (const ProtocolEntry& protocol : AllProtocols()) {

@@ -53,6 +53,46 @@ void AddProtocolKeys(Keys* keys, const std::string& section, const std::string& 
                           place(&net::TlsSettings::honor_cipher_order)));
 }
 
+void AddRevocationKeys(Keys* keys, const std::string& section, const std::string& prefix,
+                       TlsPart part) {
+  using Check = net::RevocationCheck;
+  using Source = net::RevocationSource;
+  const Place check{part, &net::TlsSettings::revocation_check};
+  keys->push_back(ChoiceKey<decltype(check), Check>(
+      {prefix + "crl_check", section,
+       "Refuse clients whose certificate is revoked. true: check the whole chain, and refuse a "
+       "certificate without a current revocation list. peer: the same for only the client's own "
+       "certificate. best_effort: like true, but accept a certificate without a list."},
+      check,
+      {{"false", Check::kNone},
+       {"true", Check::kChain},
+       {"peer", Check::kPeer},
+       {"best_effort", Check::kBestEffort}}));
+  const auto add = [&](const char* name, const char* help, const char* expects, auto set) {
+    keys->push_back(
+        CustomKey({prefix + "crl_sources.$n" + name, section, help}, expects,
+                  [part, set](const KeyNames& names, std::string_view value, Config* config) {
+                    return set((config->*part).revocation_sources[names[0]], value);
+                  }));
+  };
+  add("", "A source of revocation lists. http: the addresses that the certificates name.",
+      "http or dir", [](Source& source, std::string_view value) {
+        source.kind = value == "dir" ? Source::Kind::kDirectory : Source::Kind::kHttp;
+        return value == "dir" || value == "http";
+      });
+  keys->back().default_text = "http";
+  add(".path", "For dir: a directory of lists (PEM or DER). Reloaded when a file changes.",
+      "a directory",
+      [](Source& source, std::string_view value) { return !(source.directory = value).empty(); });
+  add(".timeout", "For http: how long a handshake waits for a download.", "a duration",
+      [](Source& source, std::string_view value) {
+        const auto wait = ParseDuration(value, absl::Milliseconds(1));
+        if (wait) source.wait = *wait;
+        return wait.has_value();
+      });
+  keys->back().default_text = DurationText(Source().wait);
+}
+
 // Adds the keys for logging in with a client certificate.
 void AddLoginKeys(Keys* keys) {
   const auto place = [](auto field) { return Place{&Config::tls, field}; };
@@ -106,6 +146,7 @@ void AddTlsServerKeys(Keys* keys, const std::string& section, const std::string&
   keys->push_back(NumberKey({prefix + "depth", section,
                              "Maximum number of intermediate certificates in a client's chain."},
                             place(&net::TlsSettings::depth), {.min = 0, .max = 255}));
+  AddRevocationKeys(keys, section, prefix, part);
   AddProtocolKeys(keys, section, prefix, part);
 }
 

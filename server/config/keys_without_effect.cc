@@ -16,7 +16,7 @@ constexpr char kManagedTls[] = "OpenSSL's defaults are used";
 // Adds RabbitMQ's keys for TLS clients that AddTlsClientKeys() does not have.
 std::vector<KeyWithoutEffect> WithTlsClientKeys(std::vector<KeyWithoutEffect> keys) {
   const std::vector<KeyWithoutEffect> of_client = {
-      {"crl_check", "certificate revocation lists are not supported", {"false"}},
+      {"crl_check", "revocation lists are checked only for clients' certificates", {"false"}},
       {"psk_identity", "pre-shared keys are not supported", {"none"}},
       {"key.**", "use keyfile", {"none"}},
       {"cert", "use certfile", {"none"}},
@@ -66,8 +66,6 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"ssl_options.log_level", "use log.connection.level", {}},
       {"ssl_options.bypass_pem_cache", "certificates are reloaded on SIGHUP", {}},
       {"ssl_allow_poodle_attack", "TLS 1.2 is the oldest version", {"false"}},
-      {"ssl_options.crl_check", "certificate revocation lists are not supported", {"false"}},
-      {"ssl_options.crl_sources.**", "certificate revocation lists are not supported", {"none"}},
       {"ssl_options.psk_identity", "pre-shared keys are not supported", {"none"}},
       {"ssl_options.key.**", "use ssl_options.keyfile", {"none"}},
       {"ssl_options.cert", "use ssl_options.certfile", {"none"}},
