@@ -42,6 +42,26 @@ struct WordsLess {
   }
 };
 
+bool ListenerHasTls(const std::vector<Setting>& settings) {
+  bool has_tls = false;
+  for (const Setting& setting : settings) {
+    if (setting.key == "management.listener.ssl") has_tls = ParseFlag(setting.value) == true;
+  }
+  return has_tls;
+}
+
+// Translates the keys of management.listener that describe a listener with TLS.
+std::vector<std::string> WithCurrentName(std::vector<std::string> words, bool listener_has_tls) {
+  if (words.size() < 3 || words[0] != "management" || words[1] != "listener") return words;
+  if (words[2] == "ssl_opts") {
+    words.erase(words.begin() + 2);
+    words[1] = "ssl";
+  } else if (listener_has_tls && (words[2] == "port" || words[2] == "ip")) {
+    words[1] = "ssl";
+  }
+  return words;
+}
+
 struct Chosen {
   const Key* key;
   KeyNames names;
@@ -51,7 +71,9 @@ struct Chosen {
 class Assembler {
  public:
   Assembled Run(const std::vector<Setting>& settings, FileCheck files) {
-    for (const Setting& setting : settings) Take(setting);
+    const bool listener_has_tls = ListenerHasTls(settings);
+    for (const Setting& setting : settings)
+      Take(setting, WithCurrentName(WordsOf(setting.key), listener_has_tls));
     for (const bool of_decoder : {true, false}) {  // The other values may need the passphrase.
       for (const auto& [words, chosen] : chosen_) {
         if (chosen.key->pattern.starts_with(kDecoderKeys) == of_decoder) Apply(chosen);
@@ -73,8 +95,7 @@ class Assembler {
     result_.remarks.warnings.push_back({setting.origin, setting.key, std::move(text)});
   }
 
-  void Take(const Setting& setting) {
-    const std::vector<std::string> words = WordsOf(setting.key);
+  void Take(const Setting& setting, const std::vector<std::string>& words) {
     if (words.empty()) return Fault(setting, "is not a key; expected words separated by '.'");
     KeyNames names;
     const Key* const key = FindKey(words, &names);
@@ -159,6 +180,8 @@ class Assembler {
       if (!listeners.tcp_enabled) listeners.tcp.clear();
       if (!listeners.tls_enabled) listeners.tls.clear();
     }
+    ManagementSettings& management = config.management;
+    if (management.listener_has_tls && !management.tls_port) management.tls_port = 15672;
     if (config.protocol.message_bytes_max > kMessageBytesMax) {
       config.protocol.message_bytes_max = kMessageBytesMax;
       const std::string key = "max_message_size";

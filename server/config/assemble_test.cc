@@ -173,6 +173,22 @@ TEST(ConfigAssembleTest, ShortSecretWithoutTlsIsAWarning) {
   EXPECT_THAT(Texts(Of(cluster + "QWERTYUIOPASDFGHJKLZ\n").remarks.warnings), IsEmpty());
 }
 
+TEST(ConfigAssembleTest, TheOlderManagementListenerCanHaveTls) {
+  const std::string files =
+      "management.listener.ssl_opts.certfile = a.pem\nmanagement.listener.ssl_opts.keyfile = b\n";
+  const std::string port = "management.listener.port = 15671\n";
+  const std::string tls = "management.listener.ssl = true\n";
+  const Assembled with_tls = Of(port + tls + files);
+  EXPECT_THAT(Texts(with_tls.remarks.faults), IsEmpty());
+  EXPECT_EQ(with_tls.config.management.tls_port, 15671);
+  EXPECT_EQ(with_tls.config.management_tls.certificate_file, "a.pem");
+  EXPECT_FALSE(with_tls.config.management.PlainEndpoint().has_value());
+  EXPECT_EQ(Of(tls + files).config.management.tls_port, 15672);
+  EXPECT_EQ(Of(port + files).config.management.port, 15671);
+  EXPECT_FALSE(Of(port + files).config.management.TlsEndpoint().has_value());
+  EXPECT_THAT(Of(port + tls).remarks.faults, SizeIs(2));
+}
+
 TEST(ConfigAssembleTest, UnsupportedProtectionIsAnError) {
   const Assembled assembled =
       Of("ssl_options.psk_identity = a\nauth_backends.1 = amqp\ntrust_store.directory = a\n");

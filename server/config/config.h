@@ -258,6 +258,7 @@ struct ManagementSettings {
   std::optional<uint16_t> port;  // nullopt: 15672, or none if there is a TLS port.
   std::string tls_address;
   std::optional<uint16_t> tls_port;       // nullopt: none.
+  bool listener_has_tls = false;          // management.listener.* means management.ssl.*.
   std::string path_prefix;                // Of all paths: "/rabbit", or empty.
   std::vector<std::string> cors_origins;  // Web sites that may call the API from a browser.
   std::optional<absl::Duration> cors_max_age;

@@ -105,6 +105,11 @@ void AddManagementPorts(Keys* keys) {
   keys->push_back(
       AddressKey({"management.ssl.ip", kManagement, "Address of the listener with TLS."},
                  place(&ManagementSettings::tls_address)));
+  keys->push_back(FlagKey({"management.listener.ssl", kManagement,
+                           "true: management.listener.port (default 15672) and "
+                           "management.listener.ip are those of the listener with TLS. Each key "
+                           "management.listener.ssl_opts.X is another name for management.ssl.X."},
+                          place(&ManagementSettings::listener_has_tls)));
 }
 
 }  // namespace

@@ -185,8 +185,6 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"log.error_logger_format_depth", kErlang, {}},
 
       // HTTP.
-      {"management.listener.ssl", "use management.ssl.port", {"false"}},
-      {"management.listener.ssl_opts.**", "use management.ssl.*", {"none"}},
       {"management.**", kManagement, {}},
       {"management_agent.**", kManagement, {}},
       {"http_dispatch.**", kManagement, {}},
