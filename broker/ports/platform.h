@@ -45,6 +45,15 @@ struct UnfinishedLimits {
   uint64_t node_bytes_max = 0;
 };
 
+// Values that the node adds to each published message. nullopt: not added. Otherwise, whether they
+// overwrite the publisher's values.
+struct Interceptors {
+  std::optional<bool> timestamp = {};
+  std::optional<bool> routing_node = {};
+  std::string node_name = {};
+  bool IsEnabled() const { return timestamp.has_value() || routing_node.has_value(); }
+};
+
 struct ClientConfig {
   absl::Duration heartbeat = absl::Seconds(60);  // Offered to clients; zero: none.
   // Offered to clients, including frame header and end. >= 8192. It limits the properties of all
@@ -73,6 +82,7 @@ struct ClientConfig {
   bool permits_transient_queues = true;
   cluster::QueueType default_queue_type = cluster::QueueType::kClassic;
   uint32_t super_stream_partitions_max = 1000;
+  Interceptors interceptors;
 
   // ---- Set by the shard
   amqp::Table server_properties;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -16,6 +17,8 @@ namespace {
 // The broker adds headers such as x-death, and must be able to decode the result.
 constexpr size_t kHeadersMax = amqp::kTableFieldsMax - 16;
 
+constexpr std::string_view kTimestampHeader = "timestamp_in_ms";
+
 // Returns the size of the headers with names that brokers and links use, for example x-death.
 uint64_t AddedBytes(std::string_view properties) {
   const auto view = amqp::PropertiesView::Parse(properties);
@@ -23,7 +26,7 @@ uint64_t AddedBytes(std::string_view properties) {
   uint64_t bytes = 0;
   if (!headers) return bytes;
   headers->ForEach([&bytes](std::string_view name, char /*tag*/, std::string_view value) {
-    if (name.starts_with("x-")) bytes += name.size() + value.size() + 2;
+    if (name.starts_with("x-") || name == kTimestampHeader) bytes += name.size() + value.size() + 2;
     return true;
   });
   return bytes;
@@ -60,6 +63,23 @@ absl::StatusOr<amqp::PropertiesView> ReadProperties(std::string_view bytes) {
   const absl::Status fault = headers->Decode().status();
   if (!fault.ok()) return fault;
   return absl::InvalidArgumentError(absl::StrCat("more than ", kHeadersMax, " headers"));
+}
+
+std::string Intercept(const amqp::PropertiesView& properties, const Interceptors& interceptors,
+                      absl::Time now) {
+  amqp::Properties changed = amqp::Properties::DecodeValid(properties.bytes());
+  amqp::Table& headers = changed.headers ? *changed.headers : changed.headers.emplace();
+  const auto set = [&headers](std::string_view name, amqp::Value value, bool overwrites) {
+    if (overwrites || headers.Find(name) == nullptr) headers.Set(name, std::move(value));
+  };
+  if (const std::optional<bool> overwrites = interceptors.timestamp) {
+    set(kTimestampHeader, absl::ToUnixMillis(now), *overwrites);
+    if (*overwrites || !changed.timestamp)
+      changed.timestamp = static_cast<uint64_t>(absl::ToUnixSeconds(now));
+  }
+  if (const std::optional<bool> overwrites = interceptors.routing_node)
+    set("x-routed-by", interceptors.node_name, *overwrites);
+  return changed.Encode();
 }
 
 bool MayHaveCopies(const amqp::PropertiesView& properties) {

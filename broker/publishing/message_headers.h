@@ -8,6 +8,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 
 #include "amqp/properties.h"
 #include "amqp/table.h"
@@ -37,6 +38,10 @@ struct MessageLimits {
 // headers are malformed, or if the headers exceed the limits for tables. Without these limits,
 // deeply nested headers would overflow the stack of many consumers.
 absl::StatusOr<amqp::PropertiesView> ReadProperties(std::string_view bytes);
+
+// Returns the encoded properties with the values of the interceptors.
+std::string Intercept(const amqp::PropertiesView& properties, const Interceptors& interceptors,
+                      absl::Time now);
 
 // The keys for routing a message. They refer to the message and to `copies`.
 struct MessageKeys {

@@ -67,7 +67,7 @@ struct Publisher::Checked {
 
   // Returns the properties for the stored message. `memory` is used if they were changed.
   std::string_view StoredProperties(std::string* memory) const {
-    std::string_view stored = message.properties;
+    std::string_view stored = properties.bytes();
     if (changed) stored = *memory = changed->Encode();
     if (description.producer) stored = *memory = WithoutProducer(stored);
     return stored;
@@ -78,6 +78,7 @@ struct Publisher::Checked {
   }
 
   const ClientMessage& message;
+  std::string intercepted;  // The bytes of `properties`, if interceptors have changed them.
   amqp::PropertiesView properties;
   queue::NewMessage description;
   MessageKeys keys;
@@ -136,7 +137,13 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
   if (message.routing_key.size() > UINT8_MAX) {
     return amqp::Refuse(ReplyCode::kPreconditionFailed, "the routing key is longer than 255 bytes");
   }
-  const auto properties = ReadProperties(message.properties);
+  auto properties = ReadProperties(message.properties);
+  const ClientPlatform& platform = *sender_.platform;
+  if (properties.ok() && platform.config->interceptors.IsEnabled()) {
+    checked->intercepted =
+        Intercept(*properties, platform.config->interceptors, platform.wall_now());
+    properties = amqp::PropertiesView::Parse(checked->intercepted);
+  }
   if (!properties.ok()) return Checked::Refuse(ReplyCode::kSyntaxError, properties.status());
   checked->properties = *properties;
   const bool is_last = exchange_.view != nullptr && exchange_.topology == &topology &&

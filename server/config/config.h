@@ -65,6 +65,9 @@ struct ProtocolSettings {
   uint16_t channels_per_connection_max = 2047;
   std::optional<uint32_t> consumers_per_channel_max;
   uint64_t message_bytes_max = 16'777'216;
+  // Interceptors. nullopt: disabled. Otherwise, whether they overwrite the publisher's values.
+  std::optional<bool> sets_timestamp;
+  std::optional<bool> sets_routing_node;
   std::string product;  // For the server properties. Empty: RabbitMQ's values.
   std::string version;
 };

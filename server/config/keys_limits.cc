@@ -26,6 +26,20 @@ void AddNodeLimitKeys(Keys* keys) {
                place(&NodeLimits::exchanges_max), {.max = kMany}));
 }
 
+Key InterceptorKey(const char* name, const char* effect,
+                   std::optional<bool> ProtocolSettings::*field) {
+  Key key = CustomKey(
+      {absl::StrCat("message_interceptors.incoming.", name, ".overwrite"), kProtocol,
+       absl::StrCat(
+           "If this key is set, the node gives each message of its publishers ", effect,
+           ". true: it replaces the publisher's own values. Not for the stream protocol.")},
+      "true or false", [field](const KeyNames&, std::string_view value, Config* config) {
+        return (config->protocol.*field = ParseFlag(value)).has_value();
+      });
+  key.default_text = "not set";
+  return key;
+}
+
 }  // namespace
 
 void AddLimitKeys(Keys* keys) {
@@ -62,6 +76,12 @@ void AddLimitKeys(Keys* keys) {
                           place(&ProtocolSettings::product)));
   keys->push_back(TextKey({"product.version", kProtocol, "Product version that clients see."},
                           place(&ProtocolSettings::version)));
+  keys->push_back(InterceptorKey("set_header_timestamp",
+                                 "the property timestamp and the header timestamp_in_ms",
+                                 &ProtocolSettings::sets_timestamp));
+  keys->push_back(InterceptorKey("set_header_routing_node",
+                                 "the header x-routed-by, with the node's name",
+                                 &ProtocolSettings::sets_routing_node));
   AddNodeLimitKeys(keys);
 }
 

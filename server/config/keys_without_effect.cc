@@ -156,7 +156,7 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"stream.max_connections", "connection_max applies to all protocols together", {"infinity"}},
       {"stream.ssl_cert_login", "auth_mechanisms decides whether EXTERNAL is offered", {}},
       {"stream.**", "streams have no such setting", {}},
-      {"message_interceptors.**", "interceptors are not supported", {}},
+      {"message_interceptors.**", "the interceptor concerns AMQP 1.0 or MQTT, or is unknown", {}},
       {"channel_interceptor.**", "interceptors are not supported", {}},
       {"runtime_parameters.limits.**", "the number of parameters is not limited", {}},
       {"session_max_per_connection", "AMQP 1.0 is not supported", {}},
