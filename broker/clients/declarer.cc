@@ -47,17 +47,42 @@ const std::string* NewTarget(const amqp::Table& wanted, const amqp::PackedTable*
   return is_there ? nullptr : target;
 }
 
+std::string DeclaredType(const cluster::DeclareQueue& command, const cluster::Vhost& vhost) {
+  const amqp::Value* wanted = command.arguments.Find("x-queue-type");
+  return wanted != nullptr && wanted->AsString() != nullptr
+             ? *wanted->AsString()
+             : cluster::DefaultQueueType(command, vhost);
+}
+
 // A client may lose the generated name of a queue, so the queue must not be durable by its type.
 Refusal CheckServerNamed(const cluster::DeclareQueue& command, const cluster::Vhost& vhost) {
-  const amqp::Value* wanted = command.arguments.Find("x-queue-type");
-  const std::string type = wanted != nullptr && wanted->AsString() != nullptr
-                               ? *wanted->AsString()
-                               : cluster::DefaultQueueType(command, vhost);
+  const std::string type = DeclaredType(command, vhost);
   const std::optional<cluster::QueueType> known = cluster::FindQueueType(type);
   if (!known || !cluster::TraitsOf(*known).is_always_durable) return std::nullopt;
   return Refuse(
       ReplyCode::kPreconditionFailed,
       absl::StrCat("Cannot declare a server-named queue for type rabbit_", type, "_queue"));
+}
+
+// If the command declares an existing quorum queue as a classic queue, replaces all that RabbitMQ's
+// relaxed check ignores by the values of the queue.
+void RelaxRedeclaration(const Topology& topology, cluster::DeclareQueue* command) {
+  const VhostView* const vhost = topology.FindVhost(command->vhost);
+  const QueuePointer* const found = vhost == nullptr ? nullptr : vhost->FindQueue(command->name);
+  if (found == nullptr || (*found)->type != cluster::QueueType::kQuorum || command->exclusive ||
+      DeclaredType(*command, vhost->record()) != "classic") {
+    return;
+  }
+  amqp::Table arguments = (*found)->arguments.Unpack();
+  for (const char* const name :
+       {"x-dead-letter-exchange", "x-dead-letter-routing-key", "x-expires", "x-max-length",
+        "x-max-length-bytes", "x-message-ttl", "x-single-active-consumer"}) {
+    arguments.Erase(name);
+    if (const amqp::Value* const value = command->arguments.Find(name)) arguments.Set(name, *value);
+  }
+  command->arguments = std::move(arguments);
+  command->durable = true;
+  command->auto_delete = false;
 }
 
 cluster::Binding InVhost(cluster::Binding binding, const std::string& vhost) {
@@ -205,6 +230,8 @@ void Declarer::DeclareQueue(QueueDeclaration declaration, ResultFn<QueueDeclared
       [this, command, done = std::move(done)](Refusal refusal) mutable {
         if (refusal) return done(*std::move(refusal));
         if (command->exclusive) client_.OnExclusiveQueue();
+        if (client_.config().relaxes_redeclarations)
+          RelaxRedeclaration(*client_.platform().topology(), command.get());
         client_.platform().directory->DeclareQueue(std::move(*command), std::move(done));
       });
 }

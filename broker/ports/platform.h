@@ -80,6 +80,7 @@ struct ClientConfig {
   bool permits_global_qos = true;           // Refused by RabbitMQ 4.3.
   bool delivery_limit_counts_nacks = true;  // A nack with requeue counts as a failed delivery.
   bool permits_transient_queues = true;
+  bool relaxes_redeclarations = false;  // A quorum queue may be declared as a classic queue.
   cluster::QueueType default_queue_type = cluster::QueueType::kClassic;
   uint32_t super_stream_partitions_max = 1000;
   Interceptors interceptors;

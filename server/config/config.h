@@ -165,6 +165,7 @@ struct QueueSettings {
   std::optional<absl::Duration> consumer_timeout = absl::Minutes(30);
   absl::Duration consumer_disconnected_timeout = absl::Seconds(60);
   bool delivery_limit_counts_nacks = true;
+  bool relaxes_redeclarations = false;
   // Whether a deprecated feature is permitted, by its name. Features not listed are permitted.
   std::map<std::string, bool> deprecated_permitted;
 };

@@ -140,6 +140,12 @@ void AddQueueKeys(Keys* keys) {
                "false: only basic.reject and lost connections count, as in RabbitMQ 4.3. Applies "
                "to the clients of this node; use the same value on all nodes."},
               place(&QueueSettings::delivery_limit_counts_nacks)));
+  keys->push_back(FlagKey(
+      {"quorum_queue.property_equivalence.relaxed_checks_on_redeclaration", kQueues,
+       "true: a client may declare an existing quorum queue as a classic queue. Then only the "
+       "arguments for dead letters, expiry, TTL, length limits and the single active consumer must "
+       "be equal."},
+      place(&QueueSettings::relaxes_redeclarations)));
   keys->push_back(
       CustomKey({"deprecated_features.permit.$name", kQueues,
                  "false: deny a deprecated feature. Supported names: global_qos (basic.qos with "

@@ -239,6 +239,7 @@ absl::StatusOr<broker::BrokerConfig> BrokerConfigOf(const Config& config,
   to.clients.interceptors = {.timestamp = config.protocol.sets_timestamp,
                              .routing_node = config.protocol.sets_routing_node,
                              .node_name = to.node_name};
+  to.clients.relaxes_redeclarations = config.queues.relaxes_redeclarations;
   to.clients.permits_global_qos = Permits(config.queues, "global_qos");
   to.clients.permits_transient_queues = Permits(config.queues, "transient_nonexcl_queues");
   to.clients.delivery_limit_counts_nacks = config.queues.delivery_limit_counts_nacks;

@@ -4,9 +4,15 @@ import time
 import unittest
 
 from tests.harness import runner
+from tests.harness.amqp.wire import Value
 from tests.harness.warren import Node
 
-OWN = {"timestamp": 5, "headers": {"timestamp_in_ms": 5000, "x-routed-by": "me", "other": "kept"}}
+
+def table(fields):
+    return {name: Value("l" if isinstance(value, int) else "S", value) for name, value in fields.items()}
+
+
+OWN = {"timestamp": 5, "headers": table({"timestamp_in_ms": 5000, "x-routed-by": "me", "other": "kept"})}
 
 
 class InterceptorTest(unittest.TestCase):
@@ -22,8 +28,8 @@ class InterceptorTest(unittest.TestCase):
         return [message.properties for message in client.take_all("orders")]
 
     def assert_is_stamped(self, properties):
-        self.assertEqual(properties["headers"]["x-routed-by"], "warren@node")
-        self.assertEqual(properties["headers"]["timestamp_in_ms"] // 1000, properties["timestamp"])
+        self.assertEqual(properties["headers"]["x-routed-by"].data, "warren@node")
+        self.assertEqual(properties["headers"]["timestamp_in_ms"].data // 1000, properties["timestamp"])
         self.assertAlmostEqual(properties["timestamp"], time.time(), delta=3600)
 
     def test_without_overwrite_the_publishers_values_stay(self):
@@ -34,7 +40,28 @@ class InterceptorTest(unittest.TestCase):
     def test_with_overwrite_they_are_replaced(self):
         for properties in self.pass_through("true"):
             self.assert_is_stamped(properties)
-        self.assertEqual(properties["headers"]["other"], "kept")
+        self.assertEqual(properties["headers"]["other"].data, "kept")
+
+
+class RelaxedRedeclarationTest(unittest.TestCase):
+    def answers(self, relaxed):
+        """Returns the reply codes for four declarations of an existing quorum queue."""
+        node = self.enterContext(Node(settings={
+            "quorum_queue.property_equivalence.relaxed_checks_on_redeclaration": relaxed}))
+
+        def declare(arguments, durable=True):
+            answer = node.client().ask("queue.declare", {"queue": "orders", "durable": durable,
+                                                         "arguments": table(arguments)})
+            return answer.fields.get("reply-code", 200)
+
+        limit = {"x-max-length": 5}
+        self.assertEqual(declare({**limit, "x-queue-type": "quorum", "x-delivery-limit": 3}), 200)
+        return [declare(limit), declare({**limit, "x-queue-type": "classic", "x-max-priority": 5}, durable=False),
+                declare({"x-max-length": 6}), declare({**limit, "x-queue-type": "quorum"})]
+
+    def test_a_quorum_queue_can_be_declared_as_a_classic_one_with_the_same_limits(self):
+        self.assertEqual(self.answers("true"), [200, 200, 406, 406])
+        self.assertEqual(self.answers("false"), [406] * 4)
 
 
 if __name__ == "__main__":
