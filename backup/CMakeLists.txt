@@ -12,5 +12,5 @@ warren_library(
 
 warren_test(
   NAME backup_tests
-  SOURCES backup_test.cc clock_history_test.cc retention_test.cc
+  SOURCES backup_test.cc clock_history_test.cc retention_test.cc standby_backup_test.cc
   DEPS warren::backup warren::test_support)

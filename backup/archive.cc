@@ -32,6 +32,7 @@ constexpr uint64_t kIsPartial = 1;
 constexpr uint64_t kHasHistories = 2;
 constexpr uint64_t kSharesStreams = 4;
 constexpr uint64_t kIsIncomplete = 8;
+constexpr uint64_t kHasExactCuts = 16;
 constexpr char kIndexFolder[] = "index";
 
 std::string NameOf(uint64_t series, uint64_t file) {
@@ -290,6 +291,7 @@ absl::Status Archive::WriteManifestTo(const std::string& name, const Manifest& m
   const uint64_t flags = (manifest.is_partial ? kIsPartial : 0) |
                          (histories.empty() ? 0 : kHasHistories) |
                          (manifest.shares_streams ? kSharesStreams : 0) |
+                         (manifest.has_exact_cuts ? kHasExactCuts : 0) |
                          (manifest.shares_streams && manifest.is_incomplete ? kIsIncomplete : 0);
   std::string body;
   for (const uint64_t number :
@@ -328,6 +330,7 @@ absl::StatusOr<Manifest> Archive::ReadManifestFrom(const std::string& name, uint
   const bool is_valid = (flags & kHasHistories) == 0 ||
                         ReadHistories(base::Reader(in.LengthPrefixed().value_or("")), &manifest);
   manifest.is_incomplete = (flags & kIsIncomplete) != 0;
+  manifest.has_exact_cuts = (flags & kHasExactCuts) != 0;
   manifest.shares_streams = (flags & kSharesStreams) != 0;
   auto streams = ReadStreamFolders(manifest.shares_streams ? in.LengthPrefixed().value_or("") : "");
   manifest.clock = ClockHistory::Read(in);

@@ -57,7 +57,8 @@ struct Manifest {
   bool is_kept = false;
   standby::History catalog{};  // The end of the cluster's catalog, if the positions have branches.
   std::vector<raft::GroupId> doubted{};  // Partial: the active site may have these messages too.
-  bool is_incomplete = false;  // Its last cut lacks a queue. Stored only if it shares streams.
+  bool is_incomplete = false;   // Its last cut lacks a queue. Stored only if it shares streams.
+  bool has_exact_cuts = false;  // All connections have had this field of BackupFrame.
   bool shares_streams = false;
   std::vector<StreamFolder> streams{};  // Oldest first. Those of earlier series are *reused*.
 

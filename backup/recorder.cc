@@ -39,7 +39,7 @@ bool IsDamage(const absl::Status& status) {
   return absl::IsNotFound(status) || absl::IsDataLoss(status);
 }
 
-// A standby's cut does not name the copies that still hold a snapshot. Only their logs show that.
+// Without exact cuts, a copy that still holds a snapshot is incomplete. Only its log shows that.
 absl::StatusOr<std::vector<raft::GroupId>> FindIncompleteCopies(const Archive& archive,
                                                                 const Manifest& series) {
   const ProgressFn silent = [](const std::string&) {};
@@ -69,7 +69,8 @@ std::string NameOfQueue(const std::string& vhost, const std::string& queue) {
 Recorder::Recorder(Archive* archive, RecorderOptions options)
     : archive_(*archive), options_(std::move(options)) {}
 
-absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster, bool has_histories) {
+absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster, bool has_histories,
+                                                  bool has_exact_cuts) {
   WARREN_RETURN_IF_ERROR(Flush());
   const uint64_t previous = manifest_.series;
   const bool is_new_cluster = previous == 0 || manifest_.cluster != cluster;
@@ -91,6 +92,7 @@ absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster, bo
     WARREN_ASSIGN_OR_RETURN(earlier_, EarlierSeries::Before(manifest_, archive_));
   }
   if (!has_histories) earlier_.Compare(standby::SourceState());
+  manifest_.has_exact_cuts = has_exact_cuts && (manifest_.files == 0 || manifest_.has_exact_cuts);
   frames_.emplace_back();
   has_compared_catalog_ = false;
   batches_ = 0;
@@ -205,7 +207,8 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
   bytes_behind_ = batch->bytes_behind;
   const raft::LogTime now = batch->now;
   const bool becomes_usable = !was_usable && manifest_.IsUsable();
-  const bool checks_copies = becomes_usable && !options_.follows && batch->standby_cut.has_value();
+  const bool checks_copies = becomes_usable && !options_.follows &&
+                             batch->standby_cut.has_value() && !manifest_.has_exact_cuts;
   if (becomes_usable) WarnOfGaps(*batch);
   Hold(std::move(frame), std::move(*batch));
 
@@ -236,6 +239,11 @@ void Recorder::WarnOfGaps(const standby::Batch& first_usable) const {
   if (options_.follows && !incomplete_.empty())
     options_.warn("the backup continues without " + absl::StrJoin(IncompleteQueues(), ", "));
   if (!first_usable.standby_cut) return;
+  if (options_.follows && !manifest_.has_exact_cuts) {
+    options_.warn(
+        "this series has cuts from an older node of the standby; only verify_backup can tell "
+        "whether they are complete");
+  }
   const auto* const end = first_usable.items.empty()
                               ? nullptr
                               : std::get_if<standby::RoundEnd>(&first_usable.items.back());

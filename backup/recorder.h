@@ -50,7 +50,8 @@ class Recorder {
   Recorder(Archive* archive, RecorderOptions options);
 
   // Returns the first frame for the node. The arguments are those of a BackupFrame.
-  absl::StatusOr<std::string> OnConnected(const std::string& cluster, bool has_histories = false);
+  absl::StatusOr<std::string> OnConnected(const std::string& cluster, bool has_histories = false,
+                                          bool has_exact_cuts = false);
 
   struct Next {
     enum class Kind : uint8_t { kSend, kRefused, kReconnect, kDone } kind = Kind::kSend;

@@ -225,7 +225,7 @@ absl::Status Replay::TakeOver(Tracked& tracked, standby::Round standby_cut) cons
   if (of_standby != nullptr) {
     // The image of another copy does not name the cut that it has released. If that is later than
     // the known one, this snapshot has the messages that have moved here from that copy.
-    queue.is_incomplete = queue.is_incomplete || of_standby->HoldsSnapshot();
+    if (!manifest_.has_exact_cuts && of_standby->HoldsSnapshot()) queue.is_incomplete = true;
     queue.machine = std::move(*of_standby).ReleaseMachine();
   }
   if (CountMessages(tracked.present, queue)) return absl::OkStatus();

@@ -95,7 +95,7 @@ TEST_F(RetentionTest, AnUnreadablePredecessorIsNotSkipped) {
   const std::string manifest = archive_.PathOf(1, 0);
   std::filesystem::remove(manifest);
   EXPECT_TRUE(EarlierSeries::Before(next, archive_).ok());
-  std::filesystem::create_symlink(manifest, manifest);  // Nobody can open it.
+  std::filesystem::create_symlink(manifest, manifest);  // A loop, so even root cannot read it.
   EXPECT_TRUE(absl::IsUnavailable(EarlierSeries::Before(next, archive_).status()));
 }
 

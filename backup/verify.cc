@@ -52,7 +52,8 @@ void CheckSeries(const Archive& archive, const Manifest& manifest, const Progres
     for (const ReplayedQueue& queue : replay.queues()) {
       row.set_messages(row.messages() + queue.messages);
       if (!queue.is_incomplete) continue;
-      is_complete = is_complete && !queue.record->copy_of;  // Others are left out on purpose.
+      // A queue that the source does not copy, as with `standby: false`, is missing on purpose.
+      is_complete = is_complete && !queue.record->copy_of;
       verdict->warnings.push_back(
           absl::StrCat("series ", manifest.series, " ends with incomplete ",
                        NameOfQueue(queue.record->vhost, queue.record->name)));

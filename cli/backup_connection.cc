@@ -104,7 +104,8 @@ absl::StatusOr<FlowEnd> RecordConnection(Node& node, backup::Recorder& recorder,
     if (std::exchange(has_begun, true)) {
       next = recorder.OnFrame(std::move(*frame.mutable_data()));
       end.had_frames = end.had_frames || (next.ok() && next->kind != Kind::kRefused);
-    } else if (auto start = recorder.OnConnected(frame.cluster(), frame.has_histories());
+    } else if (auto start = recorder.OnConnected(frame.cluster(), frame.has_histories(),
+                                                 frame.has_exact_cuts());
                start.ok()) {
       next->text = *std::move(start);
     } else {

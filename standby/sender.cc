@@ -87,7 +87,8 @@ void Sender::EndPoll(std::span<const NodeReport> reports) {
     if (queues_.contains(id) && behind_.insert(id).second) queues_.at(id).covered_at = covered_at_;
   }
   if (!is_cancelled_) covered_at_ = polled_at_;
-  if (has_poll_ && !targets_) {
+  if (has_poll_ && !targets_ &&
+      (!config_.skips_first_poll || std::exchange(has_skipped_poll_, true))) {
     targets_.emplace();
     targets_time_ = polled_at_;
     for (const GroupId id : behind_) targets_->emplace(id, std::nullopt);
@@ -247,6 +248,7 @@ void Sender::MaybeEndRound() {
 void Sender::EndRound(RoundEnd end) {
   items_.emplace_back(std::move(end));
   has_poll_ = false;
+  has_skipped_poll_ = false;
   targets_.reset();
   incomplete_.clear();
 }

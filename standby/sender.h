@@ -29,6 +29,9 @@ struct SenderConfig {
   // At most `patience`.
   absl::Duration grace = absl::Seconds(5);
   PlantedBug planted_bug = PlantedBug::kNone;
+  // The second poll of a round sets the targets. When it begins, the host's catalog has all changes
+  // that preceded the pieces of earlier rounds.
+  bool skips_first_poll = false;
 };
 
 // The queues of one lane take turns. The host gives each lane its own share of the connection.
@@ -76,7 +79,8 @@ class Sender {
   std::vector<Item> TakeItems() { return std::exchange(items_, {}); }
   // Returns what the reader has when it has stored all items so far. No queue delays another.
   Coverage GetCoverage() const;
-  Index SentThrough(GroupId queue) const;  // 0 for an unknown queue.
+  Index SentThrough(GroupId queue) const;                       // 0 for an unknown queue.
+  raft::LogTime targets_time() const { return targets_time_; }  // Of the last poll that set some.
 
   void SetLane(GroupId queue, Lane lane);  // From its next turn on.
   Lane LaneOf(GroupId queue) const;
@@ -134,6 +138,7 @@ class Sender {
 
   // The current round.
   bool has_poll_ = false;  // The latest poll began in this round.
+  bool has_skipped_poll_ = false;
   std::optional<Targets> targets_;
   raft::LogTime targets_time_;
   absl::btree_set<GroupId> incomplete_;

@@ -1,6 +1,7 @@
 #include "standby/sender.h"
 
 #include <map>
+#include <memory>
 #include <string>
 #include <variant>
 
@@ -101,6 +102,18 @@ TEST_F(SenderTest, RoundWithASnapshotIsNotSafe) {
   Read(50, Piece::Kind::kSnapshot);
   Poll(2, {{1, 50}, {2, 5}});
   EXPECT_EQ(Sent(), "piece of 1; end; safe at 2; ");
+}
+
+TEST_F(SenderTest, AWholePollCanSeparateASnapshotFromTheTargetsThatReleaseIt) {
+  std::destroy_at(&sender_);
+  std::construct_at(&sender_, SenderConfig{.skips_first_poll = true}, Positions(), At(0));
+  Poll(1, {{1, 50}});
+  Read(50, Piece::Kind::kSnapshot);
+  Poll(2, {{1, 50}});
+  EXPECT_EQ(Sent(), "piece of 1; end; ");
+  Poll(3, {{1, 50}});
+  EXPECT_EQ(Sent(), "safe at 3; ");
+  EXPECT_EQ(sender_.targets_time(), At(3));
 }
 
 TEST_F(SenderTest, DeletionOfAnAwaitedQueueRaisesTheOtherTargets) {

@@ -25,6 +25,11 @@ standby::Positions PositionsIn(const standby::Start& start) {
   return positions;
 }
 
+standby::SenderConfig SenderConfigFor(cluster::CopiedQueues which, standby::SenderConfig config) {
+  config.skips_first_poll = which == cluster::CopiedQueues::kCopies;
+  return config;
+}
+
 }  // namespace
 
 FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
@@ -35,7 +40,7 @@ FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
       is_upgraded_(context->HasHistories()),
       has_branches_(is_upgraded_ && (is_for_standby() || start.wants_branches)),
       skipped_(start.skipped.begin(), start.skipped.end()),
-      sender_(context->sender, PositionsIn(start), context->Now()),
+      sender_(SenderConfigFor(which, context->sender), PositionsIn(start), context->Now()),
       catalog_known_at_(context->shard->Now()),
       id_(context->random()),
       origin_(context->site().origin),

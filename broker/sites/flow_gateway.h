@@ -60,7 +60,8 @@ class FlowGateway {
     bool is_complete = true;  // All nodes that run have answered.
     bool has_clients = false;
     bool is_quiet = true;
-    std::optional<raft::Index> catalog_head{};  // Set when all answers are here.
+    std::optional<raft::Index> catalog_head{};      // Set when all answers are here.
+    std::optional<cluster::SiteCut> standby_cut{};  // When it began. Only for the flow of copies.
   };
   struct Reading {
     GroupId queue;
@@ -123,7 +124,6 @@ class FlowGateway {
 
   // flow_gateway_copies.cc
   bool HasSameCopies() const;
-  void NoteStandbyCut();
   std::optional<standby::Round> UseStandbyCut(standby::RoundEnd* end);
 
   // flow_gateway_switchover.cc
@@ -184,8 +184,7 @@ class FlowGateway {
 
   const uint64_t origin_;  // Of the site, when the flow began.
   const raft::LogTime began_at_;
-  // The cuts that the standby had recorded when these polls began.
-  std::deque<std::pair<raft::LogTime, cluster::SiteCut>> standby_cuts_;
+  std::optional<cluster::SiteCut> standby_cut_;  // Of the poll that has set the round's targets.
 
   std::optional<Switchover> switchover_;
   Lifetime lifetime_;

@@ -2,8 +2,11 @@
 //
 // The flow has the own logs of the copies. A cut that the standby had recorded before a poll has
 // all its pieces within the heads of that poll. So a safe round can promise what that cut promises.
+//
+// An earlier cut would not be safe. The snapshot of a copy does not name the cut that it has
+// released, and another copy needs that cut to release the messages that have moved there. So each
+// round begins with a poll that only brings this node's catalog up to date.
 #include <algorithm>
-#include <cstddef>
 #include <optional>
 #include <utility>
 
@@ -11,30 +14,15 @@
 #include "broker/sites/site_status.h"
 
 namespace warren::broker {
-namespace {
-
-constexpr size_t kStandbyCutsMax = 64;
-
-}  // namespace
 
 bool FlowGateway::HasSameCopies() const {
   return context_.site().role == cluster::SiteRole::kStandby && context_.site().origin == origin_;
 }
 
-// An earlier cut is as safe, so a long round may forget some.
-void FlowGateway::NoteStandbyCut() {
-  if (!HasSameCopies() || !context_.site().cut) return;
-  if (standby_cuts_.size() >= kStandbyCutsMax) standby_cuts_.pop_back();
-  standby_cuts_.emplace_back(polled_at_, *context_.site().cut);
-}
-
 // Returns the round of the standby's cut, unless `end` is not safe afterwards.
 std::optional<standby::Round> FlowGateway::UseStandbyCut(standby::RoundEnd* end) {
-  if (!std::exchange(end->is_safe, false)) return std::nullopt;
-  while (standby_cuts_.size() > 1 && standby_cuts_[1].first <= end->time) standby_cuts_.pop_front();
-  if (standby_cuts_.empty() || standby_cuts_.front().first > end->time || !HasSameCopies())
-    return std::nullopt;
-  const cluster::SiteCut& cut = standby_cuts_.front().second;
+  if (!std::exchange(end->is_safe, false) || !standby_cut_ || !HasSameCopies()) return std::nullopt;
+  const cluster::SiteCut& cut = *standby_cut_;
   const raft::LogTime time(cut.time.value());
   // While the standby follows, a backup has all messages that were confirmed before it began.
   const bool is_recent =

@@ -31,7 +31,6 @@ void FlowGateway::BeginPoll() {
   if (is_coverage_due_) Flush();  // Urgent queues are still being read.
   polled_at_ = std::max(context_.Now(), polled_at_ + 1);
   sender_.BeginPoll(polled_at_);
-  if (is_of_copies()) NoteStandbyCut();
   if (!removed_.empty()) SendSourceState(/*is_whole=*/false);
   for (const GroupId queue : std::exchange(removed_, {})) sender_.RemoveQueue(queue);
   const bool compares = switchover_ && switchover_->phase == Switchover::Phase::kComparing;
@@ -39,6 +38,7 @@ void FlowGateway::BeginPoll() {
            .time = polled_at_,
            .began = shard.Now(),
            .wants_digests = compares};
+  if (is_of_copies()) poll_->standby_cut = context_.site().cut;
   standby::Poll poll{.reply_to = {shard.shard(), reader_.id.value(), poll_->request},
                      .wants_digests = compares,
                      .wants_branches = has_branches_};
@@ -139,6 +139,7 @@ void FlowGateway::EndPoll(bool knows_catalog) {
   if (knows_catalog) catalog_known_at_ = context_.shard->Now();
   if (knows_catalog || has_sent_definitions_) SendDefinitions();
   sender_.EndPoll(poll.reports);
+  if (sender_.targets_time() == poll.time) standby_cut_ = poll.standby_cut;
   if (switchover_) AdvanceSwitchover(poll);
   // Each unstored batch may keep a coverage.
   is_coverage_due_ = has_coverage() && has_sent_definitions_ &&

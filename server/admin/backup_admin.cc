@@ -50,6 +50,7 @@ class BackupAdmin final : public api::BackupAdmin::Service {
                       SuffixOfStandby(site.peer_id));
     first.set_has_histories(topology->settings().protocol >=
                             replication::kProtocolUpgradingMachines);
+    first.set_has_exact_cuts(is_standby);
     if (!stream->Write(first)) return begun;
     const auto read = [stream](std::string* data) {
       api::BackupFrame frame;
