@@ -210,6 +210,7 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
   const bool checks_copies = becomes_usable && !options_.follows &&
                              batch->standby_cut.has_value() && !manifest_.has_exact_cuts;
   if (becomes_usable) WarnOfGaps(*batch);
+  if (options_.follows && manifest_.IsUsable()) WarnOfIncompleteQueues();
   Hold(std::move(frame), std::move(*batch));
 
   if (batches_++ == 0) flushed_at_ = now;
@@ -235,9 +236,15 @@ absl::StatusOr<Recorder::Next> Recorder::OnFrame(std::string frame) {
   return Next{Next::Kind::kSend, EncodeFrame(standby::Progress{.batches = batches_})};
 }
 
+void Recorder::WarnOfIncompleteQueues() {
+  if (warned_of_ == incomplete_) return;
+  warned_of_ = incomplete_;
+  const std::vector<std::string> names = IncompleteQueues();
+  options_.warn(names.empty() ? "the backup has all queues again"
+                              : "the backup continues without " + absl::StrJoin(names, ", "));
+}
+
 void Recorder::WarnOfGaps(const standby::Batch& first_usable) const {
-  if (options_.follows && !incomplete_.empty())
-    options_.warn("the backup continues without " + absl::StrJoin(IncompleteQueues(), ", "));
   if (!first_usable.standby_cut) return;
   if (options_.follows && !manifest_.has_exact_cuts) {
     options_.warn(

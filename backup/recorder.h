@@ -85,6 +85,7 @@ class Recorder {
   absl::Status WriteFiles(StreamSharer::Rest rest);
   absl::Status Announce();
   absl::Status Maintain();
+  void WarnOfIncompleteQueues();
   void WarnOfGaps(const standby::Batch& first_usable) const;
 
   Archive& archive_;
@@ -102,6 +103,7 @@ class Recorder {
   std::optional<raft::LogTime> retained_at_;   // When the retention was applied last.
   std::optional<RestorableTimes> restorable_;  // At that time.
   EarlierSeries earlier_;
+  std::vector<raft::GroupId> warned_of_;  // The incomplete queues of the last warning.
 
   // Of the connection.
   cluster::Mirror mirror_;

@@ -52,6 +52,13 @@ class StandbyBackupTest : public ::testing::Test {
             .state = std::string(standby::Encode(image).Flatten().view())};
   }
 
+  void Send(Recorder& recorder, std::vector<standby::Item> items, uint64_t round) const {
+    const standby::Message batch = standby::Batch{
+        .now = now_, .items = std::move(items), .standby_cut = standby::Round{kGeneration, round}};
+    EXPECT_EQ(recorder.OnFrame(standby::Compress(standby::Encode(batch).Flatten().view())).status(),
+              absl::OkStatus());
+  }
+
   // Returns the queues for which `backup --keep 1` fails.
   std::vector<std::string> BackUp(Cuts cuts, uint64_t round) {
     now_ = now_ + 1'000'000;
@@ -59,13 +66,10 @@ class StandbyBackupTest : public ::testing::Test {
     options.on_stored = [this](raft::LogTime cut) { reported_ = cut; };
     Recorder recorder(&archive_, options);
     EXPECT_TRUE(recorder.OnConnected("one", /*has_histories=*/true, cuts == Cuts::kExact).ok());
-    const standby::Message batch =
-        standby::Batch{.now = now_,
-                       .items = {DefinitionsOfCopy(), SnapshotOfCopy(), standby::RoundEnd(),
-                                 standby::RoundEnd{.is_safe = true, .time = now_}},
-                       .standby_cut = standby::Round{kGeneration, round}};
-    EXPECT_EQ(recorder.OnFrame(standby::Compress(standby::Encode(batch).Flatten().view())).status(),
-              absl::OkStatus());
+    Send(recorder,
+         {DefinitionsOfCopy(), SnapshotOfCopy(), standby::RoundEnd(),
+          standby::RoundEnd{.is_safe = true, .time = now_}},
+         round);
     return recorder.IncompleteQueues();
   }
 
@@ -95,6 +99,21 @@ TEST_F(StandbyBackupTest, ASnapshotAfterAnExactCutIsNoGap) {
   EXPECT_THAT(BackUp(Cuts::kExact, 4), ::testing::IsEmpty());
   EXPECT_EQ(reported_, now_);
   EXPECT_EQ(Verified().last_cut, now_);
+}
+
+TEST_F(StandbyBackupTest, AFollowerWarnsWheneverItsIncompleteQueuesChange) {
+  std::vector<std::string> warnings;
+  RecorderOptions options{.follows = true};
+  options.warn = [&warnings](const std::string& text) { warnings.push_back(text); };
+  Recorder recorder(&archive_, options);
+  ASSERT_TRUE(recorder.OnConnected("one", /*has_histories=*/true, /*has_exact_cuts=*/true).ok());
+  const standby::RoundEnd complete{.is_safe = true, .time = now_};
+  const standby::RoundEnd lacking{.is_safe = true, .time = now_, .incomplete = {kCopy}};
+  Send(recorder, {DefinitionsOfCopy(), SnapshotOfCopy(), standby::RoundEnd(), complete}, 5);
+  for (const standby::RoundEnd& cut : {lacking, lacking, complete}) Send(recorder, {cut}, 5);
+  EXPECT_THAT(warnings,
+              ::testing::ElementsAre("the backup continues without queue 'q' in vhost '/'",
+                                     "the backup has all queues again"));
 }
 
 }  // namespace

@@ -130,7 +130,7 @@ absl::StatusOr<std::set<std::string>> QueuesOfTheRecoveredSide(Call& call) {
   return names;
 }
 
-// Succeeds only if the series is complete, unless the backup follows.
+// Fails if the last cut lacks a queue, also when a backup that follows is stopped.
 absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
                                         backup::RecorderOptions options) {
   const bool follows = options.follows;
@@ -139,7 +139,7 @@ absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
   WARREN_RETURN_IF_ERROR(RecordFlow(&call.node(), &recorder,
                                     follows ? absl::InfiniteDuration() : kBackupPatience,
                                     ProgressPrinter(call)));
-  if (follows) return recorder.manifest();
+  if (follows && !recorder.manifest().IsUsable()) return recorder.manifest();
   if (!recorder.manifest().IsUsable())
     return absl::CancelledError("the backup was interrupted; repeat the command to continue it");
   std::vector<std::string> incomplete = recorder.IncompleteQueues();

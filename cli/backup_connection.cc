@@ -63,14 +63,16 @@ class FlowWatchdog {
 
 std::string ProgressOf(const backup::Recorder& recorder) {
   const backup::Manifest& manifest = recorder.manifest();
-  return absl::StrFormat("series %d: %.1f MB written, %s", manifest.series,
-                         static_cast<double>(backup::RowOf(manifest).bytes()) / 1e6,
-                         manifest.IsUsable()
-                             ? absl::StrCat("following; the target restores times from ",
-                                            backup::ToText(recorder.EarliestTime()), " to ",
-                                            backup::ToText(manifest.Shown(manifest.last)))
-                             : absl::StrFormat("at least %.1f MB to read",
-                                               static_cast<double>(recorder.bytes_behind()) / 1e6));
+  return absl::StrFormat(
+      "series %d: %.1f MB written, %s", manifest.series,
+      static_cast<double>(backup::RowOf(manifest).bytes()) / 1e6,
+      manifest.IsUsable()
+          ? absl::StrCat("following; the target restores times from ",
+                         backup::ToText(recorder.EarliestTime()), " to ",
+                         backup::ToText(manifest.Shown(manifest.last)),
+                         manifest.is_incomplete ? "; the last cut lacks queues" : "")
+          : absl::StrFormat("at least %.1f MB to read",
+                            static_cast<double>(recorder.bytes_behind()) / 1e6));
 }
 
 absl::Status NotConnected(const Node& node, const backup::Recorder& recorder,

@@ -5,6 +5,7 @@ import contextlib
 import datetime
 import os
 import random
+import signal
 import threading
 import time
 
@@ -128,3 +129,22 @@ class BackupOfStandbyTest(_Test):
             self.west.node.ctl("restore", self.target, "--queue", queue, "--as", f"{queue}-copy")
             _, frames = consume(self.west, f"{queue}-copy", 5, arguments={"x-stream-offset": 0} if queue == "log" else {})
             self.assertEqual(bodies_of(frames), numbers(5))
+
+
+class IncompleteBackupOfStandbyTest(_Test):
+    def test_a_follower_names_a_queue_that_becomes_incomplete_and_fails(self):
+        sites = self.enterContext(Sites(east=3))
+        east, west = sites.east.node, sites.west.node
+        home = sites.east["east3"]
+        home.client().ask("queue.declare", {"queue": "q", "durable": True})
+        declare(sites.east, "tick")
+        sites.await_copy()
+        backup = self.start(west, "backup", self.target, "--follow")
+        self.await_cut(east)
+        home.kill()
+        west.restart()  # The first round of a connection waits only briefly for a queue.
+        await_that(lambda: "continues without queue 'q'" in self.output(), self.output)
+        backup.signal(signal.SIGTERM)
+        self.assertEqual(backup.process.wait(TIMEOUT), 69, self.output())
+        self.assertIn("lacks messages of queue 'q'", self.output())
+        self.assertIn("no series ends with all queues", west.ctl("verify_backup", self.target, "--max-age", "1h", code=69))
