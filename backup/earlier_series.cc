@@ -25,9 +25,14 @@ absl::StatusOr<EarlierSeries> EarlierSeries::Before(const Manifest& current,
   EarlierSeries earlier;
   for (const uint64_t series : all) {
     if (series >= current.series) continue;
-    const absl::StatusOr<Manifest> old = archive.ReadManifest(series);
-    // Without the comparison, the retention could delete the last series before a loss.
-    if (earlier.last_ == 0 && absl::IsUnavailable(old.status())) return old.status();
+    absl::StatusOr<Manifest> old = archive.ReadManifest(series);
+    // Without the comparison, the retention could delete the last series before a loss. The index
+    // names the queues of an older series, but may lack the exact end of the last one.
+    if (absl::IsUnavailable(old.status())) {
+      absl::StatusOr<Manifest> indexed = archive.ReadIndex(series);
+      if (earlier.last_ == 0 || !indexed.ok()) return old.status();
+      old = std::move(indexed);
+    }
     if (!old.ok() || old->cluster != current.cluster || !old->IsUsable() || old->is_being_deleted)
       continue;
     if (old->is_kept) break;

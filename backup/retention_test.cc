@@ -99,6 +99,24 @@ TEST_F(RetentionTest, AnUnreadablePredecessorIsNotSkipped) {
   EXPECT_TRUE(absl::IsUnavailable(EarlierSeries::Before(next, archive_).status()));
 }
 
+TEST_F(RetentionTest, AnUnreadableOlderSeriesIsComparedByItsIndex) {
+  const raft::GroupId queue(100);
+  for (int i = 0; i < 2; ++i) BackUp({});
+  Manifest first = *archive_.ReadManifest(1);
+  first.positions[queue] = {};
+  ASSERT_TRUE(archive_.WriteIndex(first).ok());
+  Manifest next = *archive_.ReadManifest(2);
+  next.series = 3;
+  const std::string manifest = archive_.PathOf(1, 0);
+  std::filesystem::remove(manifest);
+  std::filesystem::create_symlink(manifest, manifest);
+  EarlierSeries earlier = EarlierSeries::Before(next, archive_).value();
+  earlier.Compare(standby::SourceState{.lost = {queue}});
+  EXPECT_THAT(earlier.TakeLost(), ::testing::ElementsAre(1));
+  ASSERT_TRUE(archive_.RemoveFromIndex(1).ok());
+  EXPECT_TRUE(absl::IsUnavailable(EarlierSeries::Before(next, archive_).status()));
+}
+
 TEST_F(RetentionTest, AStandbyThatDoesNotFollowAddsNoRestorableTime) {
   Recorder recorder(&archive_, {.follows = true});
   ASSERT_TRUE(recorder.OnConnected("one", /*has_histories=*/true).ok());
