@@ -41,7 +41,7 @@ Refusal Apply(const MarkTakenOver& command, Work& work);
 Refusal Apply(const KeepAsCopy& command, Work& work);
 Refusal Apply(const PutSetAside& command, Work& work);
 // Refuses changes of definitions while the cluster serves no clients: they would be lost.
-Refusal CheckRole(const Command& command, const Site& site);
+Refusal CheckRole(const Command& command, const State& state);
 Refusal CheckCopiesAreSupported(const State& state);
 
 Refusal Apply(const DeclareExchange& command, Work& work);

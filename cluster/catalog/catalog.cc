@@ -76,7 +76,7 @@ Catalog::~Catalog() = default;
 Outcome Catalog::Apply(const Command& command, std::vector<Change>* changes) {
   Outcome outcome;
   Work work{.state = *state_, .changes = *changes, .outcome = outcome};
-  outcome.error = CheckRole(command, *state_->site());
+  outcome.error = CheckRole(command, *state_);
   if (outcome.error) return outcome;
   outcome.error =
       std::visit([&work](const auto& each) { return cluster::Apply(each, work); }, command);

@@ -30,17 +30,21 @@ constexpr bool kIsOneOf = (std::is_same_v<T, Kinds> || ...);
 // Returns whether the step concerns only this cluster. Queues are deleted by their groups first, so
 // it is too late to refuse that here: see broker::CatalogHost::CannotDelete().
 template <typename T>
-bool IsLocalStep(const T& step, const Site& site) {
+bool IsLocalStep(const T& step, const State& state) {
   if constexpr (std::is_same_v<T, Batch>) {
-    const auto is_local = [&site](const Step& each) {
-      return std::visit([&site](const auto& part) { return IsLocalStep(part, site); }, each);
+    const auto is_local = [&state](const Step& each) {
+      return std::visit([&state](const auto& part) { return IsLocalStep(part, state); }, each);
     };
     return std::ranges::all_of(step.steps, is_local) ||
            std::holds_alternative<RecordCut>(step.steps.front());
   } else if constexpr (std::is_same_v<T, PutUser>) {
-    return step.name == site.kept_user;
+    return step.name == state.site()->kept_user;
   } else if constexpr (std::is_same_v<T, PutGlobalParameter>) {
     return IsLocalParameter(step.parameter.name);
+  } else if constexpr (std::is_same_v<T, DeleteGlobalParameter>) {
+    // Nodes of earlier versions refuse it, and all replicas must get the same result.
+    return IsLocalParameter(step.name) &&
+           state.settings().protocol >= replication::kProtocolMirroredQueues;
   } else {
     return kIsOneOf<T, DeleteQueue, SetClusterSettings, ForgetGroups, DropOwner, PutMember,
                     RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut, MarkTakenOver,
@@ -67,9 +71,10 @@ bool IsLocalParameter(std::string_view name) {
          name == "queue_history" || name == "imported_definition_hash_value";
 }
 
-Refusal CheckRole(const Command& command, const Site& site) {
+Refusal CheckRole(const Command& command, const State& state) {
+  const Site& site = *state.site();
   if (site.ServesClients()) return std::nullopt;
-  if (std::visit([&site](const auto& each) { return IsLocalStep(each, site); }, command))
+  if (std::visit([&state](const auto& each) { return IsLocalStep(each, state); }, command))
     return std::nullopt;
   return NotTheActiveSite(site);
 }

@@ -51,7 +51,9 @@ class BackupOfStandbyTest(_Test):
         self.sites.await_copy()
         [series] = self.west.node.rows("backup", self.target, "--keep", "1")["series"]
         self.assertGreater(series["reused_bytes"], 400_000)
-        self.assertIn("age_seconds", self.west.node.rows("backup_status"))
+        self.assertIsNotNone(self.west.node.rows("backup_status")["age_seconds"])
+        self.west.node.ctl("clear_global_parameter", "internal_last_backup")
+        self.assertIsNone(self.west.node.rows("backup_status")["age_seconds"])
 
         self.assertIn("exists", self.east.node.ctl("restore", self.target, code=69))  # It is no new cluster.
         for queue in ("q", "log"):
