@@ -16,6 +16,12 @@ std::string NameOf(WriterId writer) {
 
 }  // namespace
 
+void Duplicates::Upgrade(uint32_t version) {
+  if (version < kThirdVersion) return;
+  batches_.RaiseLimit(kWritersMaxOfThirdVersion);
+  refused_batches_.RaiseLimit(kWritersMaxOfThirdVersion);
+}
+
 BatchNumber Duplicates::LastBatch(WriterId writer) const {
   return BatchNumber(batches_.Find(NameOf(writer)).value_or(0));
 }
@@ -52,8 +58,9 @@ void Duplicates::AddTo(Image* image) const {
 }
 
 absl::Status Duplicates::Restore(const Image& image) {
-  batches_ = RecentValues<kWritersMax>(image.batches);
-  refused_batches_ = RecentValues<kWritersMax>(image.refused_batches);
+  Upgrade(image.version);
+  batches_.SetAll(image.batches);
+  refused_batches_.SetAll(image.refused_batches);
   publishers_ = RecentValues<kReferencesMax>(image.publishers);
   base::Reader reader(image.producers);
   WARREN_ASSIGN_OR_RETURN(producers_,

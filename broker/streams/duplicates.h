@@ -22,6 +22,8 @@ inline constexpr size_t kReferencesMax = 8192;  // Each of publishers, stored of
 // Thread safety: a plain value.
 class Duplicates {
  public:
+  void Upgrade(uint32_t version);
+
   BatchNumber LastBatch(WriterId writer) const;
   BatchNumber LastBatchWithRefusals(WriterId writer) const;
   std::optional<uint64_t> LastId(std::string_view publisher) const {
@@ -38,10 +40,13 @@ class Duplicates {
   std::vector<TrackedValue> ListPublishers() const { return publishers_.List(); }
   size_t MemoryBytes() const;
   void AddTo(Image* image) const;
-  absl::Status Restore(const Image& image);
+  absl::Status Restore(const Image& image);  // Requires: this object is new.
 
  private:
-  static constexpr size_t kWritersMax = 1024;  // Each start of a node adds one for each shard.
+  // Each start of a node adds one writer for each shard. The later limit is enough for 64 nodes
+  // with the highest number of shards.
+  static constexpr size_t kWritersMax = 1024;
+  static constexpr size_t kWritersMaxOfThirdVersion = size_t{64} * 256;
   RecentValues<kWritersMax> batches_;
   RecentValues<kWritersMax> refused_batches_;
   RecentValues<kReferencesMax> publishers_;

@@ -121,7 +121,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<queue::Upgrade> v) {
     Of(v.version);
     if constexpr (Io::kReads) {
-      if (v.version != kSecondVersion) io().Fail("unknown version");
+      if (v.version < kSecondVersion || v.version > kThirdVersion) io().Fail("unknown version");
     }
   }
   void Of(Ref<queue::Configure> v) {
@@ -185,7 +185,7 @@ template <typename T>
 std::optional<T> Decode(const base::Bytes& bytes) {
   MessageParser in(bytes);
   const uint32_t version = in.Byte();
-  if (version < kFirstVersion || version > kSecondVersion) return std::nullopt;
+  if (version < kFirstVersion || version > kThirdVersion) return std::nullopt;
   T value{};
   Fields(&in, version).Of(value);
   if (!std::is_same_v<T, RecordHead>) in.ExpectEnd();

@@ -35,6 +35,8 @@ using MemberId = base::Identity<struct MemberIdTag>;
 // that from replication::kProtocolUpgradingMachines on.
 inline constexpr uint32_t kFirstVersion = 1;
 inline constexpr uint32_t kSecondVersion = 2;
+// Remembers more writers. From replication::kProtocolMirroredQueues on.
+inline constexpr uint32_t kThirdVersion = 3;
 
 // The parts of a chunk that do not depend on its place in the stream. May have no entries.
 struct Content {

@@ -59,7 +59,7 @@ Leader::Leader(replication::GroupHandle* group, const Machine* machine, PlantedB
       machine_(*machine),
       bug_(bug),
       since_(group->Clock()),
-      has_upgraded_(machine->version() >= kSecondVersion),
+      version_(machine->version()),
       next_(machine->segments().end().offset) {
   if (base::IsPlanted<PlantedBug::kStreamOffsetsReused>(bug_)) {
     next_ = machine->segments().last_chunk().offset;
@@ -170,10 +170,14 @@ Record Leader::RemoveDuplicates(AppendCall call, AppendResult* result) {
 
 // Waits for the first batch, so that an idle stream writes nothing.
 bool Leader::Upgrade() {
-  if (has_upgraded_) return true;
-  const Record record = {.head = {.offset = next_}, .change = queue::Upgrade{kSecondVersion}};
-  has_upgraded_ = Propose(record, nullptr);
-  return has_upgraded_;
+  const uint32_t wanted =
+      group_->protocol() >= replication::kProtocolMirroredQueues ? kThirdVersion : kSecondVersion;
+  if (version_ >= wanted) return true;
+  const Record record = {.head = {.offset = next_}, .change = queue::Upgrade{wanted}};
+  if (!Propose(record, nullptr)) return false;
+  version_ = wanted;
+  if (duplicates_ != nullptr) duplicates_->Upgrade(wanted);
+  return true;
 }
 
 // Refuses the request of `asker`, if any, when it fails.

@@ -48,7 +48,7 @@ class Leader {
   };
 
   Record RemoveDuplicates(AppendCall call, AppendResult* result);
-  bool Upgrade();  // Returns whether the next entry is applied with the second version.
+  bool Upgrade();  // Returns whether the next entry is applied with at least the second version.
   bool Propose(const Record& record, const Asker* asker);
   bool IsIdle() const {
     return proposed_ == raft::Index() || proposed_ < machine_.segments().end().index;
@@ -64,7 +64,7 @@ class Leader {
   const PlantedBug bug_;
   const raft::LogTime since_;
   ClockSetting clock_setting_ = machine_.chunk_times().setting();  // As last proposed.
-  bool has_upgraded_;                                              // Includes the proposed entries.
+  uint32_t version_;                                               // Includes the proposed entries.
   raft::Index proposed_;  // The last entry that this leader has proposed.
   stream::Offset next_;   // Includes the proposed entries, like duplicates_.
   // Null before the first batch, and after a failed proposal has made it wrong.

@@ -65,8 +65,8 @@ Machine::Outcome Machine::Apply(const EntryFacts& entry, const Record& record, P
     groups_.Expel(*expelled, entry.index);
   } else if (const auto* const configure = std::get_if<queue::Configure>(&record.change)) {
     config_ = configure->config;
-  } else if (std::holds_alternative<queue::Upgrade>(record.change)) {
-    Upgrade();
+  } else if (const auto* const upgrade = std::get_if<queue::Upgrade>(&record.change)) {
+    Upgrade(upgrade->version);
   } else if (const auto* const lost = std::get_if<Lost>(&record.change)) {
     const stream::Offset first = std::max(lost->first, segments_.first().offset);
     if (first < lost->end) lost_.InsertRange(first.value(), lost->end.value() - 1);
@@ -108,8 +108,9 @@ stream::Timestamp Machine::LastChunkTime() const {
   return TimestampOf(now_ - std::min(now_.value(), config_.stream->max_age.value_or(0)));
 }
 
-void Machine::Upgrade() {
-  version_ = kSecondVersion;
+void Machine::Upgrade(uint32_t version) {
+  version_ = std::max(version_, version);
+  duplicates_.Upgrade(version_);
   segments_.Upgrade();
   for (const TrackedValue& each : offsets_.List()) {
     if (!IsInLinks(each.reference)) continue;

@@ -55,7 +55,7 @@ class Machine {
  private:
   stream::Timestamp LastChunkTime() const;
   Outcome ApplyBatch(const Appended& batch, raft::Index index);
-  void Upgrade();
+  void Upgrade(uint32_t version);
   bool IsInLinks(std::string_view reference) const {
     return version_ >= kSecondVersion && IsLinkPosition(reference);
   }

@@ -128,7 +128,24 @@ TEST_F(StreamMachineTest, OnlyAnUpgradeChangesTheVersionOfSnapshots) {
   EXPECT_EQ(machine_.TakeSnapshot().view().front(), 1);
   Apply(queue::Upgrade{kSecondVersion});
   EXPECT_EQ(machine_.TakeSnapshot().view().front(), 2);
-  EXPECT_FALSE(Decode<Record>(Encode(Record{.head = {}, .change = queue::Upgrade{3}})));
+  EXPECT_FALSE(Decode<Record>(Encode(Record{.head = {}, .change = queue::Upgrade{4}})));
+}
+
+TEST_F(StreamMachineTest, TheThirdVersionRemembersTheShardsOfALargeCluster) {
+  constexpr uint64_t kWriters = uint64_t{5} * 256;
+  for (const uint32_t version : {kSecondVersion, kThirdVersion}) {
+    Apply(queue::Upgrade{version});
+    for (uint64_t writer = 1; writer <= kWriters; ++writer) {
+      Appended batch;
+      batch.writer = WriterId(writer);
+      batch.number = BatchNumber(7);
+      index_ = index_ + 1;
+      machine_.Apply(EntryFacts{index_, now_, 0, 0}, Record{.head = {}, .change = batch});
+    }
+    Apply(queue::Tick());
+    EXPECT_EQ(machine_.duplicates().LastBatch(WriterId(1)),
+              BatchNumber(version == kThirdVersion ? 7 : 0));
+  }
 }
 
 TEST_F(StreamMachineTest, StoredOffsetsBetweenChunksTakeLittleSpaceAndAreReported) {

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +21,8 @@ class RecentValues {
   RecentValues() = default;
   explicit RecentValues(const std::vector<TrackedValue>& values) { SetAll(values); }
 
+  void RaiseLimit(size_t names_max) { names_max_ = std::max(names_max_, names_max); }
+
   std::optional<uint64_t> Find(std::string_view name) const {
     const Slot slot = values_.Find(name);
     return slot == Values::kNone ? std::nullopt : std::optional(values_[slot].value);
@@ -30,7 +33,7 @@ class RecentValues {
     std::optional<TrackedValue> forgotten;
     Slot slot = values_.Find(name);
     if (slot == Values::kNone) {
-      if (values_.size() == kNamesMax) forgotten = ForgetOldest();
+      if (values_.size() == names_max_) forgotten = ForgetOldest();
       slot = values_.Add(name, {});
     } else {
       values_.Renew(slot, {});
@@ -75,6 +78,7 @@ class RecentValues {
   using Values = queue::TimedIds<uint64_t>;
   using Slot = Values::Slot;
   Values values_;
+  size_t names_max_ = kNamesMax;
 };
 
 }  // namespace warren::broker::streams
