@@ -83,6 +83,16 @@ absl::StatusOr<Manifest> ChooseSeries(const Archive& archive, std::optional<raft
                                                 " can restore is ", ToText(earliest)));
 }
 
+std::vector<std::string> NameHoldingQueues(const RestoreReply& ended) {
+  std::vector<std::string> texts;
+  for (const RestoreReply::Name& queue : ended.holding_queues()) {
+    texts.push_back(NameOfQueue(queue.vhost(), queue.name()) +
+                    " still has messages that were published during the restore; a restore of its"
+                    " queue moves them if they fit, or use a shovel");
+  }
+  return texts;
+}
+
 Restore::Restore(const Archive* archive, RestoreOptions options, StepFn execute)
     : archive_(*archive), options_(std::move(options)), execute_(std::move(execute)) {}
 
@@ -104,10 +114,13 @@ absl::Status Restore::Plan() {
   scope_.set_vhost(options_.vhost.value_or(""));
   scope_.set_queue(options_.as.value_or(options_.queue.value_or("")));
   scope_.set_replaces_cluster(!IsOwnBackup(manifest_, node) && !IsOfQueuesOnly());
+  scope_.set_holds_messages(true);
   absl::Status planned = MakePlan(node);
-  if (planned.ok() || !is_announced_ || End(RestoreStep::END_WITHDRAWN).ok()) return planned;
-  return {planned.code(),
-          absl::StrCat(planned.message(), "; to give the restore up, run `restore --abort`")};
+  if (planned.ok() || !is_announced_) return planned;
+  obstacles_ = {std::string(planned.message())};
+  if (!End(RestoreStep::END_WITHDRAWN).ok())
+    obstacles_.back() += "; to give the restore up, run `restore --abort`";
+  return {planned.code(), absl::StrJoin(obstacles_, "\n")};
 }
 
 // The first pass can take hours, and applications may already be connected.
@@ -301,11 +314,12 @@ absl::Status Restore::Execute() {
     for (Job& job : jobs_) WARREN_RETURN_IF_ERROR(MakeFiller(job));
     WARREN_RETURN_IF_ERROR(SendContents(/*appends=*/false));
     WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/false));
+    WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/true));
     std::erase_if(definitions.steps, [](const cluster::Step& step) {
       return !std::holds_alternative<cluster::AddBinding>(step);
     });
+    options_.progress("moving the messages that were published during the restore");
     WARREN_RETURN_IF_ERROR(Submit(definitions, RestoreStep::STAGE_BIND).status());
-    WARREN_RETURN_IF_ERROR(TakeOver(/*has_ttl=*/true));
     WARREN_RETURN_IF_ERROR(SendContents(/*appends=*/true));
   }
   for (const Job& job : jobs_) {
@@ -323,11 +337,13 @@ absl::StatusOr<RestoreReply> Restore::Submit(const cluster::Batch& definitions,
   return execute_(step);
 }
 
-absl::Status Restore::End(RestoreStep::End end) const {
+absl::Status Restore::End(RestoreStep::End end) {
   RestoreStep step;
   *step.mutable_scope() = scope_;
   step.set_end(end);
-  return execute_(step).status();
+  WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, execute_(step));
+  for (std::string& text : NameHoldingQueues(reply)) obstacles_.push_back(std::move(text));
+  return absl::OkStatus();
 }
 
 // In another cluster, an application may have declared its queue, but not all its bindings. In the
@@ -357,8 +373,8 @@ absl::Status Restore::Declare(const cluster::Batch& definitions) {
   for (const RestoreReply::Name& exchange : reply.names()) {
     warnings_.push_back(absl::StrCat(
         "exchange '", exchange.name(), "' in vhost '", exchange.vhost(),
-        "' has continued to serve other queues; the restored queues can lack the messages that it "
-        "routes before the end of the restore"));
+        "' has served other queues without some bindings of the backup; the restored queues can "
+        "lack messages that it has routed during the restore"));
   }
   const uint64_t more = reply.name_count() - static_cast<uint64_t>(reply.names_size());
   if (more > 0) warnings_.push_back(absl::StrCat("the same applies to ", more, " more exchanges"));

@@ -29,6 +29,9 @@ struct RestoreOptions {
 // Returns the series with the latest cut up to `time`.
 absl::StatusOr<Manifest> ChooseSeries(const Archive& archive, std::optional<raft::LogTime> time);
 
+// Returns a text for each holding queue that the end of a restore has left.
+std::vector<std::string> NameHoldingQueues(const admin::v1::RestoreReply& ended);
+
 // Reads the series twice: Plan() computes the states, and Execute() sends their contents. A second
 // Restore with the same time continues an interrupted one. Borrows the archive.
 //
@@ -37,8 +40,8 @@ class Restore {
  public:
   Restore(const Archive* archive, RestoreOptions options, StepFn execute);
 
-  // Changes no definition. With `will_execute`, the cluster confirms no messages that lack a queue
-  // of the backup from now on, unless Plan() fails.
+  // Adds no definition of the backup. With `will_execute`, the cluster refuses or holds the
+  // messages for its queues from now on, unless Plan() fails.
   absl::Status Plan();
   absl::Status Execute();  // Leaves out the queues of obstacles().
 
@@ -78,7 +81,7 @@ class Restore {
   absl::Status TakeOver(bool has_ttl);
   absl::StatusOr<admin::v1::RestoreReply> Submit(const cluster::Batch& definitions,
                                                  admin::v1::RestoreStep::Stage stage) const;
-  absl::Status End(admin::v1::RestoreStep::End end) const;
+  absl::Status End(admin::v1::RestoreStep::End end);
   bool IsOfQueuesOnly() const {
     return options_.is_of_queues_only || options_.queue || manifest_.is_partial;
   }

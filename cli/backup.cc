@@ -253,6 +253,7 @@ absl::Status AbortRestore(Call& call, const backup::RestoreOptions& options) {
                                     reply.name_count(), " unfinished queues", were, "deleted"));
   if (reply.ended_restores() + reply.name_count() > 0)
     call.output().Remark("messages for queues that the cluster lacks are then dropped, as usual");
+  for (const std::string& text : backup::NameHoldingQueues(reply)) call.output().Warn(text);
   if (!call.output().WritesText()) call.output().Show(report);
   return absl::OkStatus();
 }

@@ -48,6 +48,7 @@ warren_library(
     diagnosis/rules/unsafe_configuration.cc
     finding.cc
     health.cc
+    holding_queues.cc
     links.cc
     load_meter.cc
     losses.cc

@@ -89,11 +89,12 @@ std::optional<std::string> ProducerPrefixOf(const cluster::Queue& queue,
 class Redriver {
  public:
   Redriver(const Context& context, const api::RedriveRequest& request, broker::QueuePointer queue,
-           api::RedriveProgress* progress)
+           api::RedriveProgress* progress, std::optional<std::string> target = {})
       : context_(context),
         request_(request),
         queue_(std::move(queue)),
         progress_(*progress),
+        target_(std::move(target)),
         producer_prefix_(ProducerPrefixOf(*queue_, *context.broker.topology())),
         mover_(&context.broker, queue_) {}
 
@@ -180,8 +181,17 @@ class Redriver {
     const amqp::PropertiesView properties =
         amqp::PropertiesView::Parse(stored.properties()).value_or(amqp::PropertiesView());
     const std::optional<queue::Death> death = LatestDeath(properties);
-    if (!death || (request_.has_source_queue() && death->queue != request_.source_queue()) ||
-        (request_.has_reason() && queue::DeathReasonName(death->reason) != request_.reason())) {
+    if (target_) {
+      WARREN_ASSIGN_OR_RETURN(
+          queue::NewMessage same,
+          broker::DescribeMessage(properties, stored.body().size(), broker::ProducerOwner()));
+      selected_.push_back(
+          {.source = *target_,
+           .letter = {.key = message.key,
+                      .copy = {std::move(same), base::BytesChain(message.content)}}});
+    } else if (!death || (request_.has_source_queue() && death->queue != request_.source_queue()) ||
+               (request_.has_reason() &&
+                queue::DeathReasonName(death->reason) != request_.reason())) {
       progress_.set_skipped(progress_.skipped() + 1);
     } else if (!stored.has_deaths() && !request_.has_source_queue()) {
       // Otherwise a publisher of the dead-letter queue could reach any queue through the operator.
@@ -224,7 +234,7 @@ class Redriver {
       obstacle = known->second;
     } else if (!context_.FindQueue(queue_->vhost, source, &target).ok()) {
       obstacle = kIsMissing;
-    } else if (target->traits().is_stream || target->group == queue_->group) {
+    } else if ((target->traits().is_stream && !target_) || target->group == queue_->group) {
       obstacle = target->traits().is_stream ? kIsStream : kIsSelf;
     }
     if (obstacle != nullptr) return Obstruct(source, obstacle, letters.size());
@@ -238,6 +248,10 @@ class Redriver {
   // A full queue would drop its oldest messages, or dead-letter a second copy of the letter.
   absl::StatusOr<size_t> CountFitting(const cluster::Queue& target,
                                       const std::vector<Letter>& letters) const {
+    // Moved messages are newer than those of the target, and may replace them as published ones do.
+    if (target_ &&
+        (target.traits().is_stream || target.config.overflow == queue::Overflow::kDropHead))
+      return letters.size();
     WARREN_ASSIGN_OR_RETURN(const auto stats, GetQueueStats(context_.broker, target));
     uint64_t messages = stats.counts.ready + stats.counts.dead_letters;
     uint64_t bytes = stats.counts.ready_bytes + stats.counts.dead_letters_bytes;
@@ -321,6 +335,7 @@ class Redriver {
   const api::RedriveRequest& request_;
   const broker::QueuePointer queue_;
   api::RedriveProgress& progress_;
+  const std::optional<std::string> target_;  // For all messages, instead of their source queues.
   const std::optional<std::string> producer_prefix_;
   MessageMover mover_;
   std::deque<Selected> selected_;               // Taken, and not published yet.
@@ -352,6 +367,20 @@ absl::Status Redrive(const Context& context, const api::RedriveRequest& request,
   const absl::Status status = Redriver(context, request, std::move(queue), progress).Run(continues);
   if (!status.ok()) progress->set_is_complete(false);
   return status;
+}
+
+absl::StatusOr<api::RedriveProgress> MoveMessages(const Context& context, broker::QueuePointer from,
+                                                  const std::string& to) {
+  const api::RedriveRequest all;
+  api::RedriveProgress progress;
+  Redriver mover(context, all, std::move(from), &progress, to);
+  WARREN_RETURN_IF_ERROR(mover.Run([] { return true; }));
+  if (!progress.is_complete()) return absl::CancelledError("the client has gone");
+  for (const api::RedriveProgress::Obstacle& obstacle : progress.obstacles()) {
+    if (obstacle.reason() == kIsSilent)
+      return absl::UnavailableError(absl::StrCat("queue '", to, "' does not answer"));
+  }
+  return progress;
 }
 
 broker::AuditEntry AuditEntryOf(const api::RedriveRequest& request,

@@ -8,8 +8,11 @@
 // See docs/decisions/0042-a-redrive-has-no-state.md.
 #pragma once
 
+#include <string>
+
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 
 #include "broker/events/audit.h"
 #include "operations/context.h"
@@ -22,6 +25,11 @@ namespace warren::operations {
 // `progress` is always up to date, also after an error.
 absl::Status Redrive(const Context& context, const api::RedriveRequest& request,
                      absl::FunctionRef<bool()> continues, api::RedriveProgress* progress);
+
+// Moves the ready messages of `from`, as they are, to the queue or stream `to` of the same vhost.
+// It has the guarantees of a redrive. Requires: `from` is neither a stream nor a copy.
+absl::StatusOr<api::RedriveProgress> MoveMessages(const Context& context, broker::QueuePointer from,
+                                                  const std::string& to);
 
 broker::AuditEntry AuditEntryOf(const api::RedriveRequest& request,
                                 const api::RedriveProgress& progress);

@@ -1,6 +1,7 @@
 #include "operations/restore.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -21,6 +22,7 @@
 #include "cluster/catalog/codec.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "operations/batch_publisher.h"
+#include "operations/holding_queues.h"
 #include "operations/queue_requests.h"
 #include "operations/restore_additions.h"
 #include "queue/command_codec.h"
@@ -37,6 +39,7 @@ using admin::v1::RestoreStep;
 constexpr absl::Duration kRestoreStepTimeout = absl::Seconds(60);
 constexpr absl::Duration kCopyCallTimeout = absl::Seconds(20);
 constexpr absl::Duration kRestoreRetryPause = absl::Milliseconds(20);
+constexpr int kNamesInReplyMax = 100;
 
 uint64_t IdOfRestore(const std::string& restore) {
   return cluster::Fingerprint(/*user=*/"", restore);
@@ -54,9 +57,8 @@ std::string ParameterOfRestore(const RestoreStep::Scope& scope) {
 }
 
 void AddName(const std::string& vhost, const std::string& name, RestoreReply* reply) {
-  constexpr int kNamesMax = 100;
   reply->set_name_count(reply->name_count() + 1);
-  if (reply->names_size() == kNamesMax) return;
+  if (reply->names_size() == kNamesInReplyMax) return;
   RestoreReply::Name& added = *reply->add_names();
   added.set_vhost(vhost);
   added.set_name(name);
@@ -140,12 +142,36 @@ class Restoring {
     if (all == nullptr) return absl::InvalidArgumentError("they are not a batch");
     RestoreAdditions additions;
     context_.LookAtState([&](const cluster::State& state) {
-      additions = PlanRestoreAdditions(state, std::move(all->steps), step_.stage(),
-                                       step_.scope().replaces_cluster());
+      additions = PlanRestoreAdditions(state, std::move(all->steps), step_.stage(), step_.scope());
     });
+    if (step_.stage() == RestoreStep::STAGE_BIND && step_.scope().holds_messages())
+      WARREN_RETURN_IF_ERROR(MoveHeldMessages(&additions.steps));
     for (const auto& [vhost, name] : additions.in_use) AddName(vhost, name, &reply_);
     if (step_.has_scope()) additions.steps.emplace_back(Record(std::move(additions.routes)));
     return Add(std::move(additions.steps));
+  }
+
+  // Takes the bindings of their queues out of `steps`. A queue that a client has declared meanwhile
+  // may have got the same messages by its own bindings.
+  absl::Status MoveHeldMessages(std::vector<cluster::Step>* steps) {
+    const cluster::UnfinishedRestore scope = RecordOfRestore(step_.scope());
+    std::map<NamesInVhosts::value_type, std::vector<cluster::Step>> bindings;
+    for (cluster::Step& step : std::exchange(*steps, {})) {
+      const auto* const add = std::get_if<cluster::AddBinding>(&step);
+      const bool is_to_queue =
+          add != nullptr && add->binding.kind == cluster::DestinationKind::kQueue;
+      (is_to_queue ? bindings[{add->binding.vhost, add->binding.destination}] : *steps)
+          .push_back(std::move(step));
+    }
+    for (const HoldingQueue& holder : FindHoldingQueues(context_, scope)) {
+      if (holder.target == nullptr || holder.target->copy_of || !scope.HasAdded(*holder.target))
+        continue;
+      std::vector<cluster::Step>& own = bindings[{holder.target->vhost, holder.target_name}];
+      WARREN_RETURN_IF_ERROR(HandOverToTarget(context_, holder, std::exchange(own, {}), by_));
+    }
+    for (const auto& [queue, rest] : bindings)
+      steps->insert(steps->end(), rest.begin(), rest.end());
+    return absl::OkStatus();
   }
 
   cluster::PutGlobalParameter Record(std::set<cluster::UnfinishedRestore::Route> routes) const {
@@ -225,6 +251,29 @@ class Restoring {
     return reply.state() == RestoreReply::STATE_FILLING;
   }
 
+  // Leaves those that an unfinished restore still needs.
+  absl::Status CloseHoldingQueues() {
+    std::vector<cluster::UnfinishedRestore> remaining;
+    context_.LookAtState([&](const cluster::State& state) {
+      for (const auto& [name, parameter] : state.global_parameters()) {
+        auto other = cluster::ReadUnfinishedRestore(*parameter);
+        if (other && !Ends(*parameter)) remaining.push_back(*std::move(other));
+      }
+    });
+    for (const HoldingQueue& holder : FindHoldingQueues(context_, RecordOfRestore(step_.scope()))) {
+      const auto needs_it = [&holder](const cluster::UnfinishedRestore& other) {
+        return other.Includes(holder.queue->vhost, holder.target_name);
+      };
+      if (std::ranges::any_of(remaining, needs_it)) continue;
+      WARREN_ASSIGN_OR_RETURN(const bool is_gone, CloseHoldingQueue(context_, holder, by_));
+      if (is_gone || reply_.holding_queues_size() == kNamesInReplyMax) continue;
+      RestoreReply::Name& left = *reply_.add_holding_queues();
+      left.set_vhost(holder.queue->vhost);
+      left.set_name(holder.queue->name);
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status End() {
     const bool is_preview = step_.end() == RestoreStep::END_PREVIEW;
     std::vector<cluster::Step> steps;
@@ -240,7 +289,9 @@ class Restoring {
       steps.emplace_back(cluster::DeleteQueue{copy->vhost, copy->name, copy->group});
       AddName(copy->vhost, copy->name, &reply_);
     }
-    if (is_preview || steps.empty()) return absl::OkStatus();
+    if (is_preview) return absl::OkStatus();
+    WARREN_RETURN_IF_ERROR(CloseHoldingQueues());
+    if (steps.empty()) return absl::OkStatus();
     const absl::Status ended = broker_.Submit(cluster::Batch{std::move(steps)}, by_);
     // Another restore has just ended one of them.
     return absl::IsNotFound(ended) ? absl::UnavailableError(ended.message()) : ended;

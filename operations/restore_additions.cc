@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <variant>
 
 #include "broker/messages/message_position.h"
@@ -86,12 +87,16 @@ class RouteGraph {
       if (add == nullptr) continue;
       const cluster::Binding& binding = add->binding;
       if (IsToQueue(binding)) wanted_queues_.emplace(binding.vhost, binding.destination);
-      if (!IsToQueue(binding)) Connect(binding);
+      if (!IsToQueue(binding)) Connect(binding.vhost, binding.source, binding.destination);
     }
     NamesInVhosts sources;
     for (const auto& [name, vhost] : state.vhosts()) {
+      for (const auto& [source, exchange] : vhost.exchanges) {
+        if (exchange->alternate) Connect(name, source, *exchange->alternate);
+      }
       vhost.bindings.ForEach([&](const cluster::Shared<cluster::Binding>& binding) {
-        if (!IsToQueue(*binding)) return Connect(*binding);
+        if (!IsToQueue(*binding))
+          return Connect(binding->vhost, binding->source, binding->destination);
         const auto* const queue = state.FindQueue(binding->vhost, binding->destination);
         if (queue != nullptr && Serves(**queue)) sources.emplace(binding->vhost, binding->source);
       });
@@ -128,9 +133,9 @@ class RouteGraph {
     const bool is_early = !queue.is_durable() || wanted_queues_.contains({queue.vhost, queue.name});
     return !queue.copy_of && !(replaces_ && is_early);
   }
-  void Connect(const cluster::Binding& binding) {
-    neighbours_[{binding.vhost, binding.source}].push_back(binding.destination);
-    neighbours_[{binding.vhost, binding.destination}].push_back(binding.source);
+  void Connect(const std::string& vhost, const std::string& one, const std::string& other) {
+    neighbours_[{vhost, one}].push_back(other);
+    neighbours_[{vhost, other}].push_back(one);
   }
 
   const cluster::State& state_;
@@ -140,12 +145,81 @@ class RouteGraph {
   NamesInVhosts serving_;  // Exchanges.
 };
 
+// Binds holding queues instead of the queues that take no messages yet.
+class HoldingPlanner {
+ public:
+  explicit HoldingPlanner(const cluster::State* state) : state_(*state) {}
+
+  void NoteMissing(const cluster::Step& step) {
+    if (const auto* const declare = std::get_if<cluster::DeclareQueue>(&step))
+      missing_.try_emplace({declare->vhost, declare->name}, *declare);
+  }
+
+  // Returns whether the destination is missing or a copy. STAGE_DECLARE adds copies only with data.
+  bool IsClosed(const cluster::Binding& binding, admin::v1::RestoreStep::Stage stage) const {
+    if (!IsToQueue(binding)) return false;
+    if (const auto* const queue = state_.FindQueue(binding.vhost, binding.destination))
+      return (*queue)->copy_of.has_value();
+    return stage == admin::v1::RestoreStep::STAGE_ANNOUNCE ||
+           missing_.at({binding.vhost, binding.destination}).copy_of.has_value();
+  }
+
+  bool HasHolder(const cluster::Binding& binding) const {
+    const auto* const holder = state_.FindQueue(binding.vhost, ToHolder(binding).destination);
+    return IsToQueue(binding) && holder != nullptr &&
+           cluster::HeldFor(**holder) == binding.destination;
+  }
+  bool IsHeld(const cluster::Binding& binding) const {
+    return HasHolder(binding) && state_.FindVhost(binding.vhost)->bindings.Find(ToHolder(binding));
+  }
+
+  // Returns false if another queue has the name of the holding queue.
+  bool Hold(const cluster::Binding& binding, std::vector<cluster::Step>* steps) {
+    const cluster::Binding held = ToHolder(binding);
+    if (!HasHolder(binding)) {
+      if (state_.FindQueue(held.vhost, held.destination) != nullptr) return false;
+      if (declared_.emplace(held.vhost, held.destination).second)
+        steps->emplace_back(HolderOf(binding.vhost, binding.destination));
+    }
+    if (!IsHeld(binding)) steps->emplace_back(cluster::AddBinding{held});
+    return true;
+  }
+
+ private:
+  static cluster::Binding ToHolder(cluster::Binding binding) {
+    binding.destination = cluster::HoldingQueueName(binding.destination);
+    return binding;
+  }
+
+  // Messages with an expiration can die in it.
+  cluster::DeclareQueue HolderOf(const std::string& vhost, const std::string& queue) const {
+    cluster::DeclareQueue holder;
+    holder.vhost = vhost;
+    holder.name = cluster::HoldingQueueName(queue);
+    holder.user = cluster::kHoldingUserPrefix + queue;
+    holder.arguments.Set("x-queue-type", cluster::QueueTypeName(cluster::QueueType::kQuorum));
+    const auto found = missing_.find({vhost, queue});
+    if (found == missing_.end()) return holder;
+    for (const char* const key : {"x-dead-letter-exchange", "x-dead-letter-routing-key"}) {
+      if (const amqp::Value* const value = found->second.arguments.Find(key))
+        holder.arguments.Set(key, *value);
+    }
+    return holder;
+  }
+
+  const cluster::State& state_;
+  std::map<NamesInVhosts::value_type, cluster::DeclareQueue> missing_;
+  NamesInVhosts declared_;
+};
+
 // The definitions may be older than those that the restore will add. So in a vhost that serves no
 // clients, all routes are incomplete.
 RestoreAdditions AnnounceRoutes(const cluster::State& state,
-                                const std::vector<cluster::Step>& wanted, bool replaces) {
+                                const std::vector<cluster::Step>& wanted, bool replaces,
+                                bool holds) {
   const RouteGraph graph(state, wanted, replaces);
   AdditionFilter is_missing(&state);
+  HoldingPlanner holders(&state);
   RestoreAdditions additions;
   NamesInVhosts sources;
   for (const cluster::Step& step : wanted) {
@@ -153,6 +227,7 @@ RestoreAdditions AnnounceRoutes(const cluster::State& state,
     if (vhost != nullptr && !graph.HasServingQueue(vhost->name))
       additions.routes.insert({vhost->name});
     if (!std::visit(is_missing, step)) continue;
+    holders.NoteMissing(step);
     if (const auto* const declare = std::get_if<cluster::DeclareQueue>(&step))
       additions.routes.insert({declare->vhost, AwaitedKind::kQueue, declare->name});
     const auto* const add = std::get_if<cluster::AddBinding>(&step);
@@ -161,6 +236,10 @@ RestoreAdditions AnnounceRoutes(const cluster::State& state,
     // Otherwise the queue keeps the bindings that it has.
     if (replaces || !IsToQueue(binding) || !state.FindQueue(binding.vhost, binding.destination))
       sources.emplace(binding.vhost, binding.source);
+    if (holds && graph.HasServingSource(binding) &&
+        state.FindExchange(binding.vhost, binding.source) != nullptr &&
+        holders.IsClosed(binding, admin::v1::RestoreStep::STAGE_ANNOUNCE))
+      holders.Hold(binding, &additions.steps);
   }
   for (const auto& [vhost, name] : graph.WithConnected(std::move(sources)))
     additions.routes.insert({vhost, AwaitedKind::kExchange, name});
@@ -171,11 +250,13 @@ RestoreAdditions AnnounceRoutes(const cluster::State& state,
 
 RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
                                       std::vector<cluster::Step> wanted,
-                                      admin::v1::RestoreStep::Stage stage, bool replaces) {
+                                      admin::v1::RestoreStep::Stage stage,
+                                      const admin::v1::RestoreStep::Scope& scope) {
   // After recover_majority or a promotion, the cluster has another history, but is not new.
-  replaces = replaces && !state.global_parameters().contains(broker::kHistoryParameter);
+  const bool replaces =
+      scope.replaces_cluster() && !state.global_parameters().contains(broker::kHistoryParameter);
   if (stage == admin::v1::RestoreStep::STAGE_ANNOUNCE)
-    return AnnounceRoutes(state, wanted, replaces);
+    return AnnounceRoutes(state, wanted, replaces, scope.holds_messages());
   AdditionFilter is_missing(&state);
   RestoreAdditions additions;
   if (stage != admin::v1::RestoreStep::STAGE_DECLARE) {
@@ -186,15 +267,21 @@ RestoreAdditions PlanRestoreAdditions(const cluster::State& state,
   }
   const RouteGraph graph(state, wanted, replaces);
   const RouteGraph with_early_queues(state, wanted, /*replaces=*/false);
+  HoldingPlanner holders(&state);
   for (cluster::Step& step : wanted) {
     if (!std::visit(is_missing, step)) continue;
+    holders.NoteMissing(step);
     const auto* const add = std::get_if<cluster::AddBinding>(&step);
-    if (add != nullptr && with_early_queues.HasServingSource(add->binding))
+    if (add != nullptr && with_early_queues.HasServingSource(add->binding) &&
+        !holders.IsHeld(add->binding))
       additions.in_use.emplace(add->binding.vhost, add->binding.source);
-    if (add != nullptr && graph.HasServingSource(add->binding)) {
-      additions.deferred.emplace(add->binding.vhost, add->binding.source);
-    } else {
+    const bool waits = add != nullptr && graph.HasServingSource(add->binding) &&
+                       (!scope.holds_messages() || holders.IsClosed(add->binding, stage) ||
+                        holders.IsHeld(add->binding));
+    if (!waits) {
       additions.steps.push_back(std::move(step));
+    } else if (!scope.holds_messages() || !holders.Hold(add->binding, &additions.steps)) {
+      additions.deferred.emplace(add->binding.vhost, add->binding.source);
     }
   }
   for (const auto& [vhost, name] : graph.WithConnected(additions.deferred))

@@ -27,8 +27,11 @@ class RestoreAdditionsTest : public cluster::testing::CatalogFixture {
     Do(cluster::testing::QueueOf("live"));
     Do(Bind("amq.fanout", "live"));
   }
-  RestoreAdditions Plan(Stages::Stage stage, bool replaces) const {
-    return PlanRestoreAdditions(catalog_.state(), wanted_, stage, replaces);
+  RestoreAdditions Plan(Stages::Stage stage, bool replaces, bool holds = false) const {
+    Stages::Scope scope;
+    scope.set_replaces_cluster(replaces);
+    scope.set_holds_messages(holds);
+    return PlanRestoreAdditions(catalog_.state(), wanted_, stage, scope);
   }
 
   std::vector<cluster::Step> wanted_ = {cluster::testing::VhostOf("/"),
@@ -53,6 +56,26 @@ TEST_F(RestoreAdditionsTest, ExchangesOfOtherQueuesAreBoundLast) {
     EXPECT_EQ(additions.routes, Routes{To("amq.fanout")});
   }
   EXPECT_EQ(Plan(Stages::STAGE_BIND, false).steps.size(), 3u);
+}
+
+TEST_F(RestoreAdditionsTest, AHoldingQueueCompletesTheRoutesOfAnExchangeInUse) {
+  AddLiveQueue();
+  std::get<cluster::DeclareQueue>(wanted_[1]).copy_of = {.source = cluster::GroupId(2000)};
+  const RestoreAdditions announced = Plan(Stages::STAGE_ANNOUNCE, false, /*holds=*/true);
+  ASSERT_EQ(announced.steps.size(), 2u);
+  cluster::DeclareQueue holder = std::get<cluster::DeclareQueue>(announced.steps[0]);
+  holder.members = cluster::testing::QueueOf("any").members;
+  Do(holder);
+  Do(Bind("amq.fanout", "lost.held-by-restore"));
+  const RestoreAdditions declared = Plan(Stages::STAGE_DECLARE, false, /*holds=*/true);
+  EXPECT_EQ(declared.steps, (std::vector{wanted_[1], wanted_[3]}));
+  EXPECT_TRUE(declared.routes.empty() && declared.in_use.empty());
+}
+
+TEST_F(RestoreAdditionsTest, AQueueOfAClientNeverBecomesAHoldingQueue) {
+  AddLiveQueue();
+  Do(cluster::testing::QueueOf("lost.held-by-restore"));
+  EXPECT_TRUE(Plan(Stages::STAGE_ANNOUNCE, false, /*holds=*/true).steps.empty());
 }
 
 TEST_F(RestoreAdditionsTest, ConnectedExchangesAreBoundTogether) {

@@ -9,6 +9,7 @@
 
 #include "base/planted_bug.h"
 #include "broker/publishing/publisher.h"
+#include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {
 namespace {
@@ -161,12 +162,14 @@ void Publisher::FinishCommit() {
 // ---- Outcomes -----------------------------------------------------------------------------------
 
 // A message that a deleted queue has refused counts as stored, as in RabbitMQ: the queue would have
-// been deleted with it. That does not apply to a copy, which has never taken messages.
+// been deleted with it. That does not apply to a copy, which has never taken messages, or to a
+// holding queue, whose messages have moved on.
 void Publisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                           replication::PublishOutcome::Kind kind, queue::Refusal reason) {
   handles_.Resolved(handle, last - first + 1);
   const bool is_stored = kind == replication::PublishOutcome::Kind::kConfirmed ||
-                         (reason == queue::Refusal::kRemoved && !handle.queue()->copy_of);
+                         (reason == queue::Refusal::kRemoved && !handle.queue()->copy_of &&
+                          !cluster::HeldFor(*handle.queue()));
   if (first >= kFirstCommitTicket) {
     commit_->undecided -= last - first + 1;
     commit_->is_stored = commit_->is_stored && is_stored;

@@ -1,12 +1,14 @@
 #include "cluster/catalog/unfinished_restore.h"
 
 #include <cstddef>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
 #include "base/coding.h"
+#include "base/crc32c.h"
 
 namespace warren::cluster {
 namespace {
@@ -58,6 +60,21 @@ std::optional<UnfinishedRestore> ReadUnfinishedRestore(const GlobalParameter& pa
   }
   if (!reader.ok()) return std::nullopt;
   return restore;
+}
+
+// It begins with the queue's name, so that patterns of permissions and policies tend to match both.
+std::string HoldingQueueName(const std::string& queue) {
+  constexpr size_t kQueueNameBytesMax = 255;
+  const std::string suffix = ".held-by-restore";
+  if (queue.size() + suffix.size() <= kQueueNameBytesMax) return queue + suffix;
+  return absl::StrCat(absl::Hex(base::Crc32c(queue)), suffix);
+}
+
+std::optional<std::string> HeldFor(const Queue& queue) {
+  if (!queue.user.starts_with(kHoldingUserPrefix)) return std::nullopt;
+  std::string target = queue.user.substr(std::string_view(kHoldingUserPrefix).size());
+  if (queue.name != HoldingQueueName(target)) return std::nullopt;
+  return target;
 }
 
 }  // namespace warren::cluster

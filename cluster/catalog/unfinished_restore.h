@@ -44,4 +44,11 @@ std::string ToParameterValue(const UnfinishedRestore& restore);
 // Returns nullopt for other parameters, and for invalid values.
 std::optional<UnfinishedRestore> ReadUnfinishedRestore(const GlobalParameter& parameter);
 
+// A *holding queue* takes the messages that an exchange in use routes to a queue, until a restore
+// has filled that queue. Its "user" names the queue.
+inline constexpr char kHoldingUserPrefix[] = "held for ";
+std::string HoldingQueueName(const std::string& queue);
+// Returns nullopt unless `queue` is a holding queue.
+std::optional<std::string> HeldFor(const Queue& queue);
+
 }  // namespace warren::cluster

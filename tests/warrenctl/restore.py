@@ -7,7 +7,7 @@ import time
 from tests.harness.amqp.wire import Value
 from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Cluster, Node
-from tests.warrenctl.backup import _Test, bodies, text_of
+from tests.warrenctl.backup import _Test, bodies, take, text_of
 from tests.warrenctl.queues import QUORUM, messages, publish
 
 _LIMITED = {"x-max-length": Value("I", 9)}
@@ -115,33 +115,64 @@ class RestoreTest(_Test):
         node.restart()
         for route in (("", "gone"), ("amq.fanout", ""), ("shop", "order.new")):
             self.assertEqual(_outcome(node, *route), "basic.ack", route)
-        self.assertEqual(_outcome(node, "shop", "refund"), "basic.nack")
+        self.assertEqual(_outcome(node, "shop", "refund"), "basic.ack")
         waiting = _send(node, "amq.direct", "key")
 
         self.assertIn("1 unfinished queues would be deleted", node.ctl("restore", "--abort", "--dry-run"))
         self.assertIn("0 restores were given up", node.ctl("restore", "--abort", "--queue", "audit"))
         self.assertIn("queue 'orders'", node.ctl("restore", "--abort"))
         self.assertEqual(waiting.next(TIMEOUT).name, "basic.nack")
-        self.assertEqual(messages(node), {"audit": 3, "rest": 1, "limited": 1})
+        self.assertEqual(messages(node), {"audit": 3, "rest": 1, "limited": 1, "orders.held-by-restore": 3})
+        self.assertIn("unfinished_restore", _findings(node))
         self.assertEqual(_outcome(node, "shop", "refund"), "basic.ack")
         node.ctl("restore", self.target, "--queue", "orders")
         self.assertEqual(_outcome(node, "shop", "refund"), "basic.ack")
-        self.assertEqual(bodies(node, "orders"), [b"old", b"new"])
+        self.assertEqual(bodies(node, "orders"), [b"old"] + [b"new"] * 4)
+
+    def test_restored_queues_get_what_exchanges_in_use_route_meanwhile(self):
+        node, stream = self.node, {"x-queue-type": Value("S", "stream")}
+        publish(node, "log", b"old", **stream)
+        client = node.client()
+        client.ask("exchange.declare", {"exchange": "first", "type": "direct", "durable": True,
+                                        "arguments": {"alternate-exchange": Value("S", "other")}})
+        client.ask("queue.bind", {"queue": "log", "exchange": "first", "routing-key": "key"})
+        self.back_up_shop()
+        for queue in ("orders", "log"):
+            node.ctl("delete_queue", queue)
+
+        def send(body):
+            for route in (("front", "order.new"), ("first", "key")):
+                self.assertEqual(_send(node, *route, body).next(TIMEOUT).name, "basic.ack", route)
+        with self.interrupted_restore(node):
+            send(b"while it reads")
+        node.restart()
+        send(b"while it fills")
+        node.ctl("restore", self.target, code=69)  # The other queues exist.
+        send(b"afterwards")
+        expected = [b"old", b"while it reads", b"while it fills", b"afterwards"]
+        orders = take(node, "orders")
+        self.assertEqual([got.body for got in orders], expected)
+        self.assertEqual((orders[1].fields["exchange"], orders[1].fields["routing-key"]), ("front", "order.new"))
+        client = node.client()
+        client.ask("basic.qos", {"prefetch-count": 10})
+        client.ask("basic.consume", {"queue": "log", "arguments": {"x-stream-offset": Value("S", "first")}})
+        self.assertEqual([client.next(TIMEOUT).body for _ in expected], expected)
+        self.assertEqual(messages(node).keys(), {"orders", "log", "audit", "rest", "limited"})
 
     def test_a_link_repeats_the_messages_that_a_restore_has_refused(self):
         self.back_up_shop()
         node = self.node
         node.ctl("delete_queue", "orders")
-        with self.interrupted_restore(node):
-            pass
-        publish(node, "outbox", b"moved")
-        node.ctl("set_parameter", "shovel", "s", json.dumps(
-            {"src-uri": "amqp://", "src-queue": "outbox", "dest-uri": "amqp://", "dest-exchange": "shop",
-             "dest-exchange-key": "refund"}))
-        await_that(lambda: "being restored" in node.ctl("shovel_status", "--formatter", "json")
-                   or messages(node)["outbox"] == 0, "the shovel has sent its message")
-        self.assertEqual(messages(node)["outbox"], 1)
-        node.ctl("restore", self.target, "--queue", "orders")
+        with self.paused_append(node) as errors:
+            publish(node, "outbox", b"moved")
+            node.ctl("set_parameter", "shovel", "s", json.dumps(
+                {"src-uri": "amqp://", "src-queue": "outbox", "dest-uri": "amqp://", "dest-exchange": "amq.direct",
+                 "dest-exchange-key": "key"}))
+            await_that(lambda: "being restored" in node.ctl("shovel_status", "--formatter", "json")
+                       or messages(node)["outbox"] == 0, "the shovel has sent its message")
+            waiting = messages(node)["outbox"]
+            errors.read()
+        self.assertEqual(waiting, 1)
         await_that(lambda: messages(node)["orders"] == 2, "the shovel has sent it again")
 
     def test_a_queue_that_was_declared_early_gets_the_messages_of_the_backup(self):
@@ -174,7 +205,7 @@ class RestoreTest(_Test):
         node.ctl("delete_queue", "orders")
         with self.interrupted_restore(node):
             pass
-        for exchange, key in (("shop", "refund"), ("amq.direct", "key")):  # Not bound yet; bound to a copy.
+        for exchange, key in (("shop", "refund"), ("amq.direct", "key")):  # Held; bound to a copy.
             publish(node, key, key.encode() + b"1", key.encode() + b"2", **{
                 "x-max-length": Value("I", 0), "x-dead-letter-exchange": Value("S", exchange)})
         node.ctl("restore", self.target, "--queue", "orders")

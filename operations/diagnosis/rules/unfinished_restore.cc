@@ -1,4 +1,6 @@
 // A restore runs, or was interrupted. The cluster cannot tell which.
+#include "cluster/catalog/unfinished_restore.h"
+
 #include <cstdint>
 #include <string>
 
@@ -8,6 +10,24 @@
 #include "operations/restore.h"
 
 namespace warren::operations {
+namespace {
+
+void FindHeldMessages(const Observation& seen, Findings* found) {
+  for (const ObservedQueue& queue : seen.queues) {
+    const cluster::Queue& record = *queue.record;
+    if (!cluster::HeldFor(record)) continue;
+    found->push_back(
+        {.object = ClusterOf(seen),
+         .summary = "A restore has left messages in a holding queue",
+         .evidence = absl::StrCat("Queue '", record.name, "' in vhost '", record.vhost,
+                                  "' has messages that were published during a restore."),
+         .next_step = "Repeat the restore of its queue with the same --time. Otherwise move the "
+                      "messages with a shovel, and delete the holding queue."});
+    return;
+  }
+}
+
+}  // namespace
 
 void FindUnfinishedRestore(const Observation& seen, Findings* found) {
   if (!seen.IsActiveSite()) return;
@@ -19,7 +39,7 @@ void FindUnfinishedRestore(const Observation& seen, Findings* found) {
     evidence = absl::StrCat(", such as '", record.name, "' in vhost '", record.vhost, "' (",
                             record.user, "). ");
   }
-  if (copies == 0 && seen.restores.empty()) return;
+  if (copies == 0 && seen.restores.empty()) return FindHeldMessages(seen, found);
   if (copies > 0) evidence = "Clients wait for " + CountText(copies, "queue") + evidence;
   if (!seen.restores.empty()) {
     const cluster::UnfinishedRestore& first = seen.restores.front();

@@ -1,0 +1,76 @@
+#include "operations/holding_queues.h"
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "operations/queue_requests.h"
+#include "operations/redrive.h"
+
+namespace warren::operations {
+namespace {
+
+// New messages can overtake those of the last pass, so earlier passes make it short.
+constexpr int kCatchUpPassesMax = 10;
+constexpr uint64_t kCaughtUpMessagesMax = 10;
+
+// Removals come last, or an auto-delete exchange could lose its last binding.
+absl::Status ReplaceBindings(const Context& context, const cluster::Queue& holder,
+                             std::vector<cluster::Step> steps, broker::Auditor* by) {
+  context.LookAtState([&](const cluster::State& state) {
+    const cluster::VhostContent* const vhost = state.FindVhost(holder.vhost);
+    if (vhost == nullptr) return;
+    for (const auto& binding :
+         vhost->bindings.ToDestination(cluster::DestinationKind::kQueue, holder.name))
+      steps.emplace_back(cluster::RemoveBinding{*binding});
+  });
+  if (steps.empty()) return absl::OkStatus();
+  return context.broker.Submit(cluster::Batch{std::move(steps)}, by);
+}
+
+}  // namespace
+
+std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
+                                            const cluster::UnfinishedRestore& scope) {
+  std::vector<HoldingQueue> found;
+  context.LookAtState([&](const cluster::State& state) {
+    for (const auto& [vhost, content] : state.vhosts()) {
+      for (const auto& [name, queue] : content.queues) {
+        const std::optional<std::string> held_for = cluster::HeldFor(*queue);
+        if (!held_for || !scope.Includes(vhost, *held_for)) continue;
+        const auto* const target = state.FindQueue(vhost, *held_for);
+        found.push_back({queue, *held_for, target == nullptr ? nullptr : *target});
+      }
+    }
+  });
+  return found;
+}
+
+absl::Status HandOverToTarget(const Context& context, const HoldingQueue& holder,
+                              std::vector<cluster::Step> bindings, broker::Auditor* by) {
+  for (int pass = 0; pass < kCatchUpPassesMax; ++pass) {
+    WARREN_ASSIGN_OR_RETURN(const api::RedriveProgress moved,
+                            MoveMessages(context, holder.queue, holder.target_name));
+    if (moved.returned() <= kCaughtUpMessagesMax) break;
+  }
+  WARREN_RETURN_IF_ERROR(ReplaceBindings(context, *holder.queue, std::move(bindings), by));
+  // Other nodes may use the old bindings for a moment.
+  for (int pass = 0; pass < kCatchUpPassesMax; ++pass) {
+    WARREN_ASSIGN_OR_RETURN(const api::RedriveProgress moved,
+                            MoveMessages(context, holder.queue, holder.target_name));
+    if (moved.returned() == 0) break;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,
+                                       broker::Auditor* by) {
+  WARREN_RETURN_IF_ERROR(ReplaceBindings(context, *holder.queue, {}, by));
+  // The condition of a deletion counts only the ready messages.
+  const auto stats = GetQueueStats(context.broker, *holder.queue);
+  return stats.ok() && stats->counts.total() + stats->counts.delayed == 0 &&
+         context.broker.DeleteQueue(holder.queue, {.if_empty = true}).ok();
+}
+
+}  // namespace warren::operations
