@@ -18,6 +18,7 @@
 #include "broker/messages/message.h"
 #include "broker/messages/message_position.h"
 #include "broker/sites/site_host.h"
+#include "broker/streams/formats.h"
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/codec.h"
 #include "cluster/catalog/unfinished_restore.h"
@@ -26,6 +27,7 @@
 #include "operations/queue_requests.h"
 #include "operations/restore_additions.h"
 #include "queue/command_codec.h"
+#include "replication/protocol/versions.h"
 #include "standby/formats.h"
 #include "stream/chunk.h"
 
@@ -334,12 +336,25 @@ class Restoring {
     return absl::OkStatus();
   }
 
+  // The first byte of a stream's state is its version.
+  absl::Status CheckVersionOfStream(const standby::CopyCall& call) const {
+    const auto is_later = [](const standby::RoundPiece& each) {
+      return each.piece.state.starts_with(static_cast<char>(broker::streams::kThirdVersion));
+    };
+    if (reply_.is_stream() && std::ranges::any_of(call.pieces, is_later) &&
+        broker_.topology()->settings().protocol < replication::kProtocolMirroredQueues)
+      return absl::FailedPreconditionError(
+          "its backup is of a later version; first upgrade all nodes of the cluster");
+    return absl::OkStatus();
+  }
+
   absl::Status CallCopy() {
     if (reply_.state() == RestoreReply::STATE_RESTORED) return absl::OkStatus();
     if (reply_.state() != RestoreReply::STATE_FILLING)
       return absl::FailedPreconditionError("it was deleted during the restore");
     WARREN_ASSIGN_OR_RETURN(
         auto call, standby::Decode<standby::CopyCall>(base::Bytes::Copy(step_.copy_call())));
+    WARREN_RETURN_IF_ERROR(CheckVersionOfStream(call));
     const bool takes_over = call.take_over.has_value();
     const absl::StatusOr<standby::CopyAnswer> answer = Call(std::move(call));
     if (answer.ok() && !answer->fault.empty()) return absl::DataLossError(answer->fault);
