@@ -20,6 +20,8 @@ void ShardBroker::BeginSites() {
       [this] { return topology_->Current()->site().WaitsForStandby(); });
   handles_->confirms().SetHasOwnDefinitions(
       [this] { return shared_->catalog->own_definitions().size > 0; });
+  handles_->confirms().SetInterruptionsOf(
+      [this](cluster::NodeId node) { return shard_->InterruptionsOf(node); });
   flow_source_ = std::make_unique<FlowSource>(FlowSource::Platform{
       .node = shared_->node,
       .shard = shard_,

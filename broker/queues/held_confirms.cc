@@ -14,8 +14,16 @@ uint64_t HeldConfirms::MarkFor(const QueueHandle& handle) const {
   return may_be_own && has_own_definitions_() ? kNoMarkYet : next_mark_;
 }
 
+uint64_t HeldConfirms::InterruptionsOf(const QueueHandle& handle) const {
+  const std::vector<cluster::NodeId>& members = handle.queue()->members;
+  return members.size() == 1 ? interruptions_of_(members.front()) : 0;
+}
+
 void HeldConfirms::Hold(QueueHandle& handle, const PublishRuns::Told& told) {
-  held_.push_back({.handle = &handle, .told = told, .mark = MarkFor(handle)});
+  held_.push_back({.handle = &handle,
+                   .told = told,
+                   .mark = MarkFor(handle),
+                   .interruptions = InterruptionsOf(handle)});
   ++counts_[&handle];
 }
 
@@ -57,8 +65,10 @@ void HeldConfirms::ReleaseEach(absl::FunctionRef<uint64_t(cluster::GroupId queue
         held.mark != kNoMarkYet && held.mark <= safe_mark(held.handle->queue()->group);
     if (!is_safe && MustWait(*held.handle)) continue;
     Drop(held_[i]);
+    using Kind = replication::PublishOutcome::Kind;
+    const bool may_be_lost = InterruptionsOf(*held.handle) > held.interruptions;
     held.told.publisher->OnOutcome(*held.handle, held.told.first, held.told.last,
-                                   replication::PublishOutcome::Kind::kConfirmed,
+                                   may_be_lost ? Kind::kUnknown : Kind::kConfirmed,
                                    queue::Refusal::kNone);
   }
   std::erase_if(held_, [](const Held& held) { return held.handle == nullptr; });

@@ -27,6 +27,11 @@ class HeldConfirms {
   // Sets the function that tells whether the node has queues that the catalog may still lack. Polls
   // do not know these, so their confirms get marks only afterwards.
   void SetHasOwnDefinitions(std::function<bool()> has) { has_own_definitions_ = std::move(has); }
+  // Sets the function Shard::InterruptionsOf(). The only node of a queue may return with an earlier
+  // log, and a stream has no session that would notice it. So such an interruption refuses the
+  // messages whose confirms are held.
+  using InterruptionsFn = std::function<uint64_t(cluster::NodeId)>;
+  void SetInterruptionsOf(InterruptionsFn count) { interruptions_of_ = std::move(count); }
 
   // Tells the publisher the outcome, now or later.
   void Tell(QueueHandle& handle, const PublishRuns::Told& told,
@@ -55,6 +60,7 @@ class HeldConfirms {
     QueueHandle* handle = nullptr;  // Null: it was sent or forgotten.
     PublishRuns::Told told;
     uint64_t mark = 0;
+    uint64_t interruptions = 0;  // When the queue confirmed the messages.
   };
 
   bool MustWait(const QueueHandle& handle) const {
@@ -63,11 +69,13 @@ class HeldConfirms {
            waits_for_standby_();
   }
   uint64_t MarkFor(const QueueHandle& handle) const;
+  uint64_t InterruptionsOf(const QueueHandle& handle) const;
   void Hold(QueueHandle& handle, const PublishRuns::Told& told);
   void Drop(Held& held);
 
   std::function<bool()> waits_for_standby_ = [] { return false; };
   std::function<bool()> has_own_definitions_ = [] { return false; };
+  InterruptionsFn interruptions_of_ = [](cluster::NodeId) { return uint64_t{0}; };
   std::vector<Held> held_;
   absl::flat_hash_map<const QueueHandle*, size_t> counts_;
   uint64_t next_mark_ = 1;

@@ -90,6 +90,20 @@ TEST_F(HeldConfirmsTest, NoCutConfirmsAMessageThatItsQueueHasLost) {
   EXPECT_TRUE(confirms_.empty());
 }
 
+TEST_F(HeldConfirmsTest, InterruptionOfTheOnlyNodeRefusesEarlierMessages) {
+  auto queue = std::make_shared<cluster::Queue>(*one_.queue());
+  queue->members = {cluster::NodeId(7)};
+  testing::MachineHandle single(&handles_, queue);
+  uint64_t interruptions = 3;
+  confirms_.SetInterruptionsOf([&interruptions](cluster::NodeId) { return interruptions; });
+  Tell(single, 1);
+  ++interruptions;
+  Tell(single, 2);
+  confirms_.Release(confirms_.TakeMark(), {});
+  EXPECT_THAT(told_, ElementsAre(1, 2));
+  EXPECT_THAT(refused_, ElementsAre(1));
+}
+
 TEST_F(HeldConfirmsTest, RefusalDoesNotWait) {
   Tell(one_, 1, Kind::kRefused);
   EXPECT_THAT(told_, ElementsAre(1));

@@ -148,7 +148,9 @@ void SessionHandles::Tick() {
     idle_.pop_front();
     const auto found = handles_.find(idle.group);
     if (found == handles_.end() || found->second.idle != idle.number) continue;
-    if (!found->second.handle->IsGone() && !found->second.handle->IsQuiet()) {
+    // Without its session, a handle would not notice that held messages are lost.
+    const ShardHandle& handle = *found->second.handle;
+    if (!handle.IsGone() && (!handle.IsQuiet() || confirms_.HasAnyOf(handle))) {
       idle_.push_back({.group = idle.group, .number = idle.number, .since = now});
       continue;
     }

@@ -207,6 +207,9 @@ class Shard final : public GroupPorts, public SessionHost {
   ShardNo shard() const override { return platform_.shard; }
   base::MonotonicTime Now() const override { return platform_.clock->Now(); }
   bool Trusts(NodeId node) const override;
+  // Counts how often this shard has lost contact with the node. Each restart of it counts, also one
+  // from a restored directory, which repeats an incarnation.
+  uint64_t InterruptionsOf(NodeId node) const;
   bool IsRemoved(NodeId node) const override;
   bool IsStalled(NodeId node) const override { return connectivity_.IsStalled(node); }
   void Send(NodeId to, GroupId group, SessionMessage message) override;
@@ -362,6 +365,7 @@ class Shard final : public GroupPorts, public SessionHost {
     bool removed = false;  // From the cluster.
     Incarnation incarnation;
     Incarnation restarted_as;  // The incarnation of the last restart that was announced.
+    uint64_t interruptions = 0;
   };
   std::map<NodeId, Peer> peers_;
   Connectivity connectivity_;

@@ -318,10 +318,16 @@ void Shard::On(const NodeChanged& item) {
   for (const Route& route : relay_.routes()) Announce(route.to, NodeNews::kBroken, Incarnation());
 }
 
+uint64_t Shard::InterruptionsOf(NodeId node) const {
+  const auto found = peers_.find(node);
+  return found == peers_.end() ? 0 : found->second.interruptions;
+}
+
 // Tells the groups, sessions and requests.
 void Shard::Announce(NodeId node, NodeNews news, Incarnation incarnation) {
   Peer& peer = peers_[node];
   peer.incarnation = std::max(peer.incarnation, incarnation);
+  if (news != NodeNews::kTrusted) ++peer.interruptions;
   // A restarted node is alive, but no longer leads.
   const bool restarted = news == NodeNews::kRestarted;
   if (restarted) {

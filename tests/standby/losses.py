@@ -223,6 +223,24 @@ class SetAsideTest(PairTest):
         sites.await_copy()
         self.assertEqual(client.next().name, "basic.nack")
 
+    def test_a_held_confirm_is_refused_when_its_stream_goes_backwards(self):
+        sites = self.start(3, 1)
+        east, home = sites.east, sites.east["east3"]
+        arguments = table({**STREAM, "x-initial-cluster-size": 1})
+        ask(home.client(), "queue.declare", {"queue": "safe", "durable": True, "arguments": arguments})
+        set_policy(east, "safe", {"standby-confirm": "both"})
+        east.await_votes()
+        save_directory(home)
+        sites.await_copy()
+        sites.west.kill()
+        client = east.node.client()
+        ask(client, "confirm.select", {})
+        client.publish("", "safe", b"at no site", **{"delivery-mode": 2})
+        consume(east, "safe", 1, arguments={"x-stream-offset": "first"})[0].close()
+        restore_directory(home)
+        sites.west.start()
+        self.assertEqual(client.next().name, "basic.nack")
+
 
 class RejoinTest(PairTest):
     def rejoin(self, site):
