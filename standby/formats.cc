@@ -133,15 +133,17 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   }
   void Of(Ref<Batch> v) {
     All(v.now, v.bytes_behind, v.items);
+    const bool has_last_fields = v.standby_cut || !v.doubted.empty();
     if (!io().HasTail(v.clock_correction_us != 0 || v.acknowledged != 0 || !v.consumed.empty() ||
-                      v.standby_cut))
+                      has_last_fields))
       return;
     auto correction = static_cast<uint64_t>(v.clock_correction_us);
     All(correction, v.acknowledged);
     if constexpr (Io::kReads) v.clock_correction_us = static_cast<int64_t>(correction);
-    if (!io().HasTail(!v.consumed.empty() || v.standby_cut)) return;
+    if (!io().HasTail(!v.consumed.empty() || has_last_fields)) return;
     All(v.consumed);
-    if (io().HasTail(v.standby_cut.has_value())) All(v.standby_cut);
+    if (io().HasTail(has_last_fields)) All(v.standby_cut);
+    if (io().HasTail(!v.doubted.empty())) All(v.doubted);
   }
   void Of(Ref<Progress> v) {
     All(v.batches, v.cut);

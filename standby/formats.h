@@ -71,6 +71,9 @@ struct Batch {
   // For a backup of a standby, if the last item is a safe RoundEnd: the cut of the standby that it
   // describes. The logs of all copies have the pieces for that cut.
   std::optional<Round> standby_cut{};
+  // Deleted queues that may have gone backwards since the standby has last read them. From
+  // kProtocolMirroredQueues on.
+  std::vector<GroupId> doubted{};
 };
 struct Progress {            // From the reader. Without it, the source stops after a few megabytes.
   uint64_t batches = 0;      // It has stored the first ones of this connection.

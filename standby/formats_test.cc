@@ -86,6 +86,10 @@ TEST(StandbyFormatsTest, BranchesAndHistoriesAreOnlyEncodedIfThereAreAny) {
   EXPECT_EQ(std::get<Piece>(std::get<Batch>(read).items[0]).to, piece.to);
   EXPECT_EQ(std::get<Piece>(std::get<Batch>(read).items[0]).history, history);
 
+  const Message doubt = Batch{.doubted = {GroupId(1030)}};
+  EXPECT_EQ(std::get<Batch>(Decode<Message>(Encode(doubt).Flatten()).value()).doubted,
+            std::vector{GroupId(1030)});
+
   const KnownLog log{GroupId(1030), history};
   ReturnedMessage returned{.sequence = 3, .content = base::Bytes::Copy("content")};
   returned.message.priority = 4;

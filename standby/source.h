@@ -69,8 +69,8 @@ class RecentEntries {
   std::deque<Added> added_;               // Oldest first. Some may have left their tails already.
 };
 
-// What a leader knows about its log. A majority must have confirmed the leader after the reader has
-// got its position.
+// The log of a queue's leader, for a comparison with a reader's position. Requires: a majority has
+// confirmed this leader since the reader got that position. A deposed leader would seem rewound.
 struct LeaderLog {
   const History& history;
   raft::Term term;                       // Of the last entry.

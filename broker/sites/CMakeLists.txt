@@ -3,7 +3,7 @@ warren_library(
   SOURCES
     flow_follower.cc flow_follower_copies.cc flow_follower_own_queues.cc flow_follower_set_aside.cc flow_gateway.cc
     flow_gateway_copies.cc flow_gateway_polls.cc flow_gateway_switchover.cc flow_source.cc rejoin_planner.cc
-    request_server.cc returned_publisher.cc roles.cc
+    request_server.cc returned_publisher.cc rewind_watch.cc roles.cc
     set_aside_copies.cc site_context.cc site_host.cc site_host_calls.cc site_host_clients.cc site_host_lag.cc
     site_host_leader.cc standby_lag.cc
   DEPS
@@ -13,5 +13,5 @@ warren_library(
 
 warren_test(
   NAME broker_sites_tests
-  SOURCES rejoin_planner_test.cc roles_test.cc standby_lag_test.cc
+  SOURCES rejoin_planner_test.cc rewind_watch_test.cc roles_test.cc standby_lag_test.cc
   DEPS warren::broker_sites warren::test_support)

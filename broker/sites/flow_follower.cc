@@ -86,6 +86,7 @@ void FlowFollower::OnMessage(standby::Message message) {
   if (batch == nullptr) return;
   bytes_behind_ = batch->bytes_behind;
   FollowClock(*batch);
+  for (const GroupId source : batch->doubted) NoteLoss(source, cluster::SetAside::Cause::kMissing);
   consumed_.insert(batch->consumed.begin(), batch->consumed.end());
   must_define_ = must_define_ || !consumed_.empty();
   const uint64_t number = batches_stored_ + unfinished_.size();

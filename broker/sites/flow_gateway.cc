@@ -121,6 +121,8 @@ void FlowGateway::AddChange(const cluster::Change& change) {
     if (!is_new) return;
   } else if (const auto* const gone = std::get_if<cluster::QueueGone>(&change)) {
     durable_.erase(std::pair(gone->queue->vhost, gone->queue->name));
+    if (copied_.contains(gone->queue->group) || skipped_.contains(gone->queue->group))
+      ReviewDeletion(gone->queue->group, gone->queue->members);
     SetCopied(gone->queue->group, false);
     untaken_.erase(gone->queue->group);
     awaited_.erase(gone->queue->group);
@@ -149,6 +151,17 @@ void FlowGateway::FollowPolicies(const cluster::Queue& queue) {
   if (is_urgent || queue.standby_lag_max != 0) awaited_.insert(queue.group);
 }
 
+// The standby reports a doubted queue as incomplete until it has set the copy aside. So the
+// coverage does not advance, and a later connection doubts the queue again.
+void FlowGateway::ReviewDeletion(GroupId queue, std::span<const NodeId> members) {
+  const cluster::State& state = context_.state();
+  if (!is_for_standby() || state.FindQueue(queue) != nullptr || state.IsLost(queue) ||
+      state.settings().protocol < replication::kProtocolMirroredQueues)
+    return;
+  const raft::LogTime read_at = context_.source->lag().coverage().TimeOf(queue);
+  if (context_.rewinds.MayHaveRewoundSince(read_at, members)) batch_.doubted.push_back(queue);
+}
+
 void FlowGateway::Describe() {
   removed_.merge(copied_);
   copied_.clear();
@@ -159,6 +172,8 @@ void FlowGateway::Describe() {
   std::vector<cluster::Change> changes;
   context_.catalog->catalog()->Describe(&changes);
   for (const cluster::Change& change : changes) AddChange(change);
+  for (const GroupId queue : removed_) ReviewDeletion(queue, {});
+  for (const GroupId queue : skipped_) ReviewDeletion(queue, {});
 }
 
 void FlowGateway::SendDefinitions() {

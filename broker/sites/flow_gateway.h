@@ -102,6 +102,7 @@ class FlowGateway {
   // flow_gateway.cc
   void AddChange(const cluster::Change& change);
   void SetCopied(GroupId queue, bool is_copied);
+  void ReviewDeletion(GroupId queue, std::span<const NodeId> members);
   void Describe();
   void SendDefinitions();
   void FollowPolicies(const cluster::Queue& queue);

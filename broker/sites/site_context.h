@@ -12,6 +12,7 @@
 #include "broker/ports/queue_handle.h"
 #include "broker/queues/unreachable_nodes.h"
 #include "broker/sites/flow_source.h"
+#include "broker/sites/rewind_watch.h"
 #include "broker/sites/site_link.h"
 #include "standby/formats.h"
 #include "standby/sender.h"
@@ -33,6 +34,7 @@ struct SiteContext {
   standby::SenderConfig sender;
   UnreachableNodes lost_nodes{absl::InfiniteDuration()};  // Their copies begin again elsewhere.
   SitePlatform platform{};
+  RewindWatch rewinds{};
 
   const cluster::State& state() const { return catalog->catalog()->state(); }
   const cluster::Site& site() const { return *state().site(); }

@@ -116,6 +116,8 @@ void SiteHost::Begin(SitePlatform platform, FirstRole first_role) {
   }
   OnSiteChanged();
   NoteCut();
+  WatchNodes();
+  context_.rewinds.NoteAll(context_.Now());
 }
 
 void SiteHost::End() {
@@ -262,6 +264,7 @@ void SiteHost::OnStart(Link& link, const standby::Start& start) {
       (start.wants_branches && !context_.HasHistories()))
     return Fail(link.id, "first upgrade all nodes of the cluster");
   link.has_had_flow = true;
+  WatchNodes();
   auto which = is_backup ? cluster::CopiedQueues::kAll : cluster::CopiedQueues::kForStandby;
   if (link.kind == Peer::kBackupOfStandby) which = cluster::CopiedQueues::kCopies;
   link.gateway = std::make_shared<FlowGateway>(&context_, ConversationOf(link.id), which, start);
@@ -335,6 +338,7 @@ void SiteHost::Follow(Link& link) {
 
 void SiteHost::OnChanges(std::span<const cluster::Change> changes) {
   if (!has_begun_) return;
+  WatchNodes(changes);
   for (const cluster::Change& change : changes) {
     if (const auto* const put = std::get_if<cluster::QueuePut>(&change)) {
       WatchLimits(*put->queue);
@@ -367,6 +371,7 @@ void SiteHost::OnSiteChanged() {
   if (before.role != site.role) {
     role_since_ = now;
     may_have_copies_ = true;
+    if (!FeedsStandby(before.role)) context_.rewinds.ForgetEvents();
     context_.logger.Warning("standby.role_changed",
                             {{"role", SiteRoleName(site.role)}, {"epoch", site.epoch}});
   }
@@ -391,10 +396,7 @@ void SiteHost::Tick() {
   if (!has_begun_) return;
   const base::MonotonicTime now = context_.shard->Now();
   if (successor_) React(*successor_);
-  for (const auto& [node, member] : context_.state().members()) {
-    const bool is_there = node == context_.shard->self() || context_.shard->Trusts(node);
-    context_.lost_nodes.Note(node, is_there, now);
-  }
+  WatchNodes();
   std::optional<raft::LogTime>& doubted_at = copied_since_[kCatalogGroup];
   const bool has_clock_gone_back = doubted_at > context_.Now();
   if (has_clock_gone_back || !SourcesOfUnreachableCopies(context_).empty())

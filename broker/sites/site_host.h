@@ -113,6 +113,7 @@ class SiteHost {
   void OnTakenOver(const TakingOver& work);
   // site_host_lag.cc
   void NoteCut();
+  void WatchNodes(std::span<const cluster::Change> changes = {});
   void WatchInclusion(const cluster::Queue& queue);
   void AddIncludedQueues(raft::LogTime cut, SiteStatus* status) const;
   void AddIncompleteLags(raft::LogTime cut, SiteStatus* status) const;
@@ -157,7 +158,9 @@ class SiteHost {
   bool is_taking_over_ = false;
   bool may_have_copies_ = true;
   std::set<cluster::GroupId> limited_copies_;  // Those that drop messages beyond a length.
-  // The durable queues that are not copied (nullopt), or only since this time.
+  // Earlier cuts say nothing about these queues. The time is that at which a queue's exclusion or
+  // restore has ended; nullopt while it lasts. The entry for kCatalogGroup applies to all copies of
+  // a standby: the last time at which a node of that site may have lost data.
   std::map<cluster::GroupId, std::optional<raft::LogTime>> copied_since_;
   Lifetime lifetime_;
 };

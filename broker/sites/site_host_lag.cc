@@ -1,7 +1,10 @@
-// SiteHost: the lags of single queues, for operators.
+// SiteHost: how far the standby has single queues.
 #include <algorithm>
 #include <optional>
+#include <span>
+#include <variant>
 
+#include "broker/messages/message_position.h"
 #include "broker/sites/site_host.h"
 
 namespace warren::broker {
@@ -11,6 +14,22 @@ void SiteHost::NoteCut() {
   const cluster::Site& site = context_.site();
   if (site.role != cluster::SiteRole::kStandby || !site.cut) return;
   context_.source->lag().AddCut(raft::LogTime(site.cut->time.value()), site.cut->incomplete);
+}
+
+void SiteHost::WatchNodes(std::span<const cluster::Change> changes) {
+  const replication::Shard& shard = *context_.shard;
+  const raft::LogTime now = context_.Now();
+  for (const auto& [node, member] : context_.state().members()) {
+    const bool is_there = node == shard.self() || shard.Trusts(node);
+    context_.lost_nodes.Note(node, is_there, shard.Now());
+    context_.rewinds.NoteNode(node, {is_there, shard.InterruptionsOf(node)}, now);
+  }
+  for (const cluster::Change& change : changes) {
+    const auto* const put = std::get_if<cluster::GlobalParameterPut>(&change);
+    if (std::holds_alternative<cluster::MemberGone>(change) ||
+        (put != nullptr && put->parameter->name == kHistoryParameter))
+      context_.rewinds.NoteAll(now);
+  }
 }
 
 void SiteHost::WatchInclusion(const cluster::Queue& queue) {

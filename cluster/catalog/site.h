@@ -99,7 +99,7 @@ struct SetAside {
   enum class Cause : uint8_t {
     kRewound,     // The log of its source has gone backwards.
     kLost,        // The active site has lost the whole queue, or has never had it.
-    kMissing,     // The queue is missing in a catalog that has gone backwards.
+    kMissing,     // The queue is gone, and it or the catalog may have gone backwards before.
     kDiffers,     // Its state differs from that of its source.
     kNodeLost,    // Its only node has been unreachable for long. The source may have lost nothing.
     kSwitchover,  // It is a queue of the former active site that cannot continue as the copy.

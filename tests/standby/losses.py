@@ -204,6 +204,28 @@ class SetAsideTest(PairTest):
         sites.await_copy()
         self.assertEqual({name: copy[2] for name, copy in compared_copies(west).items()}, {"copied": len(OLD)})
 
+    def test_a_rewound_queue_that_is_deleted_before_it_is_read_keeps_its_copy(self):
+        sites = self.start(3, 1)
+        east, west, home = sites.east, sites.west, sites.east["east3"]
+        for queue in ("rewound", "later", "empty"):
+            ask(home.client(), "queue.declare", {"queue": queue, "durable": True})
+        east.await_votes()
+        save_directory(home)
+        publish(east, "rewound", OLD)
+        publish(east, "later", OLD)
+        sites.await_copy()
+        west.kill()
+        restore_directory(home)
+        await_that(lambda: lengths(east)["rewound"] == 0, "the queue answers")
+        for queue in ("rewound", "empty"):
+            ask(east.node.client(), "queue.delete", {"queue": queue})
+        west.start()
+        sites.await_copy()
+        self.assertEqual(compared_copies(west), {"rewound": ("missing", "unknown", len(OLD)),
+                                                 "later": ("rewound", "lacking", len(OLD))})
+        west.node.ctl("standby", "return", "--all", "--force")
+        self.assertEqual(bodies_of(take(east, "rewound")), OLD)
+
     def test_a_held_confirm_is_refused_when_its_queue_is_lost(self):
         sites = self.start(3, 1)
         east, home = sites.east, sites.east["east3"]
