@@ -97,6 +97,7 @@ class CopyReplica final : public replication::StateMachine {
 
   // copy_replica_salvage.cc
   void StartSalvage(const Asker& asker, const standby::SalvageRequest& request);
+  void ScanSalvage(std::unique_ptr<SalvageRead> work);
   void ReadSalvage(std::unique_ptr<SalvageRead> work);
 
   const bool is_stream_;
@@ -116,7 +117,7 @@ class CopyReplica final : public replication::StateMachine {
   std::vector<standby::LooseEntry> reusable_;  // Includes those that are not committed yet.
   std::map<uint64_t, Peek> peeks_;
   uint64_t last_tag_ = 0;
-  std::shared_ptr<const Salvage> salvage_;  // Null after any change of the copy.
+  std::shared_ptr<Salvage> salvage_;  // Null after any change of the copy.
   Lifetime lifetime_;
 };
 

@@ -1,8 +1,11 @@
 // CopyReplica: reads the messages of a copy that was set aside. That changes nothing.
 #include <algorithm>
+#include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/status_macros.h"
 #include "broker/copies/copy_replica.h"
@@ -12,13 +15,15 @@ namespace warren::broker {
 namespace {
 
 constexpr uint64_t kSalvagedOverheadBytes = 256;  // So that small messages make no huge page.
+constexpr size_t kScannedBytes = 1 << 20;
+constexpr char kEntryIsMissing[] = "an entry of the copy is missing";
 
 }  // namespace
 
 struct CopyReplica::SalvageRead {
   Asker asker;
   standby::SalvageRequest request;  // Its `after` advances.
-  std::shared_ptr<const Salvage> salvage;
+  std::shared_ptr<Salvage> salvage;
   standby::SalvagePage page{};
   uint64_t bytes = 0;
 
@@ -32,23 +37,37 @@ struct CopyReplica::SalvageRead {
       WARREN_RETURN_IF_ERROR(salvage->Read(request.after, entry.payload, request.now, &page.first));
       bytes += entry.payload.size() + (page.first.size() - earlier) * kSalvagedOverheadBytes;
     }
-    return request.after > before ? absl::OkStatus()
-                                  : absl::DataLossError("an entry of the copy is missing");
+    return request.after > before ? absl::OkStatus() : absl::DataLossError(kEntryIsMissing);
   }
 };
 
 void CopyReplica::StartSalvage(const Asker& asker, const standby::SalvageRequest& request) {
-  std::shared_ptr<const Salvage> salvage = std::exchange(salvage_, nullptr);
+  std::shared_ptr<Salvage> salvage = std::exchange(salvage_, nullptr);
   if (salvage == nullptr) {
     const std::unique_ptr<standby::CopiedMachine> clone = NewMachine();
     if (const absl::Status status = clone->Restore(machine().State()); !status.ok())
       return asker.Refuse(group_, status.code(), std::string(status.message()));
-    salvage = std::make_shared<const Salvage>(
+    salvage = std::make_shared<Salvage>(
         copy(), clone.get(), copy().SalvagesOwnState() ? log_.MapOfOwnState() : log_.map(),
         is_stream_);
   }
-  if (request.bytes_max > 0) salvage_ = salvage;  // More pages will follow.
-  ReadSalvage(std::make_unique<SalvageRead>(SalvageRead{asker, request, std::move(salvage)}));
+  // More pages will follow, or the caller may repeat a request whose scan takes long.
+  if (request.bytes_max > 0 || salvage->NextToScan()) salvage_ = salvage;
+  ScanSalvage(std::make_unique<SalvageRead>(SalvageRead{asker, request, std::move(salvage)}));
+}
+
+void CopyReplica::ScanSalvage(std::unique_ptr<SalvageRead> work) {
+  const std::optional<raft::Index> next = work->salvage->NextToScan();
+  if (!next) return ReadSalvage(std::move(work));
+  const raft::Index last(*work->salvage->map().own.Last());
+  auto on_read = [this, next, work = std::move(work)](
+                     const absl::StatusOr<std::vector<raft::Entry>>& entries) mutable {
+    const absl::Status scanned = entries.ok() ? work->salvage->Scan(*entries) : entries.status();
+    if (scanned.ok() && work->salvage->NextToScan() != next) return ScanSalvage(std::move(work));
+    work->asker.Refuse(group_, absl::StatusCode::kDataLoss,
+                       scanned.ok() ? kEntryIsMissing : std::string(scanned.message()));
+  };
+  group_->ReadRange(*next, last, kScannedBytes, lifetime_.Guard(std::move(on_read)));
 }
 
 // The first message tells how many there are, so even a count needs one.

@@ -54,9 +54,14 @@ struct SetAsideCopies::Work {
   ReturnedFn done;
   std::optional<raft::Index> shared{};  // See SetAside::shared.
   std::optional<uint64_t> messages{};
+  standby::CopyAnswer old{};  // Of `copy`, with its histories.
 
   const cluster::SetAside& record() const { return *copy->set_aside; }
   raft::Index after() const { return shared.value_or(raft::Index()); }
+  // An unfinished first copy does not know which of its messages were consumed.
+  bool IsAllLacking() const {
+    return record().cause == cluster::SetAside::Cause::kLost && old.kept != raft::Index();
+  }
 };
 
 SetAsideCopies::SetAsideCopies(const SiteContext* context, AskSiteFn ask_active_site)
@@ -66,6 +71,12 @@ SetAsideCopies::SetAsideCopies(const SiteContext* context, AskSiteFn ask_active_
 bool SetAsideCopies::HasSameSource(const cluster::SetAside& copy) const {
   const cluster::Site& site = context_.site();
   return site.role == cluster::SiteRole::kStandby && site.origin == copy.origin;
+}
+
+// A node of an earlier version finds no messages in an unfinished first copy.
+bool SetAsideCopies::CanCount(const standby::CopyAnswer& copy) const {
+  return copy.kept != raft::Index() || copy.entries == 0 ||
+         context_.state().settings().protocol >= replication::kProtocolMirroredQueues;
 }
 
 void SetAsideCopies::Call(const WorkPointer& work, const cluster::Queue& copy,
@@ -104,29 +115,31 @@ void SetAsideCopies::Tick() {
     const bool waits = record.HasSuccessor() && HasSameSource(record) &&
                        (!cut || incomplete.contains(record.source));
     if (waits || !examined_.insert(copy->group).second) continue;
-    Examine(std::make_shared<Work>(
-        Work{copy, {}, [this, id = copy->group](const auto&) { examined_.erase(id); }}));
+    const auto work = std::make_shared<Work>(
+        Work{copy, {}, [this, id = copy->group](const auto&) { examined_.erase(id); }});
+    Call(work, *copy, {.wants_histories = true}, [this, work](standby::CopyAnswer old) {
+      work->old = std::move(old);
+      Examine(work);
+    });
   }
 }
 
 void SetAsideCopies::Examine(const WorkPointer& work) {
   const cluster::SetAside& record = work->record();
-  if (record.cause == cluster::SetAside::Cause::kLost) work->shared = raft::Index();
+  if (work->IsAllLacking()) work->shared = raft::Index();
   const auto* const successor = context_.state().FindQueue(record.vhost, record.name);
   if (!record.IsComparable() || !HasSameSource(record) || successor == nullptr ||
       (*successor)->copy_of != cluster::CopyOf{record.source, record.origin})
     return Record(work);
-  Call(work, **successor, {.wants_histories = true}, [this, work](standby::CopyAnswer current) {
+  Call(work, **successor, {.wants_histories = true}, [this, work](const auto& current) {
     // It has been replaced since the cut.
     if (current.kept == raft::Index()) return work->done(absl::UnavailableError("it is empty"));
-    auto compare = [this, work, history = std::move(current.history)](const auto& old) {
-      work->shared = SharedIn(old, LastShared(old.history, history));
-      // A site of an earlier version has no proofs, so the switchover must be enough.
-      if (old.has_own_state && old.history.empty() && context_.site().source_catalog.empty())
-        work->shared = old.own_history.last();
-      Record(work);
-    };
-    Call(work, *work->copy, {.wants_histories = true}, std::move(compare));
+    const standby::CopyAnswer& old = work->old;
+    work->shared = SharedIn(old, LastShared(old.history, current.history));
+    // A site of an earlier version has no proofs, so the switchover must be enough.
+    if (old.has_own_state && old.history.empty() && context_.site().source_catalog.empty())
+      work->shared = old.own_history.last();
+    Record(work);
   });
 }
 
@@ -140,16 +153,9 @@ void SetAsideCopies::Record(const WorkPointer& work) {
                                                    {"queue", record.name},
                                                    {"id", work->copy->group.value()},
                                                    {"messages", *record.messages}});
-    if (record.messages != 0u)
-      return Submit(work, cluster::PutSetAside{work->copy->group, std::move(record)});
-    if (record.HasSuccessor()) return Submit(work, DeletionOf(*work->copy));
-    // An unfinished first copy has contents, but no state that would count them.
-    record.shared.reset();
-    Call(work, *work->copy, {.wants_histories = true}, [this, work, record](const auto& old) {
-      if (old.kept != raft::Index() || old.entries == 0)
-        return Submit(work, DeletionOf(*work->copy));
-      Submit(work, cluster::PutSetAside{work->copy->group, record});
-    });
+    if (record.messages == 0u && (record.HasSuccessor() || CanCount(work->old)))
+      return Submit(work, DeletionOf(*work->copy));
+    Submit(work, cluster::PutSetAside{work->copy->group, std::move(record)});
   });
 }
 
@@ -160,28 +166,30 @@ void SetAsideCopies::Return(cluster::GroupId copy, ReturnOptions options, Return
   if (found == nullptr || !(*found)->set_aside)
     return done(absl::NotFoundError("this site has no such copy that was set aside"));
   const auto work = std::make_shared<Work>(Work{*found, options, std::move(done)});
-  const cluster::SetAside& record = work->record();
-  if (record.messages == 0u && !options.accepts_duplicates && !options.is_dry_run) {
-    return work->done(absl::FailedPreconditionError(
-        "its queue was lost before the copy was complete, so its messages cannot be returned. "
-        "To delete it, use `warrenctl standby discard`"));
-  }
-  const bool is_lost = record.cause == cluster::SetAside::Cause::kLost && record.messages != 0u;
-  work->shared = is_lost ? raft::Index() : record.shared;
-  if (!work->shared && (record.messages || !record.IsComparable() || !HasSameSource(record)))
-    return BeginReturn(work);
-  Call(work, *work->copy, {.wants_histories = true},
-       [this, work](const standby::CopyAnswer& answer) { CompareWithSource(work, answer); });
+  Call(work, *work->copy, {.wants_histories = true}, [this, work](standby::CopyAnswer old) {
+    work->old = std::move(old);
+    const cluster::SetAside& record = work->record();
+    if (!CanCount(work->old)) {
+      return work->done(absl::FailedPreconditionError(
+          "it is an unfinished first copy; to read it, first upgrade all nodes of this site"));
+    }
+    work->shared = work->IsAllLacking() ? raft::Index() : record.shared;
+    if (!work->shared && (record.messages || !record.IsComparable() || !HasSameSource(record)))
+      return BeginReturn(work);
+    CompareWithSource(work);
+  });
 }
 
-// The new copy may be incomplete, for lack of room. Or the source has regained messages since the
-// comparison, from a newer directory. What it has lost since then is in a later copy.
-void SetAsideCopies::CompareWithSource(const WorkPointer& work, const standby::CopyAnswer& copy) {
-  const auto proceed = [this, work, copy](std::optional<raft::Index> in_source) {
+// The recorded comparison is not enough. There is none while the new copy lacks room. And a newer
+// directory may have brought messages back since then, so `shared` can rise. It never falls: if the
+// source has gone back further, a later copy has those messages.
+void SetAsideCopies::CompareWithSource(const WorkPointer& work) {
+  const standby::CopyAnswer& copy = work->old;
+  const auto proceed = [this, work](std::optional<raft::Index> in_source) {
     if (!work->shared) {
-      work->shared = SharedIn(copy, in_source);
+      work->shared = SharedIn(work->old, in_source);
     } else if (in_source > raft::Index(1)) {  // All logs share the first entry.
-      work->shared = std::max(work->shared, SharedIn(copy, in_source));
+      work->shared = std::max(work->shared, SharedIn(work->old, in_source));
     }
     BeginReturn(work);
   };

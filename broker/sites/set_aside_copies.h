@@ -48,11 +48,12 @@ class SetAsideCopies {
   using AnswerFn = base::Callback<void(standby::CopyAnswer)>;
 
   bool HasSameSource(const cluster::SetAside& copy) const;
+  bool CanCount(const standby::CopyAnswer& copy) const;
   void Call(const WorkPointer& work, const cluster::Queue& copy, const standby::CopyCall& call,
             AnswerFn then);
   void Examine(const WorkPointer& work);
   void Record(const WorkPointer& work);
-  void CompareWithSource(const WorkPointer& work, const standby::CopyAnswer& copy);
+  void CompareWithSource(const WorkPointer& work);
   void BeginReturn(const WorkPointer& work);
   void ReturnPage(const WorkPointer& work, raft::Index after);
   void OnPage(const WorkPointer& work, standby::SalvagePage page);

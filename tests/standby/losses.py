@@ -1,12 +1,16 @@
 """An active site that has gone backwards: what its standby, a rejoin and a backup keep."""
 
+import os
 import shutil
+import unittest
 
+from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 from tests.interfaces.answers import samples
 from tests.standby.clients import (QUORUM, STREAM, ask, bodies_of, consume, declare, lengths, numbers, publish,
                                    set_policy, table, take)
+from tests.standby.link import Link
 from tests.standby.promotions import PairTest
 from tests.warrenctl import backup
 
@@ -262,6 +266,36 @@ class SetAsideTest(PairTest):
         restore_directory(home)
         sites.west.start()
         self.assertEqual(client.next().name, "basic.nack")
+
+
+class UnfinishedCopyTest(unittest.TestCase):
+    def start(self):
+        sites = self.enterContext(Sites(paired=False, management=True))
+        return sites, self.enterContext(Link(sites))
+
+    def test_an_unfinished_first_copy_of_a_lost_queue_can_be_returned(self):
+        sites, link = self.start()
+        east, west = sites.east, sites.west
+        sites.pair()
+        save_directory(east.node)
+        set_policy(east, "q", {"standby": False})
+        declare(east, "q")
+        backlog = [os.urandom(100_000) for _ in range(40)]
+        publish_singly(east.node, "q", backlog)
+        sites.await_copy()
+        link.cut_when(lambda: link.bytes > 3_000_000)
+        # This policy shortens the window, so the first pieces are stored before the link is cut.
+        set_policy(east, "q", {"standby-confirm": "both"})
+        await_that(lambda: link.is_cut, "a part of the backlog is copied")
+        restore_directory(east.node)
+        link.heal()
+        sites.await_copy()
+        _, state, count = compared_copies(west)["q"]
+        self.assertEqual(state, "unknown")
+        self.assertIn(count, range(1, len(backlog)))
+        self.assertIn("cannot know", west.node.attempt("standby", "return", "q").stderr)
+        west.node.ctl("standby", "return", "q", "--force")
+        self.assertTrue(bodies_of(take(east, "q")) == backlog[:count])
 
 
 class RejoinTest(PairTest):
