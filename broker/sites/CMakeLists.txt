@@ -1,6 +1,7 @@
 warren_library(
   NAME broker_sites
   SOURCES
+    earlier_returns.cc
     flow_follower.cc flow_follower_copies.cc flow_follower_own_queues.cc flow_follower_set_aside.cc flow_gateway.cc
     flow_gateway_copies.cc flow_gateway_polls.cc flow_gateway_switchover.cc flow_source.cc rejoin_planner.cc
     request_server.cc returned_publisher.cc rewind_watch.cc roles.cc
@@ -13,5 +14,5 @@ warren_library(
 
 warren_test(
   NAME broker_sites_tests
-  SOURCES rejoin_planner_test.cc rewind_watch_test.cc roles_test.cc standby_lag_test.cc
+  SOURCES earlier_returns_test.cc rejoin_planner_test.cc rewind_watch_test.cc roles_test.cc standby_lag_test.cc
   DEPS warren::broker_sites warren::test_support)

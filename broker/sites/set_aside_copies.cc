@@ -1,12 +1,15 @@
 #include "broker/sites/set_aside_copies.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
 #include "broker/ports/availability.h"
+#include "broker/sites/earlier_returns.h"
 #include "cluster/catalog/codec.h"
 #include "cluster/catalog/mirror.h"
 
@@ -46,6 +49,14 @@ bool HasTakenNothing(const cluster::Site& site, cluster::GroupId source) {
   return taken != site.taken.end() && taken->through == raft::Index();
 }
 
+EarlierReturns ReturnsIn(std::span<const cluster::ReturnedLog> logs, const cluster::Queue& copy,
+                         const standby::CopyAnswer& answer) {
+  // A former queue has its own indexes. A copy that is catching up lacks the later entries.
+  standby::History history = answer.has_own_state ? standby::History() : answer.history;
+  history.SetLast(std::min(history.last(), answer.position.through));
+  return {logs, copy.group, *copy.set_aside, std::move(history)};
+}
+
 }  // namespace
 
 struct SetAsideCopies::Work {
@@ -54,7 +65,9 @@ struct SetAsideCopies::Work {
   ReturnedFn done;
   std::optional<raft::Index> shared{};  // See SetAside::shared.
   std::optional<uint64_t> messages{};
-  standby::CopyAnswer old{};  // Of `copy`, with its histories.
+  standby::CopyAnswer old{};                       // Of `copy`, with its histories.
+  std::vector<cluster::ReturnedLog> compared{};    // Site::returned, of the same queue.
+  std::optional<cluster::ReturnedLog> returned{};  // As it was put into the catalog.
 
   const cluster::SetAside& record() const { return *copy->set_aside; }
   raft::Index after() const { return shared.value_or(raft::Index()); }
@@ -184,37 +197,81 @@ void SetAsideCopies::Return(cluster::GroupId copy, ReturnOptions options, Return
 // directory may have brought messages back since then, so `shared` can rise. It never falls: if the
 // source has gone back further, a later copy has those messages.
 void SetAsideCopies::CompareWithSource(const WorkPointer& work) {
-  const standby::CopyAnswer& copy = work->old;
-  const auto proceed = [this, work](std::optional<raft::Index> in_source) {
-    if (!work->shared) {
-      work->shared = SharedIn(work->old, in_source);
-    } else if (in_source > raft::Index(1)) {  // All logs share the first entry.
-      work->shared = std::max(work->shared, SharedIn(work->old, in_source));
-    }
-    BeginReturn(work);
-  };
-  if (!HasSameSource(work->record())) {
+  const cluster::SetAside& record = work->record();
+  const uint32_t key = EarlierReturns::KeyOf(record);
+  for (const cluster::ReturnedLog& log : context_.site().returned) {
+    if (log.queue == key) work->compared.push_back(log);
+  }
+  standby::CompareLogs request{ReturnsIn(work->compared, *work->copy, work->old).ReturnedLogs()};
+  request.logs.push_back({record.source, work->old.history});
+  if (!HasSameSource(record)) {
     // The new copy was lost after the comparison, and the shared messages with it.
-    if (work->after() != raft::Index() && HasTakenNothing(context_.site(), work->record().source)) {
+    if (work->after() != raft::Index() && HasTakenNothing(context_.site(), record.source)) {
       work->shared.reset();
       return BeginReturn(work);
     }
-    return proceed(SharedWithTaken(context_.site(), work->record().source, copy.history));
+    std::vector<standby::LogVerdict> verdicts;
+    verdicts.reserve(request.logs.size());
+    for (const auto& [source, history] : request.logs)
+      verdicts.push_back({SharedWithTaken(context_.site(), source, history)});
+    return OnVerdicts(work, verdicts);
   }
-  auto on_result = [work, proceed](const absl::StatusOr<standby::SiteResult>& result) {
+  auto on_result = [this, work,
+                    count = request.logs.size()](absl::StatusOr<standby::SiteResult> result) {
     if (!result.ok()) return work->done(result.status());
-    proceed(result->verdicts.size() == 1 ? result->verdicts.front().shared : std::nullopt);
+    result->verdicts.resize(count);
+    OnVerdicts(work, result->verdicts);
   };
-  ask_active_site_(standby::CompareLogs{{{work->record().source, copy.history}}},
-                   lifetime_.Guard(std::move(on_result)));
+  ask_active_site_(std::move(request), lifetime_.Guard(std::move(on_result)));
 }
 
+// The last verdict is that of the copy itself.
+void SetAsideCopies::OnVerdicts(const WorkPointer& work,
+                                const std::vector<standby::LogVerdict>& verdicts) {
+  const std::optional<raft::Index> in_source = verdicts.back().shared;
+  if (ReturnsIn(work->compared, *work->copy, work->old).IsAnyBack(verdicts)) {
+    work->shared.reset();
+  } else if (!work->shared) {
+    work->shared = SharedIn(work->old, in_source);
+  } else if (in_source > raft::Index(1)) {  // All logs share the first entry.
+    work->shared = std::max(work->shared, SharedIn(work->old, in_source));
+  }
+  BeginReturn(work);
+}
+
+// The catalog records the return before its first message. Then this is repeated, because another
+// node may have begun to return an overlapping copy.
 void SetAsideCopies::BeginReturn(const WorkPointer& work) {
-  if (work->shared || work->options.accepts_duplicates || work->options.is_dry_run)
+  const EarlierReturns earlier = ReturnsIn(context_.site().returned, *work->copy, work->old);
+  work->shared = earlier.Skip(work->shared);
+  if (!work->shared && !work->options.accepts_duplicates && !work->options.is_dry_run) {
+    return work->done(absl::FailedPreconditionError(
+        "Warren cannot know which of its messages the active site has, or has delivered. To return "
+        "all of them nevertheless, add --force"));
+  }
+  if (work->options.is_dry_run || work->returned || work->old.has_own_state ||
+      context_.state().settings().protocol < replication::kProtocolMirroredQueues)
     return ReturnPage(work, work->after());
-  work->done(absl::FailedPreconditionError(
-      "Warren cannot know which of its messages the active site has, or has delivered. To return "
-      "all of them nevertheless, add --force"));
+  cluster::ReturnedLog& log = work->returned.emplace(earlier.RecordOf(work->after()));
+  for (const cluster::Shared<cluster::Queue>& other : cluster::SetAsideIn(context_.state())) {
+    const cluster::SetAside& record = *other->set_aside;
+    if (record.name == work->record().name && record.vhost == work->record().vhost)
+      log.last_copy = std::max(log.last_copy, other->group);
+  }
+  const auto* const current = context_.state().FindQueue(work->record().vhost, work->record().name);
+  if (current != nullptr) log.last_copy = std::max(log.last_copy, (*current)->group);
+  auto on_put = [this, work](const cluster::Outcome& outcome) {
+    outcome.error ? work->done(absl::UnavailableError(outcome.error->text)) : BeginReturn(work);
+  };
+  context_.catalog->SubmitHere(cluster::PutSetAside{log.copy, {}, log},
+                               lifetime_.Guard(std::move(on_put)));
+}
+
+void SetAsideCopies::EndReturn(const WorkPointer& work) {
+  if (!work->returned) return Submit(work, DeletionOf(*work->copy));
+  work->returned->is_complete = true;
+  Submit(work, cluster::Batch{{cluster::PutSetAside{work->copy->group, {}, work->returned},
+                               DeletionOf(*work->copy)}});
 }
 
 void SetAsideCopies::ReturnPage(const WorkPointer& work, raft::Index after) {
@@ -234,7 +291,7 @@ void SetAsideCopies::OnPage(const WorkPointer& work, standby::SalvagePage page) 
   }
   if (work->options.is_dry_run)
     return work->done(ReturnResult{*work->messages, work->shared.has_value()});
-  if (page.first.empty()) return Submit(work, DeletionOf(*work->copy));
+  if (page.first.empty()) return EndReturn(work);
   cluster::DeclareQueue declaration = cluster::DeclarationOf(*work->copy);
   declaration.vhost = record.vhost;
   declaration.name = record.name;
@@ -249,7 +306,7 @@ void SetAsideCopies::OnPage(const WorkPointer& work, standby::SalvagePage page) 
   auto on_result = [this, work,
                     next = page.next](const absl::StatusOr<standby::SiteResult>& result) {
     if (!result.ok()) return work->done(result.status());
-    next ? ReturnPage(work, *next) : Submit(work, DeletionOf(*work->copy));
+    next ? ReturnPage(work, *next) : EndReturn(work);
   };
   ask_active_site_(std::move(append), lifetime_.Guard(std::move(on_result)));
 }

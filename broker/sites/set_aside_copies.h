@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/container/btree_set.h"
 
@@ -54,7 +55,9 @@ class SetAsideCopies {
   void Examine(const WorkPointer& work);
   void Record(const WorkPointer& work);
   void CompareWithSource(const WorkPointer& work);
+  void OnVerdicts(const WorkPointer& work, const std::vector<standby::LogVerdict>& verdicts);
   void BeginReturn(const WorkPointer& work);
+  void EndReturn(const WorkPointer& work);
   void ReturnPage(const WorkPointer& work, raft::Index after);
   void OnPage(const WorkPointer& work, standby::SalvagePage page);
   void Submit(const WorkPointer& work, const cluster::Command& command);

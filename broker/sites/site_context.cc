@@ -51,6 +51,7 @@ standby::Round SiteContext::RecordedRound() const {
 
 void SiteContext::Put(cluster::Site next, base::Callback<void(absl::Status)> done) const {
   next.version = site().version + 1;
+  next.returned.clear();  // The catalog ignores it.
   catalog->SubmitHere(
       cluster::PutSite{std::move(next)},
       [done = std::move(done)](const cluster::Outcome& outcome) mutable {

@@ -11,7 +11,7 @@ warren_library(
     effective_config.cc
     exchange_arguments.cc
     exchanges.cc
-    members.cc mirror.cc mirroring.cc site.cc
+    members.cc mirror.cc mirroring.cc site.cc site_codec.cc
     parameters.cc
     pattern.cc
     policies.cc

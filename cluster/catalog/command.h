@@ -277,6 +277,8 @@ struct KeepAsCopy {
 struct PutSetAside {
   GroupId group;
   SetAside set_aside;
+  // If set, the command only puts this into Site::returned. Requires: kProtocolMirroredQueues.
+  std::optional<ReturnedLog> returned{};
   friend bool operator==(const PutSetAside&, const PutSetAside&) = default;
 };
 

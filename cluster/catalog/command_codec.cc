@@ -213,6 +213,7 @@ void Write(const KeepAsCopy& from, wire::Command* to) {
 void Write(const PutSetAside& from, wire::Command* to) {
   to->mutable_put_set_aside()->set_group(from.group.value());
   ToWire(from.set_aside, to->mutable_put_set_aside()->mutable_set_aside());
+  if (from.returned) ToWire(*from.returned, to->mutable_put_set_aside()->mutable_returned());
 }
 void Write(const MarkTakenOver& from, wire::Command* command) {
   wire::MarkTakenOver* to = command->mutable_mark_taken_over();
@@ -331,6 +332,11 @@ PlaceQueue Read(const wire::PlaceQueue& from) {
   return command;
 }
 
+PutSetAside Read(const wire::PutSetAside& from, WireReader* reader) {
+  PutSetAside put{GroupId(from.group()), reader->Read(from.set_aside())};
+  if (from.has_returned()) put.returned = WireReader::Read(from.returned());
+  return put;
+}
 KeepAsCopy Read(const wire::KeepAsCopy& from) {
   return {GroupId(from.group()), GroupId(from.source()), from.succession()};
 }
@@ -433,8 +439,7 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
     case Kind::kKeepAsCopy:
       return Read(from.keep_as_copy());
     case Kind::kPutSetAside:
-      return PutSetAside{GroupId(from.put_set_aside().group()),
-                         reader->Read(from.put_set_aside().set_aside())};
+      return Read(from.put_set_aside(), reader);
     case Kind::kBatch:
       reader->Fail(absl::InvalidArgumentError("a batch within a batch"));
       return Step();

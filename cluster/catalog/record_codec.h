@@ -35,6 +35,7 @@ void ToWire(const MemberRecord& from, wire::Member* to);
 void ToWire(const Tombstone& from, wire::Tombstone* to);
 void ToWire(const CopyOf& from, wire::CopyOf* to);
 void ToWire(const SetAside& from, wire::SetAside* to);
+void ToWire(const ReturnedLog& from, wire::ReturnedLog* to);
 void ToWire(const SiteCut& from, wire::SiteCut* to);
 void ToWire(const Site& from, wire::Site* to);
 wire::PolicyKind ToWire(PolicyKind kind);
@@ -67,6 +68,7 @@ class WireReader {
   Tombstone Read(const wire::Tombstone& from);
   static CopyOf Read(const wire::CopyOf& from);
   SetAside Read(const wire::SetAside& from);
+  static ReturnedLog Read(const wire::ReturnedLog& from);
   static SiteCut Read(const wire::SiteCut& from);
   Site Read(const wire::Site& from);
 

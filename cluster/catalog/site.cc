@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -22,6 +23,21 @@ void SetSite(Site site, Work& work) {
   const auto made = std::make_shared<const Site>(std::move(site));
   work.state.SetSite(made);
   work.changes.emplace_back(SitePut{made});
+}
+
+// Replaces an earlier record of the same copy. Forgets the oldest ones beyond a limit.
+void PutReturned(const ReturnedLog& log, Work& work) {
+  constexpr size_t kReturnedBytesMax = 512 << 10;
+  Site site = *work.state.site();
+  std::vector<ReturnedLog>& logs = site.returned;
+  const auto found = std::ranges::find(logs, log.copy, &ReturnedLog::copy);
+  (found == logs.end() ? logs.emplace_back() : *found) = log;
+  constexpr size_t kOverheadBytes = 64;
+  auto first = logs.end();
+  for (size_t bytes = 0; first != logs.begin() && bytes < kReturnedBytesMax;)
+    bytes += kOverheadBytes + (--first)->history.size();
+  logs.erase(logs.begin(), first);
+  SetSite(std::move(site), work);
 }
 
 template <typename T, typename... Kinds>
@@ -90,6 +106,7 @@ Refusal Apply(const PutSite& command, Work& work) {
   Site site = command.site;
   site.cut = site.origin == stored.origin ? stored.cut : std::nullopt;
   site.source_catalog = site.origin == stored.origin ? stored.source_catalog : "";
+  site.returned = stored.returned;
   if (site == stored) return std::nullopt;
   if (site.version != stored.version + 1)
     return amqp::Refuse(amqp::ReplyCode::kResourceLocked,
@@ -164,6 +181,10 @@ Refusal Apply(const PutSetAside& command, Work& work) {
     return PreconditionFailed("first upgrade all nodes of the cluster");
   const Shared<Queue>* const found = work.state.FindQueue(command.group);
   if (found == nullptr || !(*found)->copy_of) return std::nullopt;
+  if (command.returned) {
+    PutReturned(*command.returned, work);
+    return std::nullopt;
+  }
   const Shared<Queue> before = *found;
   auto queue = std::make_shared<Queue>(*before);
   if (!before->set_aside) {

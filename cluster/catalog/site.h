@@ -43,6 +43,20 @@ struct TakenQueue {
   friend bool operator==(const TakenQueue&, const TakenQueue&) = default;
 };
 
+// The messages of a copy that was set aside were published again, or a part of them.
+struct ReturnedLog {
+  replication::GroupId copy;
+  // The highest copy of the same queue at that time. A later one has these entries only if its
+  // source has got them back.
+  replication::GroupId last_copy{};
+  uint32_t queue = 0;  // The CRC-32C of its vhost, a zero byte and its name.
+  replication::GroupId source{};
+  raft::Index after{};    // The messages were in the later entries of the source.
+  std::string history{};  // Of those entries; encoded.
+  bool is_complete = false;
+  friend bool operator==(const ReturnedLog&, const ReturnedLog&) = default;
+};
+
 struct Site {
   uint64_t version = 0;  // Counts the commands PutSite. 0: the cluster has never been paired.
   SiteRole role = SiteRole::kAlone;
@@ -77,6 +91,8 @@ struct Site {
   // From the handover in a switchover until the next cut: for each queue of this site that was
   // copied, an entry after which it has no confirmed message.
   std::map<replication::GroupId, raft::Index> handed_over{};
+  // The latest returns, oldest first. Only PutSetAside changes it.
+  std::vector<ReturnedLog> returned{};
 
   bool ServesClients() const { return role == SiteRole::kAlone || role == SiteRole::kActive; }
   bool WaitsForStandby() const { return role != SiteRole::kAlone && !runs_alone; }

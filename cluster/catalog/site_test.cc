@@ -162,6 +162,18 @@ TEST_F(SetAsideTest, CopyKeepsItsDataOutsideOfTheDefinitionsUntilItIsDeleted) {
   EXPECT_EQ(catalog_.state().FindVhost(kSetAsideVhost), nullptr);
 }
 
+TEST_F(SetAsideTest, ReturnOutlastsItsCopyAndTheRole) {
+  const Shared<Queue> copy = SetCopyAside();
+  ReturnedLog log{copy->group, GroupId(9), 8, GroupId(7), raft::Index(6), "history"};
+  Do(PutSetAside{copy->group, {}, log});
+  EXPECT_EQ(*SetAsideIn(catalog_.state()).at(0), *copy);
+  log.is_complete = true;
+  Do(Batch{{PutSetAside{copy->group, {}, log}, DeleteQueue{copy->vhost, copy->name, copy->group}}});
+  Do(PutSite{{.version = site().version + 1, .role = SiteRole::kActive}});
+  EXPECT_THAT(DecodeSnapshot(EncodeSnapshot(catalog_.state())).value()->site()->returned,
+              ::testing::ElementsAre(log));
+}
+
 TEST_F(SetAsideTest, VhostOfTheCopiesIsNeitherDeletedNorUsedForQueues) {
   SetCopyAside();
   DeclareQueue declare = QueueOf("orders");

@@ -190,6 +190,29 @@ class SetAsideTest(PairTest):
         self.assertEqual([bodies_of(take(west, queue)) for queue in ("q", "later", "promoted")],
                          [[*numbers(10), *OLD], OLD, OLD])
 
+    def test_a_newer_directory_after_a_return_doubles_nothing(self):
+        sites = self.start()
+        east, west, source = sites.east, sites.west, sites.east.node
+        newer = source.folder / "newer-data"
+        save_directory(source)
+        declare(east, "later", QUORUM)
+        for queue in ("q", "later"):
+            publish(east, queue, OLD)
+        sites.await_copy()
+        source.stop()
+        shutil.copytree(source.data, newer, ignore=shutil.ignore_patterns("*.sock"))
+        restore_directory(source)
+        sites.await_copy()
+        compared_copies(west)
+        west.node.ctl("standby", "return", "q", "later")
+        sites.await_copy()
+        newer.rename(source.folder / "saved-data")
+        restore_directory(source)
+        sites.await_copy()
+        compared_copies(west)
+        self.assertEqual(west.node.attempt("standby", "return", "--all").stderr.count("cannot know"), 2)
+        self.assertEqual([bodies_of(take(east, queue)) for queue in ("q", "later")], [[*numbers(10), *OLD], OLD])
+
     def test_a_rewound_queue_expires_only_after_the_standby_has_read_it(self):
         sites = self.start(3, 1)
         east, west, home = sites.east, sites.west, sites.east["east3"]
@@ -296,6 +319,37 @@ class UnfinishedCopyTest(unittest.TestCase):
         self.assertIn("cannot know", west.node.attempt("standby", "return", "q").stderr)
         west.node.ctl("standby", "return", "q", "--force")
         self.assertTrue(bodies_of(take(east, "q")) == backlog[:count])
+
+    def test_two_rewinds_before_a_comparison_double_nothing(self):
+        sites, link = self.start()
+        east, west, source = sites.east, sites.west, sites.east.node
+        first = {"small": NEW, "large": [os.urandom(100_000) for _ in range(20)]}
+        for queue in first:
+            declare(east, queue)
+        sites.pair()
+        save_directory(source)
+        oldest = (source.folder / "saved-data").rename(source.folder / "oldest-data")
+        for queue, bodies in first.items():
+            publish_singly(source, queue, bodies)
+        save_directory(source)
+        for queue in first:
+            publish(east, queue, OLD)
+        sites.await_copy()
+        link.cut_when(lambda: "large" in [copy["name"] for copy in west.node.api("GET", "/standby")[1]["set_aside"]])
+        restore_directory(source)
+        await_that(lambda: link.is_cut, "the copies are set aside")
+        # The comparison needs a cut, and the cut waits for the large queue.
+        most = link.bytes + 1_500_000
+        link.cut_when(lambda: link.bytes > most)
+        await_that(lambda: link.is_cut, "a part of the new copies is filled")
+        oldest.rename(source.folder / "saved-data")
+        restore_directory(source)
+        link.heal()
+        sites.await_copy()
+        compared_copies(west)
+        west.node.ctl("standby", "return", "--all")
+        self.assertEqual(bodies_of(take(east, "small")), [*NEW, *OLD])
+        self.assertTrue(bodies_of(take(east, "large")) == [*first["large"], *OLD])
 
 
 class RejoinTest(PairTest):
