@@ -4,7 +4,6 @@
 #include <span>
 #include <variant>
 
-#include "broker/messages/message_position.h"
 #include "broker/sites/site_host.h"
 
 namespace warren::broker {
@@ -27,7 +26,7 @@ void SiteHost::WatchNodes(std::span<const cluster::Change> changes) {
   for (const cluster::Change& change : changes) {
     const auto* const put = std::get_if<cluster::GlobalParameterPut>(&change);
     if (std::holds_alternative<cluster::MemberGone>(change) ||
-        (put != nullptr && put->parameter->name == kHistoryParameter))
+        (put != nullptr && put->parameter->name == cluster::kHistoryParameter))
       context_.rewinds.NoteAll(now);
   }
 }

@@ -14,18 +14,6 @@
 namespace warren::cluster {
 namespace {
 
-// The recorded cut must not vouch for a copy that is lost: a promotion may come before the next
-// one.
-void TakeOutOfCut(const Queue& lost, Work& work) {
-  const Site& site = *work.state.site();
-  if (!site.cut || !lost.copy_of || lost.copy_of->origin != site.origin ||
-      work.state.settings().protocol < replication::kProtocolUpgradingMachines)
-    return;
-  RecordCut command{.generation = site.generation, .cut = site.cut};
-  command.cut->incomplete = {lost.copy_of->source};
-  Apply(command, work);  // Only a standby accepts it.
-}
-
 // Removes the node from the queue. Deletes the queue if it is exclusive to a connection of this
 // node, or if it has no other member and cannot be recreated.
 void RemoveFrom(const Shared<Queue>& queue, const RemoveMember& command, Work& work) {
@@ -33,7 +21,6 @@ void RemoveFrom(const Shared<Queue>& queue, const RemoveMember& command, Work& w
   const bool owner_gone = queue->owner && queue->owner->node == node;
   if (queue->members.size() == 1 && queue->members.front() == node) {
     NoteLoss(*queue, work);
-    TakeOutOfCut(*queue, work);
     if (command.successor && queue->is_durable() && !queue->set_aside) {
       return Recreate(queue, command.successor->node, work);
     }
@@ -113,10 +100,12 @@ Refusal Apply(const RemoveMember& command, Work& work) {
       }
     }
   }
+  const std::vector only_there{command.node};
+  TakeOutOfCut([&only_there](const Queue& copy) { return copy.members == only_there; }, work);
   for (const Shared<Queue>& queue : concerned) RemoveFrom(queue, command, work);
   std::vector<GroupId> lost;  // No other node has their data, or would remove their tombstones.
   for (const auto& [group, tombstone] : work.state.groups_to_delete()) {
-    if (tombstone.members == std::vector{command.node}) lost.push_back(group);
+    if (tombstone.members == only_there) lost.push_back(group);
   }
   for (const GroupId group : lost) work.state.RemoveTombstone(group);
   work.state.RemoveMember(command.node);

@@ -4,6 +4,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
+#include "cluster/catalog/removing.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -64,6 +66,10 @@ Refusal Apply(const PutGlobalParameter& command, Work& work) {
   const auto made = std::make_shared<const GlobalParameter>(parameter);
   work.state.PutGlobalParameter(made);
   work.changes.emplace_back(GlobalParameterPut{made});
+  // After a recovery, the remaining replica of a copy may be one that was behind.
+  if (parameter.name == kHistoryParameter &&
+      work.state.settings().protocol >= replication::kProtocolMirroredQueues)
+    TakeOutOfCut([](const Queue& copy) { return copy.members.size() > 1 || copy.has_moved; }, work);
   return std::nullopt;
 }
 

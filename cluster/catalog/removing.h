@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "absl/functional/function_ref.h"
+
 #include "cluster/catalog/applying.h"
 #include "cluster/catalog/records.h"
 #include "cluster/catalog/state.h"
@@ -24,6 +26,9 @@ void Remove(const Shared<Binding>& binding, Work& work);
 
 // Call before such a queue is removed or created again. See State::lost_groups().
 void NoteLoss(const Queue& queue, Work& work);
+// The recorded cut must not vouch for copies that may have lost messages, because a promotion may
+// come before the next one. Does nothing unless this site is a standby with a cut.
+void TakeOutOfCut(absl::FunctionRef<bool(const Queue& copy)> is_doubted, Work& work);
 // Call after a queue was removed. Deletes kSetAsideVhost with its last copy.
 void RemoveVhostOfSetAside(const Queue& removed, Work& work);
 

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
@@ -84,7 +85,7 @@ std::string_view SetAsideCauseName(SetAside::Cause cause) {
 
 bool IsLocalParameter(std::string_view name) {
   return name.starts_with("internal") || name == "cluster_name" || name == "cluster_tags" ||
-         name == "queue_history" || name == "imported_definition_hash_value";
+         name == kHistoryParameter || name == "imported_definition_hash_value";
 }
 
 Refusal CheckRole(const Command& command, const State& state) {
@@ -128,12 +129,26 @@ Refusal Apply(const RecordCut& command, Work& work) {
     site.handed_over.clear();
   } else if (command.cut) {  // A copy was deleted before its cut.
     std::vector<GroupId>& incomplete = site.cut->incomplete;
+    absl::btree_set<GroupId> known(incomplete.begin(), incomplete.end());
     for (const GroupId group : command.cut->incomplete) {
-      if (std::ranges::count(incomplete, group) == 0) incomplete.push_back(group);
+      if (known.insert(group).second) incomplete.push_back(group);
     }
   }
   if (site != stored) SetSite(std::move(site), work);
   return std::nullopt;
+}
+
+void TakeOutOfCut(absl::FunctionRef<bool(const Queue& copy)> is_doubted, Work& work) {
+  const Site& site = *work.state.site();
+  if (!site.cut || work.state.settings().protocol < replication::kProtocolUpgradingMachines) return;
+  RecordCut command{.generation = site.generation, .cut = site.cut};
+  for (const auto& [name, vhost] : work.state.vhosts()) {
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      if (queue->copy_of && queue->copy_of->origin == site.origin && is_doubted(*queue))
+        command.cut->incomplete.push_back(queue->copy_of->source);
+    }
+  }
+  Apply(command, work);  // Only a standby accepts it.
 }
 
 Refusal Apply(const MarkTakenOver& command, Work& work) {

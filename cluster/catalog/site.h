@@ -149,5 +149,7 @@ std::string_view SetAsideCauseName(SetAside::Cause cause);
 bool IsLocalParameter(std::string_view name);
 // One of them; see operations/backup_status.h.
 inline constexpr char kLastBackupParameter[] = "internal_last_backup";
+// Another one. It changes when queues may have lost their latest messages.
+inline constexpr char kHistoryParameter[] = "queue_history";
 
 }  // namespace warren::cluster

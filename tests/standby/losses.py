@@ -253,6 +253,18 @@ class SetAsideTest(PairTest):
         west.node.ctl("standby", "return", "--all", "--force")
         self.assertEqual(bodies_of(take(east, "rewound")), OLD)
 
+    def test_the_cut_does_not_vouch_for_replicas_after_a_recovery_of_the_standby(self):
+        sites = self.start(1, 3)
+        west = sites.west
+        sites.await_copy()
+        west.await_votes()
+        sites.east.kill()
+        for name in ("west2", "west3"):
+            west[name].kill()
+        await_that(lambda: west.node.attempt("recover_majority", "west2,west3").returncode == 0, "they are down")
+        west.node.ctl("recover_majority", "west2,west3", "--for-good")
+        self.assertEqual([queue["name"] for queue in sites.failover().get("incomplete_queues", [])], ["q"])
+
     def test_a_held_confirm_is_refused_when_its_queue_is_lost(self):
         sites = self.start(3, 1)
         east, home = sites.east, sites.east["east3"]
