@@ -8,6 +8,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 
 #include "base/utf8.h"
 #include "broker/catalog/catalog_host.h"
@@ -293,6 +294,28 @@ api::StandbyStatus GetStandby(const Context& context) {
   brief.node_timeout = kSiteLinkTimeout;
   const ClusterReport report = brief.AskAll(Question::STANDBY);
   return GetStandby(context, report.all, !report.missing.HasAny(Absence::kChanging));
+}
+
+api::StandbyStatus CheckStandby(const Context& context) {
+  constexpr absl::Duration kLookForCutEvery = absl::Milliseconds(50);
+  const broker::SiteStatus first = OwnSiteStatus(context);
+  if (first.site.role != SiteRole::kActive || !first.IsFollowing()) return GetStandby(context);
+  const absl::Time asked_at = *first.cut + *first.lag;
+  bool is_fresh = false;
+  for (absl::Duration waited; !is_fresh && waited <= broker::kFollowingLagMax;
+       waited += kLookForCutEvery) {
+    absl::SleepFor(kLookForCutEvery);
+    const broker::SiteStatus own = OwnSiteStatus(context);
+    is_fresh = own.cut > asked_at;
+    if (!own.IsFollowing()) break;
+  }
+  api::StandbyStatus status = GetStandby(context);
+  if (is_fresh || !status.is_healthy() || status.last_cut_us() > absl::ToUnixMicros(asked_at))
+    return status;
+  status.set_state("lagging");
+  status.set_summary("The standby has not reported a new cut.");
+  status.set_is_healthy(false);
+  return status;
 }
 
 boost::json::object ToJson(const api::StandbyStatus& status) {

@@ -19,7 +19,11 @@ namespace warren::operations {
 
 broker::SiteStatus OwnSiteStatus(const Context& context);  // Asks no other node.
 api::StandbyStatus GetStandby(const Context& context);
-// The same with answers that the caller already has. `is_whole`: all running nodes have answered.
+// For a health check. The active site first waits for a cut from after this call, at most for
+// broker::kFollowingLagMax: a silent connection may have been lost since the last one.
+api::StandbyStatus CheckStandby(const Context& context);
+// GetStandby() with answers that the caller already has. `is_whole`: all running nodes have
+// answered.
 api::StandbyStatus GetStandby(const Context& context, const Report& report, bool is_whole);
 // Sets `state`, `is_healthy` and `summary` from the other fields, and from what `own` knows.
 void JudgeStandby(const broker::SiteStatus& own, bool is_whole, api::StandbyStatus* status);

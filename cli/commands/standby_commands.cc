@@ -166,8 +166,10 @@ absl::Status ShowPair(Call& call) {
 }
 
 absl::Status CheckFollowing(Call& call) {
+  StandbyRequest request;
+  request.set_is_check(true);
   StandbyStatus status;
-  WARREN_RETURN_IF_ERROR(call.node().Ask(&Sites::GetStandby, StandbyRequest(), &status));
+  WARREN_RETURN_IF_ERROR(call.node().Ask(&Sites::GetStandby, request, &status));
   if (const std::string text = SetAsideText(status); !text.empty())
     call.output().Warn(text.substr(0, text.size() - 1));
   if (!status.is_healthy()) {

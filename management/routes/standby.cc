@@ -19,7 +19,7 @@ net::HttpResponse ShowStandby(const Context& context, const Request&) {
 }
 
 net::HttpResponse CheckStandby(const Context& context, const Request&) {
-  const api::StandbyStatus status = operations::GetStandby(context);
+  const api::StandbyStatus status = operations::CheckStandby(context);
   json::object answer{{"status", status.is_healthy() ? "ok" : "failed"},
                       {"role", Text(status.role())},
                       {"state", Text(status.state())}};

@@ -19,13 +19,14 @@ class StandbyAdmin final : public api::StandbyAdmin::Service {
 
   explicit StandbyAdmin(const AdminContext* admin) : admin_(*admin) {}
 
-  grpc::Status GetStandby(Call* call, const api::StandbyRequest*,
+  grpc::Status GetStandby(Call* call, const api::StandbyRequest* request,
                           api::StandbyStatus* reply) override {
     const operations::Host& host = admin_.context().host;
     if (!host.HasStarted()) {
       return ToGrpc(absl::FailedPreconditionError(
           absl::StrCat("the role of this site is not known yet: ", host.WhyNotReady())));
     }
+    if (request->is_check()) return Reply(operations::CheckStandby(admin_.For(*call)), reply);
     return Reply(operations::GetStandby(admin_.For(*call)), reply);
   }
 

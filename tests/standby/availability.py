@@ -133,6 +133,14 @@ class IndependenceTest(unittest.TestCase):
         self.assertEqual(bodies_of(take(sites.west, "orders")), [b"before", b"during"])
 
 
+class CheckTest(unittest.TestCase):
+    def test_the_active_site_does_not_trust_a_silent_standby(self):
+        sites = self.enterContext(Sites())
+        await_that(lambda: sites.east.node.attempt("standby", "check").returncode == 0, sites.east.status)
+        sites.west.node.group.freeze()
+        self.assertNotEqual(sites.east.node.attempt("standby", "check").returncode, 0)
+
+
 class InclusionTest(unittest.TestCase):
     def test_both_sites_name_a_queue_that_is_no_longer_excluded_until_it_is_copied(self):
         sites = self.enterContext(Sites(paired=False))
