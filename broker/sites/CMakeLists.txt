@@ -3,7 +3,8 @@ warren_library(
   SOURCES
     earlier_returns.cc
     flow_follower.cc flow_follower_copies.cc flow_follower_own_queues.cc flow_follower_set_aside.cc flow_gateway.cc
-    flow_gateway_copies.cc flow_gateway_polls.cc flow_gateway_switchover.cc flow_source.cc rejoin_planner.cc
+    flow_gateway_copies.cc flow_gateway_full.cc
+    flow_gateway_polls.cc flow_gateway_switchover.cc flow_source.cc rejoin_planner.cc
     request_server.cc returned_publisher.cc rewind_watch.cc roles.cc
     set_aside_copies.cc site_context.cc site_host.cc site_host_calls.cc site_host_clients.cc site_host_lag.cc
     site_host_leader.cc standby_lag.cc

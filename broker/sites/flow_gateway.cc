@@ -46,7 +46,10 @@ FlowGateway::FlowGateway(const SiteContext* context, Conversation reader,
       origin_(context->site().origin),
       began_at_(context->Now()) {
   for (const standby::QueuePosition& each : start.positions) copied_.insert(each.queue);
-  for (const standby::FullCopy& each : start.full) sender_.SetFull(each.queue, each.entries);
+  for (const standby::FullCopy& each : start.full) {
+    sender_.SetFull(each.queue, each.entries);
+    full_.try_emplace(each.queue);
+  }
   last_request_ = context_.random() >> 16;  // Answers for an earlier process may still arrive.
   BeginPoll();
 }
@@ -136,6 +139,7 @@ void FlowGateway::AddChange(const cluster::Change& change) {
 void FlowGateway::SetCopied(GroupId queue, bool is_copied) {
   if (!is_copied) {
     if (copied_.erase(queue) > 0) removed_.insert(queue);
+    ForgetFull(queue);
   } else if (!skipped_.contains(queue)) {
     copied_.insert(queue);
     removed_.erase(queue);
@@ -243,7 +247,7 @@ void FlowGateway::StartReads(standby::Lane lane) {
     const std::optional<standby::ReadRequest> read = sender_.NextRead(lane);
     if (!read) break;
     readings_.emplace(++last_request_,
-                      Reading{read->queue, read->node, context_.shard->Now(), lane});
+                      Reading{read->queue, read->node, context_.shard->Now(), lane, polled_at_});
     const standby::ReplyAddress reply_to{context_.shard->shard(), reader_.id.value(),
                                          last_request_};
     context_.source->Ask(read->node,
@@ -259,6 +263,7 @@ void FlowGateway::OnRead(standby::ReadAnswer answer) {
   LaneLoad& load = LoadOf(reading.lane);
   --load.readings;
   if (answer.piece && answer.piece->queue != reading.queue) answer.piece.reset();
+  HoldRemovals(reading, &answer);
   if (answer.piece) {
     read_timeout_.OnSuccess(absl::ToChronoNanoseconds(context_.shard->Now() - reading.began));
     load.piece_bytes =

@@ -25,6 +25,7 @@ namespace warren::broker {
 //   flow_gateway.cc             definitions, reads and batches
 //   flow_gateway_polls.cc       polls
 //   flow_gateway_copies.cc      the cuts of a backup that is taken from a standby
+//   flow_gateway_full.cc        when copies without room may shrink
 //   flow_gateway_switchover.cc
 //
 // Thread safety: the catalog's shard only.
@@ -68,6 +69,12 @@ class FlowGateway {
     NodeId node;
     base::MonotonicTime began;
     standby::Lane lane = standby::Lane::kOrdinary;
+    raft::LogTime polled_at{};  // The last poll that began before it.
+  };
+  struct FullQueue {  // Its copy has no room. The times are those of polls.
+    raft::LogTime lacked_nothing_at{};
+    std::optional<standby::ReadAnswer> held{};
+    raft::LogTime held_at{};
   };
   struct LaneLoad {
     size_t readings = 0;
@@ -127,6 +134,10 @@ class FlowGateway {
   bool HasSameCopies() const;
   std::optional<standby::Round> UseStandbyCut(standby::RoundEnd* end);
 
+  // flow_gateway_full.cc
+  void HoldRemovals(const Reading& reading, standby::ReadAnswer* answer);
+  void ForgetFull(GroupId queue);
+
   // flow_gateway_switchover.cc
   void OnHandOver(const standby::HandOver& request);
   void AdvanceSwitchover(const Polling& poll);
@@ -166,6 +177,8 @@ class FlowGateway {
   absl::btree_map<GroupId, uint64_t> unread_bytes_;
   std::array<LaneLoad, 2> loads_;
   standby::SendWindow window_;
+  std::map<GroupId, FullQueue> full_;
+  size_t held_bytes_ = 0;
 
   standby::Batch batch_;
   size_t batch_bytes_ = 0;

@@ -194,6 +194,27 @@ class FullDiskTest(unittest.TestCase):
         self.assertEqual([bodies_of(take(west, queue)) for queue in wanted],
                          [[b"0"], backlog, numbers(10) + backlog])
 
+    def test_a_copy_keeps_a_message_whose_dead_letter_the_standby_lacks(self):
+        sites = self.enterContext(Sites())
+        east, west = sites.east, sites.west
+        for queue in ("kept", "freed"):
+            declare(east, f"{queue}-dead", QUORUM)
+            declare(east, queue, {**QUORUM, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": f"{queue}-dead"})
+            publish(east, queue, [b"m"])
+        declare(east, "probe")
+        sites.await_copy()
+        west.node.ctl("set_disk_free_limit", "1000000GB")
+        await_that(lambda: publish(east, "probe", [b"m"]) or "low on disk" in west.status().get("problem", ""),
+                   west.status)
+        client, [frame] = consume(east, "kept", 1)
+        client.say("basic.reject", {"delivery-tag": frame.fields["delivery-tag"], "requeue": False})
+        await_that(lambda: lengths(east)["kept-dead"] == 1, "the message is dead-lettered")
+        take(east, "freed")
+        await_that(lambda: lengths(west)["freed"] == 0, lambda: lengths(west))
+        east.kill()
+        sites.failover()
+        self.assertEqual(bodies_of(take(west, "kept")), [b"m"])
+
 
 class LostNodeTest(unittest.TestCase):
     def test_a_copy_begins_again_and_the_old_one_stays_until_it_is_compared(self):
