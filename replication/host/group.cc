@@ -187,6 +187,9 @@ absl::Status Group::RestoreMachine(const raft::SnapshotRef& snapshot) {
   protocol_ = sealed.protocol;
   copy_version_ = sealed.copy_version;
   legacy_.reset();
+  if (!sealed.legacy.empty())
+    legacy_ =
+        std::make_unique<std::pair<raft::Index, base::Bytes>>(sealed.legacy_index, sealed.legacy);
   applied_ = snapshot->last;
   history_ = sealed.history.empty() ? History(applied_.id.index) : sealed.history;
   terms_ = snapshot->terms.empty() ? raft::TermRuns(snapshot->last.id) : snapshot->terms;

@@ -226,8 +226,8 @@ class Group final : public GroupHandle {
   // Call in StateMachine::Apply(). When that returns, a machine of this kind replaces the caller,
   // and gets all later entries. `legacy` describes the entries before this one.
   void Become(GroupKind kind, std::string state, base::Bytes legacy = {});
-  // Returns the legacy if Become() was called at this entry. It is only in the memory of replicas
-  // that have applied the entry, until a snapshot needs no earlier one. Otherwise it is empty.
+  // Returns the legacy if Become() was called at this entry, until a snapshot needs no earlier one.
+  // Otherwise it is empty. Only the first snapshots store it, so a later restart forgets it.
   base::Bytes LegacyAt(raft::Index index) const;
   // Returns whether a queue, a stream or a copy has this entry for the request BecomeCopy.
   static bool IsBecomeCopy(const raft::Entry& entry) {

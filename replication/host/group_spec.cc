@@ -22,6 +22,7 @@ constexpr uint8_t kCompressedState = 2;
 constexpr uint8_t kStateWithResults = 3;
 constexpr uint8_t kStateWithHistory = 4;
 constexpr uint8_t kStateWithCopyVersion = 5;
+constexpr uint8_t kStateWithLegacy = 6;
 constexpr size_t kCompressedFrom = size_t{64} << 10;
 constexpr int kCompressionLevel = 1;     // Fast, because the shard waits meanwhile.
 constexpr size_t kBlockHeaderBytes = 3;  // Defined by the zstd format.
@@ -150,8 +151,16 @@ base::Bytes AddCopyVersion(base::Bytes sealed, uint64_t version) {
   return AddPart(kStateWithCopyVersion, part, std::move(sealed));
 }
 
+base::Bytes AddLegacy(base::Bytes sealed, raft::Index index, std::string_view legacy) {
+  std::string part;
+  base::PutVarint64(&part, index.value());
+  part.append(legacy);
+  return AddPart(kStateWithLegacy, part, std::move(sealed));
+}
+
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
   base::Bytes rest = state;
+  WARREN_ASSIGN_OR_RETURN(const base::Bytes legacy, TakePart(kStateWithLegacy, &rest));
   WARREN_ASSIGN_OR_RETURN(const base::Bytes copy_version, TakePart(kStateWithCopyVersion, &rest));
   WARREN_ASSIGN_OR_RETURN(const base::Bytes history_bytes, TakePart(kStateWithHistory, &rest));
   WARREN_ASSIGN_OR_RETURN(const base::Bytes results, TakePart(kStateWithResults, &rest));
@@ -159,6 +168,11 @@ absl::StatusOr<KindAndState> OpenState(const base::Bytes& state) {
   if (!history) return Damaged("the history in a snapshot's state is invalid");
   WARREN_ASSIGN_OR_RETURN(KindAndState opened, OpenMachineState(rest));
   if (rest.size() < state.size()) opened.protocol = kProtocolUpgradingMachines;
+  if (base::Reader reader(legacy.view()); const auto index = reader.Varint64()) {
+    opened.protocol = kProtocolMirroredQueues;
+    opened.legacy_index = raft::Index(*index);
+    opened.legacy = base::Bytes::Copy(reader.rest());
+  }
   opened.results = results;
   opened.copy_version = base::Reader(copy_version.view()).Varint64().value_or(0);
   opened.history = *std::move(history);

@@ -45,6 +45,9 @@ base::Bytes AddResults(base::Bytes sealed, std::string_view results);
 base::Bytes AddHistory(base::Bytes sealed, const History& history);
 // Adds the highest BecomeCopy::version to any of these results, unless it is 0.
 base::Bytes AddCopyVersion(base::Bytes sealed, uint64_t version);
+// Adds a legacy (see Group::Become()) and its entry to any of these results. Requires:
+// kProtocolMirroredQueues.
+base::Bytes AddLegacy(base::Bytes sealed, raft::Index index, std::string_view legacy);
 struct KindAndState {
   GroupKind kind = GroupKind::kQueue;
   uint32_t protocol = 0;  // The first version of the protocol with this format.
@@ -53,6 +56,8 @@ struct KindAndState {
   base::Bytes results = {};
   History history = {};
   uint64_t copy_version = 0;
+  raft::Index legacy_index = {};
+  base::Bytes legacy = {};
   std::string_view state() const { return bytes.view().substr(begin); }
 };
 absl::StatusOr<KindAndState> OpenState(const base::Bytes& state);

@@ -169,6 +169,18 @@ TEST(GroupSpecTest, SnapshotStateKeepsItsHistoryAndResults) {
   }
 }
 
+TEST(GroupSpecTest, SnapshotStateKeepsItsLegacy) {
+  const base::Bytes sealed =
+      AddCopyVersion(SealState(GroupKind::kStream, "state", kProtocolMax), 7);
+  const auto opened = OpenState(AddLegacy(sealed, raft::Index(300), "map"));
+  ASSERT_THAT(opened, IsOk());
+  EXPECT_EQ(opened->legacy_index, raft::Index(300));
+  EXPECT_EQ(opened->legacy.view(), "map");
+  EXPECT_EQ(opened->copy_version, 7u);
+  EXPECT_EQ(opened->state(), "state");
+  EXPECT_EQ(opened->protocol, kProtocolMirroredQueues);
+}
+
 TEST(GroupSpecTest, DecompressionIsLimitedToTheAnnouncedSize) {
   const std::string claims_a_terabyte("\2\2\x28\xB5\x2F\xFD\xE0\0\0\0\0\0\1\0\0", 15);
   EXPECT_THAT(OpenState(base::Bytes::Copy(claims_a_terabyte)),

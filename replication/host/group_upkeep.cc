@@ -94,6 +94,12 @@ raft::SnapshotRef Group::TakeSnapshot() {
   if (protocol >= kProtocolUpgradingMachines && durability_ == Durability::kOnDisk)
     snapshot->state = AddHistory(std::move(snapshot->state), history_);
   snapshot->state = AddCopyVersion(std::move(snapshot->state), copy_version_);
+  // A legacy is needed soon, and must not burden the snapshots of a large stream for ever.
+  constexpr uint64_t kLegacyStoredEntries = 1'000'000;
+  if (legacy_ != nullptr && protocol >= kProtocolMirroredQueues &&
+      applied_.id.index < legacy_->first + kLegacyStoredEntries &&
+      state_bytes_ + legacy_->second.size() <= config_.state_bytes_max)
+    snapshot->state = AddLegacy(std::move(snapshot->state), legacy_->first, legacy_->second.view());
   if (durability_ == Durability::kInMemory) claims_at_snapshot_ = machine_->HasClaims();
   return snapshot;
 }

@@ -144,7 +144,8 @@ class KeptQueuesTest(LinkTest):
         sites.west.node.stop()
         sites.west.start()
         link.heal()
-        self.assert_is_copied_again(sites, bodies)
+        self.assert_standby_has(sites, bodies)
+        self.assertNotIn("cause=switchover", sites.east.node.log())
 
     def test_the_queues_stay_until_a_site_of_an_earlier_version_has_sent_them(self):
         sites, link = self.start(settings={"warren.cluster.protocol_max": 7})
@@ -155,10 +156,10 @@ class KeptQueuesTest(LinkTest):
         sites.await_copy()
         self.switch_over_and_cut(sites, link)
         link.heal()
-        self.assert_is_copied_again(sites, bodies)
+        self.assert_standby_has(sites, bodies)
         self.assertEqual(sites.east.node.log().count("cause=switchover"), len(KINDS))
 
-    def assert_is_copied_again(self, sites, bodies):
+    def assert_standby_has(self, sites, bodies):
         sites.await_copy()
         await_that(lambda: not sites.east.status().get("set_aside"), sites.east.status)
         sites.west.kill()
