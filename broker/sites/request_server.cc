@@ -15,7 +15,6 @@
 namespace warren::broker {
 namespace {
 
-constexpr absl::Duration kLeaderAnswerTimeout = absl::Seconds(10);
 constexpr absl::Duration kReturnedPageTimeout = absl::Minutes(1);  // A repetition continues.
 constexpr ptrdiff_t kReturnedPagesMax = 16;
 
@@ -101,6 +100,19 @@ void RequestServer::End() {
   publishing_.clear();
 }
 
+// Thousands of questions can be under way at once. Together they double the limit only once.
+void RequestServer::Ask(const cluster::Queue& queue, replication::Question question, ReplyFn done) {
+  const base::GrowingTimeout::Duration limit = leader_timeout_.limit();
+  auto on_reply = [this, limit, done = std::move(done)](const replication::Reply& reply) mutable {
+    if (reply.code == absl::StatusCode::kDeadlineExceeded && limit == leader_timeout_.limit())
+      leader_timeout_.OnTimeout();
+    done(reply);
+  };
+  context_.shard->Ask(queue.group, queue.members, std::move(question),
+                      absl::FromChrono(limit) * context_.shard->timeout_factor(),
+                      lifetime_.Guard(std::move(on_reply)));
+}
+
 // ---- Comparing
 
 void RequestServer::Compare(standby::CompareLogs request, SiteResultFn done) {
@@ -136,9 +148,7 @@ void RequestServer::AskLeader(const std::shared_ptr<Comparison>& work, size_t lo
     work->Count();
   };
   ++work->awaited;
-  context_.shard->Ask(queue.group, queue.members, replication::GetHistory(),
-                      kLeaderAnswerTimeout * context_.shard->timeout_factor(),
-                      lifetime_.Guard(std::move(on_reply)));
+  Ask(queue, replication::GetHistory(), std::move(on_reply));
 }
 
 // ---- Appending
@@ -195,9 +205,7 @@ void RequestServer::Publish(const cluster::Shared<cluster::Queue>& queue,
       result.ok() ? Publish(queue, std::move(rest), std::move(done)) : done(std::move(result));
     });
   };
-  context_.shard->Ask(queue->group, queue->members, replication::GetStats(),
-                      kLeaderAnswerTimeout * context_.shard->timeout_factor(),
-                      lifetime_.Guard(std::move(on_stats)));
+  Ask(*queue, replication::GetStats(), std::move(on_stats));
 }
 
 }  // namespace warren::broker

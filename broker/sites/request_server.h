@@ -1,9 +1,11 @@
 // RequestServer: executes the requests of standby/site_calls.h, for this site or the other one.
 #pragma once
 
+#include <chrono>
 #include <list>
 #include <memory>
 
+#include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
 #include "broker/sites/returned_publisher.h"
 #include "broker/sites/site_context.h"
@@ -27,6 +29,8 @@ class RequestServer {
     base::MonotonicTime until;
   };
 
+  using ReplyFn = base::Callback<void(const replication::Reply&)>;
+  void Ask(const cluster::Queue& queue, replication::Question question, ReplyFn done);
   void Compare(standby::CompareLogs request, SiteResultFn done);
   void AskLeader(const std::shared_ptr<Comparison>& work, size_t log, const cluster::Queue& queue);
   void Append(standby::AppendReturned request, SiteResultFn done);
@@ -35,6 +39,7 @@ class RequestServer {
 
   const SiteContext& context_;
   std::list<Publishing> publishing_;
+  base::GrowingTimeout leader_timeout_{std::chrono::seconds(10), std::chrono::minutes(10)};
   Lifetime lifetime_;
 };
 
