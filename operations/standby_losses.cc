@@ -53,9 +53,14 @@ absl::StatusOr<broker::RejoinPlan> AskForRejoinPlan(const Context& context) {
 }
 
 absl::StatusOr<broker::QueuePointer> FindSetAside(const Context& context, uint64_t id) {
-  for (const broker::QueuePointer& copy : OwnSiteStatus(context).set_aside) {
-    if (copy->group.value() == id) return copy;
+  broker::QueuePointer copy;
+  if (context.host.HasStarted()) {
+    context.broker.WithSites([&](const broker::SiteHost& sites) {
+      const auto* const found = sites.context().state().FindQueue(replication::GroupId(id));
+      if (found != nullptr && (*found)->set_aside) copy = *found;
+    });
   }
+  if (copy != nullptr) return copy;
   return absl::NotFoundError(absl::StrCat("this site has no copy ", id, " that was set aside"));
 }
 

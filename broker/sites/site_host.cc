@@ -74,8 +74,9 @@ void AddDoubtedCopies(const SiteContext& context, raft::LogTime event, SiteStatu
     return;
   }
   status->incomplete = SourcesOfCopies(context.state(), [](const auto&) { return true; });
+  absl::flat_hash_set<cluster::GroupId> named(status->incomplete.begin(), status->incomplete.end());
   for (const cluster::GroupId source : status->site.cut->incomplete) {
-    if (std::ranges::count(status->incomplete, source) == 0) status->incomplete.push_back(source);
+    if (named.insert(source).second) status->incomplete.push_back(source);
   }
 }
 

@@ -4,6 +4,8 @@
 #include <span>
 #include <variant>
 
+#include "absl/container/flat_hash_set.h"
+
 #include "broker/sites/site_host.h"
 
 namespace warren::broker {
@@ -43,9 +45,9 @@ void SiteHost::WatchInclusion(const cluster::Queue& queue) {
 
 // A cut says nothing about a queue that was left out at its time.
 void SiteHost::AddIncludedQueues(raft::LogTime cut, SiteStatus* status) const {
+  absl::flat_hash_set<cluster::GroupId> named(status->incomplete.begin(), status->incomplete.end());
   for (const auto& [queue, since] : copied_since_) {
-    if (since && *since >= cut && std::ranges::count(status->incomplete, queue) == 0)
-      status->incomplete.push_back(queue);
+    if (since && *since >= cut && named.insert(queue).second) status->incomplete.push_back(queue);
   }
 }
 

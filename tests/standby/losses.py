@@ -363,6 +363,33 @@ class UnfinishedCopyTest(unittest.TestCase):
         self.assertEqual(bodies_of(take(east, "small")), [*NEW, *OLD])
         self.assertTrue(bodies_of(take(east, "large")) == [*first["large"], *OLD])
 
+    def test_new_copies_without_room_stop_together(self):
+        sites, link = self.start()
+        east, west = sites.east, sites.west
+        queues = ["a", "b", "c"]
+        for queue in queues:
+            declare(east, queue)
+        sites.pair()
+        save_directory(east.node)
+        for queue in queues:
+            publish(east, queue, OLD)
+        sites.await_copy()
+
+        def states():
+            return [copy["state"] for copy in west.node.api("GET", "/standby")[1]["set_aside"]]
+        link.cut_when(states)
+        restore_directory(east.node)
+        count = len(await_that(states, "copies are set aside"))
+        await_that(lambda: link.is_cut, "no new copy begins")
+        west.node.ctl("set_disk_free_limit", "1000000GB")
+        await_that(lambda: west.node.attempt("check_alarms").returncode != 0, "the standby has no room")
+        link.heal()
+        self.assertEqual(await_that(lambda: "no_room" in (now := states()) and now, states), ["no_room"] * count)
+        west.node.ctl("set_disk_free_limit", "1MB")
+        await_that(lambda: len(states()) == len(queues), states)
+        west.node.ctl("standby", "return", "--all")
+        self.assertEqual([bodies_of(take(east, queue)) for queue in queues], [OLD] * len(queues))
+
 
 class RejoinTest(PairTest):
     def rejoin(self, site):
