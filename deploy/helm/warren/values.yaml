@@ -65,8 +65,8 @@ webStomp:
 
 # One of two sites: an active cluster, or its standby. See docs/disaster-recovery.md.
 standby:
-  # active or standby; empty: there is no other site. It only applies to a cluster that has never been paired, so leave
-  # it unchanged after a switchover. A cluster with queues does not become a standby.
+  # active or standby; empty: there is no other site. It only applies to a cluster that has never been paired, or has
+  # lost its volumes. So set it to standby at both sites once they are paired. A cluster with queues does not become one.
   firstRole: ""
   # A secret with the same random text at both sites, of at least 32 bytes; and its key.
   existingSecret: ""
