@@ -27,7 +27,7 @@ _USER, _PASSWORD = "chaos", "chaos-password"
 _FILLER = "filler"  # A file that occupies the rest of a disk.
 _DEVICE_SIZE = "8g"  # Of a block device, unless Machine.disk is set.
 _COMMANDS_AT_ONCE = 5
-_REPLICATED = ("quorum", "stream")  # Types of queues.
+_REPLICA_COLUMNS = ("name", "type", "members", "missing_members")
 _ERROR_EXIT = 1  # The exit code of a node that has logged an error and stopped.
 
 
@@ -56,7 +56,7 @@ class Node(Member):
     def __init__(self, folder, number, network, programs, settings, machine, cgroups=None):
         """`cgroups` maps controllers to the control groups of the cluster."""
         super().__init__(f"n{number}")
-        self.number = number
+        self.number, self.member = number, f"warren@{self.name}"
         self.cgroups = {controller: group.child(self.name) for controller, group in (cgroups or {}).items()}
         self.address = network.address(number)
         self._programs = programs
@@ -327,6 +327,8 @@ class Node(Member):
         done = self.attempt(*words, timeout=timeout)
         return json.loads(done.stdout or "{}") if done.returncode == 0 else None
 
+    rows = ctl
+
     def operate(self, *words):
         """Runs a command that changes something. Returns whether it has succeeded."""
         return self.ctl(*words) is not None
@@ -360,6 +362,10 @@ class Node(Member):
         lines = self._log.read_text(errors="replace").splitlines()
         serious = [line for line in lines if '"level":"info"' not in line]
         return "\n".join(serious[-30:] + lines[-5:])
+
+
+def _is_replicated(row):
+    return row["type"] != "classic" or len(row["members"]) > 1 or bool(row["missing_members"])
 
 
 def _seconds(text):
@@ -401,9 +407,9 @@ class Cluster(Group):
 
     def unequal_replicas(self, queues):
         first, found = self.nodes[0], []
-        rows = first.ctl("list_queues", "name", "type", "missing_members") or []
+        rows = first.ctl("list_queues", *_REPLICA_COLUMNS) or []
         for row in rows:
-            if row["name"] not in queues or row["type"] not in _REPLICATED:
+            if row["name"] not in queues or not _is_replicated(row):
                 continue
             members = first.ctl("quorum_status", row["name"]) or []
             logs = {member["Node Name"]: (member["Term"], member["Last Log Index"]) for member in members}
@@ -413,13 +419,13 @@ class Cluster(Group):
         return found
 
     def log_ends(self, queues):
-        listed, *statuses = self._ask([("list_queues", "name", "type", "missing_members"),
+        listed, *statuses = self._ask([("list_queues", *_REPLICA_COLUMNS),
                                        *(("quorum_status", queue) for queue in queues)])
         rows = {row["name"]: row for row in listed or []}
         for queue, members in zip(queues, statuses):
             if queue not in rows or rows[queue]["missing_members"]:
                 yield queue, None
-            elif rows[queue]["type"] in _REPLICATED:
+            elif _is_replicated(rows[queue]):
                 ends = {member["Node Name"]: member["Last Log Index"] if member["Membership"] == "voter" else None
                         for member in members or []}
                 yield queue, ends if all(isinstance(end, int) for end in ends.values()) else None
@@ -429,7 +435,7 @@ class Cluster(Group):
             rows = node.ctl("list_queues", "name", "leader", timeout=20 if self._is_slow else 2) if node.runs() else None
             for row in rows or []:
                 if row["name"] == queue:
-                    names = [f"warren@{each.name}" for each in self.nodes]
+                    names = [each.member for each in self.nodes]
                     return names.index(row["leader"]) if row["leader"] in names else None
         return None
 

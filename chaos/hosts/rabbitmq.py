@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import signal
 import subprocess
 import time
@@ -15,10 +16,10 @@ _USER, _PASSWORD = "chaos", "chaos-password"
 
 
 class RabbitNode(Member):
-    def __init__(self, folder, number, network, hosts, settings):
+    def __init__(self, folder, number, network, hosts, settings, installation):
         super().__init__(f"n{number}")
         self.server = Server((network.address(number), 5672), _USER, _PASSWORD, seconds=5)
-        self.erlang_name = f"rabbit@{network.address(number)}"
+        self.member = f"rabbit@{network.address(number)}"
         self._prefix = network.inside(number)
         self._box = pathlib.Path(folder) / self.name
         self._box.mkdir()
@@ -35,8 +36,8 @@ class RabbitNode(Member):
         if not cookie.exists():
             cookie.write_text("CHAOS")
             cookie.chmod(0o400)
-        self._installation = rabbitmq.find()
-        self._environment = self._installation.environment(self._box, self.erlang_name) | {
+        self._installation = installation
+        self._environment = self._installation.environment(self._box, self.member) | {
             "HOME": str(folder), "RABBITMQ_USE_LONGNAME": "true"}
 
     def start(self):
@@ -72,7 +73,7 @@ class RabbitNode(Member):
             self._epmd.kill()
 
     def _run(self, program, *words):
-        return subprocess.run([*self._prefix, self._installation.scripts / program, "-n", self.erlang_name,
+        return subprocess.run([*self._prefix, self._installation.scripts / program, "-n", self.member,
                                "--longnames", *words], env=self._environment, capture_output=True, text=True,
                               timeout=60, check=False)
 
@@ -83,6 +84,15 @@ class RabbitNode(Member):
             return json.loads(done.stdout) if done.returncode == 0 else None
         except ValueError:
             return None
+
+    def rows(self, *words):
+        return self.ctl("rabbitmqctl", *words)
+
+    def describe_leaders(self):
+        """Returns {queue: a text with the name of its leader's node}. A classic queue has no column `leader`, and the
+        pid names its node only as text."""
+        lines = self._run("rabbitmqctl", "list_queues", "--silent", "name", "leader", "pid").stdout.splitlines()
+        return dict(line.split("\t", 1) for line in lines if "\t" in line)
 
     def operate(self, *words):
         """Runs a command of rabbitmqctl that changes something. Returns whether it has succeeded."""
@@ -95,8 +105,9 @@ class RabbitNode(Member):
 class RabbitCluster(Group):
     subject = "RabbitMQ"
 
-    def __init__(self, folder, network, hosts, settings):
-        super().__init__([RabbitNode(folder, host, network, hosts, settings) for host in hosts], network)
+    def __init__(self, folder, network, hosts, settings, with_mirrors=False):
+        installation = rabbitmq.find(with_mirrors)
+        super().__init__([RabbitNode(folder, host, network, hosts, settings, installation) for host in hosts], network)
 
     def start(self):
         """The first node creates the cluster; the others must find it."""
@@ -107,11 +118,11 @@ class RabbitCluster(Group):
                 time.sleep(0.1)
 
     def leader(self, queue):
-        names = [node.erlang_name for node in self.nodes]
-        node = next((node for node in self.nodes if node.serves()), None)  # One question takes seconds.
-        rows = (node.ctl("rabbitmqctl", "list_queues", "name", "leader") if node else None) or []
-        found = [row["leader"] for row in rows if row["name"] == queue and row["leader"] in names]
-        return names.index(found[0]) if found else None
+        asked = next((node for node in self.nodes if node.serves()), None)  # One question takes seconds.
+        text = asked.describe_leaders().get(queue, "") if asked else ""
+        found = [(match.start(), number) for number, node in enumerate(self.nodes)
+                 if (match := re.search(rf"{re.escape(node.member)}(?!\d)", text))]
+        return min(found)[1] if found else None
 
     def stop(self):
         self.network.heal()

@@ -26,7 +26,7 @@ import sys
 import time
 import types
 
-from chaos.hosts import network, nodes, plugins, scenario, selection, subjects, trial
+from chaos.hosts import mirroring, network, nodes, plugins, scenario, selection, subjects, trial
 from chaos.hosts.options import seconds
 from chaos.hosts.reports import comparison, junit, page, text
 from chaos.hosts.stage import Failed, NotStarted, Outcome
@@ -198,7 +198,8 @@ def _prepare(options, chosen):
         raise selection.Unknown("there is no program 'warrend'; name its folder with --bin")
     if options.against:
         try:
-            rabbitmq.find()
+            for each in chosen:
+                rabbitmq.find(with_mirrors=isinstance(each, scenario.Scenario) and mirroring.is_used(each))
         except Missing as why:
             raise selection.Unknown(str(why)) from None
     options.bin = os.path.abspath(options.bin)

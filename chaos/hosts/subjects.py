@@ -5,7 +5,7 @@ import itertools
 import shutil
 import tempfile
 
-from chaos.hosts import block_device, cgroups, rabbitmq
+from chaos.hosts import block_device, cgroups, mirroring, rabbitmq
 from chaos.hosts.external import ExternalCluster
 from chaos.hosts.network import Network
 from chaos.hosts.nodes import Cluster, Machine, SeparateClusters
@@ -33,7 +33,8 @@ def clusters(scenario, broker, options):
 
         def build(first):
             hosts = range(first, first + count)
-            built = (rabbitmq.RabbitCluster(folder, network, hosts, _needs(scenario)[1] | scenario.settings)
+            built = (rabbitmq.RabbitCluster(folder, network, hosts, _needs(scenario)[1] | scenario.settings,
+                                            mirroring.is_used(scenario))
                      if broker == "rabbitmq" else _warren(scenario, folder, network, hosts, options.bin))
             stack.callback(built.stop)
             return built

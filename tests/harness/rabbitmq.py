@@ -43,19 +43,33 @@ def _search_path(home):
     return f"{home / 'bin'}{os.pathsep}{os.environ['PATH']}"
 
 
-@functools.cache
-def find():
-    """Returns the installation that RABBITMQ_HOME names: a conda environment, or an unpacked release. Without the
-    variable, returns the one of `./dev setup rabbitmq`. Prints its version once. Raises Missing."""
-    named = os.environ.get("RABBITMQ_HOME")
-    for home in [pathlib.Path(named).resolve()] if named else _HOMES:
+def _installed_in(homes):
+    for home in homes:
         servers = [*home.glob("plugins/rabbit-[0-9]*"), *sorted(home.glob("lib/*/plugins/rabbit-[0-9]*"), reverse=True)]
         servers = [server for server in servers if (server.parents[1] / "sbin" / "rabbitmq-server").exists()]
         epmd = shutil.which("epmd", path=_search_path(home))
         if servers and epmd:
             version = servers[0].name.removeprefix("rabbit-").removesuffix(".ez")
-            print(f"RabbitMQ {version} in {home}", file=sys.stderr, flush=True)
-            return Installation(home, servers[0].parents[1] / "sbin", epmd, version)
+            yield Installation(home, servers[0].parents[1] / "sbin", epmd, version)
+
+
+@functools.cache
+def _announce(installation):
+    print(f"RabbitMQ {installation.version} in {installation.home}", file=sys.stderr, flush=True)
+    return installation
+
+
+def find(with_mirrors=False):
+    """Returns the installation that RABBITMQ_HOME names: a conda environment, or an unpacked release. Without the
+    variable, returns the one of `./dev setup rabbitmq`. `with_mirrors` selects the first of them all that has version 3.
+    Prints its version once. Raises Missing."""
+    named = os.environ.get("RABBITMQ_HOME")
+    homes = [pathlib.Path(named).resolve()] if named else []
+    for installation in _installed_in([*homes, *_HOMES] if with_mirrors or not named else homes):
+        if not with_mirrors or installation.version.startswith("3."):
+            return _announce(installation)
+    if with_mirrors:
+        raise Missing("only RabbitMQ 3 has mirrored queues: install Debian's rabbitmq-server, or set RABBITMQ_HOME")
     if named:
         raise Missing(f"RABBITMQ_HOME is {named}, but there is no RabbitMQ, or Erlang is not in PATH")
     raise Missing("RabbitMQ is not installed: run ./dev setup rabbitmq, or set RABBITMQ_HOME")
@@ -65,8 +79,9 @@ class RabbitMq(Broker):
     """A RabbitMQ server. See Broker for the arguments. Servers can form a cluster if they are `beside` the same one,
     which must be started first and closed last."""
 
-    def __init__(self, name="rabbitmq", settings=None, definitions=None, *, plugins=(), beside=None, **choices):
-        self.installation = find()
+    def __init__(self, name="rabbitmq", settings=None, definitions=None, *, plugins=(), beside=None, installation=None,
+                 **choices):
+        self.installation = installation or find()
         super().__init__(name, settings, definitions, **choices)
         self.member = f"test{self.port}@localhost"
         self._owns_epmd, self._epmd = beside is None, None

@@ -15,6 +15,11 @@ ensure_rabbitmq() {
   ensure_debians_rabbitmq
 }
 
+# Only version 3 has mirrored queues. Where it cannot be installed, the programs say so.
+ensure_rabbitmq_with_mirrors() {
+  if command -v apt-get >/dev/null; then ensure_debians_rabbitmq; fi
+}
+
 ensure_debians_rabbitmq() {
   if [[ -x /usr/lib/rabbitmq/bin/rabbitmq-server ]]; then return; fi
   if ! command -v apt-get >/dev/null; then

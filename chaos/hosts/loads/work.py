@@ -1,11 +1,13 @@
 """Publishers with confirms and consumers with acknowledgements on work queues."""
 
+from chaos.hosts import amqp, mirroring
 from chaos.hosts.clients import Consumer, Poller, Publisher
 from chaos.hosts.options import Choice, Count, Flag
 from tests.harness.amqp import wire
 
 OPTIONS = {
-    "type": Choice("quorum", "type of the queues", {"quorum": "replicated", "classic": "on one node"}),
+    "type": Choice("quorum", "type of the queues", {
+        "quorum": "replicated", "classic": "on one node", mirroring.MARK: "classic, with the policy `ha-mode: all`"}),
     "queues": Count(2, "number of queues", at_least=1),
     "publishers": Count(2, "per queue", at_least=1),
     "pinned": Flag(False, "each publisher stays with one node, and waits for confirms without a limit"),
@@ -19,16 +21,23 @@ OPTIONS = {
     "members": Count(0, "initial replicas of a quorum queue; 0: as many as usual"),
 }
 
+_MIRRORS_WITHIN = 60
+
 
 async def prepare(site):
     options = site.options
-    arguments = {"x-queue-type": wire.Value("S", options.type)}
+    is_mirrored = options.type == mirroring.MARK
+    if is_mirrored and not hasattr(site.nodes[0], "operate"):
+        raise amqp.Lost("warren-chaos sets no policy in your cluster: use the type 'classic', and a policy for '^chaos-'")
+    if is_mirrored and not mirroring.set_policy(site.nodes, mirroring.ALL, _MIRRORS_WITHIN):
+        raise amqp.Lost("no node accepts a policy with ha-mode")
+    arguments = {"x-queue-type": wire.Value("S", "classic" if is_mirrored else options.type)}
     if options.members and options.type == "quorum":
         arguments["x-quorum-initial-group-size"] = wire.Value("I", options.members)
     publishers, consumers = [], []
     rate = options.rate / (options.queues * options.publishers)
     for number in range(options.queues):
-        queue = f"{site.prefix}-{number}"
+        queue = f"{site.prefix}-{mirroring.MARK}-{number}" if is_mirrored else f"{site.prefix}-{number}"
         await site.declare(queue, arguments)
         for each in range(options.publishers):
             publishers.append(Publisher(site.nodes, number + each, site.ledger, queue, rate, options.window,
@@ -39,4 +48,6 @@ async def prepare(site):
                         Consumer(site.nodes, number + each, site.ledger, queue, options.prefetch))
             consumer.is_late = options.consume == "late"
             consumers.append(consumer)
+    if is_mirrored and not mirroring.await_mirrors(site.nodes, _MIRRORS_WITHIN):
+        raise amqp.Lost("the queues have a policy with ha-mode, but get no synchronised mirrors")
     return publishers, consumers
