@@ -19,6 +19,7 @@ class Cluster:
     """A group of brokers that are started, measured and stopped together. A with statement starts and removes them."""
 
     name = ""
+    can_change_types = False
 
     def __init__(self, nodes):
         self.nodes = nodes
@@ -91,6 +92,15 @@ class Cluster:
                            error=Failed)
         return [node.member for node in self.nodes].index(found)
 
+    def await_mirrors(self, queue):
+        """Waits until the classic queue has a synchronised mirror on each other node."""
+        await_that(lambda: len(self._column_of(queue, "synchronised_slave_pids") or []) == NODES - 1,
+                   f"'{queue}' has synchronised mirrors", error=Failed)
+
+    def _column_of(self, queue, column):
+        """Returns a column of list_queues; None if it is unknown."""
+        return next((row[column] for row in self._ask("list_queues", "name", column) or [] if row["name"] == queue), None)
+
     def _members(self, queue):
         """Returns (node, state, last log index) for each voter of the queue. Returns an empty list
         while another part of the cluster is not ready."""
@@ -104,10 +114,17 @@ class Cluster:
 
 class WarrenCluster(Cluster):
     name = "cluster"  # Used in the names of its figures.
+    can_change_types = True
 
     def __init__(self, **choices):
         names = [f"warren-{number}" for number in range(1, NODES + 1)]
         super().__init__(list(warren.Cluster(names, as_installed=True, **choices).values()))
+
+    def await_replicas(self, queue, count, seconds):
+        """Waits until the queue has this number of replicas, and all of them are complete."""
+        await_that(lambda: len(self._column_of(queue, "members") or []) == count
+                   and not self._column_of(queue, "missing_members"),
+                   f"'{queue}' has {count} complete replicas", seconds, error=Failed)
 
     def _members(self, queue):
         # The catalog's group and all queues must remain available without any one node.

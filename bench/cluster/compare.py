@@ -7,15 +7,18 @@ SIGSTOP. Each row runs several times with all clusters in turn. Prints the media
 NAME VALUE UNIT`, and then as a table. Progress goes to stderr.
 """
 
+import contextlib
 import dataclasses
+import functools
 import statistics
 import sys
 import time
 
 from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
 from bench.broker.load import Failed, LoadTool
-from bench.cluster import rows
+from bench.cluster import mirrored_rows, rows
 from bench.cluster.clusters import BaselineCluster, RabbitMqCluster, WarrenCluster
+from tests.harness import rabbitmq
 
 
 @dataclasses.dataclass
@@ -31,13 +34,14 @@ class Scale:
 
 
 TINY = Scale(seconds=0.5, rounds=1, queues=10, backlog=2000, kills=1, stops=1, rolling_restarts=1, pace=0.25)
+_ROWS = [*rows.ALL, *mirrored_rows.ALL]
 
 
 def parse(arguments):
     parser = new_parser("cluster", __doc__, compares_builds=True, action="append")
-    parser.add_argument("--only", action="extend", nargs="+", choices=list(rows.ALL), metavar="ROW",
-                        help="measure only these rows. Choices: " + ", ".join(rows.ALL))
-    parser.add_argument("--skip", action="extend", nargs="+", choices=list(rows.ALL), metavar="ROW", default=[],
+    parser.add_argument("--only", action="extend", nargs="+", choices=_ROWS, metavar="ROW",
+                        help="measure only these rows. Choices: " + ", ".join(_ROWS))
+    parser.add_argument("--skip", action="extend", nargs="+", choices=_ROWS, metavar="ROW", default=[],
                         help="do not measure these rows")
     parser.add_argument("--rounds", type=int, default=3, help="number of runs (default: 3)")
     parser.add_argument("--seconds", type=float, default=5, help="duration of each run (default: 5)")
@@ -104,7 +108,8 @@ def report(names, rounds, failures):
     ratio_names = [f"ratio.{rival}" for rival in rivals] if len(rivals) > 1 else ["ratio"]
     table = [("figure", *names, *ratio_names, "")]
     for (row, key, unit), values in rounds.items():
-        medians = {name: statistics.median(values[name]) for name in names if (name, row) not in failures}
+        medians = {name: statistics.median(values[name]) for name in names
+                   if name in values and (name, row) not in failures}
         for name, median in medians.items():
             print_figure(f"{name}.{row}.{key}", median, unit)
         ratios = dict.fromkeys(ratio_names, "")
@@ -113,7 +118,8 @@ def report(names, rounds, failures):
                 times = medians[own] / medians[rival]
                 print_figure(f"{own}.{row}.{key}.{ratio}", times, "times")
                 ratios[ratio] = _number(times)
-        cells = [_cell(values[name]) if name in medians else "failed" for name in names]
+        cells = [_cell(values[name]) if name in medians else "failed" if (name, row) in failures else "-"
+                 for name in names]
         table.append((f"{row}.{key}", *cells, *ratios.values(), unit))
     for row in sorted({row for _, row in failures} - {row for row, *_ in rounds}):
         table.append((row, *["failed"] * len(names), *[""] * len(ratio_names), ""))
@@ -122,20 +128,32 @@ def report(names, rounds, failures):
         print("  ".join(cell.ljust(width) for cell, width in zip(line, widths)).rstrip())
 
 
-def run(options, stack):
+def compare(table, rivals, options):
+    """Starts the clusters, and prints the chosen rows of the module `table`. Returns the names of failed rows.
+    `rivals` has a function for each other cluster, which creates it."""
     scale = TINY if options.tiny else Scale(seconds=options.seconds, rounds=options.rounds, kills=options.kills,
                                             stops=options.stops, rolling_restarts=options.restarts)
-    tool = LoadTool()
-    clusters = [stack.enter_context(WarrenCluster())]
-    for rival in options.against or ():
-        clusters.append(stack.enter_context(RabbitMqCluster() if rival == "rabbitmq" else BaselineCluster(rival)))
-    for cluster in clusters:
-        say(f"three nodes of {cluster.name} are running")
-    chosen = {name: row for name, row in rows.ALL.items()
-              if name in (options.only or rows.ALL) and name not in options.skip}
-    rounds, failures = measure(clusters, tool, scale, chosen, rows.ONCE)
-    report([cluster.name for cluster in clusters], rounds, failures)
+    chosen = {name: row for name, row in table.ALL.items()
+              if name in (options.only or table.ALL) and name not in options.skip}
+    if not chosen:
+        return []
+    with contextlib.ExitStack() as stack:
+        tool = LoadTool()
+        clusters = [stack.enter_context(create()) for create in (WarrenCluster, *rivals)]
+        for cluster in clusters:
+            say(f"three nodes of {cluster.name} are running")
+        rounds, failures = measure(clusters, tool, scale, chosen, table.ONCE)
+        report([cluster.name for cluster in clusters], rounds, failures)
     return [f"{cluster}.{row}" for cluster, row in failures]
+
+
+def run(options, _stack):
+    against = options.against or ()
+    rivals = [RabbitMqCluster if rival == "rabbitmq" else functools.partial(BaselineCluster, rival) for rival in against]
+    failures = compare(rows, rivals, options)
+    # These rows have clusters of their own, because only RabbitMQ 3 has mirrors.
+    with_mirrors = [lambda: RabbitMqCluster(installation=rabbitmq.find(with_mirrors=True))]
+    return failures + compare(mirrored_rows, with_mirrors if "rabbitmq" in against else [], options)
 
 
 def main(arguments):

@@ -10,6 +10,9 @@ bench_broker() {
     PYTHONPATH=$root exec python3 -m "$module" --help
   fi
   build "$preset" warrend warrenctl warren-perf warren-librabbitmq-perf warren-bench
-  if [[ " $* " == *" rabbitmq "* || " $* " == *"=rabbitmq "* ]]; then ensure_rabbitmq; fi
+  if [[ " $* " == *" rabbitmq "* || " $* " == *"=rabbitmq "* ]]; then
+    ensure_rabbitmq
+    if [[ $module == bench.cluster.compare ]]; then ensure_rabbitmq_with_mirrors; fi
+  fi
   PYTHONPATH=$root exec python3 -m "$module" --bin "$root/build/$preset/bin" "${arguments[@]}"
 }
