@@ -137,7 +137,9 @@ struct OperatorPolicySettings {
   std::string vhost_pattern = ".*";
   std::string queue_pattern = ".*";
   std::string apply_to = "queues";
-  std::map<std::string, int64_t> definition;  // By the policy's key, for example "max-length".
+  std::map<std::string, int64_t> definition;   // By the policy's key, for example "max-length".
+  std::map<std::string, std::string> texts{};  // The keys with a text, for example "ha-mode".
+  std::vector<std::string> mirror_nodes{};     // ha-params, unless it is a number.
 };
 
 struct DefinitionSettings {

@@ -1,7 +1,10 @@
 // Keys: queues, and objects that are created at startup.
 #include <limits>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 
 #include "server/config/key_builder.h"
 
@@ -58,6 +61,36 @@ std::optional<uint64_t> ParsePolicyValue(PolicyValue kind, std::string_view valu
   return static_cast<uint64_t>(absl::ToInt64Milliseconds(*duration));
 }
 
+void AddMirroringKeys(Keys* keys) {
+  constexpr char kPrefix[] = "default_policies.operator.$id.classic_queues.";
+  const auto choice = [&](const char* name, const std::vector<std::string>& values) {
+    const std::string policy_key = absl::StrReplaceAll(name, {{"_", "-"}});
+    keys->push_back(CustomKey(
+        {absl::StrCat(kPrefix, name), kDefinitions, absl::StrCat("The policy's ", policy_key, ".")},
+        absl::StrCat("one of ", absl::StrJoin(values, ", ")),
+        [policy_key, values](const KeyNames& names, std::string_view value, Config* config) {
+          if (!absl::c_linear_search(values, value)) return false;
+          config->definitions.operator_policies[names[0]].texts[policy_key] = std::string(value);
+          return true;
+        }));
+  };
+  choice("ha_mode", {"all", "exactly", "nodes"});
+  choice("ha_sync_mode", {"manual", "automatic"});
+  keys->push_back(CustomKey(
+      {absl::StrCat(kPrefix, "ha_params"), kDefinitions, "The policy's ha-params."},
+      "a number, or names of nodes with commas between them",
+      [](const KeyNames& names, std::string_view value, Config* config) {
+        OperatorPolicySettings& policy = config->definitions.operator_policies[names[0]];
+        if (const auto count = ParseNumber(value)) {
+          policy.definition["ha-params"] = static_cast<int64_t>(*count);
+          return *count > 0 && *count <= std::numeric_limits<int32_t>::max();
+        }
+        policy.mirror_nodes =
+            absl::StrSplit(std::string(value), absl::ByAnyChar(", []\"'"), absl::SkipEmpty());
+        return !policy.mirror_nodes.empty();
+      }));
+}
+
 void AddOperatorPolicyKeys(Keys* keys) {
   const auto text = [keys](const char* name, std::string expects, std::string help,
                            std::string OperatorPolicySettings::*field) {
@@ -102,6 +135,7 @@ void AddOperatorPolicyKeys(Keys* keys) {
           return true;
         }));
   }
+  AddMirroringKeys(keys);
 }
 
 }  // namespace

@@ -7,7 +7,7 @@ namespace {
 constexpr char kErlang[] = "it configures the Erlang runtime";
 constexpr char kCluster[] = "Warren's clusters do not need this setting";
 constexpr char kLockNeverExpires[] = "a new node waits for its cluster without a limit";
-constexpr char kMirrors[] = "mirrored queues do not exist any more, as in RabbitMQ 4";
+constexpr char kMirrors[] = "mirrors are copied at the speed of the network and the disks";
 constexpr char kOurStorage[] = "storage is configured by warren.storage.*";
 constexpr char kPlugin[] = "the plugin is not supported";
 constexpr char kManagement[] = "the management API does not have this setting yet";
@@ -158,7 +158,6 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"runtime_parameters.limits.**", "the number of parameters is not limited", {}},
       {"session_max_per_connection", "AMQP 1.0 is not supported", {}},
       {"link_max_per_session", "AMQP 1.0 is not supported", {}},
-      {"default_policies.operator.$id.classic_queues.$key", kMirrors, {}},
 
       // Logs.
       {"log.console.use_colors", "colours are not supported", {}},
@@ -175,7 +174,7 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"log.$area.file", "categories have no separate log files", {}},
       {"log.$area.rotation.$what", "categories have no separate log files", {}},
       {"log.federation.level", "the category does not exist", {}},
-      {"log.mirroring.level", kMirrors, {}},
+      {"log.mirroring.level", "mirrored queues have no log of their own", {}},
       {"log.upgrade.level", "the category does not exist", {}},
       {"log.prelaunch.level", "the category does not exist", {}},
       {"log.summarize_process_state", kErlang, {}},

@@ -101,6 +101,9 @@ absl::StatusOr<broker::VhostDefaults> VhostDefaultsOf(const Config& config) {
     policy.pattern = settings.queue_pattern;
     policy.apply_to = *cluster::FindApplyTo(settings.apply_to);
     for (const auto& [name, value] : settings.definition) policy.definition.Set(name, value);
+    for (const auto& [name, text] : settings.texts) policy.definition.Set(name, text);
+    if (const auto& nodes = settings.mirror_nodes; !nodes.empty())
+      policy.definition.Set("ha-params", amqp::Array(nodes.begin(), nodes.end()));
     defaults.operator_policies.push_back(
         {.vhosts = std::move(vhosts), .policy = std::move(policy)});
   }
