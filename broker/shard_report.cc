@@ -26,6 +26,22 @@ uint64_t VotersOf(const replication::Group& group) {
   return static_cast<uint64_t>(std::count_if(voters.begin(), voters.end(), works));
 }
 
+// Under load, no follower has stored all entries. One that was sent them lacks at most its window.
+std::vector<cluster::NodeId> SynchronisedFollowers(const replication::Group& group,
+                                                   const replication::Shard& shard) {
+  const raft::Status status = group.core()->GetStatus();
+  const raft::NodeSet stalled = group.stalled();
+  std::vector<cluster::NodeId> nodes;
+  for (const auto& [node, progress] : status.peers) {
+    const bool keeps_up = progress.state == raft::ProgressState::kReplicate && !progress.amnesiac &&
+                          progress.next > status.hard_state.commit;
+    const bool works = shard.Trusts(node) && !stalled.Contains(node);
+    if (node != status.id && status.membership.IsVoter(node) && keeps_up && works)
+      nodes.push_back(node);
+  }
+  return nodes;
+}
+
 LogPositions PositionsOf(const replication::Group& group) {
   const raft::Core* const core = group.core();
   if (core == nullptr) return {};
@@ -155,6 +171,8 @@ void ShardBroker::AddTo(std::vector<QueueRow>* rows, Slice* slice) const {
       row.oldest_age = AgeOf(*group, row.counts.oldest_ready);
       row.oldest_unacknowledged_age = AgeOf(*group, row.counts.oldest_leased);
     }
+    if (row.serves && queue->is_replicated() && !queue->traits().is_always_replicated)
+      row.synchronised = SynchronisedFollowers(*group, *shard_);
     row.log = PositionsOf(*group);
     return 1;
   });

@@ -96,6 +96,8 @@ struct QueueRow {
   queue::Counts counts;
   uint64_t voters = 0;                   // Without the stalled ones.
   std::vector<cluster::NodeId> stalled;  // See replication/host/stall_watch.h.
+  // For a classic queue: the other voters that work, and that were sent all committed entries.
+  std::vector<cluster::NodeId> synchronised{};
   bool serves = false;
   uint64_t memory_bytes = 0;  // The state of the queue; with its messages if it is in memory.
   absl::Duration oldest_age;  // Of the oldest ready message; zero if there is none.

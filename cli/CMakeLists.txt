@@ -18,6 +18,7 @@ warren_library(
     commands/help_commands.cc
     commands/message_commands.cc
     commands/migration_commands.cc
+    commands/mirror_commands.cc
     commands/node_commands.cc
     commands/parameter_commands.cc
     commands/permission_commands.cc

@@ -65,6 +65,15 @@ bool IsMissing(const Message& row, const Column& column) {
   return column.field->has_presence() && !row.GetReflection()->HasField(row, column.field);
 }
 
+// Returns the list in a field of the type TextList; null for other fields.
+const Message* TextListIn(const Message& row, const FieldDescriptor& field) {
+  if (field.is_repeated() || field.message_type() != admin::v1::TextList::descriptor())
+    return nullptr;
+  return &row.GetReflection()->GetMessage(row, &field);
+}
+
+Column ColumnOfTexts() { return {"texts", admin::v1::TextList::descriptor()->field(0)}; }
+
 void AppendValue(const Place& at, std::string* json) {
   if (at.IsMessage()) return AppendJson(at.message(), json);
   if (at.IsText()) return AppendJsonString(PlainText(at), json);
@@ -133,6 +142,8 @@ std::vector<Column> ColumnsOf(const Command& command, const std::vector<std::str
 
 std::string ToText(const Message& row, const Column& column) {
   if (IsMissing(row, column)) return "";
+  if (const Message* const list = TextListIn(row, *column.field))
+    return ToText(*list, ColumnOfTexts());
   if (!column.field->is_repeated()) return ValueText({row, *column.field});
   std::string text = "[";
   for (int i = 0; i < row.GetReflection()->FieldSize(row, column.field); ++i) {
@@ -146,6 +157,8 @@ void AppendJson(const Message& row, const Column& column, std::string* json) {
     json->append("null");
     return;
   }
+  if (const Message* const list = TextListIn(row, *column.field))
+    return AppendJson(*list, ColumnOfTexts(), json);
   if (!column.field->is_repeated()) return AppendValue({row, *column.field}, json);
   json->append("[");
   for (int i = 0; i < row.GetReflection()->FieldSize(row, column.field); ++i) {

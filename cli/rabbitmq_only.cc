@@ -9,10 +9,7 @@ namespace {
 constexpr std::string_view kNoErlang =
     "Warren does not run on Erlang; for the state of a node use status, memory_breakdown or report";
 constexpr std::string_view kLogins = "the metrics contain the number of failed logins";
-constexpr std::string_view kMirrorPolicies =
-    "mirroring has no effect; list_policies shows the keys of all policies";
 constexpr std::string_view kNoInterceptors = "Warren has no channel interceptors";
-constexpr std::string_view kNoMirrors = "classic queues are not mirrored; use quorum queues";
 constexpr std::string_view kNoRename =
     "a node keeps its name; remove it from the cluster, and add one with another name";
 constexpr std::string_view kNoMqtt = "Warren does not support MQTT yet";
@@ -36,8 +33,6 @@ constexpr Entry kEntries[] = {
     {"add_signing_key", kSigningKeys},
     {"add_uaa_key", kSigningKeys},
     {"autocomplete", "completion prints a script for bash"},
-    {"cancel_sync_queue", kNoMirrors},
-    {"check_if_cluster_has_classic_queue_mirroring_policy", kMirrorPolicies},
     {"cipher_suites", kOpenSsl},
     {"command_line_arguments", kSettings},
     {"consume_event_stream", "bind a queue to the exchange amq.rabbitmq.event to receive events"},
@@ -64,9 +59,7 @@ constexpr Entry kEntries[] = {
     {"list_mqtt_connections", kNoMqtt},
     {"list_network_interfaces", "listeners lists the addresses that the node uses"},
     {"list_node_auth_attempt_stats", kLogins},
-    {"list_operator_policies_with_classic_queue_mirroring", kMirrorPolicies},
     {"list_policies_that_match", "list_queues name policy shows the policy of each queue"},
-    {"list_policies_with_classic_queue_mirroring", kMirrorPolicies},
     {"list_unresponsive_queues", "list_queues --offline lists queues that are not available"},
     {"log_tail_stream", "run `tail -f` with the file that log_location shows"},
     {"maybe_stuck", kNoErlang},
@@ -75,7 +68,8 @@ constexpr Entry kEntries[] = {
     {"observer", kNoErlang},
     {"os_env", kSettings},
     {"remote_shell", kNoErlang},
-    {"remove_classic_queue_mirroring_from_policies", kMirrorPolicies},
+    {"remove_classic_queue_mirroring_from_policies",
+     "Warren keeps mirrored queues; to end the mirroring, set the policies without ha-mode"},
     {"rename_cluster_node", kNoRename},
     {"reset_node_auth_attempt_metrics", kLogins},
     {"resolve_hostname", kResolver},
@@ -83,7 +77,6 @@ constexpr Entry kEntries[] = {
     {"runtime_thread_stats", kNoErlang},
     {"schema_info", kSettings},
     {"set_channel_interceptor_priorities", kNoInterceptors},
-    {"sync_queue", kNoMirrors},
     {"update_cluster_nodes", kNoRename},
 };
 

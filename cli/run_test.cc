@@ -44,9 +44,9 @@ TEST(CliRunTest, InvalidCommandExitsWith64) {
 }
 
 TEST(CliRunTest, CommandsThatOnlyRabbitMqHasAreExplained) {
-  const Ended ended = RunHere({"sync_queue", "q"});
+  const Ended ended = RunHere({"observer"});
   EXPECT_EQ(ended.code, 64);
-  EXPECT_THAT(ended.err, HasSubstr("sync_queue is not available: classic queues are not mirrored"));
+  EXPECT_THAT(ended.err, HasSubstr("observer is not available: Warren does not run on Erlang"));
   for (const CommandGroup& group : AllCommands()) {
     for (const Command& command : group.commands) {
       EXPECT_EQ(WhyUnavailable(command.name), "") << command.name;

@@ -26,6 +26,7 @@ CommandGroup ParameterCommands();
 CommandGroup QueueCommands();
 CommandGroup MessageCommands();
 CommandGroup ReplicaCommands();
+CommandGroup MirrorCommands();
 CommandGroup StreamCommands();
 CommandGroup RoutingCommands();
 CommandGroup ConnectionCommands();

@@ -43,7 +43,7 @@ const std::set<std::string>& FieldsLeftOut() {
       "messages_paged_out", "message_bytes_paged_out", "messages_ready_ram",
       "messages_unacknowledged_ram", "disk_reads", "disk_reads_details", "disk_writes",
       "disk_writes_details",
-      // Mirrored queues.
+      // Warren has the fields of mirrored queues only for queues with mirrors.
       "queue_slave_procs", "recoverable_slaves", "slave_nodes", "synchronised_slave_nodes",
       // Removed from newer versions of RabbitMQ.
       "release_series_support_status", "single_active_consumer_ctag",

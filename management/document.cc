@@ -54,7 +54,7 @@ Each node answers for the whole cluster. This page is generated from the routes 
 - A change that must reach all nodes, such as closing a user's connections, has the status 503 if a node is silent or
   down. The other nodes have carried it out.
 - A change of policies is answered when their queues have applied it. The response header `x-warren-warning` names
-  queues that do not answer. They apply the change later.
+  queues that do not answer. They apply the change later. It also says where a policy works differently than in RabbitMQ.
 - `why_not_ready` in `/api/overview` is present while the answering node refuses clients, and gives the reason.
   `why_not_operable` is the same, but ignores the role of the site. `site_role` is present if the cluster has a standby, or is one.
 
@@ -99,6 +99,8 @@ Each node answers for the whole cluster. This page is generated from the routes 
 
 - Warren keeps routes that 4.x has removed: `/api/auth`, the health check `node-is-mirror-sync-critical`, and the
   download of `/cli/rabbitmqadmin`.
+- Mirrored classic queues have `slave_nodes`, `synchronised_slave_nodes` and `recoverable_slaves`, as in 3.x, while they
+  have a leader. They also have `leader`, `members` and `online`.
 - Lists of queues contain all fields, as in 3.12. RabbitMQ 4 returns most of them only from `/api/queues/detailed`.
 - Queues that are neither durable nor exclusive are permitted, unless the configuration denies this deprecated feature.
 - `/api/healthchecks/node` checks the node, as in RabbitMQ 3. In RabbitMQ 4 it always succeeds.

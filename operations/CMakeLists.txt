@@ -28,6 +28,7 @@ warren_library(
     diagnosis/rules/lagging_replica.cc
     diagnosis/rules/lost_messages.cc
     diagnosis/rules/lost_redundancy.cc
+    diagnosis/rules/mirrored_queues.cc
     diagnosis/rules/missing_data.cc
     diagnosis/rules/no_consumer.cc
     diagnosis/rules/no_majority.cc
@@ -55,10 +56,12 @@ warren_library(
     message_mover.cc
     message_scan.cc
     message_search.cc
+    mirrors.cc
     missing_nodes.cc
     node.cc
     node_evacuation.cc
     node_removal.cc
+    policy_notes.cc
     preview.cc
     queue_census.cc
     queue_facts.cc

@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "broker/client_id.h"
 #include "cluster/catalog/pattern.h"
+#include "operations/mirrors.h"
 #include "operations/queue_facts.h"
 #include "operations/reporter.h"
 #include "operations/restore.h"
@@ -98,6 +99,21 @@ void PutCounts(const reports::QueueState& state, api::Queue* row) {
   row->set_consumer_utilisation(state.consumer_capacity());
 }
 
+void PutMirrors(const Mirrors& mirrors, cluster::GroupId group, api::Queue* row) {
+  const auto put = [group](const std::vector<std::string>& names, api::TextList* nodes,
+                           api::TextList* pids) {
+    for (const std::string& name : names) {
+      nodes->add_texts(name);
+      pids->add_texts(broker::ConnectionPid(name, group.value()));
+    }
+  };
+  put(mirrors.running, row->mutable_slave_nodes(), row->mutable_slave_pids());
+  put(mirrors.synchronised, row->mutable_synchronised_slave_nodes(),
+      row->mutable_synchronised_slave_pids());
+  *row->mutable_mirror_pids() = row->slave_pids();
+  *row->mutable_synchronised_mirror_pids() = row->synchronised_slave_pids();
+}
+
 api::Queue ToRow(const cluster::Queue& queue, const QueueFigures& figures,
                  const MemberList& nodes) {
   const reports::QueueState* const state = figures.StateOf(queue);
@@ -122,6 +138,7 @@ api::Queue ToRow(const cluster::Queue& queue, const QueueFigures& figures,
                                     queue.group.value()));
   if (state == nullptr) return row;
   row.set_leader(state->node());
+  if (const auto mirrors = MirrorsOf(queue, state, nodes)) PutMirrors(*mirrors, queue.group, &row);
   PutCounts(*state, &row);
   if (queue.is_movable())
     row.set_missing_members(broker::MissingMembers(queue, state->voters(), nodes.nodes().size()));
@@ -159,6 +176,7 @@ absl::Status ReportQueues(const Context& context, const Question& question, Repo
     state.set_memory_bytes(row.memory_bytes);
     state.set_voters(row.voters);
     for (const cluster::NodeId member : row.stalled) state.add_stalled(member.value());
+    for (const cluster::NodeId member : row.synchronised) state.add_synchronised(member.value());
     const auto put = [&](const char* name, uint64_t Sample::QueueLengths::*length) {
       const auto earlier = [&](const Sample& sample) {
         const cluster::GroupId group = row.queue->group;

@@ -282,10 +282,6 @@ absl::Status CheckDeprecatedFeatures(Call& call) {
 // RabbitMQ's scripts use them.
 std::vector<Command> CommandsWithoutEffect() {
   return {
-      NothingToDo("check_if_node_is_mirror_sync_critical",
-                  "Check that no mirrored classic queue depends on the node. Warren has "
-                  "none; for quorum queues use check_if_node_is_quorum_critical.",
-                  "classic queues are not mirrored"),
       NothingToDo("activate_free_disk_space_monitoring",
                   "Return immediately: free disk space is always monitored.",
                   "free disk space is monitored"),

@@ -121,7 +121,8 @@ absl::Status CheckLeaders(Call& call) {
     request.set_queue_pattern(call.Get("pattern"));
     WARREN_RETURN_IF_ERROR(call.node().Read(
         &admin::v1::QueueAdmin::Stub::ListQueues, request, [&](const admin::v1::Queue& queue) {
-          if (queue.type() == "classic" || !queue.leader().empty()) return;
+          const bool is_replicated = queue.type() != "classic" || queue.members_size() > 1;
+          if (!is_replicated || !queue.leader().empty()) return;
           (queue.state() == "unknown" ? unknown : names)
               .push_back(absl::StrCat(queue.name(), " in ", vhost));
         }));
@@ -131,7 +132,7 @@ absl::Status CheckLeaders(Call& call) {
         absl::StrCat(names.size(), " replicated queues have no leader: ", First(names)));
   }
   if (!unknown.empty()) return UnknownQueues(unknown);
-  call.output().Remark("all quorum queues and streams have a leader");
+  call.output().Remark("all replicated queues have a leader");
   return absl::OkStatus();
 }
 
@@ -288,7 +289,7 @@ CommandGroup HealthCommands() {
                    "with a single replica are ignored.",
            .run = CheckQuorumCritical},
           {.name = "check_for_quorum_queues_without_an_elected_leader",
-           .help = "Check that all quorum queues and streams have a leader.",
+           .help = "Check that all quorum queues, mirrored queues and streams have a leader.",
            .arguments = {{"pattern", "regular expression for names of queues; default: all",
                           Count::kOptional}},
            .options = {{"across-all-vhosts", "", "check the queues of all virtual hosts"}},

@@ -196,9 +196,6 @@ CommandGroup NodeCommands() {
                .done = "the node no longer waits",
                .is_harmful = true},
               &Nodes::StopWaiting),
-          {.name = "await_online_synchronized_mirror",
-           .help = "Return immediately: Warren has no mirrored queues.",
-           .run = [](Call&) { return absl::OkStatus(); }},
           Lists({.name = "list_critical_queues",
                  .help = "List queues that would lose their majority if this node, or another one, "
                          "stopped, and its queues that have no leader.",

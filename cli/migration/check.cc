@@ -62,6 +62,8 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
                           TryImport(migration.call(), json::serialize(all)));
   for (const std::string& each : checked.faults()) AddImportError(all, each, findings);
   for (const std::string& each : checked.left_out()) AddImportError(all, each, findings);
+  for (const api::Imported::Note& each : checked.notes())
+    findings->Add(kDiffers, Describe("policy", each.vhost(), each.policy()), each.text());
   if (checked.faults().empty()) findings->Add(kWorks, "definitions", "can be imported");
   for (const json::value& vhost : ListOf(all, "vhosts")) {
     const absl::Status access = migration.old().CheckAccess(TextOf(vhost, "name"));
@@ -92,7 +94,7 @@ void CheckQueue(const json::value& queue, const std::string& version, Findings* 
                   "move its publishers first");
   }
   if (TextOf(queue, "type") == "classic" && !FieldOf(policy, "ha-mode").is_null()) {
-    findings->Add(kDiffers, subject, "is not mirrored in Warren: use a quorum queue for replicas");
+    findings->Add(kWorks, subject, "stays mirrored, but needs a majority of its replicas");
   }
   if (TextOf(queue, "type") == "stream") {
     findings->Add(kDiffers, subject,

@@ -16,6 +16,7 @@
 #include "cluster/catalog/pattern.h"
 #include "management/route.h"
 #include "management/routes/queue_rows.h"
+#include "operations/mirrors.h"
 #include "operations/reporter.h"
 
 namespace warren::management {
@@ -124,19 +125,29 @@ HttpResponse CheckCertificates(const Context& context, const Request& request) {
 
 // ---- Queues and vhosts --------------------------------------------------------------------------
 
-HttpResponse CheckCritical(const Context& context, const Request& request) {
+HttpResponse CheckNotNeeded(const Context& context, const Request& request,
+                            decltype(operations::ListCritical)* list, std::string_view reason) {
   // A single node has no other members that could keep a majority.
   if (context.Nodes().nodes().size() == 1) return Ok({{"reason", "single node cluster"}});
-  const auto critical = operations::ListCritical(context, context.Self());
+  const std::vector<api::CriticalQueue> critical = list(context, context.Self());
   if (critical.empty()) return Ok();
   json::array queues;
   for (const api::CriticalQueue& each : critical) {
     if (each.vhost().empty() || MaySee(context, request, each.vhost()))
       queues.push_back(ToJson(each));
   }
-  return Failed(
-      "There are quorum queues that would lose their quorum if the target node is shut down",
-      {{"queues", std::move(queues)}});
+  return Failed(reason, {{"queues", std::move(queues)}});
+}
+
+HttpResponse CheckCritical(const Context& context, const Request& request) {
+  return CheckNotNeeded(
+      context, request, operations::ListCritical,
+      "There are quorum queues that would lose their quorum if the target node is shut down");
+}
+
+HttpResponse CheckMirrorSyncCritical(const Context& context, const Request& request) {
+  return CheckNotNeeded(context, request, operations::ListCriticalMirrored,
+                        "There are classic mirrored queues without online synchronised mirrors");
 }
 
 // Fails if a replicated queue with a matching name has no leader. `vhost` empty: all vhosts.
@@ -191,9 +202,6 @@ HttpResponse CheckVhostLeaders(const Context& context, const Request& request) {
 HttpResponse CheckVhostLeadersLike(const Context& context, const Request& request) {
   return CheckLeaders(context, request, request.Argument("vhost"), request.Argument("pattern"));
 }
-
-// Used for checks of faults that cannot occur in Warren.
-HttpResponse AlwaysSucceed(const Context&, const Request&) { return Ok(); }
 
 // ---- The node -----------------------------------------------------------------------------------
 
@@ -293,8 +301,8 @@ void AddHealthRoutes(Routes* routes) {
       "The node serves all virtual hosts");
   add("/api/health/checks/node-is-quorum-critical", kUsers, CheckCritical,
       "The catalog and all quorum queues and streams keep a majority without this node");
-  add("/api/health/checks/node-is-mirror-sync-critical", kUsers, AlwaysSucceed,
-      "Always succeeds: there are no mirrored queues");
+  add("/api/health/checks/node-is-mirror-sync-critical", kUsers, CheckMirrorSyncCritical,
+      "All mirrored queues keep a majority of synchronised replicas without this node");
   add("/api/health/checks/quorum-queues-without-elected-leaders/all-vhosts", kUsers,
       CheckAllLeaders, "All quorum queues and streams that the user may see have a leader");
   add("/api/health/checks/quorum-queues-without-elected-leaders/all-vhosts/pattern/{pattern}",

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 #include "cluster/definitions/table_json.h"
 #include "management/http/body.h"
@@ -12,6 +13,7 @@
 #include "management/routes/preview_json.h"
 #include "management/routes/queue_rows.h"
 #include "operations/accounts.h"
+#include "operations/policy_notes.h"
 #include "operations/preview.h"
 
 namespace warren::management {
@@ -124,7 +126,11 @@ HttpResponse PutPolicy(const Context& context, const Request& request) {
   cluster::PutPolicy put{.kind = kind, .policy = ReadPolicy(request, &body)};
   if (auto refusal = body.Refusal()) return *std::move(refusal);
   const bool is_new = FindPolicy(context, request, kind) == nullptr;
-  return ChangePolicies(context, request, std::move(put), is_new ? 201 : 204);
+  HttpResponse response = ChangePolicies(context, request, put, is_new ? 201 : 204);
+  if (response.status >= 300) return response;
+  const std::vector<std::string> notes = operations::NotesOnPolicy(context, put.policy);
+  if (!notes.empty()) response.headers.Add("x-warren-warning", absl::StrJoin(notes, " "));
+  return response;
 }
 
 template <PolicyKind kind>

@@ -6,6 +6,7 @@
 
 #include "cluster/definitions/table_json.h"
 #include "management/route.h"
+#include "operations/mirrors.h"
 #include "operations/stream_lag.h"
 
 namespace warren::management {
@@ -119,6 +120,12 @@ void QueueRows::PutMembers(const cluster::Queue& queue, const reports::QueueStat
   });
   fields->Put("online", [&] { return sorted(operations::OnlineMembers(queue, state, nodes_)); });
   if (state != nullptr) fields->Put("leader", state->node());
+  if (const auto mirrors = operations::MirrorsOf(queue, state, nodes_)) {
+    fields->Put("slave_nodes", [&] { return sorted(mirrors->running); });
+    fields->Put("synchronised_slave_nodes", [&] { return sorted(mirrors->synchronised); });
+    fields->Put("recoverable_slaves", [&] { return sorted(mirrors->all); });
+  }
+  if (!queue.traits().is_always_replicated) return;
   if (queue.traits().is_stream) {
     if (state != nullptr) PutOffsets(state->stream(), fields);
     return;
@@ -156,9 +163,8 @@ json::object QueueRows::Make(const cluster::Queue& queue, const Columns& columns
     const broker::VhostView* const vhost = topology_->FindVhost(queue.vhost);
     return vhost == nullptr ? json::object() : cluster::TableToJson(vhost->EffectivePolicy(queue));
   });
-  if (queue.traits().is_always_replicated) {
-    PutMembers(queue, state, &fields);
-  } else {
+  if (queue.is_movable()) PutMembers(queue, state, &fields);
+  if (!queue.traits().is_always_replicated) {
     fields.Put("storage_version", 2);
     fields.Put("exclusive_consumer_tag", [&] {
       return consumers == 1 ? SoleConsumerTag(queue, /*is_exclusive=*/true) : json::value();

@@ -13,6 +13,7 @@
 #include "management/list.h"
 #include "management/route.h"
 #include "management/routes/queue_rows.h"
+#include "operations/mirrors.h"
 #include "operations/stream_lag.h"
 
 namespace warren::management {
@@ -178,12 +179,17 @@ HttpResponse PurgeQueue(const Context& context, const Request& request) {
   return refusal ? Refused(*refusal) : Empty(204);
 }
 
-// Has no effect, because the actions are for mirrored queues.
+// Like RabbitMQ, does not wait for the mirrors, and accepts both actions for any queue.
 HttpResponse ActOnQueue(const Context& context, const Request& request) {
-  if (FindQueue(context, request) == nullptr) return NotFound("queue_not_found");
+  const broker::QueuePointer queue = FindQueue(context, request);
+  if (queue == nullptr) return NotFound("queue_not_found");
   Body body(request.http.body);
   const std::string action = body.RequireText("action");
   if (auto refusal = body.Refusal()) return *std::move(refusal);
+  if (action == "cancel_sync" && operations::HasMirrors(*queue)) {
+    const absl::Status status = operations::CancelSyncQueue(context, queue->vhost, queue->name);
+    if (!status.ok()) return Refused(status);
+  }
   if (action == "sync" || action == "cancel_sync") return Empty(204);
   return BadRequestWith(json::value(json::array{"unknown", Text(action)}));
 }
@@ -208,7 +214,7 @@ void AddQueueRoutes(Routes* routes) {
        {"DELETE", "/api/queues/{vhost}/{name}/contents", Access::kVhost, PurgeQueue,
         "Deletes all ready messages"},
        {"POST", "/api/queues/{vhost}/{name}/actions", Access::kAdministrator, ActOnQueue,
-        "Has no effect: there are no mirrored queues"}});
+        "For mirrored queues: sync is automatic, and cancel_sync fails while it lasts"}});
 }
 
 }  // namespace warren::management

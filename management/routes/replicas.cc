@@ -23,7 +23,7 @@ HttpResponse GetStatus(const Context& context, const Request& request) {
   const broker::VhostView* const vhost = topology->FindVhost(request.Argument("vhost"));
   const broker::QueuePointer* const queue =
       vhost == nullptr ? nullptr : vhost->FindQueue(request.Argument("name"));
-  if (queue != nullptr && !(*queue)->is_replicated()) {
+  if (queue != nullptr && !(*queue)->is_movable()) {
     return Json(503, json::value(json::object{{"status", "failed"},
                                               {"reason", "classic_queue_not_supported"}}));
   }

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/clock.h"
 
+#include "cluster/catalog/mirroring.h"
 #include "operations/backup_status.h"
 #include "operations/diagnosis/rule.h"
 #include "operations/queues.h"
@@ -112,16 +114,40 @@ void AskForFlows(const Context& context, const QueuesByGroup& queues) {
   }
 }
 
+// Asks for the sizes of queues only if one of them waits for mirrors.
+void LookForLackOfRoom(const Context& context, const MemberList& nodes,
+                       std::vector<ObservedQueue>* queues) {
+  const QueueFigures figures(context);
+  for (ObservedQueue& queue : *queues) {
+    const cluster::Queue& record = *queue.record;
+    const size_t wanted = std::min<size_t>(record.target_group_size, nodes.nodes().size());
+    if (!record.is_mirrored() || record.members.size() >= wanted) continue;
+    const reports::QueueState* const state = figures.StateOf(record);
+    if (state == nullptr) continue;
+    ObservedQueue::LackOfRoom lack{.bytes = state->message_bytes()};
+    for (const MemberList::Node& node : nodes.nodes()) {
+      // A node reports its room shortly after the first policy with ha-mode was set.
+      if (absl::c_linear_search(record.members, node.record.node) || !node.record.disk_room)
+        continue;
+      if (!cluster::HasRoomFor(node.record, lack.bytes)) lack.nodes.push_back(node.name);
+    }
+    if (nodes.nodes().size() - lack.nodes.size() < wanted) queue.lack_of_room = std::move(lack);
+  }
+}
+
 bool NeedsStandby(const cluster::Policy& policy) {
   const amqp::Value* const confirm = policy.definition.Find("standby-confirm");
   return policy.definition.Find("standby-max-lag") != nullptr ||
          (confirm != nullptr && confirm->AsString() && *confirm->AsString() == "both");
 }
 
-void AddStandbyPolicies(const cluster::VhostContent& vhost, Observation* seen) {
+void AddPolicies(const cluster::VhostContent& vhost, const cluster::State& state,
+                 Observation* seen) {
   for (const cluster::PolicyMap& policies : vhost.policies) {
     for (const auto& [name, each] : policies) {
       if (NeedsStandby(*each.policy)) seen->standby_policies.push_back(each.policy);
+      for (MirroringNote& note : NotesOnMirroring(*each.policy, state))
+        seen->mirroring_notes.emplace_back(each.policy, std::move(note));
     }
   }
 }
@@ -179,7 +205,7 @@ Observation Observe(const Context& context) {
   if (seen.HasMajority()) seen.backup = GetBackupStatus(context);
   if (context.host.HasStarted()) {
     context.LookAtState([&seen](const cluster::State& state) {
-      for (const auto& [name, vhost] : state.vhosts()) AddStandbyPolicies(vhost, &seen);
+      for (const auto& [name, vhost] : state.vhosts()) AddPolicies(vhost, state, &seen);
     });
   }
   if (is_silent || !seen.HasMajority() || !context.host.HasStarted()) {
@@ -187,6 +213,7 @@ Observation Observe(const Context& context) {
   } else {
     LookForLeaders(context, &seen.queues);
     AskForFlows(context, queues);
+    LookForLackOfRoom(context, members, &seen.queues);
   }
   return seen;
 }

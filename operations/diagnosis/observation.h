@@ -6,12 +6,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 
 #include "cluster/catalog/unfinished_restore.h"
 #include "operations/context.h"
+#include "operations/policy_notes.h"
 #include "proto/backup_admin.pb.h"
 #include "proto/standby_admin.pb.h"
 
@@ -37,13 +39,19 @@ struct ObservedNode {
 };
 
 struct ObservedQueue {
+  struct LackOfRoom {
+    uint64_t bytes = 0;  // Of the queue.
+    std::vector<std::string> nodes{};
+  };
+
   broker::QueuePointer record{};
   bool has_leader = true;       // Also if that is unknown, which another finding reports.
   bool is_link_source = false;  // A shovel names it as its source.
   std::optional<reports::Recent::Queue> state{};  // Unset if there is nothing to report.
   reports::Recent::Traffic traffic{};             // The sum of all nodes.
   std::vector<reports::Consumer> silent_consumers{};
-  reports::Flow flow{};  // The sum of all nodes. Only for queues that grow.
+  reports::Flow flow{};                      // The sum of all nodes. Only for queues that grow.
+  std::optional<LackOfRoom> lack_of_room{};  // Set if too few nodes have room for its mirrors.
 
   uint64_t ready() const { return state && !state->ready().empty() ? *state->ready().rbegin() : 0; }
 };
@@ -60,6 +68,7 @@ struct Observation {
   // The policies that ask for confirms of a standby, or limit its lag.
   std::vector<std::shared_ptr<const cluster::Policy>> standby_policies{};
   api::BackupStatus backup{};
+  std::vector<std::pair<std::shared_ptr<const cluster::Policy>, MirroringNote>> mirroring_notes{};
 
   // The reports of the nodes that have answered.
   std::vector<const reports::Recent*> Reports() const;

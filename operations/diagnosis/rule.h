@@ -28,6 +28,7 @@ RuleFn FindUnfinishedRestore;
 RuleFn FindOverdueBackup;
 RuleFn FindSecondCluster;
 RuleFn FindHungDisk;
+RuleFn FindMirroredQueues;
 RuleFn FindCopySetAside;
 
 struct Rule {
@@ -53,6 +54,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"alarm_forecast", FindAlarmForecast},
     {"lagging_replica", FindLaggingReplica},
     {"lost_redundancy", FindLostRedundancy},
+    {"mirrored_queues", FindMirroredQueues},
     {"lost_messages", FindLostMessages},
     {"dead_link", FindDeadLink},
     {"stuck_consumer", FindStuckConsumer},

@@ -73,6 +73,12 @@ class RuleTest : public ::testing::Test {
 constexpr char kRising[] = "ready: [0, 50, 100, 150, 200, 250, 300, 350, 400] oldest_seconds: 9 ";
 constexpr char kWaiting[] = "ready: [5, 5, 5, 5, 5, 5, 5, 5, 5] oldest_seconds: 600 ";
 
+TEST_F(RuleTest, MirroredQueueWithoutRoomNamesTheNodes) {
+  Queue("orders").lack_of_room = ObservedQueue::LackOfRoom{.bytes = 2'000'000, .nodes = {"b", "c"}};
+  EXPECT_THAT(Found(), ElementsAre("warning mirrored_queues orders"));
+  EXPECT_THAT(First().evidence, HasSubstr("Without room: b, c."));
+}
+
 TEST_F(RuleTest, HealthyClusterHasNoFindings) {
   Queue("idle");
   Queue("busy", "ready: [9, 0, 70, 3, 0, 500, 2, 0, 40] consumers: 2 oldest_seconds: 0.1");

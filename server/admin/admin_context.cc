@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 
+#include "operations/policy_notes.h"
 #include "proto/admin_metadata.h"
 
 namespace warren::server {
@@ -48,6 +49,11 @@ void AdminContext::AwaitPolicies(grpc::ServerContext& call, std::string_view vho
   if (const auto warning = broker().AwaitPolicies(vhost)) {
     call.AddTrailingMetadata(api::kWarningKey, *warning);
   }
+}
+
+void AdminContext::WarnAbout(grpc::ServerContext& call, const cluster::Policy& policy) const {
+  for (const std::string& note : operations::NotesOnPolicy(context_, policy))
+    call.AddTrailingMetadata(api::kWarningKey, note);
 }
 
 void AdminContext::Announce(const grpc::ServerContext& call, std::string event) const {

@@ -98,6 +98,8 @@ class AdminContext {
                     const absl::Status& status) const;
   // Calls Broker::AwaitPolicies(), and adds its warning to the call's trailing metadata.
   void AwaitPolicies(grpc::ServerContext& call, std::string_view vhost) const;
+  // Adds the notes on the policy to the warnings of the call.
+  void WarnAbout(grpc::ServerContext& call, const cluster::Policy& policy) const;
 
   // Return NOT_FOUND if the object does not exist.
   grpc::Status FindUser(const std::string& name) const { return ToGrpc(context_.FindUser(name)); }

@@ -11,6 +11,7 @@
 #include "cluster/definitions/import.h"
 #include "cluster/definitions/paused_links.h"
 #include "cluster/parameters/json_text.h"
+#include "operations/policy_notes.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/change_requests.h"
 #include "server/admin/pieces.h"
@@ -114,10 +115,23 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
     const cluster::Import import = cluster::ParseDefinitions(whole.text(), options);
     AddTexts(import.faults, reply->mutable_faults());
     AddTexts(import.left_out, reply->mutable_left_out());
+    for (const cluster::Step& step : import.batch.steps) {
+      if (const auto* const put = std::get_if<cluster::PutPolicy>(&step))
+        AddNotes(put->policy, reply);
+    }
     return grpc::Status::OK;
   }
 
  private:
+  void AddNotes(const cluster::Policy& policy, api::Imported* reply) const {
+    for (const std::string& text : operations::NotesOnPolicy(admin_.context(), policy)) {
+      api::Imported::Note& note = *reply->add_notes();
+      note.set_vhost(policy.vhost);
+      note.set_policy(policy.name);
+      note.set_text(text);
+    }
+  }
+
   const AdminContext& admin_;
 };
 

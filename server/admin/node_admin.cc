@@ -9,6 +9,7 @@
 
 #include "operations/diagnosis/diagnose.h"
 #include "operations/health.h"
+#include "operations/mirrors.h"
 #include "operations/node.h"
 #include "operations/node_removal.h"
 #include "operations/reporter.h"
@@ -215,7 +216,9 @@ class NodeAdmin final : public api::NodeAdmin::Service {
     const std::string& name = request->member().empty() ? admin_.facts().name : request->member();
     if (grpc::Status found = ToGrpc(admin_.context().FindNode(name, &node)); !found.ok())
       return found;
-    return WriteAll(writer, operations::ListCritical(admin_.For(*call), node.record.node),
+    const auto list =
+        request->only_mirrored() ? operations::ListCriticalMirrored : operations::ListCritical;
+    return WriteAll(writer, list(admin_.For(*call), node.record.node),
                     [](const api::CriticalQueue& row) { return row; });
   }
 

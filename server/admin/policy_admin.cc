@@ -45,8 +45,10 @@ class PolicyAdmin final : public api::PolicyAdmin::Service {
     absl::StatusOr<cluster::PutPolicy> put = CommandOf(*request);
     if (!put.ok()) return ToGrpc(put.status());
     const api::Policy& asked = request->policy();
-    return Change(*call, {.event = "policy.set", .vhost = asked.vhost(), .name = asked.name()},
-                  *std::move(put));
+    grpc::Status status =
+        Change(*call, {.event = "policy.set", .vhost = asked.vhost(), .name = asked.name()}, *put);
+    if (status.ok()) admin_.WarnAbout(*call, put->policy);
+    return status;
   }
 
   grpc::Status ClearPolicy(ServerContext* call, const api::ClearPolicyRequest* request,

@@ -18,7 +18,9 @@ class PreviewAdmin final : public api::PreviewAdmin::Service {
                                 api::Preview* reply) override {
     absl::StatusOr<cluster::PutPolicy> put = CommandOf(*request);
     if (!put.ok()) return ToGrpc(put.status());
-    return PreviewIn(*call, request->policy().vhost(), *std::move(put), reply);
+    grpc::Status status = PreviewIn(*call, request->policy().vhost(), *put, reply);
+    if (status.ok()) admin_.WarnAbout(*call, put->policy);
+    return status;
   }
 
   grpc::Status PreviewClearPolicy(grpc::ServerContext* call, const api::ClearPolicyRequest* request,

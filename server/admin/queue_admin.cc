@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "broker/messages/message.h"
 #include "cluster/definitions/table_json.h"
+#include "operations/mirrors.h"
 #include "operations/queues.h"
 #include "operations/replicas.h"
 #include "operations/stream_access.h"
@@ -42,6 +43,17 @@ class QueueAdmin final : public api::QueueAdmin::Service {
   grpc::Status ListQueues(ServerContext* call, const api::ListQueuesRequest* request,
                           grpc::ServerWriter<api::Queue>* writer) override {
     return WriteAll(writer, operations::ListQueues(admin_.For(*call), *request));
+  }
+
+  grpc::Status SyncQueue(ServerContext* call, const api::SyncQueueRequest* request,
+                         api::Done*) override {
+    return ToGrpc(operations::SyncQueue(admin_.For(*call), request->vhost(), request->queue()));
+  }
+
+  grpc::Status CancelSyncQueue(ServerContext* call, const api::SyncQueueRequest* request,
+                               api::Done*) override {
+    return ToGrpc(
+        operations::CancelSyncQueue(admin_.For(*call), request->vhost(), request->queue()));
   }
 
   grpc::Status PurgeQueue(ServerContext* call, const api::PurgeQueueRequest* request,

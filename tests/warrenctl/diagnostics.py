@@ -78,7 +78,7 @@ class DiagnosticsTest(unittest.TestCase):
         self.ctl("restart_vhost", "-p", "/")
         self.ctl("reclaim_quorum_memory", "any")
         self.assertEqual(self.rows("force_gc"), {"result": "ok"})
-        self.assertIn("not mirrored", self.ctl("sync_queue", "q", code=64))
+        self.assertIn("Erlang", self.ctl("observer", code=64))
 
     def test_deprecated_features_in_use_are_found(self):
         self.ctl("check_if_any_deprecated_features_are_used")

@@ -202,6 +202,13 @@ def backups_have_stopped(scene):
     scene.operate(0, "clear_global_parameter", "internal_last_backup")
 
 
+def a_policy_names_an_unknown_node(scene):
+    yield Expected("mirrored_queues", ".*", says="unknown nodes"),
+    scene.operate(0, "set_policy", "ha", "^mirrored$", '{"ha-mode": "nodes", "ha-params": ["rabbit@old"]}')
+    yield
+    scene.operate(0, "clear_policy", "ha")
+
+
 def guest_can_log_in_from_anywhere(scene):
     yield Expected("unsafe_configuration", "warren@n.", says="guest"),
     scene.api("PUT", "/users/guest", {"password": "guest", "tags": "administrator"})
