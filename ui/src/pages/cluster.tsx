@@ -71,24 +71,25 @@ function StopCheck({ node }: { node: string }) {
 
 // Shows the number of leaders on each node, now and after rebalancing.
 function Leaders({ names }: { names: string[] }) {
-  const all = useLive<Row[]>("/api/queues?columns=node,type,state", 30).data;
+  const all = useLive<Row[]>("/api/queues?columns=node,type,state,members", 30).data;
   if (!all) return null;
   const hasLeader = (queue: Row) => ["running", "stalled", "restoring"].includes(String(queue.state));
-  const data = all.filter(hasLeader);
-  const leaderless = all.filter((queue) => !hasLeader(queue) && queue.type !== "classic").length;
+  const replicated = all.filter((queue) => queue.type !== "classic" || queue.members?.length > 1);
+  const data = replicated.filter(hasLeader);
+  const leaderless = replicated.length - data.length;
   // Each type is balanced by itself.
   const changesOf = (type: string) =>
     balance(
       names,
       names.map((name) => data.filter((queue) => queue.type === type && queue.node === name).length),
     );
-  const [quorum, streams] = [changesOf("quorum"), changesOf("stream")];
-  const changes = quorum.map(({ name, now, then }, i) => ({
+  const byType = ["quorum", "stream", "classic"].map(changesOf);
+  const changes = names.map((name, i) => ({
     name,
-    now: now + streams[i]!.now,
-    then: then + streams[i]!.then,
+    now: byType.reduce((sum, each) => sum + each[i]!.now, 0),
+    then: byType.reduce((sum, each) => sum + each[i]!.then, 0),
   }));
-  const moves = movesOf(quorum) + movesOf(streams);
+  const moves = byType.reduce((sum, each) => sum + movesOf(each), 0);
   const most = Math.max(1, ...changes.map(({ now }) => now));
   const call = (): Call => ({
     method: "POST",
@@ -96,7 +97,7 @@ function Leaders({ names }: { names: string[] }) {
     command: command("warrenctl", "rebalance", "all"),
   });
   return (
-    <Panel title="Leaders of quorum queues and streams">
+    <Panel title="Leaders of replicated queues">
       <ul class="bars">
         {changes.map(({ name, now, then }) => (
           <li key={name}>

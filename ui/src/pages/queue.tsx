@@ -26,6 +26,7 @@ function Replicas({ queue }: { queue: Row }) {
       {queue.members.map((member: string) => {
         const isOnline = queue.online?.includes(member);
         const isLeader = member === queue.leader;
+        const isCopying = queue.synchronised_slave_nodes?.includes(member) === false;
         return (
           <Badge
             key={member}
@@ -33,7 +34,7 @@ function Replicas({ queue }: { queue: Row }) {
             title={isLeader ? "leader" : isOnline ? "follower" : "not reachable"}
           >
             {member}
-            {isLeader ? ", leader" : isOnline ? "" : ", offline"}
+            {isLeader ? ", leader" : !isOnline ? ", offline" : isCopying ? ", synchronising" : ""}
           </Badge>
         );
       })}
@@ -158,7 +159,7 @@ const Description = ({ queue }: { queue: Row }) => (
     <Panel title="Settings">
       <Facts
         rows={[
-          ["Type", queue.type],
+          ["Type", queue.type === "classic" && queue.members ? "classic, mirrored" : queue.type],
           ["Replicas", <Replicas queue={queue} />],
           ["Durable", queue.durable ? "yes" : "no"],
           ["Policy", queue.policy && <a href={to("policies")}>{queue.policy}</a>],

@@ -119,6 +119,7 @@ const columnsOf = (diagnosis: Diagnosis | undefined): Column[] => [
   { label: "Leader", field: "leader", hidden: true },
   { label: "Node", field: "node", hidden: true },
   { label: "Members", field: "members", hidden: true },
+  { label: "Synchronised mirrors", field: "synchronised_slave_nodes", hidden: true },
   { label: "Dead letters", field: "messages_dlx", number: true, hidden: true },
 ];
 
@@ -198,7 +199,7 @@ function AddQueue() {
           label="Type"
           options={[
             ["quorum", "quorum: replicated"],
-            ["classic", "classic: on one node"],
+            ["classic", "classic: on one node, unless a policy mirrors it"],
             ["stream", "stream: replicated, keeps its messages"],
           ]}
         />

@@ -1,4 +1,4 @@
-// The replicas of a quorum queue or a stream, with their log positions.
+// The replicas of a replicated queue, with their log positions.
 import { api, command } from "../base/call";
 import { count } from "../base/format";
 import type { Row } from "../base/json";

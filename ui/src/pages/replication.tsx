@@ -61,8 +61,8 @@ export const Replication = () => (
   <>
     <h1>Replication</h1>
     <p class="lead">
-      Quorum queues and streams are stored on several nodes. A follower that is far behind cannot become the
-      leader immediately.
+      Quorum queues, mirrored queues and streams are stored on several nodes. A follower that is far behind
+      cannot become the leader immediately.
     </p>
     <ServerTable
       name="replicated queues"

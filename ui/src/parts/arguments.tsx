@@ -169,6 +169,8 @@ export const POLICY_KEYS: Suggestion[] = QUEUE_ARGUMENTS.filter(
     { name: "alternate-exchange", kind: "text", hint: "where an exchange sends unroutable messages" },
     { name: "federation-upstream", kind: "text", hint: "the upstream that messages come from" },
     { name: "federation-upstream-set", kind: "text", hint: "a set of upstreams, or all" },
+    { name: "ha-mode", kind: "text", hint: "mirrors classic queues: all, exactly or nodes" },
+    { name: "ha-params", kind: "number", hint: "number of replicas, for ha-mode exactly" },
     { name: "standby", kind: "yes/no", hint: "false: the standby does not copy the messages" },
     { name: "standby-confirm", kind: "text", hint: "both: confirms wait for the standby" },
     { name: "standby-max-lag", kind: "number", hint: "milliseconds of lag that block the publishers" },
