@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "broker/streams/copied_stream.h"
 #include "cluster/catalog/codec.h"
+#include "cluster/catalog/queue_type_change.h"
 #include "standby/copied_queue.h"
 
 namespace warren::backup {
@@ -104,8 +105,11 @@ absl::Status Replay::Add(standby::Definitions definitions) {
 void Replay::Track(const std::shared_ptr<const cluster::Queue>& record) {
   const raft::GroupId source = record->copy_of->source;
   const auto [at, is_new] = tracked_.try_emplace(source);
-  if (!is_new) return;
   Tracked& tracked = at->second;
+  if (!is_new) {
+    if (cluster::HasChangedType(*record)) tracked.queue.record = record;
+    return;
+  }
   tracked.queue = {.record = record, .source = source};
   tracked.queue.machine = NewMachine(tracked.queue);
   if (record->copy_of->origin == cluster::kOriginOfCopiedCopy) {

@@ -56,7 +56,7 @@ const std::pair<const char*, const char*> kExpected[] = {
     {"GET /(consumers|stream|raft-groups)/.*|POST /exchanges/.*/route", kVhostReaders},
     {"DELETE /(stream/connections|consumers)/.*", kVhostReaders},
     {"PUT /stream/super-streams/.*", kVhostUsers},
-    {".* /queues/(quorum/.*|.*/actions)", kAdministrators},
+    {".* /queues/(quorum/.*|.*/actions|.*/type)", kAdministrators},
     {".* /(queues|exchanges|bindings|aliveness-test)/.*", kVhostUsers},
     {".*", kAdministrators},
 };

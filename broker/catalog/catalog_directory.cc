@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "broker/ports/availability.h"
+#include "cluster/catalog/queue_type_change.h"
 #include "cluster/catalog/refusals.h"
 #include "fmt/format.h"
 
@@ -58,8 +59,10 @@ void CatalogDirectory::DeclareQueue(cluster::DeclareQueue command, ResultFn<Queu
 }
 
 // A declaration, also a passive one, counts as use of a classic queue, but not of a quorum queue.
+// The applications of a queue that was classic may rely on it.
 void CatalogDirectory::Touch(const cluster::Queue& queue) {
-  if (!queue.config.expires || !queue.traits().declaring_renews_expiry) return;
+  if (!queue.config.expires) return;
+  if (!queue.traits().declaring_renews_expiry && !cluster::HasChangedType(queue)) return;
   platform_.shard->Ask(queue.group, queue.members, queue::Touch{}, kTimeout, [](const Reply&) {});
 }
 

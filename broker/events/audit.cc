@@ -45,6 +45,10 @@ struct StepDescriber {
   Entry operator()(const cluster::DeleteQueue& step) const {
     return In(step.vhost, "queue.deleted", step.name);
   }
+  Entry operator()(const cluster::ChangeQueueType& step) const {
+    return With(In(step.vhost, "queue.type_changed", step.name),
+                {{"type", std::string(cluster::QueueTypeName(step.type))}});
+  }
   Entry operator()(const cluster::DeclareExchange& step) const {
     return With(In(step.vhost, "exchange.declared", step.name), {{"type", step.type}});
   }

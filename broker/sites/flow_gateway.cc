@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/codec.h"
+#include "cluster/catalog/queue_type_change.h"
 
 namespace warren::broker {
 namespace {
@@ -121,7 +122,7 @@ void FlowGateway::AddChange(const cluster::Change& change) {
     // It may have old messages, of which the current round knows nothing.
     if (is_copied && !known->second) untaken_.insert(queue.group);
     must_describe_ = must_describe_ || known->second != is_copied;
-    if (!is_new) return;
+    if (!is_new && !cluster::HasChangedType(queue)) return;
   } else if (const auto* const gone = std::get_if<cluster::QueueGone>(&change)) {
     durable_.erase(std::pair(gone->queue->vhost, gone->queue->name));
     if (copied_.contains(gone->queue->group) || skipped_.contains(gone->queue->group))

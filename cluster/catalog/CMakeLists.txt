@@ -17,6 +17,7 @@ warren_library(
     policies.cc
     policy_commands.cc
     policy_keys.cc
+    queue_type_change.cc
     queues.cc
     record_codec.cc
     records.cc
@@ -55,6 +56,7 @@ warren_test(
     concurrent_changes_test.cc
     pattern_test.cc
     policies_test.cc
+    queue_type_change_test.cc
     queues_test.cc
     site_test.cc
     unfinished_restore_test.cc

@@ -27,6 +27,7 @@ Refusal Apply(const Batch& batch, Work& work);
 
 Refusal Apply(const DeclareQueue& command, Work& work);
 Refusal Apply(const DeleteQueue& command, Work& work);
+Refusal Apply(const ChangeQueueType& command, Work& work);
 Refusal Apply(const DropOwner& command, Work& work);
 Refusal Apply(const ForgetGroups& command, Work& work);
 

@@ -250,6 +250,11 @@ Refusal CheckConsumerArguments(QueueType type, const Table& arguments, const Sub
   return CheckArguments(kConsumerArguments, type, arguments, subject);
 }
 
+bool SupportsArgument(QueueType type, std::string_view name) {
+  const auto* const known = std::ranges::find(kArguments, name, &Argument::name);
+  return known == std::end(kArguments) || (known->types & Bit(type)) != 0;
+}
+
 Refusal CompareQueueArguments(QueueType type, const Table& received, const Table& current,
                               const Subject& subject) {
   for (const Argument& argument : kArguments) {

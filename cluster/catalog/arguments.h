@@ -20,6 +20,9 @@ Refusal CheckQueueArguments(QueueType type, const amqp::Table& arguments, const 
 Refusal CheckConsumerArguments(QueueType type, const amqp::Table& arguments,
                                const Subject& subject);
 
+// Returns false if only other queue types have this argument.
+bool SupportsArgument(QueueType type, std::string_view name);
+
 // Compares the arguments that the queue type supports. Other arguments may differ, as in RabbitMQ.
 Refusal CompareQueueArguments(QueueType type, const amqp::Table& received,
                               const amqp::Table& current, const Subject& subject);

@@ -59,6 +59,16 @@ struct DeleteQueue {
   friend bool operator==(const DeleteQueue&, const DeleteQueue&) = default;
 };
 
+// Turns a classic queue into a quorum queue or back; see queue_type_change.h. The queue keeps its
+// group. Requires: kProtocolMirroredQueues.
+struct ChangeQueueType {
+  std::string vhost;
+  std::string name;
+  QueueType type = QueueType::kQuorum;
+  GroupId group = {};  // If set, the command is refused if the name belongs to another queue.
+  friend bool operator==(const ChangeQueueType&, const ChangeQueueType&) = default;
+};
+
 struct DeclareExchange {
   std::string vhost;
   std::string name;
@@ -290,7 +300,7 @@ using OneOfCommands =
                  ClearTopicPermission, PutPolicy, DeletePolicy, PutParameter, DeleteParameter,
                  PutGlobalParameter, DeleteGlobalParameter, SetClusterSettings, ForgetGroups,
                  DropOwner, PutMember, RemoveMember, PlaceQueue, MarkMember, PutSite, RecordCut,
-                 MarkTakenOver, PutSetAside, KeepAsCopy, More...>;
+                 MarkTakenOver, PutSetAside, KeepAsCopy, ChangeQueueType, More...>;
 
 using Step = OneOfCommands<>;
 

@@ -30,6 +30,13 @@ void Write(const DeclareQueue& from, wire::Command* command) {
   if (from.copy_of) ToWire(*from.copy_of, to->mutable_copy_of());
 }
 
+void Write(const ChangeQueueType& from, wire::Command* command) {
+  wire::ChangeQueueType* to = command->mutable_change_queue_type();
+  to->set_vhost(from.vhost);
+  to->set_name(from.name);
+  to->set_type(ToWire(from.type));
+  to->set_group(from.group.value());
+}
 void Write(const DeleteQueue& from, wire::Command* command) {
   wire::DeleteQueue* to = command->mutable_delete_queue();
   to->set_vhost(from.vhost);
@@ -337,6 +344,9 @@ PutSetAside Read(const wire::PutSetAside& from, WireReader* reader) {
   if (from.has_returned()) put.returned = WireReader::Read(from.returned());
   return put;
 }
+ChangeQueueType Read(const wire::ChangeQueueType& from, WireReader* reader) {
+  return {from.vhost(), from.name(), reader->Type(from.type()), GroupId(from.group())};
+}
 KeepAsCopy Read(const wire::KeepAsCopy& from) {
   return {GroupId(from.group()), GroupId(from.source()), from.succession()};
 }
@@ -430,6 +440,8 @@ Step ReadStep(const wire::Command& from, WireReader* reader) {
       return Read(from.place_queue());
     case Kind::kMarkMember:
       return Read(from.mark_member());
+    case Kind::kChangeQueueType:
+      return Read(from.change_queue_type(), reader);
     case Kind::kPutSite:
       return PutSite{reader->Read(from.put_site())};
     case Kind::kRecordCut:

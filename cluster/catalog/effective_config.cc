@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/catalog/config_keys.h"
+#include "cluster/catalog/queue_type_change.h"
 #include "stream/filter.h"
 #include "stream/max_age.h"
 
@@ -196,6 +197,14 @@ void SetClassicOnly(const Settings& from, const ClusterSettings& settings,
   config->consumer_disconnected_timeout = Bounded(settings.consumer_disconnected_timeout);
 }
 
+// Messages keep the level of priority that they got when they were published. Under the rules of
+// the other type, new messages would overtake them.
+void KeepRulesOfFirstType(const FirstDeclaration& first, const Settings& from,
+                          const ClusterSettings& settings, queue::QueueConfig* config) {
+  config->max_priority = MakeConfig(first.type, first.arguments, {}, settings).config.max_priority;
+  if (!from.DeliveryLimit()) config->delivery_limit.reset();
+}
+
 queue::QueueConfig StreamConfigOf(const Settings& from) {
   queue::QueueConfig config;
   config.delivery_limit.reset();
@@ -256,6 +265,8 @@ EffectiveConfig MakeConfig(QueueType type, const Table& arguments, const Table& 
   } else {
     SetClassicOnly(from, settings, &config);
   }
+  if (const std::optional<FirstDeclaration> first = FindFirstDeclaration(arguments))
+    KeepRulesOfFirstType(*first, from, settings, &config);
   SetDeadLetters(type, from, &effective);
   SetDeduplication(from, &config);
   // As long as the sequences of a producer are known, it needs no new epoch. A link to another

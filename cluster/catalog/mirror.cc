@@ -9,6 +9,7 @@
 
 #include "base/status_macros.h"
 #include "cluster/catalog/codec.h"
+#include "cluster/catalog/queue_type_change.h"
 #include "replication/transport/hello.h"
 
 namespace warren::cluster {
@@ -43,9 +44,26 @@ std::string DeclarerIn(const Site& site) {
   return absl::StrCat("standby ", absl::Hex(site.origin));
 }
 
+// A queue stays the same one when its type changes.
 bool IsDeclaredAlike(const Queue& a, const Queue& b) {
-  return a.arguments == b.arguments && a.auto_delete == b.auto_delete &&
-         a.is_durable() == b.is_durable();
+  if (a.auto_delete != b.auto_delete || a.is_durable() != b.is_durable()) return false;
+  if (a.arguments == b.arguments) return true;
+  if (a.auto_delete || a.traits().is_stream || b.traits().is_stream) return false;
+  return amqp::PackedTable(ArgumentsAsType(a.arguments.Unpack(), QueueType::kClassic)) ==
+         amqp::PackedTable(ArgumentsAsType(b.arguments.Unpack(), QueueType::kClassic));
+}
+
+// The source repeats the declaration of a queue whose type has changed, because older readers know
+// no other step.
+Steps WithChangesOfType(Steps steps) {
+  Steps all;
+  for (Step& step : steps) {
+    const auto* const declare = std::get_if<DeclareQueue>(&all.emplace_back(std::move(step)));
+    if (declare == nullptr || !FindFirstDeclaration(declare->arguments)) continue;
+    if (const std::optional<QueueType> type = ChangeableTypeIn(declare->arguments))
+      all.emplace_back(ChangeQueueType{declare->vhost, declare->name, *type});
+  }
+  return all;
 }
 
 // ---- The steps that create and delete each kind of record
@@ -292,6 +310,12 @@ class Differences {
       if (!command.copy_of) command.user = DeclarerIn(site_);
       steps_.emplace_back(std::move(command));
     });
+    for (const auto& [name, queue] : wanted.queues) {
+      const auto found = own.queues.find(name);
+      if (found == own.queues.end() || !HasChangedType(*queue)) continue;
+      if (found->second->type != queue->type || !HasChangedType(*found->second))
+        steps_.emplace_back(ChangeQueueType{queue->vhost, name, queue->type});
+    }
     wanted.bindings.ForEach([&](const Shared<Binding>& binding) {
       if (own.bindings.Find(*binding) == nullptr) steps_.emplace_back(AddBinding{*binding});
     });
@@ -334,6 +358,7 @@ absl::Status Mirror::Apply(const base::Bytes& steps) {
   WARREN_ASSIGN_OR_RETURN(Command command, DecodeCommand(steps.view()), "the definitions");
   auto* const batch = std::get_if<Batch>(&command);
   if (batch == nullptr) return absl::DataLossError("the definitions are not a batch");
+  batch->steps = WithChangesOfType(std::move(batch->steps));
   batch->steps.insert(batch->steps.begin(), RecordCut());
   std::vector<Change> changes;
   const Outcome outcome = catalog_.Apply(command, &changes);

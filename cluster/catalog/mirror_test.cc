@@ -125,6 +125,22 @@ TEST_F(MirrorTest, CopyOfADeletedQueueStaysUntilItsNameIsNeeded) {
   EXPECT_NE(FindQueue("q").group, first);
 }
 
+TEST_F(MirrorTest, CopyStaysWhenTheTypeOfItsQueueChanges) {
+  const SetClusterSettings upgrade{{.protocol = replication::kProtocolMirroredQueues}};
+  Do(upgrade);
+  InSource(upgrade);
+  InSource(QueueOf("q", {{"x-max-priority", 5}}));
+  Follow();
+  const GroupId copy = FindQueue("q").group;
+  for (const QueueType type : {QueueType::kQuorum, QueueType::kClassic}) {
+    InSource(ChangeQueueType{"/", "q", type});
+    Follow();
+    EXPECT_EQ(FindQueue("q").group, copy);
+    EXPECT_EQ(FindQueue("q").type, type);
+    EXPECT_EQ(FindQueue("q").arguments, (*source_.state().FindQueue("/", "q"))->arguments);
+  }
+}
+
 TEST_F(MirrorTest, ExcludedQueueIsDeclaredButNotCopied) {
   InSource(QueueOf("q"));
   Follow();

@@ -9,6 +9,7 @@
 #include "cluster/catalog/arguments.h"
 #include "cluster/catalog/effective_config.h"
 #include "cluster/catalog/policies.h"
+#include "cluster/catalog/queue_type_change.h"
 #include "cluster/catalog/removing.h"
 #include "replication/transport/hello.h"
 
@@ -45,6 +46,7 @@ Refusal Compare(const DeclareQueue& command, const VhostContent& vhost, const Qu
   if (received.Find("x-queue-type") == nullptr) {
     received.Set("x-queue-type", DefaultQueueType(command, *vhost.vhost));
   }
+  if (HasChangedType(queue)) return CompareWithChangedQueue(received, queue, subject);
   return CompareQueueArguments(queue.type, received, queue.arguments.Unpack(), subject);
 }
 

@@ -260,6 +260,7 @@ Step AnyStep(base::Rng& rng) {
     case 4:
       return AnyDeclareQueue(rng);
     case 5:
+      if (OneIn16(rng)) return ChangeQueueType{.vhost = AnyVhost(rng), .name = AnyQueue(rng)};
       return DeleteQueue{.vhost = AnyVhost(rng), .name = AnyQueue(rng), .group = {}};
     case 6:
     case 7:
