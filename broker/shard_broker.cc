@@ -329,7 +329,8 @@ void ShardBroker::BeginNodeTasks() {
   remover_ = std::make_unique<TemporaryQueueRemover>(shared_->catalog, shard_,
                                                      shared_->config->cluster.serves_in_minority
                                                          ? cluster::DeletionCause::kNodeCutOff
-                                                         : cluster::DeletionCause::kNodeDown);
+                                                         : cluster::DeletionCause::kNodeDown,
+                                                     shared_->config->planted_bug);
   members_ = std::make_unique<ClusterStateMonitor>(ClusterStateMonitor::Platform{
       .catalog = shared_->catalog,
       .node = shared_->node,

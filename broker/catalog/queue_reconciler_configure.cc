@@ -118,8 +118,12 @@ void QueueReconciler::Configure(GroupId group, Attempt attempt) {
   const cluster::Queue& queue = stored == nullptr ? **record : **stored;
   const absl::Duration timeout = kConfigureTimeout * platform_.shard->timeout_factor() *
                                  (1 << std::min(attempt.timeouts, kConfigureDoublingsMax));
+  queue::QueueConfig config = queue.config;
+  if (base::IsPlanted<PlantedBug::kNewTypeLimitsDeliveries>(platform_.planted_bug) &&
+      queue.traits().counts_deliveries && !config.delivery_limit)
+    config.delivery_limit = queue::QueueConfig().delivery_limit;
   configuring_[group] =
-      platform_.shard->Configure(group, queue.members, {queue.config, version}, timeout,
+      platform_.shard->Configure(group, queue.members, {config, version}, timeout,
                                  [this, group, attempt, version](const replication::Reply& reply) {
                                    OnConfigured(group, attempt, version, reply);
                                  });

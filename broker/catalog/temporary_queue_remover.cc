@@ -30,7 +30,10 @@ void TemporaryQueueRemover::Tick() {
   cluster::Batch batch;
   for (const auto& [vhost, content] : catalog_.catalog()->state().vhosts()) {
     for (const auto& [name, queue] : content.queues) {
-      if (queue->is_temporary() && std::ranges::count(lost, queue->members.front()) > 0 &&
+      const bool ends = base::IsPlanted<PlantedBug::kMirroredQueueEndsWithNode>(planted_bug_)
+                            ? !queue->is_durable()
+                            : queue->is_temporary();
+      if (ends && std::ranges::count(lost, queue->members.front()) > 0 &&
           batch.steps.size() < kQueuesPerCommandMax) {
         batch.steps.emplace_back(cluster::DeleteQueue{
             .vhost = vhost, .name = name, .group = queue->group, .cause = cause_});

@@ -9,6 +9,7 @@
 
 #include "base/monotonic_time.h"
 #include "broker/catalog/catalog_host.h"
+#include "broker/ports/planted_bug.h"
 #include "cluster/catalog/records.h"
 #include "replication/host/shard.h"
 
@@ -30,8 +31,8 @@ class TemporaryQueueRemover {
 
   // `cause` is kNodeDown or kNodeCutOff, depending on the partition mode. Borrows the pointers.
   TemporaryQueueRemover(CatalogHost* catalog, replication::Shard* shard,
-                        cluster::DeletionCause cause)
-      : catalog_(*catalog), shard_(*shard), cause_(cause) {}
+                        cluster::DeletionCause cause, PlantedBug planted_bug)
+      : catalog_(*catalog), shard_(*shard), cause_(cause), planted_bug_(planted_bug) {}
 
   void Tick();  // Call once a second.
 
@@ -41,6 +42,7 @@ class TemporaryQueueRemover {
   CatalogHost& catalog_;
   replication::Shard& shard_;
   const cluster::DeletionCause cause_;
+  const PlantedBug planted_bug_;
   absl::flat_hash_map<cluster::NodeId, base::MonotonicTime> suspected_since_;
   // The last search that found no queue. It need not be repeated while both are unchanged.
   std::vector<cluster::NodeId> searched_nodes_;

@@ -12,16 +12,18 @@ namespace warren::broker {
 // Each is checked in the one place where the mistake would be. Only tests set them.
 enum class PlantedBug : uint8_t {
   kNone,
-  kBindingLostInFailover,   // The catalog's leader confirms a binding before it is committed.
-  kConfirmBeforeAllQueues,  // A message is confirmed when one of its queues has stored it.
-  kExclusiveQueueStays,     // If a connection breaks, its exclusive queues remain.
-  kQueueCreatedTwice,       // Each member of a queue creates its own group.
-  kPermissionsCheckedOnce,  // The first result of a permission check is used forever.
-  kStreamConfirmedEarly,    // A stream's leader confirms a batch before it is committed.
-  kStreamRetryStoredTwice,  // A new leader of a stream does not know the batches of the old one.
-  kStreamOffsetsReused,     // A new leader of a stream begins at the offset of the last chunk.
-  kStreamChunkSkipped,      // A reader that waits for new chunks misses the first of several.
-  kStreamRetentionEarly,    // Retention deletes a segment that is partly within the limits.
+  kBindingLostInFailover,      // The catalog's leader confirms a binding before it is committed.
+  kConfirmBeforeAllQueues,     // A message is confirmed when one of its queues has stored it.
+  kExclusiveQueueStays,        // If a connection breaks, its exclusive queues remain.
+  kQueueCreatedTwice,          // Each member of a queue creates its own group.
+  kPermissionsCheckedOnce,     // The first result of a permission check is used forever.
+  kMirroredQueueEndsWithNode,  // A non-durable mirrored queue is deleted while its home is down.
+  kNewTypeLimitsDeliveries,    // A queue that becomes a quorum queue gets the default limit.
+  kStreamConfirmedEarly,       // A stream's leader confirms a batch before it is committed.
+  kStreamRetryStoredTwice,     // A new leader of a stream does not know the batches of the old one.
+  kStreamOffsetsReused,        // A new leader of a stream begins at the offset of the last chunk.
+  kStreamChunkSkipped,         // A reader that waits for new chunks misses the first of several.
+  kStreamRetentionEarly,       // Retention deletes a segment that is partly within the limits.
   // Only CutOffMemberTest shows this one.
   kStreamCutOffMemberStays,  // An active consumer keeps its turn while its node is cut off.
   // Only real processes show the following bugs: see server/node/planted_bug.h.
@@ -30,13 +32,15 @@ enum class PlantedBug : uint8_t {
   kSlowerWithAge,        // Each of these checks blocks its shard 3 ms longer than the one before.
 };
 // The bugs that the simulator must find.
-inline constexpr std::array<std::string_view, 11> kPlantedBugNames = {
+inline constexpr std::array<std::string_view, 13> kPlantedBugNames = {
     "none",
     "binding-lost-in-failover",
     "confirm-before-all-queues",
     "exclusive-queue-stays",
     "queue-created-twice",
     "permissions-checked-once",
+    "mirrored-queue-ends-with-node",
+    "new-type-limits-deliveries",
     "stream-confirmed-early",
     "stream-retry-stored-twice",
     "stream-offsets-reused",

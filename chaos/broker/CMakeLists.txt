@@ -9,6 +9,7 @@ warren_library(
     exclusive_user.cc
     limited_user.cc
     message_ledger.cc
+    mirror_operator.cc
     procedures.cc
     publisher.cc
     purger.cc

@@ -136,6 +136,7 @@ BrokerSetup DrawSetup(uint64_t seed) {
         DrawBetween(rng, Seconds(2), Seconds(8));
     setup.chaos += Seconds(6);  // The nodes need five seconds to notice it.
   }
+  setup.has_mirrors = rng.OneIn(2);
   return setup;
 }
 
@@ -150,6 +151,7 @@ std::string Describe(const BrokerSetup& setup) {
   }
   if (setup.drift_ppm_max != 0) text += " clocks drift,";
   if (setup.move_every != Duration(0)) text += " queues move,";
+  if (setup.has_mirrors) text += " mirrors and types change,";
   fmt::format_to(std::back_inserter(text), " for {} ms\n", setup.chaos.count() / 1000);
   return text;
 }

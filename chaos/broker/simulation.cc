@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "chaos/broker/ending.h"
+#include "chaos/broker/mirror_operator.h"
 #include "chaos/broker/purger.h"
 #include "chaos/broker/world.h"
 #include "fmt/format.h"
@@ -27,7 +28,8 @@ uint64_t CountMerged(const World& world) {
 seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTrace& trace) {
   World world(setup, trace);
   node_sim::Timeline& timeline = world.timeline();
-  if (world.Prepare()) {
+  MirrorOperator mirrors(&world);
+  if (world.Prepare() && (!setup.has_mirrors || mirrors.Start())) {
     world.StartUsers();
     // Without a majority, a node can have another queue of the same name.
     for (uint64_t i = 0; i < kPurgers && !setup.DefinesAlone(); ++i) {
@@ -36,9 +38,15 @@ seed_runs::SeedResult Simulate(const BrokerSetup& setup, const seed_runs::SeedTr
     timeline.Run(Seconds(1));
     world.StartFaults();
     timeline.Run(setup.chaos);
+    mirrors.StopChanging();
     if (timeline.verdict().IsClean()) Ending(&world).Run();
+    if (setup.has_mirrors && timeline.verdict().IsClean()) mirrors.CheckLossOfANode();
+    if (setup.has_mirrors && timeline.verdict().IsClean()) Ending(&world).Run();
   }
-  return ResultOf(world);
+  seed_runs::SeedResult result = ResultOf(world);
+  result.tally.Add("mirror_policy_changes", mirrors.policy_changes(), "commands");
+  result.tally.Add("type_changes", mirrors.type_changes(), "commands");
+  return result;
 }
 
 seed_runs::SeedResult ResultOf(World& world) {

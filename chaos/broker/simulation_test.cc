@@ -297,6 +297,26 @@ TEST(BrokerSimTest, SeedDeterminesTheRun) {
   EXPECT_NE(Simulate(DrawSetup(2)).hash, Simulate(DrawSetup(3)).hash);
 }
 
+// Without other faults. Empty: none.
+std::string ViolationOfMirrors(uint64_t seed, broker::PlantedBug bug) {
+  BrokerSetup setup = DrawSetup(seed);
+  setup.every = {};
+  setup.partitions = {};
+  setup.has_mirrors = true;
+  setup.broker.planted_bug = bug;
+  const auto violation = Simulate(setup).violation;
+  return violation ? violation->rule + ": " + violation->details : "";
+}
+
+TEST(BrokerSimTest, FindsThePlantedBugsOfMirrorsAndTypes) {
+  EXPECT_EQ(ViolationOfMirrors(1, broker::PlantedBug::kNone), "");
+  EXPECT_NE(ViolationOfMirrors(1, broker::PlantedBug::kMirroredQueueEndsWithNode), "");
+  bool is_found = false;
+  for (uint64_t seed = 1; seed <= 5 && !is_found; ++seed)
+    is_found = !ViolationOfMirrors(seed, broker::PlantedBug::kNewTypeLimitsDeliveries).empty();
+  EXPECT_TRUE(is_found);
+}
+
 TEST(BrokerSimTest, FindsAPlantedBug) {
   BrokerSetup setup = DrawSetup(1);
   setup.broker.planted_bug = broker::PlantedBug::kPermissionsCheckedOnce;
