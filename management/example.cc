@@ -57,6 +57,7 @@ constexpr ForPath kBodies[] = {
     {"/move", R"({"destination":"parked","count":10})"},
     {"/redrive", R"({"queue":"orders","reason":"rejected","rate":100})"},
     {"/selected", R"({"action":"delete","messages":["FINGERPRINT"]})"},
+    {"/{name}/type", R"({"type":"quorum"})"},
     {"/queues/", R"({"durable":true,"arguments":{"x-queue-type":"quorum"}})"},
     {"/publish",
      R"({"routing_key":"paid","properties":{},"payload":"hello","payload_encoding":"string"})"},

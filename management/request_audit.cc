@@ -21,6 +21,7 @@ constexpr RouteAction kRouteActions[] = {
     {"DELETE", "/api/connections/", "", {"connection.closed_by_operator"}},
     {"DELETE", "/api/consumers/", "", {"consumer.cancelled_by_operator"}},
     {"POST", "/api/queues/", "/redrive", {"messages.redriven"}},
+    {"PUT", "/api/queues/", "/type", {"queue.type_changed"}},
     {"POST", "/api/rebalance/", "", {"cluster.rebalanced"}},
     {"POST", "/api/queues/quorum/", "/add", {"queue.member_added"}},
     {"DELETE", "/api/queues/quorum/", "/delete", {"queue.member_deleted"}},

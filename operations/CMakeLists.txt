@@ -67,6 +67,8 @@ warren_library(
     queue_facts.cc
     queue_requests.cc
     queue_totals.cc
+    queue_type.cc
+    queue_type_rules.cc
     queues.cc
     recent.cc
     recovery.cc
@@ -100,7 +102,7 @@ warren_library(
 
 warren_test(
   NAME operations_tests
-  SOURCES recent_test.cc diagnosis/rule_test.cc queue_totals_test.cc
+  SOURCES recent_test.cc diagnosis/rule_test.cc queue_totals_test.cc queue_type_rules_test.cc
     recovery_plan_test.cc restore_additions_test.cc samples_test.cc standby_test.cc
     stop_advisor_test.cc trace_folder_test.cc trace_format_test.cc trends_test.cc
   DEPS warren::operations warren::catalog_testing warren::log_disk_testing warren::test_support)

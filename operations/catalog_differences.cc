@@ -326,6 +326,14 @@ class Comparison {
 
 }  // namespace
 
+std::string ChangedSettings(const cluster::Queue& before, const cluster::Queue& after) {
+  Properties old;
+  Properties now;
+  Describe(before, &old);
+  Describe(after, &now);
+  return now.ChangesSince(old);
+}
+
 std::vector<Difference> ListDifferences(const cluster::State& before, const cluster::State& after,
                                         std::span<const cluster::Change> changes,
                                         const MemberList& nodes) {

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "cluster/catalog/change.h"
@@ -25,5 +26,8 @@ struct Difference {
 std::vector<Difference> ListDifferences(const cluster::State& before, const cluster::State& after,
                                         std::span<const cluster::Change> changes,
                                         const MemberList& nodes);
+
+// Returns, for example, "max-length: none -> 5; policy: a -> b".
+std::string ChangedSettings(const cluster::Queue& before, const cluster::Queue& after);
 
 }  // namespace warren::operations

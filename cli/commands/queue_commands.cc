@@ -1,5 +1,8 @@
+#include "absl/strings/str_cat.h"
+
 #include "cli/building.h"
 #include "cli/exit_code.h"
+#include "cli/preview.h"
 #include "cli/table.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -17,6 +20,35 @@ void ChooseQueues(const Call& call, ListQueuesRequest* request) {
   request->set_with_head_message_timestamp(std::ranges::count(columns, "head_message_timestamp") >
                                            0);
   request->set_with_redelivery_rate(std::ranges::count(columns, "redelivery_rate") > 0);
+}
+
+absl::Status RunChangeQueueType(Call& call) {
+  admin::v1::ChangeQueueTypeRequest request;
+  WARREN_RETURN_IF_ERROR(call.Fill(&request));
+  admin::v1::QueueTypeChanged changed;
+  WARREN_RETURN_IF_ERROR(call.node().Ask(&Queues::ChangeQueueType, request, &changed));
+  Output& output = call.output();
+  if (output.WritesJson()) {
+    output.Show(changed);
+    return absl::OkStatus();
+  }
+  output.Remark(absl::StrCat("queue '", request.queue(), "' is ",
+                             changed.old_type() == changed.type() ? "already" : "now", " a ",
+                             changed.type(), " queue"));
+  for (const std::string& each : changed.differences()) output.Remark("  " + each);
+  for (const std::string& each : changed.warnings()) output.Warn(each);
+  return absl::OkStatus();
+}
+
+Command ChangeQueueTypeCommand() {
+  return {.name = "change_queue_type",
+          .help =
+              "Turn a classic queue into a quorum queue or back, with its messages, bindings "
+              "and consumers. Refused if that would drop messages or break a connected client.",
+          .arguments = {{"queue", "the queue's name"}, {"type", "classic or quorum"}},
+          .is_harmful = true,
+          .run = RunChangeQueueType,
+          .preview = AsksForPreview(&Previews::PreviewChangeQueueType)};
 }
 
 }  // namespace
@@ -52,6 +84,7 @@ CommandGroup QueueCommands() {
                    .refused = kUsage,
                    .is_harmful = true},
                   &Queues::DeleteQueue),
+          ChangeQueueTypeCommand(),
           Shows({.name = "peek",
                  .help = "Show a message without removing it from the queue.",
                  .arguments = {{"queue", "the queue's name"},

@@ -21,6 +21,8 @@ class PreviewTest : public ApiTest {
 TEST_F(PreviewTest, NoRouteChangesDefinitionsInADryRun) {
   ASSERT_EQ(Put("/api/policies/orders/short", kPolicy).status, 201);
   ASSERT_EQ(Put("/api/operator-policies/orders/short", kPolicy).status, 201);
+  const std::string quorum = R"({"durable":true,"arguments":{"x-queue-type":"quorum"}})";
+  ASSERT_LT(Put("/api/queues/orders/invoices", quorum).status, 300);
   const std::string before = Definitions();
   const RouteTable table;
   for (const Route& route : table.routes()) {

@@ -12,8 +12,10 @@
 #include "management/http/body.h"
 #include "management/list.h"
 #include "management/route.h"
+#include "management/routes/preview_json.h"
 #include "management/routes/queue_rows.h"
 #include "operations/mirrors.h"
+#include "operations/queue_type.h"
 #include "operations/stream_lag.h"
 
 namespace warren::management {
@@ -194,6 +196,32 @@ HttpResponse ActOnQueue(const Context& context, const Request& request) {
   return BadRequestWith(json::value(json::array{"unknown", Text(action)}));
 }
 
+HttpResponse PutQueueType(const Context& context, const Request& request) {
+  if (FindQueue(context, request) == nullptr) return NotFound();
+  Body body(request.http.body);
+  api::ChangeQueueTypeRequest asked;
+  asked.set_vhost(request.Argument("vhost"));
+  asked.set_queue(request.Argument("name"));
+  asked.set_type(body.RequireText("type"));
+  if (body.Find("dry_run") != nullptr)
+    body.Fail("dry_run belongs into the query, as ?dry_run=true; nothing was changed");
+  if (auto refusal = body.Refusal()) return *std::move(refusal);
+  if (request.is_dry_run) {
+    const absl::StatusOr<api::Preview> preview = operations::PreviewQueueType(context, asked);
+    return preview.ok() ? AnswerPreview(*preview) : Refused(preview.status());
+  }
+  const auto changed = operations::ChangeQueueType(context, asked, context.auditor);
+  if (!changed.ok()) return Refused(changed.status());
+  json::array differences;
+  for (const std::string& each : changed->differences()) differences.emplace_back(Text(each));
+  json::array warnings;
+  for (const std::string& each : changed->warnings()) warnings.emplace_back(Text(each));
+  return Json(200, json::value(json::object{{"old_type", Text(changed->old_type())},
+                                            {"type", Text(changed->type())},
+                                            {"differences", std::move(differences)},
+                                            {"warnings", std::move(warnings)}}));
+}
+
 }  // namespace
 
 void AddQueueRoutes(Routes* routes) {
@@ -213,6 +241,8 @@ void AddQueueRoutes(Routes* routes) {
         "Deletes a queue. Parameters: if-empty, if-unused"},
        {"DELETE", "/api/queues/{vhost}/{name}/contents", Access::kVhost, PurgeQueue,
         "Deletes all ready messages"},
+       WithDryRun({"PUT", "/api/queues/{vhost}/{name}/type", Access::kAdministrator, PutQueueType,
+                   "Turns a classic queue into a quorum queue or back: type. Not in RabbitMQ"}),
        {"POST", "/api/queues/{vhost}/{name}/actions", Access::kAdministrator, ActOnQueue,
         "For mirrored queues: sync is automatic, and cancel_sync fails while it lasts"}});
 }

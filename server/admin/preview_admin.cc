@@ -3,6 +3,7 @@
 
 #include "operations/node_removal.h"
 #include "operations/preview.h"
+#include "operations/queue_type.h"
 #include "proto/preview.grpc.pb.h"
 #include "server/admin/change_requests.h"
 #include "server/admin/services.h"
@@ -35,6 +36,12 @@ class PreviewAdmin final : public api::PreviewAdmin::Service {
     return Reply(operations::PreviewImport(admin_.For(*call), "definitions", whole.text(),
                                            whole.vhost(), ""),
                  reply);
+  }
+
+  grpc::Status PreviewChangeQueueType(grpc::ServerContext* call,
+                                      const api::ChangeQueueTypeRequest* request,
+                                      api::Preview* reply) override {
+    return Reply(operations::PreviewQueueType(admin_.For(*call), *request), reply);
   }
 
   grpc::Status PreviewForgetMember(grpc::ServerContext* call,

@@ -7,6 +7,7 @@
 #include "broker/messages/message.h"
 #include "cluster/definitions/table_json.h"
 #include "operations/mirrors.h"
+#include "operations/queue_type.h"
 #include "operations/queues.h"
 #include "operations/replicas.h"
 #include "operations/stream_access.h"
@@ -64,6 +65,19 @@ class QueueAdmin final : public api::QueueAdmin::Service {
     if (!found.ok()) return found;
     return Count(*call, {.event = "queue.purged", .vhost = queue->vhost, .name = queue->name},
                  admin_.broker().PurgeQueue(queue), reply);
+  }
+
+  grpc::Status ChangeQueueType(ServerContext* call, const api::ChangeQueueTypeRequest* request,
+                               api::QueueTypeChanged* reply) override {
+    const absl::StatusOr<api::QueueTypeChanged> changed = operations::ChangeQueueType(
+        admin_.For(*call), *request, admin_.calls().AuditorOf(*call).get());
+    if (changed.ok()) *reply = *changed;
+    return admin_.Done(*call,
+                       {.event = "queue.type_changed",
+                        .vhost = request->vhost(),
+                        .name = request->queue(),
+                        .details = {{"type", request->type()}}},
+                       changed.status());
   }
 
   grpc::Status DeleteQueue(ServerContext* call, const api::DeleteQueueRequest* request,

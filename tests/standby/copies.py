@@ -28,6 +28,20 @@ def definitions(site):
 
 
 class CopyTest(unittest.TestCase):
+    def test_a_copy_follows_the_type_of_its_queue(self):
+        sites = self.enterContext(Sites())
+        declare(sites.east, "q", {"x-max-priority": 5})
+        publish(sites.east, "q", numbers(10))
+        sites.await_copy()
+        await_that(lambda: sites.east.node.attempt("change_queue_type", "q", "quorum").returncode == 0, "a new type")
+        publish(sites.east, "q", numbers(10, 20))
+        sites.await_copy()
+        sites.east.kill()
+        sites.failover()
+        self.assertEqual(sites.west.node.rows("list_queues", "name", "type"), [{"name": "q", "type": "quorum"}])
+        declare(sites.west, "q", {"x-max-priority": 5})
+        self.assertEqual(bodies_of(take(sites.west, "q")), numbers(20))
+
     def test_old_and_new_messages_and_acknowledgements_reach_a_site_of_another_size(self):
         sites = self.enterContext(Sites(3, 1, paired=False))
         kinds = {"classic": {}, "quorum": QUORUM}

@@ -4,6 +4,7 @@ import { OBJECT_RANGES, samplesOf } from "../base/history";
 import type { Row } from "../base/json";
 import { missingNodes, useLive } from "../base/live";
 import { go, list, to } from "../base/route";
+import { isAdministrator } from "../base/session";
 import { Badge, EmptyOrUnknown, Facts, NotLoaded, Panel, Problem, Values } from "../parts/bits";
 import { Chart } from "../parts/chart";
 import { ask } from "../parts/dialog";
@@ -42,6 +43,31 @@ function Replicas({ queue }: { queue: Row }) {
   );
 }
 
+function ChangeType({ queue }: { queue: Row }) {
+  const { vhost, name } = queue;
+  const type = queue.type === "classic" ? "quorum" : "classic";
+  const change = () =>
+    ask({
+      title: `Turn it into a ${type} queue?`,
+      text: "The queue keeps its messages, bindings and consumers. Applications may declare either type.",
+      button: "Change type",
+      isHarmless: true,
+      hasPreview: true,
+      call: {
+        method: "PUT",
+        path: api("queues", vhost, name, "type"),
+        body: { type },
+        command: command("warrenctl", "change_queue_type", "-p", vhost, name, type),
+      },
+      done: ({ warnings }) => [`The queue ${name} is a ${type} queue.`, ...warnings].join(" Note: "),
+    });
+  return (
+    <button type="button" onClick={change}>
+      Change type…
+    </button>
+  );
+}
+
 function Danger({ queue }: { queue: Row }) {
   const { vhost, name } = queue;
   const remove = () =>
@@ -71,8 +97,10 @@ function Danger({ queue }: { queue: Row }) {
       },
       done: `The queue ${name} was purged.`,
     });
+  const canChangeType = queue.type !== "stream" && queue.durable && !queue.auto_delete && !queue.exclusive;
   return (
     <div class="buttons">
+      {canChangeType && isAdministrator.value && <ChangeType queue={queue} />}
       {queue.type !== "stream" && (
         <button type="button" onClick={purge}>
           Purge…

@@ -33,6 +33,17 @@ story("a queue is added, filled, read, purged and deleted", async ({ page, open 
   assert.match(page.url(), /#\/queues$/);
 });
 
+story("a classic queue becomes a quorum queue", async ({ page, open, call }) => {
+  await call("PUT", "/api/queues/%2F/retyped", { durable: true, arguments: { "x-queue-type": "classic" } });
+  await open("#/queues/%2F/retyped");
+  await page.getByRole("button", { name: "Change type…" }).click();
+  await see(page, "no delivery limit is added");
+  await page.getByRole("dialog").getByRole("button", { name: "Change type", exact: true }).click();
+  await see(page, "is a quorum queue");
+  assert.equal((await call("GET", "/api/queues/%2F/retyped")).type, "quorum");
+  await call("DELETE", "/api/queues/%2F/retyped");
+});
+
 story("messages are browsed without being delivered", async ({ page, open, call }) => {
   await open("#/queues/%2F/mail");
   const list = await openForm(page, "Browse messages");
