@@ -33,6 +33,7 @@ constexpr uint64_t kHasHistories = 2;
 constexpr uint64_t kSharesStreams = 4;
 constexpr uint64_t kIsIncomplete = 8;
 constexpr uint64_t kHasExactCuts = 16;
+constexpr uint64_t kIsFollowed = 32;
 constexpr char kIndexFolder[] = "index";
 
 std::string NameOf(uint64_t series, uint64_t file) {
@@ -288,11 +289,11 @@ absl::Status Archive::RemoveFromIndex(uint64_t series) { return store_->Remove(I
 absl::Status Archive::WriteManifestTo(const std::string& name, const Manifest& manifest,
                                       Store::IfExists rule) {
   const std::string histories = EncodeHistories(manifest);
-  const uint64_t flags = (manifest.is_partial ? kIsPartial : 0) |
-                         (histories.empty() ? 0 : kHasHistories) |
-                         (manifest.shares_streams ? kSharesStreams : 0) |
-                         (manifest.has_exact_cuts ? kHasExactCuts : 0) |
-                         (manifest.shares_streams && manifest.is_incomplete ? kIsIncomplete : 0);
+  const uint64_t flags =
+      (manifest.is_partial ? kIsPartial : 0) | (histories.empty() ? 0 : kHasHistories) |
+      (manifest.shares_streams ? kSharesStreams : 0) |
+      (manifest.has_exact_cuts ? kHasExactCuts : 0) | (manifest.is_followed ? kIsFollowed : 0) |
+      (manifest.shares_streams && manifest.is_incomplete ? kIsIncomplete : 0);
   std::string body;
   for (const uint64_t number :
        {manifest.files, manifest.bytes, manifest.base_bytes, manifest.first.value(),
@@ -331,6 +332,7 @@ absl::StatusOr<Manifest> Archive::ReadManifestFrom(const std::string& name, uint
                         ReadHistories(base::Reader(in.LengthPrefixed().value_or("")), &manifest);
   manifest.is_incomplete = (flags & kIsIncomplete) != 0;
   manifest.has_exact_cuts = (flags & kHasExactCuts) != 0;
+  manifest.is_followed = (flags & kIsFollowed) != 0;
   manifest.shares_streams = (flags & kSharesStreams) != 0;
   auto streams = ReadStreamFolders(manifest.shares_streams ? in.LengthPrefixed().value_or("") : "");
   manifest.clock = ClockHistory::Read(in);

@@ -59,6 +59,7 @@ struct Manifest {
   std::vector<raft::GroupId> doubted{};  // Partial: the active site may have these messages too.
   bool is_incomplete = false;   // Its last cut lacks a queue. Stored only if it shares streams.
   bool has_exact_cuts = false;  // All connections have had this field of BackupFrame.
+  bool is_followed = false;     // A backup with --follow writes it, or has failed while it did.
   bool shares_streams = false;
   std::vector<StreamFolder> streams{};  // Oldest first. Those of earlier series are *reused*.
 

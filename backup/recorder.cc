@@ -92,6 +92,7 @@ absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster, bo
     WARREN_ASSIGN_OR_RETURN(earlier_, EarlierSeries::Before(manifest_, archive_));
   }
   if (!has_histories) earlier_.Compare(standby::SourceState());
+  manifest_.is_followed = options_.follows;
   manifest_.has_exact_cuts = has_exact_cuts && (manifest_.files == 0 || manifest_.has_exact_cuts);
   frames_.emplace_back();
   has_compared_catalog_ = false;
@@ -105,6 +106,7 @@ absl::StatusOr<std::string> Recorder::OnConnected(const std::string& cluster, bo
 }
 
 absl::Status Recorder::ChooseSeries(const std::string& cluster, bool has_histories) {
+  WARREN_RETURN_IF_ERROR(Release());
   WARREN_ASSIGN_OR_RETURN(const std::vector<uint64_t> all, archive_.ListSeries());
   const bool is_partial = options_.start.has_value();
   if (!options_.retention.age_us || manifest_.cluster != cluster) retained_at_.reset();
@@ -402,6 +404,17 @@ absl::Status Recorder::Flush() {
     WARREN_RETURN_IF_ERROR(WriteFiles(StreamSharer::Rest::kWrite));
   frames_.clear();
   return Announce();
+}
+
+absl::Status Recorder::Release() {
+  if (!std::exchange(manifest_.is_followed, false)) return absl::OkStatus();
+  absl::StatusOr<Manifest> stored = archive_.ReadManifest(manifest_.series);
+  if (!stored.ok()) return IsDamage(stored.status()) ? absl::OkStatus() : stored.status();
+  // Another backup may have continued it.
+  if (stored->id != manifest_.id || stored->files != manifest_.files || stored->is_being_deleted)
+    return absl::OkStatus();
+  stored->is_followed = false;
+  return archive_.WriteManifest(*stored, Store::IfExists::kReplace);
 }
 
 absl::Status Recorder::WriteFiles(StreamSharer::Rest rest) {

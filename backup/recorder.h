@@ -58,7 +58,8 @@ class Recorder {
     std::string text{};  // The frame to send, or why the node has refused.
   };
   absl::StatusOr<Next> OnFrame(std::string frame);
-  absl::Status Flush();  // Call when a connection ends.
+  absl::Status Flush();    // Call when a connection ends.
+  absl::Status Release();  // Call after the last Flush(): other backups may delete the series now.
 
   const Manifest& manifest() const { return manifest_; }  // Its files are durable after Flush().
   uint64_t bytes_behind() const { return bytes_behind_; }

@@ -14,6 +14,9 @@
 namespace warren::backup {
 namespace {
 
+// A follower that stores no cut for so long has probably been killed.
+constexpr uint64_t kFollowerSilenceUsMax = uint64_t{86'400} * 1'000'000;
+
 // Of a series that somebody has removed, only the index is left. Null: nothing can be read.
 const Manifest* KnownManifestOf(const InventoryItem& item) {
   const absl::StatusOr<Manifest>& known = item.has_folder ? item.manifest : item.indexed;
@@ -44,8 +47,10 @@ class SeriesChooser {
     if (series.is_being_deleted) return false;
     if (series.cluster != current_.cluster || (series.is_kept && series.IsUsable())) return true;
     if (!series.IsUsable()) return false;
+    const bool is_in_use =
+        has_folder && series.is_followed && current_.last < series.last + kFollowerSilenceUsMax;
     const bool is_needed =
-        kept_ < retention_.series || lacks_times_ || IsRecent(series, series.last);
+        is_in_use || kept_ < retention_.series || lacks_times_ || IsRecent(series, series.last);
     if (!is_needed || !has_folder) return is_needed;
     // A time between two series is restored from the earlier one.
     const bool ends_window = lacks_times_ && !IsRecent(series, series.first);

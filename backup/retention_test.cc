@@ -76,6 +76,31 @@ TEST_F(RetentionTest, ASeriesThatLacksAQueueOrAFileDoesNotCount) {
   EXPECT_THAT(BackUp(two), ::testing::ElementsAre(4, 5));
 }
 
+TEST_F(RetentionTest, TheSeriesOfAFollowerStaysUntilItStopsOrIsSilentForADay) {
+  const Retention one{.series = 1};
+  const auto cut = [this](Recorder& recorder) {
+    Pass(absl::Minutes(2));
+    Send(recorder, {.items = {standby::RoundEnd{.is_safe = true, .time = now_}}});
+  };
+  Recorder follower(&archive_, {.follows = true});
+  ASSERT_TRUE(follower.OnConnected("one", /*has_histories=*/true).ok());
+  cut(follower);
+  EXPECT_THAT(BackUp(one), ::testing::ElementsAre(1, 2));
+  cut(follower);
+  EXPECT_THAT(BackUp(one), ::testing::ElementsAre(1, 3));
+  ASSERT_TRUE(follower.Flush().ok());
+  ASSERT_TRUE(follower.Release().ok());
+  EXPECT_THAT(BackUp(one), ::testing::ElementsAre(4));
+
+  Recorder killed(&archive_, {.follows = true});
+  ASSERT_TRUE(killed.OnConnected("one", /*has_histories=*/true).ok());
+  cut(killed);  // It continues series 4, and marks it with its first file.
+  cut(killed);
+  EXPECT_THAT(BackUp(one), ::testing::ElementsAre(4, 5));
+  Pass(absl::Hours(24));
+  EXPECT_THAT(BackUp(one), ::testing::ElementsAre(6));
+}
+
 TEST_F(RetentionTest, ACatalogWithoutBranchesProvesOnlyItsLength) {
   const Retention one{.series = 1};
   BackUp(one, standby::History(raft::Index(10)));

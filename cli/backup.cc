@@ -139,6 +139,7 @@ absl::StatusOr<backup::Manifest> Record(Call& call, backup::Archive* archive,
   WARREN_RETURN_IF_ERROR(RecordFlow(&call.node(), &recorder,
                                     follows ? absl::InfiniteDuration() : kBackupPatience,
                                     ProgressPrinter(call)));
+  WARREN_RETURN_IF_ERROR(recorder.Release());
   if (follows && !recorder.manifest().IsUsable()) return recorder.manifest();
   if (!recorder.manifest().IsUsable())
     return absl::CancelledError("the backup was interrupted; repeat the command to continue it");

@@ -50,6 +50,17 @@ class BackupSeriesTest(_Test):
         self.follow("--keep", "1")
         self.assertEqual(self.numbers(), [1, 2])
 
+    def test_another_backup_keeps_the_series_of_a_follower(self):
+        follower = self.start(self.node, "backup", self.target, "--follow")
+        self.await_cut(self.node)
+        self.back_up("--keep", "1")
+        self.assertTrue((self.target / "000001" / "manifest").exists())
+        publish(self.node, "later", b"1")
+        self.stop(follower)
+        self.assertEqual(self.numbers(), [1, 2])
+        self.back_up("--keep", "1")
+        self.assertEqual(self.numbers(), [3])
+
     def test_series_are_kept_by_age(self):
         for _ in range(3):
             printed = self.back_up("--keep-for", "7d")
