@@ -102,7 +102,7 @@ class Broker {
   // For callers without a shard, such as the HTTP API. Both wait for a backend that answers late,
   // for a limited time, and report an error if it does not answer.
   Login LogIn(Credentials credentials, const Peer& peer);
-  Answer Ask(const Principal& principal, const AccessRequest& request);
+  Answer Ask(const Principal& principal, const AccessRequest& asked);
 
   std::shared_ptr<const Topology> topology() const { return core_->publisher().Get(); }
 

@@ -141,6 +141,12 @@ class LocalClient::Channel final : public ClientChannel {
   }
   // A request must not wait for as long as the standby is away.
   void OnHeldBack(std::vector<QueuePointer> queues) override {
+    if (queues.front()->standby_lag_max == 0) {
+      held_back_ = amqp::Refuse(amqp::ReplyCode::kResourceError,
+                                absl::StrCat("a restore moves held messages to queue '",
+                                             queues.front()->name, "'; publish again later"));
+      return;
+    }
     held_back_ = amqp::Refuse(
         amqp::ReplyCode::kResourceError,
         absl::StrCat("publishers are blocked: the standby is too far behind for queue '",

@@ -11,6 +11,7 @@
 #include "broker/clients/client_context.h"
 #include "broker/ports/reply_status.h"
 #include "broker/sites/site_host.h"
+#include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {
 namespace {
@@ -76,7 +77,10 @@ Login Broker::LogIn(Credentials credentials, const Peer& peer) {
           Login{.why_not = "the authentication backend did not answer in time", .is_error = true});
 }
 
-Answer Broker::Ask(const Principal& principal, const AccessRequest& request) {
+Answer Broker::Ask(const Principal& principal, const AccessRequest& asked) {
+  AccessRequest request = asked;
+  if (asked.kind == AccessRequest::Kind::kQueue)
+    request.name = cluster::NameForPermissions(asked.name);
   cluster::AccessRules rules(1);
   const Decision decision = principal.Decide(request, *topology(), &rules);
   if (decision != Decision::kPending) return {.is_allowed = decision == Decision::kAllowed};

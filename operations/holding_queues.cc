@@ -11,7 +11,7 @@
 namespace warren::operations {
 namespace {
 
-// New messages can overtake those of the last pass, so earlier passes make it short.
+// Publishers wait during the last passes, so earlier ones make them short.
 constexpr int kCatchUpPassesMax = 10;
 constexpr uint64_t kCaughtUpMessagesMax = 10;
 
@@ -48,20 +48,33 @@ std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
 }
 
 absl::Status HandOverToTarget(const Context& context, const HoldingQueue& holder,
-                              std::vector<cluster::Step> bindings, broker::Auditor* by) {
+                              cluster::UnfinishedRestore scope, std::vector<cluster::Step> bindings,
+                              broker::Auditor* by) {
   for (int pass = 0; pass < kCatchUpPassesMax; ++pass) {
     WARREN_ASSIGN_OR_RETURN(const api::RedriveProgress moved,
                             MoveMessages(context, holder.queue, holder.target_name));
     if (moved.returned() <= kCaughtUpMessagesMax) break;
   }
+  scope.vhost = holder.target->vhost;
+  scope.queue = holder.target_name;
+  const std::string record = cluster::CatchUpParameterName(*holder.target);
+  bindings.emplace(bindings.begin(),
+                   cluster::PutGlobalParameter{
+                       {.name = record, .value_json = cluster::ToParameterValue(scope)}});
   WARREN_RETURN_IF_ERROR(ReplaceBindings(context, *holder.queue, std::move(bindings), by));
-  // Other nodes may use the old bindings for a moment.
+  Context to_the_end = context;  // Publishers must not go on waiting because warrenctl has gone.
+  to_the_end.is_cancelled = [] { return false; };
+  // Messages may still be on their way to the holding queue. After its deletion they are refused.
   for (int pass = 0; pass < kCatchUpPassesMax; ++pass) {
     WARREN_ASSIGN_OR_RETURN(const api::RedriveProgress moved,
-                            MoveMessages(context, holder.queue, holder.target_name));
-    if (moved.returned() == 0) break;
+                            MoveMessages(to_the_end, holder.queue, holder.target_name));
+    if (moved.skipped() > 0) break;
+    if (moved.returned() > 0) continue;
+    WARREN_ASSIGN_OR_RETURN(const bool is_gone, CloseHoldingQueue(context, holder, by));
+    if (is_gone) break;
   }
-  return absl::OkStatus();
+  const absl::Status ended = context.broker.Submit(cluster::DeleteGlobalParameter{record}, by);
+  return absl::IsNotFound(ended) ? absl::OkStatus() : ended;
 }
 
 absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,

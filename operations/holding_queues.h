@@ -25,9 +25,11 @@ std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
 // The following functions may be repeated after any interruption.
 
 // Moves the messages to the target, as far as they fit, and replaces the bindings of the holding
-// queue with `bindings` in one command.
+// queue with `bindings` in one command. Deletes it if it is empty then. After a failure, the
+// target's publishers may wait until a repetition, or until the restore `scope` ends.
 absl::Status HandOverToTarget(const Context& context, const HoldingQueue& holder,
-                              std::vector<cluster::Step> bindings, broker::Auditor* by);
+                              cluster::UnfinishedRestore scope, std::vector<cluster::Step> bindings,
+                              broker::Auditor* by);
 
 // Removes its bindings, and deletes it if it is known to be empty. Returns whether it is gone.
 absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,

@@ -169,7 +169,8 @@ class Restoring {
       if (holder.target == nullptr || holder.target->copy_of || !scope.HasAdded(*holder.target))
         continue;
       std::vector<cluster::Step>& own = bindings[{holder.target->vhost, holder.target_name}];
-      WARREN_RETURN_IF_ERROR(HandOverToTarget(context_, holder, std::exchange(own, {}), by_));
+      WARREN_RETURN_IF_ERROR(
+          HandOverToTarget(context_, holder, scope, std::exchange(own, {}), by_));
     }
     for (const auto& [queue, rest] : bindings)
       steps->insert(steps->end(), rest.begin(), rest.end());

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/planted_bug.h"
+#include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::broker {
 
@@ -23,6 +24,7 @@ void AccessCache::DropOutdated(const Topology& topology) {
 bool AccessCache::Allows(const Topology& topology, Right right, Kind kind, std::string_view name,
                          std::string_view key) {
   if (kind == Kind::kExchange && name.empty()) name = "amq.default";
+  if (kind == Kind::kQueue) name = cluster::NameForPermissions(name);
   DropOutdated(topology);
   key_.clear();
   absl::StrAppend(&key_, static_cast<int>(kind), static_cast<int>(right), name.size(), ":");

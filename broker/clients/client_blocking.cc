@@ -1,4 +1,5 @@
-// ClientContext: blocks a publisher during an alarm, and while the standby is too far behind.
+// ClientContext: blocks a publisher during an alarm, while the standby is too far behind, and while
+// a restored queue catches up.
 #include <algorithm>
 #include <utility>
 
@@ -31,6 +32,7 @@ void ClientContext::MaybeUnblock() {
 
 // The queue may have lost its limit, or may have been deleted.
 bool ClientContext::IsHeldBack(const cluster::Queue& queue) const {
+  if (platform_.topology()->IsCatchingUp(queue)) return true;
   const VhostView* const vhost = platform_.topology()->FindVhost(queue.vhost);
   const QueuePointer* const current = vhost == nullptr ? nullptr : vhost->FindQueue(queue.name);
   return current != nullptr && (*current)->group == queue.group &&
@@ -39,9 +41,12 @@ bool ClientContext::IsHeldBack(const cluster::Queue& queue) const {
 
 void ClientContext::AwaitStandby(std::vector<QueuePointer> queues, base::Callback<void()> resume) {
   if (is_leaving_) return;
+  const bool is_restore = std::ranges::any_of(queues, [this](const QueuePointer& queue) {
+    return platform_.topology()->IsCatchingUp(*queue);
+  });
   standby_waits_.push_back({std::move(queues), std::move(resume)});
   check_standby_at_ = Earlier(check_standby_at_, platform_.now() + kCheckStandbyEvery);
-  Block("the standby is too far behind");
+  Block(is_restore ? "a restore moves held messages" : "the standby is too far behind");
   Wake();
 }
 

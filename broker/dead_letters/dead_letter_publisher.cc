@@ -57,8 +57,10 @@ bool MustAwaitRestore(const Topology& topology, const cluster::Queue& source,
     is_restored = is_restored || each.HasAdded(source);
   });
   if (is_incomplete && (is_restored || routed.queue_count() == 0)) return true;
-  return std::ranges::any_of(routed.copies, [](const RoutedMessage& copy) {
-    return std::ranges::any_of(copy.queues, [](auto to) { return (*to)->copy_of.has_value(); });
+  return std::ranges::any_of(routed.copies, [&](const RoutedMessage& copy) {
+    return std::ranges::any_of(copy.queues, [&](auto to) {
+      return (*to)->copy_of.has_value() || topology.IsCatchingUp(**to);
+    });
   });
 }
 

@@ -275,7 +275,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
       pace_.OnPublished(platform.now);
     }
   }
-  SendCopies({routed.copies.data(), routed.copies.size()}, ticket);
+  SendCopies(topology, {routed.copies.data(), routed.copies.size()}, ticket);
   return std::nullopt;
 }
 

@@ -148,7 +148,7 @@ class Publisher final : public QueuePublisher {
   void Trace(const Checked& checked, std::span<const RoutedMessage> copies) const;
   void Return(const ClientMessage& message);
   // publisher_queues.cc
-  void SendCopies(std::span<RoutedMessage> copies, PublishTicket ticket);
+  void SendCopies(const Topology& routed_by, std::span<RoutedMessage> copies, PublishTicket ticket);
   void SendCopy(RoutedMessage&& copy, PublishTicket ticket);
   bool SendWaiting(Waiting* waiting);
   bool SendTo(const QueuePointer& queue, PublishTicket ticket, queue::NewMessage& message,

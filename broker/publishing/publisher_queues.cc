@@ -19,11 +19,14 @@ constexpr PublishTicket kFirstCommitTicket(uint64_t{1} << 62);
 
 }  // namespace
 
-void Publisher::SendCopies(std::span<RoutedMessage> copies, PublishTicket ticket) {
+void Publisher::SendCopies(const Topology& routed_by, std::span<RoutedMessage> copies,
+                           PublishTicket ticket) {
   std::vector<QueuePointer> held_back;
   for (const RoutedMessage& copy : copies) {
     for (const QueuePointer* queue : copy.queues) {
-      if (ExceedsStandbyLag(*sender_.platform, **queue)) held_back.push_back(*queue);
+      if (ExceedsStandbyLag(*sender_.platform, **queue) ||
+          (routed_by.HasRestores() && routed_by.IsCatchingUp(**queue)))
+        held_back.push_back(*queue);
     }
   }
   if (!held_back.empty()) state_ = State::kAwaitsRoom;
@@ -113,7 +116,9 @@ void Publisher::Commit(std::vector<OutgoingMessage> messages,
   std::vector<QueuePointer> held_back;
   for (const OutgoingMessage& each : commit_->messages) {
     for (const QueuePointer& queue : each.to) {
-      if (ExceedsStandbyLag(*sender_.platform, *queue)) held_back.push_back(queue);
+      if (ExceedsStandbyLag(*sender_.platform, *queue) ||
+          sender_.platform->topology()->IsCatchingUp(*queue))
+        held_back.push_back(queue);
     }
   }
   if (!held_back.empty()) return listener_->OnHeldBack(std::move(held_back));

@@ -156,6 +156,13 @@ const cluster::GlobalParameter* Topology::FindGlobalParameter(std::string_view n
   return parameter == nullptr ? nullptr : parameter->get();
 }
 
+bool Topology::IsCatchingUp(const cluster::Queue& queue) const {
+  if (restores_.empty() || restores_.Find(cluster::CatchUpParameterName(queue)) == nullptr)
+    return false;
+  const VhostView* const vhost = FindVhost(queue.vhost);
+  return vhost != nullptr && vhost->FindQueue(cluster::HoldingQueueName(queue.name)) != nullptr;
+}
+
 bool Topology::IsRouteEarly(const VhostView& vhost, const ExchangeView& exchange) const {
   using Kind = cluster::UnfinishedRestore::Route::Kind;
   const std::string& name = vhost.record().name;

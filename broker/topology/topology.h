@@ -67,6 +67,8 @@ class Topology {
     restores_.ForEach([&](const std::string&, const auto& restore) { visit(*restore); });
   }
   bool HasRestores() const { return !restores_.empty(); }
+  // Returns whether publishers must wait, because a restore moves the last held messages there.
+  bool IsCatchingUp(const cluster::Queue& queue) const;
   // Returns whether a restore may still bind queues to this exchange, in a vhost that has only the
   // queues of early applications. So even a message that reaches a queue can miss others.
   bool IsRouteEarly(const VhostView& vhost, const ExchangeView& exchange) const;

@@ -1,6 +1,7 @@
 #include "cluster/catalog/policies.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -9,6 +10,7 @@
 #include "cluster/catalog/effective_config.h"
 #include "cluster/catalog/mirroring.h"
 #include "cluster/catalog/policy_keys.h"
+#include "cluster/catalog/unfinished_restore.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::cluster {
@@ -117,13 +119,20 @@ amqp::Table EffectivePolicy(const Policy* policy, const Policy* operator_policy)
 }
 
 void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* queue) {
-  const Policy* policy = MatchQueue(vhost, PolicyKind::kUser, queue->name, queue->type);
-  const Policy* operator_policy =
-      MatchQueue(vhost, PolicyKind::kOperator, queue->name, queue->type);
+  // A holding queue has the policies of its queue, without the keys that would drop its messages.
+  const std::optional<std::string> held_for =
+      settings.protocol >= replication::kProtocolMirroredQueues ? HeldFor(*queue) : std::nullopt;
+  const std::string& name = held_for ? *held_for : queue->name;
+  const Policy* policy = MatchQueue(vhost, PolicyKind::kUser, name, queue->type);
+  const Policy* operator_policy = MatchQueue(vhost, PolicyKind::kOperator, name, queue->type);
   queue->policy = NameOf(policy);
   queue->operator_policy = NameOf(operator_policy);
   const amqp::Table arguments = queue->arguments.Unpack();
-  const amqp::Table merged = EffectivePolicy(policy, operator_policy);
+  amqp::Table merged = EffectivePolicy(policy, operator_policy);
+  if (held_for) {
+    for (const char* const key : {"expires", "message-ttl", "max-length", "max-length-bytes"})
+      merged.Erase(key);
+  }
   const EffectiveConfig effective = MakeConfig(queue->type, arguments, merged, settings);
   queue->config = effective.config;
   queue->dead_letter = effective.dead_letter;

@@ -5,6 +5,8 @@
 #include "gmock/gmock.h"
 
 #include "cluster/catalog/testing/catalog_fixture.h"
+#include "cluster/catalog/unfinished_restore.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster::testing {
 namespace {
@@ -20,6 +22,22 @@ class CatalogPolicyTest : public CatalogFixture {
   }
   const queue::QueueConfig& Config(std::string_view name) const { return FindQueue(name).config; }
 };
+
+TEST_F(CatalogPolicyTest, AHoldingQueueHasThePoliciesOfItsQueueButDropsNothing) {
+  DeclareQueue holder = QuorumQueueOf(HoldingQueueName("q"));
+  holder.user = std::string(kHoldingUserPrefix) + "q";
+  Do(holder);
+  Do(OperatorPolicy("all", {{"max-length", 5}, {"expires", 1000}, {"message-ttl", 1000}}));
+  EXPECT_EQ(Config(holder.name).max_length, 5u);  // As on older nodes.
+  ClusterSettings settings;
+  settings.protocol = replication::kProtocolMirroredQueues;
+  Do(SetClusterSettings{settings});
+  Do(QuorumQueueOf("q"));
+  Do(PolicyOf("own", "^q$", {{"dead-letter-exchange", "dead"}}));
+  EXPECT_EQ(Config("q").max_length, 5u);
+  EXPECT_FALSE(Config(holder.name).max_length || Config(holder.name).expires);
+  EXPECT_EQ(FindQueue(holder.name).dead_letter.exchange, "dead");
+}
 
 TEST_F(CatalogPolicyTest, AppliesToExistingAndNewObjects) {
   Do(QueueOf("q1"));

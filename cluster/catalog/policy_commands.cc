@@ -10,6 +10,7 @@
 #include "cluster/catalog/pattern.h"
 #include "cluster/catalog/policies.h"
 #include "cluster/catalog/policy_keys.h"
+#include "cluster/catalog/unfinished_restore.h"
 
 namespace warren::cluster {
 namespace {
@@ -40,7 +41,8 @@ void ResolveQueues(const std::string& vhost, PolicyKind kind, MayChange may_chan
   const VhostContent& content = *work.state.FindVhost(vhost);
   std::vector<QueuePut> changed;
   for (const auto& [name, queue] : content.queues) {
-    if (!may_change(name, kind == PolicyKind::kUser ? queue->policy : queue->operator_policy))
+    if (!HeldFor(*queue) &&
+        !may_change(name, kind == PolicyKind::kUser ? queue->policy : queue->operator_policy))
       continue;
     Queue resolved = *queue;
     Resolve(content, work.state.settings(), &resolved);

@@ -13,6 +13,7 @@
 namespace warren::cluster {
 namespace {
 
+constexpr std::string_view kHoldingSuffix = ".held-by-restore";
 constexpr size_t kRouteBytesMax = size_t{512} << 10;
 
 std::string EncodeRoutes(const std::set<UnfinishedRestore::Route>& routes) {
@@ -62,12 +63,11 @@ std::optional<UnfinishedRestore> ReadUnfinishedRestore(const GlobalParameter& pa
   return restore;
 }
 
-// It begins with the queue's name, so that patterns of permissions and policies tend to match both.
 std::string HoldingQueueName(const std::string& queue) {
   constexpr size_t kQueueNameBytesMax = 255;
-  const std::string suffix = ".held-by-restore";
-  if (queue.size() + suffix.size() <= kQueueNameBytesMax) return queue + suffix;
-  return absl::StrCat(absl::Hex(base::Crc32c(queue)), suffix);
+  if (queue.size() + kHoldingSuffix.size() <= kQueueNameBytesMax)
+    return queue + std::string(kHoldingSuffix);
+  return absl::StrCat(absl::Hex(base::Crc32c(queue)), std::string(kHoldingSuffix));
 }
 
 std::optional<std::string> HeldFor(const Queue& queue) {
@@ -75,6 +75,16 @@ std::optional<std::string> HeldFor(const Queue& queue) {
   std::string target = queue.user.substr(std::string_view(kHoldingUserPrefix).size());
   if (queue.name != HoldingQueueName(target)) return std::nullopt;
   return target;
+}
+
+std::string_view NameForPermissions(std::string_view queue) {
+  while (queue.size() > kHoldingSuffix.size() && queue.ends_with(kHoldingSuffix))
+    queue.remove_suffix(kHoldingSuffix.size());
+  return queue;
+}
+
+std::string CatchUpParameterName(const Queue& queue) {
+  return absl::StrCat(kRestoreParameterPrefix, "catch_up_", queue.group.value());
 }
 
 }  // namespace warren::cluster

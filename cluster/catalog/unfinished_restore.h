@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "cluster/catalog/records.h"
 
@@ -50,5 +51,10 @@ inline constexpr char kHoldingUserPrefix[] = "held for ";
 std::string HoldingQueueName(const std::string& queue);
 // Returns nullopt unless `queue` is a holding queue.
 std::optional<std::string> HeldFor(const Queue& queue);
+// Returns the queue whose permissions apply to a queue of this name.
+std::string_view NameForPermissions(std::string_view queue);
+// A record of this name, without routes, says that `queue` has its bindings again, but still lacks
+// the last held messages. Its publishers wait, or they would overtake these.
+std::string CatchUpParameterName(const Queue& queue);
 
 }  // namespace warren::cluster

@@ -23,6 +23,11 @@ TEST(UnfinishedRestoreTest, OnlyAWholeRecordIsRead) {
     EXPECT_FALSE(ReadUnfinishedRestore({parameter.name, value})) << value;
 }
 
+TEST(UnfinishedRestoreTest, AHoldingQueueHasThePermissionsOfItsQueue) {
+  EXPECT_EQ(NameForPermissions(HoldingQueueName("orders")), "orders");
+  EXPECT_EQ(NameForPermissions("orders.eu"), "orders.eu");
+}
+
 TEST(UnfinishedRestoreTest, TooManyRoutesBecomeTheirVhosts) {
   UnfinishedRestore restore;
   for (int i = 0; i < 5000; ++i)

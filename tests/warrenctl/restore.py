@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import threading
 import time
 
 from tests.harness.amqp.wire import Value
@@ -158,6 +159,34 @@ class RestoreTest(_Test):
         client.ask("basic.consume", {"queue": "log", "arguments": {"x-stream-offset": Value("S", "first")}})
         self.assertEqual([client.next(TIMEOUT).body for _ in expected], expected)
         self.assertEqual(messages(node).keys(), {"orders", "log", "audit", "rest", "limited"})
+
+    def test_held_messages_are_neither_overtaken_nor_dropped_by_a_policy(self):
+        self.back_up_shop()
+        node = self.node
+        node.ctl("delete_queue", "orders")
+        with self.interrupted_restore(node):
+            pass
+        node.ctl("set_policy", "short", "^(?!orders$)", '{"max-length": 1}', "--apply-to", "queues")
+        client, confirmed, done = node.client(), [b"old"], threading.Event()
+        client.ask("confirm.select", {})
+
+        def send(numbers):
+            for number in numbers:
+                client.publish("shop", "refund", b"%d" % number)
+                if client.next(TIMEOUT).name == "basic.ack":
+                    confirmed.append(b"%d" % number)
+                if done.wait(0.002):
+                    return
+        send(range(3))
+        self.assertEqual(len(confirmed), 4)
+        sender = threading.Thread(target=send, args=(range(3, 5000),))
+        sender.start()
+        try:
+            node.ctl("restore", self.target, "--queue", "orders")
+        finally:
+            done.set()
+            sender.join()
+        self.assertEqual(bodies(node, "orders"), confirmed)
 
     def test_a_link_repeats_the_messages_that_a_restore_has_refused(self):
         self.back_up_shop()
