@@ -127,6 +127,26 @@ TEST_F(MemoryQueueTest, KeepsItsDurability) {
                        HasSubstr("already exists on this node, on disk")));
 }
 
+TEST(NodeTest, MemoryQueueMovesToTheDiskWithItsBacklog) {
+  TestCluster cluster(1);
+  ASSERT_THAT(cluster.Declare(kGroup, {}, {NodeId(1)}, Durability::kInMemory), IsOk());
+  ASSERT_EQ(cluster.Publish(1, kGroup, 10'000, 1000).confirmed, 10'000u);  // Beyond a snapshot.
+  const auto move = [&cluster] {
+    bool is_done = false;
+    cluster[1].Do(cluster[1].ShardOfGroup(GroupId(kGroup)),
+                  [&](Shard& shard) { is_done = shard.Find(GroupId(kGroup))->MoveToDisk(); });
+    return is_done;
+  };
+  EXPECT_FALSE(move());
+  ASSERT_TRUE(TestCluster::Await(move));
+  EXPECT_EQ(cluster[1].LogStatistics().memory_bytes, 0u);
+  ASSERT_THAT(cluster.Declare(kDurable), IsOk());
+  ASSERT_EQ(cluster.Publish(1, kDurable, 1).confirmed, 1u);  // Earlier writes are durable now.
+  cluster.Stop(1);
+  cluster.Start(1);
+  EXPECT_EQ(cluster.Drain(1, kGroup, 10'000).seen.size(), 10'000u);
+}
+
 TEST(NodeTest, MemoryQueueIsUsableFromAllNodes) {
   TestCluster cluster(2);
   ASSERT_THAT(cluster.Declare(kGroup, {}, {NodeId(2)}, Durability::kInMemory), IsOk());

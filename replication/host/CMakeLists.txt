@@ -11,6 +11,7 @@ warren_library(
     group_elections.cc
     group_kinds.cc group_lost_chunks.cc
     group_members.cc
+    group_move.cc
     group_output.cc
     group_requests.cc
     group_spec.cc

@@ -134,6 +134,9 @@ class Group final : public GroupHandle {
   // continues the operation. The limit of the last call applies to all learners.
   raft::StepResult AddMember(NodeId node, size_t voters_max = SIZE_MAX);
   raft::StepResult RemoveMember(NodeId node);
+  // Moves the log of a group in memory to the disk, so that the group can get further members.
+  // Call it repeatedly, until it returns true.
+  bool MoveToDisk();
   // For a group with too many amnesiacs to elect a leader: lets this replica vote again, although
   // the group may then lose entries. Returns false, and does nothing, unless the replica is an
   // amnesiac that has been without a leader for ten seconds.
@@ -257,6 +260,11 @@ class Group final : public GroupHandle {
   void WatchAmnesia();
   void WatchMembers(base::MonotonicTime now);
 
+  // group_move.cc: from memory to disk.
+  enum class Move : uint8_t { kNone, kBetweenWrites, kWriting };
+  absl::Status BeginMove();
+  absl::Status ContinueMove();
+
   // group_requests.cc: requests with tickets, and questions that need no machine.
   bool AnswerWithoutMachine(NodeId asker, const Request& request);
   RequestGate& Gate();
@@ -356,6 +364,7 @@ class Group final : public GroupHandle {
   uint64_t copy_version_ = 0;    // The highest BecomeCopy::version that was applied.
   raft::Term copy_proposed_in_;  // Until such an entry is applied.
   Durability durability_ = Durability::kOnDisk;
+  Move move_ = Move::kNone;
   uint32_t protocol_ = 0;  // The version of the last restored snapshot. A later one may be in use.
   raft::EntryHead applied_;  // The last entry that the machine has applied.
   raft::TermRuns terms_;  // From the first entry that the machine may have to read, up to applied_.

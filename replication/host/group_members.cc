@@ -37,7 +37,8 @@ raft::StepResult Group::TransferLeadership(NodeId to) {
 
 // A group in memory always has one member: other members could not rely on a log in memory.
 raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
-  if (!IsRunning() || durability_ == Durability::kInMemory || PreventsElections(change))
+  const bool is_on_disk = durability_ == Durability::kOnDisk && move_ == Move::kNone;
+  if (!IsRunning() || !is_on_disk || PreventsElections(change))
     return {.outcome = raft::Outcome::kRefused, .first = {}};
   // The entries of a copy have the times of their source, which may be much earlier.
   const raft::LogTime time = IsCopy(kind_) ? raft::LogTime() : Clock();

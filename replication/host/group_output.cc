@@ -46,6 +46,9 @@ void Group::Pump() {
   if (!fault_.ok()) return;
   Submit();
   Release();
+  if (move_ == Move::kBetweenWrites && !writes_.IsStuck()) {
+    if (const absl::Status status = ContinueMove(); !status.ok()) return Fail(status);
+  }
   MaybeSnapshot();
   MaybePromote();
   TrimMemory();
@@ -178,6 +181,7 @@ void Group::Submit() {
 void Group::OnCompleted() {
   ports_->Touch(id_);
   const PendingWrite& write = writes_.OnCompleted();
+  if (write.is_of_move) move_ = Move::kBetweenWrites;
   if (!write.fetched.empty() && fetcher_ != nullptr) fetcher_->OnStored(write.fetched);
   // Other entries of the stream may wait for a member that is down.
   if (!write.fetched.empty() && kind_ == GroupKind::kStream && IsComplete()) RepeatFailedReads();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 
 #include "base/clock.h"
 #include "base/logging.h"
@@ -97,6 +98,8 @@ class GroupPorts {
   virtual void Touch(GroupId group) = 0;
   // The group was removed permanently. The shard destroys it and records its number.
   virtual void OnRemoved(GroupId group) = 0;
+  // The group has moved from memory to disk; see RemovedGroups::KeepAtRestart().
+  virtual absl::Status KeepAtRestart(GroupId group) = 0;
   // A replica has won an election after its group had lost its leader. Transfers do not count.
   virtual void OnElected() = 0;
 };

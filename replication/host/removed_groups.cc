@@ -73,6 +73,15 @@ absl::Status RemovedGroups::RecordRemovedAtRestart(GroupId group) {
   return absl::OkStatus();
 }
 
+absl::Status RemovedGroups::KeepAtRestart(GroupId group) {
+  const absl::MutexLock lock(&mutex_);
+  if (!removed_at_restart_.Contains(group.value())) return absl::OkStatus();
+  removed_at_restart_.Erase(group.value());
+  absl::Status written = Write(gone_);
+  if (!written.ok()) removed_at_restart_.Insert(group.value());
+  return written;
+}
+
 absl::Status RemovedGroups::RecordLost(GroupId group) {
   const absl::MutexLock lock(&mutex_);
   const GroupId lost(kLost + group.value());

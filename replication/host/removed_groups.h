@@ -51,6 +51,8 @@ class RemovedGroups {
   // Records a group that counts as removed after the next restart of the node. RecordRemoved() then
   // needs no write. Returns the same errors.
   absl::Status RecordRemovedAtRestart(GroupId group);
+  // Reverts RecordRemovedAtRestart(). Returns the same errors.
+  absl::Status KeepAtRestart(GroupId group);
   // Records that MayHaveLost() is true for the group. Returns the same errors.
   absl::Status RecordLost(GroupId group);
   // Adds a group that no node has any more. Stored by the next record of another group.

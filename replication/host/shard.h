@@ -123,6 +123,8 @@ class Shard final : public GroupPorts, public SessionHost {
   // Call when a group was removed from all its members, which may be other nodes. Optional; see
   // RemovedGroups.
   void AddRemoved(GroupId group) { platform_.removed_groups->Add(group); }
+  // Returns whether the group was removed, or has ended with an earlier process of this node.
+  bool WasRemoved(GroupId group) const { return platform_.removed_groups->Holds(group); }
   // Declares that groups numbered `first` or higher did not exist when the node started. Call after
   // each start; see RemovedGroups. Before this call, a node that has lost its log creates replicas
   // as amnesiacs: they cannot vote until their group has a leader.
@@ -240,6 +242,9 @@ class Shard final : public GroupPorts, public SessionHost {
   GroupWatcher* watcher() const override { return watcher_; }
   void Touch(GroupId group) override;
   void OnRemoved(GroupId group) override { removed_.push_back(group); }
+  absl::Status KeepAtRestart(GroupId group) override {
+    return platform_.removed_groups->KeepAtRestart(group);
+  }
   void OnElected() override { ++elections_; }
 
  private:

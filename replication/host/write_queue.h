@@ -22,6 +22,7 @@ struct PendingWrite {
   std::vector<raft::Message> after;  // Messages that may be sent when it is durable.
   raft::SnapshotRef installed;       // The leader's snapshot in this write.
   raft::SnapshotRef taken;           // This replica's own snapshot in this write.
+  bool is_of_move = false;           // It copies entries from memory; see Group::MoveToDisk().
   base::IntervalSet fetched;         // The fetched entries in this write.
 };
 

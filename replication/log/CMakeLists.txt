@@ -34,7 +34,7 @@ warren_library(
     write_check.cc
   DEPS
     warren::base warren::base_logging warren::log_disk warren::log_store warren::log_wal warren::raft
-    Threads::Threads absl::btree absl::flat_hash_map absl::function_ref absl::status absl::statusor
+    Threads::Threads absl::btree absl::flat_hash_map absl::flat_hash_set absl::function_ref absl::status absl::statusor
     absl::strings absl::synchronization absl::time)
 
 # For the tests alone.

@@ -20,6 +20,11 @@ raft::Recovered ToRecovered(const RecoveredGroup& group) {
   return recovered;
 }
 
+absl::Status LogStore::BeginMoveToDisk(raft::GroupId group) {
+  return absl::UnimplementedError(absl::StrCat("log: group ", group.value(),
+                                               " cannot move: this log has only one place for it"));
+}
+
 absl::Status LogStore::CreateInMemory(raft::GroupId group, const raft::Recovered& first,
                                       raft::WriteTicket ticket) {
   static_cast<void>(first);

@@ -159,6 +159,12 @@ class LogStore {
   // Returns UNIMPLEMENTED if this log does not support it.
   virtual absl::Status CreateInMemory(raft::GroupId group, const raft::Recovered& first,
                                       raft::WriteTicket ticket);
+  // Creates a group in memory also on disk, with its hard state and snapshot but without entries.
+  // Completes like a write. From then on, Submit() and Describe() concern the disk, and the caller
+  // must write the entries there. Reads still find those in memory. Returns UNIMPLEMENTED if this
+  // log does not support it.
+  virtual absl::Status BeginMoveToDisk(raft::GroupId group);
+  virtual void FinishMoveToDisk(raft::GroupId /*group*/) {}  // Frees the memory.
   // Removes the group immediately; its disk space is freed later. Completes like a write.
   virtual absl::Status Destroy(raft::GroupId group, raft::WriteTicket ticket) = 0;
   // Moves the contents out of `write`, unless the write is refused.

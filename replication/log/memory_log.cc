@@ -22,6 +22,13 @@ bool MemoryLog::Holds(raft::GroupId group) const {
   return stripe.groups.contains(group);
 }
 
+bool MemoryLog::TakesWrites(raft::GroupId group) const {
+  if (groups_.load(std::memory_order_acquire) == 0) return false;
+  const Stripe& stripe = StripeOf(group);
+  const absl::MutexLock lock(&stripe.mutex);
+  return stripe.groups.contains(group) && !stripe.frozen.contains(group);
+}
+
 absl::Status MemoryLog::Create(raft::GroupId id, const raft::Recovered& first,
                                raft::WriteTicket ticket) {
   if (id.IsNone()) return absl::InvalidArgumentError("log: the group has no id");
@@ -55,17 +62,31 @@ absl::Status MemoryLog::Create(raft::GroupId id, const raft::Recovered& first,
   return absl::OkStatus();
 }
 
-absl::Status MemoryLog::Destroy(raft::GroupId id, raft::WriteTicket ticket) {
+void MemoryLog::Freeze(raft::GroupId id) {
+  Stripe& stripe = StripeOf(id);
+  const absl::MutexLock lock(&stripe.mutex);
+  stripe.frozen.insert(id);
+}
+
+bool MemoryLog::Forget(raft::GroupId id) {
   std::unique_ptr<MemoryGroup> gone;  // Freed after the lock has been released.
+  Stripe& stripe = StripeOf(id);
+  const absl::MutexLock lock(&stripe.mutex);
+  const auto found = stripe.groups.find(id);
+  if (found == stripe.groups.end()) return false;
+  gone = std::move(found->second);
+  stripe.groups.erase(found);
+  stripe.frozen.erase(id);
+  stripe.bytes -= gone->bytes();
+  groups_.fetch_sub(1, std::memory_order_release);
+  return true;
+}
+
+absl::Status MemoryLog::Destroy(raft::GroupId id, raft::WriteTicket ticket) {
+  if (!Forget(id)) return NotHere(id);
   Stripe& stripe = StripeOf(id);
   {
     const absl::MutexLock lock(&stripe.mutex);
-    const auto found = stripe.groups.find(id);
-    if (found == stripe.groups.end()) return NotHere(id);
-    gone = std::move(found->second);
-    stripe.groups.erase(found);
-    stripe.bytes -= gone->bytes();
-    groups_.fetch_sub(1, std::memory_order_release);
     stripe.completed.push_back({.group = id, .ticket = ticket});
   }
   Notify(stripe);

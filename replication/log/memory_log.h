@@ -10,6 +10,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/synchronization/mutex.h"
 
 #include "replication/log/log_store.h"
@@ -54,11 +55,18 @@ class MemoryLog final : public LogStore {
 
   bool Holds(raft::GroupId group) const;
 
+  // For a group that moves to another log. Freeze() only marks it; Forget() removes it like
+  // Destroy(), but without a completion. Forget() returns false if the group does not exist.
+  void Freeze(raft::GroupId group);
+  bool Forget(raft::GroupId group);
+  bool TakesWrites(raft::GroupId group) const;  // It is here, and not frozen.
+
  private:
   // Groups that share a lock. There are many stripes, so that shards rarely contend.
   struct Stripe {
     mutable absl::Mutex mutex;
     absl::flat_hash_map<raft::GroupId, std::unique_ptr<MemoryGroup>> groups ABSL_GUARDED_BY(mutex);
+    absl::flat_hash_set<raft::GroupId> frozen ABSL_GUARDED_BY(mutex);
     size_t bytes ABSL_GUARDED_BY(mutex) = 0;
     // Completions not reported yet, and whether a thread is reporting them.
     std::vector<Completion> completed ABSL_GUARDED_BY(mutex);

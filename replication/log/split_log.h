@@ -9,8 +9,9 @@
 
 namespace warren::log {
 
-// Forwards each call to the log that stores the group. This is determined when the group is created
-// and never changes. This costs one lookup per call, but nothing on nodes without groups in memory.
+// Forwards each call to the log that stores the group. This is determined when the group is
+// created, until BeginMoveToDisk(). This costs one lookup per call, but nothing on nodes without
+// groups in memory.
 //
 // Requires: a group is created by one thread at a time. Shards ensure that. Thread safety: any
 // thread.
@@ -23,6 +24,8 @@ class SplitLog final : public LogStore {
                       raft::WriteTicket ticket) override;
   absl::Status CreateInMemory(raft::GroupId group, const raft::Recovered& first,
                               raft::WriteTicket ticket) override;
+  absl::Status BeginMoveToDisk(raft::GroupId group) override;
+  void FinishMoveToDisk(raft::GroupId group) override { memory_->Forget(group); }
   absl::Status Destroy(raft::GroupId group, raft::WriteTicket ticket) override;
   absl::Status Submit(Write&& write) override;
   absl::StatusOr<std::vector<raft::Entry>> Read(raft::GroupId group, raft::Index first,
@@ -36,7 +39,7 @@ class SplitLog final : public LogStore {
 
  private:
   LogStore& HomeOf(raft::GroupId group) {
-    if (memory_->Holds(group)) return *memory_;
+    if (memory_->TakesWrites(group)) return *memory_;
     return *disk_;
   }
 

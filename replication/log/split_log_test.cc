@@ -61,6 +61,19 @@ TEST_F(SplitLogTest, GroupStaysInItsLog) {
   EXPECT_THAT(split_->ReadSparse(kOnDisk, fourth), StatusIs(absl::StatusCode::kNotFound));
 }
 
+TEST_F(SplitLogTest, AMovingGroupIsReadFromBothLogs) {
+  ASSERT_THAT(Append(kInMemory, 2), IsOk());
+  ASSERT_THAT(split_->BeginMoveToDisk(kInMemory), IsOk());
+  EXPECT_THAT(*split_->Read(kInMemory, raft::Index(1), raft::Index(9), SIZE_MAX), SizeIs(2));
+  ASSERT_THAT(Append(kInMemory, 3), IsOk());
+  EXPECT_EQ(memory_.Describe(kInMemory)->last.index, raft::Index(2));
+  const std::vector<raft::Index> old_and_new = {raft::Index(1), raft::Index(3)};
+  EXPECT_THAT(split_->ReadSparse(kInMemory, old_and_new), IsOk());
+  ASSERT_THAT(split_->Destroy(kInMemory, {}), IsOk());
+  EXPECT_EQ(split_->GetStats().memory_groups, 0u);
+  EXPECT_THAT(split_->Describe(kInMemory), StatusIs(absl::StatusCode::kNotFound));
+}
+
 TEST_F(SplitLogTest, NumbersAreNotReused) {
   EXPECT_THAT(split_->Create(kInMemory, {}, {}),
               StatusIs(absl::StatusCode::kAlreadyExists, HasSubstr("in memory")));
