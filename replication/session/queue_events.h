@@ -16,7 +16,7 @@ class QueueEvents {
   // The queue was unused for QueueConfig::expires. Repeated every 10 s until it is deleted or used.
   virtual void OnQueueExpired(GroupId group) = 0;
   // The last consumer has left. Another one may have come since, so delete the queue with
-  // queue::Remove and `if_unused`.
+  // queue::Remove and `if_unused`. Not called for a consumer that this leader has never served.
   virtual void OnUnused(GroupId group) = 0;
   // Messages have left the queue because too many of their deliveries have failed.
   virtual void OnDeliveryLimit(GroupId /*group*/, uint64_t /*messages*/) {}

@@ -4,6 +4,7 @@
 #include <span>
 #include <vector>
 
+#include "replication/protocol/session_id.h"
 #include "replication/session/queue_leader.h"
 #include "replication/session/testing/queue_leader_fixture.h"
 
@@ -263,6 +264,26 @@ TEST(QueueLeaderEventsTest, OnlyTheLastConsumerIsReported) {
   cancel(2);
   EXPECT_EQ(sinks.unused, 1);
   EXPECT_EQ(sinks.expired, 0);
+}
+
+TEST(QueueLeaderEventsTest, AConsumerThatFailedWithTheFormerLeaderIsNotReported) {
+  FakeGroup group;
+  Ears sinks;
+  QueueReplica replica(QueueReplicaConfig(), &group, {.events = &sinks});
+  ASSERT_TRUE(replica.Restore(QueueReplica::InitialState({})).ok());
+  replica.StartLeading(raft::Term(1));
+  const SessionId session = SessionIds(NodeId(2), Incarnation(1)).Next();
+  replica.OnMessage(NodeId(2), NodeId(1), AttachOf(session, 1));
+  group.Commit(replica);
+  replica.OnMessage(NodeId(2), NodeId(1), ConsumerOf(StampFor(session, 1, 1), 1, 1));
+  group.Commit(replica);
+  ASSERT_TRUE(replica.machine().HasConsumers());
+  replica.StopLeading(NodeId());
+  replica.StartLeading(raft::Term(2));
+  replica.OnNode(NodeId(2), NodeNews::kRestarted, Incarnation(2));
+  group.Commit(replica);
+  EXPECT_FALSE(replica.machine().HasConsumers());
+  EXPECT_EQ(sinks.unused, 0);
 }
 
 TEST(QueueLeaderEventsTest, ExpiryOfTheQueueIsReported) {

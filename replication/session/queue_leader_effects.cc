@@ -207,10 +207,12 @@ void QueueLeader::ReportUse(const queue::Effects& effects) const {
   if (effects.departures.delivery_limit > 0) {
     sinks_.events->OnDeliveryLimit(group_->group(), effects.departures.delivery_limit);
   }
+  // A consumer that has failed together with the former leader will return on another node.
   const bool one_went =
-      std::any_of(effects.consumers.begin(), effects.consumers.end(), [](const auto& event) {
-        return !event.of_link && (event.kind == queue::ConsumerEventKind::kCancelled ||
-                                  event.kind == queue::ConsumerEventKind::kTimedOut);
+      std::any_of(effects.consumers.begin(), effects.consumers.end(), [this](const auto& event) {
+        return !event.of_link && sessions_.Find(event.consumer.session) != nullptr &&
+               (event.kind == queue::ConsumerEventKind::kCancelled ||
+                event.kind == queue::ConsumerEventKind::kTimedOut);
       });
   if (one_went && !machine_->HasConsumers()) sinks_.events->OnUnused(group_->group());
 }
