@@ -129,6 +129,8 @@ void QueueLeader::LetNumbered(NodeId from, SessionCommand&& command, const queue
   if (command.number == session->next) {
     session->next = session->next + 1;
     session->is_refused = false;
+    if (const auto* const attach = std::get_if<queue::AttachConsumer>(&parsed))
+      DetachSuspectedRivals(command.session, *attach);
   }
   batch_.push_back({.payload = std::move(command.payload), .origin = part});
 }

@@ -140,6 +140,7 @@ class QueueLeader {
   void DetachIfFormer(SessionId session, SessionEpoch epoch);
   void SuspectIfLate(SessionId session);
   void SuspectUnclaimed();
+  void DetachSuspectedRivals(SessionId own, const queue::AttachConsumer& attach);
 
   const QueueReplicaConfig config_;
   GroupHandle* const group_;

@@ -1,4 +1,6 @@
 // QueueLeader: sessions of nodes that fail, return or restart.
+#include <algorithm>
+
 #include "replication/protocol/session_id.h"
 #include "replication/session/queue_leader.h"
 
@@ -71,6 +73,24 @@ void QueueLeader::SuspectIfLate(SessionId session) {
   const LeaderSession* attached = sessions_.Find(session);
   if (attached == nullptr || !suspected_.contains(attached->node)) return;
   Housekeep(queue::SuspectSession{.session = session});
+}
+
+// The client of a failed node returns on another one at once. If its old or its new consumer is
+// exclusive, it would be refused until the old session has timed out.
+void QueueLeader::DetachSuspectedRivals(SessionId own, const queue::AttachConsumer& attach) {
+  if (suspected_.empty()) return;
+  const auto is_rival = [&attach](const queue::ConsumerView& consumer) {
+    return !consumer.cancelled && (attach.exclusive || consumer.exclusive);
+  };
+  for (const queue::SessionView& view : machine_->ListSessions()) {
+    const LeaderSession* session = sessions_.Find(view.session);
+    const bool is_suspected = std::ranges::any_of(suspected_, [&](NodeId node) {
+      return session != nullptr ? session->node == node : SessionIds::IsOf(view.session, node);
+    });
+    if (view.session != own && is_suspected &&
+        std::ranges::any_of(machine_->ListConsumers(view.session), is_rival))
+      Housekeep(queue::DetachSession{.session = view.session, .epoch = view.epoch});
+  }
 }
 
 void QueueLeader::SuspectUnclaimed() {

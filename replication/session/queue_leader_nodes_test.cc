@@ -38,6 +38,26 @@ TEST_F(QueueLeaderTest, LatestNewsOfANodeWins) {
   EXPECT_FALSE(is_suspected());
 }
 
+TEST_F(QueueLeaderTest, AnExclusiveConsumerOfASuspectedNodeIsReplaced) {
+  Attach(1);
+  queue::AttachConsumer exclusive;
+  exclusive.stamp = Stamp(1, 1);
+  exclusive.consumer = ConsumerNumber(1);
+  exclusive.exclusive = true;
+  Say(CommandOf(exclusive.stamp, PackCommand(exclusive)));
+  const SessionId other(78);
+  replica_.OnMessage(NodeId(3), NodeId(1), AttachOf(other, 1));
+  group_.Commit(replica_);
+  const auto consume = [&](uint64_t number) {
+    replica_.OnMessage(NodeId(3), NodeId(1), ConsumerOf(StampFor(other, 1, number), number, 1));
+    group_.Commit(replica_);
+    return !replica_.machine().ListConsumers(other).empty();
+  };
+  EXPECT_FALSE(consume(1));
+  replica_.OnNode(kNode, NodeNews::kSuspected, Incarnation(1));
+  EXPECT_TRUE(consume(2));
+}
+
 TEST_F(QueueLeaderTest, NewLeaderDetachesSessionsOfEarlierLives) {
   SessionIds former(kNode, Incarnation(1));
   SessionIds present(kNode, Incarnation(2));
