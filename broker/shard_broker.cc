@@ -280,7 +280,10 @@ void ShardBroker::Tick() {
   count_exchange_->Tick();
   sites_->Tick();
   members_->SetStandbyProtocol(sites_->ProtocolOfPeer());
-  members_->Tick(shared_->alarms.Get().alarms);
+  const AlarmState::Seen seen = shared_->alarms.Get();
+  const uint64_t disk_free = seen.resources.disk_free;
+  members_->SetDiskRoom(disk_free - std::min(disk_free, seen.limits.disk_free_min));
+  members_->Tick(seen.alarms);
   replacer_->Tick();
   remover_->Tick();
 }
@@ -408,9 +411,10 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) handles_->OnMoved(put->queue);
     if (const auto* gone = std::get_if<cluster::QueueGone>(&change)) {
       const cluster::Queue& queue = *gone->queue;
-      const bool was_served_here = gone->cause != cluster::DeletionCause::kRequest &&
-                                   queue.members.front() == shard_->self() &&
-                                   queue.born == shared_->node->identity().incarnation;
+      const bool was_served_here =
+          gone->cause != cluster::DeletionCause::kRequest &&
+          queue.members.front() == shard_->self() &&
+          (queue.uses_disk || queue.born == shared_->node->identity().incarnation);
       if (was_served_here) clients_.DisconnectClientsOf(queue);
       handles_->OnDeleted(queue.group);
     }

@@ -22,8 +22,6 @@ using cluster::NodeId;
 constexpr absl::Duration kReplicaTimeout = absl::Hours(1);
 constexpr size_t kNamed = 5;
 
-bool IsReplicated(const cluster::Queue& queue) { return queue.is_movable(); }
-
 uint64_t MessagesIn(const queue::Counts& counts) {
   return counts.ready + counts.leased + counts.delayed + counts.retrying + counts.dead_letters;
 }
@@ -88,8 +86,7 @@ std::vector<NodeEvacuation::Part> NodeEvacuation::Parts(Spares spares) const {
     for (const auto& [vhost_name, vhost] : state.vhosts()) {
       for (const auto& [name, queue] : vhost.queues) {
         for (const NodeId member : queue->members) ++loads[member];
-        const bool is_durable = queue->durability() == cluster::Durability::kOnDisk;
-        if (is_durable && absl::c_linear_search(queue->members, self))
+        if (!queue->is_temporary() && absl::c_linear_search(queue->members, self))
           parts.push_back({.queue = queue, .others = {}});
       }
     }
@@ -98,7 +95,7 @@ std::vector<NodeEvacuation::Part> NodeEvacuation::Parts(Spares spares) const {
   std::vector<cluster::Place> places;
   if (spares == Spares::kTaken) places = PlacesOf(member_list, self, loads);
   for (Part& part : parts) {
-    if (!IsReplicated(*part.queue)) continue;
+    if (!part.queue->is_movable()) continue;
     part.others = OthersOf(part.queue->members, self, &places);
     if (!part.others.empty() && !HasMajority(part.others, member_list)) part.others.clear();
   }
@@ -130,7 +127,7 @@ cluster::Batch NodeEvacuation::Plan() const {
     const cluster::Queue& queue = *part.queue;
     if (!part.others.empty()) {
       batch.steps.emplace_back(cluster::PlaceQueue{.group = queue.group, .members = part.others});
-    } else if (loss_ == Loss::kRefused && !IsReplicated(queue)) {
+    } else if (loss_ == Loss::kRefused && !queue.is_movable()) {
       batch.steps.emplace_back(
           cluster::DeleteQueue{.vhost = queue.vhost, .name = queue.name, .group = queue.group});
     }
@@ -149,7 +146,7 @@ absl::Status NodeEvacuation::CheckLoss(Spares spares) const {
   const bool is_alone = context_.Nodes().nodes().size() == 1;
   for (const Part& part : Parts(spares)) {
     const uint64_t held = messages[part.queue->group];
-    const bool may_go = !is_alone && !IsReplicated(*part.queue) && held == 0;
+    const bool may_go = !is_alone && !part.queue->is_movable() && held == 0;
     if (may_go || !part.others.empty()) continue;
     lost.push_back(part.queue);
     messages_lost += held;
@@ -210,7 +207,7 @@ absl::Status NodeEvacuation::Place(const std::vector<Part>& parts) {
 // itself can check that they are empty. On a single node there are none.
 absl::Status NodeEvacuation::DeleteEmpty(const std::vector<Part>& parts) const {
   for (const Part& part : parts) {
-    if (IsReplicated(*part.queue)) continue;
+    if (part.queue->is_movable()) continue;
     const auto deleted = context_.broker.DeleteQueue(part.queue, {.if_empty = true});
     if (!deleted.ok() && !absl::IsNotFound(deleted.status())) return deleted.status();
   }

@@ -19,7 +19,7 @@ absl::Status CheckOtherMembers(const Context& context, const MemberList::Node& n
   context.LookAtState([&](const cluster::State& state) {
     for (const auto& [vhost_name, vhost] : state.vhosts()) {
       for (const auto& [name, queue] : vhost.queues) {
-        if (!queue->is_movable()) continue;
+        if (!queue->is_movable() || queue->is_temporary()) continue;
         if (queue->members.size() != 1 || queue->members.front() != node.record.node) continue;
         if (++lost == 1) first = absl::StrCat("'", name, "' in vhost '", vhost_name, "'");
       }

@@ -48,7 +48,7 @@ absl::StatusOr<QueuePointer> FindReplicatedQueue(const Context& context, const s
   WARREN_RETURN_IF_ERROR(context.FindQueue(vhost, name, &queue));
   if (queue->is_movable()) return queue;
   return absl::InvalidArgumentError(
-      absl::StrCat("queue '", name, "' is not a quorum queue or a stream"));
+      absl::StrCat("queue '", name, "' is not a quorum queue or a stream, and is not mirrored"));
 }
 
 absl::StatusOr<std::vector<QueuePointer>> SelectQueues(const Context& context,
@@ -270,7 +270,7 @@ absl::StatusOr<std::vector<api::NodeLoad>> Rebalance(const Context& context,
   const std::optional<cluster::QueueType> only = cluster::FindQueueType(request.type());
   if (!only && !request.type().empty() && request.type() != "all") {
     return absl::InvalidArgumentError(
-        absl::StrCat("expected all, quorum or stream, not '", request.type(), "'"));
+        absl::StrCat("expected all, classic, quorum or stream, not '", request.type(), "'"));
   }
   WARREN_ASSIGN_OR_RETURN(const std::vector<QueuePointer> queues,
                           SelectQueues(context, request.vhost_pattern(), request.queue_pattern()));
@@ -293,6 +293,8 @@ absl::StatusOr<std::vector<api::NodeLoad>> Rebalance(const Context& context,
       api::NodeLoad& load = loads[placement.members.front()];
       if (cluster::TraitsOf(type).is_stream) {
         load.set_streams(load.streams() + 1);
+      } else if (!cluster::TraitsOf(type).is_always_replicated) {
+        load.set_mirrored_queues(load.mirrored_queues() + 1);
       } else {
         load.set_quorum_queues(load.quorum_queues() + 1);
       }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/catalog/mirroring.h"
+
 namespace warren::broker {
 
 void ClusterStateMonitor::Tick(const Alarms& own) {
@@ -44,11 +46,20 @@ void ClusterStateMonitor::Submit(const cluster::MemberRecord& known, const Alarm
   if (protocol_ >= replication::kProtocolStreams && addresses_ != known.stream_addresses) {
     mark.stream_addresses = addresses_;
   }
-  const bool is_known =
-      known.low_on_memory == own.memory && known.low_on_disk == own.disk && !mark.stream_addresses;
+  if (MustReportRoom(known)) mark.disk_room = disk_room_;
+  const bool is_known = known.low_on_memory == own.memory && known.low_on_disk == own.disk &&
+                        !mark.stream_addresses && !mark.disk_room;
   if (is_known || is_submitting_ || platform_.catalog->is_alone()) return;
   is_submitting_ = true;
   platform_.catalog->SubmitHere(mark, [this](const cluster::Outcome&) { is_submitting_ = false; });
+}
+
+bool ClusterStateMonitor::MustReportRoom(const cluster::MemberRecord& known) const {
+  if (protocol_ < replication::kProtocolMirroredQueues || !disk_room_) return false;
+  const uint64_t reported = known.disk_room.value_or(0);
+  const uint64_t difference = std::max(reported, *disk_room_) - std::min(reported, *disk_room_);
+  return (!known.disk_room || difference > reported / 8) &&
+         cluster::HasMirroringPolicy(platform_.catalog->catalog()->state());
 }
 
 uint32_t ClusterStateMonitor::SupportedProtocol() const {

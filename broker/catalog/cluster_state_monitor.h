@@ -46,15 +46,19 @@ class ClusterStateMonitor {
   void SetStandbyProtocol(uint32_t version) { standby_protocol_ = version; }  // 0: unknown.
   // A later Tick() writes them to the catalog, when all nodes support streams.
   void Advertise(const cluster::StreamAddresses& addresses) { addresses_ = addresses; }
+  // A later Tick() writes it to the catalog if it has changed much and a policy mirrors queues.
+  void SetDiskRoom(uint64_t bytes) { disk_room_ = bytes; }
 
  private:
   void Submit(const cluster::MemberRecord& known, const Alarms& own);
+  bool MustReportRoom(const cluster::MemberRecord& known) const;
   void RaiseProtocol(const cluster::State& state);
 
   const Platform platform_;
   std::vector<replication::NodeId> drained_;
   Alarms alarms_;
   std::optional<cluster::StreamAddresses> addresses_;
+  std::optional<uint64_t> disk_room_;
   bool is_submitting_ = false;
   uint32_t protocol_ = 0;
   uint32_t standby_protocol_ = 0;

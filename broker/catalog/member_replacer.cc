@@ -9,12 +9,22 @@ namespace warren::broker {
 
 using cluster::NodeId;
 
+MemberReplacer::MemberReplacer(Platform platform)
+    : platform_(std::move(platform)),
+      mirrors_({.catalog = platform_.catalog,
+                .shard = platform_.shard,
+                .logger = platform_.logger,
+                .on_change = [this](const cluster::Queue& queue,
+                                    const std::vector<NodeId>& members) { Log(queue, members); }}) {
+}
+
 MemberReplacer::Situation MemberReplacer::Look() {
   Situation now{.catalog = platform_.catalog->applied(), .open = {}, .lost = {}};
   const base::MonotonicTime time = platform_.shard->Now();
   for (const auto& [node, member] : platform_.catalog->catalog()->state().members()) {
     if (platform_.shard->Trusts(node)) {
       gone_since_.erase(node);
+      ++now.trusted;
       if (!member->drained && !platform_.shard->IsStalled(node)) now.open.push_back(node);
     } else if (time - gone_since_.try_emplace(node, time).first->second >= platform_.after) {
       now.lost.push_back(node);
@@ -78,8 +88,9 @@ void MemberReplacer::Tick() {
     return;
   }
   Situation now = Look();
-  if (is_changing_ || now == settled_) return;
+  if (is_changing_ || (now == settled_ && mirrors_.IsIdle())) return;
   Places places = MakePlaces(now);
+  mirrors_.Tick(places, now.lost);
   cluster::Batch batch;
   for (const auto& [name, vhost] : platform_.catalog->catalog()->state().vhosts()) {
     for (const auto& [queue_name, queue] : vhost.queues) {

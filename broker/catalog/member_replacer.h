@@ -1,4 +1,4 @@
-// MemberReplacer: keeps quorum queues at their number of replicas.
+// MemberReplacer: keeps replicated queues at their number of replicas.
 #pragma once
 
 #include <cstddef>
@@ -11,6 +11,7 @@
 #include "base/logging.h"
 #include "base/monotonic_time.h"
 #include "broker/catalog/catalog_host.h"
+#include "broker/catalog/mirror_reconciler.h"
 #include "cluster/placement/placement.h"
 #include "replication/host/shard.h"
 
@@ -24,7 +25,7 @@ namespace warren::broker {
 //   queue was declared, or a node was removed or has lost its data.
 //
 // This class only changes the catalog. The leader of each queue then changes its group
-// (replica_reconciler.h).
+// (replica_reconciler.h). Classic queues are left to a MirrorReconciler.
 //
 // Thread safety: the catalog's shard only.
 class MemberReplacer {
@@ -39,7 +40,7 @@ class MemberReplacer {
     absl::Duration after;  // Infinite: never.
     base::Logger logger;
   };
-  explicit MemberReplacer(Platform platform) : platform_(std::move(platform)) {}
+  explicit MemberReplacer(Platform platform);
 
   void Tick();  // Call once a second.
 
@@ -50,6 +51,7 @@ class MemberReplacer {
     raft::Index catalog;  // The last applied entry.
     std::vector<cluster::NodeId> open;
     std::vector<cluster::NodeId> lost;
+    size_t trusted = 0;  // Includes the nodes that run but are not open.
     friend bool operator==(const Situation&, const Situation&) = default;
   };
 
@@ -61,6 +63,7 @@ class MemberReplacer {
   void Log(const cluster::Queue& queue, const std::vector<cluster::NodeId>& members) const;
 
   const Platform platform_;
+  MirrorReconciler mirrors_;
   absl::flat_hash_map<cluster::NodeId, base::MonotonicTime> gone_since_;
   Situation settled_;         // The last situation in which no queue had to change.
   bool is_changing_ = false;  // A command to the catalog is pending.

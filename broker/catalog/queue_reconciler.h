@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -158,6 +159,10 @@ class QueueReconciler final : public CatalogListener {
   bool IsResponsibleFor(const std::vector<cluster::NodeId>& members) const;
   std::vector<cluster::NodeId> Place(const cluster::DeclareQueue& command) const;
   std::vector<cluster::Place> Places() const;
+  std::optional<cluster::Mirroring> MirroringOf(const cluster::DeclareQueue& command) const;
+  std::vector<cluster::NodeId> PlaceAround(cluster::NodeId home,
+                                           const cluster::DeclareQueue& command,
+                                           std::vector<cluster::Place> places, uint64_t seed) const;
   struct Declaration {
     cluster::DeclareQueue command;
     DeclaredFn done;
@@ -200,6 +205,7 @@ class QueueReconciler final : public CatalogListener {
   void CreateMissingReplicas(std::vector<GroupId> groups);
   void CheckOwners();
   void DropTransientExchanges();
+  void DropUnmovedQueues();
   void FinishStart();
 
   base::Logger logger_;

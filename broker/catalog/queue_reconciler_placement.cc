@@ -5,7 +5,9 @@
 #include <variant>
 
 #include "broker/catalog/queue_reconciler.h"
+#include "cluster/catalog/arguments.h"
 #include "cluster/catalog/effective_config.h"
+#include "cluster/catalog/mirroring.h"
 
 namespace warren::broker {
 
@@ -23,22 +25,56 @@ std::optional<bool> WantsBalance(const amqp::Table& arguments) {
 
 }  // namespace
 
-// Returns this node and, if the queue may be a quorum queue, others; for queues of other types the
-// catalog uses only the first one. Unavailable, drained and stalled nodes are selected only if
+// Returns this node and, if the queue may be replicated, others; the catalog uses as many as the
+// queue needs. Unavailable, drained and stalled nodes are selected only if
 // there are not enough others: they will probably return soon, and then the queue has all its
 // members.
 std::vector<NodeId> QueueReconciler::Place(const cluster::DeclareQueue& command) const {
   const NodeId self = platform_.shard->self();
   const auto& members = platform_.catalog->catalog()->state().members();
-  if (members.size() < 2 || !command.durable || command.exclusive) return {self};
+  if (members.size() < 2 || command.exclusive) return {self};
+  // A queue in memory is created on the declaring node, which knows its own incarnation.
+  if (!command.durable && MirroringOf(command).value_or(cluster::Mirroring()).size == 1)
+    return {self};
   std::vector<cluster::Place> places = Places();
   const bool balances = WantsBalance(command.arguments).value_or(platform_.balances_homes);
   const auto works = [](const cluster::Place& place) { return place.is_open && !place.is_stalled; };
   const bool may_leave =
       balances || (platform_.shard->IsStalled(self) && std::ranges::any_of(places, works));
   const NodeId home = may_leave ? cluster::LeastBusyHome(self, places) : self;
-  return cluster::PlaceMembers(home, cluster::GroupSizeOf(command.arguments, {}), std::move(places),
-                               platform_.catalog->catalog()->state().next_group().value());
+  return PlaceAround(home, command, std::move(places),
+                     platform_.catalog->catalog()->state().next_group().value());
+}
+
+// Returns nullopt also if the catalog will refuse the declaration.
+std::optional<cluster::Mirroring> QueueReconciler::MirroringOf(
+    const cluster::DeclareQueue& command) const {
+  const cluster::State& state = platform_.catalog->catalog()->state();
+  const cluster::VhostContent* const vhost = state.FindVhost(command.vhost);
+  cluster::QueueType type = cluster::QueueType::kClassic;
+  if (vhost == nullptr || cluster::ResolveQueueType(command, *vhost->vhost, {}, &type) ||
+      cluster::TraitsOf(type).is_always_replicated)
+    return std::nullopt;
+  return cluster::MirroringOf(state, command.vhost, command.name);
+}
+
+// If the queue's policy names nodes, one of them replaces `home`.
+std::vector<NodeId> QueueReconciler::PlaceAround(NodeId home, const cluster::DeclareQueue& command,
+                                                 std::vector<cluster::Place> places,
+                                                 uint64_t seed) const {
+  const std::optional<cluster::Mirroring> mirroring = MirroringOf(command);
+  const size_t size = mirroring ? mirroring->size : cluster::GroupSizeOf(command.arguments, {});
+  if (mirroring) {
+    const std::vector<NodeId> nodes =
+        cluster::NamedNodes(*mirroring, platform_.catalog->catalog()->state());
+    std::vector<cluster::Place> named;
+    for (cluster::Place& place : places) {
+      place.is_named = std::ranges::count(nodes, place.node) > 0;
+      if (place.is_named) named.push_back(place);
+    }
+    if (std::ranges::count(nodes, home) == 0) home = cluster::LeastBusyHome(home, named);
+  }
+  return cluster::PlaceMembers(home, size, std::move(places), seed);
 }
 
 std::vector<cluster::Place> QueueReconciler::Places() const {
@@ -65,10 +101,9 @@ void QueueReconciler::PlaceAll(std::vector<cluster::Step>* steps) const {
     auto* const command = std::get_if<cluster::DeclareQueue>(&step);
     if (command == nullptr) continue;
     const NodeId home = cluster::LeastBusyHome(platform_.shard->self(), places);
-    command->members =
-        cluster::PlaceMembers(home, cluster::GroupSizeOf(command->arguments, {}), places, seed++);
+    command->members = PlaceAround(home, *command, places, seed++);
     for (cluster::Place& place : places) {
-      place.homes += place.node == home ? 1 : 0;
+      place.homes += place.node == command->members.front() ? 1 : 0;
       place.load += static_cast<uint64_t>(std::ranges::count(command->members, place.node));
     }
   }

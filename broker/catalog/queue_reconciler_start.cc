@@ -43,6 +43,7 @@ void QueueReconciler::Start() {
         // The groups that this node had before its start are in the catalog, or were deleted.
         platform_.shard->SetFirstNewGroup(platform_.catalog->catalog()->state().next_group());
         DropTransientExchanges();
+        DropUnmovedQueues();
         CollectGroups();
       });
 }
@@ -57,6 +58,20 @@ void QueueReconciler::DropTransientExchanges() {
           cluster::DeleteExchange{.vhost = name, .name = exchange, .if_unused = false}, nullptr);
     }
   }
+}
+
+// The previous process has ended before it had moved these queues from its memory to the disk. No
+// other member has their messages, and clients must be able to declare them again.
+void QueueReconciler::DropUnmovedQueues() {
+  std::vector<cluster::DeleteQueue> ended;
+  for (const auto& [name, vhost] : platform_.catalog->catalog()->state().vhosts()) {
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      if (queue->uses_disk && platform_.shard->WasRemoved(queue->group))
+        ended.push_back({.vhost = name, .name = queue_name, .group = queue->group});
+    }
+  }
+  for (cluster::DeleteQueue& command : ended)
+    platform_.catalog->SubmitHere(std::move(command), nullptr);
 }
 
 void QueueReconciler::CollectGroups() {

@@ -20,9 +20,10 @@ bool IsAmong(const std::vector<NodeId>& nodes, NodeId node) {
 
 }  // namespace
 
-std::shared_ptr<const cluster::Queue> ReplicaReconciler::FindQuorumQueue(GroupId id) const {
+// The group of a queue that is no longer mirrored may still have its former members.
+std::shared_ptr<const cluster::Queue> ReplicaReconciler::FindReplicatedQueue(GroupId id) const {
   auto queue = id < cluster::kFirstQueueGroup ? nullptr : find_(id);
-  const bool is_one = queue != nullptr && queue->is_movable();
+  const bool is_one = queue != nullptr && (queue->is_replicated() || queue->has_moved);
   return is_one ? std::move(queue) : nullptr;
 }
 
@@ -96,13 +97,14 @@ void ReplicaReconciler::AddThoseInTurn() {
 bool ReplicaReconciler::LookAt(GroupId id) {
   Group* const group = shard_->Find(id);
   if (group == nullptr) return false;
-  const auto queue = FindQuorumQueue(id);
+  const auto queue = FindReplicatedQueue(id);
   if (queue == nullptr) return false;
   if (!group->leads()) {
     if (IsAmong(queue->members, shard_->self())) return false;
     shard_->LeaveGroup(id, queue->members);
     return true;
   }
+  if (queue->uses_disk && !group->MoveToDisk()) return true;
   if (Reconcile(*group, *queue)) return true;
   const NodeId home = queue->members.front();
   // A node that has just transferred the leadership does not want it back, since it is about to
@@ -143,7 +145,7 @@ bool ReplicaReconciler::Reconcile(Group& group, const cluster::Queue& queue) {
 
 bool ReplicaReconciler::IsHeldFor(NodeId home, GroupId id) const {
   const Group* const group = shard_->Find(id);
-  const auto queue = FindQuorumQueue(id);
+  const auto queue = FindReplicatedQueue(id);
   return group != nullptr && group->leads() && queue != nullptr && queue->members.front() == home;
 }
 

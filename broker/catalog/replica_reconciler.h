@@ -21,7 +21,7 @@ namespace warren::broker {
 
 // Replicas: the catalog lists the nodes that should have a replica of each queue. The queue's
 // leader adds and removes members of the group until they match, one at a time. New members start
-// as learners. A removed member deletes its replica.
+// as learners. A removed member deletes its replica. A group in memory first moves to the disk.
 //
 // Leaders: the first member of a queue is its preferred leader. When a preferred leader returns
 // after a failure, it gets its queues back after kSteadyAfter seconds without another failure.
@@ -70,7 +70,7 @@ class ReplicaReconciler {
  private:
   using GroupIds = absl::btree_set<replication::GroupId>;
 
-  std::shared_ptr<const cluster::Queue> FindQuorumQueue(replication::GroupId id) const;
+  std::shared_ptr<const cluster::Queue> FindReplicatedQueue(replication::GroupId id) const;
   bool IsDrained(cluster::NodeId node) const;
   void CompareReach();
   // Returns how many more nodes `node` reaches than this one; may be negative.

@@ -75,8 +75,9 @@ CommandGroup ReplicaCommands() {
               &Replicas::Shrink, nullptr, IsChangeShown),
           Lists(
               {.name = "rebalance",
-               .help = "Distribute the leaders of quorum queues and streams evenly over the nodes.",
-               .arguments = {{"type", "quorum, stream or all"}},
+               .help =
+                   "Distribute the leaders of replicated queues and streams evenly over the nodes.",
+               .arguments = {{"type", "classic, quorum, stream or all"}},
                .options = patterns},
               &Replicas::Rebalance),
           Lists({.name = "post_upgrade",

@@ -53,6 +53,7 @@ warren_test(
     exchanges_test.cc
     members_test.cc
     mirror_test.cc
+    mirroring_test.cc
     concurrent_changes_test.cc
     pattern_test.cc
     policies_test.cc

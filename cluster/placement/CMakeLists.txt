@@ -1,9 +1,9 @@
 warren_library(
   NAME placement
-  SOURCES placement.cc
+  SOURCES mirrors.cc placement.cc
   DEPS warren::base warren::raft absl::btree)
 
 warren_test(
   NAME placement_tests
-  SOURCES placement_test.cc
+  SOURCES mirrors_test.cc placement_test.cc
   DEPS warren::placement GTest::gmock)

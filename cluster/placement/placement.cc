@@ -25,8 +25,9 @@ std::vector<NodeId> PlaceMembers(NodeId home, size_t size, std::vector<Place> pl
   }
   const auto cost = [&](const Place& place) {
     const auto zone = in_zone.find(place.zone);
-    return std::tuple(!place.is_open, place.is_stalled, zone == in_zone.end() ? 0 : zone->second,
-                      place.load, base::Rng(seed, place.node.value()).Next(), place.node);
+    return std::tuple(!place.is_open, place.is_stalled, !place.is_named,
+                      zone == in_zone.end() ? 0 : zone->second, place.load,
+                      base::Rng(seed, place.node.value()).Next(), place.node);
   };
   while (members.size() < size && !places.empty()) {
     const auto best =

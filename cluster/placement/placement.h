@@ -17,6 +17,7 @@ struct Place {
   uint64_t homes = 0;       // Number of queues whose home is this node.
   bool is_open = true;      // The node is up and accepts new members.
   bool is_stalled = false;  // Its disk hangs. It comes after the other open nodes.
+  bool is_named = false;    // By the queue's policy. PlaceMembers() prefers it to any zone.
 };
 
 // Returns `home` and further nodes until there are `size`. Prefers zones without a member, then the

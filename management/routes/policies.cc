@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
+#include "broker/ports/reply_status.h"
+#include "cluster/catalog/mirroring.h"
 #include "cluster/definitions/table_json.h"
 #include "management/http/body.h"
 #include "management/list.h"
@@ -125,6 +127,8 @@ HttpResponse PutPolicy(const Context& context, const Request& request) {
   Body body(request.http.body);
   cluster::PutPolicy put{.kind = kind, .policy = ReadPolicy(request, &body)};
   if (auto refusal = body.Refusal()) return *std::move(refusal);
+  if (const cluster::Refusal refusal = cluster::CheckMirroring(put.policy.definition))
+    return Refused(broker::ToStatus(*refusal));
   const bool is_new = FindPolicy(context, request, kind) == nullptr;
   HttpResponse response = ChangePolicies(context, request, put, is_new ? 201 : 204);
   if (response.status >= 300) return response;

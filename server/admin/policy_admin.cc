@@ -3,6 +3,8 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "broker/ports/reply_status.h"
+#include "cluster/catalog/mirroring.h"
 #include "operations/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/change_requests.h"
@@ -88,6 +90,8 @@ absl::StatusOr<cluster::PutPolicy> CommandOf(const api::SetPolicyRequest& reques
   }
   put.policy.apply_to = *apply_to;
   WARREN_ASSIGN_OR_RETURN(put.policy.definition, ReadTable(asked.definition()));
+  if (const cluster::Refusal refusal = cluster::CheckMirroring(put.policy.definition))
+    return broker::ToStatus(*refusal);
   return put;
 }
 

@@ -1,0 +1,243 @@
+"""Mirrored classic queues on real nodes: policies, failures, upgrades and partitions."""
+
+import concurrent.futures
+import json
+import threading
+import unittest
+
+from tests.harness import runner
+from tests.harness.amqp.wire import Value
+from tests.harness.sites import Sites
+from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
+
+ALL = {"ha-mode": "all", "ha-sync-mode": "automatic"}
+
+
+def mirror(node, definition, command="set_policy"):
+    node.ctl(command, "ha", ".*", json.dumps(definition), "--apply-to", "queues")
+
+
+def declare(node, name, **fields):
+    answer = node.client().ask("queue.declare", {"queue": name, "durable": True, **fields})
+    assert answer.name == "queue.declare-ok", answer
+    return answer.fields
+
+
+def exists(node, name):
+    return node.client().ask("queue.declare", {"queue": name, "passive": True}).name == "queue.declare-ok"
+
+
+def bodies(first, end, size=0):
+    return [(b"%d" % number).ljust(size) for number in range(first, end)]
+
+
+def take_all(node, name):
+    count = node.client().ask("queue.declare", {"queue": name, "passive": True}).fields["message-count"]
+    client = subscribe(node, name, **{"no-ack": True})
+    return [client.next().body for _ in range(count)]
+
+
+def subscribe(node, name, client=None, **fields):
+    client = client or node.client()
+    answer = client.ask("basic.consume", {"queue": name, "consumer-tag": name, **fields})
+    assert answer.name == "basic.consume-ok", answer
+    return client
+
+
+def replicas(node, name):
+    """Returns the state of each voter by the name of its node; nothing while there are learners or no leader."""
+    ended = node.attempt("quorum_status", name, "--formatter", "json")
+    rows = json.loads(ended.stdout) if ended.returncode == 0 else []
+    if any(row["Membership"] != "voter" for row in rows) or all(row["Raft State"] != "leader" for row in rows):
+        return {}
+    return {row["Node Name"].removeprefix("warren@"): row["Raft State"] for row in rows}
+
+
+def await_replicas(node, names, wanted):
+    for name in names:
+        await_that(lambda: sorted(replicas(node, name)) == sorted(wanted),
+                   lambda: f"{name} is on {wanted}: {replicas(node, name)}", every=0.5)
+
+
+class Load:
+    """Publishes to each queue and takes its oldest message, in turn, on one channel. It fails at the first refusal."""
+
+    def __init__(self, node, names, backlog):
+        self._client = node.client()
+        self._names = names
+        self._stops = threading.Event()
+        self.first, self.end = 0, backlog  # The numbers of the messages in each queue.
+
+    def __enter__(self):
+        self._client.ask("confirm.select", {})
+        self._pool = concurrent.futures.ThreadPoolExecutor(1)
+        self._result = self._pool.submit(self._run)
+        return self
+
+    def __exit__(self, *_):
+        self._stops.set()
+        self._pool.shutdown()
+        self._result.result()
+
+    def _run(self):
+        while not self._stops.wait(0.05):
+            for name in self._names:
+                self._client.publish("", name, b"%d" % self.end)
+                answer = self._client.next()
+                assert answer.name == "basic.ack", answer
+                answer = self._client.ask("basic.get", {"queue": name})
+                assert int(answer.body) == self.first, answer
+                self._client.say("basic.ack", {"delivery-tag": answer.fields["delivery-tag"]})
+            self.first, self.end = self.first + 1, self.end + 1
+
+
+class PolicyTest(unittest.TestCase):
+    def test_a_policy_is_set_changed_and_cleared_under_load(self):
+        nodes = self.enterContext(Cluster())
+        a, b, c = nodes.values()
+        names = ("durable", "transient")
+        for name in names:
+            declare(a, name, durable=name == "durable")
+            a.client().publish_confirmed(name, bodies(0, 1000, 3000))
+        with Load(b, names, 1000) as load:
+            mirror(a, {"ha-mode": "exactly", "ha-params": 2})
+            await_replicas(a, names, "abc")
+            mirror(a, {"ha-mode": "nodes", "ha-params": ["rabbit@x", "rabbit@b", "rabbit@y"]})
+            await_that(lambda: all(row["members"][0] == b.member for row in a.rows("list_queues", "members")),
+                       "a named node is the home", every=0.5)
+            a.ctl("clear_policy", "ha")
+            for node in (a, c):
+                await_that(lambda: node.log().count("group.left") == 2, f"{node.name} has deleted its replicas")
+        for name in names:
+            self.assertEqual([int(body) for body in take_all(c, name)], list(range(load.first, load.end)))
+        b.restart()
+        self.assertEqual([exists(b, name) for name in names], [True, False])
+
+    def test_a_queue_moves_to_the_node_that_the_policy_names(self):
+        a, _, c = self.enterContext(Cluster()).values()
+        self.assertIn("ha-mode must be", a.attempt("set_policy", "ha", ".*", '{"ha-mode": "al"}').stderr)
+        declare(a, "old", durable=False)
+        a.client().publish_confirmed("old", bodies(0, 10))
+        mirror(a, {"ha-mode": "nodes", "ha-params": ["rabbit@c"]}, "set_operator_policy")
+        await_replicas(a, ["old"], "c")
+        declare(a, "new")
+        self.assertEqual(replicas(a, "new"), {"c": "leader"})
+        a.kill()
+        self.assertEqual(take_all(c, "old"), bodies(0, 10))
+
+    def test_a_policy_takes_effect_after_an_upgrade_where_disks_have_room(self):
+        nodes = self.enterContext(Cluster(settings={"warren.cluster.protocol_max": 8}))
+        a, _, c = nodes.values()
+        mirror(a, ALL)
+        declare(a, "q")
+        a.client().publish_confirmed("q", bodies(0, 10))
+        self.assertEqual(a.rows("list_queues", "members"), [{"members": [a.member]}])
+        c.settings["disk_free_limit.absolute"] = "1000PB"
+        nodes.await_votes()
+        for node in nodes.values():
+            node.kill()
+            del node.settings["warren.cluster.protocol_max"]
+        nodes.start()
+        await_that(lambda: any("queue.mirror_waits" in node.log() for node in nodes.values()), "the queue waits for c")
+        await_replicas(a, ["q"], "ab")
+        c.ctl("set_disk_free_limit", "1MB")
+        await_replicas(a, ["q"], "abc")
+        a.kill()
+        self.assertEqual(take_all(c, "q"), bodies(0, 10))
+
+
+class FailureTest(unittest.TestCase):
+    def test_a_queue_stays_classic_when_its_leader_is_killed(self):
+        nodes = self.enterContext(Cluster())
+        a, b, _ = nodes.values()
+        mirror(a, ALL)
+        declare(a, "priorities", arguments={"x-max-priority": Value("l", 9)})
+        await_replicas(a, ["priorities"], "abc")
+        for priority in (1, 9, 5):
+            a.client().publish_confirmed("priorities", [b"%d" % priority], priority=priority)
+        named = declare(a, "", durable=False, **{"auto-delete": True})["queue"]
+        declare(a, "returning", **{"auto-delete": True})
+        declare(a, "expiring", arguments={"x-expires": Value("l", 3_600_000)})
+        a.client().publish_confirmed(named, bodies(0, 4))
+        staying = b.client()
+        staying.ask("basic.qos", {"prefetch-count": 2, "global": True})
+        subscribe(b, named, staying, exclusive=True)
+        self.assertEqual([staying.next().body for _ in range(2)], bodies(0, 2))
+        a.client().publish_confirmed("returning", [b"held"])
+        self.assertEqual(subscribe(a, "returning", exclusive=True).next().body, b"held")
+        nodes.await_votes()
+
+        a.kill()
+        self.assertEqual(take_all(b, "priorities"), [b"9", b"5", b"1"])
+        self.assertEqual(subscribe(b, "returning", exclusive=True).next().body, b"held")
+        self.assertEqual(b.client().ask("basic.consume", {"queue": named}).fields["reply-code"], 403)
+        self.assertEqual(staying.ask("queue.declare", {"queue": named, "passive": True}).fields["message-count"], 2)
+        staying.say("basic.ack", {"delivery-tag": 2, "multiple": True})
+        self.assertEqual([staying.next().body for _ in range(2)], bodies(2, 4))
+        staying.ask("basic.cancel", {"consumer-tag": named})
+        await_that(lambda: not exists(b, named), "the auto-delete queue is deleted")
+        b.ctl("set_operator_policy", "soon", "^expiring$", '{"expires": 500}', "--apply-to", "queues")
+        await_that(lambda: {"name": "expiring"} not in b.rows("list_queues", "name"), "the queue expires", every=0.5)
+
+    def test_a_transient_queue_survives_restarts_an_empty_disk_and_the_loss_of_a_majority(self):
+        nodes = self.enterContext(Cluster())
+        a, b, c = nodes.values()
+        declare(a, "q", durable=False, **{"auto-delete": True})
+        a.client().publish_confirmed("q", bodies(0, 10))
+        subscribe(a, "q")
+        mirror(a, ALL)
+        await_replicas(a, ["q"], "abc")
+        nodes.await_votes()
+        for node in nodes.values():
+            node.kill()
+        nodes.start()
+        nodes.await_votes()
+        b.kill()
+        b.wipe()
+        b.start()
+        await_replicas(b, ["q"], "abc")
+        nodes.await_votes()
+        for node in (a, c):
+            node.kill()
+        await_that(lambda: b.attempt("recover_majority", "a,c").returncode == 0, "a and c are down")
+        b.ctl("recover_majority", "a,c", "--for-good")
+        b.await_amqp()
+        self.assertEqual(take_all(b, "q"), bodies(0, 10))
+
+    def test_a_queue_of_a_cut_off_node_gets_replicas_after_the_merge(self):
+        nodes = self.enterContext(Cluster(settings={"cluster_partition_handling": "autoheal"}))
+        a, b, c = nodes.values()
+        mirror(a, ALL)
+        declare(a, "before")
+        await_replicas(a, ["before"], "abc")
+        nodes.await_votes()
+        earlier = len(a.log())
+        for node in (b, c):
+            node.kill()
+        await_that(lambda: "as=provisional" in a.log()[earlier:], "a is alone")
+        declare(a, "q")
+        a.client().publish_confirmed("q", bodies(0, 10))
+        for node in (b, c):
+            node.launch()
+        await_replicas(a, ["q"], "abc")
+        nodes.await_votes()
+        a.kill()
+        b.await_amqp()
+        self.assertEqual(take_all(b, "q"), bodies(0, 10))
+
+    def test_the_copy_of_a_standby_has_replicas(self):
+        sites = self.enterContext(Sites(1, 3))
+        mirror(sites.east.node, ALL)
+        declare(sites.east.node, "q")
+        sites.east.node.client().publish_confirmed("q", bodies(0, 10))
+        sites.await_copy()
+        await_replicas(sites.west.node, ["q"], list(sites.west))
+        sites.switchover()
+        sites.west.await_votes()
+        sites.west.node.kill()
+        self.assertEqual(take_all(sites.west.node, "q"), bodies(0, 10))
+
+
+if __name__ == "__main__":
+    runner.main()
