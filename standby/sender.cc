@@ -61,6 +61,11 @@ Index Sender::SentThrough(GroupId id) const {
   return found == queues_.end() ? Index() : found->second.sent.through;
 }
 
+std::optional<Position> Sender::SentOf(GroupId id) const {
+  const auto found = queues_.find(id);
+  return found == queues_.end() ? std::nullopt : std::optional(found->second.sent);
+}
+
 Lane Sender::LaneOf(GroupId id) const {
   const auto found = queues_.find(id);
   return found == queues_.end() ? Lane::kOrdinary : found->second.lane;

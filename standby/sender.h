@@ -79,7 +79,8 @@ class Sender {
   std::vector<Item> TakeItems() { return std::exchange(items_, {}); }
   // Returns what the reader has when it has stored all items so far. No queue delays another.
   Coverage GetCoverage() const;
-  Index SentThrough(GroupId queue) const;                       // 0 for an unknown queue.
+  Index SentThrough(GroupId queue) const;  // 0 for an unknown queue.
+  std::optional<Position> SentOf(GroupId queue) const;
   raft::LogTime targets_time() const { return targets_time_; }  // Of the last poll that set some.
 
   void SetLane(GroupId queue, Lane lane);  // From its next turn on.

@@ -23,32 +23,9 @@ namespace {
 
 // Timeout for commands that are written to a queue's log.
 constexpr absl::Duration kAskTimeout = absl::Seconds(30);
-// A queue that does not delete itself within this time may have no majority. As in RabbitMQ.
-constexpr absl::Duration kDeleteTimeout = absl::Seconds(5);
 
 // Interval of the search for groups without a leader. Ordinary elections take less time.
 constexpr uint64_t kLeaderlessTicks = 5;
-
-amqp::ReplyError Unreachable(const cluster::Queue& queue, std::string_view why) {
-  return amqp::WithUnknownOutcome(amqp::Refuse(
-      amqp::ReplyCode::kInternalError,
-      fmt::format("queue '{}' in vhost '{}' does not answer: {}", queue.name, queue.vhost, why)));
-}
-
-amqp::ReplyError ConditionNotMet(const cluster::Queue& queue, std::string_view what) {
-  return amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
-                      fmt::format("queue '{}' in vhost '{}' {}", queue.name, queue.vhost, what));
-}
-
-// For a deletion whose group is gone, or may still go: an error of the catalog does not undo that.
-QueueReconciler::DeletedFn NeverRefused(QueueReconciler::DeletedFn done) {
-  return [done = std::move(done)](DirectoryResult<MessagesGone> result) mutable {
-    if (auto* const error = std::get_if<amqp::ReplyError>(&result)) {
-      *error = amqp::WithUnknownOutcome(*error);
-    }
-    done(std::move(result));
-  };
-}
 
 // A node that has just left the group may still have its replica, and no member would tell it.
 void DeleteFormerReplica(replication::ShardedNode& node, const cluster::Tombstone& tombstone) {
@@ -353,86 +330,7 @@ void QueueReconciler::OnNotCreated(GroupId group, const absl::Status& status) {
       });
 }
 
-// ---- Deleting queues --------------------------------------------------------------------------
-
-void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditions, DeletedFn done,
-                             const std::string& acting_user) {
-  if (auto refusal = platform_.catalog->CannotDelete(*queue)) return done(*std::move(refusal));
-  if (conditions.if_unused && platform_.is_superseded && platform_.is_superseded()) {
-    return done(
-        amqp::Refuse(amqp::ReplyCode::kPreconditionFailed,
-                     "the cluster has continued without this node, which keeps its queues"));
-  }
-  // While a queue does not answer, it is unknown whether it is empty or in use. Without these
-  // conditions, the name can be freed for another queue.
-  const bool is_conditional = conditions.if_unused || conditions.if_empty;
-  const bool is_down = IsDown(*queue, *platform_.shard);
-  if (is_down && is_conditional) return done(HomeIsDown(*queue));
-  if (is_down) return DeleteRecord(queue, std::nullopt, std::move(done), acting_user);
-  // The group is deleted before the record, so that no messages remain without a queue.
-  platform_.shard->Ask(
-      queue->group, queue->members,
-      queue::Remove{.if_unused = conditions.if_unused, .if_empty = conditions.if_empty},
-      is_conditional ? kAskTimeout : kDeleteTimeout,
-      [this, queue, is_conditional, acting_user,
-       done = std::move(done)](const Reply& reply) mutable {
-        std::optional<uint64_t> messages = 0;
-        switch (reply.code) {
-          case absl::StatusCode::kOk:
-            ++stats_.deleted;
-            if (const auto* counted = std::get_if<replication::Counted>(&reply.answer)) {
-              messages = counted->messages;
-            }
-            queues_.Begin(queue->group, QueueStates::DeletingRecord{});
-            break;
-          // The group was deleted before; the record may still exist.
-          case absl::StatusCode::kNotFound:
-            queues_.Begin(queue->group, QueueStates::DeletingRecord{});
-            break;
-          case absl::StatusCode::kFailedPrecondition:
-            return done(ConditionNotMet(*queue, reply.text));
-          default:
-            if (is_conditional) return done(Unreachable(*queue, reply.text));
-            messages.reset();
-        }
-        DeleteRecord(queue, messages, NeverRefused(std::move(done)), acting_user);
-      });
-}
-
-void QueueReconciler::DeleteRecord(const QueuePointer& queue, std::optional<uint64_t> messages,
-                                   DeletedFn done, const std::string& acting_user) {
-  auto answer = [this, group = queue->group, messages,
-                 done = std::move(done)](cluster::Outcome outcome) mutable {
-    const bool was_removed = queues_.End<QueueStates::DeletingRecord>(group).has_value();
-    if (outcome.error) {
-      if (was_removed) to_delete_.push_back(group);
-      return done(*std::move(outcome.error));
-    }
-    done(MessagesGone{.messages = messages.value_or(0)});
-  };
-  const bool is_upgraded = platform_.shard->protocol() >= replication::kProtocolUpgradingMachines;
-  cluster::DeleteQueue command{queue->vhost, queue->name, queue->group};
-  command.is_unavailable = is_upgraded && !messages;
-  platform_.catalog->SubmitHere(command, std::move(answer), acting_user);
-}
-
-void QueueReconciler::DeleteIfUnused(GroupId group) {
-  const QueuePointer* queue = queues_.FindRecord(group);
-  if (queue == nullptr || !started_) return;
-  const auto remove = [this, group](const cluster::Outcome& outcome) {
-    const QueuePointer* const record = queues_.FindRecord(group);
-    if (record == nullptr) return;
-    const bool is_refused = outcome.error || platform_.catalog->CannotDelete(**record);
-    if (!is_refused) return Delete(*record, {.if_unused = true, .if_empty = false}, nullptr);
-    if (platform_.catalog->catalog()->state().site()->ServesClients()) to_delete_.push_back(group);
-  };
-  // A switchover disconnects the consumers, which then return on the other site. This node may not
-  // know of it yet. The command changes nothing, but brings the catalog up to date.
-  const bool is_paired =
-      platform_.catalog->catalog()->state().site()->role != cluster::SiteRole::kAlone;
-  if (!is_paired || !(*queue)->is_durable()) return remove({});
-  platform_.catalog->SubmitHere(cluster::ForgetGroups{.groups = {}}, remove);
-}
+// ---- Deleting groups --------------------------------------------------------------------------
 
 void QueueReconciler::DeleteGroup(cluster::Tombstone tombstone) {
   const GroupId group = tombstone.group;

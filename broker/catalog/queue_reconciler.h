@@ -171,9 +171,6 @@ class QueueReconciler final : public CatalogListener {
   void Submit(Declaration declaration);
   void Create(const QueuePointer& queue, Origin origin);
   void AwaitLeader(const QueuePointer& queue, DeclaredFn done, bool made);
-  // `messages` is nullopt if the group has not answered.
-  void DeleteRecord(const QueuePointer& queue, std::optional<uint64_t> messages, DeletedFn done,
-                    const std::string& acting_user);
   void OnCreated(GroupId group, const absl::Status& status);
   void OnNotCreated(GroupId group, const absl::Status& status);
   // Call when the creation has succeeded or failed.
@@ -183,6 +180,14 @@ class QueueReconciler final : public CatalogListener {
   void DeleteTombstone(GroupId group);
   void RecordDeleted();
   void RunSoon(absl::AnyInvocable<void()> task);
+
+  // queue_reconciler_delete.cc. `history` is for cluster::DeleteQueue.
+  static amqp::ReplyError Unreachable(const cluster::Queue& queue, std::string_view why);
+  void DeleteBoth(const QueuePointer& queue, DeleteConditions conditions, std::string history,
+                  DeletedFn done, const std::string& acting_user);
+  // `messages` is nullopt if the group has not answered.
+  void DeleteRecord(const QueuePointer& queue, std::optional<uint64_t> messages,
+                    std::string history, DeletedFn done, const std::string& acting_user);
 
   // queue_reconciler_configure.cc
   void OnConfigChanged(const cluster::Queue& queue);

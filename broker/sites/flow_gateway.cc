@@ -164,7 +164,9 @@ void FlowGateway::ReviewDeletion(GroupId queue, std::span<const NodeId> members)
       state.settings().protocol < replication::kProtocolMirroredQueues)
     return;
   const raft::LogTime read_at = context_.source->lag().coverage().TimeOf(queue);
-  if (context_.rewinds.MayHaveRewoundSince(read_at, members)) batch_.doubted.push_back(queue);
+  if (!context_.rewinds.MayHaveRewoundSince(read_at, members)) return;
+  const std::optional<standby::Position> sent = sender_.SentOf(queue);
+  if (!sent || !HasLostNothing(state.LastHistoryOf(queue), *sent)) batch_.doubted.push_back(queue);
 }
 
 void FlowGateway::Describe() {

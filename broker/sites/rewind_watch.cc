@@ -6,6 +6,12 @@
 
 namespace warren::broker {
 
+bool HasLostNothing(std::string_view last_history, standby::Position reader) {
+  if (reader == standby::Position()) return true;
+  const auto history = standby::History::Decode(last_history);
+  return history && !reader.branch.IsNone() && history->BranchAt(reader.as_of) == reader.branch;
+}
+
 void RewindWatch::NoteNode(raft::NodeId node, NodeState state, raft::LogTime now) {
   Node& known = nodes_[node];
   if (std::exchange(known.state, state) != state) known.changed_at = now;

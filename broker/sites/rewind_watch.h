@@ -4,14 +4,19 @@
 #include <cstdint>
 #include <map>
 #include <span>
+#include <string_view>
 
 #include "raft/types.h"
+#include "standby/flow.h"
 
 namespace warren::broker {
 
-// A log loses confirmed entries only if a majority of its nodes stops, or is removed. A deleted
-// queue cannot prove that this has not happened. So its deletion is trusted only if the standby has
-// read the queue after the last such event.
+// Returns whether cluster::State::LastHistoryOf() proves that a deleted queue had all entries that
+// its reader has.
+bool HasLostNothing(std::string_view last_history, standby::Position reader);
+
+// A log loses confirmed entries only if a majority of its nodes stops, or is removed. So a deletion
+// needs no proof if the standby has read the queue after the last such event.
 //
 // Thread safety: a plain value.
 class RewindWatch {

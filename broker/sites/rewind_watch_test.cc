@@ -52,5 +52,24 @@ TEST_F(RewindWatchTest, NodeThatStaysDownCountsOnlyWithAnotherEvent) {
   EXPECT_TRUE(Doubts(20, {1, 2, 3}));
 }
 
+TEST(HasLostNothingTest, RestartIsNoLossButARestoreIs) {
+  const auto elect = [](standby::History history, uint64_t term, uint64_t last) {
+    history.Append({.id = {history.last() + 1, raft::Term(term)}, .time = {}, .payload = {}}, true);
+    history.SetLast(raft::Index(last));
+    return history;
+  };
+  const standby::History saved = elect(standby::History(raft::Index(1)), 2, 10);
+  const raft::Index end(20);
+  standby::History read = saved;
+  read.SetLast(end);
+  const standby::Position reader{end, end, raft::Term(2), read.BranchAt(end)};
+
+  EXPECT_TRUE(HasLostNothing(elect(read, 3, 30).Encode(), reader));
+  EXPECT_FALSE(HasLostNothing(saved.Encode(), reader));
+  EXPECT_FALSE(HasLostNothing(elect(saved, 3, 30).Encode(), reader));
+  EXPECT_FALSE(HasLostNothing("", reader));
+  EXPECT_TRUE(HasLostNothing("", standby::Position()));
+}
+
 }  // namespace
 }  // namespace warren::broker

@@ -56,6 +56,7 @@ struct DeleteQueue {
   // Its group has not answered, so its messages may have been lost before; see
   // State::lost_groups(). Requires: kProtocolUpgradingMachines.
   bool is_unavailable = false;
+  std::string history{};  // See State::LastHistoryOf(). Requires: kProtocolMirroredQueues.
   friend bool operator==(const DeleteQueue&, const DeleteQueue&) = default;
 };
 

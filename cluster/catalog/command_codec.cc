@@ -44,6 +44,7 @@ void Write(const DeleteQueue& from, wire::Command* command) {
   to->set_group(from.group.value());
   to->set_cause(static_cast<uint32_t>(from.cause));
   to->set_is_unavailable(from.is_unavailable);
+  to->set_history(from.history);
 }
 
 void Write(const DeclareExchange& from, wire::Command* command) {
@@ -263,7 +264,8 @@ DeleteQueue Read(const wire::DeleteQueue& from) {
           .name = from.name(),
           .group = GroupId(from.group()),
           .cause = is_known ? static_cast<DeletionCause>(from.cause()) : DeletionCause::kRequest,
-          .is_unavailable = from.is_unavailable()};
+          .is_unavailable = from.is_unavailable(),
+          .history = from.history()};
 }
 
 template <typename Message>

@@ -188,6 +188,8 @@ Refusal Apply(const DeclareQueue& command, Work& work) {
 }
 
 Refusal Apply(const DeleteQueue& command, Work& work) {
+  // Of two concurrent deletions, the one without a history may have come first.
+  if (!command.history.empty()) work.state.AddLastHistory(command.group, command.history);
   const Shared<Queue>* found = work.state.FindQueue(command.vhost, command.name);
   if (found == nullptr) return std::nullopt;
   if (!command.group.IsNone() && (*found)->group != command.group) return std::nullopt;

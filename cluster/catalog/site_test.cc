@@ -195,6 +195,18 @@ TEST_F(SetAsideTest, TheCutDoesNotVouchForACopyThatIsLostWithItsNode) {
   EXPECT_THAT(site().cut->incomplete, ::testing::ElementsAre(GroupId(1030), GroupId(2000)));
 }
 
+TEST_F(SetAsideTest, HistoryOfADeletedQueueOutlastsASnapshot) {
+  const GroupId group = Do(QueueOf("deleted")).queue->group;
+  DeleteQueue deletion{"/", "deleted", group};
+  deletion.history = "history";
+  Do(deletion);
+
+  const std::unique_ptr<State> state = DecodeSnapshot(EncodeSnapshot(catalog_.state())).value();
+
+  EXPECT_EQ(state->LastHistoryOf(group), "history");
+  EXPECT_EQ(state->LastHistoryOf(state->next_group()), "");
+}
+
 TEST_F(SetAsideTest, LostQueuesAreRememberedButDeletedOnesAreNot) {
   SetCopyAside();
   const GroupId deleted = Do(QueueOf("deleted")).queue->group;

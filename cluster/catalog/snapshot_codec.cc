@@ -117,6 +117,8 @@ class Loader {
           state_->AddFormerMember(Keep(WireReader::Read(member)));
         for (const uint64_t group : record.begin().lost_groups())
           state_->AddLostGroup(GroupId(group));
+        for (const wire::LastHistory& last : record.begin().last_histories())
+          state_->AddLastHistory(GroupId(last.group()), last.history());
         return absl::OkStatus();
       case Record::kEnd:
         ended_ = true;
@@ -251,6 +253,11 @@ std::string EncodeSnapshot(const State& state) {
       ToWire(*member, to->mutable_begin()->add_former_members());
     for (const GroupId group : state.lost_groups())
       to->mutable_begin()->add_lost_groups(group.value());
+    for (const auto& [group, history] : state.last_histories()) {
+      wire::LastHistory& last = *to->mutable_begin()->add_last_histories();
+      last.set_group(group.value());
+      last.set_history(history);
+    }
   });
   if (state.site()->version > 0) {
     writer.Add([&](Record* to) { ToWire(*state.site(), to->mutable_site()); });

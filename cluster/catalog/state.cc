@@ -105,6 +105,23 @@ void State::AddLostGroup(GroupId group) {
   if (lost_groups_.insert(group).second) OnRollback([this, group] { lost_groups_.erase(group); });
 }
 
+std::string_view State::LastHistoryOf(GroupId group) const {
+  for (const auto& [deleted, history] : last_histories_) {
+    if (deleted == group) return history;
+  }
+  return {};
+}
+
+void State::AddLastHistory(GroupId group, std::string history) {
+  constexpr size_t kLastHistoriesMax = 4096;
+  if (last_histories_.size() >= kLastHistoriesMax) {
+    OnRollback([this, oldest = last_histories_.front()] { last_histories_.push_front(oldest); });
+    last_histories_.pop_front();
+  }
+  OnRollback([this] { last_histories_.pop_back(); });
+  last_histories_.emplace_back(group, std::move(history));
+}
+
 void State::PutQueue(const Shared<Queue>& queue) {
   groups_.insert_or_assign(queue->group, queue);
   if (queue->owner) owned_.insert({*queue->owner, queue->group});

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -89,6 +90,11 @@ class State {
   // The durable queues that were lost with their nodes, or deleted while they were unavailable. A
   // standby or a backup may have their only copy.
   const absl::btree_set<GroupId>& lost_groups() const { return lost_groups_; }
+  // The encoded ends of the logs of the latest deleted queues, oldest first. They prove to a
+  // standby that a queue had lost nothing before its deletion.
+  using LastHistories = std::deque<std::pair<GroupId, std::string>>;
+  const LastHistories& last_histories() const { return last_histories_; }
+  std::string_view LastHistoryOf(GroupId group) const;  // Empty if it is unknown.
   GroupId next_group() const { return next_group_; }
   // True if the catalog has assigned this id, or if it is in the range of ProvisionalGroup().
   bool IsGiven(GroupId group) const {
@@ -135,6 +141,7 @@ class State {
   void SetSite(const Shared<Site>& site);
   void SetNextGroup(GroupId group);
   void AddLostGroup(GroupId group);
+  void AddLastHistory(GroupId group, std::string history);  // Forgets the oldest one beyond 4,096.
 
   // --- Transactions. Pointers into the state become invalid with a rollback.
   void Begin();
@@ -159,6 +166,7 @@ class State {
   Shared<Site> site_ = std::make_shared<const Site>();
   GroupId next_group_ = kFirstQueueGroup;
   absl::btree_set<GroupId> lost_groups_;
+  LastHistories last_histories_;
 
   absl::btree_map<GroupId, Shared<Queue>> groups_;
   absl::btree_set<std::pair<ExclusiveOwner, GroupId>> owned_;

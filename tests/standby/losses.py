@@ -167,21 +167,29 @@ class SetAsideTest(PairTest):
         sites = self.start()
         east, west, source = sites.east, sites.west, sites.east.node
         newer = source.folder / "newer-data"
+        returned = ("returned", "returned-later")  # Before the newer directory is put back.
+        declare(east, "returned", QUORUM)
         save_directory(source)
-        declare(east, "later", QUORUM)
-        declare(east, "promoted", QUORUM)
-        for queue in ("q", "later", "promoted"):
+        for queue in ("returned-later", "later", "promoted"):
+            declare(east, queue, QUORUM)
+        for queue in ("q", "later", "promoted", *returned):
             publish(east, queue, OLD)
         sites.await_copy()
         source.stop()
         shutil.copytree(source.data, newer, ignore=shutil.ignore_patterns("*.sock"))
         restore_directory(source)
         sites.await_copy()
-        self.assertEqual(len(compared_copies(west)), 3)
+        self.assertEqual(len(compared_copies(west)), 5)
+        west.node.ctl("standby", "return", *returned)
+        sites.await_copy()
         newer.rename(source.folder / "saved-data")
         restore_directory(source)
         sites.await_copy()
         compared_copies(west)
+        for queue in returned:
+            with self.subTest(queue):
+                self.assertIn("cannot know", west.node.attempt("standby", "return", queue).stderr)
+                self.assertEqual(bodies_of(take(east, queue)), OLD)
         west.node.ctl("standby", "return", "q", "later")
         sites.await_copy()
         east.kill()
@@ -189,29 +197,6 @@ class SetAsideTest(PairTest):
         west.node.ctl("standby", "return", "promoted")
         self.assertEqual([bodies_of(take(west, queue)) for queue in ("q", "later", "promoted")],
                          [[*numbers(10), *OLD], OLD, OLD])
-
-    def test_a_newer_directory_after_a_return_doubles_nothing(self):
-        sites = self.start()
-        east, west, source = sites.east, sites.west, sites.east.node
-        newer = source.folder / "newer-data"
-        save_directory(source)
-        declare(east, "later", QUORUM)
-        for queue in ("q", "later"):
-            publish(east, queue, OLD)
-        sites.await_copy()
-        source.stop()
-        shutil.copytree(source.data, newer, ignore=shutil.ignore_patterns("*.sock"))
-        restore_directory(source)
-        sites.await_copy()
-        compared_copies(west)
-        west.node.ctl("standby", "return", "q", "later")
-        sites.await_copy()
-        newer.rename(source.folder / "saved-data")
-        restore_directory(source)
-        sites.await_copy()
-        compared_copies(west)
-        self.assertEqual(west.node.attempt("standby", "return", "--all").stderr.count("cannot know"), 2)
-        self.assertEqual([bodies_of(take(east, queue)) for queue in ("q", "later")], [[*numbers(10), *OLD], OLD])
 
     def test_a_rewound_queue_expires_only_after_the_standby_has_read_it(self):
         sites = self.start(3, 1)
@@ -231,23 +216,37 @@ class SetAsideTest(PairTest):
         sites.await_copy()
         self.assertEqual({name: copy[2] for name, copy in compared_copies(west).items()}, {"copied": len(OLD)})
 
-    def test_a_rewound_queue_that_is_deleted_before_it_is_read_keeps_its_copy(self):
+    def test_a_rewind_that_the_standby_has_not_read_costs_no_copy_and_no_confirm(self):
         sites = self.start(3, 1)
-        east, west, home = sites.east, sites.west, sites.east["east3"]
+        east, west, restarted, home = sites.east, sites.west, sites.east["east2"], sites.east["east3"]
+        ask(restarted.client(), "queue.declare", {"queue": "intact", "durable": True})
+        client = home.client()
         for queue in ("rewound", "later", "empty"):
-            ask(home.client(), "queue.declare", {"queue": queue, "durable": True})
+            ask(client, "queue.declare", {"queue": queue, "durable": True})
+        arguments = table({**STREAM, "x-initial-cluster-size": 1})
+        ask(client, "queue.declare", {"queue": "safe", "durable": True, "arguments": arguments})
+        set_policy(east, "safe", {"standby-confirm": "both"})
         east.await_votes()
         save_directory(home)
-        publish(east, "rewound", OLD)
-        publish(east, "later", OLD)
+        for queue in ("intact", "rewound", "later"):
+            publish(east, queue, OLD)
         sites.await_copy()
         west.kill()
+        restarted.restart()
+        publisher = east.node.client()
+        ask(publisher, "confirm.select", {})
+        publisher.publish("", "safe", b"at no site", **{"delivery-mode": 2})
+        consume(east, "safe", 1, arguments={"x-stream-offset": "first"})[0].close()
         restore_directory(home)
-        await_that(lambda: lengths(east)["rewound"] == 0, "the queue answers")
-        for queue in ("rewound", "empty"):
-            ask(east.node.client(), "queue.delete", {"queue": queue})
+        await_that(lambda: {"rewound": 0, "empty": 0, "intact": len(OLD)}.items() <= lengths(east).items(),
+                   "the queues answer")
+        client = east.node.client()
+        for queue in ("intact", "rewound", "empty"):
+            ask(client, "queue.delete", {"queue": queue})
         west.start()
         sites.await_copy()
+        with self.subTest("the held confirm of a stream is refused"):
+            self.assertEqual(publisher.next().name, "basic.nack")
         self.assertEqual(compared_copies(west), {"rewound": ("missing", "unknown", len(OLD)),
                                                  "later": ("rewound", "lacking", len(OLD))})
         west.node.ctl("standby", "return", "--all", "--force")
@@ -282,24 +281,6 @@ class SetAsideTest(PairTest):
         home.start()
         sites.west.start()
         sites.await_copy()
-        self.assertEqual(client.next().name, "basic.nack")
-
-    def test_a_held_confirm_is_refused_when_its_stream_goes_backwards(self):
-        sites = self.start(3, 1)
-        east, home = sites.east, sites.east["east3"]
-        arguments = table({**STREAM, "x-initial-cluster-size": 1})
-        ask(home.client(), "queue.declare", {"queue": "safe", "durable": True, "arguments": arguments})
-        set_policy(east, "safe", {"standby-confirm": "both"})
-        east.await_votes()
-        save_directory(home)
-        sites.await_copy()
-        sites.west.kill()
-        client = east.node.client()
-        ask(client, "confirm.select", {})
-        client.publish("", "safe", b"at no site", **{"delivery-mode": 2})
-        consume(east, "safe", 1, arguments={"x-stream-offset": "first"})[0].close()
-        restore_directory(home)
-        sites.west.start()
         self.assertEqual(client.next().name, "basic.nack")
 
 
