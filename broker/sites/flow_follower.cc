@@ -11,8 +11,7 @@ namespace {
 
 using standby::CopyAnswer;
 
-// Then the next connection begins, with what the copy has stored meanwhile.
-constexpr absl::Duration kStoreTimeout = absl::Minutes(1);
+constexpr absl::Duration kCopyDigestTimeout = absl::Minutes(1);
 // Two nodes that begin at the same time must not submit equal records, which would both succeed.
 constexpr uint64_t kGenerationStepMax = uint64_t{1} << 24;
 constexpr size_t kCallBytes = size_t{2} << 20;
@@ -22,8 +21,7 @@ constexpr absl::Duration kSiteClockErrorMax = absl::Seconds(1);
 
 }  // namespace
 
-FlowFollower::FlowFollower(const SiteContext* context, Conversation active,
-                           base::GrowingTimeout* patience)
+FlowFollower::FlowFollower(const SiteContext* context, Conversation active, CopyPatience* patience)
     : context_(*context),
       active_(std::move(active)),
       patience_(*patience),
@@ -308,7 +306,7 @@ void FlowFollower::Store(GroupId source, Target& target) {
   target.is_busy = true;
   target.called_at = context_.shard->Now();
   target.needs_release = false;
-  context_.Call(*copy, call, std::max(kStoreTimeout, 4 * absl::FromChrono(patience_.limit())),
+  context_.Call(*copy, call, patience_.StoreTimeout(),
                 lifetime_.Guard([this, source, group = target.group](const auto& answer) {
                   OnStored(source, group, answer);
                 }));
@@ -421,7 +419,7 @@ void FlowFollower::Compare(const standby::Digests& digests) {
       count();
     };
     context_.Call(*copy, {.generation = generation_, .release = released(), .wants_digest = true},
-                  kStoreTimeout, lifetime_.Guard(std::move(compare)));
+                  kCopyDigestTimeout, lifetime_.Guard(std::move(compare)));
   }
   count();
 }

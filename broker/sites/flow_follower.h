@@ -10,8 +10,8 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 
-#include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
+#include "broker/sites/copy_patience.h"
 #include "broker/sites/site_context.h"
 #include "cluster/catalog/mirror.h"
 #include "standby/receiver.h"
@@ -37,8 +37,7 @@ namespace warren::broker {
 // Thread safety: the catalog's shard only.
 class FlowFollower {
  public:
-  // `patience` is how long a copy may delay the others. It outlives the connection.
-  FlowFollower(const SiteContext* context, Conversation active, base::GrowingTimeout* patience);
+  FlowFollower(const SiteContext* context, Conversation active, CopyPatience* patience);
 
   void OnMessage(standby::Message message);
   void OnSiteChanged();
@@ -78,7 +77,6 @@ class FlowFollower {
   standby::Round released() const { return recorded_ ? recorded_->round : standby::Round(); }
 
   // flow_follower_copies.cc
-  absl::Duration Patience() const;
   void OpenCopies();
   void Open(GroupId source, Target& target);
   void OnOpened(GroupId source, const absl::StatusOr<standby::CopyAnswer>& answer);
@@ -137,7 +135,7 @@ class FlowFollower {
 
   const SiteContext& context_;
   const Conversation active_;
-  base::GrowingTimeout& patience_;
+  CopyPatience& patience_;
   const standby::Generation generation_;
   bool has_generation_ = false;
   bool awaits_successors_ = false;

@@ -10,6 +10,7 @@
 
 #include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
+#include "broker/sites/copy_patience.h"
 #include "broker/sites/rejoin_planner.h"
 #include "broker/sites/request_server.h"
 #include "broker/sites/roles.h"
@@ -150,7 +151,7 @@ class SiteHost {
   uint32_t failures_ = 0;  // Of outgoing connections, since the last one that worked.
   base::MonotonicTime connect_at_;
   base::GrowingTimeout silence_timeout_{std::chrono::seconds(5)};
-  base::GrowingTimeout copy_patience_{std::chrono::seconds(5), std::chrono::minutes(10)};
+  CopyPatience copy_patience_;
   std::string problem_;
   uint64_t bytes_sent_ = 0;
 
