@@ -69,7 +69,7 @@ void FlowFollower::Tick() {
   for (auto& [source, target] : targets_) {
     if (!has_failed_ && !target.group.IsNone()) Watch(source, target);
   }
-  if (receiver_ && !has_failed_) SendProgress();
+  if (receiver_ && !has_failed_ && batches_stored_ > batches_reported_) SendProgress();
 }
 
 // ---- Items

@@ -19,6 +19,8 @@ constexpr size_t kStepsPerItem = 2000;
 // The rounds of an idle cluster only show that the reader is not behind.
 constexpr absl::Duration kIdleRoundOfStandby = absl::Milliseconds(500);
 constexpr absl::Duration kIdleRoundOfBackup = absl::Seconds(1);
+// Longer than an idle round, whose batch carries the coverage at no cost.
+constexpr absl::Duration kCoverageAwaitsBatch = absl::Milliseconds(700);
 
 standby::Positions PositionsIn(const standby::Start& start) {
   standby::Positions positions;
@@ -314,8 +316,10 @@ void FlowGateway::TakeItems() {
 // A coverage needs an answer of the standby, so it may need an empty batch.
 void FlowGateway::Flush() {
   TakeItems();
-  if (!batch_.items.empty() || (is_coverage_due_ && unstored_.empty())) SendBatch();
-  if (!std::exchange(is_coverage_due_, false)) return;
+  const bool cannot_wait =
+      has_held_confirms_ || context_.shard->Now() - coverage_taken_at_ >= kCoverageAwaitsBatch;
+  if (!batch_.items.empty() || (is_coverage_due_ && cannot_wait && unstored_.empty())) SendBatch();
+  if (!std::exchange(is_coverage_due_, false) || unstored_.empty()) return;
   coverage_taken_at_ = context_.shard->Now();
   standby::Coverage& coverage = unstored_.back().coverage.emplace(sender_.GetCoverage());
   coverage.Exclude(std::vector<GroupId>(skipped_.begin(), skipped_.end()));
