@@ -6,6 +6,7 @@
 namespace warren::standby {
 
 void RecentEntries::Add(GroupId queue, Index previous, const raft::Entry& entry) {
+  if (is_paused_) return;
   Tail& tail = tails_[queue];
   // After a restored snapshot, the older entries lead nowhere.
   if (tail.entries.empty() || tail.entries.back().entry.id.index != previous) {
@@ -25,6 +26,17 @@ void RecentEntries::Add(GroupId queue, Index previous, const raft::Entry& entry)
 void RecentEntries::AdvanceTo(uint64_t total) {
   total_ = std::max(total_, total);
   while (!added_.empty() && total_ - added_.front().total_before > bytes_max_) DropOldest();
+}
+
+void RecentEntries::OnPoll() {
+  total_at_poll_ = total_;
+  is_paused_ = false;
+}
+
+void RecentEntries::PauseIfOutrun() {
+  if (total_ - total_at_poll_ <= bytes_max_) return;
+  is_paused_ = true;
+  while (!added_.empty()) DropOldest();
 }
 
 void RecentEntries::DropOldest() {

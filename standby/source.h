@@ -33,6 +33,11 @@ class RecentEntries {
   // `total` is the sum of raft::AccountedBytes() of all entries that any shard has added so far.
   void AdvanceTo(uint64_t total);
 
+  // A reader that has missed more than `bytes_max` needs snapshots anyway. If all have, nothing is
+  // kept until the next poll.
+  void OnPoll();
+  void PauseIfOutrun();
+
   // Returns the entries after `from`: at least one, and about `bytes_max` bytes at most. Returns
   // nullopt if they are not here; use CatchUpPiece() then.
   std::optional<Piece> Read(GroupId queue, Position from, size_t bytes_max) const;
@@ -65,6 +70,8 @@ class RecentEntries {
   size_t bytes_max_;
   size_t bytes_ = 0;
   uint64_t total_ = 0;
+  uint64_t total_at_poll_ = 0;
+  bool is_paused_ = false;
   absl::btree_map<GroupId, Tail> tails_;  // None is empty.
   std::deque<Added> added_;               // Oldest first. Some may have left their tails already.
 };

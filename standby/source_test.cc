@@ -84,6 +84,26 @@ TEST(RecentEntriesTest, TheEntriesOfOtherShardsCountTowardsTheLimit) {
   EXPECT_EQ(recent.bytes(), 0u);
 }
 
+TEST(RecentEntriesTest, KeepsNothingForReadersThatWereOutrun) {
+  RecentEntries recent(2 * raft::kEntryOverheadBytes);
+  recent.Add(kBusy, Index(1), EmptyEntry(2));
+  recent.OnPoll();
+  recent.Add(kBusy, Index(2), EmptyEntry(3));
+  recent.Add(kBusy, Index(3), EmptyEntry(4));
+  recent.PauseIfOutrun();
+  EXPECT_TRUE(recent.Read(kBusy, CompleteAt(2), 1000));
+
+  recent.Add(kBusy, Index(4), EmptyEntry(5));
+  recent.PauseIfOutrun();
+  recent.Add(kBusy, Index(5), EmptyEntry(6));
+  EXPECT_EQ(recent.bytes(), 0u);
+
+  recent.OnPoll();
+  recent.Add(kBusy, Index(6), EmptyEntry(7));
+  EXPECT_FALSE(recent.Read(kBusy, CompleteAt(5), 1000));
+  EXPECT_TRUE(recent.Read(kBusy, CompleteAt(6), 1000));
+}
+
 TEST(RecentEntriesTest, DoesNotBridgeARestoredSnapshot) {
   RecentEntries recent(1000);
   recent.Add(kBusy, Index(1), EmptyEntry(2));

@@ -24,6 +24,7 @@ constexpr size_t kPieceBytes = 256 << 10;
 constexpr size_t kReadsPerPiece = 512;
 constexpr uint64_t kEntriesPerDigest = 256;
 constexpr absl::Duration kWatchWithoutPolls = absl::Minutes(5);
+constexpr absl::Duration kReadersAreAwayAfter = absl::Seconds(2);
 constexpr absl::Duration kKeepImage = absl::Seconds(30);
 constexpr size_t kCoverageMarksMax = 512;
 constexpr size_t kDeletedGroupsMax = 10'000;
@@ -100,6 +101,7 @@ void FlowSource::Tick() {
   const base::MonotonicTime now = platform_.shard->Now();
   std::erase_if(watch_->images,
                 [now](const auto& each) { return now - each.second->used_at > kKeepImage; });
+  if (now - watch_->polled_at > kReadersAreAwayAfter) watch_->recent.PauseIfOutrun();
   if (now - watch_->polled_at <= kWatchWithoutPolls) return;
   platform_.shard->SetWatcher(nullptr);
   watch_.reset();
@@ -173,6 +175,7 @@ standby::ShardReport FlowSource::Report(const standby::Poll& poll) {
   }
   watch_->polled_at = shard.Now();
   watch_->recent.AdvanceTo(*platform_.recent_total);
+  watch_->recent.OnPoll();
   UpdateKnown();
   standby::Cursor cursor;
   if (shard.shard() < poll.cursors.size()) cursor = poll.cursors[shard.shard()];
