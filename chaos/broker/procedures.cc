@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "broker/catalog/stranded.h"
+#include "broker/messages/message_position.h"
 #include "chaos/seed_runs/draw.h"
 #include "fmt/format.h"
 
@@ -38,17 +39,17 @@ const Group* ReplicaOn(Node& node, GroupId id) {
 }  // namespace
 
 Procedure ForSingleNode(Procedure procedure) {
+  if (procedure == Procedure::kRestoreOldRole) return procedure;
   const bool keeps_cluster = procedure >= Procedure::kRecoverMajority;
   return keeps_cluster && procedure != Procedure::kNewCluster ? Procedure::kRestoreCluster
                                                               : Procedure::kNewCluster;
 }
 
-Procedures::Procedures(World* world, base::Rng* rng, std::function<void()> on_loss)
-    : world_(*world), rng_(*rng), on_loss_(std::move(on_loss)) {}
+Procedures::Procedures(World* world, base::Rng* rng, Hooks hooks)
+    : world_(*world), rng_(*rng), hooks_(std::move(hooks)) {}
 
 bool Procedures::Run(Procedure procedure) {
-  world_.timeline().Trace(
-      [&] { return fmt::format("-- {} --", kProcedureNames[static_cast<size_t>(procedure)]); });
+  world_.timeline().Trace([&] { return fmt::format("-- {} --", NameOf(procedure)); });
   world_.SuspendFaults();
   const bool is_done = AwaitRedundancy() && RunSteps(procedure) && AwaitRedundancy();
   world_.timeline().Trace([] { return "-- the procedure has ended --"; });
@@ -60,11 +61,14 @@ bool Procedures::RunSteps(Procedure procedure) {
   const size_t nodes = world_.nodes().size();
   switch (procedure) {
     case Procedure::kRecoverMajority:
-      return RecoverMajority();
+    case Procedure::kLostNodesReturn:
+      return RecoverMajority(procedure);
+    case Procedure::kRecoverQueues:
+      return RecoverWithoutNames();
     case Procedure::kRestoreNode:
-      return Restore(DrawPositions(1));
     case Procedure::kRestoreCluster:
-      return Restore(DrawPositions(nodes));
+    case Procedure::kRestoreOldRole:
+      return Restore(procedure);
     case Procedure::kNewCluster:
       world_.set_admits_users(false);
       Destroy(DrawPositions(nodes));
@@ -86,11 +90,18 @@ bool Procedures::ReplaceNode(Procedure procedure) {
   const std::vector<NodeId> lost = Destroy(positions);
   if (!Wait(Seconds(1), Seconds(4))) return false;
   if (procedure != Procedure::kEmptyDisk) return Forget(lost) && Join(positions);
-  const cluster::RemoveMember replacement{lost[0], RecordOf(At(positions[0]).id())};
+  return Replace(positions, lost);
+}
+
+// The empty nodes take the places of the lost members.
+bool Procedures::Replace(const Positions& positions, const std::vector<NodeId>& lost) {
   const auto replace = [&]() -> std::string {
-    if (!Catalog().members().contains(lost[0])) return "";
-    Member().Submit(replacement, nullptr);
-    return "the lost node is still a member";
+    for (size_t i = 0; i < lost.size(); ++i) {
+      if (!Catalog().members().contains(lost[i])) continue;
+      Member().Submit(cluster::RemoveMember{lost[i], RecordOf(At(positions[i]).id())}, nullptr);
+      return fmt::format("n{} is still a member", lost[i].value());
+    }
+    return "";
   };
   return Await(replace) && Join(positions);
 }
@@ -126,7 +137,7 @@ void Procedures::CutOffANode() {
 // ---- Most nodes
 
 // Like operations::RecoverMajority().
-bool Procedures::RecoverMajority() {
+bool Procedures::RecoverMajority(Procedure procedure) {
   Positions others = DrawPositions(world_.nodes().size());
   const auto majority = static_cast<ptrdiff_t>(raft::MajorityOf(others.size()));
   const Positions survivors(others.begin() + majority, others.end());
@@ -142,7 +153,49 @@ bool Procedures::RecoverMajority() {
   world_.set_admits_users(false);
   if (!Wait(Seconds(2), Seconds(3)) || !Await(recover_catalog) || !Forget(lost)) return false;
   world_.set_admits_users(true);
-  return Await([this] { return RecoverQueues(); }) && Join(others);
+  BeginHistory();
+  if (!Await([this] { return RecoverQueues(); }) || !Join(others)) return false;
+  return procedure != Procedure::kLostNodesReturn || LetLostNodesReturn(others);
+}
+
+bool Procedures::RecoverWithoutNames() {
+  WARREN_CHECK(world_.nodes().size() >= 5);
+  const Positions drawn = DrawPositions(3);
+  const Positions empty = {drawn[1], drawn[2]};
+  Stop({drawn[0]});
+  if (!Wait(Seconds(2), Seconds(5))) return false;
+  const std::vector<NodeId> lost = Destroy(empty);
+  stopped_.erase(drawn[0]);
+  if (!Replace(empty, lost) || !Wait(Seconds(3), Seconds(5))) return false;
+  BeginHistory();
+  return Await([this] { return RecoverQueues(); });
+}
+
+// Until a cluster::RecoveryWatch reaches the recovered nodes, the old ones are a working cluster.
+// A superseded node has no clients and no link to another site, so it is stopped here.
+bool Procedures::LetLostNodesReturn(const Positions& lost) {
+  const auto exchange = [&](const char* event) {
+    world_.timeline().Trace([event] { return fmt::format("-- the lost nodes {} --", event); });
+    hooks_.on_loss();
+    Stop(DrawPositions(world_.nodes().size()));
+    for (const size_t position : lost) {
+      world_.ExchangeMachine(position);
+      stopped_.erase(position);
+    }
+  };
+  if (!AwaitRedundancy() || !Wait(Seconds(0), Seconds(4))) return false;
+  exchange("return");
+  if (!Wait(Seconds(3), Seconds(12))) return false;
+  exchange("are superseded");
+  stopped_.clear();
+  return true;
+}
+
+// Like Broker::ForgetLost().
+void Procedures::BeginHistory() {
+  const std::string now = fmt::format("\"{}\"", world_.timeline().simulated().count());
+  Member().Submit(
+      cluster::PutGlobalParameter{{.name = broker::kHistoryParameter, .value_json = now}}, nullptr);
 }
 
 // Chooses a replica like operations::RecoveryPlan. Returns whether the group has a leader.
@@ -183,12 +236,15 @@ std::string Procedures::RecoverQueues() {
 
 // ---- Data directories
 
-bool Procedures::Restore(const Positions& positions) {
-  const bool is_whole = positions.size() == world_.nodes().size();
+bool Procedures::Restore(Procedure procedure) {
+  const bool is_whole = procedure != Procedure::kRestoreNode;
+  const Positions positions = DrawPositions(is_whole ? world_.nodes().size() : 1);
   std::vector<Node::Directory> saved;
   for (const size_t position : positions) saved.push_back(At(position).SaveDirectory());
-  if (!AwaitRedundancy() || !Wait(Seconds(1), Seconds(5))) return false;
-  on_loss_();
+  if (!AwaitRedundancy() || (procedure == Procedure::kRestoreOldRole && !hooks_.promote()) ||
+      !Wait(Seconds(1), Seconds(5)))
+    return false;
+  hooks_.on_loss();
   Stop(positions);
   // The other nodes elect leaders meanwhile. The restored one would vote for an outdated replica.
   if (!Wait(Seconds(is_whole ? 0 : 3), Seconds(4))) return false;
@@ -224,7 +280,7 @@ void Procedures::Stop(const Positions& positions) {
 }
 
 std::vector<NodeId> Procedures::Destroy(const Positions& positions) {
-  on_loss_();
+  hooks_.on_loss();
   Stop(positions);
   world_.SetLostData();
   std::vector<NodeId> lost;

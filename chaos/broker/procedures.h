@@ -27,10 +27,21 @@ enum class Procedure : uint8_t {
   kRestoreCluster,   // All nodes do.
   kNewCluster,       // All nodes start without data. The cluster then admits no users.
   kHealPartition,    // One node is cut off, and creates definitions that may lose in the merge.
+  // Two disks are lost, so only some queues lose their majority: recover_majority without names.
+  // Requires: five nodes.
+  kRecoverQueues,
+  // After kRecoverMajority, the lost nodes run instead of the others, until they are superseded.
+  kLostNodesReturn,
+  kRestoreOldRole,  // kRestoreCluster, with directories from before a promotion.
 };
-inline constexpr std::array<std::string_view, 8> kProcedureNames = {
-    "empty_disk",   "forget_node",     "reset_node",  "recover_majority",
-    "restore_node", "restore_cluster", "new_cluster", "heal_partition"};
+inline constexpr std::array<std::string_view, 11> kProcedureNames = {
+    "empty_disk",     "forget_node",       "reset_node",      "recover_majority",
+    "restore_node",   "restore_cluster",   "new_cluster",     "heal_partition",
+    "recover_queues", "lost_nodes_return", "restore_old_role"};
+
+constexpr std::string_view NameOf(Procedure procedure) {
+  return kProcedureNames[static_cast<size_t>(procedure)];
+}
 
 // Returns the procedure that has this effect on a cluster of one node.
 Procedure ForSingleNode(Procedure procedure);
@@ -40,8 +51,12 @@ Procedure ForSingleNode(Procedure procedure);
 // keep. Its users continue.
 class Procedures {
  public:
-  // `on_loss` is called just before data is destroyed. `world` and `rng` must outlive the object.
-  Procedures(World* world, base::Rng* rng, std::function<void()> on_loss);
+  struct Hooks {
+    std::function<void()> on_loss;  // Called whenever data is about to be destroyed.
+    std::function<bool()> promote;  // For kRestoreOldRole. Returns false after a violation.
+  };
+  // `world` and `rng` must outlive the object.
+  Procedures(World* world, base::Rng* rng, Hooks hooks);
 
   // Returns when the cluster has all its nodes and replicas again; false after a violation.
   bool Run(Procedure procedure);
@@ -52,10 +67,14 @@ class Procedures {
   bool RunSteps(Procedure procedure);
   bool ReplaceNode(Procedure procedure);
   bool Evacuate(NodeId node);
-  bool RecoverMajority();
+  bool Replace(const Positions& positions, const std::vector<NodeId>& lost);
+  bool RecoverMajority(Procedure procedure);
+  bool RecoverWithoutNames();
+  bool LetLostNodesReturn(const Positions& lost);
+  void BeginHistory();
   bool GoOnAlone(replication::GroupId id);
   std::string RecoverQueues();
-  bool Restore(const Positions& positions);
+  bool Restore(Procedure procedure);
   void CutOffANode();
 
   Positions DrawPositions(size_t count);
@@ -75,7 +94,7 @@ class Procedures {
 
   World& world_;
   base::Rng& rng_;
-  const std::function<void()> on_loss_;
+  const Hooks hooks_;
   std::set<size_t> stopped_;                  // Await() starts all other nodes.
   std::set<replication::GroupId> recovered_;  // Groups that were told to go on alone.
 };

@@ -305,6 +305,19 @@ void World::ReplaceMachine(size_t position) {
   ConnectNodes();
 }
 
+void World::ExchangeMachine(size_t position) {
+  std::unique_ptr<Node>& node = nodes_[position];
+  const auto former = std::find_if(replaced_.rbegin(), replaced_.rend(), [&node](const auto& each) {
+    return AddressOf(each->id()).name == AddressOf(node->id()).name;
+  });
+  WARREN_CHECK(former != replaced_.rend());
+  node->Discard();
+  node.swap(*former);
+  node->Revive();
+  admitted_ = Ids();
+  ConnectNodes();
+}
+
 void World::MergeForEver() {
   timeline_.In(Seconds(2), kMergeLabel, [this] {
     MergeForEver();

@@ -110,6 +110,8 @@ class World final : public node_sim::NodeOwner {
   // Destroys a machine with its disk. An empty one, which does not run and is no member yet, takes
   // its place in nodes().
   void ReplaceMachine(size_t position);
+  // Stops a machine, and puts the one that it has replaced in its place. A repetition undoes that.
+  void ExchangeMachine(size_t position);
   // Makes a cluster of nodes that are all empty. Returns false if that failed.
   bool Form();
   bool admits_users() const { return admits_users_; }

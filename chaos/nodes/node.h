@@ -66,8 +66,9 @@ class Node final : public Endpoint, public replication::ShardPorts, public log::
   void CutPower(uint64_t after_changes);
   void Pause();
   void Resume();
-  void Discard();  // Permanently removes the machine with its disk.
-  void LoseLog();  // Deletes everything except the identity. Requires: not IsUp().
+  void Discard();                   // Permanently removes the machine with its disk.
+  void Revive() { gone_ = false; }  // The machine was not lost after all.
+  void LoseLog();                   // Deletes everything except the identity. Requires: not IsUp().
   struct Directory {
     std::unique_ptr<log::SimulatedDisk> disk{};
     replication::ClockRecord clock_file{};

@@ -1,19 +1,23 @@
 warren_library(
   NAME standby_sim
   SOURCES
+    course.cc
+    course_losses.cc
     definitions.cc
     deposit_book.cc
     depositors.cc
     depot_watch.cc
     job_book.cc
+    running_backup.cc
     salvage.cc
     setup.cc
-    simulation.cc
     site_watch.cc
     sites.cc
     wan.cc
     workers.cc
-  DEPS warren::broker_sim warren::standby absl::any_invocable absl::statusor absl::strings absl::time fmt::fmt)
+  DEPS
+    warren::backup warren::broker_sim warren::standby absl::any_invocable absl::statusor absl::strings absl::time
+    fmt::fmt)
 
 warren_program(
   NAME warren-standby-sim

@@ -40,9 +40,19 @@ bool DepositBook::IsPromised(DepositId id, Side active, raft::LogTime cut) const
   return deposit.confirmed && !deposit.is_released && IsAtOtherSite(deposit, active, cut);
 }
 
-void DepositBook::OnLoss(Side side, raft::LogTime cut) {
-  for (Deposit& deposit : deposits_) deposit.is_excused |= !IsAtOtherSite(deposit, side, cut);
+bool DepositBook::IsWaitingSince(DepositId id, raft::LogTime time) const {
+  const Deposit& deposit = deposits_.at(id);
+  return deposit.confirmed.value_or(time) < time && !deposit.is_released;
+}
+
+void DepositBook::OnLoss(Side side, raft::LogTime cut, const Deposits& copied) {
+  for (DepositId id = 0; id < deposits_.size(); ++id)
+    deposits_[id].is_excused |= !IsAtOtherSite(deposits_[id], side, cut) && !copied.contains(id);
   before_last_loss_ = deposits_.size();
+}
+
+void DepositBook::OnDeletion(DepositId first) {
+  for (DepositId id = first; id < deposits_.size(); ++id) Release(id);
 }
 
 void DepositBook::OnDiscard() {

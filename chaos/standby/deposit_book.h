@@ -38,11 +38,18 @@ class DepositBook {
   // Call if the deposit was acknowledged, returned to its publisher, saved, or found in the end.
   void Release(DepositId id) { deposits_.at(id).is_released = true; }
 
+  DepositId next() const { return deposits_.size(); }
+  // Returns whether the deposit was confirmed before this time, and has not been released.
+  bool IsWaitingSince(DepositId id, raft::LogTime time) const;
+
   // Returns whether a promotion must keep the deposit, if the site `active` has it and the standby
   // has a complete cut of this time.
   bool IsPromised(DepositId id, Side active, raft::LogTime cut) const;
   // Call when a site that has served clients loses data. `cut` is its standby's last complete one.
-  void OnLoss(Side side, raft::LogTime cut);
+  // It excuses none of `copied`.
+  void OnLoss(Side side, raft::LogTime cut, const Deposits& copied = {});
+  // The operator has deleted a depot, which may have received the deposits from `first` on.
+  void OnDeletion(DepositId first);
   void OnDiscard();  // The operator has discarded a copy that was set aside.
 
   std::vector<DepositId> Owed() const;

@@ -16,6 +16,7 @@ constexpr Duration kCollectTakes = Milliseconds(800);
 // All publishers choose the same name, also those on two sides of a partition.
 constexpr Duration kNewDepotEvery = Seconds(5);
 constexpr int64_t kNewDepotsMax = 6;
+constexpr size_t kLargeDepositBytes = 30'000;
 
 class Depositor final : public SiteUser {
  public:
@@ -55,7 +56,15 @@ class Depositor final : public SiteUser {
     if (depot.confirms_in_both && WaitsForStandby()) confirm = DepositBook::Confirm::kBoth;
     const std::string queue = is_new ? DeclareLike(depot) : depot.name();
     const DepositId id = ground_.deposits.Publish(ground_.side, confirm);
-    unconfirmed_[client_.Publish("", queue, DepositBook::BodyOf(id), /*mandatory=*/true)] = id;
+    const std::string body = DepositBook::BodyOf(id) + std::string(PaddingBytes(), '.');
+    unconfirmed_[client_.Publish("", queue, body, /*mandatory=*/true)] = id;
+  }
+
+  // A first copy can only be interrupted if it needs several pieces.
+  size_t PaddingBytes() const {
+    const StandbySetup& setup = ground_.setup;
+    const bool is_wanted = !setup.losses.empty() && setup.losses.front().is_early;
+    return is_wanted && world_->timeline().simulated() < setup.backlog ? kLargeDepositBytes : 0;
   }
 
   // The policy of `depot` applies to the new queue, too.

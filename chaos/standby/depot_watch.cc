@@ -68,9 +68,27 @@ void DepotWatch::Look(bool compares) {
   const Time now = worlds_[0]->timeline().now();
   if (now < look_at_) return;
   look_at_ = now + kAskStandbyEvery;
-  if (!PassingCut() || !compares || now < compare_at_) return;
+  std::optional<raft::LogTime> cut = PassingCut();
+  if (!compares || now < compare_at_) return;
+  if (!cut) cut = PassingCutAtActiveSite();
+  if (!cut) return;
   compare_at_ = now + kCompareDepotsEvery;
-  Compare();
+  question_.reset();
+  CompareAt(cut);
+}
+
+// Like operations::CheckStandby(), it waits for a cut from after the question. The answer says
+// nothing about a loss that happens meanwhile.
+std::optional<raft::LogTime> DepotWatch::PassingCutAtActiveSite() {
+  BrokerProcess* const process = MostCurrentIn(*worlds_[book_.active()]);
+  if (process == nullptr) return std::nullopt;
+  const broker::SiteHost& host = SiteHostOf(*process);
+  if (!question_ || question_->side != book_.active() || question_->losses != book_.losses())
+    question_ = {host.context().Now(), book_.active(), book_.losses()};
+  const broker::SiteStatus status = host.GetStatus();
+  if (status.site.role != cluster::SiteRole::kActive || !status.IsFollowing()) return std::nullopt;
+  const raft::LogTime cut = host.context().source->news()->cut.time;
+  return cut > question_->time ? std::optional(cut) : std::nullopt;
 }
 
 std::optional<raft::LogTime> DepotWatch::PassingCut() {
@@ -81,8 +99,10 @@ std::optional<raft::LogTime> DepotWatch::PassingCut() {
   return last_passing_cut_ = raft::LogTime(status.site.cut->time.value());
 }
 
-void DepotWatch::Compare() {
-  const std::optional<raft::LogTime> cut = PassingCut();
+void DepotWatch::Compare() { CompareAt(PassingCut()); }
+
+void DepotWatch::CompareAt(std::optional<raft::LogTime> cut) {
+  if (MostCurrentIn(standby()) == nullptr) return;
   BrokerProcess* const active = MostCurrentIn(*worlds_[book_.active()]);
   if (!cut || active == nullptr || worlds_[0]->timeline().now() < suspended_until_) return;
   for (const auto& [name, queue] : SiteHostOf(*active).context().state().FindVhost("/")->queues) {
@@ -112,6 +132,17 @@ void DepotWatch::CompareDepot(const cluster::Queue& depot, raft::LogTime cut) {
       "CheckKeepsItsPromise",
       fmt::format("the check passes, but the copy of {} lacks {} deposits, such as {}", depot.name,
                   lacking.size(), *lacking.begin()));
+}
+
+Deposits DepotWatch::Copied() const {
+  Deposits all;
+  BrokerProcess* const process = MostCurrentIn(standby());
+  if (process == nullptr) return all;
+  for (const auto& [name, copy] : standby().CatalogOf(process->node()).FindVhost("/")->queues) {
+    if (name.starts_with(kDepotPrefix))
+      all.merge(DepositsIn(standby(), copy->group, raft::Index()).value_or(Deposits()));
+  }
+  return all;
 }
 
 void DepotWatch::AddTo(seed_runs::Tally& tally) const {

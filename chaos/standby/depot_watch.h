@@ -30,9 +30,12 @@ class DepotWatch {
   // Returns the time of the standby's cut if `standby check` passes there.
   std::optional<raft::LogTime> PassingCut();
   raft::LogTime last_passing_cut() const { return last_passing_cut_; }
+  Deposits Copied() const;  // Those that the standby has stored, also in unfinished copies.
   void AddTo(seed_runs::Tally& tally) const;
 
  private:
+  std::optional<raft::LogTime> PassingCutAtActiveSite();
+  void CompareAt(std::optional<raft::LogTime> cut);
   void CompareDepot(const cluster::Queue& depot, raft::LogTime cut);
   World& standby() const { return *worlds_[OtherSide(book_.active())]; }
 
@@ -42,6 +45,12 @@ class DepotWatch {
   Time look_at_;
   Time compare_at_;
   Time suspended_until_;
+  struct Question {  // A check that waits at the active site.
+    raft::LogTime time;
+    Side side = 0;
+    uint64_t losses = 0;
+  };
+  std::optional<Question> question_;
   raft::LogTime last_passing_cut_;
   uint64_t promises_checked_ = 0;
 };

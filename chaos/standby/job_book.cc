@@ -45,6 +45,10 @@ void JobBook::OnLoss(Side side) {
   ++losses_;
 }
 
+void JobBook::OnUnrepairedStandby() {
+  for (Job& job : jobs_) job.is_in_both = false;
+}
+
 JobId JobBook::NewJob(Side side, bool is_in_both) {
   jobs_.push_back({.promotions = switchovers_ + failovers_,
                    .is_in_both = is_in_both,

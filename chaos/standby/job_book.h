@@ -39,6 +39,9 @@ class JobBook {
   void OnFalseAlarm();  // The site that a failover has replaced is active again.
   // The site loses data. The DepositBook has the exact rules for that, and this book none.
   void OnLoss(Side side);
+  // The standby has lost data, and is promoted before it has caught up. Only its cut counts then.
+  void OnUnrepairedStandby();
+  void OnOldRole() { has_failed_over_ = true; }  // The other site may serve again, and must rejoin.
   uint64_t losses() const { return losses_; }
   // The operator has returned messages although Warren has warned of duplicates.
   void AcceptDuplicates() { accepts_duplicates_ = true; }

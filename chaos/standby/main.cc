@@ -28,6 +28,7 @@ int main(int argc, char** argv) {
   std::vector<std::string_view> faults(node_sim::kFaultNames.begin(), node_sim::kFaultNames.end());
   faults.insert(faults.end(), broker_sim::kProcedureNames.begin(),
                 broker_sim::kProcedureNames.end());
+  faults.insert(faults.end(), {"backup", "complications"});
   static bool asks_only_clients = false;
   static uint64_t shards = 0;
   seed_runs::SeedProgram program;
@@ -46,17 +47,23 @@ int main(int argc, char** argv) {
                             .number = &shards,
                             .max = 64}};
   static constexpr auto kSetupOf = [](const seed_runs::SeedChoice& choice) {
-    standby_sim::StandbySetup setup = standby_sim::DrawSetup(choice.seed);
+    const auto is_off = [&choice](std::string_view name) {
+      return std::find(choice.without.begin(), choice.without.end(), name) != choice.without.end();
+    };
+    using standby_sim::Losses;
+    const bool is_plain = is_off("complications") || kBugs[choice.bug] != PlantedBug::kNone;
+    standby_sim::StandbySetup setup =
+        standby_sim::DrawSetup(choice.seed, is_plain ? Losses::kPlain : Losses::kComplicated);
     setup.Plant(kBugs[choice.bug]);
     setup.watches_cuts = !asks_only_clients;
     for (broker_sim::BrokerSetup& site : setup.sites) {
       seed_runs::DisableFaults(choice, node_sim::kFaultNames, site.every);
       if (shards != 0) site.shards = static_cast<replication::ShardNo>(shards);
     }
-    std::erase_if(setup.losses, [&choice](const standby_sim::Loss& loss) {
-      const auto name = broker_sim::kProcedureNames[static_cast<size_t>(loss.procedure)];
-      return std::find(choice.without.begin(), choice.without.end(), name) != choice.without.end();
+    std::erase_if(setup.losses, [&is_off](const standby_sim::Loss& loss) {
+      return is_off(NameOf(loss.procedure)) || (loss.next && is_off(NameOf(*loss.next)));
     });
+    if (is_off("backup")) setup.backup_of.reset();
     return setup;
   };
   program.run = [](const seed_runs::SeedChoice& choice, const seed_runs::SeedTrace& trace) {

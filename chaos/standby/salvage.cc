@@ -110,8 +110,9 @@ std::string Salvage::EndSetAside(Fate fate) {
   if (copies.empty() || returning_->IsRunning()) return left;
   const cluster::Queue& copy = *copies.front();
   ended_.emplace(side, copy.group);
-  if (fate == Fate::kDiscarded) {
-    sites_.deposits().OnDiscard();
+  if (fate == Fate::kDiscarded) sites_.deposits().OnDiscard();
+  // These queues have no consumers. They may be full, or of another type, so a return can fail.
+  if (fate == Fate::kDiscarded || copy.set_aside->name.starts_with("extra-")) {
     MostCurrentIn(sites_.world(side))
         ->Submit(cluster::DeleteQueue{copy.vhost, copy.name, copy.group}, nullptr);
     return left;

@@ -13,6 +13,7 @@ using broker_sim::Procedure;
 using seed_runs::DrawBetween;
 using seed_runs::DrawOneOf;
 
+constexpr auto kPlainProcedures = static_cast<uint64_t>(Procedure::kRecoverQueues);
 constexpr uint64_t kStream = 0x53'5441'4E44'4259;  // Differs from that of a cluster's setup.
 
 broker_sim::BrokerSetup DrawSite(base::Rng& rng, bool may_lose) {
@@ -41,26 +42,77 @@ broker_sim::BrokerSetup DrawSite(base::Rng& rng, bool may_lose) {
 // New machines would not have the clocks of the old ones, and a damaged node would be a second
 // loss.
 void PrepareForLosses(StandbySetup& setup) {
+  const auto has = [&setup](Procedure procedure) {
+    return std::ranges::count(setup.losses, procedure, &Loss::procedure) > 0;
+  };
   for (broker_sim::BrokerSetup& site : setup.sites) {
     const auto first = static_cast<size_t>(node_sim::FaultKind::kClockAll);
     std::fill(site.every.begin() + first, site.every.end(), Duration(0));
-    const bool heals =
-        std::ranges::count(setup.losses, Procedure::kHealPartition, &Loss::procedure) > 0;
-    if (heals && site.nodes > 1 && !site.DefinesAlone())
+    if (has(Procedure::kRecoverQueues) && site.nodes > 1) site.nodes = 5;
+    if (has(Procedure::kHealPartition) && site.nodes > 1 && !site.DefinesAlone())
       site.partitions.mode = cluster::PartitionMode::kAutoheal;
+  }
+}
+
+// Replaces a plain loss with a procedure that needs a preparation, or with an unlucky sequence.
+void DrawComplication(base::Rng& rng, Loss& loss) {
+  const auto draw_rewind = [&rng] {
+    return DrawOneOf<Procedure>(rng, {Procedure::kEmptyDisk, Procedure::kRecoverMajority,
+                                      Procedure::kRestoreNode, Procedure::kRestoreCluster});
+  };
+  const auto link = rng.OneIn(2) ? Loss::Link::kWorks : Loss::Link::kSevered;
+  switch (rng.Below(5)) {
+    case 0:
+      loss.procedure = Procedure::kRecoverQueues;
+      break;
+    case 1:
+      loss.procedure = Procedure::kLostNodesReturn;
+      loss.link = Loss::Link::kWorks;
+      break;
+    case 2:
+      loss.procedure = Procedure::kRestoreOldRole;
+      loss.switchovers = rng.OneIn(2) ? 1 : 2;
+      if (loss.is_at_standby) loss.link = link;
+      break;
+    case 3:
+      loss = {.after = loss.after, .procedure = draw_rewind(), .link = link, .next = draw_rewind()};
+      break;
+    default:
+      loss = {.after = loss.after,
+              .procedure = draw_rewind(),
+              .link = Loss::Link::kSevered,
+              .deletes_depot = true};
   }
 }
 
 void DrawLosses(base::Rng& rng, StandbySetup& setup) {
   for (int count = rng.OneIn(3) ? 2 : 1; count > 0; --count) {
-    setup.losses.push_back(
-        {.after = DrawBetween(rng, Duration(0), Seconds(3)),
-         .procedure = static_cast<Procedure>(rng.Below(broker_sim::kProcedureNames.size())),
-         .is_at_standby = rng.OneIn(3),
-         .link = static_cast<Loss::Link>(rng.Below(3))});
+    setup.losses.push_back({.after = DrawBetween(rng, Duration(0), Seconds(3)),
+                            .procedure = static_cast<Procedure>(rng.Below(kPlainProcedures)),
+                            .is_at_standby = rng.OneIn(3),
+                            .link = static_cast<Loss::Link>(rng.Below(3))});
   }
   setup.discards = rng.OneIn(8);
-  PrepareForLosses(setup);
+}
+
+void KeepPlain(StandbySetup& setup) {
+  for (Loss& loss : setup.losses) {
+    if (loss.is_at_standby) loss.link = std::min(loss.link, Loss::Link::kSevered);
+  }
+}
+
+void DrawComplications(base::Rng& rng, StandbySetup& setup) {
+  for (Loss& loss : setup.losses) {
+    if (rng.OneIn(2)) DrawComplication(rng, loss);
+  }
+  if (setup.sites[0].nodes > 1 && rng.OneIn(12)) {
+    setup.losses[0] = {
+        .procedure = rng.OneIn(2) ? Procedure::kEmptyDisk : Procedure::kRecoverMajority,
+        .link = Loss::Link::kSevered,
+        .is_early = true};
+    setup.backlog = Seconds(8);
+  }
+  if (rng.OneIn(2)) setup.backup_of = rng.OneIn(3) ? 1 : 0;
 }
 
 // Each of these bugs shows only after one kind of event, which few seeds select.
@@ -96,10 +148,15 @@ std::string DescribeLosses(const StandbySetup& setup) {
     text += fmt::format(" {}{}", depot.type, depot.confirms_in_both ? " (both)" : "");
   for (const Loss& loss : setup.losses) {
     text += fmt::format("\nloss after {} ms: {} at the {}{}", InMs(loss.after),
-                        broker_sim::kProcedureNames[static_cast<size_t>(loss.procedure)],
-                        loss.is_at_standby ? "standby" : "active site",
+                        NameOf(loss.procedure), loss.is_at_standby ? "standby" : "active site",
                         kLinks[static_cast<size_t>(loss.link)]);
+    if (loss.procedure == Procedure::kRestoreOldRole)
+      text += fmt::format(", {} switchovers back", loss.switchovers);
+    if (loss.next) text += fmt::format(", then {}", NameOf(*loss.next));
+    if (loss.deletes_depot) text += ", then a depot is deleted";
+    if (loss.is_early) text += ", during the first copy";
   }
+  if (setup.backup_of) text += fmt::format(", a backup of site {}", kSideNames[*setup.backup_of]);
   return text + (setup.discards ? ", old copies are discarded\n" : "\n");
 }
 
@@ -109,6 +166,7 @@ void StandbySetup::Plant(standby::PlantedBug bug) {
   for (broker_sim::BrokerSetup& site : sites) site.broker.flows.planted_bug = bug;
   if (bug == standby::PlantedBug::kNone) return;
   losses.clear();
+  backup_of.reset();
   if (bug >= standby::kFirstBugAboutLosses) return AimAtLosses(bug, *this);
   if (bug != standby::PlantedBug::kLimitsKept) return;
   // It shows only in a failover with full queues, which few seeds select.
@@ -119,7 +177,7 @@ void StandbySetup::Plant(standby::PlantedBug bug) {
   for (broker_sim::BrokerSetup& site : sites) site.act_every = Milliseconds(20);
 }
 
-StandbySetup DrawSetup(uint64_t seed) {
+StandbySetup DrawSetup(uint64_t seed, Losses losses) {
   base::Rng rng(seed, kStream);
   StandbySetup setup;
   const bool may_lose = rng.OneIn(2);
@@ -150,6 +208,8 @@ StandbySetup DrawSetup(uint64_t seed) {
     setup.depots.erase(setup.depots.begin());
   } else {
     DrawLosses(rng, setup);
+    losses == Losses::kPlain ? KeepPlain(setup) : DrawComplications(rng, setup);
+    PrepareForLosses(setup);
   }
   return setup;
 }

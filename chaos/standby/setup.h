@@ -56,12 +56,17 @@ struct Loss {
   enum class Link : uint8_t {
     kWorks,
     kSevered,   // From just before the loss until after the procedure.
-    kFailover,  // The standby is also promoted then, unless it has the loss itself.
+    kFailover,  // The standby is also promoted: then, or after a procedure that it runs itself.
   };
   Duration after{0};
   broker_sim::Procedure procedure = broker_sim::Procedure::kEmptyDisk;
   bool is_at_standby = false;
   Link link = Link::kWorks;
+  // Follows at the same site, before the standby has caught up. Requires: no failover.
+  std::optional<broker_sim::Procedure> next{};
+  int switchovers = 1;         // For kRestoreOldRole: since the directories were saved.
+  bool deletes_depot = false;  // After the procedure, before the link is back.
+  bool is_early = false;       // The link is severed during the first copy.
 };
 
 struct StandbySetup {
@@ -82,6 +87,7 @@ struct StandbySetup {
   std::vector<Promotion> promotions;  // During the faults, as far as their time suffices.
   std::vector<Loss> losses;  // Each precedes the promotion at its position. Requires: !MayLose().
   bool discards = false;     // The operator discards the copies that were set aside.
+  std::optional<Side> backup_of;      // `backup --follow` runs at this site, whatever its role.
   bool ends_with_switchover = false;  // After the faults.
   bool watches_cuts = true;           // False: only clients notice that messages are lost.
 
@@ -90,7 +96,9 @@ struct StandbySetup {
   bool MayLose() const { return sites[0].MayLose() || sites[1].MayLose(); }
 };
 
-StandbySetup DrawSetup(uint64_t seed);
+// kPlain: single procedures that need no preparation, and no backup.
+enum class Losses : bool { kPlain, kComplicated };
+StandbySetup DrawSetup(uint64_t seed, Losses losses = Losses::kComplicated);
 std::string Describe(const StandbySetup& setup);
 
 }  // namespace warren::standby_sim

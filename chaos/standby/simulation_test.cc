@@ -11,7 +11,7 @@ namespace {
 TEST(StandbySimTest, FixedSeedsHaveNoViolations) {
   seed_runs::Tally tally;
   for (uint64_t seed = 1; seed <= 3; ++seed) {
-    const seed_runs::SeedResult result = Simulate(DrawSetup(seed));
+    const seed_runs::SeedResult result = Simulate(DrawSetup(seed, Losses::kPlain));
     EXPECT_FALSE(result.violation.has_value())
         << "seed " << seed << ": " << result.violation->rule << ": " << result.violation->details;
     tally.Add(result.tally);
@@ -41,9 +41,17 @@ TEST(StandbySimTest, ARestoredSiteGetsItsMessagesBack) {
   EXPECT_GT(result.tally.Of("set_aside"), 0u);
 }
 
+TEST(StandbySimTest, AStandbyAndABackupSurviveTwoLossesInARow) {
+  const StandbySetup setup = DrawSetup(14);
+  ASSERT_TRUE(setup.backup_of && setup.losses.at(0).next);
+  const seed_runs::SeedResult result = Simulate(setup);
+  EXPECT_EQ(result.violation.value_or(seed_runs::Violation()).details, "");
+  EXPECT_GT(result.tally.Of("backup.checked"), 0u);
+}
+
 TEST(StandbySimTest, ClientsLoseWorkWithoutCuts) {
   for (uint64_t seed = 8; seed <= 80; ++seed) {  // Few seeds lose work; 8 is the first.
-    StandbySetup setup = DrawSetup(seed);
+    StandbySetup setup = DrawSetup(seed, Losses::kPlain);
     setup.watches_cuts = false;
     setup.Plant(standby::PlantedBug::kNoCuts);
     const seed_runs::SeedResult without_cuts = Simulate(setup);

@@ -44,6 +44,8 @@ bool Sites::Prepare() {
     timeline_.Violated("ChainIsDefined", "the catalog has refused the first definitions");
     return false;
   }
+  if (setup_.backup_of)
+    backup_ = std::make_unique<RunningBackup>(worlds_[*setup_.backup_of], &deposits_);
   StepForEver(&a_, &b_);
   StepForEver(&b_, &a_);
   return true;
@@ -60,6 +62,7 @@ seed_runs::SeedResult Sites::Result() {
   deposits_.AddTo(result.tally);
   watch_.AddTo(result.tally);
   depots_.AddTo(result.tally);
+  if (backup_ != nullptr) backup_->AddTo(result.tally);
   return result;
 }
 
@@ -71,6 +74,7 @@ void Sites::StepForEver(World* world, World* other) {
     is_stepping_ = false;
     if (setup_.watches_cuts) watch_.CheckCut();
     depots_.Look(/*compares=*/setup_.watches_cuts);
+    if (backup_ != nullptr) backup_->Step();
     const auto& violation = other->timeline().verdict().first();
     if (violation) world->timeline().Violated(violation->rule, violation->details);
   });

@@ -1,6 +1,7 @@
 // Sites: the two clusters of a run, the link between them, and the books of the oracles.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -9,6 +10,7 @@
 #include "chaos/seed_runs/seed_program.h"
 #include "chaos/standby/deposit_book.h"
 #include "chaos/standby/depot_watch.h"
+#include "chaos/standby/running_backup.h"
 #include "chaos/standby/site_user.h"
 #include "chaos/standby/site_watch.h"
 #include "chaos/standby/wan.h"
@@ -36,6 +38,7 @@ class Sites {
   DepositBook& deposits() { return deposits_; }
   SiteWatch& watch() { return watch_; }
   DepotWatch& depots() { return depots_; }
+  RunningBackup* backup() { return backup_.get(); }  // Null if the setup has none.
   UserGround GroundOf(Side side) { return {setup_, side, worlds_[side], book_, deposits_}; }
   bool IsClean() { return timeline_.verdict().IsClean() && b_.timeline().verdict().IsClean(); }
 
@@ -62,6 +65,7 @@ class Sites {
   Wan wan_{setup_.wan, worlds_};
   SiteWatch watch_{&setup_, worlds_, &book_};
   DepotWatch depots_{worlds_, &book_, &deposits_};
+  std::unique_ptr<RunningBackup> backup_;
   bool is_stepping_ = false;
 };
 
