@@ -7,7 +7,8 @@ warren_library(
     bindings.cc
     catalog.cc
     command.cc
-    command_codec.cc
+    command_decode.cc
+    command_encode.cc
     effective_config.cc
     exchange_arguments.cc
     exchanges.cc
