@@ -123,6 +123,7 @@ struct AttachConsumer {
 struct CancelConsumer {
   Stamp stamp;
   ConsumerNumber consumer;
+  bool returns_leases = false;  // Returns these messages instead. Requires protocol version 9.
   friend bool operator==(const CancelConsumer&, const CancelConsumer&) = default;
 };
 // Maximum number of bytes that a consumer with credit gets per GrantCredit; the last message may
@@ -145,6 +146,8 @@ struct GrantCredit {
 struct Get {
   Stamp stamp;
   bool auto_settle = false;
+  // Works despite an exclusive or single active consumer. Requires protocol version 9.
+  bool ignores_consumers = false;
   friend bool operator==(const Get&, const Get&) = default;
 };
 
@@ -154,6 +157,10 @@ enum class Verdict : uint8_t {
   kFail,         // Redeliver; increments `acquired` and `failed`.
   kDeadLetter,   // Do not redeliver: rejected, or nacked without requeue.
   kUndelivered,  // Redeliver without counting, because no client has received the message.
+  // Like kReturn and kFail, followed in the same step by a GrantCredit for as many messages.
+  // Programs before protocol version 9 cannot decode them.
+  kReturnWithCredit,
+  kFailWithCredit,
 };
 // The outcome of messages that a consumer holds. Keys that it does not hold are ignored: it may
 // have lost them in the meantime.

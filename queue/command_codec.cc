@@ -51,6 +51,13 @@ template <typename Io>
 void Fields(Io& io, For<Io, CancelConsumer>& command) {
   Fields(io, command.stamp);
   io.Name(command.consumer);
+  // The flags are absent unless one is set.
+  if constexpr (Io::kReads) command.returns_leases = io.remaining() > 0;
+  if (!command.returns_leases) return;
+  io.Flags(command.returns_leases);
+  if constexpr (Io::kReads) {
+    if (!command.returns_leases) io.Fail("followed by other bytes");
+  }
 }
 template <typename Io>
 void Fields(Io& io, For<Io, GrantCredit>& command) {
@@ -62,7 +69,7 @@ void Fields(Io& io, For<Io, GrantCredit>& command) {
 template <typename Io>
 void Fields(Io& io, For<Io, Get>& command) {
   Fields(io, command.stamp);
-  io.Flags(command.auto_settle);
+  io.Flags(command.auto_settle, command.ignores_consumers);
 }
 template <typename Io>
 void Fields(Io& io, For<Io, Purge>& command) {

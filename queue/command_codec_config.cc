@@ -29,7 +29,7 @@ void ConfigFields(Io& io, Config& config) {
   io.Choice(config.delayed_retry, DelayedRetry::kReturned);
   io.Bounded(config.delayed_retry_min);
   io.Optional(config.delayed_retry_max, span);
-  io.Flags(config.single_active_consumer);
+  io.Flags(config.single_active_consumer, config.keeps_active_consumer, config.expires_while_held);
   io.Optional(config.consumer_timeout, span);
   io.Bounded(config.consumer_disconnected_timeout);
   io.Number32(config.producers.window);

@@ -100,6 +100,8 @@ TEST(QueueCommandGoldenTest, Consumers) {
   ExpectBytes(GrantCredit{kStamp, ConsumerNumber(6), 200, true},
               "01 08" + kStampHex + "06 c801 01");
   ExpectBytes(Get{kStamp, true}, "01 09" + kStampHex + "01");
+  ExpectBytes(Get{kStamp, false, true}, "01 09" + kStampHex + "02");
+  ExpectBytes(CancelConsumer{kStamp, ConsumerNumber(6), true}, "01 07" + kStampHex + "06 01");
 }
 
 TEST(QueueCommandGoldenTest, Settle) {

@@ -1,4 +1,7 @@
 // Encoding of commands that contain many keys.
+#include <algorithm>
+#include <array>
+
 #include "queue/command_codec_io.h"
 
 namespace warren::queue::codec_internal {
@@ -11,22 +14,26 @@ constexpr uint8_t kOtherConsumer = 0x04;
 constexpr uint8_t kHasNotBefore = 0x08;
 // Together with the verdict kReturn: the verdict is kUndelivered.
 constexpr uint8_t kIsUndelivered = 0x10;
-constexpr uint8_t kSettlementBits = 0x1f;
+constexpr uint8_t kHasCredit = 0x20;  // Together with the verdict kReturn or kFail.
+constexpr uint8_t kSettlementBits = 0x3f;
 
 static_assert(static_cast<uint8_t>(Verdict::kDeadLetter) == kVerdictBits);
 
+// By verdict.
+constexpr std::array<uint8_t, 7> kBitsOfVerdicts = {
+    0, 1, 2, 3, 1 | kIsUndelivered, 1 | kHasCredit, 2 | kHasCredit};
+
 uint8_t BitsOf(Verdict verdict) {
-  WARREN_CHECK(verdict <= Verdict::kUndelivered);
-  if (verdict != Verdict::kUndelivered) return static_cast<uint8_t>(verdict);
-  return static_cast<uint8_t>(Verdict::kReturn) | kIsUndelivered;
+  WARREN_CHECK(verdict <= Verdict::kFailWithCredit);
+  return kBitsOfVerdicts[static_cast<size_t>(verdict)];
 }
 
 Verdict VerdictOf(Parser& in, uint8_t bits) {
-  const auto verdict = static_cast<Verdict>(bits & kVerdictBits);
-  if ((bits & kIsUndelivered) == 0) return verdict;
-  if (verdict != Verdict::kReturn)
-    in.Fail("invalid verdict with the flag for undelivered messages");
-  return Verdict::kUndelivered;
+  const auto* const found =
+      std::ranges::find(kBitsOfVerdicts, bits & (kVerdictBits | kIsUndelivered | kHasCredit));
+  if (found != kBitsOfVerdicts.end()) return static_cast<Verdict>(found - kBitsOfVerdicts.begin());
+  in.Fail("invalid verdict for these flags");
+  return Verdict::kSettle;
 }
 
 }  // namespace

@@ -225,7 +225,8 @@ TEST(QueueCommandCodecTest, SameProducerIsEncodedAsADifference) {
 TEST(QueueCommandCodecTest, NonCanonicalSettlementIsRefused) {
   const std::string head = "\x01\x0a" + kStamp + "\x01";
   EXPECT_THAT(DecodeCommand(head + "\x04\x01\x02" + Zeros(1)), IsOk());
-  EXPECT_THAT(DecodeCommand(head + "\x20\x02" + Zeros(1)), Refused("unknown flag"));
+  EXPECT_THAT(DecodeCommand(head + "\x40\x02" + Zeros(1)), Refused("unknown flag"));
+  EXPECT_THAT(DecodeCommand(head + "\x20\x02" + Zeros(1)), Refused("invalid verdict"));
   EXPECT_THAT(DecodeCommand(head + "\x10\x02" + Zeros(1)), Refused("invalid verdict"));
   EXPECT_THAT(DecodeCommand(head + "\x04" + Zeros(1) + "\x02" + Zeros(1)),
               Refused("a consumer is repeated"));

@@ -12,7 +12,6 @@ namespace warren::queue {
 namespace {
 
 constexpr Priority kPriorityMaxByDefault = 31;
-constexpr Priority kPriorityUnsetByDefault = 4;
 
 constexpr Span kDay = 86'400 * kSecond;
 constexpr Span kExpiresMax = 10 * 365 * kDay;  // The same limit as in RabbitMQ.
@@ -108,7 +107,7 @@ absl::Status QueueConfig::Validate() const {
 
 Priority QueueConfig::LevelOf(std::optional<Priority> wanted) const {
   if (max_priority) return std::min(wanted.value_or(0), *max_priority);
-  return std::min(wanted.value_or(kPriorityUnsetByDefault), kPriorityMaxByDefault);
+  return std::min(wanted.value_or(kNormalPriority), kPriorityMaxByDefault);
 }
 
 }  // namespace warren::queue

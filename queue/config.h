@@ -57,7 +57,10 @@ struct StreamConfig {
 
 // All replicas must use the same configuration, so it changes only through a Configure command.
 struct QueueConfig {
-  // Priorities are 0 .. max_priority, with default 0. If not set: 0 .. 31, with default 4.
+  static constexpr Priority kNormalPriority = 4;
+
+  // Priorities are 0 .. max_priority, with default 0. If not set: 0 .. 31, with default
+  // kNormalPriority; version 2 of the machine raises lower ones to that.
   std::optional<Priority> max_priority;
 
   // Begins after the message's delay, if any. 0: messages expire unless delivered immediately.
@@ -84,6 +87,9 @@ struct QueueConfig {
   std::optional<Span> delayed_retry_max;  // At least delayed_retry_min.
 
   bool single_active_consumer = false;
+  // The rules of classic queues. Programs before protocol version 9 cannot decode these two flags.
+  bool keeps_active_consumer = false;  // A consumer of higher priority waits like the others.
+  bool expires_while_held = false;     // Unsettled messages do not count as use; see `expires`.
   std::optional<Span> consumer_timeout = 1800 * kSecond;  // A consumer's own timeout overrides it.
   Span consumer_disconnected_timeout = 60 * kSecond;
 

@@ -34,6 +34,13 @@ struct Consumer {
 
   bool IsForGet() const { return id.number.IsNone(); }
 
+  // Has no effect on a consumer that is cancelled or has a prefetch.
+  void Grant(uint64_t credit) {
+    if (cancelled || prefetch > 0) return;
+    granted += credit;
+    sent_bytes = 0;
+  }
+
   // Returns how many messages the consumer may get now, ignoring their sizes.
   uint64_t Credit() const {
     if (prefetch == 0) return sent_bytes < kBytesPerGrantMax ? granted : 0;

@@ -170,7 +170,8 @@ void Consumers::AddCandidate(Consumer& consumer) {
 
 void Consumers::DropCandidate(const Consumer& consumer) { candidates_.erase(Rank(consumer)); }
 
-Consumers::Change Consumers::UpdateActive(bool single) {
+Consumers::Change Consumers::UpdateActive(const QueueConfig& config) {
+  const bool single = config.single_active_consumer;
   if (!single && !single_) return {};
   Change change;
   const bool toggled = std::exchange(single_, single) != single;
@@ -184,7 +185,7 @@ Consumers::Change Consumers::UpdateActive(bool single) {
     const bool fit = now != nullptr && candidates_.contains(Rank(*now));
     if (!fit) {
       active_ = best == nullptr ? std::nullopt : std::optional(best->id);
-    } else if (best->priority > now->priority) {
+    } else if (best->priority > now->priority && !config.keeps_active_consumer) {
       being_replaced_ =
           !now->leases.empty() && !base::IsPlanted<PlantedBug::kTwoActiveConsumers>(planted_bug_);
       if (!being_replaced_) active_ = best->id;

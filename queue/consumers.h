@@ -78,9 +78,8 @@ class Consumers {
     std::optional<ConsumerId> inactive;  // The previous one, if it still exists.
     std::optional<ConsumerId> active;
   };
-  // Selects the single active consumer again and returns the changes. `single`: the option is
-  // enabled.
-  Change UpdateActive(bool single);
+  // Selects the single active consumer again and returns the changes.
+  Change UpdateActive(const QueueConfig& config);
   std::optional<ConsumerId> active() const { return active_; }
   void RestoreActive(std::optional<ConsumerId> active) { active_ = active; }
   bool MayBeActive(const Consumer& consumer) const;  // For ConsumerView::active.

@@ -36,6 +36,12 @@ std::vector<uint64_t> Turns(Consumers& consumers, size_t most) {
   return sessions;
 }
 
+QueueConfig SingleActiveConfig() {
+  QueueConfig config;
+  config.single_active_consumer = true;
+  return config;
+}
+
 TEST(ConsumersTest, HasNoNextConsumerInitially) {
   const Consumers consumers;
   EXPECT_EQ(consumers.Next().consumer, nullptr);
@@ -105,9 +111,9 @@ TEST(ConsumersTest, TurnsAreKeptThroughASnapshot) {
 TEST(ConsumersTest, ActiveConsumerIsReplacedOnlyByAHigherPriority) {
   Consumers consumers;
   Attach(consumers, 1, 1, 1);
-  EXPECT_EQ(consumers.UpdateActive(true).active, Id(1));
+  EXPECT_EQ(consumers.UpdateActive(SingleActiveConfig()).active, Id(1));
   Attach(consumers, 2, 1, 1);
-  EXPECT_EQ(consumers.UpdateActive(true).active, std::nullopt);
+  EXPECT_EQ(consumers.UpdateActive(SingleActiveConfig()).active, std::nullopt);
   EXPECT_EQ(consumers.Next().consumer->id, Id(1));
 }
 
@@ -115,17 +121,17 @@ TEST(ConsumersTest, HigherPriorityWaitsForTheActiveConsumersLeases) {
   const QueueConfig config;
   Consumers consumers;
   Consumer& first = Attach(consumers, 1, 5, 1);
-  consumers.UpdateActive(true);
+  consumers.UpdateActive(SingleActiveConfig());
   first.leases.Grant({OrderKey(1), OrderKey(1)}, Time(1));
   consumers.Update(first, config);
   Attach(consumers, 2, 5, 2);
-  EXPECT_EQ(consumers.UpdateActive(true).active, std::nullopt);
+  EXPECT_EQ(consumers.UpdateActive(SingleActiveConfig()).active, std::nullopt);
   EXPECT_EQ(consumers.active(), Id(1));
   EXPECT_EQ(consumers.Next().consumer, nullptr);  // Waits for the active consumer's leases to end.
   std::vector<KeyRange> taken;
   first.leases.Take({OrderKey(1), OrderKey(1)}, taken);
   consumers.Update(first, config);
-  const Consumers::Change change = consumers.UpdateActive(true);
+  const Consumers::Change change = consumers.UpdateActive(SingleActiveConfig());
   EXPECT_EQ(change.inactive, Id(1));
   EXPECT_EQ(change.active, Id(2));
   EXPECT_EQ(consumers.Next().consumer->id, Id(2));
@@ -135,9 +141,9 @@ TEST(ConsumersTest, CancelledActiveConsumerIsNotReportedInactive) {
   Consumers consumers;
   Consumer& first = Attach(consumers, 1, 1);
   Attach(consumers, 2, 1);
-  consumers.UpdateActive(true);
+  consumers.UpdateActive(SingleActiveConfig());
   consumers.Cancel(first);
-  const Consumers::Change change = consumers.UpdateActive(true);
+  const Consumers::Change change = consumers.UpdateActive(SingleActiveConfig());
   EXPECT_EQ(change.inactive, std::nullopt);
   EXPECT_EQ(change.active, Id(2));
 }

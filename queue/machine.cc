@@ -10,6 +10,8 @@
 namespace warren::queue {
 namespace {
 
+static_assert(kQueueImageVersion == Machine::kVersionMax);
+
 // A 64-bit hash that processes eight bytes at a time.
 uint64_t Hash(std::string_view bytes) {
   constexpr uint64_t kPrime = 0x9E3779B97F4A7C15;

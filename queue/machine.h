@@ -47,8 +47,9 @@ struct QueueImage;
 class Machine {
  public:
   // The newest behaviour version that this program supports. A machine starts with version 1 and
-  // changes with Upgrade commands, up to this version.
-  static constexpr uint32_t kVersionMax = 1;
+  // changes with Upgrade commands, up to this version. Version 2 differs in the expiry of the queue
+  // and in low priorities.
+  static constexpr uint32_t kVersionMax = 2;
 
   // Requires: config.Validate().ok().
   explicit Machine(const QueueConfig& config, PlantedBug planted_bug = PlantedBug::kNone);

@@ -149,5 +149,31 @@ TEST(MachineUpgradeTest, UnknownVersionsAreIgnored) {
   EXPECT_EQ(queue.machine().version(), 1u);
 }
 
+TEST(MachineUpgradeTest, HeldMessagesCountAsUseFromTheUpgradeOn) {
+  QueueConfig config;
+  config.expires = kSecond;
+  MachineFixture queue(config);
+  queue.PublishMany(1);
+  queue.Get(kAnna.session);
+  queue.AdvanceWithoutTick(2 * kSecond);
+  EXPECT_FALSE(queue.Apply(Upgrade{2}).queue_expired);
+  EXPECT_FALSE(queue.Advance(2 * kSecond).queue_expired);
+  queue.AdvanceWithoutTick(2 * kSecond);
+  queue.Settle({kAnna.session, ConsumerNumber()}, {1});
+  EXPECT_FALSE(queue.Advance(kSecond - 1).queue_expired);
+  EXPECT_TRUE(queue.Advance(1).queue_expired);
+}
+
+TEST(MachineUpgradeTest, LowPrioritiesBecomeNormalWithoutOvertakingEarlierMessages) {
+  MachineFixture queue;
+  queue.Publish({{.priority = 1}});
+  queue.Apply(Upgrade{2});
+  queue.Publish({{.priority = 1}, {.priority = 0}, {}, {.priority = 3}, {.priority = 5}});
+  EXPECT_THAT(queue.Ready(), ElementsAre(6, 3, 4, 5, 1, 2));
+  queue.Apply(Purge{});
+  queue.Publish({{.priority = 1}, {}});
+  EXPECT_THAT(queue.Ready(), ElementsAre(7, 8));
+}
+
 }  // namespace
 }  // namespace warren::queue::testing

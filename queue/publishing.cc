@@ -77,10 +77,20 @@ bool QueueState::MustRefuseForLength(uint32_t size) const {
          (config_.max_length_bytes && bytes > *config_.max_length_bytes);
 }
 
+// A low level of version 1 stays in use until it is empty, so that its messages keep their order.
+Priority QueueState::LevelOf(const NewMessage& message) const {
+  const Priority level = config_.LevelOf(message.priority);
+  if (config_.max_priority || level >= QueueConfig::kNormalPriority || version_ < 2) return level;
+  for (const ReadySet::Level& each : ready_.levels()) {
+    if (each.level == level && !each.keys.empty()) return level;
+  }
+  return QueueConfig::kNormalPriority;
+}
+
 MessageRecord QueueState::RecordOf(const NewMessage& message, Position position) const {
   MessageRecord record{.position = position,
                        .size = message.size,
-                       .level = config_.LevelOf(message.priority),
+                       .level = LevelOf(message),
                        .persistent = message.persistent,
                        .expires = {}};
   std::optional<Span> ttl = config_.message_ttl;

@@ -52,7 +52,9 @@ struct QueueImage {
   DeduplicationCache deduplication;
 };
 
-inline constexpr uint8_t kQueueImageVersion = 1;
+// An image begins with the version of its machine, so that a program without those rules refuses
+// it.
+inline constexpr uint8_t kQueueImageVersion = 2;
 
 // Flags of a consumer in the encoded form.
 namespace image_flags {
@@ -71,5 +73,7 @@ inline constexpr int kAll = 63;
 std::string EncodeQueueImage(const QueueImage& image);
 absl::StatusOr<QueueImage> DecodeQueueImage(std::string_view bytes,
                                             PlantedBug planted_bug = PlantedBug::kNone);
+// Returns whether programs before protocol version 9 cannot decode the image. Reads only its head.
+bool UsesLaterFormats(std::string_view bytes);
 
 }  // namespace warren::queue

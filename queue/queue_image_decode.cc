@@ -266,7 +266,7 @@ absl::Status ReadHead(base::Reader& reader, QueueImage& image) {
   WARREN_RETURN_IF_ERROR(configure->config.Validate());
   image.config = configure->config;
   const uint64_t version = reader.Varint64().value_or(0);
-  if (version == 0 || version > UINT32_MAX) return DamagedImage("the machine's version");
+  if (version == 0 || version > kQueueImageVersion) return DamagedImage("the machine's version");
   image.version = static_cast<uint32_t>(version);
   image.applied = EntryIndex(reader.Varint64().value_or(0));
   image.now = Time(reader.Varint64().value_or(0));
@@ -344,9 +344,17 @@ absl::StatusOr<QueueImage> DecodeQueueImage(std::string_view bytes, PlantedBug p
   const std::string_view covered = bytes.substr(0, bytes.size() - kCrcBytes);
   const uint32_t crc = base::Reader(bytes.substr(covered.size())).Fixed32().value_or(0);
   if (base::Crc32c(covered) != crc) return DamagedImage("the CRC does not match");
-  if (version != kQueueImageVersion) return DamagedImage(absl::StrCat("version ", version));
+  if (version == 0) return DamagedImage("version 0");
   base::Reader reader(covered.substr(1));
   return ReadImage(reader, planted_bug);
+}
+
+bool UsesLaterFormats(std::string_view bytes) {
+  if (bytes.empty()) return false;
+  base::Reader reader(bytes.substr(1));
+  QueueImage image;
+  return ReadHead(reader, image).ok() && (image.version > 1 || image.config.keeps_active_consumer ||
+                                          image.config.expires_while_held);
 }
 
 }  // namespace warren::queue

@@ -134,7 +134,7 @@ void PutDeadLetters(std::string* out, const DeadLetterQueue& letters) {
 
 std::string EncodeQueueImage(const QueueImage& image) {
   std::string out;
-  base::PutFixed8(&out, kQueueImageVersion);
+  base::PutFixed8(&out, static_cast<uint8_t>(image.version));
   std::string config;
   EncodeCommand(Configure{image.config}, &config);
   base::PutLengthPrefixed(&out, config);

@@ -13,7 +13,7 @@ QueueState::QueueState(const QueueConfig& config, PlantedBug planted_bug)
     : planted_bug_(planted_bug), config_(config), producers_(planted_bug) {
   WARREN_CHECK(config.Validate().ok());
   consumers_.Plant(planted_bug_);
-  consumers_.UpdateActive(config_.single_active_consumer);
+  consumers_.UpdateActive(config_);
 }
 
 void QueueState::Apply(EntryIndex index, Time time, const Command& command, Effects& effects) {
@@ -27,7 +27,9 @@ void QueueState::Apply(EntryIndex index, Time time, const Command& command, Effe
     ReportRemoved(command);
     return;
   }
-  if (last_used_ == Time()) last_used_ = now_;
+  // The due work of this entry already follows the new rules.
+  if (const auto* upgrade = std::get_if<Upgrade>(&command)) On(*upgrade);
+  if (last_used_ == Time() || IsUsedByLeases()) last_used_ = now_;
   expired_now_ = 0;
 
   DoDueWork();
@@ -58,9 +60,7 @@ std::optional<Time> QueueState::NextDeadline() const {
   consider(messages_.NextExpiry());
   consider(producers_.NextDeadline(config_.producers));
   if (config_.deduplication) consider(deduplication_.NextDeadline(*config_.deduplication));
-  if (config_.expires.has_value() && consumers_.attached() == 0 && last_used_ != Time()) {
-    consider(QueueExpiresAt());
-  }
+  if (last_used_ != Time()) consider(QueueExpiresAt());
   if (config_.overflow == Overflow::kDropHead && !ready_.empty() && IsOverLimits()) consider(now_);
   return next;
 }

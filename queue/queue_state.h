@@ -124,12 +124,14 @@ class QueueState {
   void MakeDelayedAvailable();
   void ExpireReady();
   void ExpireQueue();
-  Time QueueExpiresAt() const;
+  bool IsUsedByLeases() const;
+  std::optional<Time> QueueExpiresAt() const;
 
   // publishing.cc
   bool MustRefuseForLength(uint32_t size) const;
   Refusal Accept(const NewMessage& message, uint32_t slot, PublishResult& result);
   void Store(const NewMessage& message, Position position);
+  Priority LevelOf(const NewMessage& message) const;
   MessageRecord RecordOf(const NewMessage& message, Position position) const;
   void RepeatResult(const Session& session, const Stamp& stamp);
 

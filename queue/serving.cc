@@ -114,7 +114,8 @@ void QueueState::On(const Get& command) {
   if (Admit(command.stamp) == nullptr) return;
   last_used_ = now_;
   GetResult result{.session = command.stamp.session, .number = command.stamp.number};
-  if (!consumers_.HasExclusive() && !config_.single_active_consumer) {
+  if (command.ignores_consumers ||
+      (!consumers_.HasExclusive() && !config_.single_active_consumer)) {
     if (std::optional<ReadySet::Run> run = NextToServe()) {
       run->keys.last = run->keys.first;
       const ConsumerId id{command.stamp.session, ConsumerNumber()};

@@ -176,6 +176,7 @@ void QueueState::On(const CancelConsumer& command) {
   Consumer* consumer = consumers_.Find({command.stamp.session, command.consumer});
   if (consumer == nullptr || consumer->cancelled) return;
   Cancel(*consumer, ConsumerEventKind::kCancelled);
+  if (command.returns_leases) ReturnAll(*consumer, ReturnKind::kReplaced);
   RemoveIfDone(*consumer);
 }
 
@@ -196,14 +197,13 @@ void QueueState::On(const GrantCredit& command) {
   if (Admit(command.stamp) == nullptr) return;
   Consumer* consumer = consumers_.Find({command.stamp.session, command.consumer});
   if (consumer == nullptr || consumer->cancelled || consumer->prefetch > 0) return;
-  consumer->granted += command.credit;
-  consumer->sent_bytes = 0;
+  consumer->Grant(command.credit);
   consumers_.Update(*consumer, config_);
   if (command.drain) drained_.push_back(consumer->id);
 }
 
 void QueueState::UpdateActive() {
-  const Consumers::Change change = consumers_.UpdateActive(config_.single_active_consumer);
+  const Consumers::Change change = consumers_.UpdateActive(config_);
   if (change.inactive) Report(ConsumerEventKind::kInactive, *change.inactive);
   if (change.active) Report(ConsumerEventKind::kActive, *change.active);
 }

@@ -23,8 +23,11 @@ QueueState::ReturnKind QueueState::KindFor(const Consumer& consumer, ReturnKind 
 void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
   scratch_ranges_.clear();
   consumer.leases.Take(settlement.keys, scratch_ranges_);
+  const bool has_credit = settlement.verdict == Verdict::kReturnWithCredit ||
+                          settlement.verdict == Verdict::kFailWithCredit;
   for (const KeyRange& keys : scratch_ranges_) {
     leased_tally_ -= Count(keys);
+    if (has_credit) consumer.Grant(keys.size());
     switch (settlement.verdict) {
       case Verdict::kSettle:
         effects_->departures.settled += keys.size();
@@ -36,9 +39,11 @@ void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
         }
         break;
       case Verdict::kReturn:
+      case Verdict::kReturnWithCredit:
         Return(keys, ReturnKind::kReturned, settlement.not_before);
         break;
       case Verdict::kFail:
+      case Verdict::kFailWithCredit:
         Return(keys, KindFor(consumer, ReturnKind::kFailed), settlement.not_before);
         break;
       case Verdict::kUndelivered:

@@ -67,7 +67,7 @@ void QueueState::SetState(QueueImage image) {
   for (const auto& [priority, order] : image.turns) consumers_.RestoreTurn(priority, order);
   consumers_.RestoreActive(image.active);
   consumers_.set_next_order(image.next_order);
-  consumers_.UpdateActive(config_.single_active_consumer);
+  consumers_.UpdateActive(config_);
   consumers_.UpdateAll(config_);
   CountAll();
 }

@@ -81,15 +81,21 @@ void QueueState::ExpireReady() {
   }
 }
 
-// Requires: config_.expires is set.
-Time QueueState::QueueExpiresAt() const {
+bool QueueState::IsUsedByLeases() const {
+  return version_ >= 2 && config_.expires && !config_.expires_while_held &&
+         leased_tally_.messages > 0;
+}
+
+// Returns nullopt while the queue is in use.
+std::optional<Time> QueueState::QueueExpiresAt() const {
+  if (!config_.expires || consumers_.attached() > 0 || IsUsedByLeases()) return std::nullopt;
   const Time due = After(last_used_, *config_.expires);
   return expiry_reported_ == Time() ? due : std::max(due, After(expiry_reported_, kExpiryRepeat));
 }
 
 void QueueState::ExpireQueue() {
-  if (!config_.expires || consumers_.attached() > 0) return;
-  if (QueueExpiresAt() > now_) return;
+  const std::optional<Time> due = QueueExpiresAt();
+  if (!due || *due > now_) return;
   expiry_reported_ = now_;
   effects_->queue_expired = true;
 }

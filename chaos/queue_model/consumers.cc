@@ -113,7 +113,7 @@ Consumers::InTurn Consumers::Servable(const QueueConfig& config, const Sessions&
   for (auto& [id, consumer] : all_) {
     if (!MayServe(consumer, sessions) || !consumer.HasCredit()) continue;
     if (config.single_active_consumer) {
-      const bool gives_way = best->priority > consumer.priority;
+      const bool gives_way = !config.keeps_active_consumer && best->priority > consumer.priority;
       if (active_ != id || gives_way) continue;
     }
     if (!servable.empty()) {
@@ -154,7 +154,8 @@ void Consumers::ChooseActive(const QueueConfig& config, const Sessions& sessions
     active_.reset();
   } else if (sessions.IsSuspected(present->id.session)) {
     end(present->id);
-  } else if (best->priority > present->priority && present->leases.empty()) {
+  } else if (!config.keeps_active_consumer && best->priority > present->priority &&
+             present->leases.empty()) {
     end(present->id);
   }
   if (active_.has_value() || best == nullptr) return;

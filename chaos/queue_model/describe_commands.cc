@@ -9,8 +9,9 @@
 namespace warren::queue_model {
 namespace {
 
-constexpr std::array<std::string_view, 5> kVerdicts = {"settle", "return", "fail", "dead-letter",
-                                                       "undelivered"};
+constexpr std::array<std::string_view, 7> kVerdicts = {
+    "settle",          "return", "fail", "dead-letter", "undelivered", "return with credit",
+    "fail with credit"};
 
 std::string Say(const queue::Stamp& stamp) {
   return fmt::format("s{} epoch {} #{} answered #{}", stamp.session.value(), stamp.epoch.value(),
@@ -76,14 +77,16 @@ std::string Say(const queue::AttachConsumer& command) {
   return text;
 }
 std::string Say(const queue::CancelConsumer& command) {
-  return fmt::format("CancelConsumer {} c{}", Say(command.stamp), command.consumer.value());
+  return fmt::format("CancelConsumer {} c{}{}", Say(command.stamp), command.consumer.value(),
+                     command.returns_leases ? " returns-leases" : "");
 }
 std::string Say(const queue::GrantCredit& command) {
   return fmt::format("GrantCredit {} c{} {}{}", Say(command.stamp), command.consumer.value(),
                      command.credit, command.drain ? " drain" : "");
 }
 std::string Say(const queue::Get& command) {
-  return fmt::format("Get {}{}", Say(command.stamp), command.auto_settle ? " auto-settle" : "");
+  return fmt::format("Get {}{}{}", Say(command.stamp), command.auto_settle ? " auto-settle" : "",
+                     command.ignores_consumers ? " ignores-consumers" : "");
 }
 std::string Say(const queue::Settle& command) {
   std::string text = fmt::format("Settle {}", Say(command.stamp));
@@ -169,6 +172,8 @@ std::string Describe(const QueueConfig& config) {
   WARREN_NOTE(delayed_retry_min);
   WARREN_NOTE(delayed_retry_max);
   WARREN_NOTE(single_active_consumer);
+  WARREN_NOTE(keeps_active_consumer);
+  WARREN_NOTE(expires_while_held);
   WARREN_NOTE(consumer_timeout);
   WARREN_NOTE(consumer_disconnected_timeout);
   WARREN_NOTE(producers.window);

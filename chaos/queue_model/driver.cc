@@ -106,7 +106,8 @@ queue::Command Driver::Draw(Act act) {
     case Act::kSettle:
       return DrawSettle(NextStamp());
     case Act::kGet:
-      return queue::Get{.stamp = NextStamp(), .auto_settle = rng_.OneIn(3)};
+      return queue::Get{
+          .stamp = NextStamp(), .auto_settle = rng_.OneIn(3), .ignores_consumers = rng_.OneIn(3)};
     case Act::kAttachSession:
       return DrawAttachSession();
     case Act::kDetachSession: {
@@ -123,7 +124,8 @@ queue::Command Driver::Draw(Act act) {
       return DrawAttachConsumer();
     case Act::kCancelConsumer: {
       const queue::Stamp stamp = NextStamp();
-      return queue::CancelConsumer{.stamp = stamp, .consumer = DrawConsumer(stamp.session)};
+      return queue::CancelConsumer{
+          .stamp = stamp, .consumer = DrawConsumer(stamp.session), .returns_leases = rng_.OneIn(4)};
     }
     case Act::kGrantCredit: {
       const queue::Stamp stamp = NextStamp();
@@ -149,7 +151,7 @@ queue::Command Driver::Draw(Act act) {
     case Act::kTick:
       return queue::Tick{};
     case Act::kUpgrade:
-      return queue::Upgrade{.version = static_cast<uint32_t>(rng_.Below(2))};
+      return queue::Upgrade{.version = static_cast<uint32_t>(rng_.Below(4))};
   }
   return queue::Tick{};
 }

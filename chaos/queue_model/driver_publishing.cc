@@ -81,6 +81,8 @@ queue::Configure Driver::DrawConfigure() {
     config.delayed_retry_max = drawn.delayed_retry_max;
   }
   if (rng_.OneIn(2)) config.single_active_consumer = drawn.single_active_consumer;
+  if (rng_.OneIn(2)) config.keeps_active_consumer = drawn.keeps_active_consumer;
+  if (rng_.OneIn(2)) config.expires_while_held = drawn.expires_while_held;
   if (rng_.OneIn(2)) config.consumer_timeout = drawn.consumer_timeout;
   if (rng_.OneIn(2)) {
     config.consumer_disconnected_timeout = drawn.consumer_disconnected_timeout;

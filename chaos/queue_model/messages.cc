@@ -106,6 +106,11 @@ std::vector<OrderKey> Messages::Ready() const {
   return keys;
 }
 
+bool Messages::HasReady(Priority level) const {
+  const auto first = ready_.lower_bound(PlaceOf(OrderKey(), {.position = {}, .level = level}));
+  return first != ready_.end() && At(first->key).level == level;
+}
+
 std::optional<OrderKey> Messages::NextReady() const {
   if (ready_.empty()) return std::nullopt;
   return ready_.begin()->key;

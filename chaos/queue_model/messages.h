@@ -59,6 +59,7 @@ class Messages {
 
   // The ready messages in the order of delivery.
   std::vector<OrderKey> Ready() const;
+  bool HasReady(Priority level) const;
   std::optional<OrderKey> NextReady() const;
   std::optional<OrderKey> OldestOfLowestLevel() const;
   // The expired ready message with the lowest key that is at least `from`.

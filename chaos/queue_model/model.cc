@@ -20,6 +20,9 @@ void Model::Apply(EntryIndex index, Time time, const queue::Command& command, Ef
   begun_ = true;
   if (removed_) return AnswerForRemoved(command);
 
+  const auto* const upgrade = std::get_if<queue::Upgrade>(&command);
+  if (upgrade != nullptr && upgrade->version == 2) is_upgraded_ = true;
+  if (IsKeptByLeases()) NoteUse();
   DoDueWork();
   std::visit([&](const auto& what) { Do(what); }, command);
   if (removed_) return;
@@ -110,8 +113,14 @@ void Model::ExpireReady() {
   }
 }
 
+bool Model::IsKeptByLeases() const {
+  if (!is_upgraded_ || !config_.expires.has_value() || config_.expires_while_held) return false;
+  return std::any_of(consumers_.all().begin(), consumers_.all().end(),
+                     [](const auto& entry) { return !entry.second.leases.empty(); });
+}
+
 std::optional<Time> Model::QueueExpiresAt() const {
-  if (!config_.expires.has_value() || !IsUnused()) return std::nullopt;
+  if (!config_.expires.has_value() || !IsUnused() || IsKeptByLeases()) return std::nullopt;
   const Time first = Later(last_use_, *config_.expires);
   if (!last_expiry_.has_value()) return first;
   return std::max(first, Later(*last_expiry_, 10 * queue::kSecond));

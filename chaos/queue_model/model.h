@@ -68,6 +68,7 @@ class Model {
   // ---- Functions used by several steps --------------------------------------------------------
   void NoteUse() { last_use_ = now_; }
   bool IsUnused() const { return consumers_.CountLive() == 0; }
+  bool IsKeptByLeases() const;
   void ChooseActive() { consumers_.ChooseActive(config_, sessions_, effects_->consumers); }
   // Returns the next ready message. Removes expired messages before it.
   std::optional<OrderKey> TakeNext();
@@ -100,7 +101,7 @@ class Model {
   void Do(const queue::Remove& command);
   void Do(const queue::Touch& command);
   void Do(const queue::Tick&) {}
-  void Do(const queue::Upgrade&) {}  // There is only one version of the machine.
+  void Do(const queue::Upgrade&) {}  // Takes effect before the due work.
 
   struct Reception {
     queue::Refusal refusal = queue::Refusal::kNone;
@@ -108,13 +109,15 @@ class Model {
   };
   Reception Receive(const queue::NewMessage& message, Position position);
   bool RefuseForLength(const queue::NewMessage& message, Position position);
+  Priority LevelOf(std::optional<Priority> wanted) const;
   void Store(const queue::NewMessage& message, Position position);
   void Replace(SessionId session, const queue::LinkClaim& link);
-  void Pronounce(const queue::Settlement& settlement, const Consumer& consumer, OrderKey key);
+  void Pronounce(const queue::Settlement& settlement, Consumer& consumer, OrderKey key);
   void Compare(ConsumerId id, const std::vector<KeyRange>& held);
   bool MayGet() const;
 
   QueueConfig config_;
+  bool is_upgraded_ = false;  // To version 2.
   bool begun_ = false;
   bool removed_ = false;
   Time now_;

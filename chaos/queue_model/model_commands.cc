@@ -14,14 +14,11 @@ using Standing = Sessions::Standing;
 
 // ---- Publishing -------------------------------------------------------------------------------
 
-namespace {
-
-Priority LevelOf(std::optional<Priority> wanted, const QueueConfig& config) {
-  if (config.max_priority.has_value()) return std::min(wanted.value_or(0), *config.max_priority);
-  return std::min<Priority>(wanted.value_or(4), 31);
+Priority Model::LevelOf(std::optional<Priority> wanted) const {
+  if (config_.max_priority.has_value()) return std::min(wanted.value_or(0), *config_.max_priority);
+  const Priority level = std::min<Priority>(wanted.value_or(4), 31);
+  return is_upgraded_ && level < 4 && !messages_.HasReady(level) ? 4 : level;
 }
-
-}  // namespace
 
 void Model::Do(const queue::Publish& command) {
   const Standing standing = sessions_.Admit(command.stamp, *effects_);
@@ -80,7 +77,7 @@ bool Model::RefuseForLength(const queue::NewMessage& message, Position position)
 
 void Model::Store(const queue::NewMessage& message, Position position) {
   Message stored{.position = position,
-                 .level = LevelOf(message.priority, config_),
+                 .level = LevelOf(message.priority),
                  .size = message.size,
                  .persistent = message.persistent,
                  .accepted = now_};
@@ -203,6 +200,7 @@ void Model::Do(const queue::CancelConsumer& command) {
   Consumer* const consumer = consumers_.Find(id);
   if (consumer == nullptr || consumer->cancelled) return;
   Cancel(*consumer, ConsumerEventKind::kCancelled);
+  if (command.returns_leases) ReturnAll(*consumer, Back::kReplaced);
   consumers_.ForgetIfGone(id);
 }
 
@@ -224,7 +222,7 @@ void Model::Do(const queue::Get& command) {
   if (sessions_.Admit(command.stamp, *effects_) != Standing::kNext) return;
   NoteUse();
   std::optional<OrderKey> key;
-  if (MayGet()) key = TakeNext();
+  if (command.ignores_consumers || MayGet()) key = TakeNext();
   if (key.has_value()) {
     Consumer& holder = consumers_.OfSession(command.stamp.session);
     HandTo(holder, *key, command.auto_settle);
@@ -254,14 +252,22 @@ void Model::Do(const queue::Settle& command) {
   }
 }
 
-void Model::Pronounce(const queue::Settlement& settlement, const Consumer& consumer, OrderKey key) {
+void Model::Pronounce(const queue::Settlement& settlement, Consumer& consumer, OrderKey key) {
+  const bool has_credit = settlement.verdict == Verdict::kReturnWithCredit ||
+                          settlement.verdict == Verdict::kFailWithCredit;
+  if (has_credit && !consumer.cancelled && consumer.prefetch == 0) {
+    ++consumer.credit;
+    consumer.sent_bytes = 0;
+  }
   switch (settlement.verdict) {
     case Verdict::kSettle:
       ++effects_->departures.settled;
       return messages_.Free(key);
     case Verdict::kReturn:
+    case Verdict::kReturnWithCredit:
       return Return(key, Back::kReturned, settlement.not_before);
     case Verdict::kFail:
+    case Verdict::kFailWithCredit:
       return Return(key, consumer.link ? Back::kReturned : Back::kFailed, settlement.not_before);
     case Verdict::kDeadLetter:
       return Die(key, DeathReason::kRejected);

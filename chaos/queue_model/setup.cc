@@ -98,6 +98,8 @@ QueueConfig DrawConfig(base::Rng& rng, const RunSetup& setup) {
       rng, {std::nullopt, 1800 * queue::kSecond, 5 * setup.unit, 30 * setup.unit});
   config.consumer_disconnected_timeout =
       OneOf<Span>(rng, {0, 5 * setup.unit, 20 * setup.unit, 60 * queue::kSecond});
+  config.keeps_active_consumer = rng.OneIn(4);
+  config.expires_while_held = rng.OneIn(3);
   return config;
 }
 

@@ -63,6 +63,8 @@ class Shrinker {
     reset(&QueueConfig::delivery_limit);
     reset(&QueueConfig::delayed_retry);
     reset(&QueueConfig::single_active_consumer);
+    reset(&QueueConfig::keeps_active_consumer);
+    reset(&QueueConfig::expires_while_held);
     reset(&QueueConfig::consumer_timeout);
     reset(&QueueConfig::consumer_disconnected_timeout);
     reset(&QueueConfig::producers);

@@ -147,7 +147,7 @@ Settle AnySettle(base::Rng& rng) {
   Settlement settlement;
   for (uint64_t count = rng.Below(8); count > 0; --count) {
     if (rng.OneIn(2)) settlement.consumer = AnyIdentity<ConsumerNumber>(rng);
-    settlement.verdict = AnyChoice(rng, Verdict::kUndelivered);
+    settlement.verdict = AnyChoice(rng, Verdict::kFailWithCredit);
     settlement.keys = AnyRange(rng);
     settlement.not_before = rng.OneIn(3) ? AnyOrdinal<Time>(rng) : Time();
     settle.settlements.push_back(settlement);
@@ -221,6 +221,8 @@ QueueConfig AnyConfig(base::Rng& rng) {
   config.delayed_retry_min = Bounded(rng);
   config.delayed_retry_max = AnySpanOrNone(rng);
   config.single_active_consumer = rng.OneIn(2);
+  config.keeps_active_consumer = rng.OneIn(2);
+  config.expires_while_held = rng.OneIn(2);
   config.consumer_timeout = AnySpanOrNone(rng);
   config.consumer_disconnected_timeout = Bounded(rng);
   config.producers = {.window = Any32(rng),
