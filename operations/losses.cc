@@ -90,18 +90,15 @@ class QueueCopy {
     return true;
   }
   queue::Counts counts() const { return machine_.GetCounts(); }
-  bool has_expired() const { return has_expired_; }
 
  private:
   void Step(const queue::Command& command) {
     machine_.Apply(machine_.applied() + 1, now_, command, effects_);
-    has_expired_ = has_expired_ || effects_.queue_expired;
   }
 
   queue::Machine machine_;
   const queue::Time now_;
   queue::Effects effects_;
-  bool has_expired_ = false;
 };
 
 void TryOnCopy(const Original& original, const queue::QueueConfig& config,
@@ -111,15 +108,11 @@ void TryOnCopy(const Original& original, const queue::QueueConfig& config,
   QueueCopy copy(*std::move(machine), original.now);
   if (!copy.Apply(queue::Tick{}, has_time)) return;  // This work is due without the change, too.
   const queue::Counts before = copy.counts();
+  if (!copy.Apply(queue::Touch{}, has_time)) return;  // As the queue's leader does.
   const bool is_complete = copy.Apply(queue::Configure{config}, has_time);
   const queue::Counts after = copy.counts();
   reports::Loss& loss = *report->add_losses();
   loss.set_group(original.change->group.value());
-  if (copy.has_expired()) {
-    loss.set_has_expired(true);
-    loss.set_messages(AllMessages(before));
-    return;
-  }
   // Dead letters that wait for their target are lost if they stop waiting: it does not take them.
   const uint64_t waiting = before.dead_letters - std::min(before.dead_letters, after.dead_letters);
   loss.set_messages(before.ready - std::min(before.ready, after.ready) + waiting);

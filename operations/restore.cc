@@ -27,6 +27,7 @@
 #include "operations/queue_requests.h"
 #include "operations/restore_additions.h"
 #include "queue/command_codec.h"
+#include "queue/queue_image.h"
 #include "replication/protocol/versions.h"
 #include "standby/formats.h"
 #include "stream/chunk.h"
@@ -337,12 +338,15 @@ class Restoring {
     return absl::OkStatus();
   }
 
-  // The first byte of a stream's state is its version.
-  absl::Status CheckVersionOfStream(const standby::CopyCall& call) const {
-    const auto is_later = [](const standby::RoundPiece& each) {
-      return each.piece.state.starts_with(static_cast<char>(broker::streams::kThirdVersion));
+  // The first byte of a state is its version.
+  absl::Status CheckVersion(const standby::CopyCall& call) const {
+    const auto is_later = [this](const standby::RoundPiece& each) {
+      const std::string_view state = each.piece.state;
+      if (reply_.is_stream())
+        return state.starts_with(static_cast<char>(broker::streams::kThirdVersion));
+      return queue::UsesLaterFormats(state);
     };
-    if (reply_.is_stream() && std::ranges::any_of(call.pieces, is_later) &&
+    if (std::ranges::any_of(call.pieces, is_later) &&
         broker_.topology()->settings().protocol < replication::kProtocolMirroredQueues)
       return absl::FailedPreconditionError(
           "its backup is of a later version; first upgrade all nodes of the cluster");
@@ -355,7 +359,7 @@ class Restoring {
       return absl::FailedPreconditionError("it was deleted during the restore");
     WARREN_ASSIGN_OR_RETURN(
         auto call, standby::Decode<standby::CopyCall>(base::Bytes::Copy(step_.copy_call())));
-    WARREN_RETURN_IF_ERROR(CheckVersionOfStream(call));
+    WARREN_RETURN_IF_ERROR(CheckVersion(call));
     const bool takes_over = call.take_over.has_value();
     const absl::StatusOr<standby::CopyAnswer> answer = Call(std::move(call));
     if (answer.ok() && !answer->fault.empty()) return absl::DataLossError(answer->fault);

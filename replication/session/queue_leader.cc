@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "queue/command_codec.h"
+#include "replication/protocol/versions.h"
 #include "replication/session/queue_entry.h"
 
 namespace warren::replication {
@@ -17,6 +18,12 @@ raft::LogTime After(raft::LogTime time, absl::Duration span) {
 }
 
 bool IsNumbered(const queue::Command& command) { return StampOf(command) != nullptr; }
+
+bool HasLowPriority(const queue::Publish& publish) {
+  return std::ranges::any_of(publish.messages, [](const queue::NewMessage& message) {
+    return message.priority && *message.priority < queue::QueueConfig::kNormalPriority;
+  });
+}
 
 }  // namespace
 
@@ -132,6 +139,9 @@ void QueueLeader::LetNumbered(NodeId from, SessionCommand&& command, const queue
     if (const auto* const attach = std::get_if<queue::AttachConsumer>(&parsed))
       DetachSuspectedRivals(command.session, *attach);
   }
+  if (is_publish && !machine_->config().max_priority &&
+      HasLowPriority(std::get<queue::Publish>(parsed)))
+    UpgradeFirst();
   batch_.push_back({.payload = std::move(command.payload), .origin = part});
 }
 
@@ -161,7 +171,19 @@ void QueueLeader::Housekeep(const queue::Command& command, Origin origin) {
   batch_.push_back({.payload = PackCommand(command), .origin = origin});
 }
 
+// Only queues for which the rules of version 2 make a difference are upgraded, and only when they
+// write an entry anyway.
+void QueueLeader::UpgradeFirst() {
+  if (has_upgraded_ || machine_->version() >= queue::Machine::kVersionMax) return;
+  if (group_->protocol() < kProtocolMirroredQueues) return;
+  has_upgraded_ = true;
+  batch_.insert(
+      batch_.begin(),
+      Proposal{.payload = PackCommand(queue::Upgrade{queue::Machine::kVersionMax}), .origin = {}});
+}
+
 void QueueLeader::ProposeBatch() {
+  if (machine_->config().expires) UpgradeFirst();
   size_t from = 0;
   size_t count = batch_.size();
   while (from < batch_.size()) {

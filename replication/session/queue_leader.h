@@ -112,6 +112,7 @@ class QueueLeader {
   void LetNumbered(NodeId from, SessionCommand&& command, const queue::Command& parsed);
   void Refuse(NodeId to, const SessionCommand& command, SessionRefusal why, SessionNumber number);
   void NotifyEnd(NodeId to, ShardNo shard, SessionId session, SessionEpoch epoch, SessionEnd fate);
+  void UpgradeFirst();
   void ProposeBatch();
   void OnProposed(raft::EntryId first, size_t from, size_t to);
   void OnRefused(raft::Outcome why, size_t from);
@@ -155,6 +156,7 @@ class QueueLeader {
   // Proposed requests that expect an answer, and the proposed Tick. Ordered by index.
   base::Ring<UnderWay> under_way_;
   bool tick_under_way_ = false;
+  bool has_upgraded_ = false;  // This leader has added an Upgrade to a batch.
   // When to repeat failed housekeeping commands and reads, and to offer dead letters again.
   std::optional<raft::LogTime> retry_at_;
   // When to suspect the sessions of the previous leader that have not attached to this one.

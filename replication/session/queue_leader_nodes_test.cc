@@ -116,6 +116,42 @@ TEST_F(QueueLeaderTest, UnattachedSessionIsSuspected) {
   EXPECT_TRUE(replica_.machine().ListSessions().at(0).suspected_since.has_value());
 }
 
+TEST_F(QueueLeaderTest, ANewExpiryBeginsWithItsConfiguration) {
+  Attach(1);
+  group_.now = group_.now + 100 * queue::kSecond;
+  queue::QueueConfig config;
+  config.expires = 10 * queue::kSecond;
+  replica_.OnMessage(kNode, NodeId(1),
+                     Request{.id = RequestId(1), .shard = 3, .what = queue::Configure{config}});
+  group_.Commit(replica_);
+  EXPECT_EQ(replica_.NextDeadline(), group_.now + 10 * queue::kSecond);
+}
+
+TEST_F(QueueLeaderTest, AQueueIsUpgradedWhenItNeedsTheNewRulesAndAllNodesHaveThem) {
+  Attach(1);
+  EXPECT_EQ(replica_.machine().version(), 1u);
+  group_.cluster_protocol = kProtocolUpgradingMachines;
+  queue::QueueConfig config;
+  config.expires = 10 * queue::kSecond;
+  replica_.OnMessage(kNode, NodeId(1),
+                     Request{.id = RequestId(1), .shard = 3, .what = queue::Configure{config}});
+  group_.Commit(replica_);
+  Say(PublishOf(Stamp(1, 1), {"a"}));
+  group_.Commit(replica_);
+  EXPECT_EQ(replica_.machine().version(), 1u);
+
+  group_.cluster_protocol = kProtocolMirroredQueues;
+  const size_t before = group_.log.size();
+  group_.Commit(replica_);
+  EXPECT_EQ(group_.log.size(), before);
+  for (const uint64_t number : {2u, 3u}) {
+    Say(PublishOf(Stamp(1, number), {"b"}));
+    group_.Commit(replica_);
+  }
+  EXPECT_EQ(replica_.machine().version(), 2u);
+  EXPECT_EQ(group_.log.size(), before + 3);
+}
+
 TEST_F(QueueLeaderTest, TicksAreProposedOneAtATimeWhenDue) {
   Attach(1);
   queue::QueueConfig config;

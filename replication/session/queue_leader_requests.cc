@@ -39,6 +39,10 @@ void QueueLeader::OnRequest(NodeId from, Request&& request) {
       Answer(asker, std::move(reply));
       return;
     }
+    if (configure->config.expires) {
+      UpgradeFirst();
+      Housekeep(queue::Touch());  // The period begins now.
+    }
     propose(*configure);
   } else if (auto* remove = std::get_if<queue::Remove>(&request.what)) {
     propose(*remove);

@@ -158,13 +158,15 @@ void Session::Impl::AttachConsumer(ConsumerNumber consumer, const ConsumerOption
                                                    .link = options.link});
 }
 
-void Session::Impl::CancelConsumer(ConsumerNumber consumer) {
+void Session::Impl::CancelConsumer(ConsumerNumber consumer, bool returns_leases) {
   if (!TakesCommands()) return;
   BookedConsumer* booked = consumers_.Find(consumer);
   if (booked == nullptr || consumer.IsNone() || booked->cancelled) return;
   if (booked->cancel != SessionNumber()) return;  // Already cancelled.
   SealBatch();  // The consumer receives messages that were published before.
-  booked->cancel = AddCommand(queue::CancelConsumer{.stamp = {}, .consumer = consumer});
+  if (returns_leases) SealSettles();
+  booked->cancel = AddCommand(
+      queue::CancelConsumer{.stamp = {}, .consumer = consumer, .returns_leases = returns_leases});
 }
 
 void Session::Impl::GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain) {
@@ -184,7 +186,7 @@ void Session::Impl::GrantCredit(ConsumerNumber consumer, uint32_t credit, bool d
   if (drain) booked->drain = number;
 }
 
-GetId Session::Impl::Get(bool auto_settle) {
+GetId Session::Impl::Get(bool auto_settle, bool ignores_consumers) {
   if (!TakesCommands()) return GetId();
   // The next message of the queue may be one that was just published or returned.
   SealBatch();
@@ -193,7 +195,8 @@ GetId Session::Impl::Get(bool auto_settle) {
   PendingGet get;
   get.id = last_get_;
   get.auto_settle = auto_settle;
-  get.number = AddCommand(queue::Get{.stamp = {}, .auto_settle = auto_settle});
+  get.number = AddCommand(
+      queue::Get{.stamp = {}, .auto_settle = auto_settle, .ignores_consumers = ignores_consumers});
   gets_.push_back(get);
   return last_get_;
 }
@@ -390,17 +393,17 @@ void Session::AttachConsumer(ConsumerNumber consumer, const ConsumerOptions& opt
   Touch();
   impl_->AttachConsumer(consumer, options);
 }
-void Session::CancelConsumer(ConsumerNumber consumer) {
+void Session::CancelConsumer(ConsumerNumber consumer, bool returns_leases) {
   Touch();
-  impl_->CancelConsumer(consumer);
+  impl_->CancelConsumer(consumer, returns_leases);
 }
 void Session::GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain) {
   Touch();
   impl_->GrantCredit(consumer, credit, drain);
 }
-GetId Session::Get(bool auto_settle) {
+GetId Session::Get(bool auto_settle, bool ignores_consumers) {
   Touch();
-  return impl_->Get(auto_settle);
+  return impl_->Get(auto_settle, ignores_consumers);
 }
 bool Session::Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys,
                      queue::Time not_before) {

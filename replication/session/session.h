@@ -187,9 +187,10 @@ class Session {
   void EndBatch();
   // Requires: `consumer` is not 0 and was not used in this session before.
   void AttachConsumer(ConsumerNumber consumer, const ConsumerOptions& options);
-  void CancelConsumer(ConsumerNumber consumer);
+  // The optional flags are those of queue::CancelConsumer and queue::Get.
+  void CancelConsumer(ConsumerNumber consumer, bool returns_leases = false);
   void GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain);
-  GetId Get(bool auto_settle);
+  GetId Get(bool auto_settle, bool ignores_consumers = false);
   // Returns false if some of the messages are no longer held; they are ignored.
   bool Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys,
               queue::Time not_before = {});

@@ -40,9 +40,9 @@ class Session::Impl {
   bool BeginBatch();
   void EndBatch();
   void AttachConsumer(ConsumerNumber consumer, const ConsumerOptions& options);
-  void CancelConsumer(ConsumerNumber consumer);
+  void CancelConsumer(ConsumerNumber consumer, bool returns_leases);
   void GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain);
-  GetId Get(bool auto_settle);
+  GetId Get(bool auto_settle, bool ignores_consumers);
   bool Settle(const queue::Settlement& wanted);
   void SendSettlements() { must_send_settles_ = true; }
   void CatchUp();

@@ -111,14 +111,13 @@ class PolicyPreviewTest(unittest.TestCase):
     def test_unused_queues_expire(self):
         fill(self.b, "q-unused", [b"x"] * 5)
         fill(self.b, "q-used", [])
-        self.a.api("POST", "/bindings/%2F/e/amq.fanout/q/q-unused", {})
         self.b.client().ask("basic.consume", {"queue": "q-used"})
         self.assertIn("expires later with 5 messages", detail(self.preview_and_set({"expires": 3_600_000}), "q-unused"))
-        preview = self.preview_and_set({"expires": 1})
-        self.assertEqual(losses(preview), {"q-unused": 5})
+        preview = as_in_http(self.a.rows("set_policy", "p", "^q", '{"expires": 1}', "--apply-to", "queues",
+                                         "--dry-run"))
+        self.assertIn("expires later with 5 messages", detail(preview, "q-unused"))  # The period begins again.
         self.assertEqual(brief(preview), {("change", "policy", "p"), ("change", "queue", "q-used"),
-                                          ("delete", "queue", "q-unused"),
-                                          ("delete", "binding", "amq.fanout -> queue q-unused")})
+                                          ("change", "queue", "q-unused")})
 
     def test_retention_of_a_stream(self):
         for _ in range(6):  # Each round fills a segment.
