@@ -3,6 +3,7 @@
 #include <string>
 #include <variant>
 
+#include "cluster/catalog/arguments.h"
 #include "cluster/catalog/without_effect.h"
 
 namespace warren::broker {
@@ -22,7 +23,11 @@ void WarnOfIneffectiveSettings(const Topology& before, std::span<const cluster::
     if (const auto* const put = std::get_if<cluster::QueuePut>(&change)) {
       const cluster::Queue& queue = *put->queue;
       if (put->config_changed || !IsNew(queue, before)) continue;
-      const std::string names = cluster::NamesWithoutEffect(queue.arguments.Unpack());
+      const amqp::Table arguments = queue.arguments.Unpack();
+      std::string names = cluster::NamesWithoutEffect(arguments);
+      if (const std::string more = cluster::IgnoredQueueArguments(queue.type, arguments);
+          !more.empty())
+        names += (names.empty() ? "" : ", ") + more;
       if (names.empty()) continue;
       logger.Warning("queue.arguments_without_effect",
                      {{"queue", queue.name}, {"vhost", queue.vhost}, {"arguments", names}});

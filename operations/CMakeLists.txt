@@ -33,6 +33,7 @@ warren_library(
     diagnosis/rules/no_consumer.cc
     diagnosis/rules/no_majority.cc
     diagnosis/rules/node_down.cc
+    diagnosis/rules/outdated_policy.cc
     diagnosis/rules/overdue_backup.cc
     diagnosis/rules/queue_churn.cc
     diagnosis/rules/queue_unavailable.cc

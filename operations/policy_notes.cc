@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "cluster/catalog/mirroring.h"
+#include "cluster/catalog/policies.h"
 #include "replication/protocol/versions.h"
 
 namespace warren::operations {
@@ -117,9 +118,12 @@ std::vector<MirroringNote> NotesOnMirroring(const cluster::Policy& policy,
 
 std::vector<std::string> NotesOnPolicy(const Context& context, const cluster::Policy& policy) {
   MirroringNotes notes;
-  context.LookAtState(
-      [&](const cluster::State& state) { notes = NotesOnMirroring(policy, state); });
   std::vector<std::string> texts;
+  context.LookAtState([&](const cluster::State& state) {
+    notes = NotesOnMirroring(policy, state);
+    if (const cluster::VhostContent* const vhost = state.FindVhost(policy.vhost))
+      texts = cluster::DescribeReach(*vhost, policy);
+  });
   for (const MirroringNote& note : notes) {
     texts.push_back(note.detail);
     if (note.advice != kNothingToDo) absl::StrAppend(&texts.back(), " ", base::Text(note.advice));

@@ -26,7 +26,14 @@ using Fault = std::optional<std::string>;
 using Check = Fault (*)(const Value& value, const Table& arguments);
 
 // The queue types that support an argument.
-enum Types : uint8_t { kClassic = 1, kQuorum = 2, kStream = 4, kBoth = kClassic | kQuorum };
+enum Types : uint8_t {
+  kClassic = 1,
+  kQuorum = 2,
+  kStream = 4,
+  kClassicFromVersion9 = 8,  // Of the protocol.
+  kBoth = kClassic | kQuorum,
+  kAllTypes = kBoth | kStream
+};
 
 constexpr int64_t kMillisecondsMax = int64_t{10} * 365 * 86'400 * 1000;  // 10 years.
 constexpr int64_t kSegmentBytesMax = 3'000'000'000;
@@ -65,12 +72,6 @@ Fault SomeMilliseconds(const Value& value, const Table& /*arguments*/) {
 }
 Fault Priority(const Value& value, const Table& /*arguments*/) {
   return Within(value, 0, 255, "max_value_exceeded");
-}
-Fault ConsumerPriority(const Value& value, const Table& arguments) {
-  if (Fault fault = Integer(value, arguments)) return fault;
-  const int64_t number = *value.AsInteger();
-  if (number >= INT32_MIN && number <= INT32_MAX) return std::nullopt;
-  return absl::StrCat("{out_of_range,", number, "}");
 }
 Fault CacheSize(const Value& value, const Table& arguments) {
   // Without the deduplication argument, this is an unknown argument of the client.
@@ -128,6 +129,13 @@ Fault QueueVersion(const Value& value, const Table& arguments) {
   return absl::StrCat("\"unsupported queue version '", *value.AsInteger(), "'\"");
 }
 
+Fault AnyQueueVersion(const Value& value, const Table& arguments) {
+  return value.AsInteger() == 1 ? Fault() : QueueVersion(value, arguments);
+}
+Fault AnyLocatorName(const Value& value, const Table& arguments) {
+  return OneOf(value, {"min-masters"}, "") ? LocatorName(value, arguments) : Fault();
+}
+
 Fault MaxAge(const Value& value, const Table& arguments) {
   if (Fault fault = Text(value, arguments)) return fault;
   return stream::ParseMaxAge(*value.AsString()) ? Fault() : "invalid_max_age";
@@ -180,7 +188,7 @@ constexpr Argument kArguments[] = {
     {"x-delivery-limit", kQuorum, Integer},
     {"x-quorum-initial-group-size", kQuorum, Positive},
     {"x-queue-leader-locator", kBoth | kStream, LocatorName},
-    {"x-consumer-timeout", kQuorum, Milliseconds},
+    {"x-consumer-timeout", kQuorum | kClassicFromVersion9, Milliseconds},
     {"x-consumer-disconnected-timeout", kQuorum, Milliseconds},
     {"x-delayed-retry-type", kQuorum, RetryName},
     {"x-delayed-retry-min", kQuorum, Milliseconds},
@@ -199,15 +207,40 @@ constexpr Argument kArguments[] = {
     {kArgCacheTtl, kBoth, CacheTtl},
 };
 
-constexpr Argument kConsumerArguments[] = {
-    {"x-priority", kBoth, ConsumerPriority},      {"x-consumer-timeout", kBoth, Milliseconds},
-    {"x-stream-offset", kStream, Anything},       {"x-stream-filter", kStream, FilterValues},
-    {"x-stream-match-unfiltered", kStream, Flag},
+// What some versions of RabbitMQ accept beyond kArguments. Versions before 4.3 do not know the
+// arguments that accept anything for all types, so they do not compare them either.
+constexpr Argument kLenientArguments[] = {
+    {"x-delivery-limit", kQuorum, Anything},
+    {"x-queue-leader-locator", kAllTypes, AnyLocatorName},
+    {"x-queue-version", kClassic, AnyQueueVersion},
+    {"x-stream-max-segment-size-bytes", kStream, NotNegative},
+    {"x-consumer-timeout", kAllTypes, Anything},
+    {"x-consumer-disconnected-timeout", kAllTypes, Anything},
+    {"x-delayed-retry-type", kAllTypes, Anything},
+    {"x-delayed-retry-min", kAllTypes, Anything},
+    {"x-delayed-retry-max", kAllTypes, Anything},
+    {"x-stream-filter-size-bytes", kAllTypes, Anything},
 };
 
-constexpr uint8_t Bit(QueueType type) {
+constexpr Argument kConsumerArguments[] = {{"x-priority", kBoth, Integer},
+                                           {"x-stream-offset", kStream, Anything}};
+// For other queues, these are unknown arguments, as in RabbitMQ 3.
+constexpr Argument kStreamConsumerArguments[] = {{"x-stream-filter", kStream, FilterValues},
+                                                 {"x-stream-match-unfiltered", kStream, Flag}};
+
+constexpr bool IsLenient(uint32_t protocol) {
+  return protocol >= replication::kProtocolMirroredQueues;
+}
+
+constexpr uint8_t Bit(QueueType type, uint32_t protocol = replication::kProtocolMax) {
   if (type == QueueType::kStream) return kStream;
-  return type == QueueType::kQuorum ? kQuorum : kClassic;
+  if (type == QueueType::kQuorum) return kQuorum;
+  return IsLenient(protocol) ? uint8_t{kClassic | kClassicFromVersion9} : uint8_t{kClassic};
+}
+
+const Argument* FindLenient(std::string_view name) {
+  const auto* const found = std::ranges::find(kLenientArguments, name, &Argument::name);
+  return found == std::end(kLenientArguments) ? nullptr : found;
 }
 
 Refusal Invalid(const Argument& argument, const Value& value, const std::string& fault,
@@ -223,31 +256,71 @@ Refusal Invalid(const Argument& argument, const Value& value, const std::string&
       absl::StrCat("invalid arg '", name, "' for ", ToText(subject), ": ", fault));
 }
 
+Refusal CheckArgument(const Argument& argument, QueueType type, const Table& arguments,
+                      const Subject& subject, uint32_t protocol = replication::kProtocolMax) {
+  const Value* value = arguments.Find(argument.name);
+  if (value == nullptr) return std::nullopt;
+  if ((argument.types & Bit(type, protocol)) == 0) {
+    return PreconditionFailed(absl::StrCat("invalid arg '", std::string(argument.name), "' for ",
+                                           ToText(subject), " of queue type rabbit_",
+                                           std::string(QueueTypeName(type)), "_queue"));
+  }
+  const Fault fault = argument.check(*value, arguments);
+  return fault ? Invalid(argument, *value, *fault, subject) : Refusal();
+}
+
 Refusal CheckArguments(std::span<const Argument> known, QueueType type, const Table& arguments,
                        const Subject& subject) {
   for (const Argument& argument : known) {
-    const Value* value = arguments.Find(argument.name);
-    if (value == nullptr) continue;
-    if ((argument.types & Bit(type)) == 0) {
-      return PreconditionFailed(absl::StrCat("invalid arg '", std::string(argument.name), "' for ",
-                                             ToText(subject), " of queue type rabbit_",
-                                             std::string(QueueTypeName(type)), "_queue"));
-    }
-    if (const Fault fault = argument.check(*value, arguments)) {
-      return Invalid(argument, *value, *fault, subject);
-    }
+    if (Refusal refusal = CheckArgument(argument, type, arguments, subject)) return refusal;
   }
   return std::nullopt;
 }
 
 }  // namespace
 
-Refusal CheckQueueArguments(QueueType type, const Table& arguments, const Subject& subject) {
-  return CheckArguments(kArguments, type, arguments, subject);
+Refusal CheckQueueArguments(QueueType type, const Table& arguments, const Subject& subject,
+                            uint32_t protocol) {
+  for (const Argument& argument : kArguments) {
+    Refusal refusal = CheckArgument(argument, type, arguments, subject, protocol);
+    if (!refusal) continue;
+    const Argument* const lenient = FindLenient(argument.name);
+    if (lenient == nullptr || CheckArgument(*lenient, type, arguments, subject)) return refusal;
+    if (!IsLenient(protocol))
+      return NeedsUpgrade(
+          absl::StrCat("arg '", std::string(argument.name), "' of ", ToText(subject)));
+  }
+  return std::nullopt;
+}
+
+std::string IgnoredQueueArguments(QueueType type, const Table& arguments) {
+  std::string names;
+  for (const Argument& argument : kArguments) {
+    if (!CheckArgument(argument, type, arguments, Subject{})) continue;
+    const Argument* const lenient = FindLenient(argument.name);
+    if (lenient != nullptr && lenient->check == Anything)
+      absl::StrAppend(&names, names.empty() ? "" : ", ", std::string(argument.name));
+  }
+  return names;
 }
 
 Refusal CheckConsumerArguments(QueueType type, const Table& arguments, const Subject& subject) {
-  return CheckArguments(kConsumerArguments, type, arguments, subject);
+  Refusal refusal = CheckArguments(kConsumerArguments, type, arguments, subject);
+  if (refusal || type != QueueType::kStream) return refusal;
+  return CheckArguments(kStreamConsumerArguments, type, arguments, subject);
+}
+
+int32_t ConsumerPriorityOf(const Table& arguments) {
+  const Value* const value = arguments.Find("x-priority");
+  const int64_t priority = value == nullptr ? 0 : value->AsInteger().value_or(0);
+  return static_cast<int32_t>(std::clamp<int64_t>(priority, INT32_MIN, INT32_MAX));
+}
+
+std::optional<queue::Span> ConsumerTimeoutOf(const Table& arguments) {
+  const Value* const value = arguments.Find("x-consumer-timeout");
+  const int64_t timeout = value == nullptr ? -1 : value->AsInteger().value_or(-1);
+  if (timeout < 0) return std::nullopt;
+  return static_cast<queue::Span>(std::min(timeout, kMillisecondsMax)) * queue::kMillisecond;
 }
 
 bool SupportsArgument(QueueType type, std::string_view name) {
@@ -256,12 +329,14 @@ bool SupportsArgument(QueueType type, std::string_view name) {
 }
 
 Refusal CompareQueueArguments(QueueType type, const Table& received, const Table& current,
-                              const Subject& subject) {
+                              const Subject& subject, uint32_t protocol) {
   for (const Argument& argument : kArguments) {
-    if ((argument.types & Bit(type)) == 0) continue;
-    if (Refusal refusal = CompareArgument(subject, argument.name, received, current)) {
+    if ((argument.types & Bit(type, protocol)) == 0) continue;
+    Refusal refusal = CompareArgument(subject, argument.name, received, current);
+    if (!refusal) continue;
+    const Argument* const lenient = IsLenient(protocol) ? FindLenient(argument.name) : nullptr;
+    if (lenient == nullptr || lenient->types != kAllTypes || lenient->check != Anything)
       return refusal;
-    }
   }
   return std::nullopt;
 }

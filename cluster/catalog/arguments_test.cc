@@ -50,7 +50,7 @@ TEST(QueueArgumentsTest, RefusesInvalidValues) {
       {kClassic, "x-max-priority", 256, "{max_value_exceeded,256}"},
       {kClassic, "x-max-priority", -1, "{value_negative,-1}"},
       {kClassic, "x-single-active-consumer", "a", "{unacceptable_type,longstr}"},
-      {kClassic, "x-queue-version", 1, "\"unsupported queue version '1'\""},
+      {kClassic, "x-queue-version", 3, "\"unsupported queue version '3'\""},
       {kClassic, "x-queue-version", "a", "\"expected integer, got longstr\""},
       {kQuorum, "x-dead-letter-strategy", "foo", "invalid_dlx_strategy"},
       {kQuorum, "x-dead-letter-strategy", 4, "{unacceptable_type,signedint}"},
@@ -59,9 +59,6 @@ TEST(QueueArgumentsTest, RefusesInvalidValues) {
       {kQuorum, "x-max-in-memory-length", -1, "{value_negative,-1}"},
       {kQuorum, "x-queue-leader-locator", "foo", "invalid_queue_locator_arg"},
       {kQuorum, "x-queue-leader-locator", 5, "{unacceptable_type,signedint}"},
-      {kQuorum, "x-delivery-limit", "a", "\"expected integer, got longstr\""},
-      {kQuorum, "x-delayed-retry-type", "a", "invalid_delayed_retry_type"},
-      {kQuorum, "x-consumer-timeout", -1, "{value_negative,-1}"},
       {kClassic, "x-message-deduplication", 1, "{unacceptable_type,signedint}"},
   };
   for (const Case& each : cases) {
@@ -77,9 +74,11 @@ TEST(QueueArgumentsTest, ArgumentsOfConsumersAreChecked) {
   EXPECT_EQ(check("x-priority", -5), "");
   EXPECT_EQ(check("x-priority", "high"),
             Invalid("x-priority", "\"expected integer, got longstr\""));
-  EXPECT_EQ(check("x-priority", int64_t{1} << 40),
-            Invalid("x-priority", "{out_of_range,1099511627776}"));
-  EXPECT_EQ(check("x-consumer-timeout", -1), Invalid("x-consumer-timeout", "{value_negative,-1}"));
+  EXPECT_EQ(check("x-priority", int64_t{1} << 40), "");
+  EXPECT_EQ(ConsumerPriorityOf({{"x-priority", int64_t{1} << 40}}), INT32_MAX);
+  EXPECT_EQ(check("x-consumer-timeout", -1), "");
+  EXPECT_EQ(ConsumerTimeoutOf({{"x-consumer-timeout", -1}}), std::nullopt);
+  EXPECT_EQ(check("x-stream-filter", "a"), "");
   EXPECT_EQ(check("x-stream-offset", "last"),
             "PRECONDITION_FAILED - invalid arg 'x-stream-offset' for queue 'q' in vhost '/' of "
             "queue type rabbit_quorum_queue");
@@ -116,14 +115,33 @@ TEST(QueueArgumentsTest, ArgumentsOfOtherQueueTypesAreRefused) {
   };
   for (const char* name :
        {"x-dead-letter-strategy", "x-delivery-limit", "x-quorum-initial-group-size",
-        "x-consumer-timeout", "x-consumer-disconnected-timeout", "x-delayed-retry-type",
-        "x-delayed-retry-min", "x-delayed-retry-max", "x-max-in-memory-length",
-        "x-max-in-memory-bytes", "x-max-age", "x-stream-max-segment-size-bytes",
-        "x-stream-filter-size-bytes", "x-initial-cluster-size"}) {
+        "x-max-in-memory-length", "x-max-in-memory-bytes", "x-max-age",
+        "x-stream-max-segment-size-bytes", "x-initial-cluster-size"}) {
     refused(kClassic, name);
   }
   for (const char* name : {"x-max-priority", "x-queue-mode", "x-queue-version", "x-max-age"}) {
     refused(kQuorum, name);
+  }
+}
+
+TEST(QueueArgumentsTest, WhatOneVersionOfRabbitMqAcceptsNeedsAnUpgradedCluster) {
+  const Case cases[] = {
+      {kClassic, "x-queue-version", 1, ""},
+      {kClassic, "x-queue-leader-locator", "min-masters", ""},
+      {kClassic, "x-consumer-timeout", 1000, ""},
+      {kClassic, "x-delayed-retry-min", 1000, "x-delayed-retry-min"},
+      {kQuorum, "x-consumer-timeout", "1000", "x-consumer-timeout"},
+      {kQuorum, "x-delivery-limit", "5", "x-delivery-limit"},
+      {QueueType::kStream, "x-stream-max-segment-size-bytes", int64_t{1} << 33, ""},
+  };
+  for (const Case& each : cases) {
+    const Table arguments = {{each.name, each.value}};
+    EXPECT_EQ(Check(each.type, arguments), "");
+    EXPECT_EQ(IgnoredQueueArguments(each.type, arguments), each.fault);
+    EXPECT_TRUE(
+        CheckQueueArguments(each.type, arguments, kSubject, replication::kProtocolUpgradingMachines)
+            .has_value())
+        << each.name;
   }
 }
 

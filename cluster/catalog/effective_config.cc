@@ -9,6 +9,7 @@
 
 #include "cluster/catalog/config_keys.h"
 #include "cluster/catalog/queue_type_change.h"
+#include "replication/protocol/versions.h"
 #include "stream/filter.h"
 #include "stream/max_age.h"
 
@@ -38,8 +39,8 @@ std::optional<int64_t> SmallerDeliveryLimit(std::optional<int64_t> a, std::optio
 bool IsLimit(std::string_view key) {
   for (const std::string_view limit :
        {"max-length", "max-length-bytes", "message-ttl", "expires", "consumer-timeout",
-        "consumer-disconnected-timeout", "delayed-retry-min", "delayed-retry-max",
-        "max-in-memory-length", "max-in-memory-bytes", "standby-max-lag"}) {
+        "consumer-disconnected-timeout", "delayed-retry-max", "max-in-memory-length",
+        "max-in-memory-bytes", "standby-max-lag"}) {
     if (key == limit) return true;
   }
   return false;
@@ -70,6 +71,13 @@ class Settings {
   }
   std::optional<Span> Milliseconds(const std::string& key) const {
     const auto limit = Limit(key);
+    return limit ? std::optional<Span>(ToSpan(*limit)) : std::nullopt;
+  }
+  // For arguments that are accepted with any value.
+  std::optional<Span> Timeout(const std::string& key) const {
+    std::optional<int64_t> argument = Integer(arguments_, "x-" + key);
+    if (argument.value_or(0) < 0) argument.reset();
+    const auto limit = Smaller(argument, Integer(policy_, key));
     return limit ? std::optional<Span>(ToSpan(*limit)) : std::nullopt;
   }
   const std::string* ArgumentElsePolicy(const std::string& key) const {
@@ -162,8 +170,8 @@ void SetDelayedRetry(const Settings& from, queue::QueueConfig* config) {
   if (*name == "all") config->delayed_retry = queue::DelayedRetry::kAll;
   if (*name == "failed") config->delayed_retry = queue::DelayedRetry::kFailed;
   if (*name == "returned") config->delayed_retry = queue::DelayedRetry::kReturned;
-  config->delayed_retry_min = from.Milliseconds("delayed-retry-min").value_or(0);
-  config->delayed_retry_max = from.Milliseconds("delayed-retry-max");
+  config->delayed_retry_min = from.Timeout("delayed-retry-min").value_or(0);
+  config->delayed_retry_max = from.Timeout("delayed-retry-max");
   // The two values may come from different sources, an argument and a policy.
   if (config->delayed_retry_max) {
     config->delayed_retry_max = std::max(*config->delayed_retry_max, config->delayed_retry_min);
@@ -178,14 +186,19 @@ void SetQuorumOnly(const Settings& from, const ClusterSettings& settings,
     config->delivery_limit =
         static_cast<uint32_t>(std::min<int64_t>(limit, std::numeric_limits<uint32_t>::max()));
   }
-  config->consumer_timeout = from.Milliseconds("consumer-timeout");
+  config->consumer_timeout = from.Timeout("consumer-timeout");
   if (!config->consumer_timeout && settings.consumer_timeout) {
     config->consumer_timeout = Bounded(*settings.consumer_timeout);
   }
-  const auto disconnected = from.Milliseconds("consumer-disconnected-timeout");
+  const auto disconnected = from.Timeout("consumer-disconnected-timeout");
   config->consumer_disconnected_timeout =
       disconnected.value_or(Bounded(settings.consumer_disconnected_timeout));
   SetDelayedRetry(from, config);
+  // RabbitMQ 3.10 prefers the policy, later versions the shorter time.
+  if (config->expires && settings.protocol >= replication::kProtocolMirroredQueues) {
+    config->expires = std::clamp<Span>(Settings::ToSpan(*from.PolicyElseArgumentNumber("expires")),
+                                       queue::kMillisecond, kExpiresMax);
+  }
 }
 
 void SetClassicOnly(const Settings& from, const ClusterSettings& settings,
@@ -195,6 +208,11 @@ void SetClassicOnly(const Settings& from, const ClusterSettings& settings,
   config->delivery_limit.reset();
   config->consumer_timeout.reset();
   config->consumer_disconnected_timeout = Bounded(settings.consumer_disconnected_timeout);
+  if (settings.protocol < replication::kProtocolMirroredQueues) return;
+  config->consumer_timeout = from.Timeout("consumer-timeout");
+  // Only where they matter, so that other queues need no new configuration after an upgrade.
+  config->keeps_active_consumer = config->single_active_consumer;
+  config->expires_while_held = config->expires.has_value();
 }
 
 // Messages keep the level of priority that they got when they were published. Under the rules of
@@ -244,7 +262,7 @@ Value StricterSetting(std::string_view key, const Value& operators, const Value&
   if (!a || !b) return operators;
   if (IsLimit(key)) return *a <= *b ? operators : users;
   if (key == "delivery-limit") return *SmallerDeliveryLimit(a, b) == *a ? operators : users;
-  if (key == "target-group-size") return *a >= *b ? operators : users;
+  if (key == "target-group-size" || key == "delayed-retry-min") return *a >= *b ? operators : users;
   return operators;
 }
 

@@ -14,8 +14,8 @@ inline constexpr uint32_t kGroupSizeByDefault = 3;
 inline constexpr uint32_t kGroupSizeMax = 7;
 
 // Merges the values of an operator policy and a user policy: the smaller limit (a negative delivery
-// limit means none), the larger target-group-size, the stronger mirroring, and otherwise the
-// operator's value.
+// limit means none), the larger target-group-size or delayed-retry-min, the stronger mirroring, and
+// otherwise the operator's value.
 amqp::Value StricterSetting(std::string_view key, const amqp::Value& operators,
                             const amqp::Value& users);
 

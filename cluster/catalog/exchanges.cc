@@ -7,6 +7,7 @@
 #include "cluster/catalog/exchange_arguments.h"
 #include "cluster/catalog/policies.h"
 #include "cluster/catalog/removing.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -15,7 +16,8 @@ using amqp::ReplyCode;
 
 constexpr std::string_view kReservedPrefix = "amq.";
 
-Refusal Compare(const DeclareExchange& command, const Exchange& exchange, const Subject& subject) {
+Refusal Compare(const DeclareExchange& command, const Exchange& exchange, const Subject& subject,
+                uint32_t protocol) {
   if (Refusal refusal = CompareField(subject, "type", command.type, exchange.type)) return refusal;
   if (Refusal refusal = CompareFlag(subject, "durable", command.durable, exchange.durable)) {
     return refusal;
@@ -27,8 +29,12 @@ Refusal Compare(const DeclareExchange& command, const Exchange& exchange, const 
   if (Refusal refusal = CompareFlag(subject, "internal", command.internal, exchange.internal)) {
     return refusal;
   }
-  return CompareExchangeArguments(exchange.type, command.arguments, exchange.arguments.Unpack(),
-                                  subject);
+  // RabbitMQ compares no arguments of its own for these types.
+  const bool is_like_direct =
+      protocol >= replication::kProtocolMirroredQueues &&
+      (exchange.type == "x-consistent-hash" || exchange.type == "x-recent-history");
+  return CompareExchangeArguments(is_like_direct ? "direct" : exchange.type, command.arguments,
+                                  exchange.arguments.Unpack(), subject);
 }
 
 Refusal CheckNew(const DeclareExchange& command, const State& state, const Subject& subject) {
@@ -65,7 +71,8 @@ Refusal Apply(const DeclareExchange& command, Work& work) {
   const Subject subject{.kind = "exchange", .name = command.name, .vhost = command.vhost};
   if (const Shared<Exchange>* found = work.state.FindExchange(command.vhost, command.name)) {
     if (command.if_exists == IfExists::kCompare) {
-      if (Refusal refusal = Compare(command, **found, subject)) return refusal;
+      if (Refusal refusal = Compare(command, **found, subject, work.state.settings().protocol))
+        return refusal;
     }
     work.outcome.exchange = *found;
     return std::nullopt;

@@ -25,6 +25,7 @@ constexpr int64_t kLinearBytesMax = 128 << 10;  // For RE2's program and its cac
 constexpr uint64_t kInstructionsPerStep = 2;    // Of RE2, for one byte of the text.
 constexpr size_t kBytesPerStep = 64;
 constexpr int kWordBytesMin = 2;
+constexpr size_t kRewritesMax = 128;
 
 template <auto kFree>
 struct Free {
@@ -141,9 +142,26 @@ Pattern::Result Backtrack(const pcre2_code& code, std::string_view text, Pattern
   return result == PCRE2_ERROR_NOMATCH ? Pattern::Result::kNoMatch : Pattern::Result::kAborted;
 }
 
+// PCRE 1, which RabbitMQ uses, takes some characters literally that PCRE2 refuses. Rewrites the one
+// at which compiling has failed. Returns false if the error has another cause.
+bool MakeLiteral(int error, size_t offset, std::string* pattern) {
+  if (error == PCRE2_ERROR_CLASS_INVALID_RANGE) {  // The hyphen in [\w-.]
+    if (offset >= pattern->size() || (*pattern)[offset] != '-') return false;
+    pattern->insert(offset, "\\");
+    return true;
+  }
+  // An escape without a meaning, such as \y or [\R].
+  if (error != PCRE2_ERROR_UNKNOWN_ESCAPE && error != PCRE2_ERROR_ESCAPE_INVALID_IN_CLASS)
+    return false;
+  if (offset == 0 || offset >= pattern->size() || (*pattern)[offset - 1] != '\\') return false;
+  pattern->erase(offset - 1, 1);
+  return true;
+}
+
 }  // namespace
 
 struct Pattern::Code {
+  bool has_old_syntax = false;
   std::unique_ptr<pcre2_code, Free<pcre2_code_free>> backtracking;
   std::unique_ptr<const Linear> linear;  // May be null.
 };
@@ -152,6 +170,8 @@ Pattern::Pattern(std::string text, std::unique_ptr<Code> code)
     : text_(std::move(text)), code_(std::move(code)) {}
 
 Pattern::~Pattern() = default;
+
+bool Pattern::has_old_syntax() const { return code_->has_old_syntax; }
 
 absl::StatusOr<std::shared_ptr<const Pattern>> Pattern::Compile(std::string_view pattern) {
   if (pattern.size() > kPatternBytesMax) {
@@ -162,13 +182,17 @@ absl::StatusOr<std::shared_ptr<const Pattern>> Pattern::Compile(std::string_view
   auto code = std::make_unique<Code>();
   int error = 0;
   PCRE2_SIZE offset = 0;
-  code->backtracking.reset(pcre2_compile(reinterpret_cast<PCRE2_SPTR>(pattern.data()),
-                                         pattern.size(), PCRE2_NEVER_UTF | PCRE2_AUTO_CALLOUT,
-                                         &error, &offset, nullptr));
-  if (code->backtracking == nullptr) {
-    return absl::InvalidArgumentError(absl::StrCat(ErrorText(error), " at offset ", offset));
+  std::string rewritten(pattern);
+  for (size_t rewrites = 0;; ++rewrites) {
+    code->backtracking.reset(pcre2_compile(reinterpret_cast<PCRE2_SPTR>(rewritten.data()),
+                                           rewritten.size(), PCRE2_NEVER_UTF | PCRE2_AUTO_CALLOUT,
+                                           &error, &offset, nullptr));
+    if (code->backtracking != nullptr) break;
+    if (rewrites == kRewritesMax || !MakeLiteral(error, offset, &rewritten))
+      return absl::InvalidArgumentError(absl::StrCat(ErrorText(error), " at offset ", offset));
+    code->has_old_syntax = true;
   }
-  code->linear = Linear::Compile(pattern);
+  code->linear = Linear::Compile(rewritten);
   return std::shared_ptr<const Pattern>(new Pattern(std::string(pattern), std::move(code)));
 }
 

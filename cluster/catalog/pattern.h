@@ -58,6 +58,8 @@ class Pattern {
   // Has a budget for one comparison. An aborted comparison counts as no match.
   bool Matches(std::string_view text) const;
   const std::string& text() const { return text_; }
+  // The pattern uses syntax that only PCRE 1 accepts. Nodes before protocol version 9 refuse it.
+  bool has_old_syntax() const;
 
  private:
   struct Code;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
@@ -33,13 +34,6 @@ bool AppliesTo(ApplyTo apply_to, QueueType type) {
   return false;
 }
 
-// True if queues of this type support all keys of the policy.
-bool SupportsPolicy(QueueType type, const Policy& policy) {
-  return std::all_of(
-      policy.definition.begin(), policy.definition.end(),
-      [type](const amqp::Table::Field& field) { return SupportsPolicyKey(type, field.first); });
-}
-
 const Policy* Match(const PolicyMap& policies, std::string_view name,
                     absl::FunctionRef<bool(const Policy&)> concerns) {
   const Policy* best = nullptr;
@@ -67,6 +61,16 @@ queue::Span StandbyLagMaxOf(const Queue& queue, const amqp::Table& policy) {
   return static_cast<queue::Span>(limit->AsInteger().value_or(0)) * queue::kMillisecond;
 }
 
+const CompiledPolicy* FindStored(const VhostContent& vhost, Policy wanted) {
+  for (const PolicyMap& policies : vhost.policies) {
+    const auto found = policies.find(wanted.name);
+    if (found == policies.end()) continue;
+    wanted.has_old_reach = found->second.policy->has_old_reach;
+    if (wanted == *found->second.policy) return &found->second;
+  }
+  return nullptr;
+}
+
 std::string NameOf(const Policy* policy) { return policy == nullptr ? "" : policy->name; }
 
 }  // namespace
@@ -74,7 +78,7 @@ std::string NameOf(const Policy* policy) { return policy == nullptr ? "" : polic
 const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string_view name,
                          QueueType type) {
   return Match(vhost.Policies(kind), name, [type](const Policy& policy) {
-    return AppliesTo(policy.apply_to, type) && SupportsPolicy(type, policy);
+    return AppliesTo(policy.apply_to, type) && FindUnsupportedKey(type, policy).empty();
   });
 }
 
@@ -82,6 +86,31 @@ const Policy* MatchExchange(const VhostContent& vhost, std::string_view name) {
   return Match(vhost.Policies(PolicyKind::kUser), name, [](const Policy& policy) {
     return policy.apply_to == ApplyTo::kAll || policy.apply_to == ApplyTo::kExchanges;
   });
+}
+
+std::vector<std::string> DescribeReach(const VhostContent& vhost, const Policy& wanted) {
+  const CompiledPolicy* const stored = FindStored(vhost, wanted);
+  if (stored == nullptr || stored->pattern == nullptr) return {};
+  const Policy& policy = *stored->policy;
+  const std::string& name = policy.name;
+  std::vector<std::string> notes;
+  for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum, QueueType::kStream}) {
+    const std::string_view key = FindUnsupportedKey(type, policy);
+    if (key.empty() || !AppliesTo(policy.apply_to, type)) continue;
+    size_t count = 0;
+    std::string first;
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      if (queue->type != type || !stored->pattern->Matches(queue_name)) continue;
+      if (++count == 1) first = queue_name;
+    }
+    if (count == 0) continue;
+    notes.push_back(absl::StrCat(
+        "Policy '", name, "' does not apply to ", std::string(QueueTypeName(type)), " queue '",
+        first, "'", count == 1 ? "" : absl::StrCat(" and ", count - 1, " more"),
+        ", although its pattern matches: queues of this type skip a whole policy that has '",
+        std::string(key), "'. Give them a policy without this key."));
+  }
+  return notes;
 }
 
 const Policy* FindSlowPolicy(const VhostContent& vhost, PolicyKind kind, std::string_view name,

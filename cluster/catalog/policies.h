@@ -1,7 +1,9 @@
 // Determines which policies apply to queues and exchanges, and their effects.
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "amqp/table.h"
 #include "cluster/catalog/records.h"
@@ -16,6 +18,10 @@ namespace warren::cluster {
 const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string_view name,
                          QueueType type);
 const Policy* MatchExchange(const VhostContent& vhost, std::string_view name);
+
+// Returns a warning for each type of queue that the policy matches but cannot apply to. Returns
+// nothing unless the policy is stored, possibly with the old reach.
+std::vector<std::string> DescribeReach(const VhostContent& vhost, const Policy& wanted);
 
 // Returns a policy whose pattern takes too long to compare with `name`; null if there is none. All
 // policies of this kind share a limit for the name, and they spend `budget`.

@@ -4,6 +4,7 @@
 
 #include "gmock/gmock.h"
 
+#include "cluster/catalog/codec.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
 #include "cluster/catalog/unfinished_restore.h"
 #include "replication/protocol/versions.h"
@@ -20,6 +21,7 @@ class CatalogPolicyTest : public CatalogFixture {
     put.kind = PolicyKind::kOperator;
     return put;
   }
+  void Upgrade() { Do(SetClusterSettings{{.protocol = replication::kProtocolMirroredQueues}}); }
   const queue::QueueConfig& Config(std::string_view name) const { return FindQueue(name).config; }
 };
 
@@ -76,6 +78,49 @@ TEST_F(CatalogPolicyTest, PoliciesWithUnsupportedKeysAreIgnored) {
   Do(PolicyOf("low", ".*", {{"max-length", 2}}, 0));
   EXPECT_EQ(FindQueue("quorum").policy, "high");
   EXPECT_EQ(FindQueue("classic").policy, "low");
+}
+
+TEST_F(CatalogPolicyTest, WhereVersionsDisagreeAPolicyAppliesUnlessItDeletesMessages) {
+  Upgrade();
+  Do(QueueOf("q"));
+  Do(PolicyOf("p", "q", {{"max-in-memory-length", 0}, {"max-length", 1}}));
+  EXPECT_EQ(FindQueue("q").policy, "");
+  Do(PolicyOf("p", "q", {{"max-in-memory-length", 0}, {"dead-letter-exchange", "x"}}));
+  EXPECT_EQ(FindQueue("q").policy, "p");
+}
+
+TEST_F(CatalogPolicyTest, AnUpgradeChangesTheReachOfAPolicyOnlyIfNoQueueLosesByIt) {
+  Do(QueueOf("limited"));
+  Do(QuorumQueueOf("freed"));
+  const PutPolicy limit = PolicyOf("a", "limited", {{"consumer-timeout", 9}, {"max-length", 1}});
+  Do(limit);
+  Do(PolicyOf("b", "freed", {{"ha-mode", "all"}, {"max-length", 1}}));
+  EXPECT_EQ(Config("freed").max_length, 1u);
+  Upgrade();
+  Do(limit);
+  EXPECT_EQ(Config("freed").max_length, std::nullopt);
+  EXPECT_EQ(Config("limited").max_length, std::nullopt);
+
+  const auto restored = DecodeSnapshot(EncodeSnapshot(catalog_.state()));
+  ASSERT_TRUE(restored.ok());
+  for (const char* const name : {"limited", "freed"})
+    EXPECT_EQ((*(*restored)->FindQueue("/", name))->config, Config(name));
+
+  Do(PolicyOf("a", "limited", {{"consumer-timeout", 9}, {"max-length", 2}}));
+  EXPECT_EQ(Config("limited").max_length, 2u);
+  EXPECT_EQ(Config("limited").consumer_timeout, 9 * queue::kMillisecond);
+}
+
+TEST_F(CatalogPolicyTest, ValuesThatOlderNodesRefuseWaitForTheUpgrade) {
+  Do(QueueOf("a-b.c"));
+  const PutPolicy pattern = PolicyOf("p", "^[\\w-.]+\\y?$", {{"max-length", 1}});
+  const PutPolicy ttl = PolicyOf("t", "none", {{"message-ttl", int64_t{1} << 50}});
+  EXPECT_THAT(Refused(pattern), HasSubstr("first upgrade"));
+  EXPECT_THAT(Refused(ttl), HasSubstr("first upgrade"));
+  Upgrade();
+  Do(pattern);
+  Do(ttl);
+  EXPECT_EQ(FindQueue("a-b.c").policy, "p");
 }
 
 TEST_F(CatalogPolicyTest, ApplyToSelectsTheObjects) {

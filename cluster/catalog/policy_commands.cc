@@ -11,6 +11,7 @@
 #include "cluster/catalog/policies.h"
 #include "cluster/catalog/policy_keys.h"
 #include "cluster/catalog/unfinished_restore.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -89,18 +90,72 @@ void ResolveAffected(const Policy& changed, PolicyKind kind, Work& work) {
   if (kind == PolicyKind::kUser) ResolveExchanges(changed.vhost, may_change, work);
 }
 
+// Returns whether the queue could now lose a message that it would have kept before.
+bool MayLoseMore(const Queue& before, const Queue& after) {
+  const queue::QueueConfig& old = before.config;
+  const queue::QueueConfig& now = after.config;
+  const auto is_lower = [](const auto& a, const auto& b) { return a && (!b || *a < *b); };
+  const bool has_limit = now.max_length || now.max_length_bytes;
+  return is_lower(now.max_length, old.max_length) ||
+         is_lower(now.max_length_bytes, old.max_length_bytes) ||
+         is_lower(now.message_ttl, old.message_ttl) || is_lower(now.expires, old.expires) ||
+         is_lower(now.delivery_limit, old.delivery_limit) ||
+         (now.stream && old.stream && is_lower(now.stream->max_age, old.stream->max_age)) ||
+         (has_limit && now.overflow != old.overflow) || now.dead_letter < old.dead_letter ||
+         (before.dead_letter.enabled && after.dead_letter != before.dead_letter) ||
+         after.standby_mode != before.standby_mode ||
+         after.target_group_size < before.target_group_size;
+}
+
+// Gives a stored policy the reach that it has in RabbitMQ, unless a queue could lose by that.
+void TryNewReach(PolicyKind kind, const Shared<Policy>& old, Work& work) {
+  auto renewed = std::make_shared<Policy>(*old);
+  renewed->has_old_reach = false;
+  const Shared<Policy> made = std::move(renewed);
+  work.state.PutPolicy(kind, made);
+  const VhostContent& content = *work.state.FindVhost(old->vhost);
+  const auto pattern = content.Policies(kind).find(old->name)->second.pattern;
+  for (const auto& [name, queue] : content.queues) {
+    if (pattern == nullptr || !pattern->Matches(name)) continue;
+    Queue resolved = *queue;
+    Resolve(content, work.state.settings(), &resolved);
+    if (MayLoseMore(*queue, resolved)) return work.state.PutPolicy(kind, old);
+  }
+  work.changes.emplace_back(PolicyPut{kind, made});
+  ResolveAffected(*made, kind, work);
+}
+
+void TryNewReaches(const std::string& vhost, Work& work) {
+  for (const PolicyKind kind : {PolicyKind::kUser, PolicyKind::kOperator}) {
+    std::vector<Shared<Policy>> old;
+    for (const auto& [name, each] : work.state.FindVhost(vhost)->Policies(kind)) {
+      if (each.policy->has_old_reach) old.push_back(each.policy);
+    }
+    for (const Shared<Policy>& policy : old) TryNewReach(kind, policy, work);
+  }
+}
+
 }  // namespace
 
 Refusal Apply(const PutPolicy& command, Work& work) {
   const VhostContent* content = work.state.FindVhost(command.policy.vhost);
   if (content == nullptr) return NoSuchVhost(command.policy.vhost);
-  if (Refusal refusal = CheckPolicy(command.kind, command.policy)) return refusal;
+  const uint32_t protocol = work.state.settings().protocol;
+  if (Refusal refusal = CheckPolicy(command.kind, command.policy, protocol)) return refusal;
   const PolicyMap& policies = content->Policies(command.kind);
   const auto found = policies.find(command.policy.name);
   const Shared<Policy> before = found == policies.end() ? nullptr : found->second.policy;
-  if (before != nullptr && *before == command.policy) return std::nullopt;
+  Policy as_old = command.policy;
+  as_old.has_old_reach = HasTwoReaches(as_old.definition);
+  const Policy& wanted = protocol < replication::kProtocolMirroredQueues ? as_old : command.policy;
+  if (before != nullptr && *before == wanted) return std::nullopt;
+  // Tools and imports repeat policies all the time, which must not delete messages.
+  if (before != nullptr && *before == as_old) {
+    TryNewReach(command.kind, before, work);
+    return std::nullopt;
+  }
 
-  const auto made = std::make_shared<const Policy>(command.policy);
+  const auto made = std::make_shared<const Policy>(wanted);
   work.state.PutPolicy(command.kind, made);
   if (Refusal refusal = CheckPatterns(*content, command.kind)) {
     work.state.RemovePolicy(command.kind, *made);
@@ -137,13 +192,17 @@ Refusal Apply(const SetClusterSettings& command, Work& work) {
     return PreconditionFailed("the timeout is longer than 100 years");
   }
   if (settings == stored) return std::nullopt;
+  const bool renews_policies = stored.protocol < replication::kProtocolMirroredQueues &&
+                               settings.protocol >= replication::kProtocolMirroredQueues;
   work.state.SetSettings(settings);
   work.changes.emplace_back(SettingsPut{settings});
   std::vector<std::string> vhosts;
   for (const auto& [name, content] : work.state.vhosts()) vhosts.push_back(name);
-  for (const std::string& vhost : vhosts)
+  for (const std::string& vhost : vhosts) {
     ResolveQueues(
         vhost, PolicyKind::kUser, [](const auto&, const auto&) { return true; }, work);
+    if (renews_policies) TryNewReaches(vhost, work);
+  }
   return std::nullopt;
 }
 

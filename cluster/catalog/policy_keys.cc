@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 
 #include "cluster/catalog/pattern.h"
+#include "replication/protocol/versions.h"
 #include "stream/filter.h"
 #include "stream/max_age.h"
 
@@ -43,6 +44,9 @@ bool Name(const Value& value) { return !NameFault(value); }
 bool Anything(const Value& /*value*/) { return true; }
 bool RegularExpression(const Value& value) {
   return NonEmptyText(value) && Pattern::Compile(*value.AsString()).ok();
+}
+bool Pcre2Expression(const Value& value) {
+  return RegularExpression(value) && !(*Pattern::Compile(*value.AsString()))->has_old_syntax();
 }
 
 bool OneOf(const Value& value, std::initializer_list<std::string_view> known) {
@@ -79,6 +83,7 @@ enum Where : uint8_t {
   kStream = 4,
   kExchange = 8,
   kOperator = 16,  // Allowed in operator policies.
+  kDisputed = 32,  // Only some versions of RabbitMQ apply the policy to classic queues.
   kQueues = kClassic | kQuorum,
 };
 
@@ -89,6 +94,7 @@ struct Key {
   std::string_view noun;  // For the message "5 is not a valid NOUN".
 };
 
+// The rules before protocol version 9. kChangedKeys has the later ones.
 constexpr Key kKeys[] = {
     {"max-length", kQueues | kOperator, NotNegative, "maximum length"},
     {"max-length-bytes", kQueues | kStream | kOperator, NotNegative, "maximum length in bytes"},
@@ -120,9 +126,8 @@ constexpr Key kKeys[] = {
     {"alternate-exchange", kExchange, Name, "alternate exchange name"},
     {"federation-upstream", kQueues | kExchange, NonEmptyText, "federation upstream"},
     {"federation-upstream-set", kQueues | kExchange, NonEmptyText, "federation upstream set"},
-    {"federation-upstream-pattern", kQueues | kExchange, RegularExpression,
+    {"federation-upstream-pattern", kQueues | kExchange, Pcre2Expression,
      "federation upstream pattern"},
-    // Without effect, like the following ones.
     {"queue-master-locator", kQueues, Anything, "queue master locator"},
     {"ha-mode", kQueues | kOperator, Anything, "mirroring mode"},
     {"ha-params", kQueues | kOperator, Anything, "mirroring parameter"},
@@ -132,11 +137,87 @@ constexpr Key kKeys[] = {
     {"ha-promote-on-failure", kQueues | kOperator, Anything, "mirroring mode"},
 };
 
-const Key* FindKey(std::string_view name) {
-  const auto at = std::find_if(std::begin(kKeys), std::end(kKeys),
-                               [name](const Key& key) { return key.name == name; });
+constexpr uint8_t kAnyQueue = kQueues | kStream;
+
+// The keys for which RabbitMQ 3.10 to 4.3 accept more, or skip the policy for other types of
+// queues. A type that has no use for a key may still accept it.
+constexpr Key kChangedKeys[] = {
+    {"message-ttl", kQueues | kOperator, NotNegative, "message TTL"},
+    {"expires", kQueues | kOperator, Positive, "queue expiry"},
+    {"consumer-timeout", kAnyQueue, NotNegative, "consumer timeout"},
+    {"consumer-disconnected-timeout", kAnyQueue, NotNegative, "consumer disconnected timeout"},
+    {"delayed-retry-type", kAnyQueue | kOperator, RetryName, "delayed retry type"},
+    {"delayed-retry-min", kAnyQueue | kOperator, NotNegative, "delayed retry minimum"},
+    {"delayed-retry-max", kAnyQueue | kOperator, NotNegative, "delayed retry maximum"},
+    {"queue-leader-locator", kQuorum | kStream | kDisputed, LocatorName,
+     "queue leader locator value"},
+    {"stream-max-segment-size-bytes", kStream, NotNegative, "segment size"},
+    {"stream-filter-size-bytes", kAnyQueue, FilterSize, "filter size"},
+    {"initial-cluster-size", kStream, NotNegative, "cluster size"},
+    {"queue-version", kAnyQueue | kOperator, VersionNumber, "queue-version value"},
+    {"max-in-memory-length", kQuorum | kDisputed | kOperator, NotNegative,
+     "maximum memory in bytes"},
+    {"max-in-memory-bytes", kQuorum | kDisputed | kOperator, NotNegative,
+     "maximum memory in bytes"},
+    {"federation-upstream", kAnyQueue | kExchange, NonEmptyText, "federation upstream"},
+    {"federation-upstream-set", kAnyQueue | kExchange, NonEmptyText, "federation upstream set"},
+    {"federation-upstream-pattern", kAnyQueue | kExchange, RegularExpression,
+     "federation upstream pattern"},
+    {"queue-master-locator", kClassic | kOperator, Anything, "queue master locator"},
+    {"ha-mode", kClassic | kOperator, Anything, "mirroring mode"},
+    {"ha-params", kClassic | kOperator, Anything, "mirroring parameter"},
+    {"ha-sync-mode", kClassic | kOperator, Anything, "mirroring mode"},
+    {"ha-sync-batch-size", kAnyQueue | kOperator, Anything, "mirroring parameter"},
+    {"ha-promote-on-shutdown", kClassic | kOperator, Anything, "mirroring mode"},
+    {"ha-promote-on-failure", kClassic | kOperator, Anything, "mirroring mode"},
+    // Of the sharding plugin; without effect.
+    {"shards-per-node", kExchange, NotNegative, "number of shards"},
+    {"routing-key", kExchange, Text, "routing key"},
+};
+
+enum class KeyRules : uint8_t { kOld, kNew };
+
+const Key* FindKey(std::string_view name, KeyRules rules) {
+  const auto* const changed = std::ranges::find(kChangedKeys, name, &Key::name);
+  if (rules == KeyRules::kNew && changed != std::end(kChangedKeys)) return changed;
+  const auto* const at = std::ranges::find(kKeys, name, &Key::name);
   return at == std::end(kKeys) ? nullptr : at;
 }
+
+// ---- The reach of a policy --------------------------------------------------------------------
+
+bool DeletesMessages(const amqp::Table& definition) {
+  if (definition.Find("expires") != nullptr) return true;
+  if (definition.Find("dead-letter-exchange") != nullptr) return false;
+  if (definition.Find("message-ttl") != nullptr) return true;
+  const Value* const overflow = definition.Find("overflow");
+  if (overflow != nullptr && !OneOf(*overflow, {"drop-head"})) return false;
+  return definition.Find("max-length") != nullptr || definition.Find("max-length-bytes") != nullptr;
+}
+
+// Where the versions of RabbitMQ disagree, Warren follows the one that keeps messages. That
+// includes the mirrors of 3.10, whose classic queues accept max-in-memory-length and
+// max-in-memory-bytes.
+bool AppliesDespite(const Key& disputed, const amqp::Table& definition) {
+  const bool mirrors =
+      disputed.name.starts_with("max-in-memory") && definition.Find("ha-mode") != nullptr;
+  return mirrors || !DeletesMessages(definition);
+}
+
+std::string_view UnsupportedKeyBy(KeyRules rules, QueueType type, const amqp::Table& definition) {
+  const Where of_queue = type == QueueType::kQuorum ? kQuorum : kClassic;
+  const Where of_type = type == QueueType::kStream ? kStream : of_queue;
+  for (const auto& [name, value] : definition) {
+    const Key* const key = FindKey(name, rules);
+    if (key == nullptr || (key->where & kAnyQueue) == 0) continue;  // Only for exchanges.
+    if ((key->where & of_type) != 0) continue;
+    const bool is_disputed = of_type == kClassic && (key->where & kDisputed) != 0;
+    if (!is_disputed || !AppliesDespite(*key, definition)) return key->name;
+  }
+  return {};
+}
+
+// ---- Validation -------------------------------------------------------------------------------
 
 // Formats a value as the operator wrote it: 'a', 5.
 std::string PlainText(const Value& value) {
@@ -148,10 +229,10 @@ amqp::ReplyError ValidationFailed(std::string_view text) {
   return PreconditionFailed(absl::StrCat("Validation failed: ", std::string(text)));
 }
 
-Refusal CheckDefinition(PolicyKind kind, const amqp::Table& definition) {
+Refusal CheckDefinition(PolicyKind kind, const amqp::Table& definition, KeyRules rules) {
   std::vector<std::string> unknown;
   for (const auto& [name, value] : definition) {
-    const Key* key = FindKey(name);
+    const Key* key = FindKey(name, rules);
     if (key == nullptr || (kind == PolicyKind::kOperator && (key->where & kOperator) == 0)) {
       unknown.push_back(PlainText(Value(name)));
     } else if (!key->is_valid(value)) {
@@ -178,7 +259,7 @@ Refusal CheckUpstreams(const amqp::Table& definition) {
 
 }  // namespace
 
-Refusal CheckPolicy(PolicyKind kind, const Policy& policy) {
+Refusal CheckPolicy(PolicyKind kind, const Policy& policy, uint32_t protocol) {
   if (Refusal refusal = CheckName("policy", policy.name)) return refusal;
   const auto pattern = Pattern::Compile(policy.pattern);
   if (!pattern.ok()) {
@@ -188,15 +269,25 @@ Refusal CheckPolicy(PolicyKind kind, const Policy& policy) {
   if (ApplyToName(policy.apply_to).empty()) return ValidationFailed("apply-to unrecognised");
   if (policy.definition.empty()) return ValidationFailed("no policy provided");
   if (Refusal refusal = CheckTable("policy definition", policy.definition)) return refusal;
-  if (Refusal refusal = CheckDefinition(kind, policy.definition)) return refusal;
+  if (Refusal refusal = CheckDefinition(kind, policy.definition, KeyRules::kNew)) return refusal;
+  if (protocol < replication::kProtocolMirroredQueues &&
+      ((*pattern)->has_old_syntax() || CheckDefinition(kind, policy.definition, KeyRules::kOld)))
+    return NeedsUpgrade(absl::StrCat("policy '", policy.name, "'"));
   return CheckUpstreams(policy.definition);
 }
 
-bool SupportsPolicyKey(QueueType type, std::string_view name) {
-  const Key* key = FindKey(name);
-  const Where of_queue = type == QueueType::kQuorum ? kQuorum : kClassic;
-  return key == nullptr || (key->where & (kQueues | kStream)) == 0 ||  // Only for exchanges.
-         (key->where & (type == QueueType::kStream ? kStream : of_queue)) != 0;
+std::string_view FindUnsupportedKey(QueueType type, const Policy& policy) {
+  return UnsupportedKeyBy(policy.has_old_reach ? KeyRules::kOld : KeyRules::kNew, type,
+                          policy.definition);
+}
+
+bool HasTwoReaches(const amqp::Table& definition) {
+  for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum, QueueType::kStream}) {
+    if (UnsupportedKeyBy(KeyRules::kOld, type, definition).empty() !=
+        UnsupportedKeyBy(KeyRules::kNew, type, definition).empty())
+      return true;
+  }
+  return false;
 }
 
 }  // namespace warren::cluster

@@ -30,8 +30,15 @@ amqp::ReplyError Locked(const Subject& subject) {
                    "property value does not match that of the original declaration."));
 }
 
+// RabbitMQ 4 takes this name for the default type.
+bool HasUndefinedType(const DeclareQueue& command) {
+  const amqp::Value* const type = command.arguments.Find("x-queue-type");
+  return type != nullptr && type->AsString() != nullptr && *type->AsString() == "undefined";
+}
+
 // Checks that the existing queue matches the declaration.
-Refusal Compare(const DeclareQueue& command, const VhostContent& vhost, const Queue& queue) {
+Refusal Compare(const DeclareQueue& command, const VhostContent& vhost, const Queue& queue,
+                uint32_t protocol) {
   const Subject subject = SubjectOf(command);
   if (queue.owner != command.exclusive) return Locked(subject);
   if (Refusal refusal = CompareFlag(subject, "durable", command.durable, queue.durable)) {
@@ -47,7 +54,7 @@ Refusal Compare(const DeclareQueue& command, const VhostContent& vhost, const Qu
     received.Set("x-queue-type", DefaultQueueType(command, *vhost.vhost));
   }
   if (HasChangedType(queue)) return CompareWithChangedQueue(received, queue, subject);
-  return CompareQueueArguments(queue.type, received, queue.arguments.Unpack(), subject);
+  return CompareQueueArguments(queue.type, received, queue.arguments.Unpack(), subject, protocol);
 }
 
 Refusal CheckLimits(const DeclareQueue& command, const VhostContent& vhost, const State& state) {
@@ -112,7 +119,9 @@ Refusal CheckNew(const DeclareQueue& command, const VhostContent& vhost, const S
     return PreconditionFailed(absl::StrCat("cannot declare stream ", ToText(subject),
                                            ": first upgrade all nodes of the cluster"));
   }
-  if (Refusal refusal = CheckQueueArguments(*type, command.arguments, subject)) return refusal;
+  if (Refusal refusal =
+          CheckQueueArguments(*type, command.arguments, subject, state.settings().protocol))
+    return refusal;
   if (TraitsOf(*type).is_always_durable) {
     if (Refusal refusal = CheckAlwaysDurable(command)) return refusal;
   }
@@ -164,9 +173,15 @@ void FitToMirroring(const DeclareQueue& command, Queue* queue) {
 Refusal Apply(const DeclareQueue& command, Work& work) {
   const VhostContent* vhost = work.state.FindVhost(command.vhost);
   if (vhost == nullptr) return NoSuchVhost(command.vhost);
+  const uint32_t protocol = work.state.settings().protocol;
+  if (HasUndefinedType(command) && protocol >= replication::kProtocolMirroredQueues) {
+    DeclareQueue with_default = command;
+    with_default.arguments.Set("x-queue-type", DefaultQueueType(command, *vhost->vhost));
+    if (!HasUndefinedType(with_default)) return Apply(with_default, work);
+  }
   if (const Shared<Queue>* found = work.state.FindQueue(command.vhost, command.name)) {
     if (command.if_exists == IfExists::kCompare) {
-      if (Refusal refusal = Compare(command, *vhost, **found)) return refusal;
+      if (Refusal refusal = Compare(command, *vhost, **found, protocol)) return refusal;
     }
     work.outcome.queue = *found;
     return std::nullopt;

@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "cluster/catalog/policy_keys.h"
+
 namespace warren::cluster {
 namespace {
 
@@ -126,6 +128,7 @@ void ToWire(const Policy& from, wire::Policy* to) {
   to->set_apply_to(static_cast<wire::ApplyTo>(from.apply_to));
   to->set_priority(from.priority);
   to->set_definition(Bytes(from.definition));
+  to->set_has_new_reach(!from.has_old_reach && HasTwoReaches(from.definition));
 }
 
 void ToWire(const Parameter& from, wire::Parameter* to) {
@@ -323,12 +326,14 @@ Policy WireReader::Read(const wire::Policy& from) {
   if (from.apply_to() < wire::APPLY_TO_ALL || from.apply_to() > wire::APPLY_TO_EXCHANGES) {
     Fail(absl::UnimplementedError(absl::StrCat("apply-to ", int{from.apply_to()})));
   }
-  return {.vhost = from.vhost(),
-          .name = from.name(),
-          .pattern = from.pattern(),
-          .apply_to = static_cast<ApplyTo>(from.apply_to()),
-          .priority = from.priority(),
-          .definition = Table(from.definition())};
+  Policy policy = {.vhost = from.vhost(),
+                   .name = from.name(),
+                   .pattern = from.pattern(),
+                   .apply_to = static_cast<ApplyTo>(from.apply_to()),
+                   .priority = from.priority(),
+                   .definition = Table(from.definition())};
+  policy.has_old_reach = !from.has_new_reach() && HasTwoReaches(policy.definition);
+  return policy;
 }
 
 Parameter WireReader::Read(const wire::Parameter& from) {

@@ -49,7 +49,8 @@ struct QueueTraits {
   bool is_always_durable = false;
   // Reports earlier deliveries in headers, and has a delivery limit.
   bool counts_deliveries = false;
-  bool has_exclusive_consumers = false;  // Otherwise the flag of a consumer is ignored.
+  // Otherwise the flag of a consumer is ignored. No consumer of such a queue excludes basic.get.
+  bool has_exclusive_consumers = false;
   bool has_channel_prefetch = false;     // Works with a prefetch limit for a whole channel.
   bool declaring_renews_expiry = false;  // See x-expires.
   // Keeps messages after they were delivered. Each consumer has its own position.
@@ -298,6 +299,9 @@ struct Policy {
   ApplyTo apply_to = ApplyTo::kAll;
   int32_t priority = 0;
   amqp::Table definition;
+  // The policy applies to the types of queues that Warren chose before protocol version 9, and
+  // those differ from RabbitMQ's; see docs/decisions/0057.
+  bool has_old_reach = false;
   friend bool operator==(const Policy&, const Policy&) = default;
 };
 

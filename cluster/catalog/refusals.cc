@@ -117,6 +117,12 @@ amqp::ReplyError DefaultExchangeRefused() {
   return amqp::Refuse(ReplyCode::kAccessRefused, "operation not permitted on the default exchange");
 }
 
+amqp::ReplyError NeedsUpgrade(std::string_view what) {
+  return PreconditionFailed(
+      absl::StrCat("cannot accept ", base::Text(what),
+                   ": first upgrade all nodes of the cluster and its standby"));
+}
+
 amqp::ReplyError NotTheActiveSite(const Site& site) {
   return PreconditionFailed(absl::StrCat("this cluster is not the active site; its role is ",
                                          std::string(SiteRoleName(site.role)),

@@ -32,6 +32,8 @@ amqp::ReplyError NotFound(const Subject& subject);  // For example "no queue 'q'
 amqp::ReplyError NoSuchVhost(std::string_view name);
 amqp::ReplyError NoSuchUser(std::string_view name);
 amqp::ReplyError DefaultExchangeRefused();
+// 406 for a value that the nodes of an earlier version would refuse.
+amqp::ReplyError NeedsUpgrade(std::string_view what);
 
 // The object is not in the state that the command expects.
 amqp::ReplyError ChangedConcurrently(const Subject& subject);

@@ -9,6 +9,7 @@
 #include "cluster/catalog/limits.h"
 #include "cluster/catalog/pattern.h"
 #include "cluster/catalog/removing.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -34,8 +35,11 @@ Refusal CheckTags(const std::vector<std::string>& tags) {
   return std::nullopt;
 }
 
-Refusal CheckPattern(const std::string& pattern) {
+Refusal CheckPattern(const std::string& pattern, const State& state) {
   const auto compiled = Pattern::Compile(pattern);
+  if (compiled.ok() && (*compiled)->has_old_syntax() &&
+      state.settings().protocol < replication::kProtocolMirroredQueues)
+    return NeedsUpgrade(absl::StrCat("the regular expression '", pattern, "'"));
   if (compiled.ok()) return std::nullopt;
   return PreconditionFailed(absl::StrCat("invalid regular expression '", pattern,
                                          "': ", std::string(compiled.status().message())));
@@ -123,7 +127,7 @@ Refusal Apply(const PutPermission& command, Work& work) {
   if (Refusal refusal = CheckUserAndVhost(work.state, permission.user, permission.vhost))
     return refusal;
   for (const std::string* pattern : {&permission.configure, &permission.write, &permission.read}) {
-    if (Refusal refusal = CheckPattern(*pattern)) return refusal;
+    if (Refusal refusal = CheckPattern(*pattern, work.state)) return refusal;
   }
   const auto& permissions = work.state.FindVhost(permission.vhost)->permissions;
   const auto before = permissions.find(permission.user);
@@ -151,7 +155,7 @@ Refusal Apply(const PutTopicPermission& command, Work& work) {
     return PreconditionFailed("the exchange's name is too long");
   if (Refusal refusal = CheckUtf8("name of the exchange", permission.exchange)) return refusal;
   for (const std::string* pattern : {&permission.write, &permission.read}) {
-    if (Refusal refusal = CheckPattern(*pattern)) return refusal;
+    if (Refusal refusal = CheckPattern(*pattern, work.state)) return refusal;
   }
   const auto& topics = work.state.FindVhost(permission.vhost)->topics;
   const auto before = topics.find(std::pair(permission.user, permission.exchange));

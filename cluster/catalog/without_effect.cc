@@ -11,7 +11,7 @@ namespace {
 
 // Without the prefix "x-" of arguments.
 constexpr std::string_view kNames[] = {"queue-mode", "queue-master-locator", "max-in-memory-length",
-                                       "max-in-memory-bytes"};
+                                       "max-in-memory-bytes", "shards-per-node"};
 
 bool IsWithoutEffect(std::string_view name) {
   if (name.starts_with("ha-")) return name != "ha-mode" && name != "ha-params";

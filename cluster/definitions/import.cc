@@ -103,8 +103,8 @@ bool HasFault(const std::string& path, const std::vector<DefinitionFault>& fault
 void CheckSteps(const ImportOptions& options, Import* import) {
   Catalog scratch;
   std::vector<Change> changes;
-  // Only the real catalog knows whether all nodes support streams.
-  scratch.Apply(SetClusterSettings{{.protocol = replication::kProtocolStreams}}, &changes);
+  // Only the real catalog knows what all nodes support.
+  scratch.Apply(SetClusterSettings{{.protocol = replication::kProtocolMax}}, &changes);
   if (!options.vhost.empty()) {
     PutVhost vhost;
     vhost.name = options.vhost;
@@ -152,6 +152,14 @@ std::string ToText(const std::vector<DefinitionFault>& faults) {
 std::string VhostOf(ObjectReader& from, const ImportOptions& options) {
   if (!options.vhost.empty()) return options.vhost;
   return from.Required("vhost");
+}
+
+std::string ShortTypeName(const std::string& name) {
+  for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum, QueueType::kStream}) {
+    const std::string_view known = QueueTypeName(type);
+    if (name == absl::StrCat("rabbit_", std::string(known), "_queue")) return std::string(known);
+  }
+  return name;
 }
 
 void AddStep(const ObjectReader& from, Step step, Import* import) {

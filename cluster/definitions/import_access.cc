@@ -2,6 +2,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -67,6 +68,7 @@ void ReadVhost(ObjectReader& from, const ImportOptions& options, Import* import)
       vhost.protected_from_deletion = flag;
     }
   }
+  if (vhost.default_queue_type) vhost.default_queue_type = ShortTypeName(*vhost.default_queue_type);
   const std::string name = vhost.name;
   const std::string type = vhost.default_queue_type.value_or("");
   const bool is_supported = type.empty() || type == "undefined" || FindQueueType(type);
@@ -90,6 +92,7 @@ void ReadUser(ObjectReader& from, const ImportOptions& options, Import* import) 
   user.name = from.Required("name");
   user.password = PasswordOf(from, options);
   user.tags = from.Words("tags");
+  if (user.tags) std::erase(*user.tags, "");
   if (from.Object("limits") != nullptr) {
     ObjectReader limits(*from.Find("limits"), from.path() + ".limits", &import->faults);
     user.limits = UserLimits{.max_connections = limits.Integer("max-connections"),

@@ -1,3 +1,4 @@
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -74,17 +75,28 @@ void ReadQueue(ObjectReader& from, const ImportOptions& options, Import* import)
   declare.durable = from.Flag("durable", true);
   declare.auto_delete = from.Flag("auto_delete", false);
   declare.arguments = ReadArguments(from);
-  const std::string told = from.Text("type").value_or("");
+  const std::string told = ShortTypeName(from.Text("type").value_or(""));
   if (!told.empty() && !declare.arguments.Find("x-queue-type")) {
     declare.arguments.Set("x-queue-type", told);
   }
   const amqp::Value* const value = declare.arguments.Find("x-queue-type");
   const std::string* const type = value == nullptr ? nullptr : value->AsString();
-  if (options.unsupported == Unsupported::kLeaveOut && type != nullptr && !FindQueueType(*type)) {
+  if (options.unsupported == Unsupported::kLeaveOut && type != nullptr && *type != "undefined" &&
+      !FindQueueType(*type)) {
     return SkipObject(from, DestinationKind::kQueue, declare.vhost, declare.name,
                       absl::StrCat("queue '", declare.name, "' in vhost '", declare.vhost,
                                    "' is of the type '", *type, "', which is not supported"),
                       import);
+  }
+  // RabbitMQ imports the rest of such a file, too.
+  const std::optional<QueueType> known = type == nullptr ? std::nullopt : FindQueueType(*type);
+  if (options.unsupported == Unsupported::kLeaveOut && known &&
+      TraitsOf(*known).is_always_durable && (!declare.durable || declare.auto_delete)) {
+    return SkipObject(
+        from, DestinationKind::kQueue, declare.vhost, declare.name,
+        absl::StrCat("queue '", declare.name, "' in vhost '", declare.vhost, "' is of the type '",
+                     *type, "', so it must be durable and not auto-delete"),
+        import);
   }
   declare.members = options.members;
   declare.home_incarnation = options.home_incarnation;

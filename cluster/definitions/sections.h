@@ -24,6 +24,8 @@ void ReadVhostLimits(ObjectReader& value, std::string vhost, Import* import);
 
 // Returns the vhost of the object or of the options. Reports an error if neither is set.
 std::string VhostOf(ObjectReader& from, const ImportOptions& options);
+// Returns "quorum" for "rabbit_quorum_queue", which some exports contain, and so on.
+std::string ShortTypeName(const std::string& name);
 void AddStep(const ObjectReader& from, Step step, Import* import);
 
 }  // namespace warren::cluster

@@ -13,6 +13,7 @@
 #include "operations/queues.h"
 #include "operations/reporter.h"
 #include "operations/standby.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::operations {
 namespace {
@@ -145,6 +146,9 @@ void AddPolicies(const cluster::VhostContent& vhost, const cluster::State& state
                  Observation* seen) {
   for (const cluster::PolicyMap& policies : vhost.policies) {
     for (const auto& [name, each] : policies) {
+      if (each.policy->has_old_reach &&
+          state.settings().protocol >= replication::kProtocolMirroredQueues)
+        seen->outdated_policies.push_back(each.policy);
       if (NeedsStandby(*each.policy)) seen->standby_policies.push_back(each.policy);
       for (MirroringNote& note : NotesOnMirroring(*each.policy, state))
         seen->mirroring_notes.emplace_back(each.policy, std::move(note));

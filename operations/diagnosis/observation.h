@@ -67,6 +67,8 @@ struct Observation {
   api::StandbyStatus standby{};
   // The policies that ask for confirms of a standby, or limit its lag.
   std::vector<std::shared_ptr<const cluster::Policy>> standby_policies{};
+  // The policies that have kept their old reach in an upgrade.
+  std::vector<std::shared_ptr<const cluster::Policy>> outdated_policies{};
   api::BackupStatus backup{};
   std::vector<std::pair<std::shared_ptr<const cluster::Policy>, MirroringNote>> mirroring_notes{};
 

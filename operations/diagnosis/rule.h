@@ -26,6 +26,7 @@ RuleFn FindNoMajority, FindNodeDown, FindMissingData, FindBlockedPublishers, Fin
 RuleFn FindLostMessages;
 RuleFn FindUnfinishedRestore;
 RuleFn FindOverdueBackup;
+RuleFn FindOutdatedPolicy;
 RuleFn FindSecondCluster;
 RuleFn FindHungDisk;
 RuleFn FindMirroredQueues;
@@ -68,6 +69,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"overdue_backup", FindOverdueBackup},
     {"expiring_certificate", FindExpiringCertificate},
     {"unsafe_configuration", FindUnsafeConfiguration},
+    {"outdated_policy", FindOutdatedPolicy},
     {"standby_policy", FindStandbyPolicy},
 });
 

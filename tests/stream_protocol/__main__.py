@@ -131,8 +131,7 @@ class ProtocolTest(Case):
         self.node.client().ask("queue.declare", {"queue": "classic", "durable": True})
         self.assertEqual(self.client.code("create", self.stream, {"other": "is ignored"}), EXISTS)
         for name, arguments in ((self.stream, {"max-age": "1h"}), ("", {}), ("amq.s", {}), ("classic", {}),
-                                ("new", {"initial-cluster-size": "0"}), ("new", {"queue-leader-locator": "x"}),
-                                ("new", {"stream-filter-size-bytes": "256"})):
+                                ("new", {"initial-cluster-size": "0"}), ("new", {"queue-leader-locator": "x"})):
             self.assertEqual(self.client.code("create", name, arguments), PRECONDITION, (name, arguments))
         self.assertEqual([self.client.code("delete", name) for name in ("classic", self.stream, self.stream)],
                          [NO_STREAM, OK, NO_STREAM])

@@ -81,8 +81,7 @@ def stream_refuses_invalid_declarations():
             name, **{"durable": True, **flags}, arguments={"x-queue-type": "stream", **(arguments or {})}))
     expect([declare(durable=False), declare(exclusive=True), declare(auto_delete=True), declare("")], [406] * 4)
     for key, value in [("x-max-age", "5d"), ("x-max-age", "0D"), ("x-max-age", 10), ("x-message-ttl", 1),
-                       ("x-max-length", 1), ("x-stream-max-segment-size-bytes", 3_000_000_001),
-                       ("x-stream-filter-size-bytes", 15), ("x-initial-cluster-size", 0)]:
+                       ("x-max-length", 1), ("x-stream-max-segment-size-bytes", -1), ("x-initial-cluster-size", 0)]:
         expect((key, declare(arguments={key: value})), (key, 406))
 
 
