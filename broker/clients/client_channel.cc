@@ -118,12 +118,8 @@ Refusal ClientChannel::CheckConsumer(const Topology& topology, const cluster::Qu
   const cluster::Subject subject = {.kind = "queue", .name = queue.name, .vhost = queue.vhost};
   if (Refusal refusal = cluster::CheckConsumerArguments(queue.type, arguments, subject))
     return refusal;
-  if (const amqp::Value* priority = arguments.Find("x-priority")) {
-    options->priority = static_cast<int32_t>(*priority->AsInteger());
-  }
-  if (const amqp::Value* timeout = arguments.Find("x-consumer-timeout")) {
-    options->timeout = static_cast<uint64_t>(*timeout->AsInteger()) * queue::kMillisecond;
-  }
+  options->priority = cluster::ConsumerPriorityOf(arguments);
+  if (!queue.traits().is_stream) options->timeout = cluster::ConsumerTimeoutOf(arguments);
   const amqp::Value* const positions = arguments.Find(kPositionHeader);
   options->wants_positions = positions != nullptr && positions->AsBool().value_or(false);
   if (Refusal refusal = ReadLinkArguments(topology, arguments, options)) return refusal;
@@ -350,7 +346,9 @@ void ClientChannel::Get(std::string queue, bool no_ack, ResultFn<Fetched> done) 
           return done(Refuse(ReplyCode::kNotImplemented,
                              "basic.get not supported by stream queues " + NameInVhost(*source)));
         }
-        if (source->config.single_active_consumer) {
+        // Only for classic queues, and only when all nodes can serve the request.
+        const bool may_get = source->config.keeps_active_consumer;
+        if (source->config.single_active_consumer && !may_get) {
           return done(Refuse(ReplyCode::kResourceLocked,
                              absl::StrCat("cannot obtain access to locked ", NameInVhost(*source),
                                           ". basic.get operations are not supported by ",
@@ -437,7 +435,7 @@ void ClientChannel::BeforePublishing() {
 }
 
 void ClientChannel::Recover() {
-  subscriber_.Recover();
+  subscriber_.Recover(NackVerdict());
   acknowledge_time_.Forget();
 }
 

@@ -164,6 +164,9 @@ class ClientChannel : public Publisher::Listener,
   void BeforePublishing() final;
   void OnAcknowledged(const cluster::Queue& queue) final { client_.NoteAcknowledged(queue.group); }
   bool TakesMessages() const final { return client_.TakesMessages(); }
+  bool SupportsReturnsWithCredit() const final {
+    return platform_.topology()->settings().protocol >= replication::kProtocolMirroredQueues;
+  }
   base::MonotonicTime Now() const final { return platform_.now(); }
   void OnStarted(const Consumer& consumer) final;
   void OnDelivered(const Consumer& consumer, amqp::DeliveryTag first,

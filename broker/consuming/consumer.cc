@@ -25,6 +25,7 @@ Consumer::Consumer(Subscriber* subscriber, std::shared_ptr<QueueHandle> handle, 
       active_(!handle->queue()->config.single_active_consumer),
       window_(kCreditFirst) {
   holder_->handle = std::move(handle);
+  holder_->consumer = this;
 }
 
 Consumer::~Consumer() = default;
@@ -56,6 +57,10 @@ void Consumer::GrantMore() {
   const uint32_t credit = room == 0 ? 0 : subscriber_->CreditFor(*this, room);
   if (!HasUsedBytes() && (credit == 0 || credit < outstanding_)) return;
   holder_->handle->Grant(holder_->number, credit);
+  NoteGranted(credit);
+}
+
+void Consumer::NoteGranted(uint32_t credit) {
   outstanding_ += credit;
   received_bytes_ = 0;
 }

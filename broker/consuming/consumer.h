@@ -53,6 +53,7 @@ class Consumer final : public QueueConsumer {
   void Cancel();
   // Grants more credit, if the consumer needs it and the prefetch limits permit it.
   void GrantMore();
+  void NoteGranted(uint32_t credit);  // Records credit that was sent to the queue.
   bool WantsCredit() const {
     return (outstanding_ <= window_ / 2 || HasUsedBytes()) && MayBeGranted();
   }

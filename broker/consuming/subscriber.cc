@@ -4,6 +4,20 @@
 #include <string>
 
 namespace warren::broker {
+namespace {
+
+// The next single active consumer must get the returned messages before newer ones. So a consumer
+// of such a queue first loses its credit, then returns its messages, and is cancelled last.
+void BeginEnd(const Holder& holder) {
+  if (!holder.handle->queue()->config.single_active_consumer)
+    return holder.handle->Abandon(holder.number);
+  holder.handle->Drain(holder.number, 0);
+}
+void FinishEnd(const Holder& holder) {
+  if (holder.handle->queue()->config.single_active_consumer) holder.handle->HandOver(holder.number);
+}
+
+}  // namespace
 
 // ---- Consumers ----------------------------------------------------------------------------------
 
@@ -27,9 +41,10 @@ void Subscriber::Revoke(Consumer& consumer) {
 void Subscriber::Evict(Consumer& consumer) {
   SendSettlement();
   const Holder& holder = *consumer.holder();
-  holder.handle->Abandon(holder.number);
+  BeginEnd(holder);
   holder.handle->Settle(holder.number, queue::Verdict::kReturn,
                         {.first = queue::OrderKey(1), .last = queue::OrderKey(UINT64_MAX)});
+  FinishEnd(holder);
   Remove(consumer);
 }
 
@@ -52,6 +67,7 @@ void Subscriber::OnEnded(Consumer& consumer, ConsumerEnd why) {
 bool Subscriber::Remove(const Consumer& consumer) {
   const auto at = consumers_.find(consumer.tag());
   if (at == consumers_.end() || at->second.get() != &consumer) return false;
+  consumer.holder()->consumer = nullptr;
   ended_.push_back(std::move(at->second));
   consumers_.erase(at);
   listener_->FlushLater();
@@ -188,28 +204,52 @@ void Subscriber::SendSettlement() {
     holder->acknowledged_at = now;
     listener_->OnAcknowledged(*holder->handle->queue());
   }
-  const bool held_all = holder->handle->Settle(holder->number, settled_as_, settled_.keys);
+  const bool held_all = SettleInQueue(*holder, settled_as_, settled_.keys);
   if (!held_all) listener_->OnSettledTooLate(*holder->handle->queue());
 }
 
-void Subscriber::Recover() {
+// Returns null if the holder's consumer has ended, or if its credit must come the usual way.
+Consumer* Subscriber::FindConsumerForCredit(const Holder& holder, uint64_t messages) const {
+  Consumer* const consumer = holder.consumer;
+  if (consumer == nullptr || !consumer->MayBeGranted() || prefetch_.limit() > 0) return nullptr;
+  if (holder.handle->queue()->traits().is_stream || !listener_->TakesMessages()) return nullptr;
+  const bool fits = CreditFor(*consumer, static_cast<uint32_t>(messages)) == messages;
+  return fits && listener_->SupportsReturnsWithCredit() ? consumer : nullptr;
+}
+
+// A message must not return before the credit that it frees. The queue would meanwhile drop it for
+// its length limit, or give it to a consumer of lower priority.
+bool Subscriber::SettleInQueue(const Holder& holder, queue::Verdict verdict, queue::KeyRange keys) {
+  using queue::Verdict;
+  const bool returns = verdict == Verdict::kReturn || verdict == Verdict::kFail;
+  Consumer* const consumer = returns ? FindConsumerForCredit(holder, keys.size()) : nullptr;
+  if (consumer == nullptr) return holder.handle->Settle(holder.number, verdict, keys);
+  verdict = verdict == Verdict::kFail ? Verdict::kFailWithCredit : Verdict::kReturnWithCredit;
+  const bool held_all = holder.handle->Settle(holder.number, verdict, keys);
+  if (held_all) consumer->NoteGranted(static_cast<uint32_t>(keys.size()));
+  return held_all;
+}
+
+void Subscriber::Recover(queue::Verdict verdict) {
   SendSettlement();
-  unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [this](const UnsettledRun& run) {
-    run.holder->handle->Settle(run.holder->number, queue::Verdict::kReturn, run.keys);
+  unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [&](const UnsettledRun& run) {
     NoLongerHeld(run);
+    SettleInQueue(*run.holder, verdict, run.keys);
   });
   listener_->FlushLater();
 }
 
 void Subscriber::Stop() {
+  for (auto& [tag, consumer] : consumers_) consumer->holder()->consumer = nullptr;
   SendSettlement();
-  for (auto& [tag, consumer] : consumers_) {
-    consumer->handle()->Abandon(consumer->holder()->number);
-  }
+  for (auto& [tag, consumer] : consumers_) BeginEnd(*consumer->holder());
   unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [](const UnsettledRun& run) {
     run.holder->handle->Settle(run.holder->number, queue::Verdict::kFail, run.keys);
   });
-  for (auto& [tag, consumer] : consumers_) ended_.push_back(std::move(consumer));
+  for (auto& [tag, consumer] : consumers_) {
+    FinishEnd(*consumer->holder());
+    ended_.push_back(std::move(consumer));
+  }
   consumers_.clear();
 }
 

@@ -34,6 +34,8 @@ class Subscriber {
     virtual ~Listener() = default;
     // Returns whether the client reads its messages. Otherwise consumers get no further credit.
     virtual bool TakesMessages() const = 0;
+    // Returns whether all nodes understand verdicts such as queue::Verdict::kFailWithCredit.
+    virtual bool SupportsReturnsWithCredit() const { return true; }
     // The queue has accepted the consumer.
     virtual void OnStarted(const Consumer& consumer) = 0;
     // Sends messages to the client. The first one has the tag `first`, the others follow
@@ -103,8 +105,8 @@ class Subscriber {
   // Sends the settlement to the queue, immediately or in SendSettlement().
   void Settle(const UnsettledRun& run, queue::Verdict verdict);
   void SendSettlement();
-  // Returns all messages to their queues, which deliver them again.
-  void Recover();
+  // Returns all messages to their queues, which deliver them again. `verdict` is kReturn or kFail.
+  void Recover(queue::Verdict verdict);
 
   // Ends all consumers and returns all messages. No calls to the client follow.
   void Stop();
@@ -123,6 +125,9 @@ class Subscriber {
 
  private:
   bool Remove(const Consumer& consumer);  // Returns false if it was removed before.
+  // Like QueueHandle::Settle(). Requires: NoLongerHeld() was called.
+  bool SettleInQueue(const Holder& holder, queue::Verdict verdict, queue::KeyRange keys);
+  Consumer* FindConsumerForCredit(const Holder& holder, uint64_t messages) const;
   void NoLongerHeld(const UnsettledRun& run);
   void DropDeadlines(const UnsettledRun& run);
 

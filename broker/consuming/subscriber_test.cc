@@ -142,7 +142,7 @@ TEST_F(SubscriberTest, RecoveredMessagesAreRedelivered) {
   Publish("a");
   Consume();
   Hear();
-  subscriber_.Recover();
+  subscriber_.Recover(queue::Verdict::kFail);
   EXPECT_THAT(Hear(), ElementsAre("2 a"));
 }
 

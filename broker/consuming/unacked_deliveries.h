@@ -16,12 +16,15 @@
 
 namespace warren::broker {
 
+class Consumer;
+
 // The owner of unacknowledged messages: a consumer of a queue handle, or the handle itself for
 // messages received with basic.get. Outlives its consumer, because messages of a cancelled consumer
 // can still be settled.
 struct Holder {
   std::shared_ptr<QueueHandle> handle;
   replication::ConsumerNumber number;  // 0: messages received with basic.get.
+  Consumer* consumer = nullptr;        // Null after its end, and for basic.get.
   // Number of messages that were sent to the client and not settled; the prefetch limit applies to
   // it.
   uint64_t held = 0;

@@ -250,6 +250,13 @@ void SessionHandle::Abandon(ConsumerNumber consumer) {
   if (session_ != nullptr) session_->CancelConsumer(consumer);
 }
 
+void SessionHandle::HandOver(ConsumerNumber consumer) {
+  if (session_ != nullptr && consumers_.contains(consumer) &&
+      context_->shard->protocol() >= replication::kProtocolMirroredQueues)
+    session_->CancelConsumer(consumer, /*returns_leases=*/true);
+  Abandon(consumer);
+}
+
 void SessionHandle::Grant(ConsumerNumber consumer, uint32_t credit) {
   if (session_ != nullptr) session_->GrantCredit(consumer, credit, false);
 }
@@ -360,7 +367,10 @@ void SessionHandle::OnCaughtUp(bool carried_out) {
 // the queue removed it at once, a request that was refused long ago would still lose a message.
 void SessionHandle::Get(QueueGetter* getter, bool auto_settle) {
   if (!HasSession()) return NotifyLater(NotGot{.user = getter, .leaderless = leaderless_});
-  const replication::GetId id = session_->Get(/*auto_settle=*/false);
+  const bool ignores_consumers =
+      queue_->traits().has_exclusive_consumers &&
+      context_->shard->protocol() >= replication::kProtocolMirroredQueues;
+  const replication::GetId id = session_->Get(/*auto_settle=*/false, ignores_consumers);
   if (id == replication::GetId()) return NotifyLater(NotGot{.user = getter});
   gets_.PushBack({.id = id, .user = getter, .auto_settle = auto_settle});
 }

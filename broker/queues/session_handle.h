@@ -55,6 +55,7 @@ class SessionHandle final : public ShardHandle, private replication::SessionList
                                       const replication::ConsumerOptions& options) override;
   void Cancel(replication::ConsumerNumber consumer) override;
   void Abandon(replication::ConsumerNumber consumer) override;
+  void HandOver(replication::ConsumerNumber consumer) override;
   void Grant(replication::ConsumerNumber consumer, uint32_t credit) override;
   void Drain(replication::ConsumerNumber consumer, uint32_t credit) override;
   void Get(QueueGetter* getter, bool auto_settle) override;

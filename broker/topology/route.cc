@@ -61,7 +61,8 @@ void VhostView::RouteAt(const ExchangeView& exchange, const RouteInput& input,
         &buffer->scratch_);
   }
   const std::optional<std::string>& alternate = exchange.record_->alternate;
-  if (found.found() || !alternate) return;
+  // As in RabbitMQ, the default exchange routes only messages that are published to it.
+  if (found.found() || !alternate || alternate->empty()) return;
   const uint32_t* slot = exchange_names_.Find(*alternate);
   if (slot != nullptr) found.Add(Destination::Exchange(*slot));
 }

@@ -127,7 +127,7 @@ TEST(RouteTest, AlternatesMayBeCyclicMissingOrTheDefaultExchange) {
   const auto topology = changes.ToTopology();
   EXPECT_THAT(Route(topology, "x", {"q"}), IsEmpty());
   EXPECT_THAT(Route(topology, "alone", {"q"}), IsEmpty());
-  EXPECT_THAT(Route(topology, "by-name", {"q"}), ElementsAre("q"));
+  EXPECT_THAT(Route(topology, "by-name", {"q"}), IsEmpty());
 }
 
 // Each exchange needs few steps, but a message that passes all of them needs many.

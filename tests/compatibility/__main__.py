@@ -1,0 +1,185 @@
+"""Arguments, policies and consumers that must behave as in RabbitMQ."""
+
+import json
+import time
+import unittest
+
+from tests.harness import runner
+from tests.harness.amqp.wire import Value
+from tests.harness.waiting import await_that
+from tests.harness.warren import Node
+
+QUORUM = {"x-queue-type": "quorum"}
+SINGLE = {"x-single-active-consumer": True}
+
+
+def table(fields):
+    return {name: Value({bool: "t", int: "l", str: "S"}[type(value)], value) for name, value in fields.items()}
+
+
+class WithNode(unittest.TestCase):
+    node = None
+
+    def declare(self, queue, arguments, bodies=()):
+        client = self.node.client()
+        answer = client.ask("queue.declare", {"queue": queue, "durable": True, "arguments": table(arguments)})
+        self.assertEqual(answer.name, "queue.declare-ok", answer)
+        client.publish_confirmed(queue, bodies)
+
+    def consumer(self, queue, **arguments):
+        client = self.node.client()
+        client.ask("basic.qos", {"prefetch-count": 1})
+        client.ask("basic.consume", {"queue": queue, "consumer-tag": "c", "arguments": table(arguments)})
+        return client
+
+    def set_policy(self, queue, definition):
+        """Returns the warnings."""
+        ended = self.node.attempt("set_policy", queue, f"^{queue}$", json.dumps(definition))
+        self.assertEqual(ended.returncode, 0, ended.stderr)
+        return ended.stderr
+
+    def bodies(self, queue):
+        return [frame.body for frame in self.node.client().take_all(queue)]
+
+    def queues(self):
+        return [row["name"] for row in self.node.rows("list_queues", "name")]
+
+
+class CompatibilityTest(WithNode):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(Node(settings={"shards": 1}))
+
+    def test_a_policy_for_mirrors_skips_quorum_queues_and_says_so(self):
+        self.declare("skipped", QUORUM)
+        warnings = self.set_policy("skipped", {"ha-mode": "all", "max-length": 1})
+        self.node.client().publish_confirmed("skipped", [b"1", b"2"])
+        self.assertEqual(self.bodies("skipped"), [b"1", b"2"])
+        self.assertIn("does not apply to quorum queue 'skipped'", warnings)
+
+    def test_classic_queues_have_a_consumer_timeout(self):
+        self.set_policy("by-policy", {"consumer-timeout": 100})
+        for queue, arguments in (("by-policy", {}), ("by-argument", {"x-consumer-timeout": 100})):
+            self.declare(queue, arguments, [b"1"])
+            slow = self.consumer(queue)
+            self.assertEqual(slow.next().body, b"1")
+            self.assertIsNotNone(slow.next(), "the consumer has not timed out")
+            self.assertEqual(self.bodies(queue), [b"1"])
+
+    def test_the_period_of_expires_begins_with_the_policy(self):
+        self.declare("old", {}, [b"1"])
+        time.sleep(1.1)  # Longer than the period.
+        begun = time.monotonic()
+        self.set_policy("old", {"expires": 1000})
+        await_that(lambda: "old" not in self.queues(), "the queue has expired")
+        self.assertGreater(time.monotonic() - begun, 0.9)
+
+    def test_a_quorum_queue_does_not_expire_while_a_message_is_held(self):
+        self.declare("held", QUORUM, [b"1"])
+        holder = self.node.client()
+        holder.ask("basic.get", {"queue": "held"})
+        self.set_policy("held", {"expires": 1})
+        self.declare("later", {})
+        self.set_policy("later", {"expires": 300})
+        await_that(lambda: "later" not in self.queues(), "a queue with a longer period has expired")
+        self.assertIn("held", self.queues())
+        holder.say("basic.ack", {"delivery-tag": 1})
+        await_that(lambda: "held" not in self.queues(), "the queue has expired")
+
+    def test_a_requeued_message_is_not_dropped_for_the_limit_while_its_consumer_has_room(self):
+        self.declare("full", QUORUM | {"x-max-length": 1}, [b"1"])
+        client = self.consumer("full")
+        client.next()
+        self.node.client().publish_confirmed("full", [b"2"])
+        client.say("basic.nack", {"delivery-tag": 1, "requeue": True})
+        self.assertEqual(client.next().body, b"1")
+
+    def test_a_requeued_message_returns_to_the_consumer_of_higher_priority(self):
+        self.declare("ranked", {}, [b"1"])
+        high = self.consumer("ranked", **{"x-priority": 9})
+        high.next()
+        low = self.consumer("ranked")
+        self.node.client().publish_confirmed("ranked", [b"2"])
+        low.say("basic.ack", {"delivery-tag": low.next().fields["delivery-tag"]})
+        low.ask("queue.declare", {"queue": "ranked", "passive": True})
+        high.say("basic.reject", {"delivery-tag": 1, "requeue": True})
+        self.assertIsNotNone(high.next(), "the other consumer has the message")
+
+    def test_recover_counts_towards_the_delivery_limit(self):
+        self.declare("recovered", QUORUM | {"x-delivery-limit": 0}, [b"1", b"2"])
+        client = self.node.client()
+        client.ask("basic.get", {"queue": "recovered"})
+        client.ask("basic.recover", {"requeue": True})
+        self.assertEqual([frame.body for frame in client.take_all("recovered")], [b"2"])
+
+    def test_priority_does_not_replace_the_active_consumer_of_a_classic_queue(self):
+        self.declare("kept", SINGLE)
+        first = self.consumer("kept")
+        self.consumer("kept", **{"x-priority": 9})
+        self.node.client().publish_confirmed("kept", [b"1"])
+        self.assertIsNotNone(first.next(), "the other consumer has the message")
+
+    def test_the_next_active_consumer_first_gets_the_messages_of_a_closed_channel(self):
+        self.declare("passed", SINGLE, [b"1", b"2"])
+        first = self.consumer("passed")
+        first.next()
+        second = self.consumer("passed")
+        self.node.client().publish_confirmed("passed", [b"3"])
+        first.ask("channel.close", {"reply-code": 200})
+        self.assertEqual(second.next().body, b"1")
+
+    def test_get_works_on_a_classic_queue_with_a_single_active_consumer(self):
+        self.declare("fetched", SINGLE, [b"1"])
+        self.assertEqual(self.bodies("fetched"), [b"1"])
+
+    def test_low_priorities_are_not_overtaken_in_a_quorum_queue(self):
+        self.declare("low", QUORUM)
+        self.node.client().publish_confirmed("low", [b"1"], priority=1)
+        self.node.client().publish_confirmed("low", [b"none"])
+        self.assertEqual(self.bodies("low"), [b"1", b"none"])
+
+    def test_the_default_exchange_is_no_alternate(self):
+        self.declare("named", {})
+        client = self.node.client()
+        client.ask("exchange.declare", {"exchange": "x", "type": "direct",
+                                        "arguments": table({"alternate-exchange": ""})})
+        client.ask("confirm.select", {})
+        client.publish("x", "named", b"1")
+        self.assertEqual(client.next().name, "basic.ack")
+        self.assertEqual(self.bodies("named"), [])
+
+    def test_definitions_that_one_version_accepts_are_imported(self):
+        def queue(name, arguments, **fields):
+            return {"name": name, "vhost": "/", "durable": True, "arguments": arguments, **fields}
+        path = self.node.folder / "definitions.json"
+        path.write_text(json.dumps({
+            "users": [{"name": "untagged", "password_hash": "", "tags": [""]}],
+            "policies": [{"name": "long", "vhost": "/", "pattern": r"^import[\w-.]+",
+                          "definition": {"message-ttl": 10 ** 15}}],
+            "queues": [queue("import-1", {"x-queue-version": 1}), queue("import-2", {"x-queue-type": "undefined"}),
+                       queue("import-3", {}, type="rabbit_quorum_queue")]}))
+        self.node.ctl("import_definitions", path)
+        self.assertEqual({row["name"]: row["type"] for row in self.node.rows("list_queues", "name", "type", "policy")
+                          if row["policy"] == "long"},
+                         {"import-1": "classic", "import-2": "classic", "import-3": "quorum"})
+
+
+class UpgradeTest(WithNode):
+    def test_a_stored_policy_begins_to_delete_messages_only_when_it_is_changed(self):
+        self.node = self.enterContext(Node(settings={"shards": 1, "warren.cluster.protocol_max": 8}))
+        limit = {"consumer-timeout": 60_000, "max-length": 1}
+        self.set_policy("backlog", limit)
+        self.declare("backlog", {}, [b"1", b"2", b"3"])
+        del self.node.settings["warren.cluster.protocol_max"]
+        self.node.restart()
+        self.set_policy("backlog", limit)
+        self.assertEqual(self.bodies("backlog"), [b"1", b"2", b"3"])
+
+        self.assertIn("outdated_policy", self.node.attempt("doctor", "--formatter", "json").stdout)
+        self.set_policy("backlog", limit | {"max-length": 2})
+        self.node.client().publish_confirmed("backlog", [b"1", b"2", b"3"])
+        self.assertEqual(self.bodies("backlog"), [b"2", b"3"])
+
+
+if __name__ == "__main__":
+    runner.main()
