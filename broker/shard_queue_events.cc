@@ -55,7 +55,7 @@ void ShardBroker::OnExpired(GroupId group) {
   const auto topology = topology_->Current();
   const StandbyLag& lag = flow_source_->lag();
   const bool is_copied = topology->site().HasStandby() && topology->site().WaitsForStandby() &&
-                         queue->is_durable() &&
+                         queue->is_on_disk() &&
                          queue->standby_mode != cluster::StandbyMode::kExcluded;
   // The first news may be from before the start.
   if (!is_copied || lag.coverage().TimeOf(group) > lag.known_since()) DeleteIfUnused(*queue);

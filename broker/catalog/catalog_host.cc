@@ -182,7 +182,7 @@ std::optional<amqp::ReplyError> CatalogHost::CannotDelete(const cluster::Queue& 
   if (is_own && own_->own().seal()) return cluster::OverlayCatalog::IsSealed();
   if (!is_own && is_alone()) return cluster::OverlayCatalog::NeedsMajority();
   const cluster::Site& site = *catalog()->state().site();
-  if (!site.ServesClients() && queue.is_durable()) return cluster::NotTheActiveSite(site);
+  if (!site.ServesClients() && queue.is_on_disk()) return cluster::NotTheActiveSite(site);
   return std::nullopt;
 }
 

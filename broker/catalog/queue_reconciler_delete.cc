@@ -66,7 +66,7 @@ void QueueReconciler::Delete(const QueuePointer& queue, DeleteConditions conditi
   if (is_down && is_conditional) return done(HomeIsDown(*queue));
   if (is_down) return DeleteRecord(queue, std::nullopt, "", std::move(done), acting_user);
   const cluster::State& state = platform_.catalog->catalog()->state();
-  if (state.site()->role == cluster::SiteRole::kAlone || !queue->is_durable() ||
+  if (state.site()->role == cluster::SiteRole::kAlone || !queue->is_on_disk() ||
       state.settings().protocol < replication::kProtocolMirroredQueues)
     return DeleteBoth(queue, conditions, "", std::move(done), acting_user);
   auto on_history = [this, queue, conditions, acting_user,
@@ -147,7 +147,7 @@ void QueueReconciler::DeleteIfUnused(GroupId group) {
   // know of it yet. The command changes nothing, but brings the catalog up to date.
   const bool is_paired =
       platform_.catalog->catalog()->state().site()->role != cluster::SiteRole::kAlone;
-  if (!is_paired || !(*queue)->is_durable()) return remove({});
+  if (!is_paired || !(*queue)->is_on_disk()) return remove({});
   platform_.catalog->SubmitHere(cluster::ForgetGroups{.groups = {}}, remove);
 }
 

@@ -28,7 +28,7 @@ void QueueReconciler::LogLostQueues(std::span<const cluster::Change> changes) co
       if (gone == nullptr) continue;
       const cluster::Queue& queue = *gone->queue;
       const bool was_only_there = queue.members == std::vector{removed->member->node};
-      if (!was_only_there || !queue.is_durable()) continue;
+      if (!was_only_there || !queue.is_on_disk()) continue;
       const base::Logger log = logger_.With(
           {{"vhost", queue.vhost}, {"queue", queue.name}, {"was_on", removed->member->name}});
       if (const QueuePointer* const empty = state.FindQueue(queue.vhost, queue.name)) {

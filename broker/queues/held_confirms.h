@@ -65,7 +65,7 @@ class HeldConfirms {
 
   bool MustWait(const QueueHandle& handle) const {
     const cluster::Queue& queue = *handle.queue();
-    return queue.standby_mode == cluster::StandbyMode::kBoth && queue.is_durable() &&
+    return queue.standby_mode == cluster::StandbyMode::kBoth && queue.is_on_disk() &&
            waits_for_standby_();
   }
   uint64_t MarkFor(const QueueHandle& handle) const;

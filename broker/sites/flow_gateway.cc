@@ -107,13 +107,22 @@ void FlowGateway::OnChanges(std::span<const cluster::Change> changes) {
   // A catalog that was restored from a snapshot describes itself, and reports no deletions.
   if (!changes.empty() && std::holds_alternative<cluster::SettingsPut>(changes.front()))
     must_describe_ = true;
-  for (const cluster::Change& change : changes) AddChange(change);
+  for (const cluster::Change& change : changes) {
+    // The reader knows neither the bindings nor the messages of a queue that was in memory.
+    const auto* const put = std::get_if<cluster::QueuePut>(&change);
+    if (put != nullptr && put->queue->uses_disk && put->queue->has_moved &&
+        !durable_.contains(std::pair(put->queue->vhost, put->queue->name))) {
+      must_describe_ = true;
+      untaken_.insert(put->queue->group);
+    }
+    AddChange(change);
+  }
 }
 
 void FlowGateway::AddChange(const cluster::Change& change) {
   if (const auto* const put = std::get_if<cluster::QueuePut>(&change)) {
     const cluster::Queue& queue = *put->queue;
-    if (!queue.is_durable()) return;
+    if (!queue.is_on_disk()) return;
     const bool is_copied = IsCopied(queue, which_);
     SetCopied(queue.group, is_copied);
     FollowPolicies(queue);

@@ -24,7 +24,7 @@ standby::History HistoryIn(std::string_view bytes) {
 
 const char* WhyNoTarget(const cluster::Queue& queue, bool is_stream) {
   if (queue.copy_of) return "it is not ready, because of a restore or a promotion";
-  if (!queue.is_durable()) return "it is not durable now; delete it";
+  if (!queue.is_on_disk() && !queue.is_mirrored()) return "it is not durable now; delete it";
   return queue.traits().is_stream == is_stream ? nullptr : "it has another type now; delete it";
 }
 

@@ -34,9 +34,10 @@ void SiteHost::WatchNodes(std::span<const cluster::Change> changes) {
 }
 
 void SiteHost::WatchInclusion(const cluster::Queue& queue) {
-  if (!queue.is_durable()) return;
+  if (!queue.is_on_disk() && !queue.is_mirrored()) return;
   const bool is_being_restored = queue.copy_of && queue.copy_of->origin != context_.site().origin;
-  if (is_being_restored || queue.standby_mode == cluster::StandbyMode::kExcluded) {
+  if (is_being_restored || !queue.is_on_disk() ||
+      queue.standby_mode == cluster::StandbyMode::kExcluded) {
     copied_since_[queue.group] = std::nullopt;
   } else if (const auto found = copied_since_.find(queue.group); found != copied_since_.end()) {
     if (!found->second) found->second = context_.Now();

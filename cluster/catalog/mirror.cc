@@ -96,7 +96,7 @@ class StepWriter {
       : which_(which), is_durable_(is_durable), steps_(*steps) {}
 
   void operator()(const QueuePut& put) const {
-    if (!put.queue->is_durable()) return;
+    if (!put.queue->is_on_disk()) return;
     DeclareQueue command = DeclarationOf(*put.queue);
     command.members = {NodeId(1)};
     if (IsCopied(*put.queue, which_))
@@ -105,7 +105,7 @@ class StepWriter {
     steps_.emplace_back(std::move(command));
   }
   void operator()(const QueueGone& gone) const {
-    if (!gone.queue->is_durable()) return;
+    if (!gone.queue->is_on_disk()) return;
     steps_.emplace_back(DeleteQueue{gone.queue->vhost, gone.queue->name, GroupId()});
   }
   void operator()(const BindingAdded& added) const {
@@ -339,7 +339,7 @@ std::unique_ptr<State> EmptyState() {
 }  // namespace
 
 bool IsCopied(const Queue& queue, CopiedQueues which) {
-  return queue.is_durable() && queue.copy_of.has_value() == (which == CopiedQueues::kCopies) &&
+  return queue.is_on_disk() && queue.copy_of.has_value() == (which == CopiedQueues::kCopies) &&
          queue.vhost != kSetAsideVhost &&
          (which != CopiedQueues::kForStandby || queue.standby_mode != StandbyMode::kExcluded);
 }
@@ -376,6 +376,7 @@ DeclareQueue DeclarationOf(const Queue& queue) {
   DeclareQueue command;
   command.vhost = queue.vhost;
   command.name = queue.name;
+  command.durable = queue.durable;
   command.auto_delete = queue.auto_delete;
   command.arguments = queue.arguments.Unpack();
   command.user = queue.user;

@@ -19,13 +19,13 @@ namespace warren::cluster {
 // kCopies: for a backup of a standby, which gets the own logs of the copies.
 enum class CopiedQueues : uint8_t { kAll, kForStandby, kCopies };
 inline constexpr uint64_t kOriginOfCopiedCopy = 1;
-// Returns whether a reader gets the queue's messages. It gets the definitions of all durable
-// queues.
+// Returns whether a reader gets the queue's messages. It gets the definitions of all queues
+// on disk.
 bool IsCopied(const Queue& queue, CopiedQueues which);
 
 // Appends the steps that repeat a change of the source in a Mirror. Leaves out nodes, placement,
-// settings, local parameters and temporary queues. `is_durable` must know whether the destination
-// of a binding is a durable queue.
+// settings, local parameters and queues in memory. `is_durable` must know whether the destination
+// of a binding is a queue on disk.
 void AppendSteps(const Change& change, CopiedQueues which,
                  absl::FunctionRef<bool(const Binding&)> is_durable, std::vector<Step>* steps);
 

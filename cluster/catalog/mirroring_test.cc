@@ -84,6 +84,16 @@ TEST_F(CatalogMirroringTest, AQueueInMemoryUsesTheDiskWhenItGetsMembers) {
   EXPECT_FALSE(FindQueue("ha").is_durable());
 }
 
+TEST_F(CatalogMirroringTest, TheCopyOfATransientQueueOutlivesItsNode) {
+  Upgrade();
+  DeclareQueue command = OnAll("other", /*durable=*/false);
+  command.copy_of = CopyOf{.source = GroupId(100), .origin = 5};
+  Do(command);
+  Restart(kNode);
+  ASSERT_TRUE(HasQueue("other"));
+  EXPECT_TRUE(FindQueue("other").is_on_disk());
+}
+
 TEST_F(CatalogMirroringTest, AnotherPolicyEndsTheSizeThatAnOperatorChose) {
   Upgrade();
   const GroupId group = Do(OnAll("ha")).queue->group;

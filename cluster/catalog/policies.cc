@@ -56,7 +56,7 @@ StandbyMode StandbyModeOf(const amqp::Table& policy) {
 
 queue::Span StandbyLagMaxOf(const Queue& queue, const amqp::Table& policy) {
   const amqp::Value* const limit = policy.Find("standby-max-lag");
-  if (limit == nullptr || !queue.is_durable() || queue.standby_mode == StandbyMode::kExcluded)
+  if (limit == nullptr || !queue.is_on_disk() || queue.standby_mode == StandbyMode::kExcluded)
     return 0;
   return static_cast<queue::Span>(limit->AsInteger().value_or(0)) * queue::kMillisecond;
 }

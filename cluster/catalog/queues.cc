@@ -162,9 +162,12 @@ Queue Make(const DeclareQueue& command, QueueType type, GroupId group) {
 }
 
 // The declaring node may have known other policies. Requires: Resolve() was called.
-void FitToMirroring(const DeclareQueue& command, Queue* queue) {
+void FitToMirroring(const DeclareQueue& command, const State& state, Queue* queue) {
   queue->members.resize(std::min<size_t>(queue->members.size(), queue->target_group_size));
-  queue->uses_disk = !queue->is_durable() && queue->is_replicated();
+  const bool is_copy = queue->copy_of && !queue->owner &&
+                       state.settings().protocol >= replication::kProtocolMirroredQueues;
+  queue->uses_disk = !queue->is_durable() && (queue->is_replicated() || is_copy);
+  if (queue->uses_disk) Resolve(*state.FindVhost(queue->vhost), state.settings(), queue);
   if (queue->durability() == Durability::kInMemory) queue->born = command.home_incarnation;
 }
 
@@ -193,7 +196,7 @@ Refusal Apply(const DeclareQueue& command, Work& work) {
   Queue queue = Make(command, type, group);
   if (type == QueueType::kStream) ApplyInitialSize(*vhost, &queue);
   Resolve(*vhost, work.state.settings(), &queue);
-  if (!queue.traits().is_always_replicated) FitToMirroring(command, &queue);
+  if (!queue.traits().is_always_replicated) FitToMirroring(command, work.state, &queue);
   const auto made = std::make_shared<const Queue>(std::move(queue));
   work.state.PutQueue(made);
   work.changes.emplace_back(QueuePut{.queue = made, .config_changed = false});

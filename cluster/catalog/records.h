@@ -151,7 +151,7 @@ struct Queue {
   std::optional<SetAside> set_aside = {};   // If it is set, `copy_of` has no source and no origin.
   std::optional<KeptQueue> kept = {};       // Only with `copy_of`.
   std::optional<Mirroring> mirroring = {};  // Given by policies, from kProtocolMirroredQueues.
-  // The queue is not durable, but has or had replicas, which need a log on disk.
+  // The queue is not durable, but has or had replicas, or began as a copy. Both need a log on disk.
   bool uses_disk = false;
 
   const QueueTraits& traits() const { return TraitsOf(type); }
@@ -161,15 +161,16 @@ struct Queue {
   bool is_replicated() const { return traits().is_always_replicated || members.size() > 1; }
   // Its members can change.
   bool is_movable() const { return is_replicated() || is_mirrored(); }
-  // Only these queues are copied to a standby and to backups.
   bool is_durable() const { return durable && !owner; }
+  // Only these queues are copied to a standby and to backups. It never becomes false again.
+  bool is_on_disk() const { return is_durable() || uses_disk; }
   // Is deleted when its only node restarts or cannot be reached.
   bool is_temporary() const {
-    return !is_durable() && !is_replicated() && !(uses_disk && is_mirrored());
+    return !is_durable() && !is_replicated() && !(uses_disk && (is_mirrored() || copy_of));
   }
   // Where its log is.
   Durability durability() const {
-    return is_durable() || uses_disk ? Durability::kOnDisk : Durability::kInMemory;
+    return is_on_disk() ? Durability::kOnDisk : Durability::kInMemory;
   }
   friend bool operator==(const Queue&, const Queue&) = default;
 };

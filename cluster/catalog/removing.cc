@@ -83,7 +83,7 @@ void Remove(const Shared<Binding>& binding, Work& work) {
 }
 
 void NoteLoss(const Queue& queue, Work& work) {
-  if (queue.is_durable() && !queue.copy_of &&
+  if (queue.is_on_disk() && !queue.copy_of &&
       work.state.settings().protocol >= replication::kProtocolUpgradingMachines)
     work.state.AddLostGroup(queue.group);
 }

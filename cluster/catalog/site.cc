@@ -178,7 +178,7 @@ Refusal Apply(const KeepAsCopy& command, Work& work) {
     return PreconditionFailed("first upgrade all nodes of the cluster");
   if (site.role != SiteRole::kStandby) return PreconditionFailed("the cluster is not a standby");
   const Shared<Queue>* const found = work.state.FindQueue(command.group);
-  if (found == nullptr || (*found)->copy_of || !(*found)->is_durable()) return std::nullopt;
+  if (found == nullptr || (*found)->copy_of || !(*found)->is_on_disk()) return std::nullopt;
   auto queue = std::make_shared<Queue>(**found);
   queue->copy_of = CopyOf{.source = command.source, .origin = site.origin};
   queue->kept = KeptQueue{.epoch = site.epoch, .succession = command.succession};

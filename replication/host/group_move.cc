@@ -54,6 +54,7 @@ absl::Status Group::ContinueMove() {
     if (!kept.ok()) return absl::IsResourceExhausted(kept) ? absl::OkStatus() : kept;
     ports_->log().FinishMoveToDisk(id_);
     move_ = Move::kNone;
+    wants_snapshot_ = true;  // New members need the history, which snapshots in memory lack.
     Log().Info("group.moved_to_disk");
     return absl::OkStatus();
   }

@@ -238,6 +238,31 @@ class FailureTest(unittest.TestCase):
         sites.west.node.kill()
         self.assertEqual(take_all(sites.west.node, "q"), bodies(0, 10))
 
+    def test_the_standby_and_backups_have_transient_queues(self):
+        sites = self.enterContext(Sites(2, 1))
+        east, west = sites.east.node, sites.west.node
+        declare(east, "old", durable=False)
+        east.client().ask("queue.bind", {"queue": "old", "exchange": "amq.fanout"})
+        east.client().publish_confirmed("old", bodies(0, 10))
+        sites.await_copy()
+        mirror(east, ALL)
+        declare(east, "new", durable=False, **{"auto-delete": True})
+        east.client().publish_confirmed("new", bodies(0, 10))
+        await_replicas(east, ["old", "new"], list(sites.east))
+        sites.await_copy()
+        target = str(east.folder / "backup")
+        east.ctl("backup", target)
+        east.ctl("restore", target, "--queue", "old", "--as", "restored")
+        self.assertEqual(take_all(east, "restored"), bodies(0, 10))
+        west.restart()
+        sites.await_copy()
+        subscribe(east, "new")
+        sites.switchover()
+        declare(west, "old", durable=False)
+        self.assertIn({"source_name": "amq.fanout"}, west.rows("list_bindings", "source_name"))
+        for name in ("old", "new"):
+            self.assertEqual(take_all(west, name), bodies(0, 10))
+
 
 if __name__ == "__main__":
     runner.main()
