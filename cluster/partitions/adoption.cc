@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/text.h"
+#include "cluster/catalog/mirroring.h"
 
 namespace warren::cluster {
 namespace {
@@ -84,7 +85,9 @@ class Adopter {
 
   void TakeQueue(const ProvisionalQueue& queue) {
     const DeclareQueue& declare = queue.declare;
-    const bool is_gone = !home_->has_won && queue.IsTransient();
+    const bool is_mirrored =
+        !declare.exclusive && MirroringOf(catalog_, declare.vhost, declare.name).has_value();
+    const bool is_gone = !home_->has_won && queue.IsTransient() && !is_mirrored;
     if (is_gone && base::IsPlanted<PartitionPlantedBug::kDiscardedSilently>(bug_)) return;
     AdoptionResult& fate = AddResult(ObjectKind::kQueue, declare.vhost, declare.name);
     fate.messages = queue.messages;

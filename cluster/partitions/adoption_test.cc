@@ -8,6 +8,7 @@
 
 #include "cluster/catalog/catalog.h"
 #include "cluster/catalog/testing/catalog_fixture.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -33,6 +34,17 @@ class AdoptionTest : public testing::CatalogFixture {
     return std::move(adoption.fates);
   }
 };
+
+TEST_F(AdoptionTest, ALosersTransientQueueStaysIfItIsMirrored) {
+  Do(SetClusterSettings{{.protocol = replication::kProtocolMirroredQueues}});
+  Do(testing::PolicyOf("ha", "^ha", {{"ha-mode", "all"}}));
+  HandedOver loser = Home("a", false);
+  loser.overlay.queues = {Holding("ha", 3), Holding("other", 3)};
+  for (ProvisionalQueue& queue : loser.overlay.queues) queue.declare.durable = false;
+  AdoptAll({loser});
+  EXPECT_TRUE(HasQueue("ha"));
+  EXPECT_FALSE(HasQueue("other"));
+}
 
 TEST_F(AdoptionTest, AWinnersOverlayIsAdoptedCompletely) {
   HandedOver winner = Home("a", true);
