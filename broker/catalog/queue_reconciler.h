@@ -211,6 +211,7 @@ class QueueReconciler final : public CatalogListener {
   void CheckOwners();
   void DropTransientExchanges();
   void DropUnmovedQueues();
+  void DropIfUnmoved(replication::GroupId group);
   void FinishStart();
 
   base::Logger logger_;

@@ -17,6 +17,8 @@ using replication::ShardNo;
 
 namespace {
 
+constexpr absl::Duration kUnmovedTimeout = absl::Seconds(10);  // Enough for an election.
+
 bool IsBehind(const replication::Group& group) {
   if (group.core() == nullptr) return false;
   const raft::EntryId applied = group.last_applied().id;
@@ -63,15 +65,37 @@ void QueueReconciler::DropTransientExchanges() {
 // The previous process has ended before it had moved these queues from its memory to the disk. No
 // other member has their messages, and clients must be able to declare them again.
 void QueueReconciler::DropUnmovedQueues() {
-  std::vector<cluster::DeleteQueue> ended;
+  std::vector<GroupId> ended;
   for (const auto& [name, vhost] : platform_.catalog->catalog()->state().vhosts()) {
     for (const auto& [queue_name, queue] : vhost.queues) {
       if (queue->uses_disk && platform_.shard->WasRemoved(queue->group))
-        ended.push_back({.vhost = name, .name = queue_name, .group = queue->group});
+        ended.push_back(queue->group);
     }
   }
-  for (cluster::DeleteQueue& command : ended)
-    platform_.catalog->SubmitHere(std::move(command), nullptr);
+  for (const GroupId group : ended) DropIfUnmoved(group);
+}
+
+// A restored directory may be older than the move. Then other members have the group, and one of
+// them answers, or asks this node for its vote, after which WasRemoved() is false.
+void QueueReconciler::DropIfUnmoved(GroupId group) {
+  const QueuePointer* const found = platform_.catalog->catalog()->state().FindQueue(group);
+  if (found == nullptr || !platform_.shard->WasRemoved(group)) return;
+  const QueuePointer queue = *found;
+  std::vector<cluster::NodeId> others = queue->members;
+  if (std::erase(others, platform_.shard->self()) == 0) return;
+  const cluster::DeleteQueue drop{.vhost = queue->vhost, .name = queue->name, .group = group};
+  if (others.empty()) return platform_.catalog->SubmitHere(drop, nullptr);
+  const auto are_up = [this, others] {
+    return std::ranges::all_of(others, [this](auto node) { return platform_.shard->Hears(node); });
+  };
+  platform_.shard->Ask(
+      group, others, replication::GetMembers(), kUnmovedTimeout * platform_.shard->timeout_factor(),
+      [this, drop, are_up, were_up = are_up()](const replication::Reply& reply) {
+        if (reply.code == absl::StatusCode::kOk || !platform_.shard->WasRemoved(drop.group)) return;
+        const bool is_gone = reply.code == absl::StatusCode::kNotFound || (were_up && are_up());
+        if (!is_gone) return DropIfUnmoved(drop.group);
+        platform_.catalog->SubmitHere(drop, nullptr);
+      });
 }
 
 void QueueReconciler::CollectGroups() {

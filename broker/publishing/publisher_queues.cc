@@ -168,13 +168,14 @@ void Publisher::FinishCommit() {
 
 // A message that a deleted queue has refused counts as stored, as in RabbitMQ: the queue would have
 // been deleted with it. That does not apply to a copy, which has never taken messages, or to a
-// holding queue, whose messages have moved on.
+// holding queue, whose messages have moved on. A queue that has left the memory of a node may stay
+// in the catalog while that node reports it as deleted; see QueueReconciler::DropIfUnmoved().
 void Publisher::OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                           replication::PublishOutcome::Kind kind, queue::Refusal reason) {
   handles_.Resolved(handle, last - first + 1);
   const bool is_stored = kind == replication::PublishOutcome::Kind::kConfirmed ||
                          (reason == queue::Refusal::kRemoved && !handle.queue()->copy_of &&
-                          !cluster::HeldFor(*handle.queue()));
+                          !handle.queue()->uses_disk && !cluster::HeldFor(*handle.queue()));
   if (first >= kFirstCommitTicket) {
     commit_->undecided -= last - first + 1;
     commit_->is_stored = commit_->is_stored && is_stored;

@@ -11,6 +11,13 @@ namespace {
 
 constexpr uint64_t kLost = uint64_t{1} << 63;  // Above the numbers of all groups.
 
+// Returns the number that marks a group as one in memory. No group has such a number: they are
+// consecutive from 1, or from 2^62 on if a node has assigned them without a majority.
+uint64_t MemoryMarkOf(GroupId group) {
+  constexpr uint64_t kRange = uint64_t{1} << 60;
+  return (group.value() < kRange ? 2 : 3) * kRange + group.value() % kRange;
+}
+
 }  // namespace
 
 // kNodeGroup is created before all other groups. So if it is missing, others may be missing, too.
@@ -61,6 +68,8 @@ absl::Status RemovedGroups::RecordRemoved(GroupId group) {
   const absl::MutexLock lock(&mutex_);
   if (!removed_at_restart_.Contains(group.value())) WARREN_RETURN_IF_ERROR(WriteWith(group));
   removed_at_restart_.Erase(group.value());
+  removed_at_restart_.Erase(MemoryMarkOf(group));
+  gone_.Erase(MemoryMarkOf(group));
   gone_.Insert(group.value());
   return absl::OkStatus();
 }
@@ -68,8 +77,12 @@ absl::Status RemovedGroups::RecordRemoved(GroupId group) {
 absl::Status RemovedGroups::RecordRemovedAtRestart(GroupId group) {
   const absl::MutexLock lock(&mutex_);
   if (removed_at_restart_.Contains(group.value())) return absl::OkStatus();
-  WARREN_RETURN_IF_ERROR(WriteWith(group));
+  base::IntervalSet gone = gone_;
+  gone.Insert(group.value());
+  gone.Insert(MemoryMarkOf(group));
+  WARREN_RETURN_IF_ERROR(Write(std::move(gone)));
   removed_at_restart_.Insert(group.value());
+  removed_at_restart_.Insert(MemoryMarkOf(group));
   return absl::OkStatus();
 }
 
@@ -77,9 +90,22 @@ absl::Status RemovedGroups::KeepAtRestart(GroupId group) {
   const absl::MutexLock lock(&mutex_);
   if (!removed_at_restart_.Contains(group.value())) return absl::OkStatus();
   removed_at_restart_.Erase(group.value());
+  removed_at_restart_.Erase(MemoryMarkOf(group));
   absl::Status written = Write(gone_);
-  if (!written.ok()) removed_at_restart_.Insert(group.value());
+  if (written.ok()) return written;
+  removed_at_restart_.Insert(group.value());
+  removed_at_restart_.Insert(MemoryMarkOf(group));
   return written;
+}
+
+// If the log has no room now, the change is stored when the next removal is recorded.
+void RemovedGroups::NoteReplicaElsewhere(GroupId group) {
+  const absl::MutexLock lock(&mutex_);
+  if (!gone_.Contains(group.value()) || !gone_.Contains(MemoryMarkOf(group))) return;
+  gone_.Erase(MemoryMarkOf(group));
+  gone_.Erase(group.value());
+  gone_.Insert(kLost + group.value());
+  Write(gone_).IgnoreError();
 }
 
 absl::Status RemovedGroups::RecordLost(GroupId group) {
@@ -93,6 +119,7 @@ absl::Status RemovedGroups::RecordLost(GroupId group) {
 
 void RemovedGroups::Add(GroupId group) {
   const absl::MutexLock lock(&mutex_);
+  gone_.Erase(MemoryMarkOf(group));
   gone_.Insert(group.value());
 }
 

@@ -53,6 +53,9 @@ class RemovedGroups {
   absl::Status RecordRemovedAtRestart(GroupId group);
   // Reverts RecordRemovedAtRestart(). Returns the same errors.
   absl::Status KeepAtRestart(GroupId group);
+  // Call when another node has the group. If it counts as removed only because it was in memory,
+  // it has moved to the disk since, and this directory is an older copy. It then counts as lost.
+  void NoteReplicaElsewhere(GroupId group);
   // Records that MayHaveLost() is true for the group. Returns the same errors.
   absl::Status RecordLost(GroupId group);
   // Adds a group that no node has any more. Stored by the next record of another group.
@@ -66,6 +69,7 @@ class RemovedGroups {
   log::LogStore* log_ = nullptr;
   mutable absl::Mutex mutex_;
   // The number of each removed group, and number + kLost for each group that may be lost.
+  // Also a mark for each group that has ended with an earlier process; see MemoryMarkOf().
   base::IntervalSet gone_ ABSL_GUARDED_BY(mutex_);
   // Recorded as removed for the next start, but still in use.
   base::IntervalSet removed_at_restart_ ABSL_GUARDED_BY(mutex_);

@@ -73,6 +73,27 @@ TEST(RemovedGroupsTest, RemovalsRecordedInAdvanceTakeEffectAfterARestart) {
   EXPECT_TRUE(removed_groups.Holds(GroupId(100)));
 }
 
+TEST(RemovedGroupsTest, AGroupInMemoryThatAPeerHasCountsAsLost) {
+  log::LogFixture log;
+  ASSERT_THAT(log.Open(), IsOk());
+  {
+    RemovedGroups removed_groups(HostBug::kNone);
+    ASSERT_THAT(removed_groups.Open(&*log, nullptr, Incarnation(1)), IsOk());
+    ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(7)), IsOk());
+    ASSERT_THAT(removed_groups.RecordRemoved(GroupId(8)), IsOk());
+    log.WriteAll();
+  }
+  ASSERT_THAT(log.Open(), IsOk());
+  RemovedGroups removed_groups(HostBug::kNone);
+  ASSERT_THAT(removed_groups.Open(&*log, log.Recovered(kNodeGroup.value()), Incarnation(2)),
+              IsOk());
+  removed_groups.NoteReplicaElsewhere(GroupId(7));
+  removed_groups.NoteReplicaElsewhere(GroupId(8));
+  EXPECT_FALSE(removed_groups.Holds(GroupId(7)));
+  EXPECT_TRUE(removed_groups.MayHaveLost(GroupId(7)));
+  EXPECT_TRUE(removed_groups.Holds(GroupId(8)));
+}
+
 TEST(RemovedGroupsTest, GroupsOfOtherNodesFillTheGaps) {
   log::LogFixture log;
   ASSERT_THAT(log.Open(), IsOk());
@@ -83,6 +104,7 @@ TEST(RemovedGroupsTest, GroupsOfOtherNodesFillTheGaps) {
       removed_groups.Add(GroupId(group - 2));
       removed_groups.Add(GroupId(group - 1));
       ASSERT_THAT(removed_groups.RecordRemovedAtRestart(GroupId(group)), IsOk());
+      ASSERT_THAT(removed_groups.RecordRemoved(GroupId(group)), IsOk());
     }
     log.WriteAll();
   }

@@ -39,6 +39,7 @@ void Shard::OnEnvelope(NodeId from, const Envelope& envelope) {
     case EnvelopeKind::kFetch: {
       auto request = DecodeFetchRequest(envelope.body);
       Group* const found = Find(group);
+      if (found == nullptr) platform_.removed_groups->NoteReplicaElsewhere(group);
       if (found == nullptr && platform_.removed_groups->Holds(group)) {
         SendEnvelope(from, EnvelopeKind::kGroupGone, group, 0, {});
         return;
@@ -122,6 +123,7 @@ bool Shard::SupportsKind(GroupId group, const raft::Snapshot& snapshot) const {
 // does not know that yet, or has lost its data. Only a message from a leader creates the group,
 // because a candidate's information may be outdated.
 void Shard::OnForUnknownGroup(NodeId from, GroupId group, raft::MessageType type) {
+  platform_.removed_groups->NoteReplicaElsewhere(group);
   if (platform_.removed_groups->Holds(group)) {
     SendEnvelope(from, EnvelopeKind::kGroupGone, group, 0, {});
     return;

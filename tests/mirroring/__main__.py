@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import json
+import shutil
 import threading
 import unittest
 
@@ -203,6 +204,24 @@ class FailureTest(unittest.TestCase):
         await_that(lambda: b.attempt("recover_majority", "a,c").returncode == 0, "a and c are down")
         b.ctl("recover_majority", "a,c", "--for-good")
         b.await_amqp()
+        self.assertEqual(take_all(b, "q"), bodies(0, 10))
+
+    def test_a_directory_from_before_the_move_to_the_disk_deletes_nothing(self):
+        nodes = self.enterContext(Cluster())
+        a, b, _ = nodes.values()
+        declare(a, "q", durable=False)
+        a.client().publish_confirmed("q", bodies(0, 10))
+        declare(a, "synced")
+        a.client().publish_confirmed("synced", [b"The record of q is on the disk now."], **{"delivery-mode": 2})
+        shutil.copytree(a.data, a.folder / "saved", ignore=shutil.ignore_patterns("*.sock"))
+        mirror(a, ALL)
+        await_replicas(a, ["q"], "abc")
+        nodes.await_votes()
+        a.kill()
+        a.wipe()
+        (a.folder / "saved").rename(a.data)
+        a.start()
+        await_replicas(a, ["q"], "abc")
         self.assertEqual(take_all(b, "q"), bodies(0, 10))
 
     def test_a_queue_of_a_cut_off_node_gets_replicas_after_the_merge(self):
