@@ -44,6 +44,8 @@ void Consumer::Start() {
 
 void Consumer::Cancel() {
   is_cancelled_ = true;
+  // The next single active consumer must get returned messages before newer ones.
+  if (holder_->handle->queue()->config.single_active_consumer) subscriber_->SendSettlement();
   holder_->handle->Cancel(holder_->number);
 }
 

@@ -164,7 +164,11 @@ void Session::Impl::CancelConsumer(ConsumerNumber consumer, bool returns_leases)
   if (booked == nullptr || consumer.IsNone() || booked->cancelled) return;
   if (booked->cancel != SessionNumber()) return;  // Already cancelled.
   SealBatch();  // The consumer receives messages that were published before.
-  if (returns_leases) SealSettles();
+  // The next single active consumer must get returned messages before newer ones.
+  const bool has_returns = std::ranges::any_of(settles_, [consumer](const queue::Settlement& each) {
+    return each.consumer == consumer && each.verdict != queue::Verdict::kSettle;
+  });
+  if (returns_leases || (booked->active && has_returns)) SealSettles();
   booked->cancel = AddCommand(
       queue::CancelConsumer{.stamp = {}, .consumer = consumer, .returns_leases = returns_leases});
 }

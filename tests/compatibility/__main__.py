@@ -5,7 +5,7 @@ import time
 import unittest
 
 from tests.harness import runner
-from tests.harness.amqp.wire import Value
+from tests.harness.amqp.wire import Value, method_frame
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 
@@ -127,6 +127,17 @@ class CompatibilityTest(WithNode):
         self.node.client().publish_confirmed("passed", [b"3"])
         first.ask("channel.close", {"reply-code": 200})
         self.assertEqual(second.next().body, b"1")
+
+    def test_a_message_that_is_returned_with_the_cancel_is_not_overtaken_by_the_next_active_consumer(self):
+        self.declare("resigned", SINGLE, [b"1", b"2"])
+        first = self.consumer("resigned")
+        first.next()
+        second = self.consumer("resigned")
+        self.node.client().publish_confirmed("resigned", [b"3"])
+        first.connection.send(method_frame(1, "basic.nack", {"delivery-tag": 1, "requeue": True})
+                              + method_frame(1, "basic.cancel", {"consumer-tag": "c"}))
+        again = first.next()  # As in RabbitMQ, the consumer can get the message again before its cancel is answered.
+        self.assertEqual((again if again.name == "basic.deliver" else second.next()).body, b"1")
 
     def test_get_works_on_a_classic_queue_with_a_single_active_consumer(self):
         self.declare("fetched", SINGLE, [b"1"])
