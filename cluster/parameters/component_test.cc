@@ -25,7 +25,7 @@ TEST(ComponentTest, AcceptsAllKeysOfAnUpstream) {
     "consumer-tag": "t", "prefetch-count": 10, "reconnect-delay": 5, "max-hops": 2,
     "expires": 3600000, "message-ttl": 1000, "trust-user-id": false, "ack-mode": "on-publish",
     "queue-type": "quorum", "resource-cleanup-mode": "never", "bind-nowait": true,
-    "channel-use-mode": "single", "paused": false, "rate-limit": 100})");
+    "channel-use-mode": "single", "paused": false, "rate-limit": 100, "ha-policy": "all"})");
   EXPECT_THAT(check.errors, IsEmpty());
   EXPECT_THAT(check.own_vhosts, IsEmpty());
 }

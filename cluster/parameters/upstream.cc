@@ -57,6 +57,7 @@ UpstreamKeys ReadSharedKeys(ParameterReader* reader) {
   if (const auto type = reader->OneOf("queue-type", {"classic", "quorum"})) {
     keys.queue_type = FindQueueType(*type);
   }
+  reader->Text("ha-policy");  // Has no effect in RabbitMQ 3 either.
   keys.bind_nowait = reader->Flag("bind-nowait");
   keys.uses_one_channel = ReadChoice(reader, "channel-use-mode", "multiple", "single");
   return keys;
