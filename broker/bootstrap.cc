@@ -2,7 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
+#include <string>
+#include <tuple>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -30,6 +35,50 @@ struct CatalogWriter::Importing {
   const Topology& now;
   BootstrapBatch batch;
   CatalogStep step{};
+  std::set<std::tuple<cluster::DestinationKind, std::string, std::string>> declared{};
+
+  bool WillExist(cluster::DestinationKind kind, const std::string& vhost,
+                 const std::string& name) const {
+    if (declared.contains({kind, vhost, name})) return true;
+    const VhostView* const view = now.FindVhost(vhost);
+    if (kind == cluster::DestinationKind::kQueue)
+      return view != nullptr && view->FindQueue(name) != nullptr;
+    // A new vhost gets the standard exchanges.
+    return view == nullptr ? name.starts_with("amq.") : view->FindExchange(name) != nullptr;
+  }
+
+  // RabbitMQ 3.10 skips a binding that lacks an end, so its files may have some. In other files
+  // such a binding is an error.
+  void SkipDanglingBindings(cluster::Import* import) {
+    using Kind = cluster::DestinationKind;
+    std::vector<cluster::Step> steps;
+    std::vector<std::string> paths;
+    for (size_t i = 0; i < import->paths.size(); ++i) {
+      cluster::Step& each = import->batch.steps[i];
+      if (const auto* const queue = std::get_if<cluster::DeclareQueue>(&each))
+        declared.emplace(Kind::kQueue, queue->vhost, queue->name);
+      if (const auto* const exchange = std::get_if<cluster::DeclareExchange>(&each))
+        declared.emplace(Kind::kExchange, exchange->vhost, exchange->name);
+      const auto* const add = std::get_if<cluster::AddBinding>(&each);
+      if (add != nullptr && import->is_of_rabbitmq_3 && !HasEnds(add->binding)) {
+        import->left_out.push_back(
+            {import->paths[i],
+             absl::StrCat("the binding of '", add->binding.source, "' to '",
+                          add->binding.destination, "' in vhost '", add->binding.vhost,
+                          "' is not imported, because one of them does not exist")});
+        continue;
+      }
+      steps.push_back(std::move(each));
+      paths.push_back(std::move(import->paths[i]));
+    }
+    import->batch.steps = std::move(steps);
+    import->paths = std::move(paths);
+  }
+
+  bool HasEnds(const cluster::Binding& binding) const {
+    return WillExist(cluster::DestinationKind::kExchange, binding.vhost, binding.source) &&
+           WillExist(binding.kind, binding.vhost, binding.destination);
+  }
 };
 
 absl::StatusOr<CatalogStep> CatalogWriter::Import(const Topology& now, std::string_view source,
@@ -72,12 +121,13 @@ absl::Status CatalogWriter::AddFile(std::string_view source, std::string_view js
     return absl::InvalidArgumentError(
         absl::StrCat(std::string(source), ":\n", cluster::ToText(import.faults)));
   }
+  to->SkipDanglingBindings(&import);
   for (const cluster::DefinitionFault& left_out : import.left_out) {
     platform_.logger.Warning(
         "definitions.skipped",
         {{"source", source}, {"object", left_out.path}, {"why", left_out.what}});
   }
-  auto& [now, batch, step] = *to;
+  auto& [now, batch, step, declared] = *to;
   step.left_out.insert(step.left_out.end(), import.left_out.begin(), import.left_out.end());
   for (size_t i = 0; i < import.batch.steps.size(); ++i) {
     const auto* const vhost = std::get_if<cluster::PutVhost>(&import.batch.steps[i]);

@@ -161,6 +161,19 @@ TEST_F(BootstrapTest, UnknownQueueTypesAreSkippedDuringImport) {
   EXPECT_EQ(broker_->ListQueues().size(), 1u);
 }
 
+TEST_F(BootstrapTest, OnlyFilesOfRabbitMq3MayHaveDanglingBindings) {
+  const std::string rest = R"("queues": [{"name": "q", "vhost": "/"}], "bindings": [
+      {"source": "amq.fanout", "vhost": "/", "destination": "q"},
+      {"source": "amq.fanout", "vhost": "/", "destination": "none"},
+      {"source": "none", "vhost": "/", "destination": "q"}]})";
+  Restart();
+  EXPECT_FALSE(broker_->ImportDefinitions("f", "{" + rest).ok());
+  const auto left_out = broker_->ImportDefinitions("f", R"({"rabbit_version": "3.10.8",)" + rest);
+  ASSERT_THAT(left_out, IsOk());
+  EXPECT_EQ(left_out->size(), 2u);
+  EXPECT_EQ(broker_->ListQueues().size(), 1u);
+}
+
 TEST_F(BootstrapTest, UnchangedDefinitionsCanBeImportedOnce) {
   config_.definitions = {{.source = "f", .json = R"({"vhosts": [{"name": "v"}]})"}};
   config_.definitions_digest = "abc";

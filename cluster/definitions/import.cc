@@ -91,6 +91,14 @@ void RestoreObjects(json::object* file) {
   restore("parameters", "value");
 }
 
+bool IsOfRabbitMq3(const json::object& file) {
+  const json::value* const product = file.if_contains("product_name");
+  if (product != nullptr && *product == "Warren") return false;
+  const json::value* version = file.if_contains("rabbit_version");
+  if (version == nullptr) version = file.if_contains("rabbitmq_version");
+  return version != nullptr && version->is_string() && version->get_string().starts_with("3.");
+}
+
 // True if an error was found at `path` or below it.
 bool HasFault(const std::string& path, const std::vector<DefinitionFault>& faults) {
   return std::any_of(faults.begin(), faults.end(), [&path](const DefinitionFault& fault) {
@@ -133,6 +141,7 @@ Import ParseDefinitions(std::string_view text, const ImportOptions& options) {
     import.faults.push_back({"", "must be an object"});
     return import;
   }
+  import.is_of_rabbitmq_3 = IsOfRabbitMq3(file->get_object());
   RestoreObjects(&file->get_object());
   for (const Section& section : kSections) {
     ReadSectionOf(file->get_object(), section, options, &import);

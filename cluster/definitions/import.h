@@ -56,6 +56,7 @@ struct Import {
   // The exchanges in the file that links of federation have created. RabbitMQ exports the bindings
   // of such exchanges, but not the exchanges, because they are internal.
   std::set<std::pair<std::string, std::string>> federation_exchanges{};  // Vhost, name.
+  bool is_of_rabbitmq_3 = false;  // The file names such a version.
 };
 
 // Parses definitions of a whole cluster or of a single vhost, exported by any version of RabbitMQ
