@@ -292,6 +292,19 @@ void DeadLetterPublisher::OnRoom(QueueHandle& handle) {
   waiting_.erase(found);
 }
 
+bool DeadLetterPublisher::MovesProtected(PublishTicket first, PublishTicket last) const {
+  if (letter_of_.empty()) return false;
+  for (PublishTicket ticket = first; ticket <= last; ticket = ticket + 1) {
+    const auto number = letter_of_.find(ticket.value());
+    if (number == letter_of_.end()) continue;
+    const auto letter = unconfirmed_.find(number->second);
+    if (letter == unconfirmed_.end()) continue;
+    const auto source = platform_.find_queue(letter->second.group);
+    if (source != nullptr && source->standby_mode == cluster::StandbyMode::kBoth) return true;
+  }
+  return false;
+}
+
 void DeadLetterPublisher::Drop(const cluster::Queue& target, uint64_t letters) {
   platform_.counters->dead_letters_unroutable += letters;
   platform_.logger.Warning(

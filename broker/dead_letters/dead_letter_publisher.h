@@ -89,6 +89,7 @@ class DeadLetterPublisher final : public QueuePublisher {
   void OnOutcome(QueueHandle& handle, PublishTicket first, PublishTicket last,
                  replication::PublishOutcome::Kind kind, queue::Refusal reason) override;
   void OnRoom(QueueHandle& handle) override;
+  bool MovesProtected(PublishTicket first, PublishTicket last) const override;
 
  private:
   using GroupId = replication::GroupId;

@@ -37,6 +37,11 @@ class QueuePublisher {
   // Publish() may succeed again after it has returned false.
   virtual void OnRoom(QueueHandle& handle) = 0;
   virtual bool WaitsForStandby() const { return true; }  // See the policy standby-confirm.
+  // Returns whether one of these messages leaves a queue with `standby-confirm: both` when it is
+  // confirmed. It then waits for the standby, whatever policy its new queue has.
+  virtual bool MovesProtected(PublishTicket /*first*/, PublishTicket /*last*/) const {
+    return false;
+  }
 };
 
 enum class ConsumerEnd : uint8_t {

@@ -63,7 +63,7 @@ void HeldConfirms::ReleaseEach(absl::FunctionRef<uint64_t(cluster::GroupId queue
     if (held.mark == kNoMarkYet) held_[i].mark = MarkFor(*held.handle);
     const bool is_safe =
         held.mark != kNoMarkYet && held.mark <= safe_mark(held.handle->queue()->group);
-    if (!is_safe && MustWait(*held.handle)) continue;
+    if (!is_safe && MustWait(*held.handle, held.told)) continue;
     Drop(held_[i]);
     using Kind = replication::PublishOutcome::Kind;
     const bool may_be_lost = InterruptionsOf(*held.handle) > held.interruptions;

@@ -37,7 +37,7 @@ class HeldConfirms {
   void Tell(QueueHandle& handle, const PublishRuns::Told& told,
             replication::PublishOutcome::Kind kind, queue::Refusal reason) {
     const bool is_held = kind == replication::PublishOutcome::Kind::kConfirmed &&
-                         MustWait(handle) && told.publisher->WaitsForStandby();
+                         MustWait(handle, told) && told.publisher->WaitsForStandby();
     if (is_held) return Hold(handle, told);
     told.publisher->OnOutcome(handle, told.first, told.last, kind, reason);
   }
@@ -63,10 +63,12 @@ class HeldConfirms {
     uint64_t interruptions = 0;  // When the queue confirmed the messages.
   };
 
-  bool MustWait(const QueueHandle& handle) const {
+  bool MustWait(const QueueHandle& handle, const PublishRuns::Told& told) const {
     const cluster::Queue& queue = *handle.queue();
-    return queue.standby_mode == cluster::StandbyMode::kBoth && queue.is_on_disk() &&
-           waits_for_standby_();
+    const bool is_protected = queue.standby_mode == cluster::StandbyMode::kBoth ||
+                              (queue.standby_mode == cluster::StandbyMode::kLocal &&
+                               told.publisher->MovesProtected(told.first, told.last));
+    return is_protected && queue.is_on_disk() && waits_for_standby_();
   }
   uint64_t MarkFor(const QueueHandle& handle) const;
   uint64_t InterruptionsOf(const QueueHandle& handle) const;

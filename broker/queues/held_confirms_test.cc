@@ -35,6 +35,9 @@ class HeldConfirmsTest : public ::testing::Test, public QueuePublisher {
     if (leaves_) confirms_.Forget(handle, this);
   }
   void OnRoom(QueueHandle&) override {}
+  bool MovesProtected(PublishTicket first, PublishTicket) const override {
+    return first.value() >= 100;
+  }
 
   testing::MachineHandles handles_;
   testing::MachineHandle one_{&handles_, QueueOf(1, cluster::StandbyMode::kBoth)};
@@ -102,6 +105,18 @@ TEST_F(HeldConfirmsTest, InterruptionOfTheOnlyNodeRefusesEarlierMessages) {
   confirms_.Release(confirms_.TakeMark(), {});
   EXPECT_THAT(told_, ElementsAre(1, 2));
   EXPECT_THAT(refused_, ElementsAre(1));
+}
+
+TEST_F(HeldConfirmsTest, ProtectedMessageThatMovesWaitsForTheCopyOfItsNewQueue) {
+  testing::MachineHandle local(&handles_, QueueOf(3, cluster::StandbyMode::kLocal));
+  testing::MachineHandle excluded(&handles_, QueueOf(4, cluster::StandbyMode::kExcluded));
+  Tell(local, 100);
+  Tell(local, 1);
+  Tell(excluded, 101);
+  confirms_.Release(confirms_.TakeMark(), std::vector{cluster::GroupId(3)});
+  EXPECT_THAT(told_, ElementsAre(1, 101));
+  confirms_.Release(confirms_.TakeMark(), {});
+  EXPECT_THAT(told_, ElementsAre(1, 101, 100));
 }
 
 TEST_F(HeldConfirmsTest, RefusalDoesNotWait) {
