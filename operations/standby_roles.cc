@@ -3,6 +3,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <optional>
 #include <random>
 #include <set>
 #include <utility>
@@ -163,14 +164,24 @@ const char* FaultOf(const absl::StatusOr<standby::CopyAnswer>& answer) {
   return has_state ? nullptr : "its copy has not been received yet";
 }
 
+// A copy cannot tell that its nodes have gone backwards. A single node's cut goes back with it.
+bool MayBeBehindCut(const broker::SiteContext& site, const cluster::Queue& copy) {
+  const std::optional<cluster::SiteCut>& cut = site.site().cut;
+  return cut && site.state().members().size() > 1 &&
+         site.rewinds.MayHaveRewoundSince(raft::LogTime(cut->time.value()), copy.members);
+}
+
 std::vector<IncompleteQueue> AskCopies(const Context& context,
                                        const std::vector<broker::QueuePointer>& copies) {
   std::vector<const char*> faults(copies.size());
   absl::BlockingCounter answers(static_cast<int>(copies.size()));
   context.broker.WithSites([&](const broker::SiteHost& sites) {
     for (size_t i = 0; i < copies.size(); ++i) {
-      auto on_answer = [&, i](const absl::StatusOr<standby::CopyAnswer>& answer) {
+      const bool is_doubted = MayBeBehindCut(sites.context(), *copies[i]);
+      auto on_answer = [&, i, is_doubted](const absl::StatusOr<standby::CopyAnswer>& answer) {
         faults[i] = FaultOf(answer);
+        if (faults[i] == nullptr && is_doubted)
+          faults[i] = "its nodes were interrupted after the cut, and may have lost data";
         answers.DecrementCount();
       };
       if (broker::HasReachableMajority(*copies[i], *sites.context().shard)) {

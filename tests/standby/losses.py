@@ -264,6 +264,22 @@ class SetAsideTest(PairTest):
         west.node.ctl("recover_majority", "west2,west3", "--for-good")
         self.assertEqual([queue["name"] for queue in sites.failover().get("incomplete_queues", [])], ["q"])
 
+    def test_a_promotion_names_a_copy_whose_directory_was_restored_after_the_cut(self):
+        sites = self.start(1, 3, management=True)
+        east, west = sites.east, sites.west
+        declare(east, "classic")
+        sites.await_copy()
+        west.await_votes()
+        member = west.node.api("GET", "/queues/%2F/classic")[1]["node"]
+        home = next(node for node in west.values() if node.member == member)
+        save_directory(home)
+        publish(east, "classic", OLD)
+        sites.await_copy()
+        east.kill()
+        restore_directory(home)
+        await_that(lambda: "classic\tits nodes were interrupted" in west.node.attempt("standby", "promote").stdout,
+                   "the promotion would name the queue")
+
     def test_a_held_confirm_is_refused_when_its_queue_is_lost(self):
         sites = self.start(3, 1)
         east, home = sites.east, sites.east["east3"]
