@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/json/array.hpp>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -12,6 +13,7 @@
 
 #include "base/utf8.h"
 #include "broker/catalog/catalog_host.h"
+#include "broker/sites/earlier_returns.h"
 #include "broker/sites/site_host.h"
 #include "operations/reporter.h"
 
@@ -151,9 +153,10 @@ std::string TimeAsRfc3339(absl::Time time) {
   return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone());
 }
 
-const char* StateOfCopy(const cluster::SetAside& copy) {
+// The comparison does not know of returns, which may have published the same messages.
+const char* StateOfCopy(const cluster::SetAside& copy, bool may_be_returned) {
   if (!copy.messages) return copy.LacksRoom() ? "no_room" : "comparing";
-  return copy.shared ? "lacking" : "unknown";
+  return copy.shared && !may_be_returned ? "lacking" : "unknown";
 }
 
 // Also explains the queues that are incomplete because of them.
@@ -161,7 +164,14 @@ void AddSetAside(broker::SiteStatus own, absl::Duration clock_correction,
                  api::StandbyStatus* status) {
   std::ranges::stable_sort(own.set_aside, {},
                            [](const auto& copy) { return copy->set_aside->since; });
-  absl::flat_hash_map<uint64_t, const char*> whys;  // By source.
+  absl::flat_hash_map<uint64_t, const char*> whys;              // By source.
+  absl::flat_hash_map<uint32_t, cluster::GroupId> last_copies;  // See cluster::ReturnedLog.
+  for (const cluster::ReturnedLog& log : own.site.returned) {
+    // The return of a whole copy may have declared the queue, whose copy then has a higher id.
+    const cluster::GroupId last =
+        log.after == raft::Index() ? cluster::GroupId(UINT64_MAX) : log.last_copy;
+    last_copies[log.queue] = std::max(last_copies[log.queue], last);
+  }
   for (const broker::QueuePointer& record : own.set_aside) {
     const cluster::SetAside& copy = *record->set_aside;
     api::StandbyStatus::SetAsideCopy& row = *status->add_set_aside();
@@ -171,7 +181,8 @@ void AddSetAside(broker::SiteStatus own, absl::Duration clock_correction,
     row.set_cause(std::string(cluster::SetAsideCauseName(copy.cause)));
     row.set_since(TimeAsRfc3339(absl::UnixEpoch() + absl::Microseconds(copy.since.value()) +
                                 clock_correction));
-    row.set_state(StateOfCopy(copy));
+    row.set_state(
+        StateOfCopy(copy, record->group <= last_copies[broker::EarlierReturns::KeyOf(copy)]));
     if (copy.messages) row.set_messages(*copy.messages);
     if (copy.messages || copy.origin != own.site.origin) continue;
     whys[copy.source.value()] = copy.LacksRoom()

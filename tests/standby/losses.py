@@ -185,9 +185,10 @@ class SetAsideTest(PairTest):
         newer.rename(source.folder / "saved-data")
         restore_directory(source)
         sites.await_copy()
-        compared_copies(west)
+        copies = compared_copies(west)
         for queue in returned:
             with self.subTest(queue):
+                self.assertEqual(copies[queue][1], "unknown")
                 self.assertIn("cannot know", west.node.attempt("standby", "return", queue).stderr)
                 self.assertEqual(bodies_of(take(east, queue)), OLD)
         west.node.ctl("standby", "return", "q", "later")
