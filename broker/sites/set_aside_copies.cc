@@ -71,6 +71,12 @@ struct SetAsideCopies::Work {
 
   const cluster::SetAside& record() const { return *copy->set_aside; }
   raft::Index after() const { return shared.value_or(raft::Index()); }
+  // A copy that was catching up has whole entries, of which some messages may have been consumed.
+  ReturnResult Result() const {
+    const bool has_scanned = !old.has_own_state && !old.position.IsComplete() &&
+                             old.position.through > std::max(old.kept, after());
+    return {messages.value_or(0), shared.has_value() && !has_scanned};
+  }
   // An unfinished first copy does not know which of its messages were consumed.
   bool IsAllLacking() const {
     return record().cause == cluster::SetAside::Cause::kLost && old.kept != raft::Index();
@@ -109,7 +115,7 @@ void SetAsideCopies::Call(const WorkPointer& work, const cluster::Queue& copy,
 void SetAsideCopies::Submit(const WorkPointer& work, const cluster::Command& command) {
   context_.catalog->SubmitHere(command, lifetime_.Guard([work](const cluster::Outcome& outcome) {
     if (outcome.error) return work->done(absl::UnavailableError(outcome.error->text));
-    work->done(ReturnResult{work->messages.value_or(0), work->shared.has_value()});
+    work->done(work->Result());
   }));
 }
 
@@ -289,8 +295,7 @@ void SetAsideCopies::OnPage(const WorkPointer& work, standby::SalvagePage page) 
         absl::StrCat("the copy has lost messages with a node: it had ", *record.messages,
                      ", and has ", *work->messages, ". Discard it")));
   }
-  if (work->options.is_dry_run)
-    return work->done(ReturnResult{*work->messages, work->shared.has_value()});
+  if (work->options.is_dry_run) return work->done(work->Result());
   if (page.first.empty()) return EndReturn(work);
   cluster::DeclareQueue declaration = cluster::DeclarationOf(*work->copy);
   declaration.vhost = record.vhost;
