@@ -1,6 +1,8 @@
 #include "operations/node_removal.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -8,24 +10,37 @@
 
 #include "base/status_macros.h"
 #include "operations/preview.h"
+#include "operations/recovery.h"
 
 namespace warren::operations {
 namespace {
 
-// Returns FAILED_PRECONDITION if a replicated queue has no member on another node.
+// Returns FAILED_PRECONDITION if a replicated queue has no replica on another node.
 absl::Status CheckOtherMembers(const Context& context, const MemberList::Node& node) {
   std::string first;
   size_t lost = 0;
+  std::map<cluster::GroupId, broker::QueuePointer> moved;  // Their new members may be empty.
   context.LookAtState([&](const cluster::State& state) {
     for (const auto& [vhost_name, vhost] : state.vhosts()) {
       for (const auto& [name, queue] : vhost.queues) {
         if (!queue->is_movable() || queue->is_temporary()) continue;
+        if (queue->has_moved && queue->members.size() > 1 &&
+            std::ranges::count(queue->members, node.record.node) > 0)
+          moved[queue->group] = queue;
         if (queue->members.size() != 1 || queue->members.front() != node.record.node) continue;
         if (++lost == 1) first = absl::StrCat("'", name, "' in vhost '", vhost_name, "'");
       }
     }
   });
-  if (lost == 0) return absl::OkStatus();
+  if (lost == 0) {
+    const std::set<cluster::GroupId> dependent = FindDependentOn(context, node.record.node, moved);
+    if (dependent.empty()) return absl::OkStatus();
+    const cluster::Queue& queue = *moved.at(*dependent.begin());
+    return absl::FailedPreconditionError(absl::StrCat(
+        "possibly only ", node.name, " has the messages of queue '", queue.name, "' in vhost '",
+        queue.vhost, "', because its other replicas are not complete (such queues: ",
+        dependent.size(), "). Start the node to keep them, or add --for-good"));
+  }
   return absl::FailedPreconditionError(
       absl::StrCat("only ", node.name, " has the messages of ", lost,
                    lost == 1 ? " replicated queue: " : " replicated queues, such as ", first,

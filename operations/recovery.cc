@@ -283,6 +283,36 @@ absl::Status ResumeVoting(const Context& context) {
   return absl::OkStatus();
 }
 
+std::set<GroupId> FindDependentOn(const Context& context, NodeId lost,
+                                  const std::map<GroupId, broker::QueuePointer>& queues) {
+  std::set<GroupId> dependent;
+  api::ListStrandedRequest request;
+  for (const auto& [group, queue] : queues) {
+    dependent.insert(group);
+    request.add_groups(group.value());
+  }
+  const MemberList member_list = context.Nodes();
+  for (const MemberList::Node& node : member_list.nodes()) {
+    if (node.record.node != lost) request.add_remaining(node.record.node.value());
+  }
+  request.add_lost(lost.value());
+  for (const MemberList::Node& node : member_list.nodes()) {
+    std::vector<api::StrandedGroup> rows;
+    if (dependent.empty() || !node.is_up ||
+        !Recovery(context).AskOne(node.record.node, request, &rows).ok())
+      continue;
+    for (const api::StrandedGroup& row : rows) {
+      const auto queue = queues.find(GroupId(row.group()));
+      if (queue == queues.end() || !row.member().is_whole() || row.member().last_index() == 0)
+        continue;
+      // One of two members is always stranded without the other.
+      if (!row.member().is_stranded() || queue->second->members.size() == 2)
+        dependent.erase(queue->first);
+    }
+  }
+  return dependent;
+}
+
 absl::StatusOr<std::vector<api::StrandedGroup>> ListStranded(
     const Context& context, const api::ListStrandedRequest& request) {
   std::vector<api::StrandedGroup> rows;

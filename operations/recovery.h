@@ -2,6 +2,8 @@
 // proto/admin.proto.
 #pragma once
 
+#include <map>
+#include <set>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -13,6 +15,12 @@ namespace warren::operations {
 absl::StatusOr<std::vector<api::Recovered>> RecoverMajority(
     const Context& context, const api::RecoverMajorityRequest& request);
 absl::Status ResumeVoting(const Context& context);
+
+// Returns those of the queues for which no running node shows that it could replace `lost`, for
+// example because their first copy to the other members has not finished.
+std::set<cluster::GroupId> FindDependentOn(
+    const Context& context, cluster::NodeId lost,
+    const std::map<cluster::GroupId, broker::QueuePointer>& queues);
 
 // The parts of RecoverMajority() that each node executes.
 absl::StatusOr<std::vector<api::StrandedGroup>> ListStranded(
