@@ -80,10 +80,10 @@ absl::Status HandOverToTarget(const Context& context, const HoldingQueue& holder
 absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,
                                        broker::Auditor* by) {
   WARREN_RETURN_IF_ERROR(ReplaceBindings(context, *holder.queue, {}, by));
-  // The condition of a deletion counts only the ready messages.
+  // The condition of a deletion ignores leased messages. A delayed one may still be on its way.
   const auto stats = GetQueueStats(context.broker, *holder.queue);
   return stats.ok() && stats->counts.total() + stats->counts.delayed == 0 &&
-         context.broker.DeleteQueue(holder.queue, {.if_empty = true}).ok();
+         context.broker.DeleteQueue(holder.queue, {.if_empty = true, .if_none_delayed = true}).ok();
 }
 
 }  // namespace warren::operations

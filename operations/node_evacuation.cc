@@ -208,7 +208,8 @@ absl::Status NodeEvacuation::Place(const std::vector<Part>& parts) {
 absl::Status NodeEvacuation::DeleteEmpty(const std::vector<Part>& parts) const {
   for (const Part& part : parts) {
     if (part.queue->is_movable()) continue;
-    const auto deleted = context_.broker.DeleteQueue(part.queue, {.if_empty = true});
+    const auto deleted =
+        context_.broker.DeleteQueue(part.queue, {.if_empty = true, .if_none_delayed = true});
     if (!deleted.ok() && !absl::IsNotFound(deleted.status())) return deleted.status();
   }
   return absl::OkStatus();

@@ -212,6 +212,7 @@ struct CancelDelayed {
 struct Remove {
   bool if_unused = false;
   bool if_empty = false;
+  bool if_none_delayed = false;  // Not in AMQP. Requires protocol version 9.
   friend bool operator==(const Remove&, const Remove&) = default;
 };
 // The queue was redeclared, which counts as use (QueueConfig::expires).

@@ -92,6 +92,14 @@ TEST(MachineRemoveTest, IfEmptyFailsWithReadyMessages) {
   EXPECT_EQ(queue.effects().remove, RemoveResult::kRemoved);
 }
 
+TEST(MachineRemoveTest, IfNoneDelayedFailsWithADelayedMessage) {
+  MachineFixture queue;
+  queue.Publish({{.delay = kSecond}});
+  queue.Apply(Remove{.if_empty = true, .if_none_delayed = true});
+  EXPECT_EQ(queue.effects().remove, RemoveResult::kNotEmpty);
+  EXPECT_EQ(queue.counts().delayed, 1u);
+}
+
 TEST(MachineRemoveTest, RemovedQueueRefusesAllCommands) {
   MachineFixture queue;
   queue.Attach(kAnna, {.prefetch = 1});

@@ -62,7 +62,8 @@ void QueueState::On(const Remove& command) {
     effects_->remove = RemoveResult::kInUse;
     return;
   }
-  if (command.if_empty && !ready_.empty()) {
+  if ((command.if_empty && !ready_.empty()) ||
+      (command.if_none_delayed && GetCounts().delayed > 0)) {
     effects_->remove = RemoveResult::kNotEmpty;
     return;
   }

@@ -86,7 +86,11 @@ void QueueReconciler::DeleteBoth(const QueuePointer& queue, DeleteConditions con
   const bool is_conditional = conditions.if_unused || conditions.if_empty;
   platform_.shard->Ask(
       queue->group, queue->members,
-      queue::Remove{.if_unused = conditions.if_unused, .if_empty = conditions.if_empty},
+      queue::Remove{
+          .if_unused = conditions.if_unused,
+          .if_empty = conditions.if_empty,
+          .if_none_delayed = conditions.if_none_delayed &&
+                             platform_.shard->protocol() >= replication::kProtocolMirroredQueues},
       is_conditional ? kConditionalDeleteTimeout : kDeleteTimeout,
       [this, queue, is_conditional, acting_user, history = std::move(history),
        done = std::move(done)](const replication::Reply& reply) mutable {

@@ -45,6 +45,7 @@ struct Changed {
 struct DeleteConditions {
   bool if_unused = false;
   bool if_empty = false;
+  bool if_none_delayed = false;  // Only with `if_empty`, and only from protocol version 9 on.
 };
 
 // Called by connections on their shard. Each call is answered exactly once, later, on the same
