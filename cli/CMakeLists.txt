@@ -49,6 +49,7 @@ warren_library(
     migration/old_cluster.cc
     migration/start.cc
     migration/status.cc
+    migration/stored_state.cc
     node.cc
     output.cc
     port_probe.cc

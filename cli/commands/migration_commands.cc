@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/status_macros.h"
 #include "cli/migration/migration.h"
 #include "cli/table.h"
 
@@ -29,6 +30,7 @@ absl::Status Migrate(Call& call) {
   if (step->needs_start && !migration->is_started()) {
     return absl::FailedPreconditionError("no migration is in progress");
   }
+  if (step->needs_start) WARREN_RETURN_IF_ERROR(migration->LimitToStarted());
   return step->run(*migration);
 }
 
@@ -41,7 +43,8 @@ CommandGroup MigrationCommands() {
                     "differ or fail. start: import the definitions and link the queues. status: "
                     "show the messages and clients that are left. finish: move the remaining "
                     "messages and remove the links. abort: return all messages to RabbitMQ. Each "
-                    "step can be repeated after a failure.",
+                    "step can be repeated after a failure. With --vhost, a step only concerns that "
+                    "virtual host.",
             .arguments = {{"step", "check, start, status, finish or abort"},
                           {"url",
                            "RabbitMQ's management API with an administrator, such as "

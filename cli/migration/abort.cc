@@ -17,7 +17,8 @@ namespace {
 namespace api = admin::v1;
 namespace json = boost::json;
 
-absl::Status RequireNoClients(Node& node) {
+absl::Status RequireNoClients(const Migration& migration) {
+  Node& node = migration.call().node();
   std::string obstacles;
   api::ClusterStatus cluster;
   WARREN_RETURN_IF_ERROR(
@@ -25,7 +26,8 @@ absl::Status RequireNoClients(Node& node) {
   for (const api::ClusterStatus::Member& member : cluster.members()) {
     if (!member.running()) absl::StrAppend(&obstacles, "\n  ", member.node(), " is not running");
   }
-  const auto add_client = [&obstacles](const api::Connection& connection) {
+  const auto add_client = [&](const api::Connection& connection) {
+    if (!migration.scope().vhosts.contains(connection.vhost())) return;
     if (connection.port() == 0) return;  // A link within the node.
     absl::StrAppend(&obstacles, "\n  ", connection.name(), " of user '", connection.user(),
                     "' is still connected");
@@ -38,11 +40,13 @@ absl::Status RequireNoClients(Node& node) {
   return absl::FailedPreconditionError(absl::StrCat("this cluster is not ready:", obstacles));
 }
 
-absl::StatusOr<std::string> DescribeActiveLinks(Node& node) {
+absl::StatusOr<std::string> DescribeActiveLinks(const Migration& migration) {
+  Node& node = migration.call().node();
   int active = 0;
   WARREN_RETURN_IF_ERROR(
       node.Read(&api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(),
-                [&active](const api::FederationLink& link) {
+                [&](const api::FederationLink& link) {
+                  if (!migration.scope().vhosts.contains(link.vhost())) return;
                   if (link.upstream() == kMigrationName && link.status() != "paused") ++active;
                 }));
   return active == 0 ? "" : absl::StrCat(active, " links to pause");
@@ -52,7 +56,7 @@ absl::StatusOr<std::string> DescribeActiveLinks(Node& node) {
 // Describes the messages; empty if there are none.
 absl::StatusOr<std::string> ReturnMessages(const Migration& migration,
                                            std::set<std::string>* defined) {
-  WARREN_RETURN_IF_ERROR(RequireNoClients(migration.call().node()));
+  WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
   WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
   Backlog backlog;
   for (const api::Queue& queue : queues) {
@@ -109,12 +113,11 @@ absl::Status WarnOfDeletedLinks(const Migration& migration) {
 }  // namespace
 
 absl::Status AbortMigration(Migration& migration) {
-  Node& node = migration.call().node();
-  WARREN_RETURN_IF_ERROR(RequireNoClients(node));
+  WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
   WARREN_RETURN_IF_ERROR(WarnOfDeletedLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kPaused));
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kPaused));
-  WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeActiveLinks(node); }));
+  WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeActiveLinks(migration); }));
   // The second look finds messages that were between two queues at the first one.
   std::set<std::string> defined;
   bool was_empty = false;

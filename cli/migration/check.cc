@@ -57,7 +57,7 @@ void AddImportError(const json::value& definitions, const std::string& error, Fi
 }
 
 absl::Status CheckImport(const Migration& migration, Findings* findings) {
-  WARREN_ASSIGN_OR_RETURN(const json::value all, migration.old().Get("/api/definitions"));
+  WARREN_ASSIGN_OR_RETURN(const json::value all, migration.old().ReadDefinitions());
   WARREN_ASSIGN_OR_RETURN(const api::Imported checked,
                           TryImport(migration.call(), json::serialize(all)));
   for (const std::string& each : checked.faults()) AddImportError(all, each, findings);

@@ -1,5 +1,6 @@
 #include "cli/migration/migration.h"
 
+#include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <chrono>
@@ -12,6 +13,7 @@
 #include "base/read_password.h"
 #include "base/status_macros.h"
 #include "cli/migration/json_fields.h"
+#include "cli/migration/stored_state.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -37,35 +39,56 @@ absl::Status ReadParameters(Call& call, const std::string& vhost,
                             const std::function<void(const api::Parameter&)>& on_row) {
   api::ListParametersRequest request;
   request.set_vhost(vhost);
+  request.set_for_migration(true);
   return IgnoreNotFound(call.node().Read(&Parameters::ListParameters, request, on_row));
 }
 
-// Returns null if no migration is in progress.
-absl::StatusOr<json::value> ReadState(Call& call) {
-  json::value state;
-  WARREN_RETURN_IF_ERROR(call.node().Read(&Parameters::ListGlobalParameters,
-                                          api::ListGlobalParametersRequest(),
-                                          [&state](const api::GlobalParameter& row) {
-                                            if (row.name() == kMigrationName)
-                                              state = ParseOrNull(row.value());
-                                          }));
-  return state;
+// Returns the URIs of one upstream of the migration; none if all were deleted.
+absl::StatusOr<std::vector<amqp::Uri>> ReadUpstreamUris(Call& call, const json::value& state) {
+  std::vector<amqp::Uri> uris;
+  const auto take = [&uris](const api::Parameter& row) {
+    if (row.name() != kMigrationName) return;
+    const json::value upstream = ParseOrNull(row.value());
+    for (const json::value& text : ListOf(upstream, "uri")) {
+      if (const auto uri = amqp::ParseUri(TextOf(text)); uri.ok()) uris.push_back(*uri);
+    }
+  };
+  for (const json::value& vhost : ListOf(state, "vhosts")) {
+    if (uris.empty()) WARREN_RETURN_IF_ERROR(ReadParameters(call, TextOf(vhost), take));
+  }
+  return uris;
+}
+
+// Older versions let every policymaker change the state. So its addresses only get the password if
+// the upstreams already send it there.
+absl::Status CheckOldAddresses(const std::vector<amqp::Uri>& upstream, const amqp::Uri& management,
+                               const std::vector<amqp::Uri>& amqp_uris) {
+  const auto is_known = [&upstream](const amqp::Uri& uri) {
+    return std::ranges::any_of(upstream, [&uri](const amqp::Uri& each) {
+      return each.host == uri.host && each.port == uri.port;
+    });
+  };
+  if (std::ranges::count(upstream, management.host, &amqp::Uri::host) > 0 &&
+      std::ranges::all_of(amqp_uris, is_known)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "an older version started this migration, and its stored addresses cannot be verified: "
+      "repeat migrate start with the URL, and with --amqp if you need it");
 }
 
 // Returns the password that the upstreams use. Reads it from the standard input if the call has a
 // URL, or if there are no upstreams.
-absl::StatusOr<base::Secret> FindPassword(Call& call, const json::value& state) {
+absl::StatusOr<base::Secret> FindPassword(Call& call, const json::value& state,
+                                          const amqp::Uri& management,
+                                          const std::vector<amqp::Uri>& amqp_uris) {
   std::optional<base::Secret> password;
-  const auto take = [&password](const api::Parameter& row) {
-    if (row.name() != kMigrationName) return;
-    const json::value upstream = ParseOrNull(row.value());
-    for (const json::value& text : ListOf(upstream, "uri")) {
-      if (const auto uri = amqp::ParseUri(TextOf(text)); uri.ok()) password = uri->password;
+  if (!call.Has("url")) {
+    WARREN_ASSIGN_OR_RETURN(const auto upstream, ReadUpstreamUris(call, state));
+    if (IsTrue(state, "is_old")) {
+      WARREN_RETURN_IF_ERROR(CheckOldAddresses(upstream, management, amqp_uris));
     }
-  };
-  for (const json::value& vhost : ListOf(state, "vhosts")) {
-    if (password || call.Has("url")) break;
-    WARREN_RETURN_IF_ERROR(ReadParameters(call, TextOf(vhost), take));
+    if (!upstream.empty()) password = upstream.front().password;
   }
   if (!password) password.emplace(base::ReadPassword("password for RabbitMQ: "));
   if (!password->empty()) return *password;
@@ -100,11 +123,24 @@ absl::StatusOr<Migration> Migration::Open(Call* call) {
   if (!uri.server.username || uri.target.find('?') != std::string::npos) {
     return absl::InvalidArgumentError("the URL must have the form http://USER@HOST:15672");
   }
-  if (!uri.server.password) {
-    WARREN_ASSIGN_OR_RETURN(uri.server.password, FindPassword(*call, state));
+  const bool is_old = IsTrue(state, "is_old");
+  // A password that comes with a URL never goes to stored addresses: see CheckOldAddresses().
+  const std::string amqp = call->Get("amqp", call->Has("url") ? "" : TextOf(state, "amqp"));
+  if (!call->Has("amqp") && amqp != TextOf(state, "amqp")) {
+    call->output().Warn("the earlier --amqp is not used: repeat it if you need it");
   }
-  const std::string amqp = call->Get("amqp", TextOf(state, "amqp"));
   WARREN_ASSIGN_OR_RETURN(std::vector<amqp::Uri> amqp_uris, ParseAmqpUris(amqp));
+  if (!uri.server.password) {
+    WARREN_ASSIGN_OR_RETURN(uri.server.password, FindPassword(*call, state, uri.server, amqp_uris));
+  }
+  if (is_old) {
+    call->output().Warn(absl::StrCat(
+        "an older version started this migration, and showed the password of '",
+        *uri.server.username, "' to policymakers: change it, and repeat migrate start"));
+  }
+  if (call->Has("vhost") && call->vhost().empty()) {
+    return absl::InvalidArgumentError("--vhost needs a name");
+  }
   WARREN_ASSIGN_OR_RETURN(OldCluster old, OldCluster::Open(uri, std::move(amqp_uris)));
   if (!state.is_null() && old.name() != TextOf(state, "cluster")) {
     return absl::FailedPreconditionError(
@@ -115,6 +151,9 @@ absl::StatusOr<Migration> Migration::Open(Call* call) {
   migration.is_started_ = !state.is_null();
   migration.url_ = WithoutPassword(uri);
   migration.amqp_ = amqp;
+  migration.is_whole_ = is_old || IsTrue(state, "is_whole");
+  migration.was_uncounted_ = is_old || IsTrue(state, "was_uncounted");
+  if (call->Has("vhost")) migration.old_.LimitTo(std::set<std::string>{call->vhost()});
   for (const json::value& vhost : ListOf(state, "vhosts")) {
     migration.scope_.vhosts.insert(TextOf(vhost));
   }
@@ -125,19 +164,34 @@ absl::StatusOr<Migration> Migration::Open(Call* call) {
   return migration;
 }
 
-json::object Migration::StateParameter() const {
+absl::Status Migration::LimitToStarted() {
+  if (call_->Has("vhost")) return absl::OkStatus();
+  std::set<std::string> vhosts = scope_.vhosts;
+  if (is_whole_) {  // The others that exist here were finished or aborted.
+    WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> here, call_->ReadVhosts());
+    WARREN_ASSIGN_OR_RETURN(const json::array there, old_.List("/api/vhosts"));
+    for (const json::value& each : there) {
+      if (std::ranges::count(here, TextOf(each, "name")) == 0) vhosts.insert(TextOf(each, "name"));
+    }
+  }
+  old_.LimitTo(std::move(vhosts));
+  return absl::OkStatus();
+}
+
+json::array Migration::StateParameters() const {
   json::array vhosts;
   for (const std::string& vhost : scope_.vhosts) vhosts.push_back(ToJsonString(vhost));
   json::array links;
   for (const auto& [component, vhost, name] : scope_.links) {
     links.push_back(json::object{{"component", component}, {"vhost", vhost}, {"name", name}});
   }
-  return {{"name", kMigrationName},
-          {"value", json::object{{"url", url_},
+  return SplitState(json::object{{"url", url_},
                                  {"amqp", amqp_},
                                  {"cluster", old_.name()},
+                                 {"is_whole", is_whole_ || !call_->Has("vhost")},
+                                 {"was_uncounted", was_uncounted_},
                                  {"vhosts", vhosts},
-                                 {"links", links}}}};
+                                 {"links", links}});
 }
 
 json::object Migration::UpstreamParameter(const std::string& vhost, Flow flow) const {
@@ -229,10 +283,7 @@ absl::Status Migration::RemoveOwn(const std::string& component) const {
 absl::Status Migration::Remove() const {
   WARREN_RETURN_IF_ERROR(RemoveShovels());
   WARREN_RETURN_IF_ERROR(RemoveOwn(kUpstreamComponent));
-  api::ClearGlobalParameterRequest request;
-  request.set_name(kMigrationName);
-  api::Done done;
-  return call_->node().Ask(&Parameters::ClearGlobalParameter, request, &done);
+  return RemoveState(*call_, scope_.vhosts);
 }
 
 absl::Status Migration::Await(const std::function<absl::StatusOr<std::string>()>& pending) const {
@@ -241,7 +292,7 @@ absl::Status Migration::Await(const std::function<absl::StatusOr<std::string>()>
     absl::StatusOr<std::string> text = pending();
     if (text.ok() && text->empty()) return absl::OkStatus();
     // Only requests to the node observe the timeout.
-    const absl::Status status = text.ok() ? ReadState(*call_).status() : text.status();
+    const absl::Status status = text.ok() ? call_->ReadVhosts().status() : text.status();
     if (absl::IsDeadlineExceeded(status) && !shown.empty()) {
       return absl::DeadlineExceededError(absl::StrCat("timed out while waiting for ", shown));
     }

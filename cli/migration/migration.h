@@ -17,8 +17,9 @@
 
 namespace warren::cli {
 
-// The state is a global parameter without the password, so that any step can run on any machine,
-// and can be repeated after a failure.
+// The state is stored in this cluster (stored_state.h), so that any step can run on any machine,
+// and can be repeated after a failure. With --vhost, this object and old() only know that virtual
+// host.
 //
 // Thread safety: one thread. Borrows the call.
 class Migration {
@@ -37,9 +38,14 @@ class Migration {
   Call& call() const { return *call_; }
   const OldCluster& old() const { return old_; }
   bool is_started() const { return is_started_; }
+  // Whether an older version has moved messages, which it did not count.
+  bool was_uncounted() const { return was_uncounted_; }
+  // Hides the virtual hosts of old() that are not being migrated. If `start` was meant for all of
+  // them, those that were added since stay visible.
+  absl::Status LimitToStarted();
 
   // Return the parameters that make up a migration, in the format of definitions.
-  boost::json::object StateParameter() const;
+  boost::json::array StateParameters() const;
   boost::json::object UpstreamParameter(const std::string& vhost, Flow flow) const;
 
   // These functions concern the virtual hosts of the migration in this cluster.
@@ -73,6 +79,8 @@ class Migration {
   Call* call_;
   OldCluster old_;
   bool is_started_ = false;
+  bool is_whole_ = false;  // It was started without --vhost.
+  bool was_uncounted_ = false;
   std::string url_;   // Without the password.
   std::string amqp_;  // The value of --amqp.
   Scope scope_;

@@ -1,5 +1,6 @@
 #include "cli/migration/old_cluster.h"
 
+#include <algorithm>
 #include <boost/json/parse.hpp>
 #include <map>
 #include <utility>
@@ -32,7 +33,38 @@ bool SupportsGet(const json::value& queue) {
                           : type != "stream";
 }
 
+template <typename Predicate>
+void EraseRows(json::array* rows, Predicate is_erased) {
+  rows->erase(std::remove_if(rows->begin(), rows->end(), is_erased), rows->end());
+}
+
+bool IsOutside(const std::optional<std::set<std::string>>& vhosts, const std::string& vhost) {
+  return vhosts && !vhost.empty() && !vhosts->contains(vhost);
+}
+
 }  // namespace
+
+json::value SelectDefinitions(json::value definitions,
+                              const std::optional<std::set<std::string>>& vhosts) {
+  if (!definitions.is_object()) return definitions;
+  std::map<std::string, bool> is_needed;  // For the users that have permissions.
+  for (const json::value& each : ListOf(definitions, "permissions")) {
+    is_needed[TextOf(each, "user")] |= !IsOutside(vhosts, TextOf(each, "vhost"));
+  }
+  for (const json::value& each : ListOf(definitions, "topic_permissions")) {
+    if (!IsOutside(vhosts, TextOf(each, "vhost"))) is_needed[TextOf(each, "user")] = true;
+  }
+  for (auto& section : definitions.get_object()) {
+    if (!section.value().is_array()) continue;
+    EraseRows(&section.value().get_array(), [&](const json::value& row) {
+      const std::string name = TextOf(row, "name");
+      if (section.key() == "users") return is_needed.contains(name) && !is_needed[name];
+      if (section.key().ends_with("parameters") && name.starts_with(kMigrationName)) return true;
+      return IsOutside(vhosts, section.key() == "vhosts" ? name : TextOf(row, "vhost"));
+    });
+  }
+  return definitions;
+}
 
 std::string Describe(const std::string& kind, const std::string& vhost, const std::string& name) {
   return absl::StrCat(kind, " '", name, "' in vhost '", vhost, "'");
@@ -94,7 +126,19 @@ absl::StatusOr<json::value> OldCluster::Get(const std::string& path) const {
 absl::StatusOr<json::array> OldCluster::List(const std::string& path) const {
   WARREN_ASSIGN_OR_RETURN(json::value value, Get(path));
   if (!value.is_array()) return absl::UnavailableError(absl::StrCat(path, " is not a list"));
+  EraseRows(&value.get_array(),
+            [this](const json::value& row) { return IsOutside(vhosts_, TextOf(row, "vhost")); });
   return std::move(value.get_array());
+}
+
+absl::StatusOr<json::value> OldCluster::ReadDefinitions() const {
+  WARREN_ASSIGN_OR_RETURN(json::value all, Get("/api/definitions"));
+  json::value selected = SelectDefinitions(std::move(all), vhosts_);
+  if (!ListOf(selected, "vhosts").empty()) return selected;
+  return absl::FailedPreconditionError(
+      vhosts_ && !vhosts_->empty()
+          ? absl::StrCat("the old cluster has no vhost '", *vhosts_->begin(), "'")
+          : "the old cluster has no virtual hosts");
 }
 
 absl::StatusOr<std::vector<std::optional<uint64_t>>> OldCluster::CountReady(

@@ -4,7 +4,9 @@
 #include <boost/json/value.hpp>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -46,12 +48,17 @@ class OldCluster {
 
   const std::string& name() const { return name_; }
   const std::string& version() const { return version_; }
+  std::string user() const { return api_.server.username.value_or(""); }
+  // From now on, all lists leave out the objects of other virtual hosts. Nullopt: no limit.
+  void LimitTo(std::optional<std::set<std::string>> vhosts) { vhosts_ = std::move(vhosts); }
   // Returns the URIs of a virtual host for the parameter of a link. They contain the password.
   boost::json::array UrisOf(const std::string& vhost) const;
 
   // `path` begins with "/api/".
   absl::StatusOr<boost::json::value> Get(const std::string& path) const;
   absl::StatusOr<boost::json::array> List(const std::string& path) const;
+  // See SelectDefinitions().
+  absl::StatusOr<boost::json::value> ReadDefinitions() const;
 
   // Returns an error unless the user can open an AMQP connection to the virtual host.
   absl::Status CheckAccess(const std::string& vhost) const;
@@ -74,7 +81,14 @@ class OldCluster {
   std::vector<amqp::Uri> amqp_uris_;
   std::string name_;
   std::string version_;
+  std::optional<std::set<std::string>> vhosts_;
 };
+
+// Returns the definitions of `vhosts` (nullopt: of all), without the users that only have
+// permissions in other ones. Always leaves out parameters that claim to be the state of a
+// migration.
+boost::json::value SelectDefinitions(boost::json::value definitions,
+                                     const std::optional<std::set<std::string>>& vhosts);
 
 // Returns whether a runtime parameter defines a shovel or an upstream.
 bool IsLink(const boost::json::value& parameter);

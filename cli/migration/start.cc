@@ -61,10 +61,7 @@ absl::Status RequireAnotherCluster(const Migration& migration) {
 
 absl::Status StartMigration(Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
-  WARREN_ASSIGN_OR_RETURN(json::value definitions, migration.old().Get("/api/definitions"));
-  if (ListOf(definitions, "vhosts").empty()) {
-    return absl::FailedPreconditionError("the old cluster has no virtual hosts");
-  }
+  WARREN_ASSIGN_OR_RETURN(json::value definitions, migration.old().ReadDefinitions());
   json::array upstreams;
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     const std::string vhost = TextOf(each, "name");
@@ -75,7 +72,7 @@ absl::Status StartMigration(Migration& migration) {
   WARREN_ASSIGN_OR_RETURN(json::array parameters, ParametersToImport(definitions, &migration));
   parameters.insert(parameters.end(), upstreams.begin(), upstreams.end());
   json::array globals = TransferableGlobals(definitions);
-  globals.push_back(migration.StateParameter());
+  for (const json::value& each : migration.StateParameters()) globals.push_back(each);
   definitions.get_object()["parameters"] = std::move(parameters);
   definitions.get_object()["global_parameters"] = std::move(globals);
 

@@ -1,0 +1,143 @@
+#include "cli/migration/stored_state.h"
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/crc32c.h"
+#include "base/status_macros.h"
+#include "cli/migration/blocking_clients.h"
+#include "cli/migration/json_fields.h"
+#include "proto/admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+namespace api = admin::v1;
+namespace json = boost::json;
+using Records = std::map<std::string, json::value>;
+
+constexpr char kRecordPrefix[] = "warren-migration of ";
+
+std::string RecordNameOf(const std::string& vhost) {
+  constexpr size_t kBytesMax = 200;  // Leaves room for the prefix in a name of 255 bytes.
+  if (vhost.size() <= kBytesMax) return kRecordPrefix + vhost;
+  size_t end = kBytesMax;
+  while (end > 0 && (static_cast<uint8_t>(vhost[end]) & 0xC0) == 0x80) --end;  // Within UTF-8.
+  return absl::StrCat(kRecordPrefix, vhost.substr(0, end), " ", base::Crc32c(vhost));
+}
+
+// By their names. The record of an older version is the first.
+absl::StatusOr<Records> ReadRecords(Call& call) {
+  Records records;
+  const auto add = [&records](const api::GlobalParameter& row) {
+    if (row.name() != kMigrationName && !row.name().starts_with(kRecordPrefix)) return;
+    boost::system::error_code ignored;
+    json::value record = json::parse(row.value().text(), ignored);
+    if (record.is_object()) records[row.name()] = std::move(record);
+  };
+  WARREN_RETURN_IF_ERROR(call.node().Read(&api::ParameterAdmin::Stub::ListGlobalParameters,
+                                          api::ListGlobalParametersRequest(), add));
+  return records;
+}
+
+json::value PartOfRecord(const json::value& record, const std::set<std::string>& vhosts) {
+  json::array names;
+  for (const std::string& vhost : vhosts) names.push_back(ToJsonString(vhost));
+  json::array links;
+  for (const json::value& link : ListOf(record, "links")) {
+    if (vhosts.contains(TextOf(link, "vhost"))) links.push_back(link);
+  }
+  json::object part = record.get_object();
+  part["vhosts"] = std::move(names);
+  part["links"] = std::move(links);
+  return part;
+}
+
+absl::Status ClearGlobal(Call& call, const std::string& name) {
+  api::ClearGlobalParameterRequest request;
+  request.set_name(name);
+  api::Done done;
+  return call.node().Ask(&api::ParameterAdmin::Stub::ClearGlobalParameter, request, &done);
+}
+
+}  // namespace
+
+absl::StatusOr<json::value> ReadState(Call& call) {
+  WARREN_ASSIGN_OR_RETURN(const Records records, ReadRecords(call));
+  Records by_vhost;
+  for (const auto& [name, record] : records) {
+    for (const json::value& each : ListOf(record, "vhosts")) {
+      const std::string vhost = TextOf(each);
+      if (call.Has("vhost") && vhost != call.vhost()) continue;
+      // Older versions let policymakers store such names. `start` only replaces the vhost's own.
+      if (name != kMigrationName && name != RecordNameOf(vhost)) continue;
+      json::object& part = (by_vhost[vhost] = PartOfRecord(record, {vhost})).get_object();
+      part["is_old"] = name == kMigrationName;
+    }
+  }
+  json::value state;
+  for (const auto& [vhost, part] : by_vhost) {
+    if (state.is_null()) {
+      state = part;
+      continue;
+    }
+    if (TextOf(part, "cluster") != TextOf(state, "cluster") ||
+        TextOf(part, "direction") != TextOf(state, "direction")) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("the vhosts '", by_vhost.begin()->first, "' and '", vhost,
+                       "' move between different clusters or in different directions: "
+                       "name one with --vhost"));
+    }
+    // The password of one vhost must not go to the addresses of another.
+    if (!call.Has("url") && (TextOf(part, "url") != TextOf(state, "url") ||
+                             TextOf(part, "amqp") != TextOf(state, "amqp"))) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("the vhosts '", by_vhost.begin()->first, "' and '", vhost,
+                       "' were started with different users or addresses: name one with --vhost"));
+    }
+    json::object& all = state.get_object();
+    all["vhosts"].get_array().push_back(ToJsonString(vhost));
+    for (const json::value& link : ListOf(part, "links")) all["links"].get_array().push_back(link);
+    for (const char* const flag : {"is_old", "is_whole", "was_uncounted"}) {
+      if (IsTrue(part, flag)) all[flag] = true;
+    }
+  }
+  return state;
+}
+
+json::array SplitState(const json::value& state) {
+  json::array parameters;
+  for (const json::value& vhost : ListOf(state, "vhosts")) {
+    parameters.push_back(json::object{{"name", RecordNameOf(TextOf(vhost))},
+                                      {"value", PartOfRecord(state, {TextOf(vhost)})}});
+  }
+  return parameters;
+}
+
+absl::Status StoreGlobal(Call& call, const json::value& parameter) {
+  api::GlobalParameter request;
+  request.set_name(TextOf(parameter, "name"));
+  request.mutable_value()->set_text(json::serialize(FieldOf(parameter, "value")));
+  api::Done done;
+  return call.node().Ask(&api::ParameterAdmin::Stub::SetGlobalParameter, request, &done);
+}
+
+absl::Status RemoveState(Call& call, const std::set<std::string>& vhosts) {
+  WARREN_ASSIGN_OR_RETURN(const Records records, ReadRecords(call));
+  for (const auto& [name, record] : records) {
+    std::set<std::string> others;
+    for (const json::value& vhost : ListOf(record, "vhosts")) {
+      if (!vhosts.contains(TextOf(vhost))) others.insert(TextOf(vhost));
+    }
+    if (others.size() == ListOf(record, "vhosts").size()) continue;
+    const json::value rest = json::object{{"name", name}, {"value", PartOfRecord(record, others)}};
+    WARREN_RETURN_IF_ERROR(others.empty() ? ClearGlobal(call, name) : StoreGlobal(call, rest));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace warren::cli

@@ -1,0 +1,28 @@
+// The state of migrations in the global parameters of this cluster.
+//
+// Each virtual host has its own record, so steps for different ones can run at the same time. Older
+// versions wrote one record for all of them, in the same format.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <set>
+#include <string>
+
+#include "absl/status/statusor.h"
+
+#include "cli/call.h"
+
+namespace warren::cli {
+
+// Returns one record for the virtual host that the call names, or else for all that are being
+// migrated; null if there is none. Its field `is_old` says that an older version wrote a part.
+// Returns FAILED_PRECONDITION if they differ in their cluster or direction.
+absl::StatusOr<boost::json::value> ReadState(Call& call);
+
+// Returns a global parameter for each virtual host of `state`, in the format of definitions.
+boost::json::array SplitState(const boost::json::value& state);
+
+absl::Status StoreGlobal(Call& call, const boost::json::value& parameter);
+absl::Status RemoveState(Call& call, const std::set<std::string>& vhosts);
+
+}  // namespace warren::cli
