@@ -53,4 +53,8 @@ inline constexpr std::string_view kRefusedByHeader = "x-warren-refused-by";
 // queue may remain; only a mandatory message is returned then.
 inline constexpr std::string_view kOnlyQueuesHeader = "x-warren-only-queues";
 
+// Client property, string: all messages of the connection are moved messages for this queue; see
+// ClientMessage::moved_to. Ignored unless the connection belongs to the node itself.
+inline constexpr std::string_view kMoveToProperty = "x-warren-move-to";
+
 }  // namespace warren::broker

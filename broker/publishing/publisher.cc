@@ -35,7 +35,15 @@ void Keep(RoutingResult&& routed, bool mandatory, std::vector<OutgoingMessage>* 
 // Borrows from the client's message.
 struct Publisher::Checked {
   explicit Checked(const ClientMessage& unchecked)
-      : message(unchecked), keys(unchecked.routing_key) {}
+      : message(unchecked), keys(is_moved() ? *unchecked.moved_to : unchecked.routing_key) {}
+
+  bool is_moved() const { return message.moved_to != nullptr; }
+  // The history of a moved message was written by a broker, so it continues here.
+  bool HasDeaths() const {
+    if (!is_moved()) return false;
+    const std::optional<amqp::TableView> headers = properties.headers();
+    return headers && headers->Has("x-death");
+  }
 
   amqp::Properties& Change() {
     if (!changed) changed = amqp::Properties::DecodeValid(properties.bytes());
@@ -113,7 +121,7 @@ Refusal Publisher::Publish(const ClientMessage& message, std::vector<OutgoingMes
   if (refusal) return refusal;
   // The tracer may fetch a newer topology, but the routes point into this one.
   const auto keep = exchange_.vhost->record().tracing ? topology : nullptr;
-  if (!message.exchange.empty() || !IsReplyQueue(message.routing_key)) {
+  if (!message.exchange.empty() || !IsReplyQueue(message.routing_key) || checked.is_moved()) {
     return Route(*topology, checked, kept);
   }
   PublishReply(checked);
@@ -139,24 +147,29 @@ Refusal Publisher::Check(const Topology& topology, Checked* checked) {
   }
   auto properties = ReadProperties(message.properties);
   const ClientPlatform& platform = *sender_.platform;
-  if (properties.ok() && platform.config->interceptors.IsEnabled()) {
+  if (properties.ok() && platform.config->interceptors.IsEnabled() && !checked->is_moved()) {
     checked->intercepted =
         Intercept(*properties, platform.config->interceptors, platform.wall_now());
     properties = amqp::PropertiesView::Parse(checked->intercepted);
   }
   if (!properties.ok()) return Checked::Refuse(ReplyCode::kSyntaxError, properties.status());
   checked->properties = *properties;
+  const std::string_view exchange = checked->is_moved() ? std::string_view() : message.exchange;
   const bool is_last = exchange_.view != nullptr && exchange_.topology == &topology &&
-                       exchange_.version == topology.version() &&
-                       exchange_.name == message.exchange &&
+                       exchange_.version == topology.version() && exchange_.name == exchange &&
                        exchange_.principal_version == sender_.access->principal().version();
   if (!is_last) {
-    if (Refusal refusal = FindExchange(topology, message.exchange)) return refusal;
+    if (Refusal refusal = FindExchange(topology, exchange)) return refusal;
   }
   absl::StatusOr<queue::NewMessage> described =
       DescribeMessage(*properties, message.body.size(), owner_);
   if (!described.ok()) return Checked::Refuse(ReplyCode::kPreconditionFailed, described.status());
   checked->description = *std::move(described);
+  if (checked->is_moved()) {
+    // The queue remembers the id if the message was here before it moved away.
+    checked->description.deduplication_id = {};
+    return std::nullopt;
+  }
   if (MayHaveCopies(*properties)) {
     if (Refusal refusal = checked->ReadCopies()) return refusal;
   }
@@ -231,6 +244,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
       {.head = {.exchange = message.exchange,
                 .routing_key = message.routing_key,
                 .properties = checked.StoredProperties(&changed),
+                .has_deaths = checked.HasDeaths(),
                 .blind_keys = checked.keys.blind},
        .keys = checked.keys.all,
        .properties = checked.properties,

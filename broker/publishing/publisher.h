@@ -34,6 +34,10 @@ struct ClientMessage {
   bool mandatory = false;       // If no queue receives the message, it is returned.
   bool wants_confirm = false;   // It gets the number confirms().last().
   bool selects_queues = false;  // The header kOnlyQueuesHeader applies.
+  // If not null, another broker has routed the message to its queue of this name. The message goes
+  // to that queue alone, unchanged. Only for the node's own principal: the exchange and the routing
+  // key are stored without any check.
+  const std::string* moved_to = nullptr;
 };
 
 // A routed message with its queues.

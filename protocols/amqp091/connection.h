@@ -64,6 +64,7 @@ class Connection final : public SocketClient {
   bool Can(std::string_view capability) const;
   bool is_link() const { return is_link_; }  // The client has kLinksCapability.
   void FlushLater(uint16_t channel);         // Calls Flush() on the channel at the end of the turn.
+  const std::string* moves_to() const { return moves_to_.get(); }  // See kMoveToProperty.
   // A channel can continue: processes the frames that were read but not processed.
   void Resume() override;
   void NoteClosed(uint16_t channel);  // The channel is removed at the end of the turn.
@@ -138,6 +139,7 @@ class Connection final : public SocketClient {
 
   State state_ = State::kHeader;
   std::unique_ptr<std::string> acts_for_;  // See ActFor().
+  std::unique_ptr<std::string> moves_to_;
 
   // ---- Negotiated
   amqp::PackedTable client_properties_;

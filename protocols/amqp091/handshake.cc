@@ -92,6 +92,8 @@ void Connection::OnStartOk(const amqp::ConnectionStartOk& start) {
   }
   const std::string mechanism(start.mechanism);
   if (acts_for_ != nullptr && acts_for_->empty()) {
+    if (const auto queue = client_properties_.FindText(kMoveToProperty))
+      moves_to_ = std::make_unique<std::string>(*queue);
     LogInAs(NodePrincipal());
     return AnswerLogin(mechanism, /*is_accepted=*/true);
   }

@@ -54,7 +54,8 @@ void Channel::PublishContent() {
                               .body = content.body,
                               .mandatory = content.mandatory,
                               .wants_confirm = confirms_,
-                              .selects_queues = connection_.is_link()};
+                              .selects_queues = connection_.is_link(),
+                              .moved_to = connection_.moves_to()};
   const bool is_accepted =
       Passes(transaction_ == nullptr ? publisher().Publish(message)
                                      : transactions().Publish(transaction_, message));
