@@ -180,7 +180,13 @@ void SetDelayedRetry(const Settings& from, queue::QueueConfig* config) {
 
 void SetQuorumOnly(const Settings& from, const ClusterSettings& settings,
                    queue::QueueConfig* config) {
-  const int64_t limit = from.DeliveryLimit().value_or(kDeliveryLimitByDefault);
+  // Declarations do not compare this argument, so a migration can keep the old broker's default.
+  const std::optional<int64_t> own_default =
+      settings.protocol >= replication::kProtocolMirroredQueues
+          ? from.Argument("x-default-delivery-limit")
+          : std::nullopt;
+  const int64_t limit =
+      from.DeliveryLimit().value_or(own_default.value_or(kDeliveryLimitByDefault));
   config->delivery_limit.reset();
   if (limit >= 0) {
     config->delivery_limit =
