@@ -6,21 +6,25 @@ warren_library(
     exchange_link.cc
     link_channels.cc
     link_json.cc
+    move_ledger.cc
+    move_link.cc
     path_header.cc
     provider.cc
+    queue_hold.cc
     queue_link.cc
     upstream.cc
     upstream_objects.cc
   DEPS
     warren::amqp warren::amqp_client warren::base warren::broker warren::catalog warren::links
     warren::parameters warren::routing warren::topology absl::flat_hash_map absl::status
-    absl::strings absl::time Boost::json)
+    absl::strings absl::synchronization absl::time Boost::json)
 
 warren_test(
   NAME federation_tests
   SOURCES
     binding_propagation_test.cc
     exchange_link_test.cc
+    move_ledger_test.cc
     path_header_test.cc
     provider_test.cc
     queue_link_test.cc

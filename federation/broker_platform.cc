@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -57,6 +58,24 @@ class BrokerDemand final : public QueueDemand {
   const std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
+// Bypasses the audit log: the records are written every few seconds, and by no user.
+MoveLedger::Store StoreOf(broker::Broker* broker) {
+  return {.read =
+              [broker](const std::string& name) {
+                const std::shared_ptr<const broker::Topology> topology = broker->topology();
+                const cluster::GlobalParameter* const found = topology->FindGlobalParameter(name);
+                return found == nullptr ? std::string() : found->value_json;
+              },
+          .write =
+              [broker](cluster::GlobalParameter record, std::function<void(bool)> done) {
+                broker->core().catalog().Submit(
+                    0, cluster::PutGlobalParameter{std::move(record)},
+                    [done = std::move(done)](const cluster::Outcome& outcome) {
+                      done(!outcome.error);
+                    });
+              }};
+}
+
 }  // namespace
 
 std::unique_ptr<QueueDemand> ObserveDemand(replication::ShardedNode* node,
@@ -79,6 +98,17 @@ FederationProvider::Platform PlatformOf(broker::Broker* broker, std::string conf
   };
   platform.observe_demand = [broker](const cluster::Queue& queue) {
     return ObserveDemand(&broker->node(), queue);
+  };
+  platform.ledger =
+      std::make_shared<MoveLedger>(broker->node().identity().node.value(), StoreOf(broker));
+  platform.find_queue_bindings = [broker](const cluster::Queue& queue) {
+    FederationProvider::Bindings bindings;
+    broker->ReadCatalog([&](const cluster::Catalog& catalog) {
+      const cluster::VhostContent* const content = catalog.state().FindVhost(queue.vhost);
+      if (content == nullptr) return;
+      bindings = content->bindings.ToDestination(cluster::DestinationKind::kQueue, queue.name);
+    });
+    return bindings;
   };
   return platform;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/catalog/records.h"
+#include "federation/move_ledger.h"
 #include "federation/queue_demand.h"
 #include "federation/upstream.h"
 #include "links/link.h"
@@ -33,6 +34,9 @@ struct ExchangeLinkData final : FederationLink {
 struct QueueLinkData final : FederationLink {
   std::shared_ptr<const cluster::Queue> queue;  // A running link follows changes of its members.
   std::function<std::unique_ptr<QueueDemand>(const cluster::Queue& queue)> observe_demand;
+  // Only for moves.
+  std::function<std::shared_ptr<MoveTally>()> open_tally;
+  std::vector<std::shared_ptr<const cluster::Binding>> bindings;  // Of an auto-delete queue.
 };
 
 }  // namespace warren::federation

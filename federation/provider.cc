@@ -10,6 +10,7 @@
 
 #include "base/percent_encoding.h"
 #include "broker/routing/stable_hash.h"
+#include "federation/move_link.h"
 #include "federation/queue_link.h"
 #include "federation/upstream_objects.h"
 
@@ -49,7 +50,10 @@ std::string RevisionOf(const FederationLink& link) {
     absl::StrAppend(&all, exchange->exchange->type, "\n",
                     std::string(exchange->exchange->arguments.bytes()));
   } else if (const auto* const queue = dynamic_cast<const QueueLinkData*>(&link)) {
-    absl::StrAppend(&all, queue->queue->group.value(), " ", upstream.drains);
+    // A move begins to drain without a restart, which would end its QueueHold.
+    absl::StrAppend(&all, queue->queue->group.value(), " ",
+                    upstream.drains && upstream.move == cluster::Move::kNo, " ",
+                    static_cast<int>(upstream.move));
   }
   return absl::StrFormat("%016x", broker::StableHash(all));
 }
@@ -57,8 +61,10 @@ std::string RevisionOf(const FederationLink& link) {
 // Returns whether a running link can keep its old data. Requires: the ids and revisions are equal.
 bool IsSame(const FederationLink& a, const FederationLink& b) {
   if (a.kind == Kind::kQueue) {
-    return static_cast<const QueueLinkData&>(a).queue->members ==
-           static_cast<const QueueLinkData&>(b).queue->members;
+    const auto& one = static_cast<const QueueLinkData&>(a);
+    const auto& other = static_cast<const QueueLinkData&>(b);
+    return one.queue->members == other.queue->members && one.bindings == other.bindings &&
+           a.upstream.drains == b.upstream.drains;
   }
   return static_cast<const ExchangeLinkData&>(a).bindings ==
          static_cast<const ExchangeLinkData&>(b).bindings;
@@ -69,7 +75,10 @@ std::unique_ptr<links::LinkLogic> MakeLogic(const std::shared_ptr<const links::L
   if (auto exchange = std::dynamic_pointer_cast<const ExchangeLinkData>(data)) {
     return std::make_unique<ExchangeLink>(std::move(exchange), features);
   }
-  return std::make_unique<QueueLink>(std::dynamic_pointer_cast<const QueueLinkData>(data));
+  auto queue = std::dynamic_pointer_cast<const QueueLinkData>(data);
+  if (queue->upstream.move != cluster::Move::kNo)
+    return std::make_unique<MoveLink>(std::move(queue));
+  return std::make_unique<QueueLink>(std::move(queue));
 }
 
 // The name of an upstream queue contains the name of this cluster; the rest is in the link's id.
@@ -135,6 +144,13 @@ void FederationProvider::ListQueue(const std::shared_ptr<const cluster::Queue>& 
         return std::make_unique<ConstantDemand>();
       };
     }
+    if (upstream.move != cluster::Move::kNo) {
+      link.open_tally = [ledger = platform_.ledger, queue, move = upstream.move] {
+        return ledger->Open(queue->vhost, queue->name, move);
+      };
+      if (queue->auto_delete && platform_.find_queue_bindings)  // Not needed for a mere list.
+        link.bindings = platform_.find_queue_bindings(*queue);
+    }
     listing->Add(std::move(link), Kind::kQueue, queue->name, upstream);
   }
 }
@@ -188,6 +204,8 @@ links::LinkSpec FederationProvider::MakeSpec(const std::shared_ptr<const Federat
   // The destination has no user, so the link has all permissions in this cluster. The link only
   // publishes to the exchange or queue that the policy selects.
   spec.destination = {.uris = {base::Secret("amqp://")}, .vhost = data->vhost};
+  if (upstream.move == cluster::Move::kIn) spec.destination.moves_to = data->object;
+  if (upstream.move == cluster::Move::kOut) std::swap(spec.source, spec.destination);
   spec.title = absl::StrCat("Federation link (upstream: ", upstream.name, ")");
   spec.reconnect_delay = upstream.reconnect_delay;
   spec.is_paused = upstream.is_paused;

@@ -29,6 +29,9 @@ class FederationProvider final : public links::LinkProvider {
     std::function<Bindings(const std::string& vhost, const std::string& exchange)> find_bindings;
     // Called on the links' thread.
     std::function<std::unique_ptr<QueueDemand>(const cluster::Queue& queue)> observe_demand;
+    // Only needed for moves. The function returns the bindings to a queue, and may block.
+    std::shared_ptr<MoveLedger> ledger{};
+    std::function<Bindings(const cluster::Queue& queue)> find_queue_bindings{};
   };
   explicit FederationProvider(Platform platform) : platform_(std::move(platform)) {}
 

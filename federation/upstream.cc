@@ -78,6 +78,7 @@ Upstream Resolve(const SelectedUpstream& selected, Kind kind, std::string_view n
   upstream.is_paused = keys.is_paused;
   upstream.rate_limit = keys.rate_limit;
   upstream.drains = keys.all_queues == cluster::AllQueues::kDrain;
+  upstream.move = keys.move;
   upstream.delivery_limit = keys.delivery_limit;
   upstream.refused_queue = keys.refused_queue;
   upstream.object = std::string(name);

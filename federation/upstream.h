@@ -35,6 +35,7 @@ struct Upstream {
   bool is_paused = false;
   uint32_t rate_limit = 0;  // In messages per second; 0: no limit.
   bool drains = false;      // A queue link also moves messages that no consumer waits for.
+  cluster::Move move = cluster::Move::kNo;
   uint32_t delivery_limit = cluster::kAssumedDeliveryLimit;
   std::string refused_queue;
 

@@ -5,7 +5,7 @@
 namespace warren::links {
 
 namespace client = amqp::client;
-using Answer = absl::StatusOr<client::Reply>;
+using CommandResult = absl::StatusOr<client::Reply>;
 
 void CommandChannel::Reset() {
   ++resets_;
@@ -15,7 +15,7 @@ void CommandChannel::Reset() {
 
 void CommandChannel::Call(Send send, Done done) {
   is_busy_ = true;
-  auto answered = [this, resets = resets_, done = std::move(done)](Answer answer) mutable {
+  auto answered = [this, resets = resets_, done = std::move(done)](CommandResult answer) mutable {
     if (resets != resets_ || run_->IsOver()) return;
     is_busy_ = false;
     done(std::move(answer));
@@ -39,9 +39,13 @@ void CommandChannel::FindQueue(const std::string& name, Done done) {
 void CommandChannel::FindExchange(const std::string& name, Done done) {
   client::ExchangeSpec exchange(name);
   exchange.passive = true;
-  Call(
-      [exchange](client::Channel& on, Done then) { on.DeclareExchange(exchange, std::move(then)); },
-      std::move(done));
+  DeclareExchange(std::move(exchange), std::move(done));
+}
+
+void CommandChannel::DeclareExchange(client::ExchangeSpec exchange, Done done) {
+  Call([exchange = std::move(exchange)](
+           client::Channel& on, Done then) { on.DeclareExchange(exchange, std::move(then)); },
+       std::move(done));
 }
 
 void CommandChannel::DeclareQueue(client::QueueSpec queue, Done done) {
@@ -52,10 +56,11 @@ void CommandChannel::DeclareQueue(client::QueueSpec queue, Done done) {
 
 void CommandChannel::EnsureQueue(client::QueueSpec queue, Done done) {
   const std::string name = queue.name;
-  FindQueue(name, [this, queue = std::move(queue), done = std::move(done)](Answer found) mutable {
-    if (!absl::IsNotFound(found.status())) return done(std::move(found));
-    DeclareQueue(std::move(queue), std::move(done));
-  });
+  FindQueue(name,
+            [this, queue = std::move(queue), done = std::move(done)](CommandResult found) mutable {
+              if (!absl::IsNotFound(found.status())) return done(std::move(found));
+              DeclareQueue(std::move(queue), std::move(done));
+            });
 }
 
 // Classic queues and RabbitMQ 3 refuse the limit -1. Neither has a limit by default.
@@ -66,13 +71,13 @@ void CommandChannel::EnsureOwnQueue(client::QueueSpec queue, Done done) {
   }
   client::QueueSpec unlimited = queue;
   unlimited.arguments.Set("x-delivery-limit", int64_t{-1});
-  EnsureQueue(std::move(unlimited),
-              [this, queue = std::move(queue), done = std::move(done)](Answer declared) mutable {
-                if (!absl::IsFailedPrecondition(declared.status())) {
-                  return done(std::move(declared));
-                }
-                EnsureQueue(std::move(queue), std::move(done));
-              });
+  EnsureQueue(std::move(unlimited), [this, queue = std::move(queue),
+                                     done = std::move(done)](CommandResult declared) mutable {
+    if (!absl::IsFailedPrecondition(declared.status())) {
+      return done(std::move(declared));
+    }
+    EnsureQueue(std::move(queue), std::move(done));
+  });
 }
 
 void CommandChannel::Bind(client::BindingSpec binding, Done done) {

@@ -32,6 +32,7 @@ class CommandChannel {
   void FindQueue(const std::string& name, Done done);
   void FindExchange(const std::string& name, Done done);
   void DeclareQueue(amqp::client::QueueSpec queue, Done done);
+  void DeclareExchange(amqp::client::ExchangeSpec exchange, Done done);
   // Declares the queue only if it does not exist, so an existing one can have other settings.
   void EnsureQueue(amqp::client::QueueSpec queue, Done done);
   // As EnsureQueue(), for a queue in which messages wait for this link: it gets no delivery limit.

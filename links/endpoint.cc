@@ -9,6 +9,7 @@
 #include "amqp/uri.h"
 #include "base/status_macros.h"
 #include "base/text.h"
+#include "broker/ports/link_extensions.h"
 
 namespace warren::links {
 namespace {
@@ -46,6 +47,8 @@ absl::StatusOr<Target> ResolveTarget(const Endpoint& endpoint, size_t number) {
   if (target.is_local) {
     target.options.heartbeat_seconds = 0;   // A connection within a process cannot be lost.
     target.options.frame_max = UINT32_MAX;  // The broker's limit applies.
+    if (!endpoint.moves_to.empty())
+      target.options.properties.Set(broker::kMoveToProperty, endpoint.moves_to);
     if (!uri.username) {
       target.acts_for = endpoint.user;
       target.options.username = endpoint.user;

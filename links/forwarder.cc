@@ -55,11 +55,26 @@ auto Forwarder::UntilClosed(Callback callback) {
 
 void Forwarder::Open() {
   auto next = UntilClosed([this](const absl::StatusOr<client::Reply>& reply) {
-    reply.ok() ? OpenChannel() : Fail(reply.status());
+    if (!reply.ok()) return Fail(reply.status());
+    options_.own_exchange.empty() ? OpenChannel() : BindOwnExchange();
   });
   if (options_.queue) return commands_.EnsureQueue(*options_.queue, std::move(next));
   if (!options_.exchange.empty()) return commands_.FindExchange(options_.exchange, std::move(next));
   OpenChannel();
+}
+
+// The exchange ends with its binding. Otherwise an alternate exchange could take the messages.
+void Forwarder::BindOwnExchange() {
+  using Answer = absl::StatusOr<client::Reply>;
+  auto bound = UntilClosed(
+      [this](const Answer& reply) { reply.ok() ? OpenChannel() : Fail(reply.status()); });
+  auto declared = UntilClosed([this, bound](const Answer& reply) {
+    if (!reply.ok()) return Fail(reply.status());
+    if (options_.queue) commands_.Bind({options_.own_exchange, options_.queue->name, ""}, bound);
+  });
+  client::ExchangeSpec exchange(options_.own_exchange, "fanout");
+  exchange.auto_delete = true;
+  commands_.DeclareExchange(std::move(exchange), std::move(declared));
 }
 
 void Forwarder::OpenChannel() {
@@ -201,14 +216,15 @@ void Forwarder::EditHeaders(const HeldMessage& message, client::Message* outgoin
   const amqp::Table before = headers;
   headers.Erase("BCC");
   headers.Erase(broker::kOnlyQueuesHeader);
+  const bool limits_copies = options_.queue && !options_.is_move;
   if (run_->Supports(options_.end, broker::kLinksCapability) && !is_planted) {
     if (!message.only_queues.empty()) {
       headers.Set(broker::kOnlyQueuesHeader, message.only_queues);
       outgoing->mandatory = true;
-    } else if (options_.queue && headers.Find("CC") != nullptr) {
+    } else if (limits_copies && headers.Find("CC") != nullptr) {
       headers.Set(broker::kOnlyQueuesHeader, amqp::Array{amqp::Value(options_.queue->name)});
     }
-  } else if (const amqp::Value* const copies = before.Find("CC"); copies && options_.queue) {
+  } else if (const amqp::Value* const copies = before.Find("CC"); copies && limits_copies) {
     headers.Erase("CC");
     headers.Set("x-original-cc", *copies);
   }
@@ -253,7 +269,7 @@ void Forwarder::OnReturned(const client::ReturnedView& returned) {
   const amqp::Value* const queues = report.Find(broker::kRefusedByHeader);
   if (number == nullptr || queues == nullptr || queues->AsArray() == nullptr) return;
   auto* const message = FindPublished(static_cast<uint64_t>(number->AsInteger().value_or(0)));
-  if (message != nullptr && !queues->AsArray()->empty()) {
+  if (message != nullptr && !options_.is_move && !queues->AsArray()->empty()) {
     (*message)->only_queues = *queues->AsArray();
   }
 }

@@ -41,6 +41,9 @@ class Forwarder final : public MessageSink {
     // This queue or exchange must exist. That is checked by Open(), and every five seconds.
     std::optional<amqp::client::QueueSpec> queue{};  // Declared if it is missing, unless passive.
     std::string exchange{};
+    // With `queue`: a fanout exchange that Open() declares, and binds to that queue.
+    std::string own_exchange{};
+    bool is_move = false;  // Each message reaches one queue, whatever its header CC says.
     PrepareFn prepare{};
   };
 
@@ -58,6 +61,7 @@ class Forwarder final : public MessageSink {
  private:
   template <typename Callback>
   auto UntilClosed(Callback callback);
+  void BindOwnExchange();
   void OpenChannel();
   void Watch();
   void OnClosed(const absl::Status& why);

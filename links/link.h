@@ -59,7 +59,8 @@ struct Endpoint {
   // For URIs without host and user name: the user whose permissions apply. No password is needed.
   // Empty: the link has all permissions.
   std::string user{};
-  bool is_http = false;  // The URIs lead to HTTP servers. Only for destinations.
+  bool is_http = false;    // The URIs lead to HTTP servers. Only for destinations.
+  std::string moves_to{};  // A queue of this cluster; see broker::kMoveToProperty.
 };
 
 // Base class of the immutable settings that a component passes to its LinkLogic.

@@ -114,6 +114,7 @@ void Transfer::Hold(const client::DeliveryView& message) {
 
 void Transfer::OnSettled(const HeldMessage& message, MessageSink::Fate fate) {
   if (fate == MessageSink::Fate::kAccepted) {
+    if (options_.on_accepted) options_.on_accepted();
     is_doubted_ = false;
     if (!has_copy_ && !source_.SeesManyReturns()) run_->memory().has_failed = false;
   } else {

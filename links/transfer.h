@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,7 +44,8 @@ class Transfer {
     std::string refused_queue{};   // See IsolatedMessages.
     bool rejects_refused = false;  // Without that queue: reject them instead of holding them.
     WhenEmpty when_empty = WhenEmpty::kContinue;
-    bool is_wanted = true;  // See SetWanted().
+    bool is_wanted = true;                // See SetWanted().
+    std::function<void()> on_accepted{};  // The destination has a further message. May be null.
   };
   using MakeSink = absl::FunctionRef<std::unique_ptr<MessageSink>(MessageSink::Events)>;
 

@@ -81,8 +81,13 @@ UpstreamKeys ReadUpstream(ParameterReader* reader) {
   UpstreamKeys keys = ReadSharedKeys(reader);
   keys.uris = std::move(uris);
   keys.is_paused = reader->Flag(kPausedKey).value_or(false);
-  if (const auto drains = ReadChoice(reader, "all-queues", "on-demand", "drain")) {
-    keys.all_queues = *drains ? AllQueues::kDrain : AllQueues::kOnDemand;
+  // Moves are values of this key, so that older versions refuse them instead of ignoring them.
+  if (const auto mode = reader->OneOf(
+          "all-queues",
+          {"on-demand", "drain", "move-in", "move-in-drain", "move-out", "move-out-drain"})) {
+    keys.all_queues = mode->ends_with("drain") ? AllQueues::kDrain : AllQueues::kOnDemand;
+    if (mode->starts_with("move-in")) keys.move = Move::kIn;
+    if (mode->starts_with("move-out")) keys.move = Move::kOut;
   }
   const LinkAckMode ack_mode = keys.ack_mode.value_or(LinkAckMode::kOnConfirm);
   keys.rate_limit = ReadRateLimit(ack_mode, reader);

@@ -27,6 +27,14 @@ enum class AllQueues : uint8_t {
   kDrain,     // The links move all messages, also to queues without consumers.
 };
 
+// The values of all-queues that begin with "move-": the links of a migration, which leave messages
+// as they are.
+enum class Move : uint8_t {
+  kNo,
+  kIn,   // To this cluster.
+  kOut,  // From this cluster.
+};
+
 // The keys of an upstream, or of an element of an upstream set, which overrides those of the
 // upstream. Unset keys have defaults; federation/upstream.h has them.
 struct UpstreamKeys {
@@ -35,6 +43,7 @@ struct UpstreamKeys {
   bool is_paused = false;          // By an operator, until it is resumed.
   uint32_t rate_limit = 0;         // In messages per second, for each link; 0: no limit.
   AllQueues all_queues = AllQueues::kNo;
+  Move move = Move::kNo;
   uint32_t delivery_limit = kAssumedDeliveryLimit;
   std::string refused_queue;
 

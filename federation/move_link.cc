@@ -1,0 +1,191 @@
+#include "federation/move_link.h"
+
+#include <cstdint>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+
+#include "amqp/properties.h"
+#include "broker/ports/link_extensions.h"
+#include "broker/routing/stable_hash.h"
+
+namespace warren::federation {
+namespace {
+
+// How often the link looks for demand: while messages move, otherwise, and after an error.
+constexpr absl::Duration kBusyLookInterval = absl::Milliseconds(20);
+constexpr absl::Duration kIdleLookInterval = absl::Milliseconds(500);
+constexpr absl::Duration kFailedLookInterval = absl::Seconds(5);
+
+}  // namespace
+
+std::string ReturnExchangeOf(const std::string& queue) {
+  std::string name = absl::StrCat("warren-migration.", queue);
+  if (name.size() <= UINT8_MAX) return name;
+  return absl::StrCat("warren-migration.", absl::Hex(broker::StableHash(queue)));
+}
+
+// ---- Set-up -------------------------------------------------------------------------------------
+
+void MoveLink::Begin(links::LinkRun* run) {
+  run_ = run;
+  // The link reads or writes every queue, and decides which exchange a message seems to come from.
+  if (!upstream().user.empty()) {
+    return run->Fail(absl::PermissionDeniedError(
+        absl::StrCat("the upstream was set by the user '", upstream().user,
+                     "', but only warrenctl migrate may move messages")));
+  }
+  remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
+  if (!is_inbound()) return OpenSource();
+  remote_->FindQueue(upstream().object, [this](const absl::StatusOr<amqp::client::Reply>& found) {
+    if (absl::IsNotFound(found.status())) return DeclareRemoteQueue();
+    found.ok() ? OpenSource() : run_->Fail(found.status());
+  });
+}
+
+amqp::client::QueueSpec MoveLink::RemoteQueue() const {
+  amqp::client::QueueSpec spec(upstream().object);
+  spec.durable = data_->queue->durable;
+  spec.auto_delete = data_->queue->auto_delete;
+  spec.arguments = data_->queue->arguments.Unpack();
+  return spec;
+}
+
+void MoveLink::DeclareRemoteQueue() {
+  has_declared_ = true;
+  remote_->DeclareQueue(RemoteQueue(), [this](const absl::StatusOr<amqp::client::Reply>& reply) {
+    reply.ok() ? RestoreBindings(0) : run_->Fail(reply.status());
+  });
+}
+
+// An auto-delete queue ends with the link that holds it, but its publishers may still be there.
+void MoveLink::RestoreBindings(size_t first) {
+  if (first >= data_->bindings.size()) return OpenSource();
+  const cluster::Binding& binding = *data_->bindings[first];
+  amqp::client::BindingSpec spec(binding.source, upstream().object, binding.key);
+  spec.arguments = binding.arguments.Unpack();
+  remote_->Bind(std::move(spec), [this, first](const absl::StatusOr<amqp::client::Reply>& reply) {
+    const bool is_done = reply.ok() || absl::IsNotFound(reply.status());  // Without the exchange.
+    is_done ? RestoreBindings(first + 1) : run_->Fail(reply.status());
+  });
+}
+
+void MoveLink::OpenSource() {
+  run_->OpenChannel(links::End::kSource, [this](const auto& channel) {
+    if (run_->IsOver()) return;
+    channel.ok() ? StartTransfer(*channel) : run_->Fail(channel.status());
+  });
+}
+
+void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
+  const cluster::Queue& queue = *data_->queue;
+  // An idle consumer could become the active one. Only Warren is then read by a second consumer.
+  holds_by_consuming_ = queue.auto_delete && queue.config.single_active_consumer &&
+                        run_->Supports(links::End::kSource, broker::kLinksCapability);
+  if (queue.auto_delete && !holds_by_consuming_) {
+    hold_.emplace(run_, source_queue(), upstream().consumer_tag,
+                  has_declared_ ? QueueHold::When::kAlways : QueueHold::When::kConsumed);
+  }
+  tally_ = data_->open_tally();
+  if (is_inbound()) local_demand_ = data_->observe_demand(queue);
+  links::Transfer::Options options;
+  options.source.consumer.queue = source_queue();
+  options.source.consumer.consumer_tag = upstream().consumer_tag;
+  options.source.consumer.arguments = {{"x-priority", int64_t{-1}}};
+  options.source.uses_get = queue.auto_delete;
+  options.source.prefetch = upstream().prefetch;
+  options.source.delivery_limit = upstream().delivery_limit;
+  options.rate_limit = upstream().rate_limit;
+  options.is_wanted = false;
+  options.on_accepted = [this] {
+    tally_->Add();
+    if (!std::exchange(has_moved_, true)) run_->WakeAt(run_->Now() + kBusyLookInterval);
+  };
+  transfer_ = std::make_unique<links::Transfer>(
+      run_, std::move(options), std::move(channel),
+      [this](links::MessageSink::Events events) { return MakeSink(std::move(events)); });
+  transfer_->Start();
+  OnWake();
+}
+
+std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Events events) {
+  links::Forwarder::Options options;
+  options.is_move = true;
+  if (!is_inbound()) {
+    options.queue = RemoteQueue();
+    options.own_exchange = return_exchange_;
+  }
+  options.prepare = [this](const amqp::client::DeliveryView& delivery,
+                           amqp::client::Message* message) {
+    Prepare(delivery, message);
+    return true;
+  };
+  return std::make_unique<links::Forwarder>(run_, std::move(options), std::move(events));
+}
+
+// ---- While it runs ------------------------------------------------------------------------------
+
+void MoveLink::OnData(std::shared_ptr<const links::LinkData> data) {
+  data_ = std::static_pointer_cast<const QueueLinkData>(std::move(data));
+  if (local_demand_ != nullptr) local_demand_ = data_->observe_demand(*data_->queue);
+}
+
+void MoveLink::OnWake() {
+  const base::MonotonicTime now = run_->Now();
+  if (std::exchange(has_moved_, false)) busy_until_ = now + kIdleLookInterval;
+  tally_->Refresh(now);
+  if (hold_) hold_->Tick();
+  const bool is_recorded = tally_->is_recorded();
+  const bool must_take = upstream().drains || holds_by_consuming_ || (hold_ && hold_->is_last());
+  is_pulling_ = is_recorded && (must_take || LookForDemand());
+  transfer_->SetWanted(is_pulling_);
+  // `migrate start` relies on this: the queue of a running link is safe.
+  const bool is_ready = is_recorded && (!hold_ || hold_->IsSettled());
+  if (is_ready && !std::exchange(is_reported_, true)) run_->SetRunning();
+  run_->WakeAt(now + (now < busy_until_ ? kBusyLookInterval : kIdleLookInterval));
+}
+
+// Returns the latest answer of the destination, and requests the next one.
+bool MoveLink::LookForDemand() {
+  if (is_inbound()) {
+    const bool has_demand = local_demand_->latest();
+    local_demand_->Refresh();
+    return has_demand;
+  }
+  if (remote_->is_busy() || run_->Now() < next_remote_look_) return has_remote_demand_;
+  remote_->FindQueue(upstream().object, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
+    has_remote_demand_ = queue.ok() && queue->consumers > 0 && queue->messages == 0;
+    if (!queue.ok()) next_remote_look_ = run_->Now() + kFailedLookInterval;
+  });
+  return has_remote_demand_;
+}
+
+void MoveLink::Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message) {
+  message->exchange = delivery.exchange;
+  message->routing_key = delivery.routing_key;
+  message->mandatory = true;  // The message stays at the source if the queue was deleted.
+  message->properties = delivery.properties;
+  // The default exchange would also deliver the message to the queues in its header CC.
+  const bool is_direct = delivery.exchange.empty() && delivery.routing_key == upstream().object &&
+                         delivery.properties.find("CC") == std::string_view::npos;
+  if (!is_inbound() && !is_direct) message->exchange = return_exchange_;
+
+  // These headers describe the delivery to the link, and are no part of the message.
+  const bool has_counts = delivery.redelivered && data_->queue->traits().counts_deliveries;
+  if (!has_counts && upstream().trusts_user_id) return;
+  amqp::Properties properties = amqp::Properties::DecodeValid(delivery.properties);
+  bool is_changed = false;
+  if (has_counts && properties.headers) {
+    is_changed = properties.headers->Erase("x-delivery-count");
+    is_changed = properties.headers->Erase("x-acquired-count") || is_changed;
+    if (is_changed && properties.headers->empty()) properties.headers.reset();
+  }
+  if (!upstream().trusts_user_id && properties.user_id &&
+      *properties.user_id != run_->User(links::End::kDestination)) {
+    properties.user_id.reset();
+    is_changed = true;
+  }
+  if (is_changed) message->properties = properties_ = properties.Encode();
+}
+
+}  // namespace warren::federation

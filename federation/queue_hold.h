@@ -1,0 +1,61 @@
+// QueueHold: keeps the source of a link from deleting an auto-delete queue.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "amqp/client/channel.h"
+#include "base/monotonic_time.h"
+#include "links/command_channel.h"
+#include "links/link_logic.h"
+
+namespace warren::federation {
+
+// Has a consumer on the queue that receives no messages.
+//
+// Warren has an argument for that. For RabbitMQ, the consumer's channel has a prefetch count of 1
+// for all its consumers, which is used up by a message from a temporary queue. The channel is
+// replaced before RabbitMQ's consumer timeout would close it. It has its own connection, because
+// RabbitMQ stops reading from a publisher during an alarm.
+//
+// RabbitMQ deletes the queue when the hold ends as its last consumer. So a queue without consumers
+// is not held, and the link should empty the queue as soon as is_last().
+//
+// Threads: the links' thread. Must live until the connections are closed.
+class QueueHold {
+ public:
+  enum class When : uint8_t { kConsumed, kAlways };
+  QueueHold(links::LinkRun* run, std::string queue, std::string consumer_tag, When when);
+
+  void Tick();  // Call at least once a second.
+  // Returns false until the queue is held, is known to need no hold, or Problem() has a text.
+  bool IsSettled() const { return is_settled_ || !Problem().empty(); }
+  bool is_last() const { return is_last_; }
+  std::string Problem() const;
+
+ private:
+  using Channel = amqp::client::Channel;
+  void Attach();
+  void UsePrefetchUp();
+  void Consume();
+  void OnClosed(const Channel* channel, const absl::Status& why);
+
+  links::LinkRun* const run_;
+  const std::string queue_;
+  const std::string consumer_tag_;
+  const When when_;
+  const bool is_warren_;
+  links::CommandChannel commands_;
+  std::shared_ptr<Channel> channel_;  // Has the consumer.
+  std::shared_ptr<Channel> next_;     // Is being set up.
+  std::optional<base::MonotonicTime> attaching_since_;
+  base::MonotonicTime next_look_;
+  base::MonotonicTime renew_at_;
+  bool is_settled_ = false;
+  bool is_last_ = false;
+  std::string error_;
+};
+
+}  // namespace warren::federation
