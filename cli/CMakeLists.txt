@@ -42,10 +42,16 @@ warren_library(
     manual.cc
     memory_unit.cc
     migration/abort.cc
+    migration/auto_delete.cc
+    migration/back.cc
+    migration/back_definitions.cc
     migration/blocking_clients.cc
     migration/check.cc
+    migration/findings.cc
     migration/finish.cc
+    migration/kept_settings.cc
     migration/migration.cc
+    migration/moved_counts.cc
     migration/old_cluster.cc
     migration/start.cc
     migration/status.cc

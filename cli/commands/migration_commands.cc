@@ -13,17 +13,23 @@ struct MigrationStep {
   bool needs_start;
 };
 
+absl::Status FinishEitherDirection(Migration& migration) {
+  const bool is_back = migration.direction() == Migration::Direction::kBack;
+  return is_back ? AbortMigration(migration) : FinishMigration(migration);
+}
+
 constexpr MigrationStep kMigrationSteps[] = {
     {"check", CheckMigration, false}, {"start", StartMigration, false},
-    {"status", ShowMigration, true},  {"finish", FinishMigration, true},
-    {"abort", AbortMigration, true},
+    {"status", ShowMigration, true},  {"finish", FinishEitherDirection, true},
+    {"abort", AbortMigration, true},  {"back", MigrateBack, false},
 };
 
 absl::Status Migrate(Call& call) {
   const auto* const step =
       std::ranges::find(kMigrationSteps, call.Get("step"), &MigrationStep::name);
   if (step == std::end(kMigrationSteps)) {  // Not quoted: it may be a URL with a password.
-    return absl::InvalidArgumentError("the step must be check, start, status, finish or abort");
+    return absl::InvalidArgumentError(
+        "the step must be check, start, status, finish, abort or back");
   }
   absl::StatusOr<Migration> migration = Migration::Open(&call);
   if (!migration.ok()) return migration.status();
@@ -42,10 +48,12 @@ CommandGroup MigrationCommands() {
             .help = "Move from a running RabbitMQ to this cluster. check: report what will work, "
                     "differ or fail. start: import the definitions and link the queues. status: "
                     "show the messages and clients that are left. finish: move the remaining "
-                    "messages and remove the links. abort: return all messages to RabbitMQ. Each "
+                    "messages and remove the links. abort: return all messages to RabbitMQ. back: "
+                    "copy the definitions to a RabbitMQ, and move the messages there while the "
+                    "clients move; end it with finish. Each "
                     "step can be repeated after a failure. With --vhost, a step only concerns that "
                     "virtual host.",
-            .arguments = {{"step", "check, start, status, finish or abort"},
+            .arguments = {{"step", "check, start, status, finish, abort or back"},
                           {"url",
                            "RabbitMQ's management API with an administrator, such as "
                            "http://admin@old.example:15672; the password is read from the standard "
@@ -53,7 +61,8 @@ CommandGroup MigrationCommands() {
                            Count::kOptional}},
             .options = {{"amqp", "uris",
                          "RabbitMQ's nodes, such as amqp://a.example,amqp://b.example; default: "
-                         "the host of the URL"}},
+                         "the host of the URL"},
+                        {"check", "", "With back: only report what RabbitMQ cannot do"}},
             .timeout = absl::Hours(12),
             .is_harmful = true,
             .run = Migrate}}};

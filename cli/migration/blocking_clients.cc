@@ -1,6 +1,7 @@
 #include "cli/migration/blocking_clients.h"
 
 #include <boost/asio/io_context.hpp>
+#include <boost/json/parse.hpp>
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -11,6 +12,7 @@
 
 #include "amqp/client/connection.h"
 #include "base/status_macros.h"
+#include "cli/migration/json_fields.h"
 #include "net/http_client.h"
 #include "net/peer.h"
 
@@ -54,6 +56,11 @@ std::optional<uint64_t> Probe(io_context* context, client::Channel& channel,
 }  // namespace
 
 absl::StatusOr<std::string> HttpGet(const amqp::HttpUri& base, const std::string& path) {
+  return HttpSend(base, "GET", path, "");
+}
+
+absl::StatusOr<std::string> HttpSend(const amqp::HttpUri& base, const std::string& method,
+                                     const std::string& path, std::string body) {
   WARREN_ASSIGN_OR_RETURN(auto options, client::ConnectionOptions::FromUri(base.server));
   const std::string login = absl::StrCat(base.server.username.value_or(""), ":",
                                          base.server.password.value_or(base::Secret()).Reveal());
@@ -61,10 +68,13 @@ absl::StatusOr<std::string> HttpGet(const amqp::HttpUri& base, const std::string
   const uint16_t port = base.PortOrDefault();
   const std::string& name = tls.server_name.empty() ? options.host : tls.server_name;
   auto reply = net::HttpClient().SendAndWait(
-      {.url = absl::StrCat(tls.enabled ? "https://" : "http://", net::EndText(name, port),
+      {.method = method,
+       .url = absl::StrCat(tls.enabled ? "https://" : "http://", net::EndText(name, port),
                            absl::StripSuffix(base.target, "/"), path),
        .fields = {{"Authorization", "Basic " + absl::Base64Escape(login)},
-                  {"Accept", "application/json"}},
+                  {"Accept", "application/json"},
+                  {"Content-Type", "application/json"}},
+       .body = std::move(body),
        .tls = {.verify_peer = tls.verify_peer,
                .ca_file = tls.ca_file,
                .certificate_file = tls.certificate_file,
@@ -78,11 +88,14 @@ absl::StatusOr<std::string> HttpGet(const amqp::HttpUri& base, const std::string
     return absl::UnavailableError(
         absl::StrCat(reply.status().message(), "; use the port of the management API"));
   }
-  if (reply->status == 200) return std::move(reply->body);
+  if (reply->status / 100 == 2) return std::move(reply->body);
   if (reply->status == 401) {
     return absl::UnauthenticatedError("wrong password, or the user is not an administrator");
   }
-  return absl::UnavailableError(absl::StrCat("HTTP status ", reply->status));
+  boost::system::error_code ignored;
+  const std::string reason = TextOf(boost::json::parse(reply->body, ignored), "reason");
+  return absl::UnavailableError(
+      absl::StrCat("HTTP status ", reply->status, reason.empty() ? "" : ": ", reason));
 }
 
 absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReadyMessages(

@@ -15,9 +15,14 @@ namespace warren::cli {
 // The name of a migration's state, upstreams and connections, and the prefix of its shovels.
 inline constexpr char kMigrationName[] = "warren-migration";
 
-// Returns the body of the answer to GET `path`, below the path of `base`. Any status other than 200
+// Returns the body of the answer to GET `path`, below the path of `base`. Any status other than 2xx
 // is an error; 401 is UNAUTHENTICATED.
 absl::StatusOr<std::string> HttpGet(const amqp::HttpUri& base, const std::string& path);
+
+// The same for any method. `body` is JSON, or empty. An error contains the reason that the server
+// gives.
+absl::StatusOr<std::string> HttpSend(const amqp::HttpUri& base, const std::string& method,
+                                     const std::string& path, std::string body);
 
 struct QueueProbe {
   std::string name;

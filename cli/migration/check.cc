@@ -13,7 +13,9 @@
 #include "base/status_macros.h"
 #include "cli/definitions_upload.h"
 #include "cli/memory_unit.h"
+#include "cli/migration/findings.h"
 #include "cli/migration/json_fields.h"
+#include "cli/migration/kept_settings.h"
 #include "cli/migration/migration.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -23,27 +25,10 @@ namespace {
 namespace api = admin::v1;
 namespace json = boost::json;
 
-constexpr char kWorks[] = "works";
-constexpr char kDiffers[] = "differs";
-constexpr char kFails[] = "fails";
 constexpr char kProtocols[] = "Warren only supports AMQP 0-9-1, STOMP and the stream protocol";
 
 // The default of quorum queues in Warren and RabbitMQ 4, which links assume for their sources.
 constexpr uint64_t kDeliveryLimit = 20;
-
-struct Findings {
-  void Add(const char* result, const std::string& subject, const std::string& detail) {
-    api::MigrationFinding& row = rows.emplace_back();
-    row.set_result(result);
-    row.set_subject(subject);
-    row.set_detail(detail);
-  }
-  std::vector<api::MigrationFinding> rows;
-};
-
-std::string DescribeObject(const std::string& kind, const json::value& object) {
-  return Describe(kind, TextOf(object, "vhost"), TextOf(object, "name"));
-}
 
 // Adds an error of the import, such as "queues[3].arguments: ...", with the name of its object.
 void AddImportError(const json::value& definitions, const std::string& error, Findings* findings) {
@@ -57,7 +42,8 @@ void AddImportError(const json::value& definitions, const std::string& error, Fi
 }
 
 absl::Status CheckImport(const Migration& migration, Findings* findings) {
-  WARREN_ASSIGN_OR_RETURN(const json::value all, migration.old().ReadDefinitions());
+  WARREN_ASSIGN_OR_RETURN(json::value all, migration.old().ReadDefinitions());
+  WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &all));
   WARREN_ASSIGN_OR_RETURN(const api::Imported checked,
                           TryImport(migration.call(), json::serialize(all)));
   for (const std::string& each : checked.faults()) AddImportError(all, each, findings);
@@ -92,13 +78,13 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
   return absl::OkStatus();
 }
 
-void CheckQueue(const json::value& queue, const std::string& version, Findings* findings) {
+void CheckQueue(const json::value& queue, Findings* findings) {
   const std::string subject = DescribeObject("queue", queue);
   const json::value& policy = FieldOf(queue, "effective_policy_definition");
   if (IsTrue(queue, "auto_delete")) {
-    findings->Add(kDiffers, subject,
-                  "is deleted with its messages when its last consumer leaves the old cluster: "
-                  "move its publishers first");
+    findings->Add(
+        kDiffers, subject,
+        "stays when its last consumer leaves the old cluster; its messages then move here at once");
   }
   if (TextOf(queue, "type") == "classic" && !FieldOf(policy, "ha-mode").is_null()) {
     findings->Add(kWorks, subject, "stays mirrored, but needs a majority of its replicas");
@@ -116,9 +102,6 @@ void CheckQueue(const json::value& queue, const std::string& version, Findings* 
     findings->Add(kDiffers, subject,
                   absl::StrCat("has a delivery limit of ", limit,
                                ", and each failure of its link counts: raise it meanwhile"));
-  } else if (limit == UINT64_MAX && version.starts_with("3.")) {
-    findings->Add(kDiffers, subject,
-                  absl::StrCat("gets a delivery limit of ", kDeliveryLimit, ", as in RabbitMQ 4"));
   }
 }
 
@@ -146,7 +129,7 @@ absl::Status CheckQueues(const Migration& migration, Findings* findings) {
   for (const json::value& queue : queues) {
     ++types[IsTrue(queue, "exclusive") ? "exclusive" : TextOf(queue, "type")];
     if (IsTrue(queue, "exclusive")) continue;
-    CheckQueue(queue, migration.old().version(), findings);
+    CheckQueue(queue, findings);
     const uint64_t average = CountOf(queue, "message_bytes").value_or(0) /
                              std::max<uint64_t>(CountOf(queue, "messages").value_or(0), 1);
     if (average <= bytes_max) continue;
@@ -208,19 +191,7 @@ absl::Status CheckMigration(Migration& migration) {
   Output& output = migration.call().output();
   output.Remark(
       absl::StrCat("cluster '", migration.old().name(), "', RabbitMQ ", migration.old().version()));
-  output.BeginRows(
-      ColumnsOf({.name = "", .help = "", .row = api::MigrationFinding::descriptor()}, {}));
-  int failures = 0;
-  for (const char* const result : {kWorks, kDiffers, kFails}) {
-    for (const api::MigrationFinding& row : findings.rows) {
-      if (row.result() != result) continue;
-      output.AddRow(row);
-      if (row.result() == kFails) ++failures;
-    }
-  }
-  output.EndRows("");
-  if (failures == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(failures, " checks have failed"));
+  return findings.Print(output);
 }
 
 }  // namespace warren::cli

@@ -38,6 +38,16 @@ inline const boost::json::array& ListOf(const boost::json::value& object, const 
   return FieldOf(object, name).is_array() ? FieldOf(object, name).get_array() : empty;
 }
 
+// Both create the field if it is missing, and replace values that have another type.
+inline boost::json::value& EditField(boost::json::value& object, const char* name) {
+  return (object.is_object() ? object.get_object() : object.emplace_object())[name];
+}
+
+inline boost::json::array& EditList(boost::json::value& object, const char* name) {
+  boost::json::value& field = EditField(object, name);
+  return field.is_array() ? field.get_array() : field.emplace_array();
+}
+
 inline boost::json::string ToJsonString(const std::string& text) {
   return boost::json::string(text.data(), text.size());
 }

@@ -13,6 +13,7 @@
 #include "base/read_password.h"
 #include "base/status_macros.h"
 #include "cli/migration/json_fields.h"
+#include "cli/migration/moved_counts.h"
 #include "cli/migration/stored_state.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -149,6 +150,7 @@ absl::StatusOr<Migration> Migration::Open(Call* call) {
   }
   Migration migration(call, std::move(old));
   migration.is_started_ = !state.is_null();
+  if (TextOf(state, "direction") == "back") migration.direction_ = Direction::kBack;
   migration.url_ = WithoutPassword(uri);
   migration.amqp_ = amqp;
   migration.is_whole_ = is_old || IsTrue(state, "is_whole");
@@ -190,18 +192,22 @@ json::array Migration::StateParameters() const {
                                  {"cluster", old_.name()},
                                  {"is_whole", is_whole_ || !call_->Has("vhost")},
                                  {"was_uncounted", was_uncounted_},
+                                 {"direction", direction_ == Direction::kBack ? "back" : "in"},
                                  {"vhosts", vhosts},
                                  {"links", links}});
 }
 
 json::object Migration::UpstreamParameter(const std::string& vhost, Flow flow) const {
+  const bool is_in = direction_ == Direction::kIn;
+  const std::string mode =
+      absl::StrCat(is_in ? "move-in" : "move-out", flow == Flow::kDrain ? "-drain" : "");
   return {{"component", kUpstreamComponent},
           {"vhost", vhost},
           {"name", kMigrationName},
           {"value", json::object{{"uri", old_.UrisOf(vhost)},
-                                 {"all-queues", flow == Flow::kDrain ? "drain" : "on-demand"},
+                                 {"all-queues", mode},
                                  {"paused", flow == Flow::kPaused},
-                                 {"trust-user-id", true}}}};
+                                 {"trust-user-id", is_in || old_.may_impersonate()}}}};
 }
 
 absl::StatusOr<std::vector<api::Queue>> Migration::ReadQueues() const {
@@ -236,6 +242,12 @@ absl::Status Migration::SetParameter(const json::object& parameter) const {
   request.mutable_value()->set_text(json::serialize(FieldOf(fields, "value")));
   api::Done done;
   return call_->node().Ask(&Parameters::SetParameter, request, &done);
+}
+
+absl::Status Migration::StoreState() const {
+  for (const json::value& each : StateParameters())
+    WARREN_RETURN_IF_ERROR(StoreGlobal(*call_, each));
+  return absl::OkStatus();
 }
 
 absl::Status Migration::SetFlow(Flow flow) const {
@@ -283,6 +295,7 @@ absl::Status Migration::RemoveOwn(const std::string& component) const {
 absl::Status Migration::Remove() const {
   WARREN_RETURN_IF_ERROR(RemoveShovels());
   WARREN_RETURN_IF_ERROR(RemoveOwn(kUpstreamComponent));
+  WARREN_RETURN_IF_ERROR(RemoveMovedCounts(*this));
   return RemoveState(*call_, scope_.vhosts);
 }
 

@@ -26,10 +26,11 @@ class Migration {
  public:
   using Link = std::tuple<std::string, std::string, std::string>;  // Component, vhost, name.
   enum class Flow : uint8_t {
-    kOnDemand,  // Messages move to this cluster while consumers wait for them.
-    kDrain,     // All messages move to this cluster.
+    kOnDemand,  // Messages move while consumers wait for them.
+    kDrain,     // All messages move.
     kPaused,
   };
+  enum class Direction : uint8_t { kIn, kBack };  // To this cluster, or to the old one.
 
   // Connects to the old cluster. The call's URL and --amqp replace the stored ones. Returns
   // FAILED_PRECONDITION if a migration from another cluster is in progress.
@@ -43,6 +44,8 @@ class Migration {
   // Hides the virtual hosts of old() that are not being migrated. If `start` was meant for all of
   // them, those that were added since stay visible.
   absl::Status LimitToStarted();
+  Direction direction() const { return direction_; }
+  void set_direction(Direction direction) { direction_ = direction; }  // For later parameters.
 
   // Return the parameters that make up a migration, in the format of definitions.
   boost::json::array StateParameters() const;
@@ -52,8 +55,9 @@ class Migration {
   absl::StatusOr<std::vector<admin::v1::Queue>> ReadQueues() const;
   absl::StatusOr<std::set<Link>> ReadParameterNames() const;
   absl::Status SetParameter(const boost::json::object& parameter) const;
+  absl::Status StoreState() const;
   absl::Status SetFlow(Flow flow) const;
-  // Removes the shovels of an interrupted abort, which would move messages in a circle.
+  // Removes the shovels of an older version's abort, which would move messages in a circle.
   absl::Status RemoveShovels() const { return RemoveOwn("shovel"); }
   enum class Links : uint8_t { kResumed, kPaused };
   absl::Status SetImportedLinks(Links state) const;
@@ -81,6 +85,7 @@ class Migration {
   bool is_started_ = false;
   bool is_whole_ = false;  // It was started without --vhost.
   bool was_uncounted_ = false;
+  Direction direction_ = Direction::kIn;
   std::string url_;   // Without the password.
   std::string amqp_;  // The value of --amqp.
   Scope scope_;
@@ -91,6 +96,17 @@ absl::Status CheckMigration(Migration& migration);
 absl::Status StartMigration(Migration& migration);
 absl::Status ShowMigration(Migration& migration);
 absl::Status FinishMigration(Migration& migration);
-absl::Status AbortMigration(Migration& migration);
+absl::Status AbortMigration(Migration& migration);  // Also finishes Direction::kBack.
+absl::Status MigrateBack(Migration& migration);
+
+// Parts that several steps use.
+absl::Status RequireAnotherCluster(const Migration& migration);
+absl::Status RequireNoClients(const Migration& migration);  // In this cluster.
+// Waits until the links keep the auto-delete queues whose consumers will move. Warns if one cannot.
+absl::Status AwaitAutoDeleteQueues(const Migration& migration);
+// Moves all messages to the old cluster. Requires: the direction is kBack.
+absl::Status ReturnMessages(const Migration& migration);
+// Defines the links of this cluster in the old one, unless they exist there.
+absl::Status CopyLinksBack(Migration& migration);
 
 }  // namespace warren::cli

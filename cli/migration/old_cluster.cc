@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <map>
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 
 #include "base/percent_encoding.h"
 #include "base/status_macros.h"
@@ -86,7 +89,13 @@ absl::StatusOr<OldCluster> OldCluster::Open(amqp::HttpUri api, std::vector<amqp:
   OldCluster old;
   old.api_ = std::move(api);
   // Other users get lists that leave out objects without saying so.
-  WARREN_RETURN_IF_ERROR(old.Get("/api/users").status());
+  WARREN_ASSIGN_OR_RETURN(const json::array users, old.List("/api/users"));
+  for (const json::value& user : users) {
+    if (TextOf(user, "name") != old.user()) continue;
+    // The tags are a list, or in old versions one string.
+    old.may_impersonate_ =
+        absl::StrContains(json::serialize(FieldOf(user, "tags")), "impersonator");
+  }
   WARREN_ASSIGN_OR_RETURN(const json::value overview, old.Get("/api/overview"));
   old.name_ = TextOf(overview, "cluster_name");
   old.version_ = TextOf(overview, "rabbitmq_version");
@@ -101,6 +110,20 @@ absl::StatusOr<OldCluster> OldCluster::Open(amqp::HttpUri api, std::vector<amqp:
   }
   old.amqp_uris_ = std::move(amqp_uris);
   return old;
+}
+
+bool OldCluster::IsOlderThan(int major, int minor) const {
+  const std::vector<std::string> parts = absl::StrSplit(version_, '.');
+  std::pair<int, int> own;
+  return parts.size() > 1 && absl::SimpleAtoi(parts[0], &own.first) &&
+         absl::SimpleAtoi(parts[1], &own.second) && own < std::pair(major, minor);
+}
+
+absl::Status OldCluster::Send(const std::string& method, const std::string& path,
+                              std::string body) const {
+  const absl::Status sent = HttpSend(api_, method, path, std::move(body)).status();
+  if (sent.ok()) return sent;
+  return base::Annotate(sent, absl::StrCat("cannot ", method, " ", path, " at ", api_.ToText()));
 }
 
 json::array OldCluster::UrisOf(const std::string& vhost) const {

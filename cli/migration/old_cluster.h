@@ -37,7 +37,8 @@ struct OldConnection {
   bool is_ours = false;       // It belongs to the migration.
 };
 
-// Uses RabbitMQ's management API, and AMQP for counts that must be current. Changes nothing.
+// Uses RabbitMQ's management API, and AMQP for counts that must be current. Only Send() changes
+// anything.
 //
 // Thread safety: a plain value.
 class OldCluster {
@@ -48,6 +49,8 @@ class OldCluster {
 
   const std::string& name() const { return name_; }
   const std::string& version() const { return version_; }
+  bool IsOlderThan(int major, int minor) const;
+  bool may_impersonate() const { return may_impersonate_; }  // Publish with any user-id.
   std::string user() const { return api_.server.username.value_or(""); }
   // From now on, all lists leave out the objects of other virtual hosts. Nullopt: no limit.
   void LimitTo(std::optional<std::set<std::string>> vhosts) { vhosts_ = std::move(vhosts); }
@@ -59,6 +62,8 @@ class OldCluster {
   absl::StatusOr<boost::json::array> List(const std::string& path) const;
   // See SelectDefinitions().
   absl::StatusOr<boost::json::value> ReadDefinitions() const;
+  absl::Status Send(const std::string& method, const std::string& path,
+                    std::string body = "") const;
 
   // Returns an error unless the user can open an AMQP connection to the virtual host.
   absl::Status CheckAccess(const std::string& vhost) const;
@@ -82,6 +87,7 @@ class OldCluster {
   std::string name_;
   std::string version_;
   std::optional<std::set<std::string>> vhosts_;
+  bool may_impersonate_ = false;
 };
 
 // Returns the definitions of `vhosts` (nullopt: of all), without the users that only have

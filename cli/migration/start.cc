@@ -6,7 +6,9 @@
 #include "base/status_macros.h"
 #include "cli/definitions_upload.h"
 #include "cli/migration/json_fields.h"
+#include "cli/migration/kept_settings.h"
 #include "cli/migration/migration.h"
+#include "cli/migration/moved_counts.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -47,6 +49,8 @@ absl::StatusOr<json::array> ParametersToImport(const json::value& definitions,
   return parameters;
 }
 
+}  // namespace
+
 absl::Status RequireAnotherCluster(const Migration& migration) {
   api::ClusterStatus here;
   WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::NodeAdmin::Stub::GetClusterStatus,
@@ -57,11 +61,11 @@ absl::Status RequireAnotherCluster(const Migration& migration) {
                    "': check the URL, or rename this one with set_cluster_name"));
 }
 
-}  // namespace
-
 absl::Status StartMigration(Migration& migration) {
+  migration.set_direction(Migration::Direction::kIn);
   WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
   WARREN_ASSIGN_OR_RETURN(json::value definitions, migration.old().ReadDefinitions());
+  WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &definitions));
   json::array upstreams;
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     const std::string vhost = TextOf(each, "name");
@@ -77,9 +81,11 @@ absl::Status StartMigration(Migration& migration) {
   definitions.get_object()["global_parameters"] = std::move(globals);
 
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
+  if (!migration.is_started()) WARREN_RETURN_IF_ERROR(RemoveMovedCounts(migration));
   // One import, so that either the whole migration starts or nothing changes.
   Call& call = migration.call();
   WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(definitions), api::Piece()));
+  WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   call.output().Remark(absl::StrCat("the queues are linked to '", migration.old().name(),
                                     "'; move the consumers, then the publishers"));
   return absl::OkStatus();

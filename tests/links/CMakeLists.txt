@@ -10,5 +10,9 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME migration
     COMMAND Python3::Interpreter -m tests.links.migration --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME moves
+    COMMAND Python3::Interpreter -m tests.links.moves --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(moves PROPERTIES TIMEOUT 600 LABELS scenarios)
   set_tests_properties(federation shovels migration PROPERTIES TIMEOUT 600 LABELS scenarios)
 endif()

@@ -176,7 +176,7 @@ class Player:
         capabilities = {each: wire.Value("t", True) for each in _CAPABILITIES}
         capabilities.update(settings.get("capabilities", {}))
         self._say(name, 0, "connection.start-ok", {
-            "client-properties": {"product": wire.Value("S", "scenarios"),
+            "client-properties": {**settings.get("properties", {}), "product": wire.Value("S", "scenarios"),
                                   "capabilities": wire.Value("F", capabilities)},
             "mechanism": "PLAIN", "response": f"\0{user}\0{password}", "locale": "en_US"})
         tune = self._get(name, 0, "connection.tune").fields

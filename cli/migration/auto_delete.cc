@@ -1,0 +1,52 @@
+// Waits until the consumers of auto-delete queues may move.
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/status_macros.h"
+#include "cli/migration/migration.h"
+#include "proto/admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+// Describes a queue whose link is starting. Returns the errors of the other links in `errors`.
+absl::StatusOr<std::string> DescribeUnheldQueue(const Migration& migration,
+                                                std::map<std::string, std::string>* errors) {
+  namespace api = admin::v1;
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  std::set<std::string> auto_delete;
+  for (const api::Queue& queue : queues) {
+    if (queue.auto_delete()) auto_delete.insert(Describe("queue", queue.vhost(), queue.name()));
+  }
+  errors->clear();
+  std::string starting;
+  const auto look = [&](const api::FederationLink& link) {
+    const std::string queue = Describe("queue", link.vhost(), link.queue());
+    if (link.upstream() != kMigrationName || !auto_delete.contains(queue)) return;
+    if (!link.error().empty()) {
+      errors->emplace(queue, link.error());
+    } else if (link.status() != "running") {
+      starting = absl::StrCat("the link of ", queue);
+    }
+  };
+  WARREN_RETURN_IF_ERROR(migration.call().node().Read(
+      &api::FederationAdmin::Stub::ListFederationLinks, api::ListFederationLinksRequest(), look));
+  return starting;
+}
+
+}  // namespace
+
+absl::Status AwaitAutoDeleteQueues(const Migration& migration) {
+  std::map<std::string, std::string> errors;
+  WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeUnheldQueue(migration, &errors); }));
+  for (const auto& [queue, error] : errors) {
+    migration.call().output().Warn(absl::StrCat(
+        queue, " loses its messages if its last consumer leaves before its link runs: ", error));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace warren::cli

@@ -1,0 +1,148 @@
+// migrate back: copies the definitions to a RabbitMQ, and links the queues to it.
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/status_macros.h"
+#include "cli/migration/back_definitions.h"
+#include "cli/migration/findings.h"
+#include "cli/migration/json_fields.h"
+#include "cli/migration/migration.h"
+#include "cli/migration/moved_counts.h"
+#include "proto/admin.grpc.pb.h"
+
+namespace warren::cli {
+namespace {
+
+namespace api = admin::v1;
+namespace json = boost::json;
+
+// Each vhost gets the default queue type that is in effect.
+absl::StatusOr<json::value> ExportOwnDefinitions(const Call& call) {
+  Node& node = call.node();
+  std::string text;
+  WARREN_RETURN_IF_ERROR(node.Read(&api::DefinitionsAdmin::Stub::ExportDefinitions,
+                                   api::ExportDefinitionsRequest(),
+                                   [&text](const api::Piece& piece) { text += piece.text(); }));
+  boost::system::error_code error;
+  json::parse_options options;
+  options.max_depth = 64;
+  json::value definitions = json::parse(text, error, {}, options);
+  if (error) return absl::InternalError("the definitions of this cluster are not JSON");
+  std::optional<std::set<std::string>> vhosts;
+  if (call.Has("vhost")) vhosts.emplace().insert(call.vhost());
+  definitions = SelectDefinitions(std::move(definitions), vhosts);
+  if (ListOf(definitions, "vhosts").empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("this cluster has no vhost '", call.vhost(), "'"));
+  }
+  std::map<std::string, std::string> types;
+  WARREN_RETURN_IF_ERROR(
+      node.Read(&api::VhostAdmin::Stub::ListVhosts, api::ListVhostsRequest(),
+                [&types](const api::Vhost& row) { types[row.name()] = row.default_queue_type(); }));
+  for (json::value& vhost : EditList(definitions, "vhosts")) {
+    const json::string type = ToJsonString(types[TextOf(vhost, "name")]);
+    EditField(EditField(vhost, "metadata"), "default_queue_type") = type;
+  }
+  return definitions;
+}
+
+Migration::Link LinkOf(const json::value& parameter) {
+  return {TextOf(parameter, "component"), TextOf(parameter, "vhost"), TextOf(parameter, "name")};
+}
+
+// RabbitMQ cannot pause a link, and a link that runs in both clusters can duplicate messages. So
+// most links are copied at the end. Removes those from `definitions`, and returns the ones that are
+// to run in RabbitMQ.
+json::array TakeLinks(Migration& migration, json::value& definitions, Findings* findings) {
+  json::array others;
+  json::array links;
+  for (json::value& each : EditList(definitions, "parameters")) {
+    if (!IsLink(each) || !FieldOf(each, "value").is_object()) {
+      others.push_back(std::move(each));
+      continue;
+    }
+    const std::string subject = DescribeObject(TextOf(each, "component"), each);
+    if (IsTrue(FieldOf(each, "value"), "paused") &&
+        !migration.scope().links.contains(LinkOf(each))) {
+      findings->Add(kDiffers, subject, "is not copied, because RabbitMQ cannot pause it");
+      continue;
+    }
+    each.at("value").get_object().erase("paused");
+    const bool runs_in_both = ReadsOwnExchange(each);
+    findings->Add(kDiffers, subject,
+                  runs_in_both ? "runs in both clusters, each for its own publishers"
+                               : "runs here until finish copies it; check its URIs");
+    (runs_in_both ? others : links).push_back(std::move(each));
+  }
+  EditList(definitions, "parameters") = std::move(others);
+  return links;
+}
+
+// Without clients, nobody here needs the messages.
+absl::Status ReturnMessagesIfUnused(const Migration& migration) {
+  if (!RequireNoClients(migration).ok()) return absl::OkStatus();
+  const absl::Status returned = ReturnMessages(migration);
+  WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kOnDemand));
+  return absl::IsFailedPrecondition(returned) ? absl::OkStatus() : returned;  // A client has come.
+}
+
+}  // namespace
+
+absl::Status MigrateBack(Migration& migration) {
+  Call& call = migration.call();
+  const OldCluster& rabbit = migration.old();
+  WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
+  WARREN_ASSIGN_OR_RETURN(json::value definitions, ExportOwnDefinitions(call));
+  Findings findings;
+  WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(rabbit, &definitions, &findings));
+  TakeLinks(migration, definitions, &findings);
+  findings.Add(kDiffers, "moved messages",
+               "keep their routing key, but RabbitMQ shows the exchange warren-migration.QUEUE");
+  call.output().Remark(absl::StrCat("cluster '", rabbit.name(), "', RabbitMQ ", rabbit.version()));
+  WARREN_RETURN_IF_ERROR(findings.Print(call.output()));
+  if (call.Has("check")) return absl::OkStatus();
+
+  WARREN_RETURN_IF_ERROR(rabbit.Send("POST", "/api/definitions", json::serialize(definitions)));
+  for (const json::value& each : ListOf(definitions, "vhosts")) {
+    WARREN_RETURN_IF_ERROR(rabbit.CheckAccess(TextOf(each, "name")));
+    migration.scope().vhosts.insert(TextOf(each, "name"));
+  }
+  if (!migration.is_started()) WARREN_RETURN_IF_ERROR(RemoveMovedCounts(migration));
+  migration.set_direction(Migration::Direction::kBack);
+  WARREN_RETURN_IF_ERROR(migration.StoreState());
+  WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
+  WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kOnDemand));
+  WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
+  WARREN_RETURN_IF_ERROR(ReturnMessagesIfUnused(migration));
+  call.output().Remark(
+      absl::StrCat("the queues are linked to '", rabbit.name(),
+                   "'; move the consumers there, then the publishers, and run migrate finish"));
+  return absl::OkStatus();
+}
+
+absl::Status CopyLinksBack(Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(json::value definitions, ExportOwnDefinitions(migration.call()));
+  Findings shown_before;
+  WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(migration.old(), &definitions, &shown_before));
+  WARREN_ASSIGN_OR_RETURN(const json::array theirs, migration.old().List("/api/parameters"));
+  std::set<Migration::Link> existing;
+  for (const json::value& each : theirs) existing.insert(LinkOf(each));
+  json::array missing;
+  for (const json::value& link : TakeLinks(migration, definitions, &shown_before)) {
+    if (!migration.scope().vhosts.contains(TextOf(link, "vhost"))) continue;
+    migration.scope().links.insert(LinkOf(link));
+    if (!existing.contains(LinkOf(link))) missing.push_back(link);
+  }
+  WARREN_RETURN_IF_ERROR(migration.StoreState());
+  if (missing.empty()) return absl::OkStatus();
+  return migration.old().Send("POST", "/api/definitions",
+                              json::serialize(json::object{{"parameters", missing}}));
+}
+
+}  // namespace warren::cli

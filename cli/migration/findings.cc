@@ -1,0 +1,38 @@
+#include "cli/migration/findings.h"
+
+#include "absl/strings/str_cat.h"
+
+#include "cli/call.h"
+#include "cli/migration/json_fields.h"
+#include "cli/migration/old_cluster.h"
+
+namespace warren::cli {
+
+void Findings::Add(const char* result, const std::string& subject, const std::string& detail) {
+  admin::v1::MigrationFinding& row = rows.emplace_back();
+  row.set_result(result);
+  row.set_subject(subject);
+  row.set_detail(detail);
+}
+
+absl::Status Findings::Print(Output& output) const {
+  output.BeginRows(
+      ColumnsOf({.name = "", .help = "", .row = admin::v1::MigrationFinding::descriptor()}, {}));
+  int failures = 0;
+  for (const char* const result : {kWorks, kDiffers, kFails}) {
+    for (const admin::v1::MigrationFinding& row : rows) {
+      if (row.result() != result) continue;
+      output.AddRow(row);
+      if (row.result() == kFails) ++failures;
+    }
+  }
+  output.EndRows("");
+  if (failures == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(failures, " checks have failed"));
+}
+
+std::string DescribeObject(const std::string& kind, const boost::json::value& object) {
+  return Describe(kind, TextOf(object, "vhost"), TextOf(object, "name"));
+}
+
+}  // namespace warren::cli

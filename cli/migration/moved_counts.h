@@ -1,0 +1,32 @@
+// The numbers of messages that the links of a migration have moved. Format:
+// docs/formats/moved-counts.md.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+
+#include "cli/migration/migration.h"
+
+namespace warren::cli {
+
+// A message that was sent again after a broken connection may count twice.
+struct MovedCounts {
+  struct Queue {
+    uint64_t in = 0;   // To this cluster.
+    uint64_t out = 0;  // To the old one.
+  };
+  std::map<std::pair<std::string, std::string>, Queue> queues;  // By vhost and name. Missing: 0.
+  bool is_exact = true;  // False: more may have moved, because links run or a node has failed.
+};
+
+// These functions concern the virtual hosts of the migration.
+absl::StatusOr<MovedCounts> ReadMovedCounts(const Migration& migration);
+// Waits some seconds for the final counts. Requires: the links are paused.
+absl::StatusOr<MovedCounts> AwaitMovedCounts(const Migration& migration);
+absl::Status RemoveMovedCounts(const Migration& migration);
+
+}  // namespace warren::cli

@@ -1,0 +1,227 @@
+"""What a migration keeps of messages and queues, in both directions. The old cluster is a Warren node, or RabbitMQ."""
+
+import contextlib
+import json
+
+from tests.harness import runner
+from tests.harness.amqp.wire import Value
+from tests.harness.waiting import await_that
+from tests.links.clusters import WITH_RABBITMQ, start_rabbitmq
+from tests.links.migration import PASSWORD, TIMEOUT, USER, MigrationTest, policy, queue
+
+NEW_SETTINGS = {"default_queue_type": "quorum", "message_interceptors.incoming.set_header_timestamp.overwrite": "true",
+                "message_interceptors.incoming.set_header_routing_node.overwrite": "true"}
+
+
+def exchange(name):
+    return {"vhost": "/", "name": name, "type": "topic", "durable": True, "auto_delete": False, "arguments": {}}
+
+
+def binding(source, destination):
+    return {"vhost": "/", "source": source, "destination": destination, "destination_type": "queue", "routing_key": "#",
+            "arguments": {}}
+
+
+def seen(frame):
+    """Returns all that a consumer can see of a message."""
+    return frame.fields["exchange"], frame.fields["routing-key"], frame.properties, frame.body
+
+
+class MoveTest(MigrationTest):
+    def connect(self, broker, **settings):
+        return self.enterContext(contextlib.closing(broker.client(**settings)))
+
+    def send(self, client, source, key, body, **properties):
+        client.ask("confirm.select", {})
+        client.publish(source, key, body, **properties)
+        self.assertEqual(client.next().name, "basic.ack")
+
+    def consume(self, broker, name, prefetch=0):
+        client = self.connect(broker)
+        client.ask("basic.qos", {"prefetch-count": prefetch})
+        self.assertEqual(client.ask("basic.consume", {"queue": name, "consumer-tag": "c"}).name, "basic.consume-ok")
+        return client
+
+    def receive(self, client):
+        frame = client.next(30)
+        self.assertEqual(frame and frame.name, "basic.deliver")
+        return frame
+
+    def back(self, *words, code=0):
+        url = f"http://{USER}@127.0.0.1:{self.old.management_port}"
+        return self.new.ctl("migrate", "back", url, *words, stdin=PASSWORD, code=code)
+
+    def moved(self, direction, name):
+        records = [row["value"] for row in self.new.rows("list_global_parameters") if "-moved-" in row["name"]]
+        return sum(record[direction].get(name, 0) for record in records)
+
+    def check_messages_stay_as_they_are(self):
+        self.api("POST", "definitions", {
+            "exchanges": [exchange("shop"), exchange("retry"), exchange("parked")],
+            "queues": [queue("orders", dead_letter_exchange="retry"), queue("wait", dead_letter_exchange="parked"),
+                       queue("end"), queue("bystander")],
+            "bindings": [binding("shop", "orders"), binding("retry", "wait"), binding("parked", "end")]})
+        client = self.old.client()
+        self.send(client, "shop", "order.created", b"1", priority=3, timestamp=7, **{"user-id": USER},
+                  headers={"CC": Value("A", [Value("S", "bystander")])})
+        tag = client.ask("basic.get", {"queue": "orders"}).fields["delivery-tag"]
+        client.say("basic.reject", {"delivery-tag": tag, "requeue": False})
+        before = await_that(lambda: (got := client.ask("basic.get", {"queue": "wait"})).name == "basic.get-ok" and got,
+                            "a dead letter")
+        client.close()
+
+        self.migrate("start")
+        consumer = self.consume(self.new, "wait")
+        after = self.receive(consumer)
+
+        self.assertEqual(seen(after), seen(before))
+        consumer.say("basic.reject", {"delivery-tag": after.fields["delivery-tag"], "requeue": False})
+        client = self.connect(self.new)
+        dead = self.get(client, "end")
+        self.assertEqual((dead.fields["routing-key"], len(dead.properties["headers"]["x-death"].data)),
+                         ("order.created", 2))
+        self.assertTrue(self.is_empty(client, "bystander"))
+        await_that(lambda: self.moved("in", "wait") == 1, "the message is counted")
+
+    def check_queues_keep_their_type(self):
+        declarations = {"plain": {}, "lazy": {"x-queue-mode": Value("S", "lazy")}, "ranked": {"x-max-priority": Value("I", 4)}}
+
+        def declare(broker, names):
+            client = self.connect(broker)
+            for name in names:
+                answer = client.ask("queue.declare", {"queue": name, "durable": True, "arguments": declarations.get(name, {})})
+                self.assertEqual(answer.name, "queue.declare-ok", answer.fields)
+
+        declare(self.old, declarations)
+        self.migrate("start")
+
+        declare(self.new, [*declarations, "later"])
+        types = {row["name"]: row["type"] for row in self.new.rows("list_queues", "name", "type")}
+        self.assertEqual({types[name] for name in [*declarations, "later"]}, {"classic"})
+
+    def check_auto_delete_queue_keeps_its_backlog(self):
+        bodies = [b"%d" % number for number in range(10)]
+        self.api("POST", "definitions", {"queues": [queue("brief", auto_delete=True)]})
+        self.fill(self.old, "brief", bodies)
+        first = self.consume(self.old, "brief", prefetch=1)
+        self.receive(first)
+        self.migrate("start")
+        self.assertEqual(self.length(first, "brief"), 9)
+
+        first.ask("basic.cancel", {"consumer-tag": "c"})
+        first.close()
+        self.assertEqual(self.connect(self.old).ask("queue.declare", {"queue": "brief", "passive": True}).name,
+                         "queue.declare-ok")
+
+        second = self.consume(self.new, "brief")
+        self.assertEqual(sorted(self.receive(second).body for _ in bodies), bodies)
+
+    def check_no_delivery_limit(self, name):
+        self.queue(self.connect(self.new), name, queue_type="quorum")
+        self.fill(self.new, name, [b"1"])
+        consumer = self.consume(self.new, name)
+        for _ in range(25):
+            consumer.say("basic.reject", {"delivery-tag": self.receive(consumer).fields["delivery-tag"], "requeue": True})
+
+    def check_back(self):
+        self.new.ctl("import_definitions", stdin=json.dumps({
+            "vhosts": [{"name": "/", "default_queue_type": "classic"}],
+            "exchanges": [exchange("since")], "queues": [queue("busy", "quorum"), queue("idle")],
+            "bindings": [binding("since", "busy"), binding("since", "idle")],
+            "policies": [policy("busy", {"max-length": 9, "standby": False})]}))
+        publisher = self.new.client()
+        self.send(publisher, "since", "a.key", b"1", priority=2)
+        self.assertIn("does not have standby", self.back("--check"))
+        self.assertNotIn("busy", [each["name"] for each in self.api("GET", "queues")])
+
+        self.back()
+        consumer = self.consume(self.old, "busy")
+        message = self.receive(consumer)
+        self.assertEqual((message.fields["routing-key"], message.properties["priority"]), ("a.key", 2))
+        self.assertEqual(self.length(publisher, "idle"), 1)
+        self.assertEqual(self.api("GET", "policies/%2F/busy")["definition"], {"max-length": 9})
+        self.assertIn("is still connected", self.migrate("finish", code=69).stderr)
+        publisher.close()
+        self.migrate("finish")
+
+        self.assertEqual(self.get(self.connect(self.old), "idle").fields["routing-key"], "a.key")
+        self.assertEqual([each["name"] for each in self.api("GET", "exchanges") if "migration" in each["name"]], [])
+        self.assert_cleaned_up()
+
+
+class WarrenTest(MoveTest):
+    def setUp(self):
+        self.old = self.start_node("old", management=True)
+        self.new = self.start_node("new", NEW_SETTINGS, management=True)
+
+    def test_messages_stay_as_they_are(self):
+        self.check_messages_stay_as_they_are()
+
+    def test_queues_keep_their_type(self):
+        self.check_queues_keep_their_type()
+
+    def test_an_auto_delete_queue_keeps_its_backlog(self):
+        self.check_auto_delete_queue_keeps_its_backlog()
+
+    def test_back_copies_definitions_and_moves_messages_on_demand(self):
+        self.check_back()
+
+    def test_abort_keeps_the_routing_key(self):
+        self.api("POST", "definitions", {"exchanges": [exchange("x")], "queues": [queue("q")], "bindings": [binding("x", "q")]})
+        self.migrate("start")
+        with contextlib.closing(self.new.client()) as client:
+            self.send(client, "x", "a.key", b"1")
+        self.migrate("abort")
+        self.assertEqual(self.get(self.connect(self.old)).fields["routing-key"], "a.key")
+
+    def test_users_cannot_move_messages(self):
+        client = self.connect(self.new, properties={"x-warren-move-to": Value("S", "q")})
+        self.queue(client)
+        self.send(client, "amq.topic", "forged", b"1")
+        self.assertTrue(self.is_empty(client))
+
+        status, _ = self.new.api("PUT", "/parameters/federation-upstream/%2F/mine",
+                                 {"value": {"uri": self.old.uri, "all-queues": "move-out-drain"}})
+        self.assertEqual(status, 201)
+        await_that(lambda: "only warrenctl migrate" in self.new.ctl("federation_status", "error"), "the link is refused")
+
+    def test_the_default_delivery_limit_of_a_queue_is_not_compared(self):
+        self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue("q", "quorum", default_delivery_limit=-1)]}))
+        self.check_no_delivery_limit("q")
+
+
+class RabbitMqTest(MoveTest):
+    """With one RabbitMQ for all tests, because it needs seconds to start."""
+
+    only_if_named = WITH_RABBITMQ
+
+    @classmethod
+    def setUpClass(cls):
+        cls.old = start_rabbitmq(cls.enterClassContext, lambda _: {}, [], management=True)
+
+    def setUp(self):
+        await_that(lambda: self.api("GET", "overview").get("listeners"), "the management API answers", TIMEOUT)
+        self.new = self.start_node("new", NEW_SETTINGS)
+
+    def test_messages_stay_as_they_are(self):
+        self.check_messages_stay_as_they_are()
+
+    def test_queues_keep_their_type(self):
+        self.check_queues_keep_their_type()
+
+    def test_an_auto_delete_queue_keeps_its_backlog(self):
+        self.check_auto_delete_queue_keeps_its_backlog()
+
+    def test_back_copies_definitions_and_moves_messages_on_demand(self):
+        self.check_back()
+
+    def test_quorum_queues_of_version_3_get_no_delivery_limit(self):
+        if not self.api("GET", "overview")["rabbitmq_version"].startswith("3."):
+            self.skipTest("RabbitMQ 4 has the same default")
+        self.api("POST", "definitions", {"queues": [queue("patient", "quorum")]})
+        self.migrate("start")
+        self.check_no_delivery_limit("patient")
+
+
+if __name__ == "__main__":
+    runner.main()
