@@ -15,7 +15,7 @@ import time
 from bench.broker.comparing import new_parser, print_figure, run_and_clean_up, say
 from bench.broker.load import LoadTool
 from bench.cluster.clusters import WarrenCluster
-from bench.links import sides
+from bench.links import migration, sides
 from tests.harness.rabbitmq import RabbitMq
 from tests.harness.waiting import await_that
 
@@ -168,6 +168,7 @@ def run(options, stack):
     for kind, theirs in (rates[1] if options.against else {}).items():
         if kind in rates[0]:
             print_figure(f"links.{kind}.ratio", rates[0][kind] / theirs, "times")
+    migration.measure(tool, _TINY if options.tiny else 1_000_000, is_rabbitmq=bool(options.against))
     many(stack.enter_context(WarrenCluster()), 12 if options.tiny else 500)
     return []
 
