@@ -14,6 +14,7 @@
 #include "cluster/definitions/import.h"
 #include "cluster/definitions/table_json.h"
 #include "cluster/parameters/json_text.h"
+#include "cluster/parameters/migration.h"
 
 namespace warren::cluster {
 namespace {
@@ -185,6 +186,7 @@ class Sections {
   }
 
   void AddParameter(const Parameter& parameter) {
+    if (BelongsToMigration(parameter.name)) return;
     AddParameterValue(parameter.vhost, parameter.component, parameter.name,
                       ParseStoredJson(parameter.value_json), parameter.user);
   }
@@ -289,6 +291,7 @@ void PutWholeCluster(const State& state, const ExportOptions& options, std::stri
   for (const auto& [name, parameter] : state.global_parameters()) {
     // As in RabbitMQ, the identifier stays with its cluster.
     if (name == kImportedDigest || name.starts_with("internal")) continue;
+    if (BelongsToMigration(name)) continue;
     globals.Add(ToGlobal(name, ParseStoredJson(parameter->value_json)));
   }
   // RabbitMQ always has this parameter, so tools expect it.

@@ -5,6 +5,7 @@
 #include "federation/link_json.h"
 #include "management/list.h"
 #include "management/route.h"
+#include "management/routes/parameters.h"
 #include "management/routes/queue_rows.h"
 #include "operations/links.h"
 
@@ -24,7 +25,7 @@ std::vector<reports::Link> FederationLinks(const Context& context, const Request
       if (argument != "state" || value == link.status()) continue;
       if (value != "down" || !federation::IsDown(link.status())) return false;
     }
-    return visible.Has(link.vhost());
+    return visible.Has(link.vhost()) && !IsHiddenParameter(request, link.upstream());
   };
   std::vector<reports::Link> links;
   reports::Report report = operations::ListLinks(context, federation::kComponent);

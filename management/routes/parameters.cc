@@ -14,6 +14,7 @@
 #include "cluster/definitions/import.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
+#include "cluster/parameters/migration.h"
 #include "management/http/body.h"
 #include "management/list.h"
 #include "management/route.h"
@@ -46,7 +47,8 @@ Rows Parameters(const Context& context, const Request& request) {
     }
   });
   std::erase_if(found, [&](const auto& parameter) {
-    return !IsWanted(request, parameter->vhost, parameter->component, parameter->name);
+    return IsHiddenParameter(request, parameter->name) ||
+           !IsWanted(request, parameter->vhost, parameter->component, parameter->name);
   });
   std::vector<json::object> limits;
   for (const auto* const vhost : visible.vhosts()) {
@@ -92,6 +94,8 @@ std::string WhyInvalid(const Context& context, const Request& request,
 }
 
 HttpResponse PutParameter(const Context& context, const Request& request) {
+  if (IsHiddenParameter(request, request.Argument("name")))
+    return NotAuthorised("Not administrator user");
   Body body(request.http.body);
   const json::value* const value = body.Require("value");
   if (auto refusal = body.Refusal()) return *std::move(refusal);
@@ -128,11 +132,11 @@ json::object ToRow(const cluster::GlobalParameter& parameter) {
 using Globals = std::vector<std::shared_ptr<const cluster::GlobalParameter>>;
 
 // Also returns cluster_name if it is not set, because RabbitMQ always has it.
-Globals GlobalParameters(const Context& context) {
+Globals GlobalParameters(const Context& context, const Request& request) {
   Globals found;
   context.broker.ReadCatalog([&](const cluster::Catalog& catalog) {
     for (const auto& [name, parameter] : catalog.state().global_parameters()) {
-      found.push_back(parameter);
+      if (!IsHiddenParameter(request, name)) found.push_back(parameter);
     }
   });
   const bool has_name = std::any_of(found.begin(), found.end(), [](const auto& parameter) {
@@ -148,14 +152,14 @@ Globals GlobalParameters(const Context& context) {
 }
 
 std::optional<json::object> FindGlobal(const Context& context, const Request& request) {
-  for (const auto& parameter : GlobalParameters(context)) {
+  for (const auto& parameter : GlobalParameters(context, request)) {
     if (parameter->name == request.Argument("name")) return ToRow(*parameter);
   }
   return std::nullopt;
 }
 
 HttpResponse ListGlobalParameters(const Context& context, const Request& request) {
-  const Globals found = GlobalParameters(context);
+  const Globals found = GlobalParameters(context, request);
   return AnswerList(request, {.size = found.size(), .make = [&found](size_t row, const Columns&) {
                                 return ToRow(*found[row]);
                               }});
@@ -169,7 +173,8 @@ HttpResponse GetGlobalParameter(const Context& context, const Request& request) 
 // The broker's own parameters identify the cluster and its messages, for all vhosts.
 bool MayChangeGlobal(const Request& request, std::string_view name) {
   const bool is_own = name.starts_with("internal") || name == broker::kHistoryParameter ||
-                      name == broker::kClusterNameParameter || name == cluster::kImportedDigest;
+                      name == broker::kClusterNameParameter || name == cluster::kImportedDigest ||
+                      cluster::BelongsToMigration(name);
   return !is_own || request.IsAdministrator();
 }
 
@@ -195,11 +200,18 @@ HttpResponse DeleteGlobalParameter(const Context& context, const Request& reques
 
 }  // namespace
 
+bool IsHiddenParameter(const Request& request, std::string_view name) {
+  return cluster::BelongsToMigration(name) && !request.IsAdministrator();
+}
+
 json::object ParameterRow(const cluster::Parameter& parameter) {
+  json::value value = cluster::ParseStoredJson(parameter.value_json);
+  if (cluster::BelongsToMigration(parameter.name))
+    value = cluster::WithoutUriSecretsIn(std::move(value));
   return {{"vhost", Text(parameter.vhost)},
           {"component", Text(parameter.component)},
           {"name", Text(parameter.name)},
-          {"value", cluster::ParseStoredJson(parameter.value_json)}};
+          {"value", std::move(value)}};
 }
 
 void AddParameterRoutes(Routes* routes) {

@@ -22,6 +22,7 @@ namespace {
 using net::HttpResponse;
 std::shared_ptr<const cluster::Parameter> FindDefinition(const Context& context,
                                                          const Request& request) {
+  if (IsHiddenParameter(request, request.Argument("name"))) return nullptr;
   return operations::FindShovel(context, request.Argument("vhost"), request.Argument("name"));
 }
 
@@ -38,6 +39,7 @@ std::vector<json::object> Shovels(const Context& context, const Request& request
   };
   const reports::Report report = operations::ListLinks(context, shovel::kComponent);
   for (const reports::Link& link : report.links()) {
+    if (IsHiddenParameter(request, link.name())) continue;
     const std::string& vhost = link.shovel().vhost();
     // A shovel that was deleted may still be running.
     const bool exists =

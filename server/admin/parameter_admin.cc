@@ -5,6 +5,7 @@
 
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
+#include "cluster/parameters/migration.h"
 #include "operations/accounts.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/services.h"
@@ -45,10 +46,11 @@ class ParameterAdmin final : public api::ParameterAdmin::Service {
       row.set_vhost(parameter->vhost);
       row.set_component(parameter->component);
       row.set_name(parameter->name);
-      row.mutable_value()->set_text(request->hide_secrets()
-                                        ? boost::json::serialize(cluster::WithoutUriSecretsIn(
-                                              cluster::ParseStoredJson(parameter->value_json)))
-                                        : parameter->value_json);
+      const bool hides = request->hide_secrets() || (cluster::BelongsToMigration(parameter->name) &&
+                                                     !request->for_migration());
+      row.mutable_value()->set_text(hides ? boost::json::serialize(cluster::WithoutUriSecretsIn(
+                                                cluster::ParseStoredJson(parameter->value_json)))
+                                          : parameter->value_json);
       return row;
     });
   }
