@@ -87,6 +87,9 @@ class LinkRunnerImpl final : public LinkRunner,
     }
     status.data = spec_.data;
     if (run_ != nullptr) run_->Describe(&status);
+    // A link that waits for consumers has no rate from which a lag could be estimated.
+    const boost::json::value* const is_pulling = status.details.if_contains("is_pulling");
+    if (is_pulling != nullptr && *is_pulling == false) status.lag.reset();
     if (status.last_error.empty()) status.last_error = progress_->memory.last_gap;
     return status;
   }

@@ -217,7 +217,7 @@ LinkSamples SampleLinks(const Host& host) {
     sample.is_paused = status.state == links::LinkState::kPaused;
     sample.failures = status.failures;
     sample.forwarded = status.counters.forwarded;
-    sample.backlog = status.backlog;
+    if (status.lag) sample.backlog = status.backlog;  // Otherwise the link does not try to move it.
     sample.lag = status.lag;
     if (id.component == shovel::kComponent) {
       const api::Shovel row = ToRow(status, "");

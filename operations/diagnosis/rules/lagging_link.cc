@@ -25,7 +25,7 @@ void FindLaggingLink(const Observation& seen, Findings* found) {
                                                    : "A federation link falls behind",
            .evidence = absl::StrCat("Its backlog is ", CountText(backlog, "message"),
                                     ", and it moves ", RateText(rate), ".",
-                                    link.has_lag_seconds()
+                                    link.has_lag_seconds() && rate > 0
                                         ? " A new message will wait about " +
                                               TimeText(absl::Seconds(link.lag_seconds())) + "."
                                         : "",
