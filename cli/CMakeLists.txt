@@ -47,12 +47,14 @@ warren_library(
     migration/back_definitions.cc
     migration/blocking_clients.cc
     migration/check.cc
+    migration/compared_definitions.cc
     migration/findings.cc
     migration/finish.cc
     migration/kept_settings.cc
     migration/migration.cc
     migration/moved_counts.cc
     migration/old_cluster.cc
+    migration/proof.cc
     migration/start.cc
     migration/status.cc
     migration/stored_state.cc

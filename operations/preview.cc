@@ -1,6 +1,7 @@
 #include "operations/preview.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <tuple>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "broker/bootstrap.h"
 #include "broker/ports/reply_status.h"
 #include "cluster/catalog/catalog.h"
+#include "cluster/catalog/policies.h"
 #include "cluster/catalog/state_of.h"
 #include "cluster/partitions/overlay_catalog.h"
 #include "operations/catalog_differences.h"
@@ -185,6 +187,26 @@ absl::StatusOr<api::Preview> TryOnCatalog(
   return Summarize(differences, losses);
 }
 
+broker::CatalogWriter TrialWriter(const Context& context) {
+  const replication::NodeIdentity& self = context.broker.node().identity();
+  // The hashes of passwords and the places of new queues are not shown.
+  return broker::CatalogWriter({.config = &context.broker.config(),
+                                .new_salt = [] { return cluster::Salt(); },
+                                .members = [&self] { return std::vector{self.node}; },
+                                .node = self.node,
+                                .incarnation = self.incarnation,
+                                .logger = base::Logger()});
+}
+
+amqp::Table EffectivePolicyIn(const cluster::VhostContent& vhost, const cluster::Queue& queue) {
+  const auto find = [&vhost](cluster::PolicyKind kind, const std::string& name) {
+    const auto found = vhost.Policies(kind).find(name);
+    return found == vhost.Policies(kind).end() ? nullptr : found->second.policy.get();
+  };
+  return cluster::EffectivePolicy(find(cluster::PolicyKind::kUser, queue.policy),
+                                  find(cluster::PolicyKind::kOperator, queue.operator_policy));
+}
+
 }  // namespace
 
 absl::StatusOr<api::Preview> PreviewCommand(const Context& context,
@@ -197,14 +219,7 @@ absl::StatusOr<api::Preview> PreviewCommand(const Context& context,
 absl::StatusOr<api::Preview> PreviewImport(const Context& context, std::string_view source,
                                            std::string_view json, const std::string& vhost,
                                            const std::string& user) {
-  const replication::NodeIdentity& self = context.broker.node().identity();
-  // The hashes of passwords and the places of new queues are not shown.
-  const broker::CatalogWriter writer({.config = &context.broker.config(),
-                                      .new_salt = [] { return cluster::Salt(); },
-                                      .members = [&self] { return std::vector{self.node}; },
-                                      .node = self.node,
-                                      .incarnation = self.incarnation,
-                                      .logger = base::Logger()});
+  const broker::CatalogWriter writer = TrialWriter(context);
   WARREN_ASSIGN_OR_RETURN(
       const broker::CatalogStep step,
       writer.Import(*context.broker.topology(), source, json, {.vhost = vhost, .user = user}));
@@ -216,6 +231,29 @@ absl::StatusOr<api::Preview> PreviewImport(const Context& context, std::string_v
     skipped.set_reason(each.what);
   }
   return preview;
+}
+
+absl::Status PreviewPolicies(const Context& context, std::string_view json, api::Imported* reply) {
+  const broker::CatalogWriter writer = TrialWriter(context);
+  WARREN_ASSIGN_OR_RETURN(
+      const broker::CatalogStep step,
+      writer.Import(*context.broker.topology(), "definitions", json, {.vhost = "", .user = ""}));
+  cluster::Catalog copy(cluster::StateOf(DescribeCatalog(context)));
+  std::vector<cluster::Change> changes;
+  WARREN_RETURN_IF_ERROR(writer.Check(step, copy.Apply(step.command, &changes)));
+  for (const auto& [name, vhost] : copy.state().vhosts()) {
+    std::map<std::pair<std::string, std::string>, api::Imported::EffectivePolicy*> rows;
+    for (const auto& [queue_name, queue] : vhost.queues) {
+      api::Imported::EffectivePolicy*& row = rows[{queue->policy, queue->operator_policy}];
+      if (row == nullptr) {
+        row = reply->add_policies();
+        row->set_vhost(name);
+        *row->mutable_definition() = ToTable(EffectivePolicyIn(vhost, *queue));
+      }
+      row->add_queues(queue_name);
+    }
+  }
+  return absl::OkStatus();
 }
 
 api::Preview PreviewDeletingAll(const Context& context) {

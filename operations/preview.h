@@ -8,6 +8,7 @@
 
 #include "cluster/catalog/command.h"
 #include "operations/context.h"
+#include "proto/admin.pb.h"
 #include "proto/preview.pb.h"
 
 namespace warren::operations {
@@ -23,7 +24,10 @@ absl::StatusOr<api::Preview> PreviewImport(const Context& context, std::string_v
                                            std::string_view json, const std::string& vhost,
                                            const std::string& user);
 
-// The same for the deletion of all definitions, by the reset of a single node.
+// Adds the effective policy that each queue would have after the import of a whole cluster.
+absl::Status PreviewPolicies(const Context& context, std::string_view json, api::Imported* reply);
+
+// Like PreviewCommand(), for the deletion of all definitions, by the reset of a single node.
 api::Preview PreviewDeletingAll(const Context& context);
 
 }  // namespace warren::operations

@@ -62,7 +62,11 @@ CommandGroup MigrationCommands() {
             .options = {{"amqp", "uris",
                          "RabbitMQ's nodes, such as amqp://a.example,amqp://b.example; default: "
                          "the host of the URL"},
-                        {"check", "", "With back: only report what RabbitMQ cannot do"}},
+                        {"check", "", "With back: only report what RabbitMQ cannot do"},
+                        {"report", "file", "finish, abort: also save the report as JSON"},
+                        {"delete-user", "",
+                         "finish, abort: delete the user of the URL in this cluster, unless it is "
+                         "the last administrator"}},
             .timeout = absl::Hours(12),
             .is_harmful = true,
             .run = Migrate}}};

@@ -8,7 +8,7 @@
 #include "cli/migration/backlog.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
-#include "cli/migration/moved_counts.h"
+#include "cli/migration/proof.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -137,16 +137,15 @@ absl::Status ReturnMessages(const Migration& migration) {
 absl::Status AbortMigration(Migration& migration) {
   const bool is_back = migration.direction() == Migration::Direction::kBack;
   WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
+  WARREN_ASSIGN_OR_RETURN(const Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kPaused));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   migration.set_direction(Migration::Direction::kBack);
   WARREN_RETURN_IF_ERROR(ReturnMessagesAndPause(migration));
-  // Otherwise a node could write its counts after they were removed.
-  WARREN_RETURN_IF_ERROR(AwaitMovedCounts(migration).status());
   WARREN_RETURN_IF_ERROR(DeleteReturnExchanges(migration));
   WARREN_ASSIGN_OR_RETURN(const bool has_streams, WarnOfStreams(migration));
-  WARREN_RETURN_IF_ERROR(migration.Remove());
+  WARREN_RETURN_IF_ERROR(proof.Conclude());
   migration.call().output().Remark(absl::StrCat("the migration is ",
                                                 is_back ? "finished" : "aborted", ": all messages",
                                                 has_streams ? " except those of streams" : "",

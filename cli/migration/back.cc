@@ -1,5 +1,4 @@
 // migrate back: copies the definitions to a RabbitMQ, and links the queues to it.
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <map>
 #include <optional>
@@ -10,6 +9,7 @@
 
 #include "base/status_macros.h"
 #include "cli/migration/back_definitions.h"
+#include "cli/migration/compared_definitions.h"
 #include "cli/migration/findings.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
@@ -23,17 +23,9 @@ namespace api = admin::v1;
 namespace json = boost::json;
 
 // Each vhost gets the default queue type that is in effect.
-absl::StatusOr<json::value> ExportOwnDefinitions(const Call& call) {
+absl::StatusOr<json::value> ExportOwnDefinitions(Call& call) {
   Node& node = call.node();
-  std::string text;
-  WARREN_RETURN_IF_ERROR(node.Read(&api::DefinitionsAdmin::Stub::ExportDefinitions,
-                                   api::ExportDefinitionsRequest(),
-                                   [&text](const api::Piece& piece) { text += piece.text(); }));
-  boost::system::error_code error;
-  json::parse_options options;
-  options.max_depth = 64;
-  json::value definitions = json::parse(text, error, {}, options);
-  if (error) return absl::InternalError("the definitions of this cluster are not JSON");
+  WARREN_ASSIGN_OR_RETURN(json::value definitions, ReadOwnDefinitions(call));
   std::optional<std::set<std::string>> vhosts;
   if (call.Has("vhost")) vhosts.emplace().insert(call.vhost());
   definitions = SelectDefinitions(std::move(definitions), vhosts);

@@ -1,5 +1,6 @@
 // migrate check: reports which parts of the old cluster will work, differ or fail.
 #include <algorithm>
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <map>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "base/status_macros.h"
 #include "cli/definitions_upload.h"
 #include "cli/memory_unit.h"
+#include "cli/migration/compared_definitions.h"
 #include "cli/migration/findings.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/kept_settings.h"
@@ -41,6 +43,41 @@ void AddImportError(const json::value& definitions, const std::string& error, Fi
   findings->Add(kFails, name.empty() ? path[0] : absl::StrCat(path[0], ": '", name, "'"), error);
 }
 
+absl::Status CheckPolicies(const OldCluster& old, const api::Imported& checked,
+                           Findings* findings) {
+  EffectivePolicies here;
+  for (const api::Imported::EffectivePolicy& each : checked.policies()) {
+    boost::system::error_code ignored;
+    const json::value definition = json::parse(each.definition().text(), ignored);
+    for (const std::string& queue : each.queues()) here[{each.vhost(), queue}] = definition;
+  }
+  WARREN_ASSIGN_OR_RETURN(const ComparedDefinitions result, ComparePolicies(old, here));
+  for (const auto& [subject, detail] : result.differences) findings->Add(kDiffers, subject, detail);
+  if (result.compared > 0 && result.differences.empty()) {
+    findings->Add(kWorks, "effective policies",
+                  absl::StrCat("equal for ", result.compared, " queues"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckUsers(Call& call, const json::value& definitions, Findings* findings) {
+  WARREN_ASSIGN_OR_RETURN(const json::value own, ReadOwnDefinitions(call));
+  std::map<std::string, const json::value*> here;
+  for (const json::value& user : ListOf(own, "users")) here[TextOf(user, "name")] = &user;
+  for (const json::value& user : ListOf(definitions, "users")) {
+    const auto found = here.find(TextOf(user, "name"));
+    if (found == here.end()) continue;
+    const auto is_equal = [&](const char* key) {
+      return FieldOf(user, key) == FieldOf(*found->second, key);
+    };
+    if (is_equal("password_hash") && is_equal("tags")) continue;
+    findings->Add(
+        kDiffers, absl::StrCat("user '", found->first, "'"),
+        "exists here: start replaces its password and tags with those of the old cluster");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckImport(const Migration& migration, Findings* findings) {
   WARREN_ASSIGN_OR_RETURN(json::value all, migration.old().ReadDefinitions());
   WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &all));
@@ -51,6 +88,8 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
   for (const api::Imported::Note& each : checked.notes())
     findings->Add(kDiffers, Describe("policy", each.vhost(), each.policy()), each.text());
   if (checked.faults().empty()) findings->Add(kWorks, "definitions", "can be imported");
+  WARREN_RETURN_IF_ERROR(CheckPolicies(migration.old(), checked, findings));
+  WARREN_RETURN_IF_ERROR(CheckUsers(migration.call(), all, findings));
   for (const json::value& vhost : ListOf(all, "vhosts")) {
     const absl::Status access = migration.old().CheckAccess(TextOf(vhost, "name"));
     findings->Add(access.ok() ? kWorks : kFails,

@@ -9,7 +9,9 @@
 
 #include "base/status_macros.h"
 #include "cli/migration/backlog.h"
+#include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
+#include "cli/migration/proof.h"
 
 namespace warren::cli {
 namespace {
@@ -85,8 +87,7 @@ absl::StatusOr<std::string> DescribeDrain(const Migration& migration) {
 }
 
 absl::StatusOr<bool> DrainAndVerify(const Migration& migration) {
-  WARREN_RETURN_IF_ERROR(RequireUnused(migration.old()));
-  WARREN_RETURN_IF_ERROR(DescribeRemaining(migration, Zeros::kTrusted).status());
+  WARREN_RETURN_IF_ERROR(CheckFinish(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kDrain));
   WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeDrain(migration); }));
@@ -97,17 +98,37 @@ absl::StatusOr<bool> DrainAndVerify(const Migration& migration) {
   return is_empty;
 }
 
+absl::StatusOr<std::string> DescribeEnd(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const boost::json::array vhosts, migration.old().List("/api/vhosts"));
+  const std::set<std::string>& finished = migration.scope().vhosts;
+  const bool is_all = std::all_of(
+      vhosts.begin(), vhosts.end(),
+      [&](const boost::json::value& each) { return finished.contains(TextOf(each, "name")); });
+  if (is_all) {
+    return absl::StrCat("the migration is finished: '", migration.old().name(),
+                        "' has no connections and no messages, and can be stopped");
+  }
+  return absl::StrCat("the migration is finished for '", absl::StrJoin(finished, "', '"),
+                      "'. Stop '", migration.old().name(),
+                      "' only when its other vhosts are finished, too");
+}
+
 }  // namespace
 
+absl::Status CheckFinish(const Migration& migration) {
+  WARREN_RETURN_IF_ERROR(RequireUnused(migration.old()));
+  return DescribeRemaining(migration, Zeros::kTrusted).status();
+}
+
 absl::Status FinishMigration(Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const Proof proof, Proof::Begin(&migration, Proof::Way::kIn));
   for (bool is_empty = false; !is_empty;) {
     WARREN_ASSIGN_OR_RETURN(is_empty, DrainAndVerify(migration));
   }
   WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kResumed));
-  WARREN_RETURN_IF_ERROR(migration.Remove());
-  migration.call().output().Remark(
-      absl::StrCat("the migration is finished: '", migration.old().name(),
-                   "' has no connections and no messages, and can be stopped"));
+  WARREN_ASSIGN_OR_RETURN(const std::string end, DescribeEnd(migration));
+  WARREN_RETURN_IF_ERROR(proof.Conclude());
+  migration.call().output().Remark(end);
   return absl::OkStatus();
 }
 

@@ -108,5 +108,7 @@ absl::Status AwaitAutoDeleteQueues(const Migration& migration);
 absl::Status ReturnMessages(const Migration& migration);
 // Defines the links of this cluster in the old one, unless they exist there.
 absl::Status CopyLinksBack(Migration& migration);
+// Returns the error with which FinishMigration() would refuse to begin.
+absl::Status CheckFinish(const Migration& migration);
 
 }  // namespace warren::cli

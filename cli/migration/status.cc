@@ -62,11 +62,25 @@ absl::Status AddNewSide(const Migration& migration, QueueRows* rows) {
                                       api::ListFederationLinksRequest(), add_link);
 }
 
+absl::Status AdviseOnFinish(const Migration& migration) {
+  const Call& call = migration.call();
+  const bool is_back = migration.direction() == Migration::Direction::kBack;
+  const absl::Status ready = is_back ? RequireNoClients(migration) : CheckFinish(migration);
+  if (absl::IsFailedPrecondition(ready)) {
+    call.output().Remark(absl::StrCat("finish would refuse: ", ready.message()));
+    return absl::OkStatus();
+  }
+  WARREN_RETURN_IF_ERROR(ready);
+  call.output().Remark(absl::StrCat(is_back ? "this" : "the old",
+                                    " cluster has no clients: run migrate finish",
+                                    call.Has("vhost") ? " --vhost " + call.vhost() : ""));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status ShowMigration(Migration& migration) {
   Output& output = migration.call().output();
-  WARREN_ASSIGN_OR_RETURN(const auto obstacles, migration.old().ReadObstacles());
   QueueRows rows;
   WARREN_RETURN_IF_ERROR(AddOldQueues(migration.old(), &rows));
   // RabbitMQ does not list consumers if its statistics are disabled.
@@ -78,9 +92,7 @@ absl::Status ShowMigration(Migration& migration) {
       ColumnsOf({.name = "", .help = "", .row = api::MigratedQueue::descriptor()}, {}));
   for (const auto& [key, row] : rows) output.AddRow(row);
   output.EndRows("the old cluster has no queues");
-  for (const std::string& each : obstacles) output.Remark(absl::StrCat("old cluster: ", each));
-  if (obstacles.empty()) output.Remark("the old cluster has no clients: run migrate finish");
-  return absl::OkStatus();
+  return output.WritesText() ? AdviseOnFinish(migration) : absl::OkStatus();
 }
 
 }  // namespace warren::cli

@@ -12,6 +12,7 @@
 #include "cluster/definitions/paused_links.h"
 #include "cluster/parameters/json_text.h"
 #include "operations/policy_notes.h"
+#include "operations/preview.h"
 #include "proto/admin.grpc.pb.h"
 #include "server/admin/change_requests.h"
 #include "server/admin/pieces.h"
@@ -119,6 +120,9 @@ class DefinitionsAdmin final : public api::DefinitionsAdmin::Service {
       if (const auto* const put = std::get_if<cluster::PutPolicy>(&step))
         AddNotes(put->policy, reply);
     }
+    if (!import.faults.empty()) return grpc::Status::OK;
+    const absl::Status tried = operations::PreviewPolicies(admin_.context(), whole.text(), reply);
+    if (!tried.ok()) reply->add_faults(std::string(tried.message()));
     return grpc::Status::OK;
   }
 

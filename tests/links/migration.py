@@ -147,7 +147,7 @@ class WarrenTest(MigrationTest):
         holder.close()
         for name in ("relay", "tap"):
             self.old.ctl("clear_parameter", "shovel", name)
-        await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients")
+        await_that(lambda: "finish would refuse: queue 'late'" in self.migrate("status").stdout, "no clients")
         # A deleted shovel may have been connecting, and then shows up once more.
         await_that(lambda: "queue 'late' in vhost '/' has 1 messages" in self.migrate("finish", code=69).stderr,
                    "only the late queue is an obstacle")
