@@ -37,8 +37,8 @@ class MigrationTest(LinkTest):
         return answer
 
     def migrate(self, step, *words, code=0, password=PASSWORD):
-        """Only `check` and `start` get the URL and the password."""
-        login = [f"http://{USER}@127.0.0.1:{self.old.management_port}"] if step in ("check", "start") else []
+        """Only `check`, `start` and `back` get the URL and the password."""
+        login = [f"http://{USER}@127.0.0.1:{self.old.management_port}"] if step in ("check", "start", "back") else []
         ended = self.new.attempt("migrate", step, *login, *words, stdin=password if login else "")
         self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
         self.assertNotIn(password, ended.stdout + ended.stderr)

@@ -1,0 +1,49 @@
+"""Runs the example of docs/migrating-from-rabbitmq.md with RabbitMQ. With WARREN_UPDATE_GUIDE=1, writes the output of
+each step into the guide. Otherwise only checks that the guide has it: ports and versions differ between runs."""
+
+import os
+import pathlib
+import re
+
+from tests.harness import runner
+from tests.harness.waiting import await_that
+from tests.links import migration
+from tests.links.clusters import WITH_RABBITMQ, start_rabbitmq
+from tests.links.migration import TIMEOUT, policy, queue
+
+GUIDE = pathlib.Path(__file__).parents[2] / "docs/migrating-from-rabbitmq.md"
+
+
+class RabbitMqTest(migration.MigrationTest):
+    only_if_named = WITH_RABBITMQ
+
+    def show(self, step):
+        ended = self.migrate(step)
+        block = re.compile(rf"(<!-- output of {step} -->\n)(```text\n.*?```\n)?", re.DOTALL)
+        guide = GUIDE.read_text()
+        if os.environ.get("WARREN_UPDATE_GUIDE"):
+            GUIDE.write_text(block.sub(lambda old: f"{old[1]}```text\n{ended.stdout.expandtabs()}```\n", guide))
+        else:
+            self.assertTrue(block.search(guide)[2], f"the guide lacks the output of {step}: set WARREN_UPDATE_GUIDE=1")
+
+    def test_the_guide_has_the_output_of_each_step(self):
+        self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True)
+        migration.RabbitMqTest.await_api(self)
+        self.new = self.start_node("warren")
+        self.api("POST", "definitions", {"queues": [queue("orders", "quorum"), queue("mails")],
+                                         "policies": [policy("mails", {"max-length": 1000})]})
+        self.fill(self.old, "orders", [b"order"] * 120)
+        self.fill(self.old, "mails", [b"mail"] * 7)
+        await_that(lambda: [row.get("messages") for row in self.api("GET", "queues")] == [7, 120], "statistics", TIMEOUT)
+        self.show("check")
+        self.show("start")
+        await_that(lambda: all(row["link"] == "running" for row in self.status().values()), "running links", TIMEOUT)
+        await_that(lambda: "run migrate finish" in self.migrate("status").stdout, "no clients", TIMEOUT)
+        self.show("status")
+        self.show("finish")
+        self.show("back")
+        self.migrate("finish")
+
+
+if __name__ == "__main__":
+    runner.main()
