@@ -114,6 +114,9 @@ class StreamHandle {
     std::string_view reference = {};
     stream::PublishingId id = {};
     std::string_view chunk_filter = {};  // Of the chunk that it comes from, which has no values.
+    // The time at which another broker has stored it. Times never decrease, and a stream keeps only
+    // ChunkTimes::kPeriodsMax of them. Requires: replication::kProtocolMirroredQueues.
+    std::optional<stream::Timestamp> time = {};
   };
   // The outcome arrives in QueuePublisher::OnOutcome(); see also QueueHandle::Forget().
   virtual void Append(QueuePublisher* publisher, PublishTicket ticket, const NewEntry& entry) = 0;

@@ -22,6 +22,7 @@ uint32_t VersionOf(const T&) {
 uint32_t VersionOf(const Image& image) { return image.version; }
 uint32_t VersionOf(const Call& call) {
   const auto* const batch = std::get_if<AppendCall>(&call);
+  if (batch != nullptr && batch->time) return kThirdVersion;
   return batch == nullptr || batch->positions.empty() ? kFirstVersion : kSecondVersion;
 }
 uint32_t VersionOf(const Record& record) {
@@ -82,6 +83,7 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
     All(v.writer, v.incarnation, v.number, v.previous, v.named, v.stamped, v.offsets, v.attendance,
         v.content);
     Since2(v.positions);
+    if (version_ >= kThirdVersion) Of(v.time);
   }
   void Of(Ref<queue::RefusedMessage> v) {
     Of(v.slot);

@@ -86,7 +86,8 @@ struct AppendCall {
   std::vector<TrackedValue> offsets = {};
   std::optional<Attendance> attendance = {};
   Content content = {};
-  std::vector<LinkPosition> positions = {};  // Only in the second version.
+  std::vector<LinkPosition> positions = {};    // Only in the second version.
+  std::optional<stream::Timestamp> time = {};  // Only in the third. See StreamHandle::NewEntry.
 };
 struct AppendResult {
   // The batch was stored before, and the leader no longer knows which of its entries were refused.

@@ -91,7 +91,7 @@ void Leader::Append(const Asker& asker, AppendCall call) {
   const bool may_upgrade =
       !call.positions.empty() || group_->protocol() >= replication::kProtocolUpgradingMachines;
   if (may_upgrade && !Upgrade()) return ask_again("the leader is busy");
-  if (call.content.entries > 0 && !FollowWallClock()) return ask_again("the leader is busy");
+  if (call.content.entries > 0 && !SetClockFor(call)) return ask_again("the leader is busy");
 
   AppendResult result;
   Record record = RemoveDuplicates(std::move(call), &result);
@@ -104,14 +104,17 @@ void Leader::Append(const Asker& asker, AppendCall call) {
 }
 
 // Proposes a ClockSetting if the next chunk needs one. Returns false if the chunk must wait.
-bool Leader::FollowWallClock() {
+bool Leader::SetClockFor(const AppendCall& call) {
   const std::optional<replication::GroupHandle::Times> now = group_->ReadTimes();
   if (!now) return true;
+  const stream::Timestamp wall = {absl::ToUnixMillis(now->wall)};
   const ClockSetting setting = {.logged = TimestampOf(now->log),
-                                .shown = {absl::ToUnixMillis(now->wall)},
+                                .shown = std::min(call.time.value_or(wall), wall),
                                 .is_slow = now->is_slow};
   const int64_t error = clock_setting_.ShownAt(setting.logged).ms - setting.shown.ms;
-  if (std::abs(error) <= kChunkTimeErrorMaxMs) return true;
+  // Batches with the same given time share a setting, because their number is limited.
+  if (call.time ? clock_setting_.shown == setting.shown : std::abs(error) <= kChunkTimeErrorMaxMs)
+    return true;
   if (group_->protocol() < replication::kProtocolUpgradingMachines) {
     // A version without streams means that the node has not read the version from the catalog yet.
     return group_->protocol() >= replication::kProtocolStreams;

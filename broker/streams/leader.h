@@ -55,7 +55,7 @@ class Leader {
   }
   void AnswerInOrder(Pending pending);
   void Answer(Pending pending);
-  bool FollowWallClock();
+  bool SetClockFor(const AppendCall& call);
   raft::LogTime ExpulsionOf(const Attendant& attendant) const;
   std::optional<raft::LogTime> NextHousekeeping() const;
 

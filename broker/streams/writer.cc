@@ -82,8 +82,10 @@ void Writer::Append(QueuePublisher* publisher, PublishTicket ticket,
     chunk_entries_max_ *= 2;
     Seal();
   }
+  if (builder_ && open_.call.time != entry.time) Seal();
   const std::optional<uint32_t> position = MakeRoom(publisher, ticket, entry.entry.EncodedSize());
   if (!position) return;
+  open_.call.time = entry.time;
   builder_->Add(entry.entry, entry.filter_value);
   builder_->MergeFilter(entry.chunk_filter);
   if (entry.reference.empty()) return;
@@ -105,6 +107,7 @@ void Writer::Publish(QueuePublisher* publisher, PublishTicket ticket, queue::New
   const amqp::PropertiesView properties =
       amqp::PropertiesView::Parse(parsed->properties()).value_or(amqp::PropertiesView());
   const base::BytesChain body(parsed->body());
+  if (open_.call.time) Seal();
   const std::string_view head = platform_.shard->from_amqp091.Convert(
       parsed->exchange(), parsed->routing_key(), properties, body);
 
