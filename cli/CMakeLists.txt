@@ -57,6 +57,11 @@ warren_library(
     migration/proof.cc
     migration/start.cc
     migration/status.cc
+    migration/stream_copy.cc
+    migration/stream_here.cc
+    migration/stream_record.cc
+    migration/stream_there.cc
+    migration/streams.cc
     migration/stored_state.cc
     node.cc
     output.cc
@@ -70,7 +75,7 @@ warren_library(
     table.cc
   DEPS
     warren::admin_proto warren::message_admin_proto warren::preview_proto warren::standby_admin_proto
-    warren::backup warren::backup_admin_proto
+    warren::backup warren::backup_admin_proto warren::stream_codec
     warren::amqp_client warren::base warren::base_encryption warren::base_terminal warren::net_http warren::net_http_client
     absl::status absl::statusor absl::strings absl::time Boost::json)
 target_compile_definitions(warren_cli PRIVATE WARREN_VERSION="${PROJECT_VERSION}")

@@ -87,6 +87,7 @@ warren_library(
     stop_advisor.cc
     stream_access.cc
     stream_clients.cc
+    stream_contents.cc
     stream_lag.cc
     streams.cc
     trace_folder.cc

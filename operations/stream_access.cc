@@ -203,6 +203,15 @@ absl::Status StreamAccess::StoreOffset(const std::string& reference, stream::Off
 
 absl::Status StreamAccess::Read(const stream::OffsetSpec& start,
                                 absl::FunctionRef<bool(const StreamMessage&)> visit) {
+  const auto* const exact = std::get_if<stream::Offset>(&start);
+  const stream::Offset from = exact == nullptr ? stream::Offset() : *exact;
+  return ReadChunks(start, [&](const broker::StreamChunk& chunk) {
+    return VisitChunk(chunk, from, queue_->name, visit);
+  });
+}
+
+absl::Status StreamAccess::ReadChunks(const stream::OffsetSpec& start,
+                                      absl::FunctionRef<bool(const broker::StreamChunk&)> visit) {
   WARREN_ASSIGN_OR_RETURN(const broker::StreamStatus status, GetStatus());
   const auto* const exact = std::get_if<stream::Offset>(&start);
   const stream::Offset from = exact == nullptr ? status.first : std::max(*exact, status.first);
@@ -210,7 +219,7 @@ absl::Status StreamAccess::Read(const stream::OffsetSpec& start,
   Reader reader(this, start);
   while (true) {
     WARREN_ASSIGN_OR_RETURN(const auto chunk, reader.Next(status.next));
-    if (!chunk || !VisitChunk(*chunk, from, queue_->name, visit)) return absl::OkStatus();
+    if (!chunk || !visit(*chunk)) return absl::OkStatus();
   }
 }
 

@@ -53,6 +53,9 @@ class StreamAccess {
   // one chunk at a time. Meanwhile, the stream counts one more consumer.
   absl::Status Read(const stream::OffsetSpec& start,
                     absl::FunctionRef<bool(const StreamMessage&)> visit);
+  // Like Read(). The first chunk may begin before `start`.
+  absl::Status ReadChunks(const stream::OffsetSpec& start,
+                          absl::FunctionRef<bool(const broker::StreamChunk&)> visit);
 
  private:
   template <typename T>

@@ -62,6 +62,9 @@ CommandGroup MigrationCommands() {
             .options = {{"amqp", "uris",
                          "RabbitMQ's nodes, such as amqp://a.example,amqp://b.example; default: "
                          "the host of the URL"},
+                        {"offsets", "names",
+                         "The names of stored offsets in streams, such as billing,audit, if "
+                         "RabbitMQ cannot list them"},
                         {"check", "", "With back: only report what RabbitMQ cannot do"},
                         {"report", "file", "finish, abort: also save the report as JSON"},
                         {"delete-user", "",

@@ -9,6 +9,7 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/proof.h"
+#include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -70,8 +71,10 @@ absl::Status DeleteReturnExchanges(const Migration& migration) {
   return absl::OkStatus();
 }
 
-// Returns whether streams of this cluster may have messages.
-absl::StatusOr<bool> WarnOfStreams(const Migration& migration) {
+// Returns whether streams of this cluster may have messages that could not be copied.
+absl::StatusOr<bool> ReturnStreams(const Migration& migration) {
+  WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kBack, StreamExtent::kToEnd));
+  if (!migration.old().stream_uris().empty()) return false;
   WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
   bool found = false;
   for (const api::Queue& queue : queues) {
@@ -144,7 +147,13 @@ absl::Status AbortMigration(Migration& migration) {
   migration.set_direction(Migration::Direction::kBack);
   WARREN_RETURN_IF_ERROR(ReturnMessagesAndPause(migration));
   WARREN_RETURN_IF_ERROR(DeleteReturnExchanges(migration));
-  WARREN_ASSIGN_OR_RETURN(const bool has_streams, WarnOfStreams(migration));
+  WARREN_ASSIGN_OR_RETURN(const bool has_streams, ReturnStreams(migration));
+  // The copy may have taken long.
+  if (absl::Status unused = RequireNoClients(migration); !unused.ok()) {
+    migration.SetFlow(Migration::Flow::kOnDemand).IgnoreError();
+    return unused;
+  }
+  WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, StreamWay::kBack));
   WARREN_RETURN_IF_ERROR(proof.Conclude());
   migration.call().output().Remark(absl::StrCat("the migration is ",
                                                 is_back ? "finished" : "aborted", ": all messages",

@@ -14,6 +14,7 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/moved_counts.h"
+#include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -94,6 +95,17 @@ absl::Status MigrateBack(Migration& migration) {
   Findings findings;
   WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(rabbit, &definitions, &findings));
   TakeLinks(migration, definitions, &findings);
+  for (const json::value& queue : ListOf(definitions, "queues")) {
+    if (TextOf(FieldOf(queue, "arguments"), "x-queue-type") != "stream") continue;
+    findings.Add(kDiffers, DescribeObject("stream", queue),
+                 rabbit.stream_uris().empty()
+                     ? "keeps its messages here, unless the plugin rabbitmq_stream is enabled there"
+                     : "is copied with its stored offsets, but without times and filter values");
+    if (rabbit.stream_uris().empty() || !rabbit.IsOlderThan(3, 13)) continue;
+    findings.Add(kDiffers, DescribeObject("stream", queue),
+                 "its copied messages lack delivery mode, priority, expiration, type, app-id and "
+                 "headers that begin with x-, and reply-to begins with /queues/");
+  }
   findings.Add(kDiffers, "moved messages",
                "keep their routing key, but RabbitMQ shows the exchange warren-migration.QUEUE");
   call.output().Remark(absl::StrCat("cluster '", rabbit.name(), "', RabbitMQ ", rabbit.version()));
@@ -112,6 +124,7 @@ absl::Status MigrateBack(Migration& migration) {
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kOnDemand));
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(ReturnMessagesIfUnused(migration));
+  WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kBack, StreamExtent::kToNow));
   call.output().Remark(
       absl::StrCat("the queues are linked to '", rabbit.name(),
                    "'; move the consumers there, then the publishers, and run migrate finish"));

@@ -66,7 +66,8 @@ class RabbitMqAdapter {
     AdaptAccess(theirs);
     FilterList(all_, "global_parameters", [](const json::value& each) {
       const std::string name = TextOf(each, "name");
-      return name != "cluster_name" && name != "queue_history" && !name.starts_with("internal");
+      return name != "cluster_name" && name != "queue_history" && !name.starts_with("internal") &&
+             !name.starts_with(kMigrationName);
     });
     FilterList(all_, "policies", [this](json::value& each) {
       return AdaptPolicy(DescribeObject("policy", each), each);

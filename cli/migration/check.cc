@@ -19,6 +19,7 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/kept_settings.h"
 #include "cli/migration/migration.h"
+#include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -128,11 +129,6 @@ void CheckQueue(const json::value& queue, Findings* findings) {
   if (TextOf(queue, "type") == "classic" && !FieldOf(policy, "ha-mode").is_null()) {
     findings->Add(kWorks, subject, "stays mirrored, but needs a majority of its replicas");
   }
-  if (TextOf(queue, "type") == "stream") {
-    findings->Add(kDiffers, subject,
-                  "is created empty: its messages, stored offsets and publishing ids are not "
-                  "copied. Delete it in the old cluster when its consumers have read it");
-  }
   if (TextOf(queue, "type") != "quorum") return;
   const auto by_argument = CountOf(FieldOf(queue, "arguments"), "x-delivery-limit");
   const auto by_policy = CountOf(policy, "delivery-limit");
@@ -169,6 +165,10 @@ absl::Status CheckQueues(const Migration& migration, Findings* findings) {
     ++types[IsTrue(queue, "exclusive") ? "exclusive" : TextOf(queue, "type")];
     if (IsTrue(queue, "exclusive")) continue;
     CheckQueue(queue, findings);
+    if (TextOf(queue, "type") == "stream") {
+      const StreamFinding found = CheckStream(migration.old(), queue);
+      findings->Add(found.works ? kWorks : kDiffers, DescribeObject("queue", queue), found.detail);
+    }
     const uint64_t average = CountOf(queue, "message_bytes").value_or(0) /
                              std::max<uint64_t>(CountOf(queue, "messages").value_or(0), 1);
     if (average <= bytes_max) continue;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +13,7 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/proof.h"
+#include "cli/migration/streams.h"
 
 namespace warren::cli {
 namespace {
@@ -33,17 +35,21 @@ absl::Status RequireUnused(const OldCluster& old) {
 absl::StatusOr<std::string> DescribeRemaining(const Migration& migration, Zeros zeros) {
   WARREN_ASSIGN_OR_RETURN(const std::vector<OldQueue> queues, migration.old().ReadQueues(zeros));
   WARREN_ASSIGN_OR_RETURN(const auto queues_here, migration.ReadQueues());
-  std::set<std::pair<std::string, std::string>> linked;
-  for (const auto& queue : queues_here) linked.emplace(queue.vhost(), queue.name());
+  std::set<std::tuple<std::string, std::string, bool>> here;
+  for (const auto& queue : queues_here)
+    here.emplace(queue.vhost(), queue.name(), queue.type() == "stream");
   Backlog backlog;
   for (const OldQueue& queue : queues) {
     const std::string name = Describe("queue", queue.vhost, queue.name);
-    if (queue.is_stream && (queue.ready > 0 || queue.total > 0)) {
+    const bool copies_streams = !migration.old().stream_uris().empty();
+    const bool is_linked = here.contains({queue.vhost, queue.name, queue.is_stream});
+    if (queue.is_stream && copies_streams && is_linked) continue;
+    if (queue.is_stream && !copies_streams && (queue.ready > 0 || queue.total > 0)) {
       return absl::FailedPreconditionError(
-          absl::StrCat(name, " is a stream, whose messages are not moved. Delete it in the old ",
-                       "cluster when its consumers have read it"));
+          absl::StrCat(name, " is a stream, whose messages are not copied. Enable the plugin ",
+                       "rabbitmq_stream in the old cluster, or delete the stream there"));
     }
-    if (queue.ready > 0 && (queue.is_internal || !linked.contains({queue.vhost, queue.name}))) {
+    if (queue.ready > 0 && (queue.is_internal || !is_linked)) {
       return absl::FailedPreconditionError(absl::StrCat(
           name, " has ", *queue.ready, " messages in the old cluster, but no link. If it is new, ",
           "repeat migrate start. Otherwise consume its messages, or delete it there"));
@@ -125,6 +131,13 @@ absl::Status FinishMigration(Migration& migration) {
   for (bool is_empty = false; !is_empty;) {
     WARREN_ASSIGN_OR_RETURN(is_empty, DrainAndVerify(migration));
   }
+  absl::Status copied = CopyStreams(migration, StreamWay::kIn, StreamExtent::kToEnd);
+  if (copied.ok()) copied = RequireUnused(migration.old());  // The copy may have taken long.
+  if (!copied.ok()) {
+    migration.SetFlow(Migration::Flow::kOnDemand).IgnoreError();
+    return copied;
+  }
+  WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, StreamWay::kIn));
   WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kResumed));
   WARREN_ASSIGN_OR_RETURN(const std::string end, DescribeEnd(migration));
   WARREN_RETURN_IF_ERROR(proof.Conclude());

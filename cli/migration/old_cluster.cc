@@ -30,6 +30,23 @@ std::optional<amqp::Uri> FindAmqpListener(const amqp::HttpUri& api, const json::
   return std::nullopt;
 }
 
+// Listeners do not tell under which name a node can be reached, so each host gets each port.
+std::vector<amqp::Uri> FindStreamListeners(const std::vector<amqp::Uri>& hosts,
+                                           const json::value& overview) {
+  std::map<std::string, amqp::Uri> found;
+  for (amqp::Uri uri : hosts) {
+    for (const json::value& listener : ListOf(overview, "listeners")) {
+      if (TextOf(listener, "protocol") != (uri.tls ? "stream/ssl" : "stream")) continue;
+      uri.port = static_cast<uint16_t>(CountOf(listener, "port").value_or(0));
+      found.emplace(uri.ToText(), uri);
+    }
+  }
+  std::vector<amqp::Uri> uris;
+  uris.reserve(found.size());
+  for (const auto& [text, uri] : found) uris.push_back(uri);
+  return uris;
+}
+
 bool SupportsGet(const json::value& queue) {
   const std::string type = TextOf(queue, "type");
   return type == "quorum" ? !IsTrue(FieldOf(queue, "arguments"), "x-single-active-consumer")
@@ -108,6 +125,7 @@ absl::StatusOr<OldCluster> OldCluster::Open(amqp::HttpUri api, std::vector<amqp:
     uri.username = old.api_.server.username;
     uri.password = old.api_.server.password;
   }
+  old.stream_uris_ = FindStreamListeners(amqp_uris, overview);
   old.amqp_uris_ = std::move(amqp_uris);
   return old;
 }

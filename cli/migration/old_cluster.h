@@ -24,7 +24,7 @@ struct OldQueue {
   std::string vhost{};
   std::string name{};
   bool is_internal = false;         // It belongs to a link, and is never federated.
-  bool is_stream = false;           // Its messages are not moved.
+  bool is_stream = false;           // It never becomes empty.
   std::optional<uint64_t> ready{};  // Current.
   // From the statistics, which are several seconds old.
   std::optional<uint64_t> unacked{};
@@ -56,6 +56,8 @@ class OldCluster {
   void LimitTo(std::optional<std::set<std::string>> vhosts) { vhosts_ = std::move(vhosts); }
   // Returns the URIs of a virtual host for the parameter of a link. They contain the password.
   boost::json::array UrisOf(const std::string& vhost) const;
+  // The possible addresses of the stream protocol, with the login. Empty: it is not enabled.
+  const std::vector<amqp::Uri>& stream_uris() const { return stream_uris_; }
 
   // `path` begins with "/api/".
   absl::StatusOr<boost::json::value> Get(const std::string& path) const;
@@ -84,6 +86,7 @@ class OldCluster {
 
   amqp::HttpUri api_;
   std::vector<amqp::Uri> amqp_uris_;
+  std::vector<amqp::Uri> stream_uris_;
   std::string name_;
   std::string version_;
   std::optional<std::set<std::string>> vhosts_;

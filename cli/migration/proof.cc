@@ -12,6 +12,7 @@
 #include "cli/columns.h"
 #include "cli/migration/compared_definitions.h"
 #include "cli/migration/moved_counts.h"
+#include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -61,17 +62,18 @@ absl::Status SaveReport(const Call& call, const std::string& text, std::ios::ope
       absl::StrCat("--report: cannot write ", call.Get("report"), ": ", std::strerror(errno)));
 }
 
-// A client may have published in the old cluster since `finish` has found it empty.
-absl::Status RequireNoneLeft(const Migration& migration, const api::MigrationReport& report) {
+// A client may have published in the source since the step has found it empty.
+absl::Status RequireNoneLeft(const Migration& migration, Proof::Way way,
+                             const api::MigrationReport& report) {
+  const bool is_in = way == Proof::Way::kIn;
   for (const api::MigrationReport::Queue& row : report.queues()) {
     if (row.left() == 0) continue;
-    WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kOnDemand));
     return absl::FailedPreconditionError(
         absl::StrCat(Describe("queue", row.vhost(), row.name()), " has received ", row.left(),
-                     " messages in the old cluster meanwhile: move their publisher, and repeat ",
-                     "migrate finish"));
+                     " messages in ", is_in ? "the old" : "this",
+                     " cluster meanwhile: move their publisher, and repeat this step"));
   }
-  return absl::OkStatus();
+  return CopyStreams(migration, is_in ? StreamWay::kIn : StreamWay::kBack, StreamExtent::kVerify);
 }
 
 void PrintReport(const api::MigrationReport& report, Output* output) {
@@ -178,7 +180,10 @@ absl::Status Proof::Conclude() const {
   report.set_user(migration_->old().user());
   for (const std::string& vhost : migration_->scope().vhosts) report.add_vhosts(vhost);
   WARREN_RETURN_IF_ERROR(AddQueues(&report));
-  if (way_ == Way::kIn) WARREN_RETURN_IF_ERROR(RequireNoneLeft(*migration_, report));
+  if (absl::Status left = RequireNoneLeft(*migration_, way_, report); !left.ok()) {
+    migration_->SetFlow(Migration::Flow::kOnDemand).IgnoreError();
+    return left;
+  }
   WARREN_ASSIGN_OR_RETURN(const ComparedDefinitions definitions, CompareDefinitions(*migration_));
   report.set_compared_definitions(definitions.compared);
   for (const auto& [subject, detail] : definitions.differences) {

@@ -9,6 +9,7 @@
 #include "cli/migration/kept_settings.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/moved_counts.h"
+#include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -23,7 +24,7 @@ json::array TransferableGlobals(const json::value& definitions) {
   for (const json::value& each : ListOf(definitions, "global_parameters")) {
     const std::string name = TextOf(each, "name");
     if (name == "cluster_name" || name == "queue_history" || name.starts_with("internal")) continue;
-    globals.push_back(each);
+    if (!name.starts_with(kMigrationName)) globals.push_back(each);
   }
   return globals;
 }
@@ -86,6 +87,7 @@ absl::Status StartMigration(Migration& migration) {
   Call& call = migration.call();
   WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(definitions), api::Piece()));
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
+  WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kIn, StreamExtent::kToNow));
   call.output().Remark(absl::StrCat("the queues are linked to '", migration.old().name(),
                                     "'; move the consumers, then the publishers"));
   return absl::OkStatus();

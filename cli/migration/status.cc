@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
+#include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -92,6 +93,8 @@ absl::Status ShowMigration(Migration& migration) {
       ColumnsOf({.name = "", .help = "", .row = api::MigratedQueue::descriptor()}, {}));
   for (const auto& [key, row] : rows) output.AddRow(row);
   output.EndRows("the old cluster has no queues");
+  const bool returns = migration.direction() == Migration::Direction::kBack;
+  WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, returns ? StreamWay::kBack : StreamWay::kIn));
   return output.WritesText() ? AdviseOnFinish(migration) : absl::OkStatus();
 }
 

@@ -2,6 +2,7 @@
 #include "operations/dead_letters.h"
 #include "operations/message_search.h"
 #include "operations/redrive.h"
+#include "operations/stream_contents.h"
 #include "proto/message_admin.grpc.pb.h"
 #include "server/admin/services.h"
 
@@ -59,6 +60,16 @@ class MessageAdmin final : public api::MessageAdmin::Service {
          .name = request->tag(),
          .details = {{"channel", request->channel()}}},
         consumer.ok() ? operations::CancelConsumer(context, *consumer) : consumer.status());
+  }
+
+  grpc::Status ReadStream(ServerContext* call, const api::ReadStreamRequest* request,
+                          api::StreamChunks* reply) override {
+    return ToGrpc(operations::ReadStream(admin_.For(*call), *request, reply));
+  }
+
+  grpc::Status WriteStream(ServerContext* call, const api::WriteStreamRequest* request,
+                           api::StreamWritten* /*reply*/) override {
+    return ToGrpc(operations::WriteStream(admin_.For(*call), *request));
   }
 
  private:

@@ -14,6 +14,10 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
     COMMAND Python3::Interpreter -m tests.links.moves --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(moves PROPERTIES TIMEOUT 600 LABELS scenarios)
+  add_test(NAME moved_streams
+    COMMAND Python3::Interpreter -m tests.links.moved_streams --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(moved_streams PROPERTIES TIMEOUT 600 LABELS scenarios)
   set_tests_properties(federation shovels migration PROPERTIES TIMEOUT 600 LABELS scenarios)
   add_test(NAME migration_control
     COMMAND Python3::Interpreter -m tests.links.migration_control --bin $<TARGET_FILE_DIR:warrend>

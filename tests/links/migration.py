@@ -176,7 +176,7 @@ class WarrenTest(MigrationTest):
     def test_abort_returns_all_messages(self):
         self.check_abort()
 
-    def test_streams_are_created_empty_and_never_moved(self):
+    def test_streams_stay_empty_without_the_stream_protocol(self):
         self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
         self.fill(self.old, "log", [b"old"])
         self.assertIn(("differs", "queue 'log' in vhost '/'"), self.findings(code=0))

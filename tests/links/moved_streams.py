@@ -1,0 +1,148 @@
+"""Streams in a migration, with a Warren node as the old cluster. same_application.py has the tests with RabbitMQ."""
+
+import http.client
+import http.server
+import threading
+import time
+
+from tests.harness import runner
+from tests.harness.waiting import await_that
+from tests.links import migration
+from tests.links.stream_user import StreamUser, at_time
+
+BODIES = [b"%d" % number for number in range(12)]
+
+
+class StreamsTest(migration.MigrationTest):
+    def setUp(self):
+        self.old = self.start_node("old", management=True, streams=True)
+        self.new = self.start_node("new", streams=True)
+        self.api("POST", "definitions", {"queues": [migration.queue("log", "stream")]})
+
+    def assert_content(self, broker, bodies):
+        with StreamUser(broker, "log") as user:
+            user.publish([b"end"])
+            self.assertEqual([each.body for each in user.read_through(b"end")], [*bodies, b"end"])
+
+    def refusal_after(self, step, marker, publish):
+        """Runs a step through a proxy, which calls `publish` at the first list of queues after a path with `marker`."""
+        port, paths, actions = self.old.management_port, [], [publish]
+
+        class Proxy(http.server.BaseHTTPRequestHandler):
+            def forward(self):
+                if actions and self.path.startswith("/api/queues") and any(marker in each for each in paths):
+                    actions.pop()()
+                paths.append(self.path)
+                onward = http.client.HTTPConnection("127.0.0.1", port)
+                onward.request(self.command, self.path, headers={"Authorization": self.headers["Authorization"]})
+                reply = onward.getresponse()
+                body = reply.read()
+                onward.close()
+                self.send_response(reply.status)
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body)
+
+            do_GET = do_DELETE = forward
+
+            def log_message(self, *_):
+                pass
+
+        with http.server.HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+            threading.Thread(target=proxy.serve_forever, daemon=True).start()
+            url = f"http://{migration.USER}@127.0.0.1:{proxy.server_port}"
+            ended = self.new.attempt("migrate", step, url, stdin=migration.PASSWORD)
+            proxy.shutdown()
+        self.assertEqual(ended.returncode, 69, ended.stdout + ended.stderr)
+        return ended.stderr
+
+    def test_finish_notices_a_message_that_arrives_after_the_copy(self):
+        def publish():
+            with StreamUser(self.old, "log") as user:
+                user.publish([b"late"])
+
+        self.migrate("start")
+        self.assertIn("has received messages since its copy", self.refusal_after("finish", "/tracking", publish))
+
+    def test_abort_notices_a_message_that_arrives_after_the_return(self):
+        def publish():
+            self.fill(self.new, "jobs", [b"late"])
+            await_that(lambda: {row["name"]: row["messages"] for row in self.new.rows("list_queues")}["jobs"] == 1,
+                       "the message is counted")
+
+        self.api("POST", "definitions", {"queues": [migration.queue("jobs")]})
+        self.migrate("start")
+        self.assertIn("1 messages in this cluster meanwhile", self.refusal_after("abort", "/api/exchanges", publish))
+
+    def test_an_advertised_address_of_this_cluster_is_not_taken_for_the_old_one(self):
+        advertised = {"stream.advertised_host": "127.0.0.1", "stream.advertised_port": self.new.stream_port}
+        self.old = self.start_node("astray", advertised, management=True, streams=True)
+        self.api("POST", "definitions", {"queues": [migration.queue("log", "stream")]})
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES)
+
+        self.migrate("start")
+
+        self.assert_content(self.new, BODIES)
+
+    def test_messages_keep_their_order_and_times_when_steps_are_repeated(self):
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES[:4])
+            first = user.read_through(BODIES[3])[-1].time
+            await_that(lambda: time.time() * 1000 > first + 1000, "the next chunk is a second later")
+            user.publish(BODIES[4:8])
+            originals = user.read_through(BODIES[7])
+            user.store("reader", 5)
+        self.migrate("start")
+        self.new.restart()
+        with StreamUser(self.new, "log") as user:
+            self.assertEqual(user.resume("reader", BODIES[7]), BODIES[6:8])
+            self.assertEqual(user.read_through(BODIES[7], at_time(originals[4].time))[0].body, BODIES[4])
+            user.store("reader", 7)
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES[8:])
+        self.old.restart()
+        self.migrate("start")
+
+        self.assertIn("offsets 0-11 there are 0-11 here", self.migrate("status").stdout)
+        with StreamUser(self.new, "log") as user:
+            self.assertEqual(user.stored("reader"), 7)
+        self.assert_content(self.new, BODIES)
+
+    def test_abort_returns_only_new_messages_and_hides_none_from_a_consumer(self):
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES[:4])
+        self.migrate("start")
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES[4:6])
+        with StreamUser(self.new, "log") as user:
+            user.publish(BODIES[6:])
+            user.store("early", 1)
+            user.store("late", 7)
+        await_that(lambda: not self.new.rows("list_connections"), "no clients")
+
+        self.migrate("abort")
+
+        with StreamUser(self.old, "log") as user:
+            self.assertEqual(user.resume("early", BODIES[-1]), BODIES[2:])
+            self.assertEqual(user.resume("late", BODIES[-1]), BODIES[4:])
+        self.migrate("start")
+        self.assert_content(self.old, BODIES)
+        self.assert_content(self.new, BODIES[:4] + BODIES[6:] + BODIES[4:6])
+
+    def test_a_stream_that_was_declared_again_is_copied_from_its_beginning(self):
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES[:4])
+        self.migrate("start")
+        self.api("DELETE", "queues/%2F/log")
+        self.api("POST", "definitions", {"queues": [migration.queue("log", "stream")]})
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES[4:])
+
+        self.migrate("start")
+
+        self.assert_content(self.new, BODIES)
+
+
+if __name__ == "__main__":
+    runner.main()
