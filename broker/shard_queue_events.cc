@@ -6,6 +6,7 @@
 #include "broker/catalog/queue_types.h"
 #include "broker/shard_broker.h"
 #include "broker/sites/flow_source.h"
+#include "broker/topology/migrating_queue.h"
 
 namespace warren::broker {
 
@@ -44,7 +45,15 @@ void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
 // auto-delete queue then waits for new consumers.
 void ShardBroker::OnUnused(GroupId group) {
   const auto queue = FindQueue(group);
-  if (serves_ && queue != nullptr && queue->auto_delete) DeleteIfUnused(*queue);
+  if (!serves_ || queue == nullptr || !queue->auto_delete) return;
+  if (IsMigrating(*topology_->Current(), *queue)) {
+    replication::Group* const found = shard_->Find(group);
+    const QueueMachineType* const type = found == nullptr ? nullptr : FindTypeOf(*found);
+    if (type == nullptr) return;
+    const queue::Counts counts = type->counts(*found->machine());
+    if (counts.ready + counts.leased + counts.delayed + counts.retrying > 0) return;
+  }
+  DeleteIfUnused(*queue);
 }
 
 // A restored directory may have lost the last uses of a queue, and messages that only the standby

@@ -9,6 +9,7 @@
 #include "broker/clients/stream_selection.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/publishing/reply_to.h"
+#include "broker/topology/migrating_queue.h"
 #include "cluster/access/fingerprint.h"
 #include "cluster/catalog/arguments.h"
 
@@ -217,16 +218,23 @@ void ClientChannel::OnCancelled(const Consumer& consumer) {
     cancelled_tag_.clear();
   }
   if (!consumer.MayDeleteQueue()) return done(Changed());
+  auto answered = Guard([this, done = std::move(done)](const auto& /*result*/) mutable {
+    --deletions_;
+    done(Changed());
+    if (deletions_ > 0) return;
+    OnQueuesDeleted();
+    client_.ContinueLeaving();
+  });
+  const QueuePointer& queue = consumer.handle()->queue();
+  const bool is_migrating = IsMigrating(*platform_.topology(), *queue);
+  // if_empty ignores unacknowledged messages, so the queue's leader decides: see OnUnused(). The
+  // count only defers the answer, which may release this consumer.
+  if (is_migrating && subscriber_.unacknowledged() > 0) {
+    return platform_.directory->CountMessages(queue, std::move(answered));
+  }
   // It is sufficient if the queue has other consumers or was already deleted.
-  platform_.directory->DeleteQueue(
-      consumer.handle()->queue(), {.if_unused = true, .if_empty = false},
-      Guard([this, done = std::move(done)](const DirectoryResult<MessagesGone>&) mutable {
-        --deletions_;
-        done(Changed());
-        if (deletions_ > 0) return;
-        OnQueuesDeleted();
-        client_.ContinueLeaving();
-      }));
+  platform_.directory->DeleteQueue(queue, {.if_unused = true, .if_empty = is_migrating},
+                                   std::move(answered));
 }
 
 void ClientChannel::ReportGone(const Consumer& consumer) {
