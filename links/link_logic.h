@@ -141,6 +141,8 @@ class LinkLogic {
   virtual Transfer* transfer() { return nullptr; }  // Null during the set-up.
   virtual void OnWake() {}
   virtual void OnData(std::shared_ptr<const LinkData> /*data*/) {}
+  // Called when the link is told to stop. It goes on until `done`, while it settles messages.
+  virtual void BeforeStop(base::Callback<void()> done) { done(); }
   // Returns why messages may be missing although both ends are connected. Empty if all is well.
   virtual std::string Problem() const { return {}; }
   // Returns additional fields for the status of the link, with RabbitMQ's names.

@@ -193,8 +193,17 @@ void ConnectedRun::Stop(base::Callback<void()> stopped) {
   }
   const bool has_stalled = IsBlocked(End::kDestination) || checks_without_confirm_ > 1;
   if (transfer() == nullptr || has_stalled) return Close();
-  check_->Set(kStopTimeout, [this] { Close(); });
-  transfer()->Drain([this] { Close(); });
+  CloseWithoutProgress();
+  logic_->BeforeStop([this] {
+    check_->Set(kStopTimeout, [this] { Close(); });
+    transfer()->Drain([this] { Close(); });
+  });
+}
+
+void ConnectedRun::CloseWithoutProgress() {
+  check_->Set(kStopTimeout, [this, before = transfer()->source().settled()] {
+    transfer()->source().settled() == before ? Close() : CloseWithoutProgress();
+  });
 }
 
 void ConnectedRun::Close() {

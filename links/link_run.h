@@ -117,6 +117,7 @@ class ConnectedRun final : public LinkRun, public std::enable_shared_from_this<C
   absl::Status About(End end, const absl::Status& why) const;
   template <typename Notify>  // Notify(LinkRunOwner&)
   void NotifyOwner(Notify notify);
+  void CloseWithoutProgress();
   void Close();
   void Disconnect(End end);
   void OnConnectionClosed();

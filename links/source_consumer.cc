@@ -89,7 +89,7 @@ void SourceConsumer::Update(Demand demand) {
     if (demand != Demand::kTake) return;
     if (options_.uses_get) return GetMore();
     if (Ungranted() > 0 && unacknowledged_.size() < WantedPrefetch()) Consume();
-  } else if (demand == Demand::kNone ||
+  } else if (demand == Demand::kNone || is_outdated_ ||
              (demand != Demand::kStay && (taken_ == options_.messages_max || is_stuck_))) {
     Cancel(std::exchange(tag_, ""));
   } else if (is_probing_ && WantedPrefetch() > 1 && !unacknowledged_.empty() && Ungranted() > 0) {
@@ -97,6 +97,10 @@ void SourceConsumer::Update(Demand demand) {
   } else {
     Acknowledge();
   }
+}
+
+void SourceConsumer::SetPrefetch(uint16_t prefetch) {
+  if (std::exchange(options_.prefetch, prefetch) != prefetch) is_outdated_ = true;
 }
 
 void SourceConsumer::Tick() {
@@ -107,6 +111,7 @@ void SourceConsumer::Tick() {
 // A consumer that is replaced is cancelled afterwards, so that an auto-delete queue stays.
 void SourceConsumer::Consume() {
   is_changing_ = true;
+  is_outdated_ = false;
   is_probing_ = WantedPrefetch() < options_.prefetch;
   last_tag_before_ = last_tag_;
   if (Acknowledges()) {

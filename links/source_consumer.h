@@ -58,7 +58,8 @@ class SourceConsumer {
   };
   // Sends acknowledgements, and starts, replaces or cancels the consumer.
   void Update(Demand demand);
-  void Tick();  // Call once a second.
+  void SetPrefetch(uint16_t prefetch);  // Update() then replaces the consumer.
+  void Tick();                          // Call once a second.
   // The message is acknowledged by one of the next calls of Update().
   void Settle(amqp::DeliveryTag tag);
   void Reject(amqp::DeliveryTag tag);
@@ -79,6 +80,7 @@ class SourceConsumer {
     return std::exchange(removed_, {});
   }
   bool IsDone() const { return settled_ == options_.messages_max && settled_tags_.empty(); }
+  bool IsIdle() const { return gets_ == 0 && taken_ == settled_; }
   uint64_t taken() const { return taken_; }
   uint64_t settled() const { return settled_; }
   const Options& options() const { return options_; }
@@ -105,6 +107,7 @@ class SourceConsumer {
   std::string tag_;           // Of the consumer. Empty if there is none.
   bool is_probing_ = false;   // The consumer takes one message at a time.
   bool is_changing_ = false;  // basic.consume or basic.cancel has no answer yet.
+  bool is_outdated_ = false;  // The consumer began before the prefetch count changed.
   bool is_stuck_ = false;     // Acknowledgements wait, and no further message arrives.
 
   bool sees_many_returns_ = false;

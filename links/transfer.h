@@ -60,6 +60,8 @@ class Transfer {
   void Start();
   // While this is false, the transfer takes no further messages, but forwards those that it has.
   void SetWanted(bool is_wanted);
+  // Cancels the consumer for a moment if the count changes.
+  void SetPrefetch(uint16_t count) { source_.SetPrefetch(PrefetchFor(options_.rate_limit, count)); }
   // Returns true when the link should send its bindings again. They can be removed, or lost with
   // the source exchange, and only Warren reports that. Call about once a second.
   bool IsRebindDue();
