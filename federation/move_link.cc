@@ -1,5 +1,6 @@
 #include "federation/move_link.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 
@@ -8,6 +9,7 @@
 #include "amqp/properties.h"
 #include "broker/ports/link_extensions.h"
 #include "broker/routing/stable_hash.h"
+#include "cluster/parameters/migration.h"
 
 namespace warren::federation {
 namespace {
@@ -16,6 +18,10 @@ namespace {
 constexpr absl::Duration kBusyLookInterval = absl::Milliseconds(20);
 constexpr absl::Duration kIdleLookInterval = absl::Milliseconds(500);
 constexpr absl::Duration kFailedLookInterval = absl::Seconds(5);
+// A message is acknowledged only when the destination has it on disk, so the rate is at most the
+// prefetch count for each such write. links::MemoryLimits bounds the bytes. On demand, so many
+// messages would be taken from the other consumers of the source.
+constexpr uint16_t kDrainPrefetch = 16'000;
 
 }  // namespace
 
@@ -30,10 +36,10 @@ std::string ReturnExchangeOf(const std::string& queue) {
 void MoveLink::Begin(links::LinkRun* run) {
   run_ = run;
   // The link reads or writes every queue, and decides which exchange a message seems to come from.
-  if (!upstream().user.empty()) {
+  // An imported upstream has no user, whoever wrote it. So it also needs the reserved name.
+  if (!upstream().user.empty() || upstream().name != cluster::kMigrationParameter) {
     return run->Fail(absl::PermissionDeniedError(
-        absl::StrCat("the upstream was set by the user '", upstream().user,
-                     "', but only warrenctl migrate may move messages")));
+        "only warrenctl migrate may move messages, and it has not set this upstream"));
   }
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
   if (!is_inbound()) return OpenSource();
@@ -134,15 +140,45 @@ void MoveLink::OnWake() {
   const base::MonotonicTime now = run_->Now();
   if (std::exchange(has_moved_, false)) busy_until_ = now + kIdleLookInterval;
   tally_->Refresh(now);
+  if (is_stopping_) return TakeRest();
   if (hold_) hold_->Tick();
   const bool is_recorded = tally_->is_recorded();
   const bool must_take = upstream().drains || holds_by_consuming_ || (hold_ && hold_->is_last());
   is_pulling_ = is_recorded && (must_take || LookForDemand());
+  transfer_->SetPrefetch(upstream().drains ? std::max(kDrainPrefetch, upstream().prefetch)
+                                           : upstream().prefetch);
   transfer_->SetWanted(is_pulling_);
   // `migrate start` relies on this: the queue of a running link is safe.
   const bool is_ready = is_recorded && (!hold_ || hold_->IsSettled());
   if (is_ready && !std::exchange(is_reported_, true)) run_->SetRunning();
   run_->WakeAt(now + (now < busy_until_ ? kBusyLookInterval : kIdleLookInterval));
+}
+
+// RabbitMQ deletes the queue with a hold that is its last consumer. So a link that is paused,
+// reversed or handed to another node first moves the messages that are there now.
+void MoveLink::BeforeStop(base::Callback<void()> done) {
+  if (!hold_ || !hold_->can_delete()) return done();
+  may_stop_ = std::move(done);
+  if (!std::exchange(is_stopping_, true)) TakeRest();
+}
+
+void MoveLink::TakeRest() {
+  const links::SourceConsumer& source = transfer_->source();
+  const bool has_all = taken_at_end_ && source.taken() >= *taken_at_end_;
+  transfer_->SetWanted(taken_at_end_ && !has_all);
+  if (has_all && source.IsIdle()) return std::exchange(may_stop_, nullptr)();
+  run_->WakeAt(run_->Now() + kBusyLookInterval);
+  if (has_all || remote_->is_busy()) return;
+  remote_->FindQueue(source_queue(), [this](const absl::StatusOr<amqp::client::Reply>& queue) {
+    if (!queue.ok()) return run_->Fail(queue.status());
+    if (queue->messages == 0 || queue->consumers > 1) {
+      taken_at_end_ = 0;
+    } else if (!taken_at_end_) {
+      // The answers to basic.get that are on their way are in neither count.
+      taken_at_end_ =
+          transfer_->source().taken() + transfer_->source().options().prefetch + queue->messages;
+    }
+  });
 }
 
 // Returns the latest answer of the destination, and requests the next one.

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "base/callback.h"
 #include "federation/link_data.h"
 #include "federation/queue_hold.h"
 #include "links/command_channel.h"
@@ -37,6 +39,7 @@ class MoveLink final : public links::LinkLogic {
   links::Transfer* transfer() override { return transfer_.get(); }
   void OnWake() override;
   void OnData(std::shared_ptr<const links::LinkData> data) override;
+  void BeforeStop(base::Callback<void()> done) override;
   std::string Problem() const override { return hold_ ? hold_->Problem() : ""; }
   boost::json::object Describe() const override { return {{"is_pulling", is_pulling_}}; }
 
@@ -52,6 +55,7 @@ class MoveLink final : public links::LinkLogic {
   void OpenSource();
   void StartTransfer(std::shared_ptr<amqp::client::Channel> channel);
   std::unique_ptr<links::MessageSink> MakeSink(links::MessageSink::Events events);
+  void TakeRest();
   bool LookForDemand();
   void Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
 
@@ -72,6 +76,9 @@ class MoveLink final : public links::LinkLogic {
   bool is_pulling_ = false;
   bool has_moved_ = false;  // Since the last OnWake().
   base::MonotonicTime busy_until_;
+  base::Callback<void()> may_stop_;
+  bool is_stopping_ = false;
+  std::optional<uint64_t> taken_at_end_;  // While it stops: when it has taken enough.
   std::string properties_;  // Of the message that is being forwarded, if they were changed.
 };
 

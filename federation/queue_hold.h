@@ -33,6 +33,8 @@ class QueueHold {
   // Returns false until the queue is held, is known to need no hold, or Problem() has a text.
   bool IsSettled() const { return is_settled_ || !Problem().empty(); }
   bool is_last() const { return is_last_; }
+  // Returns true if the source deletes the queue when the hold ends as its last consumer.
+  bool can_delete() const { return !is_warren_ && channel_ != nullptr; }
   std::string Problem() const;
 
  private:
