@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -37,11 +38,29 @@ absl::StatusOr<std::string> DescribeUnheldQueue(const Migration& migration,
   return starting;
 }
 
+absl::Status RequireNoBacklog(const OldCluster& old,
+                              const std::map<std::string, std::string>& errors) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<OldQueue> queues,
+                          old.ReadQueues(OldCluster::Zeros::kConfirmed));
+  for (const OldQueue& queue : queues) {
+    const auto error = errors.find(Describe("queue", queue.vhost, queue.name));
+    if (error == errors.end() || queue.ready == 0) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "do not move the consumers yet: ", error->first, " would lose its messages (",
+        error->second, "). Repeat migrate start when its link runs, or when it is empty"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status AwaitAutoDeleteQueues(const Migration& migration) {
   std::map<std::string, std::string> errors;
   WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeUnheldQueue(migration, &errors); }));
+  if (errors.empty()) return absl::OkStatus();
+  if (migration.direction() == Migration::Direction::kIn) {
+    WARREN_RETURN_IF_ERROR(RequireNoBacklog(migration.old(), errors));
+  }
   for (const auto& [queue, error] : errors) {
     migration.call().output().Warn(absl::StrCat(
         queue, " loses its messages if its last consumer leaves before its link runs: ", error));

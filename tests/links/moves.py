@@ -174,6 +174,28 @@ class WarrenTest(MoveTest):
         self.migrate("abort")
         self.assertEqual(self.get(self.connect(self.old)).fields["routing-key"], "a.key")
 
+    def test_abort_returns_the_backlog_of_auto_delete_queues(self):
+        prefetches = {"ready": 1, "unacknowledged": 0}
+        self.api("POST", "definitions", {"queues": [queue(name, auto_delete=True) for name in prefetches]})
+        self.migrate("start")
+        for name, prefetch in prefetches.items():
+            self.fill(self.new, name, [b"1", b"2"])
+            consumer = self.consume(self.new, name, prefetch)
+            for _ in range(prefetch or 2):
+                self.receive(consumer)
+            consumer.ask("basic.cancel", {"consumer-tag": "c"})
+            consumer.close()
+        await_that(lambda: not any(row["port"] for row in self.new.rows("list_connections", "port")), "the clients have left")
+        self.migrate("abort")
+        client = self.connect(self.old)
+        self.assertEqual([self.length(client, name) for name in prefetches], [2, 2])
+
+    def test_an_imported_upstream_cannot_move_messages(self):
+        self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue("q")], "parameters": [
+            {"vhost": "/", "component": "federation-upstream", "name": "theirs",
+             "value": {"uri": self.old.uri, "all-queues": "move-in-drain"}}]}))
+        await_that(lambda: "only warrenctl migrate" in self.new.ctl("federation_status", "error"), "the link is refused")
+
     def test_users_cannot_move_messages(self):
         client = self.connect(self.new, properties={"x-warren-move-to": Value("S", "q")})
         self.queue(client)
@@ -214,6 +236,20 @@ class RabbitMqTest(MoveTest):
 
     def test_back_copies_definitions_and_moves_messages_on_demand(self):
         self.check_back()
+
+    def test_a_link_that_stops_empties_its_auto_delete_queue(self):
+        self.api("POST", "definitions", {"queues": [queue("last", auto_delete=True)]})
+        self.fill(self.old, "last", [b"%d" % number for number in range(500)])
+        first = self.consume(self.old, "last", prefetch=1)
+        self.receive(first)
+        self.migrate("start")
+        first.close()
+        probe = self.connect(self.old)
+        await_that(lambda: probe.ask("queue.declare", {"queue": "last", "passive": True}).fields["consumer-count"] == 1,
+                   "the consumer has left")
+        self.new.ctl("clear_parameter", "federation-upstream", "warren-migration")
+        client = self.connect(self.new)
+        await_that(lambda: self.length(client, "last") == 500, "the backlog is here")
 
     def test_quorum_queues_of_version_3_get_no_delivery_limit(self):
         if not self.api("GET", "overview")["rabbitmq_version"].startswith("3."):
