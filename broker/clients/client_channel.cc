@@ -205,10 +205,14 @@ void ClientChannel::BeginCancel(Consumer& consumer) {
 }
 
 void ClientChannel::CancelTemporaryConsumers(Queues which) {
+  std::vector<Consumer*> leaving;
   for (const auto& [tag, consumer] : subscriber_.consumers()) {
     if (!consumer->MayDeleteQueue() || !consumer->started()) continue;
-    if (which == Queues::kAll || !consumer->handle()->queue()->owner) BeginCancel(*consumer);
+    if (which != Queues::kAll && consumer->handle()->queue()->owner) continue;
+    subscriber_.PrepareHandOver(*consumer);
+    leaving.push_back(consumer.get());
   }
+  for (Consumer* const consumer : leaving) BeginCancel(*consumer);
 }
 
 void ClientChannel::OnCancelled(const Consumer& consumer) {

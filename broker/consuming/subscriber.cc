@@ -6,6 +6,10 @@
 namespace warren::broker {
 namespace {
 
+// A handle ignores the keys that a consumer does not hold.
+constexpr queue::KeyRange kAllKeys{.first = queue::OrderKey(1),
+                                   .last = queue::OrderKey(UINT64_MAX)};
+
 // The next single active consumer must get the returned messages before newer ones. So a consumer
 // of such a queue first loses its credit, then returns its messages, and is cancelled last.
 void BeginEnd(const Holder& holder) {
@@ -37,15 +41,21 @@ void Subscriber::Revoke(Consumer& consumer) {
   OnEnded(consumer, ConsumerEnd::kQueueGone);
 }
 
-// The handle ignores the keys that the consumer does not hold.
 void Subscriber::Evict(Consumer& consumer) {
   SendSettlement();
   const Holder& holder = *consumer.holder();
   BeginEnd(holder);
-  holder.handle->Settle(holder.number, queue::Verdict::kReturn,
-                        {.first = queue::OrderKey(1), .last = queue::OrderKey(UINT64_MAX)});
+  holder.handle->Settle(holder.number, queue::Verdict::kReturn, kAllKeys);
   FinishEnd(holder);
   Remove(consumer);
+}
+
+void Subscriber::PrepareHandOver(const Consumer& consumer) {
+  const Holder& holder = *consumer.holder();
+  if (consumer.is_cancelled() || !holder.handle->queue()->config.single_active_consumer) return;
+  SendSettlement();
+  holder.handle->Drain(holder.number, 0);
+  holder.handle->Settle(holder.number, queue::Verdict::kReturn, kAllKeys);
 }
 
 // The first credit is granted immediately, so that a client that cancels the consumer right away

@@ -73,6 +73,9 @@ class Subscriber {
   // Ends a consumer and returns its messages to the queue. The client can still settle them, which
   // has no effect. Does not call Listener::OnEnded(); the consumer is valid until ForgetEnded().
   void Evict(Consumer& consumer);
+  // Call before Consumer::Cancel() if the client leaves. A consumer of a queue with a single active
+  // consumer returns its messages, so that the next one gets them before newer ones.
+  void PrepareHandOver(const Consumer& consumer);
 
   // Maximum number of unacknowledged messages of all consumers together; 0: no limit.
   uint32_t limit() const { return prefetch_.limit(); }

@@ -139,6 +139,17 @@ class CompatibilityTest(WithNode):
         again = first.next()  # As in RabbitMQ, the consumer can get the message again before its cancel is answered.
         self.assertEqual((again if again.name == "basic.deliver" else second.next()).body, b"1")
 
+    def test_the_next_active_consumer_of_an_auto_delete_queue_first_gets_the_returned_messages(self):
+        client = self.node.client()
+        client.ask("queue.declare", {"queue": "temporary", "auto-delete": True, "arguments": table(SINGLE)})
+        client.publish_confirmed("temporary", [b"1", b"2"])
+        first = self.consumer("temporary")
+        first.next()
+        second = self.consumer("temporary")
+        self.node.client().publish_confirmed("temporary", [b"3"])
+        first.ask("channel.close", {"reply-code": 200})
+        self.assertEqual(second.next().body, b"1")
+
     def test_get_works_on_a_classic_queue_with_a_single_active_consumer(self):
         self.declare("fetched", SINGLE, [b"1"])
         self.assertEqual(self.bodies("fetched"), [b"1"])
