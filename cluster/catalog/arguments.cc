@@ -335,8 +335,10 @@ Refusal CompareQueueArguments(QueueType type, const Table& received, const Table
     Refusal refusal = CompareArgument(subject, argument.name, received, current);
     if (!refusal) continue;
     const Argument* const lenient = IsLenient(protocol) ? FindLenient(argument.name) : nullptr;
-    if (lenient == nullptr || lenient->types != kAllTypes || lenient->check != Anything)
-      return refusal;
+    if (lenient == nullptr || lenient->types != kAllTypes) return refusal;
+    // The classic queues of RabbitMQ 3.10 do not know the locator.
+    const bool is_locator = type == QueueType::kClassic && lenient->check == AnyLocatorName;
+    if (lenient->check != Anything && !is_locator) return refusal;
   }
   return std::nullopt;
 }

@@ -150,6 +150,10 @@ class CompatibilityTest(WithNode):
         first.ask("channel.close", {"reply-code": 200})
         self.assertEqual(second.next().body, b"1")
 
+    def test_a_classic_queue_can_be_declared_again_with_a_locator(self):
+        self.declare("located", {})
+        self.declare("located", {"x-queue-leader-locator": "balanced"})
+
     def test_get_works_on_a_classic_queue_with_a_single_active_consumer(self):
         self.declare("fetched", SINGLE, [b"1"])
         self.assertEqual(self.bodies("fetched"), [b"1"])
