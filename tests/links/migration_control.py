@@ -44,7 +44,8 @@ class ControlTest(migration.MigrationTest):
         planted = {"url": f"http://{USER}@127.0.0.2:1", "amqp": "amqp://127.0.0.2:1", "cluster": "old", "vhosts": ["/"]}
         self.new.ctl("set_global_parameter", "warren-migration of planted", json.dumps(planted))
         self.migrate("status")
-        self.new.ctl("set_global_parameter", "warren-migration of !", json.dumps({**planted, "vhosts": ["!"]}))
+        self.new.ctl("set_global_parameter", "warren-migration of !",
+                     json.dumps({**planted, "vhosts": ["!"], "direction": "in"}))
         self.assertIn("different users or addresses", self.migrate("status", code=69).stderr)
         self.new.ctl("set_global_parameter", "warren-migration of /", json.dumps(planted))
         self.assertIn("--amqp is not used", self.migrate("start", "--vhost", "/").stderr)
