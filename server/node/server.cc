@@ -179,7 +179,6 @@ absl::Status RunningServer::EnterCluster(const Formation& formed, broker::Broker
   ExplainStartBy([this] { return seed_watch_->WhyNotStarted(); });
   node->cluster = formed.cluster;
   node->node = formed.node;
-  node->protocol_max = config_.cluster.protocol_max;
   node->host.protocol = replication::kProtocolMin;  // Until the catalog tells.
   broker->cluster = {.name = config_.node.name,
                      .address = AdvertisedAddress(config_),

@@ -272,6 +272,7 @@ replication::NodeConfig NodeConfigOf(const Config& config) {
   to.cluster = "warren";
   to.name = config.node.name;
   to.shards = static_cast<replication::ShardNo>(config.node.shards);
+  to.protocol_max = to.host.protocol = config.cluster.protocol_max;
   to.liveness.timeout_factor = config.cluster.timeout_factor;
   to.log.segment_bytes = static_cast<uint32_t>(config.storage.segment_bytes);
   to.log.round_bytes_max = std::min(to.log.round_bytes_max, size_t{to.log.segment_bytes} / 8);
