@@ -1,6 +1,7 @@
 """Runs the example of docs/migrating-from-rabbitmq.md with RabbitMQ. With WARREN_UPDATE_GUIDE=1, writes the output of
 each step into the guide. Otherwise only checks that the guide has it: ports and versions differ between runs."""
 
+import itertools
 import os
 import pathlib
 import re
@@ -14,6 +15,16 @@ from tests.links.migration import TIMEOUT, policy, queue
 GUIDE = pathlib.Path(__file__).parents[2] / "docs/migrating-from-rabbitmq.md"
 
 
+def aligned(output):
+    """Replaces the tabs between columns with spaces."""
+    lines = []
+    for _, rows in itertools.groupby((line.split("\t") for line in output.splitlines()), len):
+        rows = list(rows)
+        widths = [max(map(len, column)) for column in zip(*rows)]
+        lines += ["  ".join(map(str.ljust, row, widths)).rstrip() + "\n" for row in rows]
+    return "".join(lines)
+
+
 class RabbitMqTest(migration.MigrationTest):
     only_if_named = WITH_RABBITMQ
 
@@ -22,7 +33,7 @@ class RabbitMqTest(migration.MigrationTest):
         block = re.compile(rf"(<!-- output of {step} -->\n)(```text\n.*?```\n)?", re.DOTALL)
         guide = GUIDE.read_text()
         if os.environ.get("WARREN_UPDATE_GUIDE"):
-            GUIDE.write_text(block.sub(lambda old: f"{old[1]}```text\n{ended.stdout.expandtabs()}```\n", guide))
+            GUIDE.write_text(block.sub(lambda old: f"{old[1]}```text\n{aligned(ended.stdout)}```\n", guide))
         else:
             self.assertTrue(block.search(guide)[2], f"the guide lacks the output of {step}: set WARREN_UPDATE_GUIDE=1")
 
