@@ -67,8 +67,8 @@ void ClientChannel::Release() {
   lifetime_.End();
   access_.Stop();
   for (const auto& [tag, consumer] : subscriber_.consumers()) ReportGone(*consumer);
+  transactions_.Stop();  // Leaves its settled messages to the subscriber, which returns them.
   subscriber_.Stop();
-  transactions_.Stop();
   if (getter_ != nullptr) getter_->handle->Forget(static_cast<QueueGetter*>(this));
   getter_.reset();
   publisher_.Stop();

@@ -16,10 +16,8 @@ amqp::ReplyError PartialCommit(const char* why) {
                       absl::StrCat("partial tx completion: ", why));
 }
 
-void Requeue(const std::vector<Transaction::Settlement>& settlements) {
-  for (const Transaction::Settlement& each : settlements) {
-    each.run.holder->handle->Settle(each.run.holder->number, queue::Verdict::kFail, each.run.keys);
-  }
+void PutBack(const std::vector<Transaction::Settlement>& settlements, Subscriber& subscriber) {
+  for (const Transaction::Settlement& each : settlements) subscriber.PutBack(each.run);
 }
 
 }  // namespace
@@ -58,10 +56,7 @@ Transaction Transactions::Take(std::string_view name) {
   return transaction;
 }
 
-void Transactions::Rollback(std::string_view name) {
-  const Transaction transaction = Take(name);
-  for (const Transaction::Settlement& each : transaction.settlements) subscriber_.PutBack(each.run);
-}
+void Transactions::Rollback(std::string_view name) { PutBack(Take(name).settlements, subscriber_); }
 
 void Transactions::Commit(std::string_view name, ResultFn<Changed> done) {
   Transaction transaction = Take(name);
@@ -110,9 +105,10 @@ void Transactions::OnSettled() {
 
 void Transactions::Stop() {
   lifetime_.End();
-  if (commit_ != nullptr) Requeue(commit_->settlements);
+  if (commit_ != nullptr) PutBack(commit_->settlements, subscriber_);
   commit_.reset();
-  for (const auto& [name, transaction] : std::exchange(open_, {})) Requeue(transaction.settlements);
+  for (const auto& [name, transaction] : std::exchange(open_, {}))
+    PutBack(transaction.settlements, subscriber_);
   bytes_ = 0;
 }
 

@@ -150,6 +150,15 @@ class CompatibilityTest(WithNode):
         first.ask("channel.close", {"reply-code": 200})
         self.assertEqual(second.next().body, b"1")
 
+    def test_an_uncommitted_acknowledgement_of_a_closed_channel_counts_towards_the_delivery_limit(self):
+        self.declare("poisoned", QUORUM | SINGLE | {"x-delivery-limit": 0}, [b"1", b"2"])
+        first = self.consumer("poisoned")
+        first.next()
+        first.ask("tx.select", {})
+        first.say("basic.ack", {"delivery-tag": 1})
+        first.ask("channel.close", {"reply-code": 200})
+        self.assertEqual(self.consumer("poisoned").next().body, b"2")
+
     def test_a_classic_queue_can_be_declared_again_with_a_locator(self):
         self.declare("located", {})
         self.declare("located", {"x-queue-leader-locator": "balanced"})
