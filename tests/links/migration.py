@@ -36,6 +36,14 @@ class MigrationTest(LinkTest):
         self.assertLess(status, 300, answer)
         return answer
 
+    def await_api(self):
+        def lists_listeners():
+            try:
+                return (self.old.api("GET", "/overview")[1] or {}).get("listeners")
+            except (OSError, ValueError):
+                return False
+        await_that(lists_listeners, "the management API answers", TIMEOUT)
+
     def migrate(self, step, *words, code=0, password=PASSWORD):
         """Only `check`, `start` and `back` get the URL and the password."""
         login = [f"http://{USER}@127.0.0.1:{self.old.management_port}"] if step in ("check", "start", "back") else []
@@ -206,14 +214,6 @@ class RabbitMqTest(MigrationTest):
 
     def setUp(self):
         self.await_api()
-
-    def await_api(self):
-        def lists_listeners():
-            try:
-                return (self.old.api("GET", "/overview")[1] or {}).get("listeners")
-            except (OSError, ValueError):
-                return False
-        await_that(lists_listeners, "the management API answers", TIMEOUT)
 
     def test_abort_returns_all_messages(self):
         self.new = self.start_node("new")

@@ -39,7 +39,7 @@ class RabbitMqTest(migration.MigrationTest):
 
     def test_the_guide_has_the_output_of_each_step(self):
         self.old = start_rabbitmq(self.enterContext, lambda _: {}, [], management=True)
-        migration.RabbitMqTest.await_api(self)
+        self.await_api()
         self.new = self.start_node("warren")
         self.api("POST", "definitions", {"queues": [queue("orders", "quorum"), queue("mails")],
                                          "policies": [policy("mails", {"max-length": 1000})]})

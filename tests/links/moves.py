@@ -7,7 +7,7 @@ from tests.harness import runner
 from tests.harness.amqp.wire import Value
 from tests.harness.waiting import await_that
 from tests.links.clusters import WITH_RABBITMQ, start_rabbitmq
-from tests.links.migration import PASSWORD, TIMEOUT, USER, MigrationTest, policy, queue
+from tests.links.migration import PASSWORD, USER, MigrationTest, policy, queue
 
 NEW_SETTINGS = {"default_queue_type": "quorum", "message_interceptors.incoming.set_header_timestamp.overwrite": "true",
                 "message_interceptors.incoming.set_header_routing_node.overwrite": "true"}
@@ -222,7 +222,7 @@ class RabbitMqTest(MoveTest):
         cls.old = start_rabbitmq(cls.enterClassContext, lambda _: {}, [], management=True)
 
     def setUp(self):
-        await_that(lambda: self.api("GET", "overview").get("listeners"), "the management API answers", TIMEOUT)
+        self.await_api()
         self.new = self.start_node("new", NEW_SETTINGS)
 
     def test_messages_stay_as_they_are(self):
