@@ -428,6 +428,7 @@ Refusal ClientChannel::Settle(uint64_t tag, bool multiple, queue::Verdict verdic
           subscriber_.Settle(run, verdict);
         }
       });
+  if (multiple && verdict != queue::Verdict::kSettle) subscriber_.SendSettlement();  // As a whole.
   if (is_known) return std::nullopt;
   return Refuse(ReplyCode::kPreconditionFailed, absl::StrCat("unknown delivery tag ", tag));
 }

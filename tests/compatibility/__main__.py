@@ -105,6 +105,17 @@ class CompatibilityTest(WithNode):
         high.say("basic.reject", {"delivery-tag": 1, "requeue": True})
         self.assertIsNotNone(high.next(), "the other consumer has the message")
 
+    def test_messages_that_are_requeued_together_return_in_their_order(self):
+        self.declare("together", {}, [b"1", b"2", b"3"])
+        client = self.node.client()
+        client.ask("basic.qos", {"prefetch-count": 3})
+        client.ask("basic.consume", {"queue": "together"})
+        for _ in range(20):
+            frames = [client.next() for _ in range(3)]
+            self.assertEqual([frame.body for frame in frames], [b"1", b"2", b"3"])
+            again = client.ask("basic.reject", {"delivery-tag": frames[0].fields["delivery-tag"], "requeue": True})
+            client.say("basic.nack", {"delivery-tag": again.fields["delivery-tag"], "multiple": True, "requeue": True})
+
     def test_recover_counts_towards_the_delivery_limit(self):
         self.declare("recovered", QUORUM | {"x-delivery-limit": 0}, [b"1", b"2"])
         client = self.node.client()
