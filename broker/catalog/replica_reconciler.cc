@@ -18,6 +18,13 @@ bool IsAmong(const std::vector<NodeId>& nodes, NodeId node) {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
+raft::ConfigChange RemovalOf(const std::vector<NodeId>& nodes) {
+  raft::ConfigChange change{.transition = raft::Transition::kAuto, .changes = {}, .context = {}};
+  for (const NodeId node : nodes)
+    change.changes.push_back({.type = raft::MemberChangeType::kRemove, .node = node});
+  return change;
+}
+
 }  // namespace
 
 // The group of a queue that is no longer mirrored may still have its former members.
@@ -139,7 +146,12 @@ bool ReplicaReconciler::Reconcile(Group& group, const cluster::Queue& queue) {
     has_learner = true;  // It may wait long for its promotion, so further members are added.
   }
   if (has_learner || superfluous.empty()) return has_learner;
-  group.RemoveMember(superfluous.front());
+  if (queue.members.size() == 1 && now.learners.empty()) {
+    // One by one, the group would pass through two voters, and depend on a node that it leaves.
+    group.ChangeMembers(RemovalOf(superfluous));
+  } else {
+    group.RemoveMember(superfluous.front());
+  }
   return true;
 }
 

@@ -206,6 +206,19 @@ class FailureTest(unittest.TestCase):
         b.await_amqp()
         self.assertEqual(take_all(b, "q"), bodies(0, 10))
 
+    def test_a_queue_whose_policy_is_cleared_needs_none_of_its_former_mirrors(self):
+        nodes = self.enterContext(Cluster())
+        a, b, c = nodes.values()
+        mirror(a, ALL)
+        declare(a, "q")
+        a.client().publish_confirmed("q", bodies(0, 10))
+        await_replicas(a, ["q"], "abc")
+        nodes.await_votes()
+        a.ctl("clear_policy", "ha")
+        await_that(lambda: "group.left" in b.log() + c.log(), "one mirror has left", every=0.01)
+        (c if "group.left" in b.log() else b).kill()
+        self.assertEqual(take_all(a, "q"), bodies(0, 10))
+
     def test_a_directory_from_before_the_move_to_the_disk_deletes_nothing(self):
         nodes = self.enterContext(Cluster())
         a, b, _ = nodes.values()
