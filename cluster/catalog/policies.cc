@@ -71,15 +71,27 @@ const CompiledPolicy* FindStored(const VhostContent& vhost, Policy wanted) {
   return nullptr;
 }
 
+bool Has(const Policy* policy, std::string_view key) {
+  return policy != nullptr && policy->definition.Find(key) != nullptr;
+}
+
 std::string NameOf(const Policy* policy) { return policy == nullptr ? "" : policy->name; }
 
 }  // namespace
 
 const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string_view name,
                          QueueType type) {
-  return Match(vhost.Policies(kind), name, [type](const Policy& policy) {
+  const auto applies = [type](const Policy& policy) {
     return AppliesTo(policy.apply_to, type) && FindUnsupportedKey(type, policy).empty();
+  };
+  const Policy* const best = Match(vhost.Policies(kind), name, applies);
+  if (type != QueueType::kClassic || !Has(best, "queue-leader-locator") || Has(best, "ha-mode"))
+    return best;
+  // Each RabbitMQ that has mirrors skips such a policy, so it must not hide one for mirrors.
+  const Policy* const next = Match(vhost.Policies(kind), name, [&](const Policy& policy) {
+    return !Has(&policy, "queue-leader-locator") && applies(policy);
   });
+  return Has(next, "ha-mode") && !next->has_old_reach ? next : best;
 }
 
 const Policy* MatchExchange(const VhostContent& vhost, std::string_view name) {

@@ -84,7 +84,11 @@ void ResolveAffected(const Policy& changed, PolicyKind kind, Work& work) {
   const auto found = policies.find(changed.name);
   const Pattern* const pattern = found == policies.end() ? nullptr : found->second.pattern.get();
   const auto may_change = [&](const std::string& name, const std::string& policy) {
-    return policy == changed.name || (pattern != nullptr && pattern->Matches(name));
+    if (policy == changed.name || (pattern != nullptr && pattern->Matches(name))) return true;
+    // Whether such a policy applies also depends on the others; see MatchQueue().
+    const auto current = policies.find(policy);
+    return current != policies.end() &&
+           current->second.policy->definition.Find("queue-leader-locator") != nullptr;
   };
   ResolveQueues(changed.vhost, kind, may_change, work);
   if (kind == PolicyKind::kUser) ResolveExchanges(changed.vhost, may_change, work);

@@ -282,6 +282,7 @@ std::string_view FindUnsupportedKey(QueueType type, const Policy& policy) {
 }
 
 bool HasTwoReaches(const amqp::Table& definition) {
+  if (definition.Find("ha-mode") != nullptr) return true;  // See MatchQueue().
   for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum, QueueType::kStream}) {
     if (UnsupportedKeyBy(KeyRules::kOld, type, definition).empty() !=
         UnsupportedKeyBy(KeyRules::kNew, type, definition).empty())

@@ -57,6 +57,19 @@ class CompatibilityTest(WithNode):
         self.assertEqual(self.bodies("skipped"), [b"1", b"2"])
         self.assertIn("does not apply to quorum queue 'skipped'", warnings)
 
+    def test_a_policy_with_a_leader_locator_does_not_hide_one_for_mirrors(self):
+        def policy_after(*command):
+            self.node.ctl(*command)
+            return next(row["policy"] for row in self.node.rows("list_queues", "name", "policy") if row["name"] == "ha")
+
+        def put(name, priority, definition):
+            return policy_after("set_policy", name, "^ha$", json.dumps(definition), "--priority", str(priority))
+        self.declare("ha", {})
+        self.assertEqual(put("leaders", 2, {"queue-leader-locator": "balanced"}), "leaders")
+        self.assertEqual(put("mirrors", 0, {"ha-mode": "all", "queue-mode": "lazy"}), "mirrors")
+        self.assertEqual(put("between", 1, {"max-length": 9}), "leaders")
+        self.assertEqual(policy_after("clear_policy", "between"), "mirrors")
+
     def test_classic_queues_have_a_consumer_timeout(self):
         self.set_policy("by-policy", {"consumer-timeout": 100})
         for queue, arguments in (("by-policy", {}), ("by-argument", {"x-consumer-timeout": 100})):
