@@ -161,9 +161,19 @@ void ToAmqp091::PutAllButHeaders(const Sections& sections, const Annotations& an
     amqp::PutInteger(amqp::ExtendBy(&out_, sizeof(uint64_t)), static_cast<uint64_t>(*ms / 1000));
   }
   const bool is_body_encoded = sections.body_kind && sections.body_kind != Section::kData;
-  PutText(Property::kType, is_body_encoded ? kEncodedBodyType : annotations.type.AsBytes());
+  // RabbitMQ before 3.13 wrote no header section, and these two as application properties.
+  const auto text_or_old = [&](const Value& value, std::string_view old_name) {
+    if (has_header || !value.is_null()) return value.AsBytes();
+    const auto old = std::ranges::find(fields_, old_name, &Field::name);
+    if (old == fields_.end() || !old->value.AsBytes()) return value.AsBytes();
+    const std::optional<std::string_view> text = old->value.AsBytes();
+    fields_.erase(old);
+    return text;
+  };
+  PutText(Property::kType,
+          is_body_encoded ? kEncodedBodyType : text_or_old(annotations.type, kTypeAnnotation));
   PutText(Property::kUserId, properties.user_id.AsBytes());
-  PutText(Property::kAppId, properties.group_id.AsBytes());
+  PutText(Property::kAppId, text_or_old(properties.group_id, "x-basic-app-id"));
 }
 
 // The headers are written last, because they get the room that the other properties leave.

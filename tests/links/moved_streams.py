@@ -6,6 +6,7 @@ import threading
 import time
 
 from tests.harness import runner
+from tests.harness.amqp.wire import Value
 from tests.harness.waiting import await_that
 from tests.links import migration
 from tests.links.stream_user import StreamUser, at_time
@@ -108,6 +109,19 @@ class StreamsTest(migration.MigrationTest):
         with StreamUser(self.new, "log") as user:
             self.assertEqual(user.stored("reader"), 7)
         self.assert_content(self.new, BODIES)
+
+    def test_messages_of_rabbitmq_3_keep_their_type_and_app_id(self):
+        pairs = b"\xa1\x0cx-basic-type\xa1\x01t\xa1\x0ex-basic-app-id\xa1\x01a"
+        with StreamUser(self.old, "log") as user:
+            user.publish([b"1"], b"\x00\x53\x74\xc1" + bytes([len(pairs) + 1, 4]) + pairs)
+        self.migrate("start")
+        client = self.new.client()
+        self.addCleanup(client.close)
+        client.ask("basic.qos", {"prefetch-count": 1})
+        client.ask("basic.consume", {"queue": "log", "consumer-tag": "c",
+                                     "arguments": {"x-stream-offset": Value("S", "first")}})
+        seen = client.next().properties
+        self.assertEqual((seen.get("type"), seen.get("app-id"), list(seen["headers"])), ("t", "a", ["x-stream-offset"]))
 
     def test_abort_returns_only_new_messages_and_hides_none_from_a_consumer(self):
         with StreamUser(self.old, "log") as user:

@@ -37,9 +37,11 @@ class StreamUser:
                 and self._client.subscribe(0, self._stream, credit=0) == 1
                 and self._client.code("unsubscribe", u8(0)) == 1)
 
-    def publish(self, bodies):
+    def publish(self, bodies, sections=b""):
+        """`sections` of AMQP 1.0 precede each body."""
         assert self._client.code("declare_publisher", u8(0), "", self._stream) == 1
-        self._client.publish(0, {number: blob(_DATA + u8(len(body)) + body) for number, body in enumerate(bodies)})
+        self._client.publish(0, {number: blob(sections + _DATA + u8(len(body)) + body)
+                                 for number, body in enumerate(bodies)})
         self._client.confirms(len(bodies))
         assert self._client.code("delete_publisher", u8(0)) == 1
 
