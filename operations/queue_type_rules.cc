@@ -122,6 +122,17 @@ std::string ReplicasText(const TypeChange& change) {
   return absl::StrCat("replicas: ", now, " -> ", then, weakness);
 }
 
+// Returns how the standby would protect the queue less, or nothing.
+std::string LostProtection(const cluster::Queue& before, const cluster::Queue& after) {
+  using cluster::StandbyMode;
+  if (before.standby_mode != StandbyMode::kExcluded && after.standby_mode == StandbyMode::kExcluded)
+    return "a standby would no longer copy its messages";
+  if (before.standby_mode == StandbyMode::kBoth && after.standby_mode != StandbyMode::kBoth)
+    return "its confirms would no longer wait for the standby";
+  const bool loses_limit = before.standby_lag_max != 0 && after.standby_lag_max == 0;
+  return loses_limit ? "it would lose its standby-max-lag" : "";
+}
+
 std::string PrioritiesText(const queue::QueueConfig& config) {
   if (!config.max_priority) return "priorities stay those of a quorum queue";
   if (*config.max_priority == 0) return "priorities of messages stay without effect";
@@ -135,6 +146,10 @@ Sentences ListObstacles(const TypeChange& change, const queue::Counts& counts,
   constexpr size_t kObstaclesMax = 8;
   Sentences obstacles;
   AddMessageObstacles(change.before, change.after, counts, &obstacles);
+  if (const std::string lost = LostProtection(change.before, change.after); !lost.empty()) {
+    obstacles.push_back(absl::StrCat(
+        lost, "; first give the policy for the new type the same keys ", "for the standby"));
+  }
   const uint64_t bytes = counts.total_bytes() + counts.delayed_bytes;
   for (const auto& [node, room] : change.disk_room) {
     if (bytes <= room || obstacles.size() >= kObstaclesMax) continue;

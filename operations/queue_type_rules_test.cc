@@ -45,6 +45,18 @@ TEST_F(QueueTypeRulesTest, RefusingPublishersMustNotBecomeDropping) {
   EXPECT_TRUE(Names("oldest messages"));
 }
 
+TEST_F(QueueTypeRulesTest, TheStandbyMustProtectTheQueueAsBefore) {
+  change_.after.standby_mode = cluster::StandbyMode::kExcluded;
+  EXPECT_TRUE(Names("no longer copy"));
+  change_.before.standby_mode = cluster::StandbyMode::kBoth;
+  change_.after.standby_mode = cluster::StandbyMode::kLocal;
+  EXPECT_TRUE(Names("no longer wait for the standby"));
+  change_.after.standby_mode = cluster::StandbyMode::kBoth;
+  EXPECT_EQ(Obstacles(), "");
+  change_.before.standby_lag_max = 1;
+  EXPECT_TRUE(Names("standby-max-lag"));
+}
+
 TEST_F(QueueTypeRulesTest, DeadLettersMustNotBeLost) {
   change_.before.dead_letter.enabled = true;
   EXPECT_TRUE(Names("now dead-letters"));
