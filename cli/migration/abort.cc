@@ -43,10 +43,24 @@ absl::StatusOr<std::string> DescribeMessagesHere(const Migration& migration) {
   return backlog.ToText();
 }
 
+// The length of a queue does not include the messages that are not yet due.
+absl::StatusOr<std::string> DescribeDelayedMessages(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  Backlog delayed;
+  for (const api::Queue& queue : queues) {
+    delayed.Add(Describe("queue", queue.vhost(), queue.name()), queue.messages_delayed());
+  }
+  // Last, so that it finds a message that has just become due.
+  WARREN_ASSIGN_OR_RETURN(const std::string others, DescribeMessagesHere(migration));
+  const std::string text = delayed.ToText();
+  return text.empty() ? others : absl::StrCat(text, ", when their delay has passed");
+}
+
 // A link of the other direction may have brought messages until it was paused.
 absl::Status ReturnMessagesAndPause(const Migration& migration) {
   for (std::string left = "unknown"; !left.empty();) {
     WARREN_RETURN_IF_ERROR(ReturnMessages(migration));
+    WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeDelayedMessages(migration); }));
     WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kPaused));
     WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeActiveLinks(migration); }));
     WARREN_ASSIGN_OR_RETURN(left, DescribeMessagesHere(migration));

@@ -115,6 +115,8 @@ absl::Status Proof::ReadLengths(Totals* totals) const {
     for (const api::Queue& queue : queues) {
       Total& total = (*totals)[{queue.vhost(), queue.name()}];
       if (queue.has_messages()) (is_in ? total.destination : total.source) = queue.messages();
+      // Not the sum: both counts include the messages that wait for a retry.
+      if (!is_in && total.source) total.source = std::max(*total.source, queue.messages_delayed());
       total.is_consumed = !is_in || queue.consumers() > 0;  // Those there are not known.
       total.is_stream = queue.type() == "stream";
     }

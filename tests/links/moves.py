@@ -190,6 +190,15 @@ class WarrenTest(MoveTest):
         client = self.connect(self.old)
         self.assertEqual([self.length(client, name) for name in prefetches], [2, 2])
 
+    def test_abort_returns_delayed_messages(self):
+        later = {**exchange("later"), "type": "x-delayed-message", "arguments": {"x-delayed-type": "topic"}}
+        self.api("POST", "definitions", {"exchanges": [later], "queues": [queue("q")], "bindings": [binding("later", "q")]})
+        self.migrate("start")
+        with contextlib.closing(self.new.client()) as client:
+            self.send(client, "later", "a.key", b"1", headers={"x-delay": Value("I", 8000)})
+        self.migrate("abort")
+        self.assertEqual(self.drain(self.old, "q"), [b"1"])
+
     def test_an_imported_upstream_cannot_move_messages(self):
         self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue("q")], "parameters": [
             {"vhost": "/", "component": "federation-upstream", "name": "theirs",
