@@ -39,6 +39,9 @@ constexpr const char* kMirrorKeys[] = {"ha-mode",
                                        "ha-promote-on-failure"};
 constexpr const char* kOwnLinkKeys[] = {"rate-limit",         "workers",        "refused-queue",
                                         "src-delivery-limit", "delivery-limit", "all-queues"};
+// The keys of policies, or with the prefix "x-" the arguments, by which a queue drops messages.
+constexpr const char* kDroppingKeys[] = {"message-ttl", "expires", "max-length",
+                                         "max-length-bytes"};
 
 bool EraseKey(json::value& object, const std::string& key) {
   return object.is_object() && object.get_object().erase(key) > 0;
@@ -73,6 +76,7 @@ class RabbitMqAdapter {
       return AdaptPolicy(DescribeObject("policy", each), each);
     });
     FilterList(all_, "parameters", [this](json::value& each) { return AdaptParameter(each); });
+    CheckLeftoverLimits(theirs);
     WARREN_RETURN_IF_ERROR(CheckPlugins());
     WARREN_RETURN_IF_ERROR(CheckExchanges());
     return AdaptQueues();
@@ -106,6 +110,43 @@ class RabbitMqAdapter {
           continue;
         findings_.Add(kDiffers, describe(kind, each), "exists only in RabbitMQ, and stays there");
       }
+    }
+  }
+
+  // A policy that the import does not replace would drop messages that this cluster keeps.
+  void CheckLeftoverLimits(const json::value& theirs) {
+    std::set<std::string> vhosts;
+    for (const json::value& each : ListOf(all_, "vhosts")) vhosts.insert(TextOf(each, "name"));
+    const auto describe = [](const json::value& each) {
+      const std::string component = TextOf(each, "component");
+      return DescribeObject(component.empty() ? "policy" : component, each);
+    };
+    for (const char* const section : {"policies", "parameters"}) {
+      std::set<std::string> ours;
+      for (const json::value& each : ListOf(all_, section)) ours.insert(describe(each));
+      for (const json::value& each : ListOf(theirs, section)) {
+        if (ours.contains(describe(each)) || !vhosts.contains(TextOf(each, "vhost"))) continue;
+        const bool is_operator = TextOf(each, "component") == "operator_policy";
+        const json::value& keys =
+            FieldOf(is_operator ? FieldOf(each, "value") : each, "definition");
+        for (const char* const key : kDroppingKeys) {
+          if (FieldOf(keys, key).is_null()) continue;
+          findings_.Add(kFails, describe(each),
+                        absl::StrCat("exists only in RabbitMQ, and its ", key,
+                                     " can drop moved messages: clear it there, or set it here"));
+        }
+      }
+    }
+  }
+
+  // An import does not change the arguments of a queue that exists.
+  void CheckQueueLimits(const std::string& subject, const json::value& ours,
+                        const json::value& theirs) {
+    for (const char* const key : kDroppingKeys) {
+      const std::string name = absl::StrCat("x-", key);
+      if (FieldOf(ours, name.c_str()) == FieldOf(theirs, name.c_str())) continue;
+      findings_.Add(kFails, subject,
+                    absl::StrCat("has another ", name, " in RabbitMQ: delete it there"));
     }
   }
 
@@ -236,14 +277,19 @@ class RabbitMqAdapter {
     WARREN_ASSIGN_OR_RETURN(const json::array listed,
                             rabbit_.List("/api/queues?disable_stats=true"));
     std::map<std::string, std::string> their_types;
-    for (const json::value& each : listed)
+    std::map<std::string, json::value> their_arguments;
+    for (const json::value& each : listed) {
       their_types[DescribeObject("queue", each)] = TextOf(each, "type");
+      their_arguments[DescribeObject("queue", each)] = FieldOf(each, "arguments");
+    }
     for (json::value& queue : EditList(all_, "queues")) {
       const std::string subject = DescribeObject("queue", queue);
       const std::string& theirs = their_types[subject];
       if (!theirs.empty() && theirs != TextOf(queue, "type")) {
         findings_.Add(kFails, subject,
                       absl::StrCat("has the type ", theirs, " in RabbitMQ: delete it there"));
+      } else if (!theirs.empty()) {
+        CheckQueueLimits(subject, FieldOf(queue, "arguments"), their_arguments[subject]);
       }
       if (TextOf(queue, "name").starts_with("amq.")) {
         findings_.Add(kDiffers, subject,

@@ -199,6 +199,16 @@ class WarrenTest(MoveTest):
         self.migrate("abort")
         self.assertEqual(self.drain(self.old, "q"), [b"1"])
 
+    def test_back_refuses_limits_that_only_the_old_cluster_has(self):
+        self.api("POST", "definitions", {"queues": [queue("q", max_length=2), queue("same", max_length=2)],
+                                         "policies": [policy("brief", {"message-ttl": 1}), policy("same", {"expires": 99999})]})
+        self.old.ctl("set_operator_policy", "cap", "^q$", '{"max-length": 2}')
+        self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue("q"), queue("same", max_length=2)],
+                                                             "policies": [policy("same", {"expires": 99999})]}))
+        rows = json.loads(self.migrate("back", "--formatter", "json", code=69).stdout)
+        self.assertEqual({row["subject"] for row in rows if row["result"] == "fails"},
+                         {f"{name} in vhost '/'" for name in ("queue 'q'", "policy 'brief'", "operator_policy 'cap'")})
+
     def test_an_imported_upstream_cannot_move_messages(self):
         self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue("q")], "parameters": [
             {"vhost": "/", "component": "federation-upstream", "name": "theirs",
