@@ -114,6 +114,18 @@ absl::Status WarnOfDeletedLinks(const Migration& migration) {
   return absl::OkStatus();
 }
 
+// Returns an empty text if the migration has all virtual hosts of this cluster.
+absl::StatusOr<std::string> DescribeOtherVhosts(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> vhosts, migration.call().ReadVhosts());
+  std::string text;
+  for (const std::string& vhost : vhosts) {
+    if (migration.scope().vhosts.contains(vhost)) continue;
+    absl::StrAppend(&text, text.empty() ? ". This step has moved nothing from '" : ", '", vhost,
+                    "'");
+  }
+  return text;
+}
+
 }  // namespace
 
 absl::Status RequireNoClients(const Migration& migration) {
@@ -168,11 +180,12 @@ absl::Status AbortMigration(Migration& migration) {
     return unused;
   }
   WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, StreamWay::kBack));
+  WARREN_ASSIGN_OR_RETURN(const std::string others, DescribeOtherVhosts(migration));
   WARREN_RETURN_IF_ERROR(proof.Conclude());
-  migration.call().output().Remark(absl::StrCat("the migration is ",
-                                                is_back ? "finished" : "aborted", ": all messages",
-                                                has_streams ? " except those of streams" : "",
-                                                " are in '", migration.old().name(), "' again"));
+  migration.call().output().Remark(absl::StrCat(
+      "the migration is ", is_back ? "finished" : "aborted", ": all messages",
+      others.empty() ? "" : " of its vhosts", has_streams ? " except those of streams" : "",
+      " are in '", migration.old().name(), "' again", others));
   return absl::OkStatus();
 }
 

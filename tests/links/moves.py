@@ -209,6 +209,11 @@ class WarrenTest(MoveTest):
         self.assertEqual({row["subject"] for row in rows if row["result"] == "fails"},
                          {f"{name} in vhost '/'" for name in ("queue 'q'", "policy 'brief'", "operator_policy 'cap'")})
 
+    def test_finish_after_back_names_the_vhosts_that_it_has_not_moved(self):
+        self.migrate("back")
+        self.new.ctl("add_vhost", "since")
+        self.assertIn("has moved nothing from 'since'", self.migrate("finish").stdout)
+
     def test_an_imported_upstream_cannot_move_messages(self):
         self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue("q")], "parameters": [
             {"vhost": "/", "component": "federation-upstream", "name": "theirs",
