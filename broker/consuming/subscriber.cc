@@ -21,6 +21,21 @@ void FinishEnd(const Holder& holder) {
   if (holder.handle->queue()->config.single_active_consumer) holder.handle->HandOver(holder.number);
 }
 
+// Between their return and the cancel, a length limit would drop messages that the next single
+// active consumer can take. With credit, the ending consumer holds them again until FinishEnd().
+// As in RabbitMQ, a classic queue drops them.
+void ReturnAtEnd(const Holder& holder, queue::Verdict verdict, queue::KeyRange keys,
+                 const Subscriber::Listener& listener) {
+  using queue::Verdict;
+  const queue::QueueConfig& config = holder.handle->queue()->config;
+  const bool may_drop = config.single_active_consumer && !config.keeps_active_consumer &&
+                        config.overflow == queue::Overflow::kDropHead &&
+                        (config.max_length || config.max_length_bytes);
+  if (may_drop && !holder.number.IsNone() && listener.SupportsReturnsWithCredit())
+    verdict = verdict == Verdict::kFail ? Verdict::kFailWithCredit : Verdict::kReturnWithCredit;
+  holder.handle->Settle(holder.number, verdict, keys);
+}
+
 }  // namespace
 
 // ---- Consumers ----------------------------------------------------------------------------------
@@ -45,7 +60,7 @@ void Subscriber::Evict(Consumer& consumer) {
   SendSettlement();
   const Holder& holder = *consumer.holder();
   BeginEnd(holder);
-  holder.handle->Settle(holder.number, queue::Verdict::kReturn, kAllKeys);
+  ReturnAtEnd(holder, queue::Verdict::kReturn, kAllKeys, *listener_);
   FinishEnd(holder);
   Remove(consumer);
 }
@@ -253,8 +268,8 @@ void Subscriber::Stop() {
   for (auto& [tag, consumer] : consumers_) consumer->holder()->consumer = nullptr;
   SendSettlement();
   for (auto& [tag, consumer] : consumers_) BeginEnd(*consumer->holder());
-  unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [](const UnsettledRun& run) {
-    run.holder->handle->Settle(run.holder->number, queue::Verdict::kFail, run.keys);
+  unacked_.Settle(amqp::DeliveryTag(0), /*multiple=*/true, [this](const UnsettledRun& run) {
+    ReturnAtEnd(*run.holder, queue::Verdict::kFail, run.keys, *listener_);
   });
   for (auto& [tag, consumer] : consumers_) {
     FinishEnd(*consumer->holder());

@@ -152,6 +152,16 @@ class CompatibilityTest(WithNode):
         first.ask("channel.close", {"reply-code": 200})
         self.assertEqual(second.next().body, b"1")
 
+    def test_a_length_limit_drops_nothing_that_the_next_active_consumer_can_take(self):
+        self.declare("tight", QUORUM | SINGLE | {"x-max-length": 1}, [b"1"])
+        first = self.consumer("tight")
+        first.next()
+        second = self.consumer("tight")
+        self.node.client().publish_confirmed("tight", [b"2"])
+        first.ask("channel.close", {"reply-code": 200})
+        self.assertEqual(second.next().body, b"1")
+        self.assertEqual(second.ask("basic.ack", {"delivery-tag": 1}).body, b"2")
+
     def test_a_message_that_is_returned_with_the_cancel_is_not_overtaken_by_the_next_active_consumer(self):
         self.declare("resigned", SINGLE, [b"1", b"2"])
         first = self.consumer("resigned")
