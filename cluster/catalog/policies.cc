@@ -91,7 +91,11 @@ const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string
   const Policy* const next = Match(vhost.Policies(kind), name, [&](const Policy& policy) {
     return !Has(&policy, "queue-leader-locator") && applies(policy);
   });
-  return Has(next, "ha-mode") && !next->has_old_reach ? next : best;
+  if (Has(next, "ha-mode")) return next->has_old_reach ? best : next;
+  // Nor may a locator alone cost a queue its dead-letter exchange.
+  const bool keeps_more =
+      best->definition.size() == 1 && Has(next, "dead-letter-exchange") && !Has(next, "expires");
+  return keeps_more && !best->has_old_reach ? next : best;
 }
 
 const Policy* MatchExchange(const VhostContent& vhost, std::string_view name) {

@@ -282,7 +282,9 @@ std::string_view FindUnsupportedKey(QueueType type, const Policy& policy) {
 }
 
 bool HasTwoReaches(const amqp::Table& definition) {
-  if (definition.Find("ha-mode") != nullptr) return true;  // See MatchQueue().
+  // See MatchQueue().
+  if (definition.Find("ha-mode") != nullptr) return true;
+  if (definition.size() == 1 && definition.Find("queue-leader-locator") != nullptr) return true;
   for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum, QueueType::kStream}) {
     if (UnsupportedKeyBy(KeyRules::kOld, type, definition).empty() !=
         UnsupportedKeyBy(KeyRules::kNew, type, definition).empty())
