@@ -267,7 +267,14 @@ void SessionHandle::Drain(ConsumerNumber consumer, uint32_t credit) {
 
 bool SessionHandle::Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys) {
   if (verdict == queue::Verdict::kSettle) traffic_->acknowledged += keys.size();
-  return session_ != nullptr && session_->Settle(consumer, verdict, keys);
+  if (session_ == nullptr) return false;
+  const bool is_settled = session_->Settle(consumer, verdict, keys);
+  // A single active consumer returns all keys when it leaves. That includes the messages that are
+  // on their way to it, which only the cancel can take back.
+  if (keys.last == queue::OrderKey(UINT64_MAX) && queue()->config.single_active_consumer &&
+      context_->shard->protocol() >= replication::kProtocolMirroredQueues)
+    session_->CancelConsumer(consumer, /*returns_leases=*/true);
+  return is_settled;
 }
 
 void SessionHandle::SendSettlements() {

@@ -195,6 +195,20 @@ class CompatibilityTest(WithNode):
         first.ask("channel.close", {"reply-code": 200})
         self.assertEqual(second.next().body, b"1")
 
+    def test_deliveries_on_their_way_do_not_reorder_the_handover_of_an_auto_delete_queue(self):
+        client, bodies = self.node.client(), [b"%d" % number for number in range(20)]
+        client.ask("queue.declare", {"queue": "busy", "auto-delete": True, "arguments": table(SINGLE)})
+        client.publish_confirmed("busy", bodies)
+        first, second = self.node.client(), self.node.client()
+        first.ask("basic.qos", {"prefetch-count": 3})
+        for each in (first, second):
+            each.ask("basic.consume", {"queue": "busy", "consumer-tag": "c"})
+        self.assertEqual([first.next().body for _ in range(3)], bodies[:3])
+        first.connection.send(method_frame(1, "basic.ack", {"delivery-tag": 1})
+                              + method_frame(1, "basic.nack", {"delivery-tag": 3, "requeue": True, "multiple": True})
+                              + method_frame(1, "channel.close", {"reply-code": 200}))
+        self.assertEqual([second.next().body for _ in bodies[1:]], bodies[1:])
+
     def test_an_uncommitted_acknowledgement_of_a_closed_channel_counts_towards_the_delivery_limit(self):
         self.declare("poisoned", QUORUM | SINGLE | {"x-delivery-limit": 0}, [b"1", b"2"])
         first = self.consumer("poisoned")
