@@ -62,8 +62,9 @@ void QueueState::On(const Remove& command) {
     effects_->remove = RemoveResult::kInUse;
     return;
   }
+  // A message that is not ready may become so: after its delay, or when it is returned.
   if ((command.if_empty && !ready_.empty()) ||
-      (command.if_none_delayed && GetCounts().delayed > 0)) {
+      (command.if_none_delayed && GetCounts().total() + GetCounts().delayed > 0)) {
     effects_->remove = RemoveResult::kNotEmpty;
     return;
   }

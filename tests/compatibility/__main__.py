@@ -209,6 +209,12 @@ class CompatibilityTest(WithNode):
                               + method_frame(1, "channel.close", {"reply-code": 200}))
         self.assertEqual([second.next().body for _ in bodies[1:]], bodies[1:])
 
+    def test_a_quorum_queue_with_an_unacknowledged_message_is_not_empty(self):
+        self.declare("unacked", QUORUM, [b"1"])
+        self.consumer("unacked").next()
+        answer = self.node.client().ask("queue.delete", {"queue": "unacked", "if-empty": True})
+        self.assertEqual(answer.fields.get("reply-code"), 406, answer)
+
     def test_an_uncommitted_acknowledgement_of_a_closed_channel_counts_towards_the_delivery_limit(self):
         self.declare("poisoned", QUORUM | SINGLE | {"x-delivery-limit": 0}, [b"1", b"2"])
         first = self.consumer("poisoned")
