@@ -51,7 +51,7 @@ def _with_free_descriptors(node, count):
     pid = node.group.process.pid
     free = sorted(set(range(_DESCRIPTORS)) - set(map(int, os.listdir(f"/proc/{pid}/fd"))))
     before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
-    resource.prlimit(pid, resource.RLIMIT_NOFILE, (free[count] if count else 0, before[1]))
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, (free[count], before[1]))
     try:
         yield
     finally:
