@@ -136,8 +136,10 @@ void QueueLeader::LetNumbered(NodeId from, SessionCommand&& command, const queue
   if (command.number == session->next) {
     session->next = session->next + 1;
     session->is_refused = false;
-    if (const auto* const attach = std::get_if<queue::AttachConsumer>(&parsed))
+    if (const auto* const attach = std::get_if<queue::AttachConsumer>(&parsed)) {
       DetachSuspectedRivals(command.session, *attach);
+      if (!IsOfSuspectedNode(command.session)) DetachOvertaken(/*has_new_consumer=*/true);
+    }
   }
   if (is_publish && !machine_->config().max_priority &&
       HasLowPriority(std::get<queue::Publish>(parsed)))

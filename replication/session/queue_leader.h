@@ -141,6 +141,8 @@ class QueueLeader {
   void DetachIfFormer(SessionId session, SessionEpoch epoch);
   void SuspectIfLate(SessionId session);
   void SuspectUnclaimed();
+  bool IsOfSuspectedNode(SessionId id) const;
+  void DetachOvertaken(bool has_new_consumer);
   void DetachSuspectedRivals(SessionId own, const queue::AttachConsumer& attach);
 
   const QueueReplicaConfig config_;

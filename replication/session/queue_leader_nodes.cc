@@ -1,5 +1,6 @@
 // QueueLeader: sessions of nodes that fail, return or restart.
 #include <algorithm>
+#include <vector>
 
 #include "replication/protocol/session_id.h"
 #include "replication/session/queue_leader.h"
@@ -26,6 +27,7 @@ void QueueLeader::OnNode(NodeId node, NodeNews news, Incarnation incarnation) {
 // pending.
 void QueueLeader::Suspect(NodeId node) {
   suspected_.insert(node);
+  DetachOvertaken(/*has_new_consumer=*/false);
   for (const queue::SessionView& view : machine_->ListSessions()) {
     const LeaderSession* session = sessions_.Find(view.session);
     const bool its =
@@ -36,7 +38,7 @@ void QueueLeader::Suspect(NodeId node) {
 
 // Also applies to trusted sessions, for the same reason.
 void QueueLeader::Trust(NodeId node) {
-  suspected_.erase(node);
+  if (suspected_.erase(node) > 0) DetachOvertaken(/*has_new_consumer=*/false);
   for (const queue::SessionView& view : machine_->ListSessions()) {
     const LeaderSession* session = sessions_.FindAttached(view.session);
     if (session == nullptr || session->node != node) continue;  // The session will attach.
@@ -75,6 +77,37 @@ void QueueLeader::SuspectIfLate(SessionId session) {
   Housekeep(queue::SuspectSession{.session = session});
 }
 
+bool QueueLeader::IsOfSuspectedNode(SessionId id) const {
+  const LeaderSession* session = sessions_.Find(id);
+  return std::ranges::any_of(suspected_, [&](NodeId node) {
+    return session != nullptr ? session->node == node : SessionIds::IsOf(id, node);
+  });
+}
+
+// A mirrored classic queue keeps its order when its single active consumer fails: the messages of
+// that consumer return before a successor is served. Call before adding the command that lets the
+// successor become active. Without a successor, the session may still continue.
+void QueueLeader::DetachOvertaken(bool has_new_consumer) {
+  if (suspected_.empty() || !machine_->config().keeps_active_consumer) return;
+  if (group_->Members().size() < 2) return;
+  bool has_successor = has_new_consumer;
+  std::vector<queue::DetachSession> overtaken;
+  for (const queue::SessionView& view : machine_->ListSessions()) {
+    const bool is_suspected = IsOfSuspectedNode(view.session);
+    bool may_hold = false;
+    for (const queue::ConsumerView& consumer : machine_->ListConsumers(view.session)) {
+      if (consumer.cancelled || consumer.consumer.number.IsNone()) continue;
+      has_successor |= !is_suspected;
+      // Pending entries may still deliver to the active consumer.
+      may_hold |= consumer.unsettled > 0 || (consumer.active && !consumer.auto_settle);
+    }
+    if (is_suspected && may_hold)
+      overtaken.push_back({.session = view.session, .epoch = view.epoch});
+  }
+  if (!has_successor) return;
+  for (const queue::DetachSession& detach : overtaken) Housekeep(detach);
+}
+
 // The client of a failed node returns on another one at once. If its old or its new consumer is
 // exclusive, it would be refused until the old session has timed out.
 void QueueLeader::DetachSuspectedRivals(SessionId own, const queue::AttachConsumer& attach) {
@@ -83,11 +116,7 @@ void QueueLeader::DetachSuspectedRivals(SessionId own, const queue::AttachConsum
     return !consumer.cancelled && (attach.exclusive || consumer.exclusive);
   };
   for (const queue::SessionView& view : machine_->ListSessions()) {
-    const LeaderSession* session = sessions_.Find(view.session);
-    const bool is_suspected = std::ranges::any_of(suspected_, [&](NodeId node) {
-      return session != nullptr ? session->node == node : SessionIds::IsOf(view.session, node);
-    });
-    if (view.session != own && is_suspected &&
+    if (view.session != own && IsOfSuspectedNode(view.session) &&
         std::ranges::any_of(machine_->ListConsumers(view.session), is_rival))
       Housekeep(queue::DetachSession{.session = view.session, .epoch = view.epoch});
   }

@@ -181,6 +181,33 @@ class FailureTest(unittest.TestCase):
         b.ctl("set_operator_policy", "soon", "^expiring$", '{"expires": 500}', "--apply-to", "queues")
         await_that(lambda: {"name": "expiring"} not in b.rows("list_queues", "name"), "the queue expires", every=0.5)
 
+    def test_the_successor_of_a_failed_single_active_consumer_gets_its_messages_first(self):
+        nodes = self.enterContext(Cluster())
+        a, b, c = nodes.values()
+        mirror(a, ALL)
+
+        def consume(node, name):
+            client = node.client()
+            client.ask("basic.qos", {"prefetch-count": 2})
+            return subscribe(node, name, client)
+
+        homes = {"leader-stays": a, "leader-fails": b, "late-successor": a}
+        failing = []
+        for name, home in homes.items():
+            declare(home, name, arguments={"x-single-active-consumer": Value("t", True)})
+            a.client().publish_confirmed(name, bodies(0, 4))
+            failing.append(consume(b, name))
+            self.assertEqual([failing[-1].next().body for _ in range(2)], bodies(0, 2))
+        waiting = [consume(c, name) for name in ("leader-stays", "leader-fails")]
+        await_replicas(a, homes, "abc")
+        nodes.await_votes()
+
+        b.kill()
+        for client in waiting:
+            self.assertEqual([client.next().body for _ in range(2)], bodies(0, 2))
+        late = consume(c, "late-successor")
+        self.assertEqual([late.next().body for _ in range(2)], bodies(0, 2))
+
     def test_a_transient_queue_survives_restarts_an_empty_disk_and_the_loss_of_a_majority(self):
         nodes = self.enterContext(Cluster())
         a, b, c = nodes.values()
