@@ -312,7 +312,12 @@ void QueueLeader::OnDeadline() {
 }
 
 void QueueLeader::Flush() {
-  if (!batch_.empty()) ProposeBatch();
+  // Each proposal causes another flush, so housekeeping that was refused waits for its retry.
+  const auto is_requested = [](const Proposal& each) {
+    return std::holds_alternative<SessionPart>(each.origin) ||
+           std::holds_alternative<Asker>(each.origin);
+  };
+  if (retry_at_ ? std::ranges::any_of(batch_, is_requested) : !batch_.empty()) ProposeBatch();
   sessions_.Send(group_);
   reader_.SendReads();
   reader_.Trim();
