@@ -126,7 +126,9 @@ void Core::OnHigherTerm(const Message& message) {
 void Core::OnLowerTerm(const Message& message) {
   const Config& config = member_->config;
   const bool silent = config.compatibility.lower_terms_unanswered;
-  const bool from_leader = message.type != MessageType::kTermReply && ComesFromLeader(message);
+  // A leader that was removed and has nothing to append sends only its requests for a transfer.
+  const bool from_leader = message.type == MessageType::kTimeoutNow ||
+                           (message.type != MessageType::kTermReply && ComesFromLeader(message));
   if (from_leader && (config.check_quorum || config.pre_vote || !silent)) {
     // This member's term may have grown while it was partitioned. It cannot win an election,
     // because the other members hear their leader or because it is a learner, and it cannot follow,
