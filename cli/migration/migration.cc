@@ -87,7 +87,8 @@ absl::StatusOr<base::Secret> FindPassword(Call& call, const json::value& state,
   if (!call.Has("url")) {
     WARREN_ASSIGN_OR_RETURN(const auto upstream, ReadUpstreamUris(call, state));
     if (IsTrue(state, "is_old")) {
-      WARREN_RETURN_IF_ERROR(CheckOldAddresses(upstream, management, amqp_uris));
+      if (absl::Status status = CheckOldAddresses(upstream, management, amqp_uris); !status.ok())
+        return status;
     }
     if (!upstream.empty()) password = upstream.front().password;
   }

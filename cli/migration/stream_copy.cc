@@ -114,7 +114,8 @@ absl::Status StreamCopy::Compare() {
       WARREN_ASSIGN_OR_RETURN(copy, copies.Next());
     }
     if (copy == nullptr) {
-      WARREN_RETURN_IF_ERROR(ExplainMissingCopy(*original, searched_from));
+      if (absl::Status status = ExplainMissingCopy(*original, searched_from); !status.ok())
+        return status;
       break;
     }
     record_.source_checksum = base::Crc32c(original->encoded);

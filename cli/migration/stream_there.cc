@@ -87,7 +87,7 @@ class StreamSocket {
       const sp::FrameResult parsed =
           sp::ParseFrame(std::string_view(input_).substr(taken_), kStreamFrameBytesMax);
       if (parsed.status == sp::FrameStatus::kNeedMore) {
-        WARREN_RETURN_IF_ERROR(ReadMore());
+        if (absl::Status status = ReadMore(); !status.ok()) return status;
         continue;
       }
       if (parsed.status != sp::FrameStatus::kFrame) return absl::DataLossError("invalid frame");
@@ -206,7 +206,7 @@ class StreamThere final : public StreamEnd {
       if (!reads_headers) each.encoded = WithoutHeaderSection(each.encoded);
       const size_t size = each.encoded.size() + kBytesPerEntry;
       if (bytes + size > kPublishFrameBytes) {
-        WARREN_RETURN_IF_ERROR(Publish(std::exchange(frame, {})));
+        if (absl::Status status = Publish(std::exchange(frame, {})); !status.ok()) return status;
         bytes = 0;
       }
       bytes += size;

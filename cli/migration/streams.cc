@@ -149,7 +149,8 @@ class StreamMove {
       const std::optional<uint64_t> translated = record_.Translate(offset, opposite_);
       WARREN_ASSIGN_OR_RETURN(const std::optional<uint64_t> stored, target->FindOffset(name));
       if (translated > stored) {
-        WARREN_RETURN_IF_ERROR(target->StoreOffset(name, translated.value_or(0)));
+        if (absl::Status status = target->StoreOffset(name, translated.value_or(0)); !status.ok())
+          return status;
       } else if (!stored) {
         Warn(absl::StrCat("the offset ", offset, " of '", name,
                           "' has no translation: start that consumer at the first message"));
