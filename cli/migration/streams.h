@@ -1,4 +1,4 @@
-// What the steps of a migration do with streams.
+// Copies streams and their stored offsets during the steps of a migration.
 #pragma once
 
 #include <boost/json/value.hpp>

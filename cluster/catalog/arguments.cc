@@ -207,8 +207,8 @@ constexpr Argument kArguments[] = {
     {kArgCacheTtl, kBoth, CacheTtl},
 };
 
-// What some versions of RabbitMQ accept beyond kArguments. Versions before 4.3 do not know the
-// arguments that accept anything for all types, so they do not compare them either.
+// Arguments that some versions of RabbitMQ accept beyond kArguments. Versions before 4.3 do not
+// know those that accept anything for all types, so they do not compare them either.
 constexpr Argument kLenientArguments[] = {
     {"x-delivery-limit", kQuorum, Anything},
     {"x-queue-leader-locator", kAllTypes, AnyLocatorName},
