@@ -100,6 +100,7 @@ class HungDiskTest(WithHungDisk):
         _declare(here, "stream", "stream")
         here.ask("queue.declare", {"queue": "exclusive", "exclusive": True})
         self.nodes.await_votes()
+        before_the_hang = len(self.b.log())  # A node that joins may be suspected until its port is open.
         self.hang()
         # More than the node keeps in memory for its disk.
         waits = [_publish(client, queue, 90) for client in (here, there) for queue in ("quorum", "stream")]
@@ -123,7 +124,7 @@ class HungDiskTest(WithHungDisk):
         await_that(lambda: self.queues()["quorum"] == self.queues()["stream"] == (self.a.member, 0),
                    "the node leads its queues again", 90, every=0.5)
         self.assertIn("disk.resumed", self.a.log())
-        self.assertNotIn("peer.suspected", self.b.log().partition("\nready ")[2])
+        self.assertNotIn("peer.suspected", self.b.log()[before_the_hang:])
 
     def test_the_state_is_reported(self):
         self.start_cluster()
