@@ -4,9 +4,13 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <set>
+#include <string_view>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 
 #include "base/status_macros.h"
 #include "cli/columns.h"
@@ -20,14 +24,39 @@ namespace {
 
 namespace api = admin::v1;
 
+// Returns the users that this node only admits from its own machine.
+absl::StatusOr<std::set<std::string>> ReadLoopbackUsers(Node& node) {
+  constexpr std::string_view kPrefix = "loopback_users.";
+  std::set<std::string> users = {"guest"};
+  bool is_enabled = true;
+  const auto look = [&](const api::Setting& setting) {
+    if (setting.key() == "loopback_users") is_enabled = setting.value() != "none";
+    if (!setting.key().starts_with(kPrefix)) return;
+    const std::string user =
+        absl::StrReplaceAll(setting.key().substr(kPrefix.size()), {{"\\.", "."}});
+    const std::string flag = absl::AsciiStrToLower(setting.value());
+    if (flag == "false" || flag == "off" || flag == "no") {
+      users.erase(user);
+    } else {
+      users.insert(user);
+    }
+  };
+  WARREN_RETURN_IF_ERROR(
+      node.Read(&api::NodeAdmin::Stub::ListSettings, api::ListSettingsRequest(), look));
+  if (!is_enabled) users.clear();
+  return users;
+}
+
 // Returns a sentence about the copy of the migration's user that `start` has imported.
 absl::StatusOr<std::string> SettleUser(Call& call, api::MigrationReport* report) {
   bool exists = false;
   bool has_other_administrator = false;
+  WARREN_ASSIGN_OR_RETURN(const std::set<std::string> local, ReadLoopbackUsers(call.node()));
   const auto look = [&](const api::User& user) {
     if (user.user() == report->user()) {
       exists = true;
-    } else if (std::count(user.tags().begin(), user.tags().end(), "administrator") > 0) {
+    } else if (!local.contains(user.user()) &&
+               std::count(user.tags().begin(), user.tags().end(), "administrator") > 0) {
       has_other_administrator = true;
     }
   };
@@ -37,7 +66,9 @@ absl::StatusOr<std::string> SettleUser(Call& call, api::MigrationReport* report)
   if (!exists) return user + " does not exist in this cluster";
   if (!has_other_administrator) {
     if (call.Has("delete-user")) {
-      call.output().Warn(user + " was not deleted: it is the last administrator");
+      call.output().Warn(
+          user +
+          " was not deleted: it is the last administrator that is not limited by loopback_users");
     }
     return user + " is the only administrator of this cluster";
   }

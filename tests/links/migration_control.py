@@ -83,6 +83,14 @@ class ControlTest(migration.MigrationTest):
         self.assertIn(USER, self.new.ctl("list_users"))
         self.assert_cleaned_up()
 
+    def test_a_loopback_user_does_not_count_as_another_administrator(self):
+        self.new = self.start_node("strict", {"loopback_users.console": "true"})
+        for name in ("guest", "console"):
+            self.api("POST", "definitions", user(name, "administrator"))
+        self.migrate("start")
+        self.assertIn("it is the last administrator", self.migrate("abort", "--delete-user").stderr)
+        self.assertIn(USER, [row["user"] for row in self.new.rows("list_users")])
+
     def test_check_compares_policies_and_names_replaced_passwords(self):
         self.api("POST", "definitions", {**user("maker", "policymaker"), "queues": [queue("short"), queue("same")],
                                          "policies": [policy("same", {"max-length": 9})]})
