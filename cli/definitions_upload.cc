@@ -50,6 +50,14 @@ absl::Status ImportDefinitions(Call& call, const std::string& text, admin::v1::P
   return absl::OkStatus();
 }
 
+absl::Status ImportQuietly(Call& call, const std::string& text) {
+  WARREN_ASSIGN_OR_RETURN(
+      const admin::v1::Imported imported,
+      Upload(call.node(), &DefinitionsStub::ImportDefinitions, text, admin::v1::Piece()));
+  if (imported.left_out().empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("cannot import ", imported.left_out(0)));
+}
+
 absl::Status PreviewImport(Call& call, const std::string& text, admin::v1::Piece settings) {
   WARREN_ASSIGN_OR_RETURN(const admin::v1::Preview preview,
                           Upload(call.node(), &Previews::PreviewImport, text, std::move(settings)));

@@ -14,6 +14,8 @@ namespace warren::cli {
 absl::Status ImportDefinitions(Call& call, const std::string& text, admin::v1::Piece settings);
 // The same for --dry-run.
 absl::Status PreviewImport(Call& call, const std::string& text, admin::v1::Piece settings);
+// Prints nothing. Returns an error if an object was skipped.
+absl::Status ImportQuietly(Call& call, const std::string& text);
 
 // Returns the errors and skipped objects of an import, without changing anything.
 absl::StatusOr<admin::v1::Imported> TryImport(Call& call, const std::string& text);

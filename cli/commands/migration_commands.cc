@@ -14,6 +14,10 @@ struct MigrationStep {
 };
 
 absl::Status FinishEitherDirection(Migration& migration) {
+  if (migration.is_aborting()) {
+    return absl::FailedPreconditionError(
+        "migrate abort has not ended: repeat it, or reverse it with migrate start");
+  }
   const bool is_back = migration.direction() == Migration::Direction::kBack;
   return is_back ? AbortMigration(migration) : FinishMigration(migration);
 }

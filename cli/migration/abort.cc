@@ -164,14 +164,21 @@ absl::Status ReturnMessages(const Migration& migration) {
 }
 
 absl::Status AbortMigration(Migration& migration) {
-  const bool is_back = migration.direction() == Migration::Direction::kBack;
+  const bool is_in = migration.direction() == Migration::Direction::kIn;
+  const bool is_back = !is_in && !migration.is_aborting();
   WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
   WARREN_ASSIGN_OR_RETURN(const Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
-  WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kPaused));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
-  migration.set_direction(Migration::Direction::kBack);
-  WARREN_RETURN_IF_ERROR(ReturnMessagesAndPause(migration));
+  if (is_in) {
+    migration.SetAborting();
+    WARREN_RETURN_IF_ERROR(migration.StoreStateAndLinks());
+  }
+  WARREN_RETURN_IF_ERROR(migration.SetImportedLinks(Migration::Links::kPaused));
+  if (absl::Status returned = ReturnMessagesAndPause(migration); !returned.ok()) {
+    migration.SetFlow(Migration::Flow::kOnDemand).IgnoreError();  // A client may have come here.
+    return returned;
+  }
   WARREN_RETURN_IF_ERROR(DeleteReturnExchanges(migration));
   WARREN_ASSIGN_OR_RETURN(const bool has_streams, ReturnStreams(migration));
   // The copy may have taken long.

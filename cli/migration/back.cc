@@ -118,10 +118,9 @@ absl::Status MigrateBack(Migration& migration) {
     migration.scope().vhosts.insert(TextOf(each, "name"));
   }
   if (!migration.is_started()) WARREN_RETURN_IF_ERROR(RemoveMovedCounts(migration));
-  migration.set_direction(Migration::Direction::kBack);
-  WARREN_RETURN_IF_ERROR(migration.StoreState());
+  migration.SetDirection(Migration::Direction::kBack);
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
-  WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kOnDemand));
+  WARREN_RETURN_IF_ERROR(migration.StoreStateAndLinks());
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(ReturnMessagesIfUnused(migration));
   WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kBack, StreamExtent::kToNow));

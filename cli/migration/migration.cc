@@ -12,6 +12,7 @@
 
 #include "base/read_password.h"
 #include "base/status_macros.h"
+#include "cli/definitions_upload.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/moved_counts.h"
 #include "cli/migration/stored_state.h"
@@ -152,6 +153,7 @@ absl::StatusOr<Migration> Migration::Open(Call* call) {
   Migration migration(call, std::move(old));
   migration.is_started_ = !state.is_null();
   if (TextOf(state, "direction") == "back") migration.direction_ = Direction::kBack;
+  if (TextOf(state, "direction") == "abort") migration.SetAborting();
   migration.url_ = WithoutPassword(uri);
   migration.amqp_ = amqp;
   migration.is_whole_ = is_old || IsTrue(state, "is_whole");
@@ -181,7 +183,19 @@ absl::Status Migration::LimitToStarted() {
   return absl::OkStatus();
 }
 
+void Migration::SetDirection(Direction direction) {
+  direction_ = direction;
+  is_aborting_ = false;
+  is_whole_ = is_whole_ || !call_->Has("vhost");
+}
+
+void Migration::SetAborting() {
+  direction_ = Direction::kBack;
+  is_aborting_ = true;
+}
+
 json::array Migration::StateParameters() const {
+  const char* const direction = direction_ == Direction::kBack ? "back" : "in";
   json::array vhosts;
   for (const std::string& vhost : scope_.vhosts) vhosts.push_back(ToJsonString(vhost));
   json::array links;
@@ -191,9 +205,9 @@ json::array Migration::StateParameters() const {
   return SplitState(json::object{{"url", url_},
                                  {"amqp", amqp_},
                                  {"cluster", old_.name()},
-                                 {"is_whole", is_whole_ || !call_->Has("vhost")},
+                                 {"is_whole", is_whole_},
                                  {"was_uncounted", was_uncounted_},
-                                 {"direction", direction_ == Direction::kBack ? "back" : "in"},
+                                 {"direction", is_aborting_ ? "abort" : direction},
                                  {"vhosts", vhosts},
                                  {"links", links}});
 }
@@ -251,6 +265,32 @@ absl::Status Migration::StoreState() const {
   return absl::OkStatus();
 }
 
+absl::Status Migration::StoreStateAndLinks() const {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> existing, call_->ReadVhosts());
+  json::array upstreams;
+  for (const std::string& vhost : existing) {
+    if (scope_.vhosts.contains(vhost))
+      upstreams.push_back(UpstreamParameter(vhost, Flow::kOnDemand));
+  }
+  const json::object all{{"parameters", upstreams}, {"global_parameters", StateParameters()}};
+  return ImportQuietly(*call_, json::serialize(all));
+}
+
+absl::StatusOr<std::set<Migration::Flow>> Migration::ReadFlows() const {
+  std::set<Flow> flows;
+  const auto add = [&flows](const api::Parameter& row) {
+    if (row.component() != kUpstreamComponent || row.name() != kMigrationName) return;
+    const json::value upstream = ParseOrNull(row.value());
+    const bool drains = TextOf(upstream, "all-queues").ends_with("drain");
+    const Flow unless_paused = drains ? Flow::kDrain : Flow::kOnDemand;
+    flows.insert(IsTrue(upstream, "paused") ? Flow::kPaused : unless_paused);
+  };
+  for (const std::string& vhost : scope_.vhosts) {
+    WARREN_RETURN_IF_ERROR(ReadParameters(*call_, vhost, add));
+  }
+  return flows;
+}
+
 absl::Status Migration::SetFlow(Flow flow) const {
   for (const std::string& vhost : scope_.vhosts) {
     WARREN_RETURN_IF_ERROR(IgnoreNotFound(SetParameter(UpstreamParameter(vhost, flow))));
@@ -296,8 +336,8 @@ absl::Status Migration::RemoveOwn(const std::string& component) const {
 absl::Status Migration::Remove() const {
   WARREN_RETURN_IF_ERROR(RemoveShovels());
   WARREN_RETURN_IF_ERROR(RemoveOwn(kUpstreamComponent));
-  WARREN_RETURN_IF_ERROR(RemoveMovedCounts(*this));
-  return RemoveState(*call_, scope_.vhosts);
+  WARREN_RETURN_IF_ERROR(RemoveState(*call_, scope_.vhosts));
+  return RemoveMovedCounts(*this);  // Last, because a repeated step would report 0 as exact.
 }
 
 absl::Status Migration::Await(const std::function<absl::StatusOr<std::string>()>& pending) const {

@@ -45,7 +45,10 @@ class Migration {
   // them, those that were added since stay visible.
   absl::Status LimitToStarted();
   Direction direction() const { return direction_; }
-  void set_direction(Direction direction) { direction_ = direction; }  // For later parameters.
+  bool is_aborting() const { return is_aborting_; }  // The direction is then kBack.
+  // These two concern later parameters.
+  void SetDirection(Direction direction);  // For `start` and `back`.
+  void SetAborting();
 
   // Return the parameters that make up a migration, in the format of definitions.
   boost::json::array StateParameters() const;
@@ -56,7 +59,11 @@ class Migration {
   absl::StatusOr<std::set<Link>> ReadParameterNames() const;
   absl::Status SetParameter(const boost::json::object& parameter) const;
   absl::Status StoreState() const;
+  // Stores the state and sets Flow::kOnDemand in one step, so that all records and links have the
+  // same direction.
+  absl::Status StoreStateAndLinks() const;
   absl::Status SetFlow(Flow flow) const;
+  absl::StatusOr<std::set<Flow>> ReadFlows() const;
   // Removes the shovels of an older version's abort, which would move messages in a circle.
   absl::Status RemoveShovels() const { return RemoveOwn("shovel"); }
   enum class Links : uint8_t { kResumed, kPaused };
@@ -86,6 +93,7 @@ class Migration {
   bool is_whole_ = false;  // It was started without --vhost.
   bool was_uncounted_ = false;
   Direction direction_ = Direction::kIn;
+  bool is_aborting_ = false;
   std::string url_;   // Without the password.
   std::string amqp_;  // The value of --amqp.
   Scope scope_;

@@ -63,7 +63,7 @@ absl::Status RequireAnotherCluster(const Migration& migration) {
 }
 
 absl::Status StartMigration(Migration& migration) {
-  migration.set_direction(Migration::Direction::kIn);
+  migration.SetDirection(Migration::Direction::kIn);
   WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
   WARREN_ASSIGN_OR_RETURN(json::value definitions, migration.old().ReadDefinitions());
   WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &definitions));

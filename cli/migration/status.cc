@@ -1,5 +1,6 @@
 // migrate status: shows the messages and clients that are still in the old cluster.
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -63,17 +64,38 @@ absl::Status AddNewSide(const Migration& migration, QueueRows* rows) {
                                       api::ListFederationLinksRequest(), add_link);
 }
 
+// A step that was interrupted leaves the links as they are.
+absl::Status ShowFlow(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const std::set<Migration::Flow> flows, migration.ReadFlows());
+  Output& output = migration.call().output();
+  if (migration.direction() == Migration::Direction::kBack) {
+    output.Remark(absl::StrCat(migration.is_aborting() ? "migrate abort has not ended: " : "",
+                               "the links lead back to '", migration.old().name(), "'"));
+  }
+  if (flows.contains(Migration::Flow::kDrain)) {
+    output.Remark(
+        "the links move all messages, also without consumers: unless a step is running, repeat the "
+        "last one");
+  }
+  if (flows.empty() || flows.contains(Migration::Flow::kPaused)) {
+    output.Remark("links are paused or removed: unless a step is running, repeat the last one");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status AdviseOnFinish(const Migration& migration) {
+  WARREN_RETURN_IF_ERROR(ShowFlow(migration));
+  const char* const step = migration.is_aborting() ? "abort" : "finish";
   const Call& call = migration.call();
   const bool is_back = migration.direction() == Migration::Direction::kBack;
   const absl::Status ready = is_back ? RequireNoClients(migration) : CheckFinish(migration);
   if (absl::IsFailedPrecondition(ready)) {
-    call.output().Remark(absl::StrCat("finish would refuse: ", ready.message()));
+    call.output().Remark(absl::StrCat(step, " would refuse: ", ready.message()));
     return absl::OkStatus();
   }
   WARREN_RETURN_IF_ERROR(ready);
   call.output().Remark(absl::StrCat(is_back ? "this" : "the old",
-                                    " cluster has no clients: run migrate finish",
+                                    " cluster has no clients: run migrate ", step,
                                     call.Has("vhost") ? " --vhost " + call.vhost() : ""));
   return absl::OkStatus();
 }

@@ -91,6 +91,27 @@ class ControlTest(migration.MigrationTest):
         self.assertIn("it is the last administrator", self.migrate("abort", "--delete-user").stderr)
         self.assertIn(USER, [row["user"] for row in self.new.rows("list_users")])
 
+    def test_an_interrupted_abort_is_shown_and_can_be_repeated(self):
+        full = policy("q", {"max-length": 0, "overflow": "reject-publish"})
+        self.api("POST", "definitions", {"queues": [queue("q")]})
+        self.migrate("start")
+        self.api("POST", "definitions", {"policies": [full]})
+        self.fill(self.new, "q", [b"1"])
+
+        def times_out_while_it_drains():
+            self.new.attempt("migrate", "abort", "--timeout", "2")
+            return self.parameters()["warren-migration"]["all-queues"].startswith("move-out")
+        await_that(times_out_while_it_drains, "the links are reversed")
+
+        shown = self.migrate("status").stdout
+        self.assertIn("run migrate abort", shown)
+        self.assertIn("the links lead back", shown)
+        self.assertIn("migrate abort has not ended", self.migrate("finish", code=69).stderr)
+        self.api("DELETE", "policies/%2F/q")
+        self.assertIn("the migration is aborted", self.migrate("abort").stdout)
+        self.assertEqual(self.drain(self.old, "q"), [b"1"])
+        self.assert_cleaned_up()
+
     def test_check_compares_policies_and_names_replaced_passwords(self):
         self.api("POST", "definitions", {**user("maker", "policymaker"), "queues": [queue("short"), queue("same")],
                                          "policies": [policy("same", {"max-length": 9})]})
