@@ -69,6 +69,9 @@ CommandGroup MigrationCommands() {
                         {"offsets", "names",
                          "The names of stored offsets in streams, such as billing,audit, if "
                          "RabbitMQ cannot list them"},
+                        {"accept-auto-delete", "",
+                         "check, start: accept auto-delete queues with a backlog, which RabbitMQ "
+                         "deletes if their link fails as the last consumer"},
                         {"check", "", "With back: only report what RabbitMQ cannot do"},
                         {"report", "file", "finish, abort: also save the report as JSON"},
                         {"delete-user", "",

@@ -1,6 +1,7 @@
-// Waits until the consumers of auto-delete queues may move.
+// Decides whether the consumers of auto-delete queues may move, and waits until they may.
 #include <map>
 #include <set>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -52,7 +53,42 @@ absl::Status RequireNoBacklog(const OldCluster& old,
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::set<std::string>> ReadQueuesAtRisk(const OldCluster& old) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<OldQueue> queues,
+                          old.ReadQueues(OldCluster::Zeros::kTrusted));
+  std::set<std::string> names;
+  for (const OldQueue& queue : queues) {
+    if (IsBacklogAtRisk(old, queue)) names.insert(Describe("queue", queue.vhost, queue.name));
+  }
+  return names;
+}
+
 }  // namespace
+
+// Only a consumer keeps RabbitMQ from deleting the queue, and each consumer ends with its
+// connection. A queue that has had none stays: its link only uses basic.get. Warren never deletes a
+// queue because a link has ended. Queues with generated names have no links.
+bool IsBacklogAtRisk(const OldCluster& old, const OldQueue& queue) {
+  if (old.is_warren() || !queue.is_auto_delete || queue.name.starts_with("amq.")) return false;
+  return queue.consumers > 0 && (queue.ready > 0 || queue.unacked > 0);
+}
+
+absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* findings) {
+  WARREN_ASSIGN_OR_RETURN(const std::set<std::string> first, ReadQueuesAtRisk(migration.old()));
+  if (first.empty()) return absl::OkStatus();
+  // Messages that only pass through a queue of replies or events are no backlog.
+  if (!migration.call().Has("accept-auto-delete")) std::this_thread::sleep_for(kStatisticsAgeMax);
+  WARREN_ASSIGN_OR_RETURN(const std::set<std::string> second, ReadQueuesAtRisk(migration.old()));
+  for (const std::string& queue : second) {
+    if (!first.contains(queue)) continue;
+    findings->Add(
+        migration.call().Has("accept-auto-delete") ? kDiffers : kFails, queue,
+        "is an auto-delete queue with a backlog, which RabbitMQ deletes if the link fails "
+        "just after the last consumer has left. Let the consumers empty it, or use "
+        "--accept-auto-delete");
+  }
+  return absl::OkStatus();
+}
 
 absl::Status AwaitAutoDeleteQueues(const Migration& migration) {
   std::map<std::string, std::string> errors;

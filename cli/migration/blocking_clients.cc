@@ -38,19 +38,19 @@ absl::StatusOr<Result> RunUntilAnswered(io_context* context, Start start) {
   return std::move(**result);
 }
 
-std::optional<uint64_t> Probe(io_context* context, client::Channel& channel,
-                              const QueueProbe& queue) {
+ProbedCounts Probe(io_context* context, client::Channel& channel, const QueueProbe& queue) {
   client::QueueSpec spec(queue.name);
   spec.passive = true;
   const auto declared = RunUntilAnswered<client::Reply>(
       context, [&](auto done) { channel.DeclareQueue(spec, std::move(done)); });
-  if (!declared.ok()) return std::nullopt;
-  if (declared->messages > 0 || !queue.confirms_zero) return declared->messages;
+  if (!declared.ok()) return {};
+  if (declared->messages > 0 || !queue.confirms_zero)
+    return {.ready = declared->messages, .consumers = declared->consumers};
   const auto got = RunUntilAnswered<std::optional<client::Delivery>>(context, [&](auto done) {
     channel.Get(queue.name, client::AckMode::kManual, std::move(done));
   });
-  if (!got.ok()) return std::nullopt;
-  return got->has_value() ? 1 : 0;
+  if (!got.ok()) return {};
+  return {.ready = got->has_value() ? 1 : 0, .consumers = declared->consumers};
 }
 
 }  // namespace
@@ -98,7 +98,7 @@ absl::StatusOr<std::string> HttpSend(const amqp::HttpUri& base, const std::strin
       absl::StrCat("HTTP status ", reply->status, reason.empty() ? "" : ": ", reason));
 }
 
-absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReadyMessages(
+absl::StatusOr<std::vector<ProbedCounts>> CountReadyMessages(
     const amqp::Uri& uri, const std::vector<QueueProbe>& queues) {
   WARREN_ASSIGN_OR_RETURN(auto options, client::ConnectionOptions::FromUri(uri));
   options.connection_name = kMigrationName;
@@ -108,14 +108,14 @@ absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReadyMessages(
   };
   WARREN_ASSIGN_OR_RETURN(const auto connection,
                           RunUntilAnswered<std::shared_ptr<client::Connection>>(&context, open));
-  std::vector<std::optional<uint64_t>> counts;
+  std::vector<ProbedCounts> counts;
   absl::StatusOr<std::shared_ptr<client::Channel>> channel;
   for (const QueueProbe& queue : queues) {
     if (!channel.ok() || !(*channel)->is_open()) {  // The server closes it after each error.
       channel = RunUntilAnswered<std::shared_ptr<client::Channel>>(
           &context, [&](auto done) { connection->OpenChannel(std::move(done)); });
     }
-    counts.push_back(channel.ok() ? Probe(&context, **channel, queue) : std::nullopt);
+    counts.push_back(channel.ok() ? Probe(&context, **channel, queue) : ProbedCounts());
   }
   const auto close = [&](auto done) { connection->Close([done] { done(true); }); };
   WARREN_RETURN_IF_ERROR(RunUntilAnswered<bool>(&context, close).status());

@@ -31,9 +31,13 @@ struct QueueProbe {
   bool confirms_zero = false;
 };
 
-// Returns the current number of ready messages of each queue in the virtual host of `uri`; nullopt
-// for a queue that cannot be read.
-absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReadyMessages(
-    const amqp::Uri& uri, const std::vector<QueueProbe>& queues);
+struct ProbedCounts {  // Nullopt if the queue cannot be read.
+  std::optional<uint64_t> ready{};
+  std::optional<uint64_t> consumers{};
+};
+
+// Returns the current counts of each queue in the virtual host of `uri`.
+absl::StatusOr<std::vector<ProbedCounts>> CountReadyMessages(const amqp::Uri& uri,
+                                                             const std::vector<QueueProbe>& queues);
 
 }  // namespace warren::cli

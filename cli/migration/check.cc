@@ -226,6 +226,10 @@ absl::Status CheckMigration(Migration& migration) {
   Findings findings;
   WARREN_RETURN_IF_ERROR(CheckImport(migration, &findings));
   WARREN_RETURN_IF_ERROR(CheckQueues(migration, &findings));
+  // Without access to a virtual host, which has its own row, the queues cannot be asked.
+  if (const absl::Status asked = CheckAutoDeleteQueues(migration, &findings); !asked.ok()) {
+    findings.Add(kDiffers, "auto-delete queues", absl::StrCat("are unknown: ", asked.message()));
+  }
   WARREN_RETURN_IF_ERROR(CheckPluginsAndProtocols(migration.old(), &findings));
   Output& output = migration.call().output();
   output.Remark(

@@ -20,9 +20,6 @@ namespace {
 
 using Zeros = OldCluster::Zeros;
 
-// By default, RabbitMQ updates the statistics of a queue every 5 seconds.
-constexpr std::chrono::seconds kStatisticsAgeMax(6);
-
 absl::Status RequireUnused(const OldCluster& old) {
   WARREN_ASSIGN_OR_RETURN(const std::vector<std::string> obstacles, old.ReadObstacles());
   if (obstacles.empty()) return absl::OkStatus();

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 
 #include "cli/call.h"
+#include "cli/migration/findings.h"
 #include "cli/migration/old_cluster.h"
 #include "proto/admin.pb.h"
 
@@ -110,6 +111,12 @@ absl::Status MigrateBack(Migration& migration);
 // Parts that several steps use.
 absl::Status RequireAnotherCluster(const Migration& migration);
 absl::Status RequireNoClients(const Migration& migration);  // In this cluster.
+// Returns true if the old cluster deletes messages of the queue when its consumers have moved and
+// its link then fails.
+bool IsBacklogAtRisk(const OldCluster& old, const OldQueue& queue);
+// Adds a row for each queue whose backlog is at risk for several seconds. The row fails without
+// --accept-auto-delete.
+absl::Status CheckAutoDeleteQueues(const Migration& migration, Findings* findings);
 // Waits until the links keep the auto-delete queues whose consumers will move. Warns if one cannot.
 absl::Status AwaitAutoDeleteQueues(const Migration& migration);
 // Moves all messages to the old cluster. Requires: the direction is kBack.

@@ -116,6 +116,7 @@ absl::StatusOr<OldCluster> OldCluster::Open(amqp::HttpUri api, std::vector<amqp:
   WARREN_ASSIGN_OR_RETURN(const json::value overview, old.Get("/api/overview"));
   old.name_ = TextOf(overview, "cluster_name");
   old.version_ = TextOf(overview, "rabbitmq_version");
+  old.is_warren_ = TextOf(overview, "product_name") == "Warren";
   if (amqp_uris.empty()) {
     std::optional<amqp::Uri> uri = FindAmqpListener(old.api_, overview);
     if (!uri) return absl::InvalidArgumentError("the AMQP port is unknown: use --amqp");
@@ -182,7 +183,7 @@ absl::StatusOr<json::value> OldCluster::ReadDefinitions() const {
           : "the old cluster has no virtual hosts");
 }
 
-absl::StatusOr<std::vector<std::optional<uint64_t>>> OldCluster::CountReady(
+absl::StatusOr<std::vector<ProbedCounts>> OldCluster::CountReady(
     const std::string& vhost, const std::vector<QueueProbe>& queues) const {
   absl::Status failure;
   for (amqp::Uri uri : amqp_uris_) {
@@ -212,14 +213,16 @@ absl::StatusOr<std::vector<OldQueue>> OldCluster::ReadQueues(Zeros zeros) const 
     for (const json::value* const row : rows) {
       probes.push_back({TextOf(*row, "name"), zeros == Zeros::kConfirmed && SupportsGet(*row)});
     }
-    WARREN_ASSIGN_OR_RETURN(const auto ready, CountReady(vhost, probes));
+    WARREN_ASSIGN_OR_RETURN(const auto counts, CountReady(vhost, probes));
     for (size_t i = 0; i < rows.size(); ++i) {
       queues.push_back(
           {.vhost = vhost,
            .name = probes[i].name,
            .is_internal = !FieldOf(FieldOf(*rows[i], "arguments"), "x-internal-purpose").is_null(),
            .is_stream = TextOf(*rows[i], "type") == "stream",
-           .ready = ready[i],
+           .is_auto_delete = IsTrue(*rows[i], "auto_delete"),
+           .ready = counts[i].ready,
+           .consumers = counts[i].consumers,
            .unacked = CountOf(*rows[i], "messages_unacknowledged"),
            .total = CountOf(*rows[i], "messages")});
     }

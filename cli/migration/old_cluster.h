@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/json/value.hpp>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -16,6 +17,9 @@
 
 namespace warren::cli {
 
+// By default, RabbitMQ updates the statistics of a queue every 5 seconds.
+inline constexpr std::chrono::seconds kStatisticsAgeMax(6);
+
 // Returns a text such as "queue 'orders' in vhost '/'".
 std::string Describe(const std::string& kind, const std::string& vhost, const std::string& name);
 
@@ -23,9 +27,11 @@ std::string Describe(const std::string& kind, const std::string& vhost, const st
 struct OldQueue {
   std::string vhost{};
   std::string name{};
-  bool is_internal = false;         // It belongs to a link, and is never federated.
-  bool is_stream = false;           // It never becomes empty.
-  std::optional<uint64_t> ready{};  // Current.
+  bool is_internal = false;  // It belongs to a link, and is never federated.
+  bool is_stream = false;    // It never becomes empty.
+  bool is_auto_delete = false;
+  std::optional<uint64_t> ready{};      // Current.
+  std::optional<uint64_t> consumers{};  // Current; with those of the links.
   // From the statistics, which are several seconds old.
   std::optional<uint64_t> unacked{};
   std::optional<uint64_t> total{};  // Includes dead letters that wait for their target queue.
@@ -50,6 +56,7 @@ class OldCluster {
   const std::string& name() const { return name_; }
   const std::string& version() const { return version_; }
   bool IsOlderThan(int major, int minor) const;
+  bool is_warren() const { return is_warren_; }
   bool may_impersonate() const { return may_impersonate_; }  // Publish with any user-id.
   std::string user() const { return api_.server.username.value_or(""); }
   // From now on, all lists leave out the objects of other virtual hosts. Nullopt: no limit.
@@ -81,8 +88,8 @@ class OldCluster {
 
  private:
   OldCluster() = default;
-  absl::StatusOr<std::vector<std::optional<uint64_t>>> CountReady(
-      const std::string& vhost, const std::vector<QueueProbe>& queues) const;
+  absl::StatusOr<std::vector<ProbedCounts>> CountReady(const std::string& vhost,
+                                                       const std::vector<QueueProbe>& queues) const;
 
   amqp::HttpUri api_;
   std::vector<amqp::Uri> amqp_uris_;
@@ -90,6 +97,7 @@ class OldCluster {
   std::string name_;
   std::string version_;
   std::optional<std::set<std::string>> vhosts_;
+  bool is_warren_ = false;
   bool may_impersonate_ = false;
 };
 

@@ -50,6 +50,17 @@ absl::StatusOr<json::array> ParametersToImport(const json::value& definitions,
   return parameters;
 }
 
+absl::Status RequireSafeAutoDeleteQueues(const Migration& migration) {
+  Findings findings;
+  WARREN_RETURN_IF_ERROR(CheckAutoDeleteQueues(migration, &findings));
+  std::string refused;
+  for (const api::MigrationFinding& row : findings.rows) {
+    if (row.result() == kFails) absl::StrAppend(&refused, "\n  ", row.subject(), " ", row.detail());
+  }
+  if (refused.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("nothing was changed:", refused));
+}
+
 }  // namespace
 
 absl::Status RequireAnotherCluster(const Migration& migration) {
@@ -74,6 +85,7 @@ absl::Status StartMigration(Migration& migration) {
     migration.scope().vhosts.insert(vhost);
     upstreams.push_back(migration.UpstreamParameter(vhost, Migration::Flow::kOnDemand));
   }
+  WARREN_RETURN_IF_ERROR(RequireSafeAutoDeleteQueues(migration));
   WARREN_ASSIGN_OR_RETURN(json::array parameters, ParametersToImport(definitions, &migration));
   parameters.insert(parameters.end(), upstreams.begin(), upstreams.end());
   json::array globals = TransferableGlobals(definitions);

@@ -19,7 +19,8 @@ namespace api = admin::v1;
 namespace json = boost::json;
 using QueueRows = std::map<std::pair<std::string, std::string>, api::MigratedQueue>;
 
-absl::Status AddOldQueues(const OldCluster& old, QueueRows* rows) {
+absl::Status AddOldQueues(const Migration& migration, QueueRows* rows) {
+  const OldCluster& old = migration.old();
   WARREN_ASSIGN_OR_RETURN(const auto queues, old.ReadQueues(OldCluster::Zeros::kTrusted));
   for (const OldQueue& queue : queues) {
     api::MigratedQueue& row = (*rows)[{queue.vhost, queue.name}];
@@ -28,6 +29,11 @@ absl::Status AddOldQueues(const OldCluster& old, QueueRows* rows) {
     if (queue.ready) row.set_old_ready(*queue.ready);
     if (queue.unacked) row.set_old_unacked(*queue.unacked);
     row.set_link("none");
+    if (migration.direction() == Migration::Direction::kBack || !IsBacklogAtRisk(old, queue))
+      continue;
+    migration.call().output().Warn(absl::StrCat(Describe("queue", queue.vhost, queue.name),
+                                                " is an auto-delete queue with messages: let it "
+                                                "become empty before its last consumer moves"));
   }
   return absl::OkStatus();
 }
@@ -105,7 +111,7 @@ absl::Status AdviseOnFinish(const Migration& migration) {
 absl::Status ShowMigration(Migration& migration) {
   Output& output = migration.call().output();
   QueueRows rows;
-  WARREN_RETURN_IF_ERROR(AddOldQueues(migration.old(), &rows));
+  WARREN_RETURN_IF_ERROR(AddOldQueues(migration, &rows));
   // RabbitMQ does not list consumers if its statistics are disabled.
   if (const absl::Status listed = AddOldConsumers(migration.old(), &rows); !listed.ok()) {
     output.Warn(absl::StrCat("old_consumers is unknown: ", listed.message()));

@@ -31,6 +31,8 @@ def policy(name, definition):
 class MigrationTest(LinkTest):
     """`self.old` is the old cluster, and `self.new` a node of the new one."""
 
+    proxy_port = None  # Of the old cluster's management API.
+
     def api(self, method, path, body=None):
         status, answer = self.old.api(method, f"/{path}", body, seconds=TIMEOUT)
         self.assertLess(status, 300, answer)
@@ -46,7 +48,8 @@ class MigrationTest(LinkTest):
 
     def migrate(self, step, *words, code=0, password=PASSWORD):
         """Only `check`, `start` and `back` get the URL and the password."""
-        login = [f"http://{USER}@127.0.0.1:{self.old.management_port}"] if step in ("check", "start", "back") else []
+        port = self.proxy_port or self.old.management_port
+        login = [f"http://{USER}@127.0.0.1:{port}"] if step in ("check", "start", "back") else []
         ended = self.new.attempt("migrate", step, *login, *words, stdin=password if login else "")
         self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
         self.assertNotIn(password, ended.stdout + ended.stderr)
@@ -263,8 +266,8 @@ class RabbitMqTest(MigrationTest):
         self.addCleanup(publisher.stop)
         orders, old_events = consume(old, "orders"), consume(old, "events")
         await_more("orders")
-        self.findings(code=0)
-        self.migrate("start")
+        self.migrate("check", "--accept-auto-delete")
+        self.migrate("start", "--accept-auto-delete")
         orders.server = new
         consume(new, "events")
         await_more("orders")

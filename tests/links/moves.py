@@ -7,6 +7,7 @@ from tests.harness import runner
 from tests.harness.amqp.wire import Value
 from tests.harness.waiting import await_that
 from tests.links.clusters import WITH_RABBITMQ, start_rabbitmq
+from tests.links.disguise import as_rabbitmq
 from tests.links.migration import PASSWORD, USER, MigrationTest, policy, queue
 
 NEW_SETTINGS = {"default_queue_type": "quorum", "message_interceptors.incoming.set_header_timestamp.overwrite": "true",
@@ -99,13 +100,13 @@ class MoveTest(MigrationTest):
         types = {row["name"]: row["type"] for row in self.new.rows("list_queues", "name", "type")}
         self.assertEqual({types[name] for name in [*declarations, "later"]}, {"classic"})
 
-    def check_auto_delete_queue_keeps_its_backlog(self):
+    def check_auto_delete_queue_keeps_its_backlog(self, *options):
         bodies = [b"%d" % number for number in range(10)]
         self.api("POST", "definitions", {"queues": [queue("brief", auto_delete=True)]})
         self.fill(self.old, "brief", bodies)
         first = self.consume(self.old, "brief", prefetch=1)
         self.receive(first)
-        self.migrate("start")
+        self.migrate("start", *options)
         self.assertEqual(self.length(first, "brief"), 9)
 
         first.ask("basic.cancel", {"consumer-tag": "c"})
@@ -115,6 +116,21 @@ class MoveTest(MigrationTest):
 
         second = self.consume(self.new, "brief")
         self.assertEqual(sorted(self.receive(second).body for _ in bodies), bodies)
+
+    def check_start_refuses_an_auto_delete_queue_with_a_backlog(self):
+        names = ("behind", "replies", "unread")
+        self.api("POST", "definitions", {"queues": [queue(name, auto_delete=True) for name in names]})
+        for name in ("behind", "unread"):
+            self.fill(self.old, name, [b"1", b"2"])
+        self.consume(self.old, "replies")
+        self.receive(self.consume(self.old, "behind", prefetch=1))
+
+        refusal = self.migrate("start", code=69).stderr
+
+        self.assertEqual([name for name in names if f"'{name}'" in refusal], ["behind"])
+        self.assertEqual(self.new.rows("list_queues"), [])
+        self.migrate("start", "--accept-auto-delete")
+        self.assertIn("'behind' in vhost '/' is an auto-delete queue with messages", self.migrate("status").stderr)
 
     def check_no_delivery_limit(self, name):
         self.queue(self.connect(self.new), name, queue_type="quorum")
@@ -165,6 +181,10 @@ class WarrenTest(MoveTest):
 
     def test_back_copies_definitions_and_moves_messages_on_demand(self):
         self.check_back()
+
+    def test_start_refuses_an_auto_delete_queue_with_a_backlog(self):
+        self.proxy_port = self.enterContext(as_rabbitmq(self.old, "4.2.0"))
+        self.check_start_refuses_an_auto_delete_queue_with_a_backlog()
 
     def test_abort_keeps_the_routing_key(self):
         self.api("POST", "definitions", {"exchanges": [exchange("x")], "queues": [queue("q")], "bindings": [binding("x", "q")]})
@@ -256,7 +276,11 @@ class RabbitMqTest(MoveTest):
         self.check_queues_keep_their_type()
 
     def test_an_auto_delete_queue_keeps_its_backlog(self):
-        self.check_auto_delete_queue_keeps_its_backlog()
+        self.check_auto_delete_queue_keeps_its_backlog("--accept-auto-delete")
+
+    def test_start_refuses_an_auto_delete_queue_with_a_backlog(self):
+        self.addCleanup(self.old.api, "DELETE", "/queues/%2F/behind")
+        self.check_start_refuses_an_auto_delete_queue_with_a_backlog()
 
     def test_back_copies_definitions_and_moves_messages_on_demand(self):
         self.check_back()
@@ -266,7 +290,7 @@ class RabbitMqTest(MoveTest):
         self.fill(self.old, "last", [b"%d" % number for number in range(500)])
         first = self.consume(self.old, "last", prefetch=1)
         self.receive(first)
-        self.migrate("start")
+        self.migrate("start", "--accept-auto-delete")
         first.close()
         probe = self.connect(self.old)
         await_that(lambda: probe.ask("queue.declare", {"queue": "last", "passive": True}).fields["consumer-count"] == 1,
