@@ -45,6 +45,7 @@ warren_library(
     migration/auto_delete.cc
     migration/back.cc
     migration/back_definitions.cc
+    migration/back_policies.cc
     migration/blocking_clients.cc
     migration/check.cc
     migration/compared_definitions.cc

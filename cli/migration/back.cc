@@ -93,7 +93,7 @@ absl::Status MigrateBack(Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
   WARREN_ASSIGN_OR_RETURN(json::value definitions, ExportOwnDefinitions(call));
   Findings findings;
-  WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(rabbit, &definitions, &findings));
+  WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(migration, &definitions, &findings));
   TakeLinks(migration, definitions, &findings);
   for (const json::value& queue : ListOf(definitions, "queues")) {
     if (TextOf(FieldOf(queue, "arguments"), "x-queue-type") != "stream") continue;
@@ -133,7 +133,7 @@ absl::Status MigrateBack(Migration& migration) {
 absl::Status CopyLinksBack(Migration& migration) {
   WARREN_ASSIGN_OR_RETURN(json::value definitions, ExportOwnDefinitions(migration.call()));
   Findings shown_before;
-  WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(migration.old(), &definitions, &shown_before));
+  WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(migration, &definitions, &shown_before));
   WARREN_ASSIGN_OR_RETURN(const json::array theirs, migration.old().List("/api/parameters"));
   std::set<Migration::Link> existing;
   for (const json::value& each : theirs) existing.insert(LinkOf(each));

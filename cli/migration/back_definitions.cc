@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "cli/migration/back_policies.h"
 #include "cli/migration/json_fields.h"
 
 namespace warren::cli {
@@ -16,38 +17,18 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr int kNoVersion = 1000;
-
-// A key of policies and links, or with the prefix "x-" an argument of queues.
-struct NewerKey {
-  const char* name;
-  int major;  // The first version of RabbitMQ that has it.
-  int minor;
-};
-constexpr NewerKey kNewerQueueKeys[] = {
-    {"consumer-timeout", 3, 12},         {"target-group-size", 3, 13},
-    {"stream-filter-size-bytes", 3, 13}, {"consumer-disconnected-timeout", 4, 3},
-    {"delayed-retry-type", 4, 3},        {"delayed-retry-min", 4, 3},
-    {"delayed-retry-max", 4, 3},         {"standby", kNoVersion, 0},
-    {"standby-confirm", kNoVersion, 0},  {"standby-max-lag", kNoVersion, 0},
-};
-constexpr const char* kMirrorKeys[] = {"ha-mode",
-                                       "ha-params",
-                                       "ha-sync-mode",
-                                       "ha-sync-batch-size",
-                                       "ha-promote-on-shutdown",
-                                       "ha-promote-on-failure"};
 constexpr const char* kOwnLinkKeys[] = {"rate-limit",         "workers",        "refused-queue",
                                         "src-delivery-limit", "delivery-limit", "all-queues"};
-// The keys of policies, or with the prefix "x-" the arguments, by which a queue drops messages.
-constexpr const char* kDroppingKeys[] = {"message-ttl", "expires", "max-length",
-                                         "max-length-bytes"};
+// The other arguments by which a queue that exists in RabbitMQ would treat messages differently.
+constexpr const char* kFixedKeys[] = {
+    "dead-letter-exchange", "dead-letter-routing-key", "overflow",
+    "max-priority",         "single-active-consumer",  "delivery-limit"};
 
-bool EraseKey(json::value& object, const std::string& key) {
-  return object.is_object() && object.get_object().erase(key) > 0;
+// RabbitMQ writes an empty table as a list.
+json::value ArgumentsOfRow(const json::value& row) {
+  return FieldOf(row, "arguments").is_object() ? FieldOf(row, "arguments")
+                                               : json::value(json::object());
 }
-
-bool IsNegative(const json::value& value) { return value.is_int64() && value.get_int64() < 0; }
 
 template <typename Keeps>
 void FilterList(json::value& definitions, const char* section, Keeps keeps) {
@@ -60,38 +41,41 @@ void FilterList(json::value& definitions, const char* section, Keeps keeps) {
 
 class RabbitMqAdapter {
  public:
-  RabbitMqAdapter(const OldCluster& rabbit, json::value* definitions, Findings* findings)
-      : rabbit_(rabbit), all_(*definitions), findings_(*findings) {}
+  RabbitMqAdapter(const Migration& migration, json::value* definitions, Findings* findings)
+      : migration_(migration), rabbit_(migration.old()), all_(*definitions), findings_(*findings) {}
 
   absl::Status Run() {
     WARREN_ASSIGN_OR_RETURN(const json::value theirs, rabbit_.Get("/api/definitions"));
     NameLeftovers(theirs);
+    CheckPermissions(theirs);
     AdaptAccess(theirs);
     FilterList(all_, "global_parameters", [](const json::value& each) {
       const std::string name = TextOf(each, "name");
       return name != "cluster_name" && name != "queue_history" && !name.starts_with("internal") &&
              !name.starts_with(kMigrationName);
     });
-    FilterList(all_, "policies", [this](json::value& each) {
-      return AdaptPolicy(DescribeObject("policy", each), each);
-    });
+    WARREN_RETURN_IF_ERROR(AdaptPolicies(migration_, theirs, &all_, &findings_));
     FilterList(all_, "parameters", [this](json::value& each) { return AdaptParameter(each); });
-    CheckLeftoverLimits(theirs);
     WARREN_RETURN_IF_ERROR(CheckPlugins());
     WARREN_RETURN_IF_ERROR(CheckExchanges());
+    CheckChangedExchanges(theirs);
     return AdaptQueues();
   }
 
  private:
   void Lacks(const std::string& subject, const std::string& what) {
-    findings_.Add(kDiffers, subject,
-                  absl::StrCat("RabbitMQ ", rabbit_.version(), " does not have ", what));
+    AddLack(rabbit_, subject, what, &findings_);
   }
 
   // An import deletes nothing, so objects that were deleted here are still in use there.
   void NameLeftovers(const json::value& theirs) {
     const auto describe = [](const std::string& kind, const json::value& each) {
       if (kind == "user") return absl::StrCat("user '", TextOf(each, "name"), "'");
+      if (kind == "parameter") return DescribeObject(TextOf(each, "component"), each);
+      if (kind == "topic permission") {
+        return Describe(absl::StrCat(kind, " on '", TextOf(each, "exchange"), "' of"),
+                        TextOf(each, "vhost"), TextOf(each, "user"));
+      }
       if (kind != "binding") return DescribeObject(kind, each);
       return Describe(absl::StrCat("binding '", TextOf(each, "routing_key"), "' from '",
                                    TextOf(each, "source"), "' to"),
@@ -101,53 +85,82 @@ class RabbitMqAdapter {
     for (const json::value& each : ListOf(all_, "vhosts")) vhosts.insert(TextOf(each, "name"));
     for (const auto& [section, kind] :
          {std::pair("users", "user"), std::pair("policies", "policy"), std::pair("queues", "queue"),
-          std::pair("bindings", "binding")}) {
+          std::pair("exchanges", "exchange"), std::pair("bindings", "binding"),
+          std::pair("parameters", "parameter"),
+          std::pair("topic_permissions", "topic permission")}) {
       std::set<std::string> ours = {absl::StrCat("user '", rabbit_.user(), "'")};
       for (const json::value& each : ListOf(all_, section)) ours.insert(describe(kind, each));
       for (const json::value& each : ListOf(theirs, section)) {
         if (ours.contains(describe(kind, each)) || !vhosts.contains(TextOf(each, "vhost")) ||
-            TextOf(each, "source").starts_with(kMigrationName))
+            (TextOf(each, "name") + TextOf(each, "source")).starts_with(kMigrationName))
           continue;
         findings_.Add(kDiffers, describe(kind, each), "exists only in RabbitMQ, and stays there");
       }
     }
   }
 
-  // A policy that the import does not replace would drop messages that this cluster keeps.
-  void CheckLeftoverLimits(const json::value& theirs) {
+  // The import would give a user its present password, and leave it a revoked permission.
+  void CheckPermissions(const json::value& theirs) {
+    const auto describe = [](const json::value& each) {
+      return Describe("permission of", TextOf(each, "vhost"), TextOf(each, "user"));
+    };
     std::set<std::string> vhosts;
     for (const json::value& each : ListOf(all_, "vhosts")) vhosts.insert(TextOf(each, "name"));
-    const auto describe = [](const json::value& each) {
-      const std::string component = TextOf(each, "component");
-      return DescribeObject(component.empty() ? "policy" : component, each);
-    };
-    for (const char* const section : {"policies", "parameters"}) {
-      std::set<std::string> ours;
-      for (const json::value& each : ListOf(all_, section)) ours.insert(describe(each));
-      for (const json::value& each : ListOf(theirs, section)) {
-        if (ours.contains(describe(each)) || !vhosts.contains(TextOf(each, "vhost"))) continue;
-        const bool is_operator = TextOf(each, "component") == "operator_policy";
-        const json::value& keys =
-            FieldOf(is_operator ? FieldOf(each, "value") : each, "definition");
-        for (const char* const key : kDroppingKeys) {
-          if (FieldOf(keys, key).is_null()) continue;
-          findings_.Add(kFails, describe(each),
-                        absl::StrCat("exists only in RabbitMQ, and its ", key,
-                                     " can drop moved messages: clear it there, or set it here"));
-        }
+    std::set<std::string> users;
+    for (const json::value& each : ListOf(all_, "users")) users.insert(TextOf(each, "name"));
+    std::set<std::string> ours;
+    for (const json::value& each : ListOf(all_, "permissions")) ours.insert(describe(each));
+    for (const json::value& each : ListOf(theirs, "permissions")) {
+      if (ours.contains(describe(each)) || !vhosts.contains(TextOf(each, "vhost")) ||
+          TextOf(each, "user") == rabbit_.user())
+        continue;
+      findings_.Add(users.contains(TextOf(each, "user")) ? kFails : kDiffers, describe(each),
+                    "exists only in RabbitMQ: clear it there, or set it here");
+    }
+  }
+
+  // An import does not change an exchange that exists.
+  void CheckChangedExchanges(const json::value& theirs) {
+    std::map<std::string, const json::value*> existing;
+    for (const json::value& each : ListOf(theirs, "exchanges"))
+      existing[DescribeObject("exchange", each)] = &each;
+    for (const json::value& ours : ListOf(all_, "exchanges")) {
+      const auto found = existing.find(DescribeObject("exchange", ours));
+      if (found == existing.end()) continue;
+      const auto& [subject, other] = *found;
+      if (TextOf(ours, "type") != TextOf(*other, "type")) {
+        findings_.Add(
+            kFails, subject,
+            absl::StrCat("has the type ", TextOf(*other, "type"), " in RabbitMQ: delete it there"));
+      } else if (ArgumentsOfRow(ours) != ArgumentsOfRow(*other)) {
+        findings_.Add(kFails, subject, "has other arguments in RabbitMQ: delete it there");
       }
+      CheckFlags(subject, ours, *other);
+    }
+  }
+
+  void CheckFlags(const std::string& subject, const json::value& ours, const json::value& theirs) {
+    for (const char* const flag : {"durable", "auto_delete", "internal"}) {
+      if (IsTrue(ours, flag) == IsTrue(theirs, flag)) continue;
+      findings_.Add(kFails, subject,
+                    absl::StrCat("differs in ", flag, " in RabbitMQ: delete it there"));
     }
   }
 
   // An import does not change the arguments of a queue that exists.
-  void CheckQueueLimits(const std::string& subject, const json::value& ours,
-                        const json::value& theirs) {
-    for (const char* const key : kDroppingKeys) {
+  void CheckChangedQueue(const std::string& subject, const json::value& ours,
+                         const json::value& theirs) {
+    const auto compare = [&](const char* key) {
       const std::string name = absl::StrCat("x-", key);
-      if (FieldOf(ours, name.c_str()) == FieldOf(theirs, name.c_str())) continue;
+      if (FieldOf(FieldOf(ours, "arguments"), name.c_str()) ==
+          FieldOf(FieldOf(theirs, "arguments"), name.c_str()))
+        return;
       findings_.Add(kFails, subject,
                     absl::StrCat("has another ", name, " in RabbitMQ: delete it there"));
-    }
+    };
+    std::ranges::for_each(kDroppingKeys, compare);
+    std::ranges::for_each(kFixedKeys, compare);
+    CheckFlags(subject, ours, theirs);
   }
 
   void AdaptAccess(const json::value& theirs) {
@@ -184,34 +197,10 @@ class RabbitMqAdapter {
                                "' gets the tag impersonator"));
   }
 
-  // Returns false if no key is left.
-  bool AdaptPolicy(const std::string& subject, json::value& policy) {
-    json::value& definition = EditField(policy, "definition");
-    for (const NewerKey& key : kNewerQueueKeys) {
-      if (rabbit_.IsOlderThan(key.major, key.minor) && EraseKey(definition, key.name))
-        Lacks(subject, key.name);
-    }
-    if (rabbit_.IsOlderThan(4, 0)) {
-      if (IsNegative(FieldOf(definition, "delivery-limit"))) EraseKey(definition, "delivery-limit");
-    } else {
-      if (!FieldOf(definition, "ha-mode").is_null()) Lacks(subject, "mirrored queues");
-      for (const char* const key : kMirrorKeys) EraseKey(definition, key);
-    }
-    const std::string target = TextOf(policy, "apply-to");
-    if ((target.ends_with("_queues") || target == "streams") && rabbit_.IsOlderThan(3, 12)) {
-      Lacks(subject, absl::StrCat("apply-to ", target, ": the policy applies to all queues"));
-      EditField(policy, "apply-to") = "queues";
-    }
-    if (definition.is_object() && !definition.get_object().empty()) return true;
-    findings_.Add(kDiffers, subject, "is not copied, because none of its keys is left");
-    return false;
-  }
-
   bool AdaptParameter(json::value& parameter) {
     const std::string component = TextOf(parameter, "component");
     const std::string subject = DescribeObject(component, parameter);
     json::value& value = EditField(parameter, "value");
-    if (component == "operator_policy") return AdaptPolicy(subject, value);
     if (!IsLink(parameter)) return true;
     if (TextOf(value, "dest-protocol") == "http") {
       Lacks(subject, "shovels to web servers: it is not copied");
@@ -230,6 +219,14 @@ class RabbitMqAdapter {
       if (IsLink(each))
         needed.insert(TextOf(each, "component") == "shovel" ? "rabbitmq_shovel"
                                                             : "rabbitmq_federation");
+      if (TextOf(each, "component") == "federation-upstream-set")
+        needed.insert("rabbitmq_federation");
+    }
+    for (const json::value& policy : ListOf(all_, "policies")) {
+      for (const char* const key : {"federation-upstream", "federation-upstream-set"}) {
+        if (!FieldOf(FieldOf(policy, "definition"), key).is_null())
+          needed.insert("rabbitmq_federation");
+      }
     }
     for (const json::value& node : nodes) {
       const json::array& enabled = ListOf(node, "enabled_plugins");
@@ -276,26 +273,22 @@ class RabbitMqAdapter {
   absl::Status AdaptQueues() {
     WARREN_ASSIGN_OR_RETURN(const json::array listed,
                             rabbit_.List("/api/queues?disable_stats=true"));
-    std::map<std::string, std::string> their_types;
-    std::map<std::string, json::value> their_arguments;
-    for (const json::value& each : listed) {
-      their_types[DescribeObject("queue", each)] = TextOf(each, "type");
-      their_arguments[DescribeObject("queue", each)] = FieldOf(each, "arguments");
-    }
+    std::map<std::string, json::value> existing;
+    for (const json::value& each : listed) existing[DescribeObject("queue", each)] = each;
     for (json::value& queue : EditList(all_, "queues")) {
       const std::string subject = DescribeObject("queue", queue);
-      const std::string& theirs = their_types[subject];
+      AdaptArguments(subject, EditField(queue, "arguments"));
+      const std::string theirs = TextOf(existing[subject], "type");
       if (!theirs.empty() && theirs != TextOf(queue, "type")) {
         findings_.Add(kFails, subject,
                       absl::StrCat("has the type ", theirs, " in RabbitMQ: delete it there"));
       } else if (!theirs.empty()) {
-        CheckQueueLimits(subject, FieldOf(queue, "arguments"), their_arguments[subject]);
+        CheckChangedQueue(subject, queue, existing[subject]);
       }
       if (TextOf(queue, "name").starts_with("amq.")) {
         findings_.Add(kDiffers, subject,
                       "is not moved, because RabbitMQ reserves its name: empty it");
       }
-      AdaptArguments(subject, EditField(queue, "arguments"));
     }
     return absl::OkStatus();
   }
@@ -325,6 +318,7 @@ class RabbitMqAdapter {
     }
   }
 
+  const Migration& migration_;
   const OldCluster& rabbit_;
   json::value& all_;
   Findings& findings_;
@@ -332,9 +326,9 @@ class RabbitMqAdapter {
 
 }  // namespace
 
-absl::Status AdaptToRabbitMq(const OldCluster& rabbit, json::value* definitions,
+absl::Status AdaptToRabbitMq(const Migration& migration, json::value* definitions,
                              Findings* findings) {
-  return RabbitMqAdapter(rabbit, definitions, findings).Run();
+  return RabbitMqAdapter(migration, definitions, findings).Run();
 }
 
 }  // namespace warren::cli

@@ -48,6 +48,15 @@ inline boost::json::array& EditList(boost::json::value& object, const char* name
   return field.is_array() ? field.get_array() : field.emplace_array();
 }
 
+// Returns false if `object` has no such field.
+inline bool EraseKey(boost::json::value& object, const std::string& key) {
+  return object.is_object() && object.get_object().erase(key) > 0;
+}
+
+inline bool IsNegative(const boost::json::value& value) {
+  return value.is_int64() && value.get_int64() < 0;
+}
+
 inline boost::json::string ToJsonString(const std::string& text) {
   return boost::json::string(text.data(), text.size());
 }

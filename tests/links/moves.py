@@ -229,6 +229,30 @@ class WarrenTest(MoveTest):
         self.assertEqual({row["subject"] for row in rows if row["result"] == "fails"},
                          {f"{name} in vhost '/'" for name in ("queue 'q'", "policy 'brief'", "operator_policy 'cap'")})
 
+    def test_back_refuses_revoked_permissions_and_changed_exchanges_and_queues(self):
+        login = {"users": [{"name": "left", "password": "left-password", "tags": []}]}
+        self.api("POST", "definitions", {
+            **login, "permissions": [{"user": "left", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}],
+            "exchanges": [exchange(name) for name in ("changed", "same", "deleted")], "queues": [queue("q")]})
+        self.new.ctl("import_definitions", stdin=json.dumps({
+            **login, "exchanges": [{**exchange("changed"), "type": "direct"}, exchange("same")],
+            "queues": [queue("q", dead_letter_exchange="same")]}))
+        rows = json.loads(self.migrate("back", "--formatter", "json", code=69).stdout)
+        self.assertEqual({row["subject"] for row in rows if row["result"] == "fails"},
+                         {f"{name} in vhost '/'" for name in ("permission of 'left'", "exchange 'changed'", "queue 'q'")})
+        self.assertIn("exchange 'deleted' in vhost '/'", [row["subject"] for row in rows])
+
+    def test_back_gives_no_queue_the_policy_of_another(self):
+        self.proxy_port = self.enterContext(as_rabbitmq(self.old, "3.10.8"))
+        self.new.ctl("import_definitions", stdin=json.dumps({
+            "queues": [queue("a.b", "quorum"), queue("a-b"), queue("exempt", "quorum")],
+            "policies": [{**policy("short", {"max-length": 1}), "pattern": "", "apply-to": "quorum_queues"},
+                         {**policy("exempt", {"standby": False}), "priority": 1},
+                         {**policy("low", {"message-ttl": 1}), "pattern": "^exempt$", "priority": -1}]}))
+        self.migrate("back")
+        self.assertEqual({row["name"]: row["policy"] or "" for row in self.old.rows("list_queues", "name", "policy")},
+                         {"a.b": "short", "a-b": "", "exempt": "exempt"})
+
     def test_finish_after_back_names_the_vhosts_that_it_has_not_moved(self):
         self.migrate("back")
         self.new.ctl("add_vhost", "since")
