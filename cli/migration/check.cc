@@ -90,6 +90,13 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
     findings->Add(kDiffers, Describe("policy", each.vhost(), each.policy()), each.text());
   if (checked.faults().empty()) findings->Add(kWorks, "definitions", "can be imported");
   WARREN_RETURN_IF_ERROR(CheckPolicies(migration.old(), checked, findings));
+  WARREN_ASSIGN_OR_RETURN(const std::set<std::string> defaults,
+                          ReadDefaultPolicies(migration.call().node()));
+  for (const std::string& name : defaults) {
+    findings->Add(
+        kDiffers, absl::StrCat("default operator policy '", name, "'"),
+        "start clears it where the old cluster lacks it, and so the differences that it causes");
+  }
   WARREN_RETURN_IF_ERROR(CheckUsers(migration.call(), all, findings));
   for (const json::value& vhost : ListOf(all, "vhosts")) {
     const absl::Status access = migration.old().CheckAccess(TextOf(vhost, "name"));

@@ -98,6 +98,7 @@ absl::Status StartMigration(Migration& migration) {
   // One import, so that either the whole migration starts or nothing changes.
   Call& call = migration.call();
   WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(definitions), api::Piece()));
+  WARREN_RETURN_IF_ERROR(ClearDefaultPolicies(call, definitions));
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kIn, StreamExtent::kToNow));
   call.output().Remark(absl::StrCat("the queues are linked to '", migration.old().name(),

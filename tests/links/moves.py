@@ -186,6 +186,14 @@ class WarrenTest(MoveTest):
         self.proxy_port = self.enterContext(as_rabbitmq(self.old, "4.2.0"))
         self.check_start_refuses_an_auto_delete_queue_with_a_backlog()
 
+    def test_default_policies_do_not_reach_moved_queues(self):
+        self.new = self.start_node("capped", {f"default_policies.operator.cap.{key}": value for key, value in (
+            ("vhost_pattern", ".*"), ("queue_pattern", ".*"), ("max_length", "1"))})
+        self.api("POST", "definitions", {"vhosts": [{"name": "shop"}], "queues": [{**queue("q"), "vhost": "shop"}]})
+        self.old.ctl("set_permissions", "-p", "shop", USER, ".*", ".*", ".*")
+        self.migrate("start")
+        self.assertEqual(self.new.rows("list_operator_policies", "-p", "shop"), [])
+
     def test_abort_keeps_the_routing_key(self):
         self.api("POST", "definitions", {"exchanges": [exchange("x")], "queues": [queue("q")], "bindings": [binding("x", "q")]})
         self.migrate("start")
