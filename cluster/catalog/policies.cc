@@ -1,11 +1,15 @@
 #include "cluster/catalog/policies.h"
 
 #include <algorithm>
+#include <array>
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/effective_config.h"
@@ -34,16 +38,34 @@ bool AppliesTo(ApplyTo apply_to, QueueType type) {
   return false;
 }
 
-const Policy* Match(const PolicyMap& policies, std::string_view name,
-                    absl::FunctionRef<bool(const Policy&)> concerns) {
-  const Policy* best = nullptr;
+// Policies are visited in alphabetical order, so the first one wins a tie.
+bool Precedes(const Policy& policy, const Policy* earlier) {
+  return earlier == nullptr || policy.priority > earlier->priority;
+}
+
+// The policies that could apply to a queue. Each may be null.
+struct Choices {
+  std::array<const Policy*, kRabbitMqVersions> by_version = {};
+  const Policy* first = nullptr;  // The one of them that precedes the others.
+};
+
+Choices ChoicesFor(const PolicyMap& policies, std::string_view name, QueueType type) {
+  Choices choices;
   for (const auto& [policy_name, compiled] : policies) {
     const Policy& policy = *compiled.policy;
-    if (best != nullptr && policy.priority <= best->priority) continue;
-    if (compiled.pattern == nullptr || !concerns(policy)) continue;
-    if (compiled.pattern->Matches(name)) best = &policy;
+    if (compiled.pattern == nullptr || !AppliesTo(policy.apply_to, type)) continue;
+    // This version skips the most policies, so its choice has the lowest priority.
+    if (!Precedes(policy, choices.by_version[kRabbitMq312])) continue;
+    if (!compiled.pattern->Matches(name)) continue;
+    const PolicyReach reach = ReachOf(type, policy);
+    if (reach.versions.none()) continue;
+    if (Precedes(policy, choices.first)) choices.first = &policy;
+    for (size_t i = 0; i < kRabbitMqVersions; ++i) {
+      if (reach.versions[i] && Precedes(policy, choices.by_version[i]))
+        choices.by_version[i] = &policy;
+    }
   }
-  return best;
+  return choices;
 }
 
 StandbyMode StandbyModeOf(const amqp::Table& policy) {
@@ -61,72 +83,104 @@ queue::Span StandbyLagMaxOf(const Queue& queue, const amqp::Table& policy) {
   return static_cast<queue::Span>(limit->AsInteger().value_or(0)) * queue::kMillisecond;
 }
 
-const CompiledPolicy* FindStored(const VhostContent& vhost, Policy wanted) {
-  for (const PolicyMap& policies : vhost.policies) {
-    const auto found = policies.find(wanted.name);
-    if (found == policies.end()) continue;
-    wanted.has_old_reach = found->second.policy->has_old_reach;
-    if (wanted == *found->second.policy) return &found->second;
-  }
-  return nullptr;
-}
-
-bool Has(const Policy* policy, std::string_view key) {
-  return policy != nullptr && policy->definition.Find(key) != nullptr;
+// Ranks how well a classic queue keeps its messages under the policy, which may be null. Copies
+// come first, because no user has asked for the loss that they prevent.
+auto SafetyOf(const Policy* policy, const amqp::Table& arguments) {
+  const amqp::Table definition = EffectivePolicy(policy, nullptr);
+  const queue::QueueConfig config =
+      MakeConfig(QueueType::kClassic, arguments, definition, {}).config;
+  const bool has_dead_letters = config.dead_letter != queue::DeadLetterStrategy::kNone;
+  const bool overflow_deletes = !has_dead_letters && config.overflow == queue::Overflow::kDropHead;
+  const auto deletes_at = [](bool deletes, std::optional<uint64_t> limit) {
+    return deletes && limit ? *limit : UINT64_MAX;
+  };
+  return std::tuple(StandbyModeOf(definition) == StandbyMode::kBoth,
+                    MirroringOf(definition).value_or(Mirroring()).size,
+                    definition.Find("standby-max-lag") != nullptr,
+                    deletes_at(overflow_deletes, config.max_length),
+                    deletes_at(overflow_deletes, config.max_length_bytes),
+                    deletes_at(!has_dead_letters, config.message_ttl),
+                    deletes_at(true, config.expires), has_dead_letters);
 }
 
 std::string NameOf(const Policy* policy) { return policy == nullptr ? "" : policy->name; }
 
+// Returns the policy that the queue skips, if that is `policy` or `policy` applies instead.
+const Policy* FindSkipped(const VhostContent& vhost, PolicyKind kind, const Policy& policy,
+                          const Queue& queue) {
+  if (!AppliesTo(policy.apply_to, queue.type)) return nullptr;
+  if (ReachOf(queue.type, policy).versions.none()) return &policy;
+  if (queue.type != QueueType::kClassic || HeldFor(queue)) return nullptr;
+  const std::string& applied = kind == PolicyKind::kUser ? queue.policy : queue.operator_policy;
+  const Policy* const first = ChoicesFor(vhost.Policies(kind), queue.name, queue.type).first;
+  return NameOf(first) != applied && (first == &policy || applied == policy.name) ? first : nullptr;
+}
+
+std::string DescribeSkip(const Policy& policy, QueueType type,
+                         const std::vector<std::string_view>& queues) {
+  const PolicyReach reach = ReachOf(type, policy);
+  return absl::StrCat(
+      "Policy '", policy.name, "' does not apply to ", std::string(QueueTypeName(type)), " queue '",
+      std::string(queues.front()), "'",
+      queues.size() == 1 ? "" : absl::StrCat(" and ", queues.size() - 1, " more"),
+      ", although its pattern matches: queues of this type skip a whole policy that has '",
+      std::string(reach.key), "'",
+      reach.versions.any() ? " if they keep more messages that way" : "",
+      ". Give them a policy without this key.");
+}
+
+std::vector<std::string> DescribeSkips(const VhostContent& vhost, PolicyKind kind,
+                                       const CompiledPolicy& stored) {
+  std::map<std::pair<QueueType, std::string>, std::vector<std::string_view>> skipping;
+  for (const auto& [name, queue] : vhost.queues) {
+    if (!stored.pattern->Matches(name)) continue;
+    if (const Policy* const skipped = FindSkipped(vhost, kind, *stored.policy, *queue))
+      skipping[{queue->type, skipped->name}].emplace_back(name);
+  }
+  std::vector<std::string> notes;
+  notes.reserve(skipping.size());
+  for (const auto& [key, queues] : skipping) {
+    notes.push_back(
+        DescribeSkip(*vhost.Policies(kind).find(key.second)->second.policy, key.first, queues));
+  }
+  return notes;
+}
+
 }  // namespace
 
 const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string_view name,
-                         QueueType type) {
-  const auto applies = [type](const Policy& policy) {
-    return AppliesTo(policy.apply_to, type) && FindUnsupportedKey(type, policy).empty();
-  };
-  const Policy* const best = Match(vhost.Policies(kind), name, applies);
-  if (type != QueueType::kClassic || !Has(best, "queue-leader-locator") || Has(best, "ha-mode"))
-    return best;
-  // Each RabbitMQ that has mirrors skips such a policy, so it must not hide one for mirrors.
-  const Policy* const next = Match(vhost.Policies(kind), name, [&](const Policy& policy) {
-    return !Has(&policy, "queue-leader-locator") && applies(policy);
-  });
-  if (Has(next, "ha-mode")) return next->has_old_reach ? best : next;
-  // Nor may a locator alone cost a queue its dead-letter exchange.
-  const bool keeps_more =
-      best->definition.size() == 1 && Has(next, "dead-letter-exchange") && !Has(next, "expires");
-  return keeps_more && !best->has_old_reach ? next : best;
+                         QueueType type, const amqp::Table& arguments) {
+  const Choices choices = ChoicesFor(vhost.Policies(kind), name, type);
+  // A client must not escape an operator's limit by its choice of arguments.
+  const amqp::Table none;
+  const amqp::Table& counted = kind == PolicyKind::kUser ? arguments : none;
+  const Policy* best = choices.first;
+  for (const Policy* const other : choices.by_version) {
+    if (other != best && SafetyOf(other, counted) > SafetyOf(best, counted)) best = other;
+  }
+  return best;
 }
 
 const Policy* MatchExchange(const VhostContent& vhost, std::string_view name) {
-  return Match(vhost.Policies(PolicyKind::kUser), name, [](const Policy& policy) {
-    return policy.apply_to == ApplyTo::kAll || policy.apply_to == ApplyTo::kExchanges;
-  });
+  const Policy* best = nullptr;
+  for (const auto& [policy_name, compiled] : vhost.Policies(PolicyKind::kUser)) {
+    const Policy& policy = *compiled.policy;
+    if (policy.apply_to != ApplyTo::kAll && policy.apply_to != ApplyTo::kExchanges) continue;
+    if (Precedes(policy, best) && compiled.pattern != nullptr && compiled.pattern->Matches(name))
+      best = &policy;
+  }
+  return best;
 }
 
 std::vector<std::string> DescribeReach(const VhostContent& vhost, const Policy& wanted) {
-  const CompiledPolicy* const stored = FindStored(vhost, wanted);
-  if (stored == nullptr || stored->pattern == nullptr) return {};
-  const Policy& policy = *stored->policy;
-  const std::string& name = policy.name;
-  std::vector<std::string> notes;
-  for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum, QueueType::kStream}) {
-    const std::string_view key = FindUnsupportedKey(type, policy);
-    if (key.empty() || !AppliesTo(policy.apply_to, type)) continue;
-    size_t count = 0;
-    std::string first;
-    for (const auto& [queue_name, queue] : vhost.queues) {
-      if (queue->type != type || !stored->pattern->Matches(queue_name)) continue;
-      if (++count == 1) first = queue_name;
-    }
-    if (count == 0) continue;
-    notes.push_back(absl::StrCat(
-        "Policy '", name, "' does not apply to ", std::string(QueueTypeName(type)), " queue '",
-        first, "'", count == 1 ? "" : absl::StrCat(" and ", count - 1, " more"),
-        ", although its pattern matches: queues of this type skip a whole policy that has '",
-        std::string(key), "'. Give them a policy without this key."));
+  for (const PolicyKind kind : {PolicyKind::kUser, PolicyKind::kOperator}) {
+    const auto found = vhost.Policies(kind).find(wanted.name);
+    if (found == vhost.Policies(kind).end() || found->second.pattern == nullptr) continue;
+    Policy stored = *found->second.policy;
+    stored.has_old_reach = wanted.has_old_reach;
+    if (stored == wanted) return DescribeSkips(vhost, kind, found->second);
   }
-  return notes;
+  return {};
 }
 
 const Policy* FindSlowPolicy(const VhostContent& vhost, PolicyKind kind, std::string_view name,
@@ -168,11 +222,12 @@ void Resolve(const VhostContent& vhost, const ClusterSettings& settings, Queue* 
   const std::optional<std::string> held_for =
       settings.protocol >= replication::kProtocolMirroredQueues ? HeldFor(*queue) : std::nullopt;
   const std::string& name = held_for ? *held_for : queue->name;
-  const Policy* policy = MatchQueue(vhost, PolicyKind::kUser, name, queue->type);
-  const Policy* operator_policy = MatchQueue(vhost, PolicyKind::kOperator, name, queue->type);
+  const amqp::Table arguments = queue->arguments.Unpack();
+  const Policy* policy = MatchQueue(vhost, PolicyKind::kUser, name, queue->type, arguments);
+  const Policy* operator_policy =
+      MatchQueue(vhost, PolicyKind::kOperator, name, queue->type, arguments);
   queue->policy = NameOf(policy);
   queue->operator_policy = NameOf(operator_policy);
-  const amqp::Table arguments = queue->arguments.Unpack();
   amqp::Table merged = EffectivePolicy(policy, operator_policy);
   if (held_for) {
     for (const char* const key : {"expires", "message-ttl", "max-length", "max-length-bytes"})

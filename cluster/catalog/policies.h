@@ -14,13 +14,14 @@ namespace warren::cluster {
 
 // Returns the policy that applies, or null. It must match the name, apply to this kind of object
 // and have only keys that the queue type supports. The highest priority wins, then the first name
-// in alphabetical order.
+// in alphabetical order. If the versions of RabbitMQ choose differently, returns the choice with
+// which a queue that has these `arguments` keeps the most messages.
 const Policy* MatchQueue(const VhostContent& vhost, PolicyKind kind, std::string_view name,
-                         QueueType type);
+                         QueueType type, const amqp::Table& arguments = {});
 const Policy* MatchExchange(const VhostContent& vhost, std::string_view name);
 
-// Returns a warning for each type of queue that the policy matches but cannot apply to. Returns
-// nothing unless the policy is stored, possibly with the old reach.
+// Returns warnings about queues that skip the policy, or skip one of higher priority for it.
+// Returns nothing unless the policy is stored, possibly with the old reach.
 std::vector<std::string> DescribeReach(const VhostContent& vhost, const Policy& wanted);
 
 // Returns a policy whose pattern takes too long to compare with `name`; null if there is none. All

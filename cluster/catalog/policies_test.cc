@@ -1,7 +1,9 @@
 #include "cluster/catalog/policies.h"
 
 #include <string>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 
 #include "cluster/catalog/codec.h"
@@ -87,6 +89,70 @@ TEST_F(CatalogPolicyTest, WhereVersionsDisagreeAPolicyAppliesUnlessItDeletesMess
   EXPECT_EQ(FindQueue("q").policy, "");
   Do(PolicyOf("p", "q", {{"max-in-memory-length", 0}, {"dead-letter-exchange", "x"}}));
   EXPECT_EQ(FindQueue("q").policy, "p");
+}
+
+TEST_F(CatalogPolicyTest, OfTheChoicesOfTheVersionsTheOneThatKeepsMoreApplies) {
+  struct Case {
+    amqp::Table high, low, arguments;
+    const char* chosen;
+  };
+  const std::vector<Case> cases = {
+      {{{"queue-mode", "lazy"}}, {{"queue-version", 2}}, {}, "high"},
+      {{{"queue-mode", "lazy"}}, {{"dead-letter-exchange", "x"}}, {}, "low"},
+      {{{"dead-letter-exchange", "y"}}, {{"dead-letter-exchange", "x"}}, {}, "high"},
+      {{}, {{"dead-letter-exchange", "x"}, {"expires", 9}}, {}, "high"},
+      {{{"max-length", 5}}, {{"max-length", 1}}, {}, "high"},
+      {{{"max-length", 1}}, {{"max-length", 5}}, {}, "low"},
+      {{}, {{"overflow", "reject-publish"}}, {{"x-max-length", 1}}, "low"},
+      {{{"dead-letter-exchange", "x"}}, {{"ha-mode", "all"}, {"max-length", 1}}, {}, "low"},
+      {{}, {{"standby-confirm", "both"}}, {}, "low"},
+      {{{"standby-confirm", "both"}, {"max-length", 1}}, {{"ha-mode", "all"}}, {}, "high"}};
+  Upgrade();
+  int number = 0;
+  const amqp::Table disputed = {{"queue-leader-locator", "balanced"}, {"max-in-memory-bytes", 0}};
+  for (const auto& [key, value] : disputed) {
+    for (Case each : cases) {
+      const std::string name = absl::StrCat("q", ++number);
+      each.high.Set(key, value);
+      Do(QueueOf(name, each.arguments));
+      Do(PolicyOf("high", "q", each.high, 1));
+      Do(PolicyOf("low", "q", each.low, 0));
+      EXPECT_EQ(FindQueue(name).policy, each.chosen) << name;
+    }
+  }
+}
+
+TEST_F(CatalogPolicyTest, ArgumentsDoNotDecideWhichOperatorPolicyApplies) {
+  Upgrade();
+  Do(OperatorPolicy(
+      "cap", {{"max-in-memory-length", 1}, {"max-length", 5}, {"overflow", "reject-publish"}}));
+  Do(QueueOf("q", {{"x-overflow", "drop-head"}}));
+  EXPECT_EQ(Config("q").max_length, 5u);
+}
+
+TEST_F(CatalogPolicyTest, APolicyThatDoesNotApplyCanDecideWhichOneDoes) {
+  Upgrade();
+  Do(QueueOf("q"));
+  Do(PolicyOf("low", "q", {{"queue-mode", "lazy"}}, 0));
+  const PutPolicy high =
+      PolicyOf("high", "q", {{"queue-leader-locator", "balanced"}, {"expires", 9}}, 2);
+  Do(high);
+  Do(PolicyOf("middle", "q", {{"queue-leader-locator", "balanced"}}, 1));
+  EXPECT_EQ(FindQueue("q").policy, "low");
+  Do(DeletePolicy{.kind = PolicyKind::kUser, .vhost = "/", .name = "high"});
+  EXPECT_EQ(FindQueue("q").policy, "middle");
+  Do(high);
+  Do(PolicyOf("high", "other", high.policy.definition, 2));
+  EXPECT_EQ(FindQueue("q").policy, "middle");
+}
+
+TEST_F(CatalogPolicyTest, BeforeTheUpgradeAPolicyWithALocatorAppliesAsOnOlderNodes) {
+  Do(QueueOf("q"));
+  Do(PolicyOf("low", "q", {{"dead-letter-exchange", "x"}}, 0));
+  Do(PolicyOf("high", "q", {{"queue-leader-locator", "balanced"}, {"queue-mode", "lazy"}}, 1));
+  EXPECT_EQ(FindQueue("q").policy, "high");
+  Upgrade();
+  EXPECT_EQ(FindQueue("q").policy, "low");
 }
 
 TEST_F(CatalogPolicyTest, AnUpgradeChangesTheReachOfAPolicyOnlyIfNoQueueLosesByIt) {

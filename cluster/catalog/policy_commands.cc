@@ -78,17 +78,15 @@ void ResolveExchanges(const std::string& vhost, MayChange may_change, Work& work
   }
 }
 
-// Call after the policy was set or deleted.
-void ResolveAffected(const Policy& changed, PolicyKind kind, Work& work) {
+// Call after the policy was set or deleted. `before` is its earlier pattern, or null. A policy can
+// decide which other policy applies to a queue; see MatchQueue().
+void ResolveAffected(const Policy& changed, PolicyKind kind, const Pattern* before, Work& work) {
   const PolicyMap& policies = work.state.FindVhost(changed.vhost)->Policies(kind);
   const auto found = policies.find(changed.name);
   const Pattern* const pattern = found == policies.end() ? nullptr : found->second.pattern.get();
   const auto may_change = [&](const std::string& name, const std::string& policy) {
-    if (policy == changed.name || (pattern != nullptr && pattern->Matches(name))) return true;
-    // Whether such a policy applies also depends on the others; see MatchQueue().
-    const auto current = policies.find(policy);
-    return current != policies.end() &&
-           current->second.policy->definition.Find("queue-leader-locator") != nullptr;
+    return policy == changed.name || (pattern != nullptr && pattern->Matches(name)) ||
+           (before != nullptr && before->Matches(name));
   };
   ResolveQueues(changed.vhost, kind, may_change, work);
   if (kind == PolicyKind::kUser) ResolveExchanges(changed.vhost, may_change, work);
@@ -126,7 +124,7 @@ void TryNewReach(PolicyKind kind, const Shared<Policy>& old, Work& work) {
     if (MayLoseMore(*queue, resolved)) return work.state.PutPolicy(kind, old);
   }
   work.changes.emplace_back(PolicyPut{kind, made});
-  ResolveAffected(*made, kind, work);
+  ResolveAffected(*made, kind, nullptr, work);
 }
 
 void TryNewReaches(const std::string& vhost, Work& work) {
@@ -160,6 +158,7 @@ Refusal Apply(const PutPolicy& command, Work& work) {
   }
 
   const auto made = std::make_shared<const Policy>(wanted);
+  const auto old_pattern = before == nullptr ? nullptr : found->second.pattern;
   work.state.PutPolicy(command.kind, made);
   if (Refusal refusal = CheckPatterns(*content, command.kind)) {
     work.state.RemovePolicy(command.kind, *made);
@@ -167,7 +166,7 @@ Refusal Apply(const PutPolicy& command, Work& work) {
     return refusal;
   }
   work.changes.emplace_back(PolicyPut{command.kind, made});
-  ResolveAffected(*made, command.kind, work);
+  ResolveAffected(*made, command.kind, old_pattern.get(), work);
   return std::nullopt;
 }
 
@@ -180,9 +179,10 @@ Refusal Apply(const DeletePolicy& command, Work& work) {
     return NotFound({.kind = "policy", .name = command.name, .vhost = command.vhost});
   }
   const Shared<Policy> policy = found->second.policy;
+  const auto pattern = found->second.pattern;
   work.state.RemovePolicy(command.kind, *policy);
   work.changes.emplace_back(PolicyGone{command.kind, policy});
-  ResolveAffected(*policy, command.kind, work);
+  ResolveAffected(*policy, command.kind, pattern.get(), work);
   return std::nullopt;
 }
 

@@ -1,6 +1,7 @@
 #include "cluster/catalog/policy_keys.h"
 
 #include <algorithm>
+#include <bitset>
 #include <cstdint>
 #include <initializer_list>
 #include <limits>
@@ -82,8 +83,9 @@ enum Where : uint8_t {
   kQuorum = 2,
   kStream = 4,
   kExchange = 8,
-  kOperator = 16,  // Allowed in operator policies.
-  kDisputed = 32,  // Only some versions of RabbitMQ apply the policy to classic queues.
+  kOperator = 16,      // Allowed in operator policies.
+  kClassicIn310 = 32,  // Only this version of RabbitMQ applies the policy to classic queues.
+  kClassicIn4 = 64,
   kQueues = kClassic | kQuorum,
 };
 
@@ -149,15 +151,15 @@ constexpr Key kChangedKeys[] = {
     {"delayed-retry-type", kAnyQueue | kOperator, RetryName, "delayed retry type"},
     {"delayed-retry-min", kAnyQueue | kOperator, NotNegative, "delayed retry minimum"},
     {"delayed-retry-max", kAnyQueue | kOperator, NotNegative, "delayed retry maximum"},
-    {"queue-leader-locator", kQuorum | kStream | kDisputed, LocatorName,
+    {"queue-leader-locator", kQuorum | kStream | kClassicIn4, LocatorName,
      "queue leader locator value"},
     {"stream-max-segment-size-bytes", kStream, NotNegative, "segment size"},
     {"stream-filter-size-bytes", kAnyQueue, FilterSize, "filter size"},
     {"initial-cluster-size", kStream, NotNegative, "cluster size"},
     {"queue-version", kAnyQueue | kOperator, VersionNumber, "queue-version value"},
-    {"max-in-memory-length", kQuorum | kDisputed | kOperator, NotNegative,
+    {"max-in-memory-length", kQuorum | kClassicIn310 | kOperator, NotNegative,
      "maximum memory in bytes"},
-    {"max-in-memory-bytes", kQuorum | kDisputed | kOperator, NotNegative,
+    {"max-in-memory-bytes", kQuorum | kClassicIn310 | kOperator, NotNegative,
      "maximum memory in bytes"},
     {"federation-upstream", kAnyQueue | kExchange, NonEmptyText, "federation upstream"},
     {"federation-upstream-set", kAnyQueue | kExchange, NonEmptyText, "federation upstream set"},
@@ -186,35 +188,22 @@ const Key* FindKey(std::string_view name, KeyRules rules) {
 
 // ---- The reach of a policy --------------------------------------------------------------------
 
-bool DeletesMessages(const amqp::Table& definition) {
-  if (definition.Find("expires") != nullptr) return true;
-  if (definition.Find("dead-letter-exchange") != nullptr) return false;
-  if (definition.Find("message-ttl") != nullptr) return true;
-  const Value* const overflow = definition.Find("overflow");
-  if (overflow != nullptr && !OneOf(*overflow, {"drop-head"})) return false;
-  return definition.Find("max-length") != nullptr || definition.Find("max-length-bytes") != nullptr;
-}
-
-// Where the versions of RabbitMQ disagree, Warren follows the one that keeps messages. That
-// includes the mirrors of 3.10, whose classic queues accept max-in-memory-length and
-// max-in-memory-bytes.
-bool AppliesDespite(const Key& disputed, const amqp::Table& definition) {
-  const bool mirrors =
-      disputed.name.starts_with("max-in-memory") && definition.Find("ha-mode") != nullptr;
-  return mirrors || !DeletesMessages(definition);
-}
-
-std::string_view UnsupportedKeyBy(KeyRules rules, QueueType type, const amqp::Table& definition) {
+PolicyReach ReachBy(KeyRules rules, QueueType type, const amqp::Table& definition) {
   const Where of_queue = type == QueueType::kQuorum ? kQuorum : kClassic;
   const Where of_type = type == QueueType::kStream ? kStream : of_queue;
+  PolicyReach reach;
+  reach.versions.set();
   for (const auto& [name, value] : definition) {
     const Key* const key = FindKey(name, rules);
     if (key == nullptr || (key->where & kAnyQueue) == 0) continue;  // Only for exchanges.
     if ((key->where & of_type) != 0) continue;
-    const bool is_disputed = of_type == kClassic && (key->where & kDisputed) != 0;
-    if (!is_disputed || !AppliesDespite(*key, definition)) return key->name;
+    std::bitset<kRabbitMqVersions> accepting;
+    accepting[kRabbitMq310] = of_type == kClassic && (key->where & kClassicIn310) != 0;
+    accepting[kRabbitMq4] = of_type == kClassic && (key->where & kClassicIn4) != 0;
+    reach = {.versions = reach.versions & accepting, .key = key->name};
+    if (reach.versions.none()) break;
   }
-  return {};
+  return reach;
 }
 
 // ---- Validation -------------------------------------------------------------------------------
@@ -276,18 +265,14 @@ Refusal CheckPolicy(PolicyKind kind, const Policy& policy, uint32_t protocol) {
   return CheckUpstreams(policy.definition);
 }
 
-std::string_view FindUnsupportedKey(QueueType type, const Policy& policy) {
-  return UnsupportedKeyBy(policy.has_old_reach ? KeyRules::kOld : KeyRules::kNew, type,
-                          policy.definition);
+PolicyReach ReachOf(QueueType type, const Policy& policy) {
+  return ReachBy(policy.has_old_reach ? KeyRules::kOld : KeyRules::kNew, type, policy.definition);
 }
 
 bool HasTwoReaches(const amqp::Table& definition) {
-  // See MatchQueue().
-  if (definition.Find("ha-mode") != nullptr) return true;
-  if (definition.size() == 1 && definition.Find("queue-leader-locator") != nullptr) return true;
   for (const QueueType type : {QueueType::kClassic, QueueType::kQuorum, QueueType::kStream}) {
-    if (UnsupportedKeyBy(KeyRules::kOld, type, definition).empty() !=
-        UnsupportedKeyBy(KeyRules::kNew, type, definition).empty())
+    if (ReachBy(KeyRules::kOld, type, definition).versions !=
+        ReachBy(KeyRules::kNew, type, definition).versions)
       return true;
   }
   return false;

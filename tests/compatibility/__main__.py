@@ -70,13 +70,15 @@ class CompatibilityTest(WithNode):
         self.assertEqual(put("between", 1, {"max-length": 9}), "leaders")
         self.assertEqual(policy_after("clear_policy", "between"), "mirrors")
 
-    def test_a_leader_locator_alone_does_not_hide_a_dead_letter_exchange(self):
+    def test_a_policy_with_a_leader_locator_does_not_hide_a_dead_letter_exchange(self):
         self.declare("rejected", {})
         self.declare("placed", {}, [b"1"])
         self.set_policy("placed", {"dead-letter-exchange": "", "dead-letter-routing-key": "rejected"})
-        self.node.ctl("set_policy", "locator", "^placed$", '{"queue-leader-locator": "balanced"}', "--priority", "1")
+        ended = self.node.attempt("set_policy", "locator", "^placed$", "--priority", "1",
+                                  '{"queue-leader-locator": "balanced", "queue-mode": "lazy"}')
         policies = {row["name"]: row["policy"] for row in self.node.rows("list_queues", "name", "policy")}
         self.assertEqual(policies["placed"], "placed")
+        self.assertIn("'locator' does not apply to classic queue 'placed'", ended.stderr)
         client = self.consumer("placed")
         client.say("basic.reject", {"delivery-tag": client.next().fields["delivery-tag"], "requeue": False})
         self.assertEqual(self.consumer("rejected").next().body, b"1")
