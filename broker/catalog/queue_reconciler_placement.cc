@@ -8,6 +8,7 @@
 #include "cluster/catalog/arguments.h"
 #include "cluster/catalog/effective_config.h"
 #include "cluster/catalog/mirroring.h"
+#include "cluster/catalog/policies.h"
 
 namespace warren::broker {
 
@@ -16,11 +17,20 @@ using cluster::NodeId;
 namespace {
 
 // Returns whether the preferred leader should be the node with the fewest queues, instead of the
-// node where the queue is declared.
-std::optional<bool> WantsBalance(const amqp::Table& arguments) {
-  const amqp::Value* const value = arguments.Find("x-queue-leader-locator");
+// node where the queue is declared. As in RabbitMQ, a policy overrides the argument.
+std::optional<bool> WantsBalance(const cluster::DeclareQueue& command,
+                                 const cluster::State& state) {
+  const cluster::VhostContent* const vhost = state.FindVhost(command.vhost);
+  cluster::QueueType type = cluster::QueueType::kClassic;
+  if (vhost == nullptr || cluster::ResolveQueueType(command, *vhost->vhost, {}, &type))
+    return std::nullopt;
+  const cluster::Policy* const policy = cluster::MatchQueue(*vhost, cluster::PolicyKind::kUser,
+                                                            command.name, type, command.arguments);
+  const amqp::Value* value =
+      policy == nullptr ? nullptr : policy->definition.Find("queue-leader-locator");
+  if (value == nullptr) value = command.arguments.Find("x-queue-leader-locator");
   const std::string* const name = value == nullptr ? nullptr : value->AsString();
-  return name == nullptr ? std::nullopt : std::optional(*name == "balanced");
+  return name == nullptr ? std::nullopt : std::optional(*name != "client-local");
 }
 
 }  // namespace
@@ -37,7 +47,8 @@ std::vector<NodeId> QueueReconciler::Place(const cluster::DeclareQueue& command)
   if (!command.durable && MirroringOf(command).value_or(cluster::Mirroring()).size == 1)
     return {self};
   std::vector<cluster::Place> places = Places();
-  const bool balances = WantsBalance(command.arguments).value_or(platform_.balances_homes);
+  const bool balances = WantsBalance(command, platform_.catalog->catalog()->state())
+                            .value_or(platform_.balances_homes);
   const auto works = [](const cluster::Place& place) { return place.is_open && !place.is_stalled; };
   const bool may_leave =
       balances || (platform_.shard->IsStalled(self) && std::ranges::any_of(places, works));

@@ -1,5 +1,6 @@
 """Arguments, policies and consumers that must behave as in RabbitMQ."""
 
+import itertools
 import json
 import time
 import unittest
@@ -7,7 +8,7 @@ import unittest
 from tests.harness import runner
 from tests.harness.amqp.wire import Value, method_frame
 from tests.harness.waiting import await_that
-from tests.harness.warren import Node
+from tests.harness.warren import Cluster, Node
 
 QUORUM = {"x-queue-type": "quorum"}
 SINGLE = {"x-single-active-consumer": True}
@@ -264,6 +265,18 @@ class CompatibilityTest(WithNode):
         self.assertEqual({row["name"]: row["type"] for row in self.node.rows("list_queues", "name", "type", "policy")
                           if row["policy"] == "long"},
                          {"import-1": "classic", "import-2": "classic", "import-3": "quorum"})
+
+
+class PlacementTest(WithNode):
+    def test_a_policy_can_spread_new_queues_over_the_nodes(self):
+        self.node = self.enterContext(Cluster("ab", settings={"shards": 1}))["a"]
+        self.node.ctl("set_policy", "spread", ".*", '{"queue-leader-locator": "balanced"}')
+        names = map(str, itertools.count())
+
+        def is_spread():  # A node that has just started may not know yet that the other one is up.
+            self.declare(next(names), {})
+            return len({row["leader"] for row in self.node.rows("list_queues", "leader")}) == 2
+        await_that(is_spread, "both nodes have queues", every=0.2)
 
 
 class UpgradeTest(WithNode):
