@@ -278,7 +278,7 @@ Refusal Publisher::Route(const Topology& topology, const Checked& checked,
     Keep(std::move(routed), message.mandatory, kept);
     return std::nullopt;
   }
-  if (queues == 0 && message.mandatory) Return(message);
+  if (queues == 0 && message.mandatory) Return(checked);
   PublishTicket ticket;
   if (message.wants_confirm) {
     ticket = PublishTicket(confirms_.Begin(static_cast<uint32_t>(queues), exchange_.traffic));
@@ -308,10 +308,11 @@ Refusal Publisher::RefuseUntilRestored(const ClientMessage& message) {
   return std::nullopt;
 }
 
-void Publisher::Return(const ClientMessage& message) {
+void Publisher::Return(const Checked& checked) {
+  const ClientMessage& message = checked.message;
   listener_->OnReturned({.exchange = message.exchange,
                          .routing_key = message.routing_key,
-                         .properties = message.properties},
+                         .properties = checked.properties.bytes()},
                         message.body.Flatten());
 }
 
@@ -325,7 +326,7 @@ void Publisher::Trace(const Checked& checked, std::span<const RoutedMessage> cop
                                          .channel = sender_.channel,
                                          .exchange = checked.message.exchange,
                                          .routing_keys = checked.keys.all,
-                                         .properties = checked.message.properties},
+                                         .properties = checked.properties.bytes()},
                                         checked.message.body, routed);
 }
 
@@ -344,7 +345,7 @@ void Publisher::PublishReply(const Checked& checked) {
                                               .routing_key = message.routing_key,
                                               .properties = checked.StoredProperties(&changed)},
                                              message.body));
-  if (!sent && message.mandatory) Return(message);
+  if (!sent && message.mandatory) Return(checked);
   if (!message.wants_confirm) return;
   confirms_.Begin(0);
   listener_->FlushLater();

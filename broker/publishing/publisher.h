@@ -150,7 +150,7 @@ class Publisher final : public QueuePublisher {
   Refusal RefuseUntilRestored(const ClientMessage& message);
   void PublishReply(const Checked& checked);
   void Trace(const Checked& checked, std::span<const RoutedMessage> copies) const;
-  void Return(const ClientMessage& message);
+  void Return(const Checked& checked);
   // publisher_queues.cc
   void SendCopies(const Topology& routed_by, std::span<RoutedMessage> copies, PublishTicket ticket);
   void SendCopy(RoutedMessage&& copy, PublishTicket ticket);

@@ -4,7 +4,7 @@ import time
 import unittest
 
 from tests.harness import runner
-from tests.harness.amqp.wire import Value
+from tests.harness.amqp.wire import Value, content_frames, method_frame
 from tests.harness.warren import Node
 
 
@@ -16,16 +16,24 @@ OWN = {"timestamp": 5, "headers": table({"timestamp_in_ms": 5000, "x-routed-by":
 
 
 class InterceptorTest(unittest.TestCase):
-    def pass_through(self, overwrite):
-        """Returns the properties of a message without any, and of one with OWN."""
-        node = self.enterContext(Node(settings={
+    def start(self, overwrite):
+        return self.enterContext(Node(settings={
             f"message_interceptors.incoming.set_header_{name}.overwrite": overwrite
             for name in ("timestamp", "routing_node")}))
-        client = node.client()
+
+    def pass_through(self, overwrite):
+        """Returns the properties of a message without any, and of one with OWN."""
+        client = self.start(overwrite).client()
         client.ask("queue.declare", {"queue": "orders", "durable": True})
         client.publish("", "orders", b"plain")
         client.publish_confirmed("orders", [b"own"], **OWN)
         return [message.properties for message in client.take_all("orders")]
+
+    def test_a_returned_message_has_the_values_too(self):
+        client = self.start("false").client()
+        client.connection.send(method_frame(1, "basic.publish", {"routing-key": "none", "mandatory": True})
+                               + content_frames(1, {}, b"lost", 0))
+        self.assert_is_stamped(client.next().properties)
 
     def assert_is_stamped(self, properties):
         self.assertEqual(properties["headers"]["x-routed-by"].data, "warren@node")
