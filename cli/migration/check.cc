@@ -111,14 +111,16 @@ absl::Status CheckImport(const Migration& migration, Findings* findings) {
                                          : "is imported as paused; check its URIs and resume it");
   }
   for (const json::value& each : ListOf(all, "exchanges")) {
-    if (TextOf(each, "type") == "x-consistent-hash" || TextOf(each, "type") == "x-modulus-hash" ||
-        TextOf(FieldOf(each, "arguments"), "x-delayed-type") == "x-consistent-hash") {
+    const bool delays = TextOf(each, "type") == "x-delayed-message";
+    const std::string routing(delays ? TextOf(FieldOf(each, "arguments"), "x-delayed-type")
+                                     : TextOf(each, "type"));
+    if (routing == "x-consistent-hash" || routing == "x-modulus-hash") {
       findings->Add(kDiffers, DescribeObject("exchange", each),
                     "sends a key to another queue than in RabbitMQ. To keep the order of each key, "
                     "stop its publishers until its queues are empty and all messages are "
                     "acknowledged, then move them");
     }
-    if (TextOf(each, "type") != "x-delayed-message") continue;
+    if (!delays) continue;
     findings->Add(kDiffers, DescribeObject("exchange", each),
                   "its delayed messages cannot be counted: finish only after the longest delay");
   }

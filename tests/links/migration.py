@@ -113,6 +113,16 @@ class WarrenTest(MigrationTest):
         self.old = self.start_node("old", management=True)
         self.new = self.start_node("new", {"max_message_size": "1KiB"})
 
+    def test_check_names_exchanges_that_hash_differently(self):
+        kinds = ("x-consistent-hash", "x-modulus-hash", "direct")
+        for kind in kinds:
+            self.api("PUT", f"exchanges/%2F/{kind}", {"type": kind})
+            self.api("PUT", f"exchanges/%2F/late-{kind}", {"type": "x-delayed-message",
+                                                           "arguments": {"x-delayed-type": kind}})
+        rows = json.loads(self.migrate("check", "--formatter", "json").stdout)
+        self.assertEqual({row["subject"].split("'")[1] for row in rows if "order of each key" in str(row)},
+                         {prefix + kind for kind in kinds[:2] for prefix in ("", "late-")})
+
     def test_check_reports_and_changes_nothing(self):
         self.api("POST", "definitions", {"parameters": [SHOVEL], "queues": [
             queue("large"), queue("brief", auto_delete=True), queue("strict", "quorum", delivery_limit=3)]})
