@@ -51,12 +51,12 @@ bool ListenerHasTls(const std::vector<Setting>& settings) {
 }
 
 // Translates the keys of management.listener that describe a listener with TLS.
-std::vector<std::string> WithCurrentName(std::vector<std::string> words, bool listener_has_tls) {
+std::vector<std::string> WithCurrentName(std::vector<std::string> words) {
   if (words.size() < 3 || words[0] != "management" || words[1] != "listener") return words;
   if (words[2] == "ssl_opts") {
     words.erase(words.begin() + 2);
     words[1] = "ssl";
-  } else if (listener_has_tls && (words[2] == "port" || words[2] == "ip")) {
+  } else if (words[2] == "port" || words[2] == "ip") {
     words[1] = "ssl";
   }
   return words;
@@ -72,8 +72,10 @@ class Assembler {
  public:
   Assembled Run(const std::vector<Setting>& settings, FileCheck files) {
     const bool listener_has_tls = ListenerHasTls(settings);
-    for (const Setting& setting : settings)
-      Take(setting, WithCurrentName(WordsOf(setting.key), listener_has_tls));
+    for (const Setting& setting : settings) {
+      const std::vector<std::string> words = WordsOf(setting.key);
+      Take(setting, listener_has_tls ? WithCurrentName(words) : words);
+    }
     for (const bool of_decoder : {true, false}) {  // The other values may need the passphrase.
       for (const auto& [words, chosen] : chosen_) {
         if (chosen.key->pattern.starts_with(kDecoderKeys) == of_decoder) Apply(chosen);
@@ -103,7 +105,15 @@ class Assembler {
     std::vector<std::string> canonical = Canonical(*key, names);
     const auto earlier = chosen_.find(canonical);
     if (earlier != chosen_.end()) {
-      const Origin& origin = earlier->second.setting.origin;
+      const Setting& other = earlier->second.setting;
+      // RabbitMQ has a listener for each form, so one value must not weaken the other.
+      if (key->pattern.starts_with("management.ssl.") && other.value != setting.value &&
+          WordsOf(other.key) != WordsOf(setting.key)) {
+        return Fault(setting,
+                     absl::StrCat("differs from ", other.key,
+                                  ", but there is only one listener with TLS; remove one of them"));
+      }
+      const Origin& origin = other.origin;
       const bool same_file = origin.kind == OriginKind::kFile && origin.file == setting.origin.file;
       if (same_file) Warning(setting, absl::StrCat("replaces the value in line ", origin.line));
     }

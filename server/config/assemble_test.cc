@@ -189,6 +189,20 @@ TEST(ConfigAssembleTest, TheOlderManagementListenerCanHaveTls) {
   EXPECT_THAT(Of(port + tls).remarks.faults, SizeIs(2));
 }
 
+TEST(ConfigAssembleTest, TheOlderManagementListenerDoesNotWeakenTheNewerOne) {
+  const std::string both =
+      "management.ssl.port = 15671\nmanagement.ssl.certfile = a\nmanagement.ssl.keyfile = b\n"
+      "management.ssl.cacertfile = c\nmanagement.ssl.verify = verify_peer\n"
+      "management.listener.ssl_opts.verify = verify_none\n";
+  EXPECT_THAT(Texts(Of(both).remarks.faults), IsEmpty());
+  EXPECT_TRUE(Of(both).config.management_tls.verify_peer);
+  EXPECT_THAT(Of(both + "management.listener.ssl = true\n").remarks.faults, SizeIs(1));
+}
+
+TEST(ConfigAssembleTest, RevocationListsForLinksAreAnError) {
+  EXPECT_THAT(Of("amqp_client.ssl_options.crl_check = true\n").remarks.faults, SizeIs(1));
+}
+
 TEST(ConfigAssembleTest, UnsupportedProtectionIsAnError) {
   const Assembled assembled =
       Of("ssl_options.psk_identity = a\nauth_backends.1 = amqp\ntrust_store.directory = a\n");

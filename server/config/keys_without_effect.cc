@@ -11,12 +11,14 @@ constexpr char kMirrors[] = "mirrors are copied at the speed of the network and 
 constexpr char kOurStorage[] = "storage is configured by warren.storage.*";
 constexpr char kPlugin[] = "the plugin is not supported";
 constexpr char kManagement[] = "the management API does not have this setting yet";
+constexpr char kOnlyClientsRevoked[] =
+    "revocation lists are checked only for clients' certificates";
 constexpr char kManagedTls[] = "OpenSSL's defaults are used";
 
 // Adds RabbitMQ's keys for TLS clients that AddTlsClientKeys() does not have.
 std::vector<KeyWithoutEffect> WithTlsClientKeys(std::vector<KeyWithoutEffect> keys) {
   const std::vector<KeyWithoutEffect> of_client = {
-      {"crl_check", "revocation lists are checked only for clients' certificates", {"false"}},
+      {"crl_check", kOnlyClientsRevoked, {"false"}},
       {"psk_identity", "pre-shared keys are not supported", {"none"}},
       {"key.**", "use keyfile", {"none"}},
       {"cert", "use certfile", {"none"}},
@@ -181,6 +183,7 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"log.error_logger_format_depth", kErlang, {}},
 
       // HTTP.
+      {"management.listener.ssl_opts.**", "management.listener.ssl is not true", {}},
       {"management.**", kManagement, {}},
       {"management_agent.**", kManagement, {}},
       {"http_dispatch.**", kManagement, {}},
@@ -222,7 +225,8 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
       {"web_stomp.use_http_auth", "clients log in with the CONNECT frame", {"false"}},
       {"web_stomp.**", "the WebSocket server has no such setting", {}},
       {"web_dispatch.**", kPlugin, {}},
-      {"amqp_client.**", "it configures the Erlang client", {}},
+      {"amqp_client.ssl_options.crl_check", kOnlyClientsRevoked, {"false"}},
+      {"amqp_client.**", "shovels and federation take their TLS settings from their URIs", {}},
       {"amqp10_client.**", "AMQP 1.0 is not supported", {}},
       {"amqp1_0.**", "AMQP 1.0 is not supported", {}},
   }));
