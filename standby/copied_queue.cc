@@ -50,6 +50,19 @@ void CopiedQueue::ForEachMessage(absl::FunctionRef<void(const KeptMessage&)> vis
   }
 }
 
+// Messages can expire at the time of any entry.
+bool CopiedQueue::MayPassOn(const raft::Entry& outline) const {
+  constexpr auto kNone = queue::DeadLetterStrategy::kNone;
+  if (outline.payload.empty()) return false;
+  if (config().dead_letter != kNone) return true;
+  const auto head = replication::QueueEntry::OpenHead(outline.payload);
+  queue::Command command;
+  if (!head.ok() || !queue::DecodeCommandInto(head->command, command).ok()) return false;
+  const auto* const configure = std::get_if<queue::Configure>(&command);
+  return std::holds_alternative<queue::Settle>(command) ||
+         (configure != nullptr && configure->config.dead_letter != kNone);
+}
+
 absl::StatusOr<CopiedMachine::Outline> CopiedQueue::OutlineOf(const raft::Entry& entry) const {
   if (entry.type != raft::EntryType::kNormal || entry.payload.empty()) return Outline();
   const auto head = replication::QueueEntry::OpenHead(entry.payload);

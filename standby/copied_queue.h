@@ -26,6 +26,8 @@ class CopiedQueue final : public CopiedMachine {
 
   const queue::Machine& machine() const { return replica_.machine(); }
   void ForEachMessage(absl::FunctionRef<void(const KeptMessage&)> visit) const;  // In any state.
+  // Returns whether the entry may remove a message because it has moved on to another queue.
+  bool MayPassOn(const raft::Entry& outline) const;
 
   absl::StatusOr<Outline> OutlineOf(const raft::Entry& entry) const override;
   void Apply(const raft::Entry& outline) override { replica_.Apply(outline); }

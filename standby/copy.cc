@@ -1,6 +1,7 @@
 #include "standby/copy.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -81,6 +82,19 @@ absl::Status Copy::Release(Round round, CopiedMachine* machine) {
   }
   if (!status.ok()) position_ = {.through = position_.through, .as_of = {}};
   return status;
+}
+
+Round Copy::RoundBeforeRemovals(Round round,
+                                absl::FunctionRef<bool(const raft::Entry&)> is_removal) const {
+  Round last_snapshot;
+  for (const Held& held : held_) {
+    if (held.state && held.round <= round) last_snapshot = held.round;
+  }
+  const auto first = std::ranges::find_if(held_, [&](const Held& held) {
+    return held.round > last_snapshot && std::ranges::any_of(held.entries, is_removal);
+  });
+  if (first == held_.end() || first->round > round) return round;
+  return {first->round.generation, std::max<uint64_t>(first->round.number, 1) - 1};
 }
 
 std::vector<raft::Entry> Copy::TakeOver(Round cut, CopiedMachine* machine) {

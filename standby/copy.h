@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
@@ -67,6 +68,10 @@ class Copy {
   // digest differs. position() then changes, so that the source sends a snapshot.
   absl::Status Release(Round round, CopiedMachine* machine);
   bool HoldsUpTo(Round round) const { return !held_.empty() && held_.front().round <= round; }
+  // Returns the latest round up to `round` whose release applies no entry that `is_removal`. But it
+  // releases all snapshots up to `round`, because a failover needs their messages.
+  Round RoundBeforeRemovals(Round round,
+                            absl::FunctionRef<bool(const raft::Entry&)> is_removal) const;
   // Releases the copy to the recorded cut. Returns the further entries up to kept(), from which a
   // failover takes only the new messages. A copy without a state uses its first snapshot, too.
   std::vector<raft::Entry> TakeOver(Round cut, CopiedMachine* machine);

@@ -41,6 +41,20 @@ TEST_F(CopyTest, FailoverKeepsTheEntriesBeforeTheFirstHeldSnapshot) {
   EXPECT_EQ(held[0].id.index, Index(4));
 }
 
+TEST_F(CopyTest, RemovalsStayHeldUnlessASnapshotFollowsThem) {
+  const auto is_removal = [](const raft::Entry& entry) { return entry.id.index.value() % 5 == 0; };
+  ASSERT_TRUE(Store(1, Piece::Kind::kSnapshot, 3));
+  ASSERT_TRUE(Store(2, Piece::Kind::kEntries, 4));
+  ASSERT_TRUE(Store(4, Piece::Kind::kEntries, 5));
+  ASSERT_TRUE(Store(6, Piece::Kind::kSnapshot, 9));
+  ASSERT_TRUE(Store(8, Piece::Kind::kEntries, 10));
+
+  EXPECT_EQ(copy_.RoundBeforeRemovals(RoundNumber(2), is_removal), RoundNumber(2));
+  EXPECT_EQ(copy_.RoundBeforeRemovals(RoundNumber(5), is_removal), RoundNumber(3));
+  EXPECT_EQ(copy_.RoundBeforeRemovals(RoundNumber(6), is_removal), RoundNumber(6));
+  EXPECT_EQ(copy_.RoundBeforeRemovals(RoundNumber(9), is_removal), RoundNumber(7));
+}
+
 TEST_F(CopyTest, FormerQueueKeepsItsOwnStateUntilACutReleasesASnapshot) {
   copy_ = Copy(Copy::OfOwnQueue(Index(50), History(Index(5))));
   ASSERT_TRUE(copy_.position().IsOfPredecessor());

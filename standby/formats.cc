@@ -221,8 +221,11 @@ class Fields : public FieldCodec<Fields<Io>, Io> {
   void Of(Ref<SalvagePage> v) { All(v.messages, v.first, v.next); }
   void Of(Ref<CopyCall> v) {
     All(v.generation, v.pieces, v.release);
-    if (FlagAndMore(v.wants_digest, v.wants_histories || v.needs_bytes != 0 || v.salvage))
-      All(v.wants_histories, v.needs_bytes, v.salvage);
+    if (FlagAndMore(v.wants_digest,
+                    v.wants_histories || v.keeps_removals || v.needs_bytes != 0 || v.salvage)) {
+      io().Flags(v.wants_histories, v.keeps_removals);
+      All(v.needs_bytes, v.salvage);
+    }
     All(v.take_over);
   }
   void Of(Ref<CopyAnswer> v) {

@@ -196,6 +196,9 @@ struct CopyCall {
   bool wants_histories = false;
   uint64_t needs_bytes = 0;  // The call is executed only if the leader's disk has so much room.
   std::optional<SalvageRequest> salvage{};  // Only without pieces.
+  // Another queue is incomplete, so the leader may lower `release`. From kProtocolMirroredQueues
+  // on.
+  bool keeps_removals = false;
 };
 struct CopyAnswer {
   Position position{};

@@ -88,6 +88,7 @@ class CopyReplica final : public replication::StateMachine {
   void OnQuestion(const Asker& asker, const replication::Question& question);
   void StartPeek(const Asker& asker, const queue::Machine& machine, uint64_t place);
   void Start(Waiting waiting);
+  void KeepRemovals(standby::CopyCall* call);
   absl::Status Propose(standby::CopyCall call);
   absl::StatusOr<raft::Index> ProposeContents(const raft::Entry& entry, raft::Index after);
   absl::StatusOr<raft::Index> ProposeEntry(const replication::SealedPayload& payload,
@@ -117,6 +118,8 @@ class CopyReplica final : public replication::StateMachine {
   std::vector<standby::LooseEntry> reusable_;  // Includes those that are not committed yet.
   std::map<uint64_t, Peek> peeks_;
   uint64_t last_tag_ = 0;
+  bool has_room_for_removals_ = false;
+  std::optional<raft::LogTime> room_checked_at_;
   std::shared_ptr<Salvage> salvage_;  // Null after any change of the copy.
   Lifetime lifetime_;
 };

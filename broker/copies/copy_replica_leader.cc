@@ -24,6 +24,9 @@ constexpr size_t kWaitingMax = 8;
 constexpr size_t kRecordPartBytes = 32 << 10;  // Small enough for any log.
 // Messages that have expired in the former queue get so long to expire in its successor, too.
 constexpr queue::Span kExpiryMayLag = 5 * queue::kSecond;
+// Consumed messages stay only while the disk is so far from its alarm.
+constexpr uint64_t kRoomForRemovalsMin = uint64_t{256} << 20;
+constexpr queue::Span kRoomCheckEvery = queue::kSecond;
 
 replication::SealedPayload Tagged(uint8_t tag, std::string_view bytes) {
   base::BytesBuilder entry(1 + bytes.size());
@@ -161,6 +164,7 @@ void CopyReplica::Start(Waiting waiting) {
     standby::CopyCall& call = *waiting.call;
     proposed_->wants_digest = call.wants_digest;
     proposed_->wants_histories = std::exchange(call.wants_histories, false);
+    if (std::exchange(call.keeps_removals, false)) KeepRemovals(&call);
     status = log_.Check(call);
     if (log_.HasStored(call)) call.pieces.clear();
     const bool changes = !call.pieces.empty() || call.generation > copy().generation() ||
@@ -173,6 +177,22 @@ void CopyReplica::Start(Waiting waiting) {
   if (status.ok() && proposed_->index != Index()) return;
   Answer(*proposed_, status);
   proposed_.reset();
+}
+
+// The log gets only the lower round, so the other replicas need not know the reason. Reading a
+// stream removes nothing.
+void CopyReplica::KeepRemovals(standby::CopyCall* call) {
+  if (is_stream_) return;
+  const auto& queue = static_cast<const standby::CopiedQueue&>(machine());
+  const standby::Round round = copy().RoundBeforeRemovals(
+      call->release, [&queue](const raft::Entry& entry) { return queue.MayPassOn(entry); });
+  if (round == call->release) return;
+  const raft::LogTime now = group_->Clock();
+  if (!room_checked_at_ || now < *room_checked_at_ || now >= *room_checked_at_ + kRoomCheckEvery) {
+    room_checked_at_ = now;
+    has_room_for_removals_ = disk_room_() >= kRoomForRemovalsMin;
+  }
+  if (has_room_for_removals_ || call->take_over) call->release = round;
 }
 
 absl::Status CopyReplica::Propose(standby::CopyCall call) {

@@ -21,10 +21,12 @@ constexpr absl::Duration kSiteClockErrorMax = absl::Seconds(1);
 
 }  // namespace
 
-FlowFollower::FlowFollower(const SiteContext* context, Conversation active, CopyPatience* patience)
+FlowFollower::FlowFollower(const SiteContext* context, Conversation active, CopyPatience* patience,
+                           RemovalBudget* removals)
     : context_(*context),
       active_(std::move(active)),
       patience_(*patience),
+      removals_(*removals),
       generation_(context->site().generation + 1 + context->random() % kGenerationStepMax) {
   cluster::Site site = context_.site();
   site.generation = generation_.value();
@@ -291,9 +293,12 @@ void FlowFollower::Store(GroupId source, Target& target) {
   if (copy == nullptr) return Fail("a copy was lost with its node");
   standby::CopyCall call{.generation = generation_};
   if (!target.loss) call.release = released();  // Later cuts do not vouch for its removals.
+  call.keeps_removals = target.keeps_removals = KeepsRemovals(source, *copy);
   for (size_t bytes = 0; bytes < kCallBytes && call.pieces.size() < target.waiting.size();) {
     standby::RoundPiece& next = target.waiting[call.pieces.size()].piece;
     bytes += SizeOf(next.piece);
+    if (call.keeps_removals && next.piece.kind == standby::Piece::Kind::kEntries)
+      removals_.OnPiece(SizeOf(next.piece));
     target.stored = next.piece.to;
     if (predecessors_.contains(source)) call.needs_bytes += next.piece.backlog_bytes;
     call.pieces.push_back({next.round, std::move(next.piece)});
@@ -374,6 +379,11 @@ void FlowFollower::Record() {
 void FlowFollower::OnRecorded(const standby::Cut& cut) {
   is_recording_ = false;
   recorded_ = cut;
+  if (cut.incomplete.empty()) {
+    removals_.OnCompleteCut();
+  } else {
+    removals_.OnIncompleteCut(context_.shard->Now());
+  }
   absl::erase_if(doubted_, [&](GroupId source) {
     return !std::ranges::binary_search(cut.incomplete, source);
   });

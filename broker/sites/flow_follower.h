@@ -12,6 +12,7 @@
 
 #include "broker/ports/lifetime.h"
 #include "broker/sites/copy_patience.h"
+#include "broker/sites/removal_budget.h"
 #include "broker/sites/site_context.h"
 #include "cluster/catalog/mirror.h"
 #include "standby/receiver.h"
@@ -24,7 +25,8 @@ namespace warren::broker {
 //
 // A copy that does not answer is *skipped*: the cuts go on, and name it as incomplete. A copy on a
 // node that is low on disk is *full*: it gets only pieces that make it smaller. Both last for the
-// connection.
+// connection. While the cuts lack a queue, the other copies keep their consumed messages, within a
+// RemovalBudget.
 //
 // A copy is never overwritten, and deleted only if its source was deleted on purpose. Otherwise it
 // is *set aside*, and the next connection fills a new one.
@@ -37,7 +39,8 @@ namespace warren::broker {
 // Thread safety: the catalog's shard only.
 class FlowFollower {
  public:
-  FlowFollower(const SiteContext* context, Conversation active, CopyPatience* patience);
+  FlowFollower(const SiteContext* context, Conversation active, CopyPatience* patience,
+               RemovalBudget* removals);
 
   void OnMessage(standby::Message message);
   void OnSiteChanged();
@@ -62,6 +65,7 @@ class FlowFollower {
     bool is_busy = false;
     base::MonotonicTime called_at{};  // While it is busy.
     bool needs_release = false;
+    bool keeps_removals = false;  // As in its last call.
     std::vector<Unstored> waiting{};
     size_t storing = 0;          // The first ones are in the current call.
     standby::Position stored{};  // After the current call.
@@ -88,6 +92,7 @@ class FlowFollower {
   cluster::DeclareQueue NewCopyOf(const cluster::Queue& queue, GroupId source) const;
   void AddNewCopy(const cluster::Queue& old, std::vector<cluster::Step>* steps) const;
   std::string WhyFull(const cluster::Queue& copy) const;  // Empty: it has room.
+  bool KeepsRemovals(GroupId source, const cluster::Queue& copy) const;
   std::vector<cluster::Step> ReplaceConsumedCopies();
   void BeginIncludedCopies(std::vector<cluster::Step>* steps);
 
@@ -136,6 +141,7 @@ class FlowFollower {
   const SiteContext& context_;
   const Conversation active_;
   CopyPatience& patience_;
+  RemovalBudget& removals_;
   const standby::Generation generation_;
   bool has_generation_ = false;
   bool awaits_successors_ = false;

@@ -55,6 +55,7 @@ void FlowFollower::Open(GroupId source, Target& target) {
   const std::optional<cluster::SiteCut>& cut = context_.site().cut;
   if (cut && std::ranges::count(cut->incomplete, source) == 0)
     call.release = context_.RecordedRound();
+  call.keeps_removals = target.keeps_removals = KeepsRemovals(source, *FindCopy(target));
   context_.Call(*FindCopy(target), call, kOpenTimeout,
                 lifetime_.Guard([this, source](const auto& answer) { OnOpened(source, answer); }));
 }
@@ -136,6 +137,7 @@ void FlowFollower::Watch(GroupId source, Target& target) {
              patience_.GrowIfOver(shard.Now() - target.called_at, shard.timeout_factor())) {
     Fail(*copy, absl::UnavailableError("the disks of its nodes hang"));
   } else {
+    if (target.keeps_removals && !KeepsRemovals(source, *copy)) target.needs_release = true;
     Store(source, target);
   }
 }
@@ -185,6 +187,12 @@ std::string FlowFollower::WhyFull(const cluster::Queue& copy) const {
       return absl::StrCat("node ", member->second->name, " of the standby is low on disk");
   }
   return "";
+}
+
+// A stream keeps its messages anyway, so its pieces must not spend the budget.
+bool FlowFollower::KeepsRemovals(GroupId source, const cluster::Queue& copy) const {
+  return !copy.traits().is_stream && context_.LacksOtherQueue(source) &&
+         !removals_.IsSpent(context_.shard->Now()) && WhyFull(copy).empty();
 }
 
 // Requires: the definitions are equal to those of the active site.

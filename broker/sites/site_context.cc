@@ -1,10 +1,14 @@
 #include "broker/sites/site_context.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 namespace {
@@ -47,6 +51,12 @@ raft::LogTime SiteContext::Now() const { return shard->EstimatedTime(); }
 standby::Round SiteContext::RecordedRound() const {
   const std::optional<cluster::SiteCut>& cut = site().cut;
   return cut ? standby::Round{standby::Generation(cut->generation), cut->round} : standby::Round();
+}
+
+bool SiteContext::LacksOtherQueue(cluster::GroupId queue) const {
+  const std::optional<cluster::SiteCut>& cut = site().cut;
+  return cut && state().settings().protocol >= replication::kProtocolMirroredQueues &&
+         std::ranges::any_of(cut->incomplete, [queue](auto other) { return other != queue; });
 }
 
 void SiteContext::Put(cluster::Site next, base::Callback<void(absl::Status)> done) const {

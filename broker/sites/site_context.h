@@ -44,6 +44,9 @@ struct SiteContext {
     return state().settings().protocol >= replication::kProtocolUpgradingMachines;
   }
   standby::Round RecordedRound() const;  // Of Site::cut.
+  // Returns whether the recorded cut lacks a queue to which messages of `queue` may have moved.
+  // False before kProtocolMirroredQueues. See standby::CopyCall::keeps_removals.
+  bool LacksOtherQueue(cluster::GroupId queue) const;
   const standby::History& CatalogHistory() const { return shard->Find(kCatalogGroup)->history(); }
 
   // Submits the record as the successor of the current one, from which it must be derived. `done`

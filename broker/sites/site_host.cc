@@ -333,8 +333,8 @@ void SiteHost::Follow(Link& link) {
       context_.supported_protocol() >= replication::kProtocolUpgradingMachines)
     return;
   if (std::exchange(link.has_had_flow, true)) return Fail(link.id, "the roles have changed");
-  link.follower =
-      std::make_shared<FlowFollower>(&context_, ConversationOf(link.id), &copy_patience_);
+  link.follower = std::make_shared<FlowFollower>(&context_, ConversationOf(link.id),
+                                                 &copy_patience_, &removal_budget_);
 }
 
 void SiteHost::OnChanges(std::span<const cluster::Change> changes) {

@@ -12,6 +12,7 @@
 #include "broker/ports/lifetime.h"
 #include "broker/sites/copy_patience.h"
 #include "broker/sites/rejoin_planner.h"
+#include "broker/sites/removal_budget.h"
 #include "broker/sites/request_server.h"
 #include "broker/sites/roles.h"
 #include "broker/sites/set_aside_copies.h"
@@ -152,6 +153,7 @@ class SiteHost {
   base::MonotonicTime connect_at_;
   base::GrowingTimeout silence_timeout_{std::chrono::seconds(5)};
   CopyPatience copy_patience_;
+  RemovalBudget removal_budget_;
   std::string problem_;
   uint64_t bytes_sent_ = 0;
 

@@ -124,7 +124,7 @@ void SiteHost::TakeOver() {
   const cluster::Site& site = context_.site();
   const bool is_promoted = site.role == cluster::SiteRole::kTakingOver || site.ServesClients();
   if (!is_promoted || !may_have_copies_ || std::exchange(is_taking_over_, true)) return;
-  const standby::CopyCall call{
+  standby::CopyCall call{
       .release = context_.RecordedRound(),
       .take_over = standby::TakeOverOptions{.now = context_.Now(), .is_planned = site.is_planned},
       .wants_histories = context_.HasHistories()};
@@ -138,6 +138,7 @@ void SiteHost::TakeOver() {
         continue;
       }
       ++work->awaited;
+      call.keeps_removals = !site.is_planned && context_.LacksOtherQueue(queue->copy_of->source);
       auto on_answer = [this, work,
                         copy = queue](const absl::StatusOr<standby::CopyAnswer>& answer) {
         if (answer.ok())

@@ -79,10 +79,16 @@ std::string CutText(const StandbyStatus& status) {
                           absl::UTCTimeZone());
 }
 
+// The standby keeps consumed messages meanwhile, but only within limits; see broker::RemovalBudget.
+constexpr char kRiskOfIncomplete[] =
+    "a failover with incomplete queues can lose messages that have moved to them from other "
+    "queues. Other queues can deliver messages again that were consumed before the cut.";
+
 void PrintIncomplete(const StandbyStatus& status, Output* output) {
   if (status.incomplete_queues().empty()) return;
   output->Write("These queues are incomplete, and may lack older messages too:\n");
   PrintRows(status.incomplete_queues(), {"vhost", "name", "why"}, output);
+  output->Write(absl::StrCat("Note that ", kRiskOfIncomplete, "\n"));
 }
 
 void PrintBlocked(const StandbyStatus& status, Output* output) {
@@ -172,6 +178,7 @@ absl::Status CheckFollowing(Call& call) {
   WARREN_RETURN_IF_ERROR(call.node().Ask(&Sites::GetStandby, request, &status));
   if (const std::string text = SetAsideText(status); !text.empty())
     call.output().Warn(text.substr(0, text.size() - 1));
+  if (!status.incomplete_queues().empty()) call.output().Warn(kRiskOfIncomplete);
   if (!status.is_healthy()) {
     return absl::UnavailableError(absl::StrCat(
         status.summary(), status.problem().empty() ? "" : " The problem: ", status.problem()));
@@ -348,6 +355,7 @@ absl::Status ForcePromotion(Call& call) {
       ExplainTimeout(call.node().Read(&Sites::Promote, StandbyRequest(), on_status)));
   if (!output.WritesText()) {
     PrintStatus(last, &output);
+    if (!last.incomplete_queues().empty()) output.Warn(kRiskOfIncomplete);
     return absl::OkStatus();
   }
   output.Write(absl::StrCat(

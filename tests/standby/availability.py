@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 import unittest
 
 from tests.harness.sites import Sites
@@ -214,6 +215,47 @@ class FullDiskTest(unittest.TestCase):
         east.kill()
         sites.failover()
         self.assertEqual(bodies_of(take(west, "kept")), [b"m"])
+
+
+class IncompleteTargetTest(unittest.TestCase):
+    def setUp(self):
+        """Moves two messages to a queue whose copy is down."""
+        self.sites = self.enterContext(Sites(1, 3, management=True))
+        east, west = self.sites.east, self.sites.west
+        declare(east, "target")
+        declare(east, "moved", QUORUM)
+        declare(east, "rejected", {**QUORUM, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "target"})
+        declare(east, "growing", QUORUM)
+        for queue in ("moved", "rejected"):
+            publish(east, queue, [b"order"])
+        self.sites.await_copy()
+        self.lost = stop_home_of(west, "target")
+        await_that(lambda: names(west.status(), "incomplete_queues") == ["target"], west.status)
+        publish(east, "target", [b"order"])
+        for queue, method, fields in (("moved", "basic.ack", {}), ("rejected", "basic.reject", {"requeue": False})):
+            client, [frame] = consume(east, queue, 1)
+            client.say(method, {"delivery-tag": frame.fields["delivery-tag"], **fields})
+            await_that(lambda: lengths(east)[queue] == 0, "the message is removed")
+            client.close()
+        publish(east, "growing", [b"order"])
+        for _ in range(2):  # A cut releases the round before its own.
+            since = time.time() * 1e6
+            await_that(lambda: west.status().get("last_cut_us", 0) > since, west.status)
+        await_that(lambda: lengths(west)["growing"] == 1, lambda: lengths(west))
+
+    def test_copies_keep_the_messages_that_have_moved_to_an_incomplete_queue(self):
+        west = self.sites.west
+        self.assertIn("consumed before the cut", " ".join(west.node.attempt("doctor").stdout.split()))
+        self.sites.east.kill()
+        for step in ("status", "promote"):
+            self.assertIn("consumed before the cut", west.node.ctl("standby", step))
+        self.sites.failover()
+        self.assertEqual([bodies_of(take(west, queue)) for queue in ("moved", "rejected")], [[b"order"]] * 2)
+
+    def test_the_next_complete_cut_frees_them(self):
+        self.lost.start()
+        wanted = {"moved": 0, "rejected": 0, "growing": 1, "target": 2}
+        await_that(lambda: lengths(self.sites.west) == wanted, lambda: lengths(self.sites.west))
 
 
 class LostNodeTest(unittest.TestCase):

@@ -40,6 +40,12 @@ void FindStandbyBehind(const Observation& seen, Findings* found) {
       .evidence = absl::StrCat(status.summary(),
                                status.problem().empty() ? "" : " The problem: ", status.problem()),
       .next_step = NextStepFor(status)};
+  if (!status.incomplete_queues().empty()) {
+    finding.evidence = absl::StrCat(
+        "A failover can lose messages that have moved to an incomplete queue, and repeat others "
+        "that were consumed before the cut. ",
+        finding.evidence);
+  }
   if (!status.has_epoch()) {
     finding.summary = "The cluster is meant to be paired, but is not";
     finding.next_step =

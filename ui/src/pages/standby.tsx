@@ -161,6 +161,10 @@ export function Standby() {
       )}
       {data?.incomplete_queues?.length > 0 && (
         <Panel title="Incomplete queues">
+          <p class="hint">
+            A failover can lose messages that have moved to these queues from others. Other queues can deliver
+            messages again that were consumed before the cut.
+          </p>
           <LocalTable
             name="incomplete queues"
             rows={data!.incomplete_queues}
