@@ -17,7 +17,15 @@ constexpr uint64_t kGenerationStepMax = uint64_t{1} << 24;
 constexpr size_t kCallBytes = size_t{2} << 20;
 constexpr size_t kStepsPerBatch = 2000;
 constexpr uint64_t kBatchesPerProgress = 4;
+// The active site sends the rounds of an idle cluster after longer pauses, and all others at once.
+constexpr absl::Duration kPauseBeforeIdleRound = absl::Milliseconds(400);
 constexpr absl::Duration kSiteClockErrorMax = absl::Seconds(1);
+
+bool IsOnlyASafeRound(const standby::Batch& batch) {
+  if (batch.items.size() != 1) return false;
+  const auto* const end = std::get_if<standby::RoundEnd>(&batch.items.front());
+  return end != nullptr && end->is_safe;
+}
 
 }  // namespace
 
@@ -86,6 +94,9 @@ void FlowFollower::OnMessage(standby::Message message) {
   if (batch == nullptr) return;
   bytes_behind_ = batch->bytes_behind;
   FollowClock(*batch);
+  const base::MonotonicTime now = context_.shard->Now();
+  const bool follows_pause = now - std::exchange(batch_at_, now) >= kPauseBeforeIdleRound;
+  is_idle_ = follows_pause && unfinished_.empty() && IsOnlyASafeRound(*batch);
   for (const GroupId source : batch->doubted) NoteLoss(source, cluster::SetAside::Cause::kMissing);
   consumed_.insert(batch->consumed.begin(), batch->consumed.end());
   must_define_ = must_define_ || !consumed_.empty();
@@ -179,6 +190,7 @@ void FlowFollower::CountStoredBatches() {
   for (; !unfinished_.empty() && unfinished_.front() == 0; unfinished_.pop_front()) {
     ++batches_stored_;
   }
+  if (is_idle_) return;  // The report of its cut follows at once.
   const uint64_t unreported = batches_stored_ - batches_reported_;
   if (unreported >= (unfinished_.empty() ? 1 : kBatchesPerProgress)) SendProgress();
 }

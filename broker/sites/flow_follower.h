@@ -161,6 +161,8 @@ class FlowFollower {
   uint64_t batches_stored_ = 0;
   uint64_t batches_reported_ = 0;
   std::deque<size_t> unfinished_;  // For each later batch, the number of its items.
+  base::MonotonicTime batch_at_;
+  bool is_idle_ = false;  // The last batch has only shown that the active site is idle.
   uint64_t bytes_behind_ = 0;
   // How far this site's clock is behind the other one, at least. It must not hide a lag.
   uint64_t clock_behind_ = 0;
