@@ -269,7 +269,7 @@ void QueueReconciler::OnCreated(GroupId group, const absl::Status& status) {
     ++stats_.created;
     Creating creating = TakeCreating(group);
     const cluster::Queue& queue = *creating.queue;
-    // The log time of a queue advances only with entries, so an unused queue would never expire.
+    // A leader of an earlier version does not begin the period of `expires` by itself.
     if (queue.config.expires && !queue.copy_of) {
       platform_.shard->Ask(group, queue.members, queue::Touch{}, kAskTimeout, [](const Reply&) {});
     }

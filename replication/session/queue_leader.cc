@@ -39,6 +39,10 @@ QueueLeader::QueueLeader(const QueueReplicaConfig& config, GroupHandle* group,
   }
   const bool kept = machine->config().dead_letter == queue::DeadLetterStrategy::kAtLeastOnce;
   if (kept && sinks.dead_letters != nullptr) Housekeep(queue::ResendDeadLetters());
+  // The period of `expires` begins with the first entry, and the creator may have failed to send
+  // one.
+  if (machine->config().expires && !unclaimed_at_ && !machine->NextDeadline())
+    Housekeep(queue::Tick());
 }
 
 // ---- Commands of sessions -----------------------------------------------------------------------

@@ -302,5 +302,20 @@ TEST(QueueLeaderEventsTest, ExpiryOfTheQueueIsReported) {
   EXPECT_EQ(sinks.expired, 1);
 }
 
+TEST(QueueLeaderEventsTest, AQueueExpiresThatHasNeverHadACommand) {
+  FakeGroup group;
+  Ears sinks;
+  QueueReplica replica(QueueReplicaConfig(), &group, {.events = &sinks});
+  queue::QueueConfig config;
+  config.expires = queue::kMillisecond;
+  ASSERT_TRUE(replica.Restore(QueueReplica::InitialState(config)).ok());
+  replica.StartLeading(raft::Term(1));
+  group.Commit(replica);
+  group.now = group.now + queue::kSecond;
+  replica.OnDeadline();
+  group.Commit(replica);
+  EXPECT_EQ(sinks.expired, 1);
+}
+
 }  // namespace
 }  // namespace warren::replication
