@@ -8,8 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
-
+#include "backup/memory_store.h"
 #include "backup/recorder.h"
 #include "backup/restore.h"
 #include "backup/verify.h"
@@ -27,49 +26,10 @@ using standby::Piece;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using Kind = Recorder::Next::Kind;
-using Files = std::map<std::string, std::string>;
+using Files = MemoryStore::Files;
 
 constexpr raft::GroupId kQueue(100);
 constexpr uint64_t kSecond = 1'000'000;
-
-class MemoryStore final : public Store {
- public:
-  explicit MemoryStore(Files* files) : files_(*files) {}
-
-  std::string PathOf(const std::string& name) const override { return name; }
-  absl::StatusOr<std::string> Read(const std::string& name) override {
-    if (!files_.contains(name)) return absl::NotFoundError(name + " is missing");
-    return files_[name];
-  }
-  absl::Status Write(const std::string& name, std::string_view bytes, IfExists rule) override {
-    if (rule == IfExists::kFail && files_.contains(name)) return absl::AlreadyExistsError(name);
-    files_[name] = bytes;
-    return absl::OkStatus();
-  }
-  absl::Status Remove(const std::string& name) override {
-    files_.erase(name);
-    return absl::OkStatus();
-  }
-  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
-    absl::btree_set<std::string> names;
-    for (const auto& [name, bytes] : files_) {
-      if (folder.empty()) names.insert(name.substr(0, name.find('/')));
-      if (name.starts_with(folder + "/")) names.insert(name.substr(folder.size() + 1));
-    }
-    return std::vector(names.begin(), names.end());
-  }
-
-  absl::StatusOr<Sizes> ListSizes(const std::string& folder) override {
-    Sizes sizes;
-    for (const auto& [name, bytes] : files_) {
-      if (name.starts_with(folder + "/")) sizes[name.substr(folder.size() + 1)] = bytes.size();
-    }
-    return sizes;
-  }
-
- private:
-  Files& files_;
-};
 
 // The source has one queue. Its entry 2 attaches a session, and each later one has a message.
 class BackupTest : public ::testing::Test {
@@ -164,8 +124,9 @@ class BackupTest : public ::testing::Test {
   static constexpr queue::SessionId kSession{7};
   static constexpr queue::SessionEpoch kEpoch{1};
   const ProgressFn kSilent = [](const std::string&) {};
-  Files files_;
-  Archive archive_{std::make_unique<MemoryStore>(&files_), base::Secret("key")};
+  std::unique_ptr<MemoryStore> store_ = std::make_unique<MemoryStore>();
+  Files& files_ = store_->files();
+  Archive archive_{std::move(store_), base::Secret("key")};
   LogTime now_{1000 * kSecond};
   standby::CopiedQueue source_;
   std::vector<raft::Entry> log_;

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "backup/memory_store.h"
 #include "backup/replay.h"
 #include "broker/cluster_name.h"
 #include "broker/messages/message_position.h"
@@ -21,42 +22,6 @@ constexpr uint64_t kBackupStream = 713;
 constexpr Duration kBackupConnectsAfter = Milliseconds(300);
 constexpr Duration kBackupBreaksEvery = Seconds(15);
 constexpr uint64_t kFilesOfSeries = 6;
-
-class MemoryStore final : public backup::Store {
- public:
-  std::string PathOf(const std::string& name) const override { return name; }
-  absl::StatusOr<std::string> Read(const std::string& name) override {
-    if (!files_.contains(name)) return absl::NotFoundError(name + " is missing");
-    return files_.at(name);
-  }
-  absl::Status Write(const std::string& name, std::string_view bytes, IfExists rule) override {
-    if (rule == IfExists::kFail && files_.contains(name)) return absl::AlreadyExistsError(name);
-    files_[name] = bytes;
-    return absl::OkStatus();
-  }
-  absl::Status Remove(const std::string& name) override {
-    files_.erase(name);
-    return absl::OkStatus();
-  }
-  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
-    std::set<std::string> names;
-    for (const auto& [name, bytes] : files_) {
-      if (folder.empty()) names.insert(name.substr(0, name.find('/')));
-      if (name.starts_with(folder + "/")) names.insert(name.substr(folder.size() + 1));
-    }
-    return std::vector(names.begin(), names.end());
-  }
-  absl::StatusOr<Sizes> ListSizes(const std::string& folder) override {
-    Sizes sizes;
-    for (const auto& [name, bytes] : files_) {
-      if (name.starts_with(folder + "/")) sizes[name.substr(folder.size() + 1)] = bytes.size();
-    }
-    return sizes;
-  }
-
- private:
-  std::map<std::string, std::string> files_;
-};
 
 // Like server/admin/backup_admin.cc.
 std::string ClusterOfBackup(const broker::Topology& topology) {
@@ -105,7 +70,7 @@ RunningBackup::RunningBackup(World* world, const DepositBook* deposits)
     : world_(*world),
       deposits_(*deposits),
       rng_(world->timeline().MakeRng(node_sim::RngUse::kWorkload, kBackupStream)),
-      archive_(std::make_unique<MemoryStore>(), base::Secret()) {
+      archive_(std::make_unique<backup::MemoryStore>(), base::Secret()) {
   Start();
 }
 
