@@ -16,6 +16,6 @@ warren_library(
 warren_test(
   NAME broker_sites_tests
   SOURCES
-    copy_patience_test.cc removal_budget_test.cc
+    copy_patience_test.cc leader_patience_test.cc removal_budget_test.cc
     earlier_returns_test.cc rejoin_planner_test.cc rewind_watch_test.cc roles_test.cc standby_lag_test.cc
   DEPS warren::broker_sites warren::test_support)

@@ -100,16 +100,14 @@ void RequestServer::End() {
   publishing_.clear();
 }
 
-// Thousands of questions can be under way at once. Together they double the limit only once.
 void RequestServer::Ask(const cluster::Queue& queue, replication::Question question, ReplyFn done) {
-  const base::GrowingTimeout::Duration limit = leader_timeout_.limit();
+  const absl::Duration limit = patience_.limit();
   auto on_reply = [this, limit, done = std::move(done)](const replication::Reply& reply) mutable {
-    if (reply.code == absl::StatusCode::kDeadlineExceeded && limit == leader_timeout_.limit())
-      leader_timeout_.OnTimeout();
+    if (reply.code == absl::StatusCode::kDeadlineExceeded) patience_.OnTimeout(limit);
     done(reply);
   };
   context_.shard->Ask(queue.group, queue.members, std::move(question),
-                      absl::FromChrono(limit) * context_.shard->timeout_factor(),
+                      limit * context_.shard->timeout_factor(),
                       lifetime_.Guard(std::move(on_reply)));
 }
 

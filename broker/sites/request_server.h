@@ -1,12 +1,11 @@
 // RequestServer: executes the requests of standby/site_calls.h, for this site or the other one.
 #pragma once
 
-#include <chrono>
 #include <list>
 #include <memory>
 
-#include "base/growing_timeout.h"
 #include "broker/ports/lifetime.h"
+#include "broker/sites/leader_patience.h"
 #include "broker/sites/returned_publisher.h"
 #include "broker/sites/site_context.h"
 
@@ -39,7 +38,7 @@ class RequestServer {
 
   const SiteContext& context_;
   std::list<Publishing> publishing_;
-  base::GrowingTimeout leader_timeout_{std::chrono::seconds(10), std::chrono::minutes(10)};
+  LeaderPatience patience_;
   Lifetime lifetime_;
 };
 
