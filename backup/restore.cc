@@ -135,7 +135,7 @@ absl::Status Restore::Announce(const cluster::State& first) {
   }
   WARREN_ASSIGN_OR_RETURN(const cluster::Batch definitions, ChooseDefinitions(first, choice));
   is_announced_ = true;
-  return Submit(definitions, RestoreStep::STAGE_ANNOUNCE).status();
+  return execute_(StepFor(definitions, RestoreStep::STAGE_ANNOUNCE)).status();
 }
 
 absl::Status Restore::MakePlan(const RestoreReply& node) {
@@ -318,8 +318,7 @@ absl::Status Restore::Execute() {
     std::erase_if(definitions.steps, [](const cluster::Step& step) {
       return !std::holds_alternative<cluster::AddBinding>(step);
     });
-    options_.progress("moving the messages that were published during the restore");
-    WARREN_RETURN_IF_ERROR(Submit(definitions, RestoreStep::STAGE_BIND).status());
+    WARREN_RETURN_IF_ERROR(Bind(definitions));
     WARREN_RETURN_IF_ERROR(SendContents(/*appends=*/true));
   }
   for (const Job& job : jobs_) {
@@ -328,13 +327,25 @@ absl::Status Restore::Execute() {
   return End(scope_.keeps_routes() ? RestoreStep::END_WITHDRAWN : RestoreStep::END_FINISHED);
 }
 
-absl::StatusOr<RestoreReply> Restore::Submit(const cluster::Batch& definitions,
-                                             RestoreStep::Stage stage) const {
+RestoreStep Restore::StepFor(const cluster::Batch& definitions, RestoreStep::Stage stage) const {
   RestoreStep step;
   *step.mutable_scope() = scope_;
   step.set_stage(stage);
   step.set_definitions(cluster::EncodeCommand(definitions));
-  return execute_(step);
+  return step;
+}
+
+// An older node hands over all holding queues in the first step.
+absl::Status Restore::Bind(const cluster::Batch& bindings) const {
+  constexpr char kMoving[] = "moving the messages that were published during the restore";
+  options_.progress(kMoving);
+  RestoreStep step = StepFor(bindings, RestoreStep::STAGE_BIND);
+  for (step.set_holders_after(0);;) {
+    WARREN_ASSIGN_OR_RETURN(const RestoreReply reply, execute_(step));
+    if (reply.holders_left() == 0) return absl::OkStatus();
+    step.set_holders_after(reply.last_holder());
+    options_.progress(absl::StrCat(kMoving, "; queues left: ", reply.holders_left()));
+  }
 }
 
 absl::Status Restore::End(RestoreStep::End end) {
@@ -369,7 +380,7 @@ DefinitionChoice Restore::ChoiceOfJobs() const {
 absl::Status Restore::Declare(const cluster::Batch& definitions) {
   options_.progress("adding the definitions");
   WARREN_ASSIGN_OR_RETURN(const RestoreReply reply,
-                          Submit(definitions, RestoreStep::STAGE_DECLARE));
+                          execute_(StepFor(definitions, RestoreStep::STAGE_DECLARE)));
   for (const RestoreReply::Name& exchange : reply.names()) {
     warnings_.push_back(absl::StrCat(
         "exchange '", exchange.name(), "' in vhost '", exchange.vhost(),

@@ -79,8 +79,9 @@ class Restore {
   absl::Status MakeFiller(Job& job);
   absl::Status SendContents(bool appends);
   absl::Status TakeOver(bool has_ttl);
-  absl::StatusOr<admin::v1::RestoreReply> Submit(const cluster::Batch& definitions,
-                                                 admin::v1::RestoreStep::Stage stage) const;
+  admin::v1::RestoreStep StepFor(const cluster::Batch& definitions,
+                                 admin::v1::RestoreStep::Stage stage) const;
+  absl::Status Bind(const cluster::Batch& bindings) const;
   absl::Status End(admin::v1::RestoreStep::End end);
   bool IsOfQueuesOnly() const {
     return options_.is_of_queues_only || options_.queue || manifest_.is_partial;

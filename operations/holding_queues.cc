@@ -1,10 +1,15 @@
 #include "operations/holding_queues.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <mutex>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "base/status_macros.h"
+#include "base/thread_name.h"
 #include "operations/queue_requests.h"
 #include "operations/redrive.h"
 
@@ -14,6 +19,7 @@ namespace {
 // Publishers wait during the last passes, so earlier ones make them short.
 constexpr int kCatchUpPassesMax = 10;
 constexpr uint64_t kCaughtUpMessagesMax = 10;
+constexpr size_t kHandOversAtOnce = 8;  // Each has a thread, and a batch of messages in memory.
 
 // Removals come last, or an auto-delete exchange could lose its last binding.
 absl::Status ReplaceBindings(const Context& context, const cluster::Queue& holder,
@@ -27,24 +33,6 @@ absl::Status ReplaceBindings(const Context& context, const cluster::Queue& holde
   });
   if (steps.empty()) return absl::OkStatus();
   return context.broker.Submit(cluster::Batch{std::move(steps)}, by);
-}
-
-}  // namespace
-
-std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
-                                            const cluster::UnfinishedRestore& scope) {
-  std::vector<HoldingQueue> found;
-  context.LookAtState([&](const cluster::State& state) {
-    for (const auto& [vhost, content] : state.vhosts()) {
-      for (const auto& [name, queue] : content.queues) {
-        const std::optional<std::string> held_for = cluster::HeldFor(*queue);
-        if (!held_for || !scope.Includes(vhost, *held_for)) continue;
-        const auto* const target = state.FindQueue(vhost, *held_for);
-        found.push_back({queue, *held_for, target == nullptr ? nullptr : *target});
-      }
-    }
-  });
-  return found;
 }
 
 absl::Status HandOverToTarget(const Context& context, const HoldingQueue& holder,
@@ -75,6 +63,70 @@ absl::Status HandOverToTarget(const Context& context, const HoldingQueue& holder
   }
   const absl::Status ended = context.broker.Submit(cluster::DeleteGlobalParameter{record}, by);
   return absl::IsNotFound(ended) ? absl::OkStatus() : ended;
+}
+
+}  // namespace
+
+std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
+                                            const cluster::UnfinishedRestore& scope) {
+  std::vector<HoldingQueue> found;
+  context.LookAtState([&](const cluster::State& state) {
+    for (const auto& [vhost, content] : state.vhosts()) {
+      for (const auto& [name, queue] : content.queues) {
+        const std::optional<std::string> held_for = cluster::HeldFor(*queue);
+        if (!held_for || !scope.Includes(vhost, *held_for)) continue;
+        const auto* const target = state.FindQueue(vhost, *held_for);
+        found.push_back({queue, *held_for, target == nullptr ? nullptr : *target});
+      }
+    }
+  });
+  return found;
+}
+
+// A queue that a client has declared meanwhile may have got the same messages by its own bindings.
+std::vector<HoldingQueue> FindHoldersToHandOver(const Context& context,
+                                                const cluster::UnfinishedRestore& scope,
+                                                uint64_t after) {
+  std::vector<HoldingQueue> holders = FindHoldingQueues(context, scope);
+  std::erase_if(holders, [&](const HoldingQueue& holder) {
+    return holder.target == nullptr || holder.target->copy_of || !scope.HasAdded(*holder.target) ||
+           holder.queue->group.value() <= after;
+  });
+  std::ranges::sort(holders, {}, [](const HoldingQueue& holder) { return holder.queue->group; });
+  return holders;
+}
+
+absl::Status HandOverToTargets(const Context& context, std::vector<HandOver> hand_overs,
+                               const cluster::UnfinishedRestore& scope, broker::Auditor* by) {
+  std::mutex mutex;  // Guards the next two variables, and the caller's is_cancelled().
+  size_t next = 0;
+  absl::Status first_failure;
+  Context shared = context;
+  shared.is_cancelled = [&] {
+    const std::lock_guard lock(mutex);
+    return context.is_cancelled();
+  };
+  const auto work = [&] {
+    std::unique_lock lock(mutex);
+    while (first_failure.ok() && next < hand_overs.size()) {
+      HandOver& own = hand_overs[next++];
+      lock.unlock();
+      const absl::Status status =
+          HandOverToTarget(shared, own.holder, scope, std::move(own.bindings), by);
+      lock.lock();
+      first_failure.Update(status);
+    }
+  };
+  std::vector<std::thread> threads;
+  while (threads.size() + 1 < std::min(hand_overs.size(), kHandOversAtOnce)) {
+    threads.emplace_back([&work] {
+      base::NameThisThread("restore");
+      work();
+    });
+  }
+  work();
+  for (std::thread& thread : threads) thread.join();
+  return first_failure;
 }
 
 absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,

@@ -1,6 +1,7 @@
 // Ends the holding queues of a restore; see cluster/catalog/unfinished_restore.h.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,18 +19,28 @@ struct HoldingQueue {
   std::string target_name{};
   broker::QueuePointer target{};  // Null if it is missing.
 };
+struct HandOver {
+  HoldingQueue holder{};  // Its target must exist.
+  std::vector<cluster::Step> bindings{};
+};
+
 // Returns those whose targets `scope` includes.
 std::vector<HoldingQueue> FindHoldingQueues(const Context& context,
                                             const cluster::UnfinishedRestore& scope);
+// Returns those whose targets the restore has completed, ordered by their groups, which follow
+// `after`.
+std::vector<HoldingQueue> FindHoldersToHandOver(const Context& context,
+                                                const cluster::UnfinishedRestore& scope,
+                                                uint64_t after);
 
 // The following functions may be repeated after any interruption.
 
-// Moves the messages to the target, as far as they fit, and replaces the bindings of the holding
-// queue with `bindings` in one command. Deletes it if it is empty then. After a failure, the
-// target's publishers may wait until a repetition, or until the restore `scope` ends.
-absl::Status HandOverToTarget(const Context& context, const HoldingQueue& holder,
-                              cluster::UnfinishedRestore scope, std::vector<cluster::Step> bindings,
-                              broker::Auditor* by);
+// Moves the messages of each holding queue to its target, as far as they fit, and replaces its
+// bindings with those of the target in one command. Deletes it if it is empty then. Works on
+// several queues at once, and begins no more after a failure. The target's publishers may then wait
+// until a repetition, or until the restore `scope` ends.
+absl::Status HandOverToTargets(const Context& context, std::vector<HandOver> hand_overs,
+                               const cluster::UnfinishedRestore& scope, broker::Auditor* by);
 
 // Removes its bindings, and deletes it if it is known to be empty. Returns whether it is gone.
 absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueue& holder,

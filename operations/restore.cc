@@ -1,6 +1,7 @@
 #include "operations/restore.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <optional>
@@ -43,6 +44,7 @@ constexpr absl::Duration kRestoreStepTimeout = absl::Seconds(60);
 constexpr absl::Duration kCopyCallTimeout = absl::Seconds(20);
 constexpr absl::Duration kRestoreRetryPause = absl::Milliseconds(20);
 constexpr int kNamesInReplyMax = 100;
+constexpr size_t kHoldersPerStep = 16;
 
 uint64_t IdOfRestore(const std::string& restore) {
   return cluster::Fingerprint(/*user=*/"", restore);
@@ -149,13 +151,13 @@ class Restoring {
     });
     if (step_.stage() == RestoreStep::STAGE_BIND && step_.scope().holds_messages())
       WARREN_RETURN_IF_ERROR(MoveHeldMessages(&additions.steps));
+    if (reply_.holders_left() > 0) return absl::OkStatus();
     for (const auto& [vhost, name] : additions.in_use) AddName(vhost, name, &reply_);
     if (step_.has_scope()) additions.steps.emplace_back(Record(std::move(additions.routes)));
     return Add(std::move(additions.steps));
   }
 
-  // Takes the bindings of their queues out of `steps`. A queue that a client has declared meanwhile
-  // may have got the same messages by its own bindings.
+  // Takes the bindings of their queues out of `steps`.
   absl::Status MoveHeldMessages(std::vector<cluster::Step>* steps) {
     const cluster::UnfinishedRestore scope = RecordOfRestore(step_.scope());
     std::map<NamesInVhosts::value_type, std::vector<cluster::Step>> bindings;
@@ -166,13 +168,19 @@ class Restoring {
       (is_to_queue ? bindings[{add->binding.vhost, add->binding.destination}] : *steps)
           .push_back(std::move(step));
     }
-    for (const HoldingQueue& holder : FindHoldingQueues(context_, scope)) {
-      if (holder.target == nullptr || holder.target->copy_of || !scope.HasAdded(*holder.target))
-        continue;
-      std::vector<cluster::Step>& own = bindings[{holder.target->vhost, holder.target_name}];
-      WARREN_RETURN_IF_ERROR(
-          HandOverToTarget(context_, holder, scope, std::exchange(own, {}), by_));
+    std::vector<HoldingQueue> holders =
+        FindHoldersToHandOver(context_, scope, step_.holders_after());
+    if (step_.has_holders_after() && holders.size() > kHoldersPerStep) {
+      reply_.set_holders_left(holders.size() - kHoldersPerStep);
+      holders.resize(kHoldersPerStep);
+      reply_.set_last_holder(holders.back().queue->group.value());
     }
+    std::vector<HandOver> hand_overs;
+    for (HoldingQueue& holder : holders) {
+      std::vector<cluster::Step>& own = bindings[{holder.target->vhost, holder.target_name}];
+      hand_overs.push_back({std::move(holder), std::exchange(own, {})});
+    }
+    WARREN_RETURN_IF_ERROR(HandOverToTargets(context_, std::move(hand_overs), scope, by_));
     for (const auto& [queue, rest] : bindings)
       steps->insert(steps->end(), rest.begin(), rest.end());
     return absl::OkStatus();

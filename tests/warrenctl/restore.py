@@ -160,6 +160,24 @@ class RestoreTest(_Test):
         self.assertEqual([client.next(TIMEOUT).body for _ in expected], expected)
         self.assertEqual(messages(node).keys(), {"orders", "log", "audit", "rest", "limited"})
 
+    def test_more_holding_queues_than_one_step_hands_over(self):
+        node, queues = self.node, [f"q{number}" for number in range(20)]
+        client = node.client()
+        for queue in queues:
+            publish(node, queue, b"old")
+            client.ask("queue.bind", {"queue": queue, "exchange": "amq.fanout"})
+        self.back_up_shop()
+        client.ask("queue.bind", {"queue": "audit", "exchange": "amq.fanout"})  # So that the exchange is in use.
+        for queue in queues:
+            client.ask("queue.delete", {"queue": queue})
+        with self.interrupted_restore(node):
+            self.assertEqual(_send(node, "amq.fanout", "", b"held").next(TIMEOUT).name, "basic.ack")
+        self.assertIn("q19.held-by-restore", messages(node))
+        node.ctl("restore", self.target, code=69)  # The other queues exist.
+        self.assertEqual(_outcome(node, "amq.fanout", ""), "basic.ack")
+        self.assertEqual([bodies(node, queue) for queue in queues], [[b"old", b"held", b"new"]] * len(queues))
+        self.assertEqual(messages(node).keys(), {*queues, "orders", "audit", "rest", "limited"})
+
     def test_held_messages_are_neither_overtaken_nor_dropped_by_a_policy(self):
         self.back_up_shop()
         node = self.node
