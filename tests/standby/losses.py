@@ -8,6 +8,7 @@ from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
 from tests.harness.warren import Node
 from tests.interfaces.answers import samples
+from tests.standby.availability import stop_home_of
 from tests.standby.clients import (QUORUM, STREAM, ask, bodies_of, consume, declare, lengths, numbers, publish,
                                    set_policy, table, take)
 from tests.standby.link import Link
@@ -327,6 +328,31 @@ class UnfinishedCopyTest(unittest.TestCase):
         self.assertEqual(state, "unknown")
         self.assertIn(count, range(1, len(backlog)))
         self.assertIn("cannot know", west.node.attempt("standby", "return", "q").stderr)
+        west.node.ctl("standby", "return", "q", "--force")
+        self.assertTrue(bodies_of(take(east, "q")) == backlog[:count])
+
+    def test_a_node_that_is_forgotten_during_the_first_copy_leaves_what_was_copied(self):
+        sites = self.enterContext(Sites(3, 1, paired=False, management=True))
+        link = self.enterContext(Link(sites))
+        east, west = sites.east, sites.west
+        sites.pair()
+        set_policy(east, "q", {"standby": False})
+        declare(east, "q")
+        backlog = [os.urandom(100_000) for _ in range(40)]
+        publish_singly(east.node, "q", backlog)
+        sites.await_copy()
+        link.cut_when(lambda: link.bytes > 3_000_000)
+        set_policy(east, "q", {"standby-confirm": "both"})  # As above.
+        await_that(lambda: link.is_cut, "a part of the backlog is copied")
+        lost = stop_home_of(east, "q")
+        await_that(lambda: east.node.attempt("forget_cluster_node", lost.member, "--for-good").returncode == 0,
+                   "the node is forgotten")
+        link.heal()
+        await_that(lambda: west.status().get("set_aside"), west.status)
+        sites.await_copy()
+        cause, _, count = compared_copies(west)["q"]
+        self.assertEqual(cause, "lost")
+        self.assertIn(count, range(1, len(backlog)))
         west.node.ctl("standby", "return", "q", "--force")
         self.assertTrue(bodies_of(take(east, "q")) == backlog[:count])
 
