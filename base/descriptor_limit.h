@@ -1,7 +1,9 @@
 // Limits on the file descriptors that connections may use.
 #pragma once
 
+#include <sys/eventfd.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -21,6 +23,13 @@ constexpr uint64_t DescriptorsMaxForClients(uint64_t descriptors_max) {
   return descriptors_max - std::min<uint64_t>(descriptors_max / 3, 1024);
 }
 
+// Returns how many descriptors may be open when a shovel or a federation link connects. That is
+// more than for clients, so that these cannot keep links out, but less than for other nodes.
+constexpr uint64_t DescriptorsMaxForLinks(uint64_t descriptors_max) {
+  const uint64_t for_clients = DescriptorsMaxForClients(descriptors_max);
+  return for_clients + (descriptors_max - for_clients) / 16;
+}
+
 // Returns how many descriptors may be open when another node connects. Such connections may use an
 // eighth of the reserve.
 constexpr uint64_t DescriptorsMaxForPeers(uint64_t descriptors_max) {
@@ -34,5 +43,17 @@ constexpr uint64_t DescriptorsMaxForHealthChecks(uint64_t descriptors_max) {
   const uint64_t for_clients = DescriptorsMaxForClients(descriptors_max);
   return for_clients + (descriptors_max - for_clients) / 2;
 }
+
+// Returns whether the next descriptor would be below `limit`. The kernel uses the lowest free one.
+// Outgoing connections must leave the reserve too: gRPC ends the process if it gets no descriptor.
+inline bool HasDescriptorBelow(uint64_t limit) {
+  const int probe = eventfd(0, EFD_CLOEXEC);
+  if (probe < 0) return false;
+  close(probe);
+  return static_cast<uint64_t>(probe) < limit;
+}
+
+inline constexpr char kTooFewDescriptors[] =
+    "too few file descriptors are left; raise the limit on open files (ulimit -n)";
 
 }  // namespace warren::base

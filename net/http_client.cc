@@ -18,6 +18,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/synchronization/notification.h"
 
+#include "base/descriptor_limit.h"
 #include "base/percent_encoding.h"
 #include "base/status_macros.h"
 #include "base/thread_name.h"
@@ -196,6 +197,11 @@ curl_socket_t Transfer::OpenSocket(Transfer* self, curlsocktype, curl_sockaddr* 
     if (inet_ntop(to->family, address, text.data(), text.size()) == nullptr) return CURL_SOCKET_BAD;
     self->own_error_ = self->call_.may_connect(text.data());
     if (!self->own_error_.ok()) return CURL_SOCKET_BAD;
+  }
+  // Operators may need an authentication backend while clients have all their descriptors.
+  if (!base::HasDescriptorBelow(base::DescriptorsMaxForHealthChecks(base::DescriptorsMax()))) {
+    self->own_error_ = absl::UnavailableError(base::kTooFewDescriptors);
+    return CURL_SOCKET_BAD;
   }
   return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }

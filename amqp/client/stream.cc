@@ -25,6 +25,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 
+#include "base/descriptor_limit.h"
 #include "base/status_macros.h"
 
 namespace warren::amqp::client {
@@ -290,6 +291,10 @@ class Opening : public std::enable_shared_from_this<Opening> {
     const std::string target = absl::StrCat(self->options_.host, ":", self->options_.port);
     const absl::Status prepared = co_await AwaitPreparation(self);
     if (!prepared.ok()) co_return prepared;
+    if (!base::HasDescriptorBelow(base::DescriptorsMaxForLinks(base::DescriptorsMax()))) {
+      co_return absl::UnavailableError(
+          absl::StrCat("connect to ", target, ": ", base::kTooFewDescriptors));
+    }
     const auto [refused, endpoint] =
         co_await asio::async_connect(self->socket_, self->prepared_->endpoints, kAsTuple);
     if (refused) co_return StatusOf(refused, absl::StrCat("connect to ", target));

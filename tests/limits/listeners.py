@@ -1,6 +1,7 @@
 """Tests that strangers keep nobody out of any port, and that all ports survive a lack of descriptors."""
 
 import contextlib
+import json
 import os
 import resource
 import socket
@@ -56,6 +57,37 @@ def _with_free_descriptors(node, count):
         yield
     finally:
         resource.prlimit(pid, resource.RLIMIT_NOFILE, before)
+
+
+class OutgoingConnectionsTest(unittest.TestCase):
+    def test_shovels_leave_the_reserved_descriptors(self):
+        node = Node()
+        node.command[:0] = ("prlimit", f"--nofile={_DESCRIPTORS}")
+        self.enterContext(node)
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=_DESCRIPTORS))
+        uri = f"amqp://127.0.0.1:{silent.getsockname()[1]}"
+        value = {"src-uri": uri, "src-queue": "a", "dest-uri": uri, "dest-queue": "b"}
+        definitions = node.folder / "shovels.json"
+        definitions.write_text(json.dumps({"parameters": [
+            {"vhost": "/", "component": "shovel", "name": f"s{number}", "value": value}
+            for number in range(_DESCRIPTORS)]}))
+        node.ctl("import_definitions", definitions)
+        await_that(lambda: "too few file descriptors" in node.ctl("shovel_status", "--formatter", "json"),
+                   "a shovel is refused")
+        self.assertLess(len(os.listdir(f"/proc/{node.group.process.pid}/fd")), _DESCRIPTORS - 50)
+
+    def test_a_shovel_connects_while_clients_have_all_their_descriptors(self):
+        node = Node()
+        node.command[:0] = ("prlimit", f"--nofile={_DESCRIPTORS}")
+        self.enterContext(node)
+        server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        server.settimeout(TIMEOUT)
+        clients = []
+        self.assertFalse(all(_works(lambda: clients.append(node.client())) for _ in range(_DESCRIPTORS)))
+        uri = f"amqp://127.0.0.1:{server.getsockname()[1]}"
+        node.ctl("set_parameter", "shovel", "s",
+                 json.dumps({"src-uri": uri, "src-queue": "a", "dest-uri": uri, "dest-queue": "b"}))
+        server.accept()[0].close()
 
 
 class ListenersTest(unittest.TestCase):
