@@ -26,6 +26,7 @@ bool OnlyReads(std::string_view method, bool is_from_cluster) {
                                          "Get",
                                          "Ping",
                                          "Peek",
+                                         "ReadStream",
                                          "Find",
                                          "Preview",
                                          "Check",
@@ -74,7 +75,7 @@ void NameObjects(const google::protobuf::Message& request, broker::AuditEntry* e
   };
   copy("user", &entry->user);
   copy("vhost", &entry->vhost);
-  for (const char* const name : {"name", "queue", "member", "pid"}) copy(name, &entry->name);
+  for (const char* const name : {"name", "queue", "stream", "member", "pid"}) copy(name, &entry->name);
 }
 
 }  // namespace

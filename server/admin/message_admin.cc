@@ -1,3 +1,5 @@
+#include <string>
+
 #include "operations/consumers.h"
 #include "operations/dead_letters.h"
 #include "operations/message_search.h"
@@ -69,7 +71,14 @@ class MessageAdmin final : public api::MessageAdmin::Service {
 
   grpc::Status WriteStream(ServerContext* call, const api::WriteStreamRequest* request,
                            api::StreamWritten* /*reply*/) override {
-    return ToGrpc(operations::WriteStream(admin_.For(*call), *request));
+    AuditEntry entry{.event = "stream.written",
+                     .vhost = request->vhost(),
+                     .name = request->stream(),
+                     .details = {{"reference", request->reference()},
+                                 {"entries", std::to_string(request->entries_size())}}};
+    if (request->has_stored_offset())
+      entry.details.emplace_back("offset", std::to_string(request->stored_offset()));
+    return admin_.Done(*call, entry, operations::WriteStream(admin_.For(*call), *request));
   }
 
  private:
