@@ -51,6 +51,7 @@ warren_library(
     migration/compared_definitions.cc
     migration/findings.cc
     migration/finish.cc
+    migration/follow.cc
     migration/kept_settings.cc
     migration/migration.cc
     migration/moved_counts.cc
@@ -60,6 +61,7 @@ warren_library(
     migration/status.cc
     migration/stream_copy.cc
     migration/stream_here.cc
+    migration/stream_move.cc
     migration/stream_record.cc
     migration/stream_there.cc
     migration/streams.cc

@@ -231,12 +231,15 @@ absl::Status FromGrpc(const grpc::Status& status) {
 }
 
 Node::Node(NodeAddress where, TlsPaths tls, absl::Duration timeout)
-    : where_(std::move(where)),
-      tls_(std::move(tls)),
-      timeout_(timeout),
-      deadline_(timeout == absl::InfiniteDuration()
-                    ? std::chrono::steady_clock::time_point::max()
-                    : std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(timeout)) {}
+    : where_(std::move(where)), tls_(std::move(tls)), timeout_(timeout) {
+  RestartTimeout();
+}
+
+void Node::RestartTimeout() {
+  deadline_ = timeout_ == absl::InfiniteDuration()
+                  ? std::chrono::steady_clock::time_point::max()
+                  : std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(timeout_);
+}
 
 Node::~Node() { Disconnect(); }
 

@@ -80,6 +80,8 @@ class Node {
   // Call if the requests change something. A timeout then says that their outcome is unknown.
   void ExpectChanges() { expects_changes_ = true; }
 
+  void RestartTimeout();  // For a command that has no end of its own.
+
   const NodeAddress& where() const { return where_; }
   // Returns "warren@name" after the node has answered; before that, its address.
   std::string ToText() const;
@@ -150,7 +152,7 @@ class Node {
   const NodeAddress where_;
   const TlsPaths tls_;
   const absl::Duration timeout_;
-  const std::chrono::steady_clock::time_point deadline_;
+  std::chrono::steady_clock::time_point deadline_;
   // Keeps the folder open while connected, because the socket is addressed through it.
   int folder_ = -1;
   int process_ = -1;  // Refers to the node's process, if it runs on this machine.

@@ -45,6 +45,7 @@ warren_library(
     diagnosis/rules/standby_behind.cc
     diagnosis/rules/standby_policy.cc
     diagnosis/rules/stuck_consumer.cc
+    diagnosis/rules/uncopied_stream.cc
     diagnosis/rules/unfinished_restore.cc
     diagnosis/rules/unroutable_messages.cc
     diagnosis/rules/unsafe_configuration.cc

@@ -1,5 +1,6 @@
 #include "operations/stream_contents.h"
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,7 +45,8 @@ absl::StatusOr<std::vector<std::vector<broker::StreamHandle::NewEntry>>> GroupEn
       return absl::InvalidArgumentError("an entry of the stream is invalid");
     if (each.encoded().size() > bytes_max)
       return absl::InvalidArgumentError("a message is too large: raise max_message_size");
-    const stream::Timestamp time = {each.time_ms()};
+    std::optional<stream::Timestamp> time;
+    if (each.time_ms() > 0) time = stream::Timestamp{each.time_ms()};
     if (groups.empty() || groups.back().back().time != time) groups.emplace_back();
     groups.back().push_back({.entry = *entry,
                              .reference = request.reference(),
@@ -69,7 +71,12 @@ absl::Status ReadStream(const Context& context, const admin::v1::ReadStreamReque
     bytes += chunk.data.size() + kBytesPerRepliedChunk;
     return bytes < kStreamReplyBytes;
   };
-  return StreamAccess(&context.broker, queue).ReadChunks(stream::Offset(request.offset()), add);
+  StreamAccess access(&context.broker, queue);
+  WARREN_RETURN_IF_ERROR(access.ReadChunks(stream::Offset(request.offset()), add));
+  if (!reply->chunks().empty()) return absl::OkStatus();
+  WARREN_ASSIGN_OR_RETURN(const broker::StreamStatus status, access.GetStatus());
+  reply->set_first_offset(status.first.value());
+  return absl::OkStatus();
 }
 
 absl::Status WriteStream(const Context& context, const admin::v1::WriteStreamRequest& request) {

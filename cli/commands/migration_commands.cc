@@ -23,9 +23,10 @@ absl::Status FinishEitherDirection(Migration& migration) {
 }
 
 constexpr MigrationStep kMigrationSteps[] = {
-    {"check", CheckMigration, false}, {"start", StartMigration, false},
-    {"status", ShowMigration, true},  {"finish", FinishEitherDirection, true},
-    {"abort", AbortMigration, true},  {"back", MigrateBack, false},
+    {"check", CheckMigration, false},  {"start", StartMigration, false},
+    {"status", ShowMigration, true},   {"finish", FinishEitherDirection, true},
+    {"abort", AbortMigration, true},   {"back", MigrateBack, false},
+    {"follow", FollowMigration, true},
 };
 
 absl::Status Migrate(Call& call) {
@@ -33,7 +34,7 @@ absl::Status Migrate(Call& call) {
       std::ranges::find(kMigrationSteps, call.Get("step"), &MigrationStep::name);
   if (step == std::end(kMigrationSteps)) {  // Not quoted: it may be a URL with a password.
     return absl::InvalidArgumentError(
-        "the step must be check, start, status, finish, abort or back");
+        "the step must be check, start, follow, status, finish, abort or back");
   }
   absl::StatusOr<Migration> migration = Migration::Open(&call);
   if (!migration.ok()) return migration.status();
@@ -50,14 +51,15 @@ CommandGroup MigrationCommands() {
   return {"Migration",
           {{.name = "migrate",
             .help = "Move from a running RabbitMQ to this cluster. check: report what will work, "
-                    "differ or fail. start: import the definitions and link the queues. status: "
+                    "differ or fail. start: import the definitions and link the queues. follow: "
+                    "copy new messages of streams until the migration ends. status: "
                     "show the messages and clients that are left. finish: move the remaining "
                     "messages and remove the links. abort: return all messages to RabbitMQ. back: "
                     "copy the definitions to a RabbitMQ, and move the messages there while the "
                     "clients move; end it with finish. Each "
                     "step can be repeated after a failure. With --vhost, a step only concerns that "
                     "virtual host.",
-            .arguments = {{"step", "check, start, status, finish, abort or back"},
+            .arguments = {{"step", "check, start, follow, status, finish, abort or back"},
                           {"url",
                            "RabbitMQ's management API with an administrator, such as "
                            "http://admin@old.example:15672; the password is read from the standard "
@@ -74,6 +76,9 @@ CommandGroup MigrationCommands() {
                          "deletes if their link fails as the last consumer"},
                         {"check", "", "With back: only report what RabbitMQ cannot do"},
                         {"report", "file", "finish, abort: also save the report as JSON"},
+                        {"accept-gaps", "",
+                         "finish, abort: end even if retention has deleted messages of a stream "
+                         "before they were copied"},
                         {"delete-user", "",
                          "finish, abort: delete the user of the URL in this cluster, unless it is "
                          "the last administrator"}},

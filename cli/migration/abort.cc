@@ -192,7 +192,7 @@ absl::Status AbortMigration(Migration& migration) {
   migration.call().output().Remark(absl::StrCat(
       "the migration is ", is_back ? "finished" : "aborted", ": all messages",
       others.empty() ? "" : " of its vhosts", has_streams ? " except those of streams" : "",
-      " are in '", migration.old().name(), "' again", others));
+      " were returned to '", migration.old().name(), "'", others));
   return absl::OkStatus();
 }
 

@@ -14,6 +14,7 @@
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/moved_counts.h"
+#include "cli/migration/proof.h"
 #include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -121,6 +122,7 @@ absl::Status MigrateBack(Migration& migration) {
   migration.SetDirection(Migration::Direction::kBack);
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   WARREN_RETURN_IF_ERROR(migration.StoreStateAndLinks());
+  Proof::RecordTotals(migration, Proof::Way::kOut);
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(ReturnMessagesIfUnused(migration));
   WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kBack, StreamExtent::kToNow));

@@ -104,6 +104,7 @@ class Migration {
 absl::Status CheckMigration(Migration& migration);
 absl::Status StartMigration(Migration& migration);
 absl::Status ShowMigration(Migration& migration);
+absl::Status FollowMigration(Migration& migration);
 absl::Status FinishMigration(Migration& migration);
 absl::Status AbortMigration(Migration& migration);  // Also finishes Direction::kBack.
 absl::Status MigrateBack(Migration& migration);

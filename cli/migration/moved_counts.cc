@@ -7,9 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "base/crc32c.h"
 #include "base/percent_encoding.h"
 #include "base/status_macros.h"
 #include "cli/migration/json_fields.h"
+#include "cli/migration/stored_state.h"
+#include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
 namespace warren::cli {
@@ -22,6 +25,8 @@ using MoveRecords = std::map<std::string, json::value>;  // By the name of the g
 // The record of a node that has failed stays open.
 constexpr std::chrono::seconds kClosingTimeMax(15);
 constexpr std::chrono::milliseconds kClosingLookInterval(200);
+constexpr size_t kInitialCountsBytesMax = 512 << 10;
+constexpr size_t kBytesPerCount = 24;
 
 std::string VhostOfRecord(const json::value& record) {
   return base::DecodePercent(TextOf(record, "vhost")).value_or("");
@@ -57,6 +62,7 @@ MovedCounts SumOf(const MoveRecords& records) {
     if (TextOf(record, "state") != "closed") sum.is_exact = false;
     add(record, "in", &MovedCounts::Queue::in);
     add(record, "out", &MovedCounts::Queue::out);
+    add(record, "had", &MovedCounts::Queue::had);
   }
   return sum;
 }
@@ -79,7 +85,32 @@ absl::StatusOr<MovedCounts> AwaitMovedCounts(const Migration& migration) {
   }
 }
 
+absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& counts) {
+  for (const std::string& vhost : migration.scope().vhosts) {
+    json::object had;
+    size_t bytes = 0;
+    for (auto each = counts.queues.lower_bound({vhost, ""});
+         each != counts.queues.end() && each->first.first == vhost; ++each) {
+      if (each->second.had == 0 || bytes > kInitialCountsBytesMax) continue;
+      const std::string name = base::EncodePercent(each->first.second);
+      had[name] = each->second.had;
+      bytes += name.size() + kBytesPerCount;
+    }
+    if (had.empty()) continue;
+    const json::value parameter = json::object{
+        {"name", absl::StrCat(kMigrationName, "-moved-start-", absl::Hex(base::Crc32c(vhost)))},
+        {"value", json::object{{"vhost", base::EncodePercent(vhost)},
+                               {"state", "closed"},
+                               {"in", json::object()},
+                               {"out", json::object()},
+                               {"had", had}}}};
+    WARREN_RETURN_IF_ERROR(StoreGlobal(migration.call(), parameter));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RemoveMovedCounts(const Migration& migration) {
+  WARREN_RETURN_IF_ERROR(ResetStreamCounts(migration));
   WARREN_ASSIGN_OR_RETURN(const MoveRecords records, ReadMoveRecords(migration));
   for (const auto& [name, record] : records) {
     api::ClearGlobalParameterRequest request;

@@ -18,6 +18,7 @@ struct MovedCounts {
   struct Queue {
     uint64_t in = 0;   // To this cluster.
     uint64_t out = 0;  // To the old one.
+    uint64_t had = 0;  // The most that both clusters together had at a `start` or `back`.
   };
   std::map<std::pair<std::string, std::string>, Queue> queues;  // By vhost and name. Missing: 0.
   bool is_exact = true;  // False: more may have moved, because links run or a node has failed.
@@ -27,6 +28,8 @@ struct MovedCounts {
 absl::StatusOr<MovedCounts> ReadMovedCounts(const Migration& migration);
 // Waits some seconds for the final counts. Requires: the links are paused.
 absl::StatusOr<MovedCounts> AwaitMovedCounts(const Migration& migration);
+// Stores `had` of these queues, up to a limit in bytes, and replaces the earlier values.
+absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& counts);
 absl::Status RemoveMovedCounts(const Migration& migration);
 
 }  // namespace warren::cli

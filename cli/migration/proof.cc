@@ -9,12 +9,14 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 
 #include "base/status_macros.h"
 #include "cli/columns.h"
 #include "cli/migration/compared_definitions.h"
+#include "cli/migration/json_fields.h"
 #include "cli/migration/moved_counts.h"
 #include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
@@ -94,8 +96,7 @@ absl::Status SaveReport(const Call& call, const std::string& text, std::ios::ope
 }
 
 // A client may have published in the source since the step has found it empty.
-absl::Status RequireNoneLeft(const Migration& migration, Proof::Way way,
-                             const api::MigrationReport& report) {
+absl::Status RequireNoneLeft(Proof::Way way, const api::MigrationReport& report) {
   const bool is_in = way == Proof::Way::kIn;
   for (const api::MigrationReport::Queue& row : report.queues()) {
     if (row.left() == 0) continue;
@@ -104,7 +105,24 @@ absl::Status RequireNoneLeft(const Migration& migration, Proof::Way way,
                      " messages in ", is_in ? "the old" : "this",
                      " cluster meanwhile: move their publisher, and repeat this step"));
   }
-  return CopyStreams(migration, is_in ? StreamWay::kIn : StreamWay::kBack, StreamExtent::kVerify);
+  return absl::OkStatus();
+}
+
+StreamWay StreamWayOf(Proof::Way way) {
+  return way == Proof::Way::kIn ? StreamWay::kIn : StreamWay::kBack;
+}
+
+std::string DescribeDropped(const api::MigrationReport& report) {
+  uint64_t dropped = 0;
+  int unknown = 0;
+  for (const api::MigrationReport::Queue& row : report.queues()) {
+    dropped += row.dropped();
+    if (!row.has_dropped()) ++unknown;
+  }
+  std::string text = "drops before this step are unknown, except in streams";
+  if (unknown > 0) text = absl::StrCat("drops are unknown for ", unknown, " queues; ", text);
+  if (unknown == report.queues_size()) return text;
+  return absl::StrCat(unknown > 0 ? "at least " : "", dropped, " messages were dropped; ", text);
 }
 
 void PrintReport(const api::MigrationReport& report, Output* output) {
@@ -115,6 +133,7 @@ void PrintReport(const api::MigrationReport& report, Output* output) {
   output->EndRows("there are no queues");
   output->Remark(
       absl::StrCat(report.is_exact() ? "" : "at least ", report.moved(), " messages were moved"));
+  if (!report.queues().empty()) output->Remark(DescribeDropped(report));
   output->Remark(absl::StrCat(report.compared_definitions(), " definitions were compared; ",
                               report.differences_size(), " differences"));
   if (!output->WritesText()) return;
@@ -126,15 +145,36 @@ void PrintReport(const api::MigrationReport& report, Output* output) {
 
 }  // namespace
 
+void Proof::RecordTotals(const Migration& migration, Way way) {
+  const auto record = [&]() -> absl::Status {
+    WARREN_ASSIGN_OR_RETURN(MovedCounts counts, ReadMovedCounts(migration));
+    Totals totals;
+    WARREN_RETURN_IF_ERROR(Proof(&migration, way).ReadLengths(&totals));
+    for (const auto& [key, total] : totals) {
+      if (total.is_stream) continue;
+      uint64_t& had = counts.queues[key].had;
+      had = std::max(had, total.source.value_or(0) + total.destination.value_or(0));
+    }
+    return StoreInitialCounts(migration, counts);
+  };
+  if (const absl::Status status = record(); !status.ok()) {
+    migration.call().output().Warn(
+        absl::StrCat("the proof will lack the present lengths of queues: ", status.message()));
+  }
+}
+
 absl::StatusOr<Proof> Proof::Begin(const Migration* migration, Way way) {
   // Fails now rather than after hours, and keeps an earlier report meanwhile.
   WARREN_RETURN_IF_ERROR(SaveReport(migration->call(), "", std::ios::app));
+  WARREN_ASSIGN_OR_RETURN(const auto streams, InspectStreams(*migration, StreamWayOf(way)));
+  WARREN_RETURN_IF_ERROR(RequireNoGaps(migration->call(), streams));
   Proof proof(migration, way);
   WARREN_ASSIGN_OR_RETURN(const MovedCounts counts, ReadMovedCounts(*migration));
   for (const auto& [key, queue] : counts.queues) {
     proof.before_[key].moved = way == Way::kIn ? queue.in : queue.out;
   }
   WARREN_RETURN_IF_ERROR(proof.ReadLengths(&proof.before_));
+  WARREN_ASSIGN_OR_RETURN(proof.had_clients_, proof.ReadClients(&proof.before_));
   return proof;
 }
 
@@ -148,7 +188,8 @@ absl::Status Proof::ReadLengths(Totals* totals) const {
       if (queue.has_messages()) (is_in ? total.destination : total.source) = queue.messages();
       // Not the sum: both counts include the messages that wait for a retry.
       if (!is_in && total.source) total.source = std::max(*total.source, queue.messages_delayed());
-      total.is_consumed = !is_in || queue.consumers() > 0;  // Those there are not known.
+      total.is_known = total.is_known && queue.has_messages();
+      if (is_in) total.is_consumed = queue.consumers() > 0;
       total.is_stream = queue.type() == "stream";
     }
     return absl::OkStatus();
@@ -159,33 +200,73 @@ absl::Status Proof::ReadLengths(Totals* totals) const {
   for (const OldQueue& queue : queues) {
     Total& total = (*totals)[{queue.vhost, queue.name}];
     (is_in ? total.source : total.destination) = queue.ready;
+    total.is_known = total.is_known && queue.ready.has_value();
   }
   return is_in ? absl::OkStatus() : read_here();
 }
 
+absl::StatusOr<bool> Proof::ReadClients(Totals* totals) const {
+  if (way_ == Way::kIn) return !RequireNoClients(*migration_).ok();
+  WARREN_ASSIGN_OR_RETURN(const auto connections, migration_->old().ReadConnections());
+  const bool has_clients = !std::ranges::all_of(connections, &OldConnection::is_ours);
+  // RabbitMQ does not list consumers if its statistics are disabled.
+  const absl::StatusOr<boost::json::array> consumers = migration_->old().List("/api/consumers");
+  if (!consumers.ok()) {
+    for (auto& [key, total] : *totals) total.is_consumed = has_clients;
+    return has_clients;
+  }
+  for (const boost::json::value& consumer : *consumers) {
+    const boost::json::value& queue = FieldOf(consumer, "queue");
+    const auto total = totals->find({TextOf(queue, "vhost"), TextOf(queue, "name")});
+    if (total != totals->end() &&
+        !absl::StrContains(TextOf(consumer, "consumer_tag"), kMigrationName))
+      total->second.is_consumed = true;
+  }
+  return has_clients;
+}
+
 std::string Proof::Explain(const Total& before, const Total& after, bool is_exact) {
-  if (after.is_stream) return "";
   const uint64_t waited = before.source.value_or(0);
   const uint64_t moved = after.moved - std::min(before.moved, after.moved);
   if (is_exact && moved < waited) {
     return absl::StrCat(waited, " messages waited, but only ", moved,
                         " were moved: the others expired or were removed before their turn");
   }
-  if (before.is_consumed || after.is_consumed || !before.destination || !after.destination)
-    return "";
-  const uint64_t expected = *before.destination + waited;
-  if (*after.destination >= expected) return "";
-  return absl::StrCat("both clusters had ", expected, " messages, but ", *after.destination,
+  if (before.is_consumed || after.is_consumed || !after.is_known) return "";
+  const uint64_t expected = before.destination.value_or(0) + waited;
+  const uint64_t remain = after.destination.value_or(0);
+  if (remain >= expected) return "";
+  return absl::StrCat("both clusters had ", expected, " messages, but ", remain,
                       " remain: the others expired, exceeded a length limit, or were consumed");
+}
+
+// No broker counts what it drops. The totals only tell that while nobody publishes or consumes.
+void Proof::AddLosses(const Total& before, const Total& after, bool has_clients,
+                      api::MigrationReport::Queue* row) {
+  if (before.is_consumed || after.is_consumed || !after.is_known) return;
+  const uint64_t remain = after.destination.value_or(0);
+  if (row->note().empty() && remain < after.expected) {
+    row->set_note(absl::StrCat("it had ", after.expected, " messages during the migration, but ",
+                               remain, " remain: the others were consumed, or dropped by a length ",
+                               "limit, a time to live or a purge"));
+  }
+  const uint64_t had = before.source.value_or(0) + before.destination.value_or(0);
+  if (has_clients || !before.is_known || remain > had) return;
+  if (remain < had || row->note().empty()) row->set_dropped(had - remain);
 }
 
 absl::Status Proof::AddQueues(api::MigrationReport* report) const {
   WARREN_ASSIGN_OR_RETURN(const MovedCounts counts, AwaitMovedCounts(*migration_));
   Totals after;
   for (const auto& [key, queue] : counts.queues) {
-    after[key].moved = way_ == Way::kIn ? queue.in : queue.out;
+    Total& total = after[key];
+    total.moved = way_ == Way::kIn ? queue.in : queue.out;
+    const uint64_t returned = way_ == Way::kIn ? queue.out : queue.in;
+    const uint64_t gained = counts.is_exact ? total.moved - std::min(total.moved, returned) : 0;
+    total.expected = std::max(queue.had, gained);
   }
   WARREN_RETURN_IF_ERROR(ReadLengths(&after));
+  WARREN_ASSIGN_OR_RETURN(const bool has_clients, ReadClients(&after));
   report->set_is_exact(counts.is_exact && !migration_->was_uncounted());
   for (const auto& [key, total] : after) {
     api::MigrationReport::Queue& row = *report->add_queues();
@@ -193,15 +274,51 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
     row.set_name(key.second);
     row.set_moved(total.moved);
     report->set_moved(report->moved() + total.moved);
-    if (total.source && !total.is_stream) row.set_left(*total.source);
     if (total.destination) row.set_messages(*total.destination);
+    if (total.is_stream) {
+      row.set_note(kNoStreamProtocol);  // AddStreams() replaces it for those that were copied.
+      continue;
+    }
+    if (total.source) row.set_left(*total.source);
     const auto before = before_.find(key);
-    if (before != before_.end()) row.set_note(Explain(before->second, total, counts.is_exact));
+    if (before == before_.end()) continue;
+    row.set_note(Explain(before->second, total, counts.is_exact));
     if (!row.note().empty()) {
       migration_->call().output().Warn(
           absl::StrCat(Describe("queue", key.first, key.second), ": ", row.note()));
     }
-    if (total.is_stream) row.set_note("a stream is copied, so the original keeps its messages");
+    AddLosses(before->second, total, had_clients_ || has_clients, &row);
+  }
+  return RequireNoneLeft(way_, *report);
+}
+
+absl::Status Proof::AddStreams(api::MigrationReport* report) const {
+  WARREN_ASSIGN_OR_RETURN(const auto streams, VerifyStreams(*migration_, StreamWayOf(way_)));
+  for (api::MigrationReport::Queue& row : *report->mutable_queues()) {
+    const auto found = streams.find({row.vhost(), row.name()});
+    if (found == streams.end()) continue;
+    const StreamProgress& progress = found->second;
+    row.set_moved(progress.moved);
+    report->set_moved(report->moved() + progress.moved);
+    report->set_is_exact(report->is_exact() && progress.is_exact);
+    if (progress.left) row.set_left(*progress.left);
+    if (progress.dropped) row.set_dropped(*progress.dropped);
+    row.set_note(progress.DescribeGaps());
+    if (!row.note().empty()) {
+      migration_->call().output().Warn(
+          absl::StrCat(Describe("stream", row.vhost(), row.name()), ": ", row.note()));
+    } else {
+      row.set_note(progress.left ? "a stream is copied, so the original keeps its messages"
+                                 : "the other cluster does not have this stream");
+    }
+    for (const StreamRecord::Run& run : progress.runs) {
+      api::MigrationReport::Offsets& offsets = *report->add_offsets();
+      offsets.set_vhost(row.vhost());
+      offsets.set_name(row.name());
+      offsets.set_source(run.source);
+      offsets.set_target(run.target);
+      offsets.set_count(run.count);
+    }
   }
   return absl::OkStatus();
 }
@@ -212,10 +329,11 @@ absl::Status Proof::Conclude() const {
   report.set_cluster(migration_->old().name());
   report.set_user(migration_->old().user());
   for (const std::string& vhost : migration_->scope().vhosts) report.add_vhosts(vhost);
-  WARREN_RETURN_IF_ERROR(AddQueues(&report));
-  if (absl::Status left = RequireNoneLeft(*migration_, way_, report); !left.ok()) {
+  absl::Status counted = AddQueues(&report);
+  if (counted.ok()) counted = AddStreams(&report);
+  if (!counted.ok()) {
     migration_->SetFlow(Migration::Flow::kOnDemand).IgnoreError();
-    return left;
+    return counted;
   }
   WARREN_ASSIGN_OR_RETURN(const ComparedDefinitions definitions, CompareDefinitions(*migration_));
   report.set_compared_definitions(definitions.compared);

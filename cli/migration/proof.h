@@ -21,7 +21,9 @@ class Proof {
  public:
   enum class Way : uint8_t { kIn, kOut };  // Of the messages, as seen from this cluster.
 
-  // Call before the remaining messages move.
+  // Stores the totals at the beginning of a migration. Only warns if they are unknown.
+  static void RecordTotals(const Migration& migration, Way way);
+  // Call before the remaining messages move. Returns FAILED_PRECONDITION for gaps in streams.
   static absl::StatusOr<Proof> Begin(const Migration* migration, Way way);
 
   // Applies --delete-user and --report, removes the migration, and prints the report. After an
@@ -32,7 +34,9 @@ class Proof {
   struct Total {
     std::optional<uint64_t> source{};  // The messages in the cluster that they leave.
     std::optional<uint64_t> destination{};
+    bool is_known = true;  // No cluster lists the queue without its length.
     uint64_t moved = 0;
+    uint64_t expected = 0;     // At least so many have been in the queue during the migration.
     bool is_consumed = false;  // At the destination.
     bool is_stream = false;
   };
@@ -40,12 +44,18 @@ class Proof {
 
   Proof(const Migration* migration, Way way) : migration_(migration), way_(way) {}
   absl::Status ReadLengths(Totals* totals) const;
+  // Sets `is_consumed`, and returns whether the destination may have clients.
+  absl::StatusOr<bool> ReadClients(Totals* totals) const;
   absl::Status AddQueues(admin::v1::MigrationReport* report) const;
+  absl::Status AddStreams(admin::v1::MigrationReport* report) const;
   static std::string Explain(const Total& before, const Total& after, bool is_exact);
+  static void AddLosses(const Total& before, const Total& after, bool has_clients,
+                        admin::v1::MigrationReport::Queue* row);
 
   const Migration* migration_;
   Way way_;
   Totals before_;
+  bool had_clients_ = true;  // At the destination.
 };
 
 }  // namespace warren::cli

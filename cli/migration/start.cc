@@ -9,6 +9,7 @@
 #include "cli/migration/kept_settings.h"
 #include "cli/migration/migration.h"
 #include "cli/migration/moved_counts.h"
+#include "cli/migration/proof.h"
 #include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -99,6 +100,7 @@ absl::Status StartMigration(Migration& migration) {
   Call& call = migration.call();
   WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(definitions), api::Piece()));
   WARREN_RETURN_IF_ERROR(ClearDefaultPolicies(call, definitions));
+  Proof::RecordTotals(migration, Proof::Way::kIn);
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kIn, StreamExtent::kToNow));
   call.output().Remark(absl::StrCat("the queues are linked to '", migration.old().name(),

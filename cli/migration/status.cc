@@ -70,6 +70,28 @@ absl::Status AddNewSide(const Migration& migration, QueueRows* rows) {
                                       api::ListFederationLinksRequest(), add_link);
 }
 
+void ShowStreamProgress(const StreamProgresses& streams, Output* output) {
+  for (const auto& [key, progress] : streams) {
+    const std::string name = Describe("stream", key.first, key.second);
+    const std::string gaps = progress.DescribeGaps();
+    if (!gaps.empty()) output->Warn(absl::StrCat(name, ": ", gaps));
+    if (!progress.failure.ok())
+      output->Warn(absl::StrCat("uncopied is unknown: ", progress.failure.message()));
+    if (!progress.left) continue;
+    output->Remark(absl::StrCat(name, ": ", progress.is_exact ? "" : "at least ", progress.moved,
+                                " messages were copied, ",
+                                progress.has_more_left ? "more than " : "", *progress.left,
+                                " are left; new ones are only copied while migrate follow runs"));
+  }
+}
+
+absl::Status CheckStreamsForFinish(const Call& call, const StreamProgresses& streams) {
+  for (const auto& [key, progress] : streams) {
+    if (!progress.failure.ok()) return absl::FailedPreconditionError(progress.failure.message());
+  }
+  return RequireNoGaps(call, streams);
+}
+
 // A step that was interrupted leaves the links as they are.
 absl::Status ShowFlow(const Migration& migration) {
   WARREN_ASSIGN_OR_RETURN(const std::set<Migration::Flow> flows, migration.ReadFlows());
@@ -89,12 +111,13 @@ absl::Status ShowFlow(const Migration& migration) {
   return absl::OkStatus();
 }
 
-absl::Status AdviseOnFinish(const Migration& migration) {
+absl::Status AdviseOnFinish(const Migration& migration, const StreamProgresses& streams) {
   WARREN_RETURN_IF_ERROR(ShowFlow(migration));
   const char* const step = migration.is_aborting() ? "abort" : "finish";
   const Call& call = migration.call();
   const bool is_back = migration.direction() == Migration::Direction::kBack;
-  const absl::Status ready = is_back ? RequireNoClients(migration) : CheckFinish(migration);
+  absl::Status ready = is_back ? RequireNoClients(migration) : CheckFinish(migration);
+  ready.Update(CheckStreamsForFinish(call, streams));
   if (absl::IsFailedPrecondition(ready)) {
     call.output().Remark(absl::StrCat(step, " would refuse: ", ready.message()));
     return absl::OkStatus();
@@ -117,13 +140,20 @@ absl::Status ShowMigration(Migration& migration) {
     output.Warn(absl::StrCat("old_consumers is unknown: ", listed.message()));
   }
   WARREN_RETURN_IF_ERROR(AddNewSide(migration, &rows));
+  const bool returns = migration.direction() == Migration::Direction::kBack;
+  const StreamWay way = returns ? StreamWay::kBack : StreamWay::kIn;
+  WARREN_ASSIGN_OR_RETURN(const StreamProgresses streams, InspectStreams(migration, way));
+  for (const auto& [key, progress] : streams) {
+    if (rows.contains(key) && progress.left && !progress.has_more_left)
+      rows[key].set_uncopied(*progress.left);
+  }
   output.BeginRows(
       ColumnsOf({.name = "", .help = "", .row = api::MigratedQueue::descriptor()}, {}));
   for (const auto& [key, row] : rows) output.AddRow(row);
   output.EndRows("the old cluster has no queues");
-  const bool returns = migration.direction() == Migration::Direction::kBack;
-  WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, returns ? StreamWay::kBack : StreamWay::kIn));
-  return output.WritesText() ? AdviseOnFinish(migration) : absl::OkStatus();
+  ShowStreamProgress(streams, &output);
+  WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, way));
+  return output.WritesText() ? AdviseOnFinish(migration, streams) : absl::OkStatus();
 }
 
 }  // namespace warren::cli

@@ -1,6 +1,7 @@
 #include "cli/migration/stream_copy.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -47,7 +48,7 @@ class EntryCursor {
 absl::StatusOr<bool> HadEntry(StreamEnd* stream, uint64_t end, std::optional<uint64_t> checksum) {
   if (end == 0) return true;
   WARREN_ASSIGN_OR_RETURN(const StreamEntries entries, stream->Read(end - 1));
-  if (entries.empty()) return false;
+  if (entries.empty()) return stream->deleted_end() >= end;
   const bool is_deleted = entries.front().offset >= end;  // By retention.
   return is_deleted || !checksum || *checksum == base::Crc32c(entries.front().encoded);
 }
@@ -58,8 +59,8 @@ bool IsSameMessage(const StreamEntry& original, const StreamEntry& copy) {
 
 }  // namespace
 
-std::string StreamCopy::Publisher() const {
-  return absl::StrCat(kMigrationName, " ", record_.generation, " ",
+std::string StreamCopy::PublisherOf(const StreamRecord& record) const {
+  return absl::StrCat(kMigrationName, " ", record.generation, " ",
                       parts_.cluster.substr(0, kClusterNameBytesMax));
 }
 
@@ -77,7 +78,16 @@ absl::Status StreamCopy::ForgetReplacedStreams() {
   WARREN_ASSIGN_OR_RETURN(const bool is_long_enough,
                           HadEntry(parts_.source, record_.source_next, std::nullopt));
   if (has_source && is_long_enough && (has_target || copied > 0)) return absl::OkStatus();
-  record_ = {.generation = record_.generation + 1, .times = record_.times, .names = record_.names};
+  StreamRecord::Counts counts = record_.counts;
+  if (counts.source_checked) {  // The earlier source may have had messages without a copy.
+    counts.source_checked = std::max(*counts.source_checked, record_.source_next);
+    counts.is_exact = false;
+  }
+  if (!has_target && copied == 0) counts.moved = 0;
+  record_ = {.generation = record_.generation + 1,
+             .times = record_.times,
+             .names = record_.names,
+             .counts = counts};
   return absl::OkStatus();
 }
 
@@ -91,8 +101,18 @@ absl::Status StreamCopy::ExplainMissingCopy(const StreamEntry& original,
                                           "delete that copy, and repeat this step"));
 }
 
+// Compare() cannot count the copies of another attempt if their originals are deleted.
+absl::Status StreamCopy::CheckInterruptedCopy() {
+  const uint64_t next = std::max(record_.source_next, record_.counts.source_checked.value_or(0));
+  WARREN_ASSIGN_OR_RETURN(const StreamEntries first, parts_.source->Read(0));
+  if (first.empty() || first.front().offset > next) record_.counts.is_exact = false;
+  return absl::OkStatus();
+}
+
 absl::Status StreamCopy::Compare() {
   WARREN_ASSIGN_OR_RETURN(const uint64_t copied, parts_.target->LastId(Publisher()));
+  const uint64_t known_end = appended_.empty() ? record_.source_next : appended_.back().end;
+  if (known_end < copied) WARREN_RETURN_IF_ERROR(CheckInterruptedCopy());
   EntryCursor originals(parts_.source, record_.source_next, std::exchange(appended_, {}));
   EntryCursor copies(parts_.target, record_.target_next);
   const StreamEntry* copy = nullptr;  // Read, but not yet in the record.
@@ -161,12 +181,35 @@ void StreamCopy::LimitTimes(StreamEntries* entries) {
   }
 }
 
-absl::StatusOr<StreamEntries> StreamCopy::ReadUncopied() const {
+// `entries` were read from `next` on. Removes those after a later jump in a stream where only
+// retention causes jumps, so that the next call finds it at the front.
+absl::Status StreamCopy::FindGaps(uint64_t next, StreamEntries* entries) {
+  StreamEnd& source = *parts_.source;
+  const uint64_t first = entries->empty() ? source.deleted_end() : entries->front().offset;
+  const auto jump = std::ranges::adjacent_find(
+      *entries, [](const StreamEntry& a, const StreamEntry& b) { return a.end != b.offset; });
+  if (source.is_dense() && jump != entries->end()) entries->erase(jump + 1, entries->end());
+  if (!record_.counts.source_checked) record_.counts.source_checked = first;
+  next = std::max(next, *record_.counts.source_checked);
+  if (first <= next) return absl::OkStatus();
+  if (!source.is_dense() && next > 0) {  // Stored offsets can have taken the offsets in between.
+    WARREN_ASSIGN_OR_RETURN(const StreamEntries earlier, source.Read(next - 1));
+    if (!earlier.empty() && earlier.front().offset < next) return absl::OkStatus();
+  }
+  record_.Skip(next, first, *parts_.opposite);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<StreamEntries> StreamCopy::ReadUncopied() {
   WARREN_ASSIGN_OR_RETURN(uint64_t next, parts_.target->LastId(Publisher()));
   if (next == 0) next = record_.source_next;  // A stream forgets old publishers.
   StreamEntries entries;
   while (entries.empty()) {
+    // After `back`, the whole stream may consist of copies.
+    if (parts_.opposite->IsCopy(next))
+      next = std::prev(parts_.opposite->copies.upper_bound(next))->second;
     WARREN_ASSIGN_OR_RETURN(entries, parts_.source->Read(next));
+    WARREN_RETURN_IF_ERROR(FindGaps(next, &entries));
     if (entries.empty()) break;
     next = entries.back().end;
     std::erase_if(entries,
@@ -184,9 +227,18 @@ absl::StatusOr<bool> StreamCopy::CopyMore(const std::function<absl::Status()>& s
   WARREN_ASSIGN_OR_RETURN(const uint64_t copied, parts_.target->LastId(Publisher()));
   if (copied > record_.source_next) return true;
   if (entries.empty()) return false;
+  // The entries may be copies from the target, which the opposite record does not have yet.
+  WARREN_ASSIGN_OR_RETURN(const uint64_t returned,
+                          parts_.source->LastId(PublisherOf(*parts_.opposite)));
+  if (returned > parts_.opposite->source_next)
+    return absl::UnavailableError("another command copies it in the other direction");
   record_ = std::move(passed);
   const int64_t last_time_ms = entries.back().time_ms;
-  LimitTimes(&entries);
+  if (gives_times_) {
+    LimitTimes(&entries);
+  } else {
+    for (StreamEntry& each : entries) each.time_ms = 0;
+  }
   WARREN_RETURN_IF_ERROR(save());
   WARREN_RETURN_IF_ERROR(parts_.target->Append(Publisher(), entries));
   appended_ = std::move(entries);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 
@@ -35,14 +36,19 @@ class StreamCopy {
   // Copies some messages, if the source has more, and returns whether it had. Calls `save` first,
   // which must store the record. Requires: Compare() since the last call.
   absl::StatusOr<bool> CopyMore(const std::function<absl::Status()>& save);
-  // Returns the next messages that the target lacks. Requires: Compare().
-  absl::StatusOr<StreamEntries> ReadUncopied() const;
+  // Returns the next messages that the target lacks, and records those that retention has deleted
+  // before them. Requires: Compare().
+  absl::StatusOr<StreamEntries> ReadUncopied();
+  void GiveNoTimes() { gives_times_ = false; }  // Further copies get the time of their arrival.
   int64_t copied_time_ms() const { return copied_time_ms_; }  // Of the last message, in the source.
 
  private:
-  std::string Publisher() const;
+  std::string Publisher() const { return PublisherOf(record_); }
+  std::string PublisherOf(const StreamRecord& record) const;
   absl::Status ExplainMissingCopy(const StreamEntry& original, uint64_t searched_from) const;
   absl::StatusOr<StreamRecord> PassOwnMessages() const;
+  absl::Status CheckInterruptedCopy();
+  absl::Status FindGaps(uint64_t next, StreamEntries* entries);
   void LimitTimes(StreamEntries* entries);
 
   const Parts parts_;
@@ -51,6 +57,7 @@ class StreamCopy {
   int64_t copied_time_ms_ = 0;
   int64_t slot_ms_ = 0;  // See LimitTimes().
   int64_t given_time_ms_ = -1;
+  bool gives_times_ = true;
 };
 
 }  // namespace warren::cli

@@ -33,7 +33,11 @@ class StreamEnd {
   virtual ~StreamEnd() = default;
   // Returns some entries that end after `offset`. Returns none only if the stream has none.
   virtual absl::StatusOr<StreamEntries> Read(uint64_t offset) = 0;
-  // The stream drops entries whose ids it has had from this publisher.
+  // After a Read() without entries: the offsets before this one are deleted. 0 if that is unknown;
+  // RabbitMQ never deletes its last segment.
+  virtual uint64_t deleted_end() const { return 0; }
+  // The time 0 stands for the time of the call. The stream drops entries whose ids it has had from
+  // this publisher.
   virtual absl::Status Append(const std::string& publisher, const StreamEntries& entries) = 0;
   virtual absl::StatusOr<uint64_t> LastId(const std::string& publisher) = 0;  // 0: none.
   virtual absl::StatusOr<StoredOffsets> ListOffsets() = 0;

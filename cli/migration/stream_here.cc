@@ -22,6 +22,7 @@ class StreamHere final : public StreamEnd {
     request.set_offset(offset);
     api::StreamChunks reply;
     WARREN_RETURN_IF_ERROR(node_.Ask(&api::MessageAdmin::Stub::ReadStream, request, &reply));
+    deleted_end_ = reply.first_offset();
     StreamEntries entries;
     for (const api::StreamChunks::Chunk& each : reply.chunks()) {
       WARREN_RETURN_IF_ERROR(SplitChunk(
@@ -30,6 +31,8 @@ class StreamHere final : public StreamEnd {
     }
     return entries;
   }
+
+  uint64_t deleted_end() const override { return deleted_end_; }
 
   absl::Status Append(const std::string& publisher, const StreamEntries& entries) override {
     auto request = NewRequest<api::WriteStreamRequest>();
@@ -90,6 +93,7 @@ class StreamHere final : public StreamEnd {
   Node& node_;
   const std::string vhost_;
   const std::string name_;
+  uint64_t deleted_end_ = 0;
 };
 
 std::string EncodeStreamEntry(const stream::Entry& entry) {

@@ -22,6 +22,10 @@ StreamRecord StreamRecord::FromJson(const boost::json::value& value) {
                       .source_checksum = CountOf(value, "source_checksum"),
                       .target_checksum = CountOf(value, "target_checksum"),
                       .times = number(value, "times")};
+  record.counts = {.moved = number(value, "moved"),
+                   .skipped = number(value, "skipped"),
+                   .source_checked = CountOf(value, "source_checked"),
+                   .is_exact = value.is_null() || IsTrue(value, "is_exact")};
   for (const auto& each : ListOf(value, "runs")) {
     if (number(each, "count") == 0) continue;
     record.runs.push_back({number(each, "source"), number(each, "target"), number(each, "count")});
@@ -56,13 +60,18 @@ boost::json::value StreamRecord::ToJson() const {
                    {"first_own", first_own},
                    {"own_end", own_end},
                    {"times", times},
+                   {"moved", counts.moved},
+                   {"skipped", counts.skipped},
+                   {"is_exact", counts.is_exact},
                    {"names", stored_names}};
+  if (counts.source_checked) all["source_checked"] = *counts.source_checked;
   if (source_checksum) all["source_checksum"] = *source_checksum;
   if (target_checksum) all["target_checksum"] = *target_checksum;
   return all;
 }
 
 void StreamRecord::AddCopy(const Run& run) {
+  counts.moved += run.count;
   source_next = run.source + run.count;
   target_next = run.target + run.count;
   copies[ends_with_copy && !copies.empty() ? copies.rbegin()->first : run.target] = target_next;
@@ -86,6 +95,16 @@ void StreamRecord::AddOwn(uint64_t offset, uint64_t end, const StreamRecord& opp
 bool StreamRecord::IsCopy(uint64_t target_offset) const {
   const auto after = copies.upper_bound(target_offset);
   return after != copies.begin() && target_offset < std::prev(after)->second;
+}
+
+void StreamRecord::Skip(uint64_t first, uint64_t end, const StreamRecord& opposite) {
+  uint64_t count = end - first;
+  for (const auto& [from, to] : opposite.copies) {  // The target has their originals.
+    const uint64_t begin = std::max(from, first);
+    count -= std::min(count, std::max(std::min(to, end), begin) - begin);
+  }
+  counts.skipped += count;
+  counts.source_checked = end;
 }
 
 std::optional<uint64_t> StreamRecord::Translate(uint64_t offset,

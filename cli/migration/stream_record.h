@@ -22,6 +22,15 @@ struct StreamRecord {
     uint64_t target = 0;
     uint64_t count = 0;
   };
+  struct Counts {  // Of the current migration.
+    uint64_t moved = 0;
+    // Offsets that retention has deleted in the source before their copy. In RabbitMQ, not all of
+    // them need have been messages.
+    uint64_t skipped = 0;
+    // Deletions before this offset are counted, or older than the first copy. Nullopt: no copy yet.
+    std::optional<uint64_t> source_checked{};
+    bool is_exact = true;  // False: more messages may have been moved or skipped.
+  };
   static constexpr size_t kStoredRunsMax = 256;
 
   // Accepts any value.
@@ -33,6 +42,8 @@ struct StreamRecord {
   void AddOwn(uint64_t offset, uint64_t end, const StreamRecord& opposite);
 
   bool IsCopy(uint64_t target_offset) const;
+  // Notes that the source has deleted the offsets from `first` to before `end`, which have no copy.
+  void Skip(uint64_t first, uint64_t end, const StreamRecord& opposite);
   // Returns the offset for a consumer that has processed the source up to `offset`: the latest one
   // that hides no other message from it. Returns nullopt if it must begin at the first message.
   std::optional<uint64_t> Translate(uint64_t offset, const StreamRecord& opposite) const;
@@ -52,6 +63,7 @@ struct StreamRecord {
   std::optional<uint64_t> target_checksum{};
   uint64_t times = 0;             // The number of different times that the copies have.
   std::set<std::string> names{};  // Of stored offsets, from --offsets.
+  Counts counts{};
 };
 
 }  // namespace warren::cli

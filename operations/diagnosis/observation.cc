@@ -1,12 +1,14 @@
 #include "operations/diagnosis/observation.h"
 
 #include <algorithm>
+#include <boost/json/parse.hpp>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/clock.h"
 
+#include "broker/topology/migrating_queue.h"
 #include "cluster/catalog/mirroring.h"
 #include "operations/backup_status.h"
 #include "operations/diagnosis/rule.h"
@@ -156,6 +158,36 @@ void AddPolicies(const cluster::VhostContent& vhost, const cluster::State& state
   }
 }
 
+// Reads the records of `warrenctl migrate`; see docs/formats/moved-counts.md.
+void AddStreamCopies(const Context& context, const broker::Topology& topology,
+                     std::vector<ObservedQueue>* queues) {
+  std::vector<std::shared_ptr<const cluster::GlobalParameter>> parameters;
+  context.LookAtState([&parameters](const cluster::State& state) {
+    for (const auto& [name, parameter] : state.global_parameters()) {
+      if (parameter->name.starts_with("warren-migration-stream ")) parameters.push_back(parameter);
+    }
+  });
+  std::map<std::pair<std::string, std::string>, int64_t> times;
+  for (const auto& parameter : parameters) {
+    boost::system::error_code ignored;
+    boost::json::value record = boost::json::parse(parameter->value_json, ignored);
+    if (!record.is_object()) continue;
+    const auto text = [&record](const char* key) {
+      const boost::json::string* const value = record.get_object()[key].if_string();
+      return value == nullptr ? std::string() : std::string(value->data(), value->size());
+    };
+    int64_t& time = times[{text("vhost"), text("name")}];
+    const int64_t* const stored = record.get_object()["copied_at"].if_int64();
+    if (stored != nullptr) time = std::max(time, *stored);
+  }
+  if (times.empty()) return;
+  for (ObservedQueue& queue : *queues) {
+    const auto time = times.find({queue.record->vhost, queue.record->name});
+    if (time != times.end() && time->second > 0 && broker::IsMigrating(topology, *queue.record))
+      queue.copied_at = absl::FromUnixSeconds(time->second);
+  }
+}
+
 }  // namespace
 
 std::vector<const reports::Recent*> Observation::Reports() const {
@@ -208,6 +240,7 @@ Observation Observe(const Context& context) {
   // A node without a majority does not learn of new backups.
   if (seen.HasMajority()) seen.backup = GetBackupStatus(context);
   if (context.host.HasStarted()) {
+    AddStreamCopies(context, *topology, &seen.queues);
     context.LookAtState([&seen](const cluster::State& state) {
       for (const auto& [name, vhost] : state.vhosts()) AddPolicies(vhost, state, &seen);
     });

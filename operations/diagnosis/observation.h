@@ -52,6 +52,7 @@ struct ObservedQueue {
   std::vector<reports::Consumer> silent_consumers{};
   reports::Flow flow{};                      // The sum of all nodes. Only for queues that grow.
   std::optional<LackOfRoom> lack_of_room{};  // Set if too few nodes have room for its mirrors.
+  std::optional<absl::Time> copied_at{};     // The last copy of a stream that is being migrated.
 
   uint64_t ready() const { return state && !state->ready().empty() ? *state->ready().rbegin() : 0; }
 };

@@ -31,6 +31,7 @@ RuleFn FindSecondCluster;
 RuleFn FindHungDisk;
 RuleFn FindMirroredQueues;
 RuleFn FindCopySetAside;
+RuleFn FindUncopiedStream;
 
 struct Rule {
   std::string_view kind;  // docs/troubleshooting.md has a section with this name.
@@ -63,6 +64,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"no_consumer", FindNoConsumer},
     {"growing_queue", FindGrowingQueue},
     {"lagging_link", FindLaggingLink},
+    {"uncopied_stream", FindUncopiedStream},
     {"unroutable_messages", FindUnroutableMessages},
     {"connection_churn", FindConnectionChurn},
     {"queue_churn", FindQueueChurn},

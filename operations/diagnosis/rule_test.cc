@@ -79,6 +79,12 @@ TEST_F(RuleTest, MirroredQueueWithoutRoomNamesTheNodes) {
   EXPECT_THAT(First().evidence, HasSubstr("Without room: b, c."));
 }
 
+TEST_F(RuleTest, MigratedStreamIsReportedIfNobodyHasCopiedItForMinutes) {
+  Queue("followed").copied_at = seen_.time - absl::Seconds(70);
+  Queue("forgotten").copied_at = seen_.time - absl::Hours(2);
+  EXPECT_THAT(Found(), ElementsAre("warning uncopied_stream forgotten"));
+}
+
 TEST_F(RuleTest, HealthyClusterHasNoFindings) {
   Queue("idle");
   Queue("busy", "ready: [9, 0, 70, 3, 0, 500, 2, 0, 40] consumers: 2 oldest_seconds: 0.1");

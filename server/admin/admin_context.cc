@@ -83,4 +83,25 @@ grpc::Status AdminContext::Done(const grpc::ServerContext& call, const AuditEntr
   return grpc::Status::OK;
 }
 
+grpc::Status AdminContext::DoneRepeatedly(const grpc::ServerContext& call, const AuditEntry& entry,
+                                          const absl::Status& status) const {
+  const std::shared_ptr<broker::Auditor> auditor = calls_.AuditorOf(call);
+  if (status.ok()) {
+    std::vector<std::string> key = {auditor->user(), std::string(entry.event.text()), entry.vhost,
+                                    entry.name};
+    if (!entry.details.empty()) key.push_back(entry.details.front().second);
+    const auto now = std::chrono::steady_clock::now();
+    const std::lock_guard lock(repeated_mutex_);
+    if (now >= repeated_until_) {
+      repeated_.clear();
+      repeated_until_ = now + std::chrono::minutes(10);
+    }
+    if (!repeated_.insert(std::move(key)).second) {
+      auditor->RecordNothing();
+      return grpc::Status::OK;
+    }
+  }
+  return Done(call, entry, status);
+}
+
 }  // namespace warren::server

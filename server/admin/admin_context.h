@@ -4,9 +4,12 @@
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/status.h>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -96,6 +99,10 @@ class AdminContext {
   // The same for an operation that has already ended with `status`.
   grpc::Status Done(const grpc::ServerContext& call, const AuditEntry& entry,
                     const absl::Status& status) const;
+  // For calls that a command repeats each second. Records one success in ten minutes for each
+  // caller, object and first detail, and every failure.
+  grpc::Status DoneRepeatedly(const grpc::ServerContext& call, const AuditEntry& entry,
+                              const absl::Status& status) const;
   // Calls Broker::AwaitPolicies(), and adds its warning to the call's trailing metadata.
   void AwaitPolicies(grpc::ServerContext& call, std::string_view vhost) const;
   // Adds the notes on the policy to the warnings of the call.
@@ -109,6 +116,9 @@ class AdminContext {
   const Platform platform_;
   const operations::Context context_;
   const CallAudit calls_;
+  mutable std::mutex repeated_mutex_;  // For the next two.
+  mutable std::set<std::vector<std::string>> repeated_;
+  mutable std::chrono::steady_clock::time_point repeated_until_{};
 };
 
 // Writes rows until the end, or until the client has gone.

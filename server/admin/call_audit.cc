@@ -22,22 +22,14 @@ std::string_view ShortMethodOf(std::string_view method) {
 
 // Report may change something, but other nodes call it for a request that they have recorded.
 bool OnlyReads(std::string_view method, bool is_from_cluster) {
-  constexpr std::string_view kVerbs[] = {"List",
-                                         "Get",
-                                         "Ping",
-                                         "Peek",
-                                         "ReadStream",
-                                         "Find",
-                                         "Preview",
-                                         "Check",
-                                         "Hash",
-                                         "Trace",
-                                         "Explain",
-                                         "AskToStop",
-                                         "Authenticate",
-                                         "ExportDefinitions",
-                                         "SyncQueue",
-                                         "CancelSyncQueue"};
+  constexpr std::string_view kVerbs[] = {"List",         "Get",
+                                         "Ping",         "Peek",
+                                         "ReadStream",   "Find",
+                                         "Preview",      "Check",
+                                         "Hash",         "Trace",
+                                         "Explain",      "AskToStop",
+                                         "Authenticate", "ExportDefinitions",
+                                         "SyncQueue",    "CancelSyncQueue"};
   method.remove_prefix(method.rfind('/') + 1);
   if (method == "Report") return is_from_cluster;
   return std::ranges::any_of(kVerbs, [&](auto verb) { return method.starts_with(verb); });
@@ -75,7 +67,8 @@ void NameObjects(const google::protobuf::Message& request, broker::AuditEntry* e
   };
   copy("user", &entry->user);
   copy("vhost", &entry->vhost);
-  for (const char* const name : {"name", "queue", "stream", "member", "pid"}) copy(name, &entry->name);
+  for (const char* const name : {"name", "queue", "stream", "member", "pid"})
+    copy(name, &entry->name);
 }
 
 }  // namespace

@@ -78,7 +78,8 @@ class MessageAdmin final : public api::MessageAdmin::Service {
                                  {"entries", std::to_string(request->entries_size())}}};
     if (request->has_stored_offset())
       entry.details.emplace_back("offset", std::to_string(request->stored_offset()));
-    return admin_.Done(*call, entry, operations::WriteStream(admin_.For(*call), *request));
+    return admin_.DoneRepeatedly(*call, entry,
+                                 operations::WriteStream(admin_.For(*call), *request));
   }
 
  private:

@@ -138,6 +138,22 @@ class ControlTest(migration.MigrationTest):
                                    if row.get("upstream_messages") == 1], "the link knows its backlog")[0]
         self.assertIn(link.get("lag_seconds"), (None, ""))
 
+    def test_the_proof_has_the_drops_of_the_other_broker_or_leaves_them_unknown(self):
+        self.api("POST", "definitions", {"queues": [queue("kept"), queue("purged"), queue("short", max_length=3)]})
+        for name in ("kept", "purged", "short"):
+            self.fill(self.old, name, [b"1", b"2"])
+        self.migrate("start")
+        self.old.ctl("purge_queue", "purged")
+        self.fill(self.new, "short", [b"3", b"4", b"5"])
+        await_that(lambda: not [row for node in (self.old, self.new) for row in node.rows(
+            "list_connections", "port", "client_properties") if row["port"] and "warren-migration" not in str(row)],
+            "no clients")
+
+        rows = json.loads(self.migrate("abort", "--formatter", "json").stdout)["queues"]
+
+        self.assertEqual([bool(row["note"]) for row in rows], [False, True, True], rows)
+        self.assertEqual([row["dropped"] if isinstance(row.get("dropped"), int) else None for row in rows], [0, None, 2])
+
     def test_one_vhost_finishes_with_a_proof_while_others_are_in_use(self):
         self.api("POST", "definitions", {"vhosts": [{"name": "busy"}, {"name": "later"}],
                                          "queues": [queue("orders"), queue("short")]})

@@ -2,12 +2,15 @@
 
 import http.client
 import http.server
+import json
+import subprocess
 import threading
 import time
 
-from tests.harness import runner
+from tests.harness import programs, runner
 from tests.harness.amqp.wire import Value
 from tests.harness.waiting import await_that
+from tests.interfaces.audit import Audit
 from tests.links import migration
 from tests.links.stream_user import StreamUser, at_time
 
@@ -56,6 +59,105 @@ class StreamsTest(migration.MigrationTest):
             proxy.shutdown()
         self.assertEqual(ended.returncode, 69, ended.stdout + ended.stderr)
         return ended.stderr
+
+    def publish(self, broker, bodies):
+        with StreamUser(broker, "log") as user:
+            user.publish(bodies)
+
+    def stream_of(self, broker):
+        return next(row for row in broker.rows("list_queues", "name", "messages") if row["name"] == "log")
+
+    def await_no_clients(self):
+        await_that(lambda: "still connected" not in self.migrate("status").stdout, "no clients")
+
+    def end(self, step, *words):
+        """Returns the report, and the counts of its only row."""
+        report = json.loads(self.migrate(step, "--formatter", "json", *words).stdout)
+        return report, [report["queues"][0].get(key) for key in ("moved", "left", "dropped")]
+
+    def follow(self):
+        follow = self.enterContext(subprocess.Popen(
+            [programs.path("warrenctl"), "-n", self.new.data, "migrate", "follow"], stdout=subprocess.PIPE))
+        self.addCleanup(follow.kill)
+        self.assertIn(b"streams are copied", follow.stdout.readline())
+        return follow
+
+    def test_follow_copies_new_messages_and_offsets_once(self):
+        self.publish(self.old, BODIES[:4])
+        self.migrate("start")
+        self.publish(self.old, BODIES[4:6])
+        self.assertEqual(self.status()["log"].get("uncopied"), 2)
+        first, _ = self.follow(), self.follow()
+        self.publish(self.old, BODIES[6:8])
+        await_that(lambda: self.stream_of(self.new)["messages"] == 8, "follow has caught up")
+        first.kill()
+        self.old.restart()
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES[8:])
+            user.store("reader", 9)
+        with StreamUser(self.new, "log") as user:
+            await_that(lambda: user.stored("reader") == 9, "the offset is translated")
+            self.assertEqual(user.resume("reader", BODIES[-1]), BODIES[10:])
+            user.store("reader", 2)
+            with StreamUser(self.old, "log") as other:
+                other.store("second", 4)
+            await_that(lambda: user.stored("second") == 4, "a later round has passed the first name")
+            self.assertEqual(user.stored("reader"), 2)
+
+        self.assertIn("12 messages were copied, 0 are left", self.migrate("status").stdout)
+        self.assert_content(self.new, BODIES)
+
+    def test_the_proof_of_abort_counts_only_the_messages_of_its_migration(self):
+        for bodies in (BODIES[:4], BODIES[4:7]):
+            self.migrate("start")
+            self.publish(self.new, bodies)
+            await_that(lambda: not self.new.rows("list_connections"), "no clients")
+            self.assertEqual(self.end("abort")[1], [len(bodies), 0, 0])
+
+    def test_finish_refuses_if_retention_has_deleted_messages_without_a_copy(self):
+        self.api("DELETE", "queues/%2F/log")
+        self.api("POST", "definitions", {"queues": [migration.queue("log", "stream", stream_max_segment_size_bytes=1)]})
+        self.publish(self.old, BODIES[:4])
+        self.migrate("start")
+        self.publish(self.old, BODIES[4:9])
+        self.publish(self.old, BODIES[9:10])
+        self.old.ctl("set_policy", "brief", "^log$", '{"max-length-bytes": 1}')
+        await_that(lambda: self.stream_of(self.old)["messages"] == 1, "retention has left one message")
+        self.await_no_clients()
+
+        self.assertNotIn("run migrate finish", self.migrate("status").stdout)
+        self.assertIn("retention has deleted 5 messages", self.migrate("start").stderr)
+        self.assertIn("retention has deleted 5 messages", self.migrate("finish", code=69).stderr)
+        follow = self.follow()
+        report, counts = self.end("finish", "--accept-gaps")
+        self.assertEqual((counts, report["moved"], report["is_exact"]), ([5, 0, 5], 5, True))
+        self.assertEqual([(run["source"], run["target"], run["count"]) for run in report["offsets"]],
+                         [(0, 0, 4), (9, 4, 1)])
+        self.assertEqual(follow.wait(migration.TIMEOUT), 0)
+
+    def test_doctor_names_a_stream_that_nobody_copies(self):
+        self.publish(self.old, BODIES)
+        self.migrate("start")
+        row = next(row for row in self.new.rows("list_global_parameters") if "-stream " in row["name"])
+        self.new.ctl("set_global_parameter", row["name"], json.dumps({**row["value"], "copied_at": 1000}))
+        await_that(lambda: "migrate follow" in self.new.attempt("doctor").stdout, "the finding")
+        self.migrate("start")
+        await_that(lambda: "migrate follow" not in self.new.attempt("doctor").stdout, "the finding has ended")
+
+    def test_the_audit_log_names_what_is_copied(self):
+        with StreamUser(self.old, "log") as user:
+            user.publish(BODIES)
+            user.store("reader", 5)
+        audit = Audit(self.new)
+        self.migrate("start")
+        lines = [line for line in audit.take() if line.get("request", "").endswith("Stream")]
+        self.assertEqual({(line["action"], line.get("object")) for line in lines}, {("stream.written", "log")})
+        self.assertEqual(sum(int(line["details"]["entries"]) for line in lines), len(BODIES))
+        self.assertEqual(lines[-1]["details"], {"reference": "reader", "entries": "0", "offset": "5"})
+        self.publish(self.old, [b"more"])
+        self.migrate("start")
+        self.assertEqual([line for line in audit.take() if line["action"] == "stream.written"
+                          or line.get("object", "").startswith("warren-migration-stream ")], [])
 
     def test_finish_notices_a_message_that_arrives_after_the_copy(self):
         def publish():
