@@ -36,8 +36,8 @@ warren_add_folders(base net proto raft queue amqp amqp10 stream replication stan
                    links federation shovel operations management ui server backup cli tests)
 if(WARREN_TOOLS)
   warren_add_folders(chaos bench examples tools)
-elseif(NOT WARREN_PLANTED_BUGS)
-  warren_add_folders(chaos/hosts)  # The package warren-chaos has two libraries of it.
+else()
+  warren_add_folders(chaos/hosts)  # Two libraries of it are for the package warren-chaos, and for nodes with sanitizers.
 endif()
 
 warren_link_libraries_before_tests()

@@ -11,7 +11,9 @@ if(NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
     target_link_options(warren-${name} PRIVATE -fno-sanitize=all)
     add_dependencies(warrenctl warren-${name})  # So that `./dev chaos` has them.
   endforeach()
+endif()
 
+if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME chaos.engine
     COMMAND Python3::Interpreter -m chaos.hosts.engine_test
