@@ -5,6 +5,16 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#define WARREN_CRC_TARGET __attribute__((target("sse4.2")))
+#elif defined(__aarch64__)
+#include <sys/auxv.h>
+// Only the marked functions may use the instructions, which are optional before ARMv8.1. They are
+// written in assembly, because <arm_acle.h> of clang 14 needs a flag for the whole file.
+#if defined(__clang__)
+#define WARREN_CRC_TARGET __attribute__((target("crc")))
+#else
+#define WARREN_CRC_TARGET __attribute__((target("+crc")))
+#endif
 #endif
 
 #include "base/check.h"
@@ -86,13 +96,13 @@ uint32_t ExtendPortable(uint32_t crc, std::string_view bytes) {
   return ~ExtendByByte(state, bytes);
 }
 
-#if defined(__x86_64__)
+#if defined(WARREN_CRC_TARGET)
 
 namespace {
 
-// The instruction has a latency of 3 cycles but can start every cycle. So three adjacent lanes are
-// computed in parallel. The first two checksums are then extended over the following lanes:
-// multiplied by x^(8 * kLaneBytes), with one table lookup per byte.
+// The instruction has a latency of up to 3 cycles but can start every cycle. So three adjacent
+// lanes are computed in parallel. The first two checksums are then extended over the following
+// lanes: multiplied by x^(8 * kLaneBytes), with one table lookup per byte.
 constexpr size_t kLaneBytes = 256;
 
 constexpr std::array<ByteTable, 4> MakeLaneShiftTables() {
@@ -116,30 +126,48 @@ uint64_t Load64(const char* at) {
   return value;
 }
 
+#if defined(__x86_64__)
+bool HasInstruction() { return __builtin_cpu_supports("sse4.2") != 0; }
+WARREN_CRC_TARGET uint64_t Step64(uint64_t state, uint64_t word) {
+  return _mm_crc32_u64(state, word);
+}
+WARREN_CRC_TARGET uint32_t Step8(uint32_t state, uint8_t byte) { return _mm_crc32_u8(state, byte); }
+#else
+bool HasInstruction() { return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
+WARREN_CRC_TARGET uint64_t Step64(uint64_t state, uint64_t word) {
+  asm("crc32cx %w0, %w0, %x1" : "+r"(state) : "r"(word));
+  return state;
+}
+WARREN_CRC_TARGET uint32_t Step8(uint32_t state, uint8_t byte) {
+  asm("crc32cb %w0, %w0, %w1" : "+r"(state) : "r"(uint32_t{byte}));
+  return state;
+}
+#endif
+
 }  // namespace
 
-bool HardwareAvailable() { return __builtin_cpu_supports("sse4.2") != 0; }
+bool HardwareAvailable() { return HasInstruction(); }
 
-__attribute__((target("sse4.2"))) uint32_t ExtendHardware(uint32_t crc, std::string_view bytes) {
+WARREN_CRC_TARGET uint32_t ExtendHardware(uint32_t crc, std::string_view bytes) {
   uint64_t state = ~crc;
   for (; bytes.size() >= 3 * kLaneBytes; bytes.remove_prefix(3 * kLaneBytes)) {
     uint64_t second = 0;
     uint64_t third = 0;
     const char* at = bytes.data();
     for (const char* end = at + kLaneBytes; at != end; at += 8) {
-      state = _mm_crc32_u64(state, Load64(at));
-      second = _mm_crc32_u64(second, Load64(at + kLaneBytes));
-      third = _mm_crc32_u64(third, Load64(at + 2 * kLaneBytes));
+      state = Step64(state, Load64(at));
+      second = Step64(second, Load64(at + kLaneBytes));
+      third = Step64(third, Load64(at + 2 * kLaneBytes));
     }
     const uint32_t two =
         ShiftOverLane(static_cast<uint32_t>(state)) ^ static_cast<uint32_t>(second);
     state = ShiftOverLane(two) ^ third;
   }
   for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
-    state = _mm_crc32_u64(state, Load64(bytes.data()));
+    state = Step64(state, Load64(bytes.data()));
   }
   auto narrow = static_cast<uint32_t>(state);
-  for (const char byte : bytes) narrow = _mm_crc32_u8(narrow, static_cast<uint8_t>(byte));
+  for (const char byte : bytes) narrow = Step8(narrow, static_cast<uint8_t>(byte));
   return ~narrow;
 }
 

@@ -20,8 +20,8 @@ uint32_t Crc32cCombine(uint32_t crc_a, uint32_t crc_b, uint64_t b_bytes);
 
 namespace crc32c_internal {
 
-// The two implementations, exposed for tests. ExtendHardware() uses the SSE4.2 instruction and
-// requires HardwareAvailable().
+// The two implementations, exposed for tests. ExtendHardware() uses the instruction of x86-64 or
+// arm64, and requires HardwareAvailable().
 uint32_t ExtendPortable(uint32_t crc, std::string_view bytes);
 bool HardwareAvailable();
 uint32_t ExtendHardware(uint32_t crc, std::string_view bytes);
