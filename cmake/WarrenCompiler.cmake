@@ -41,6 +41,12 @@ if(NOT WARREN_SANITIZE)
   add_compile_options(-D_FORTIFY_SOURCE=2)
 endif()
 
+# Replicas on different processors must compute the same results. By default, char has no sign on arm64, and the
+# compiler fuses multiplications with additions, which rounds differently.
+if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
+  add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
+
 # The compiler spends nine tenths of its time on headers. Sources that are compiled as a group read them
 # only once (docs/decisions/0022). So names in anonymous namespaces must be unique within a target.
 # Sources for which this is impractical are listed after APART (WarrenTargets.cmake).

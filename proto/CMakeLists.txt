@@ -16,6 +16,7 @@ add_library(warren::proto ALIAS warren_proto)
 # Each .proto file that defines a gRPC service is a separate library, so that users of the catalog
 # do not link gRPC.
 set(generated_services)
+find_program(WARREN_GRPC_PLUGIN grpc_cpp_plugin REQUIRED)  # In a cross build, gRPC's own target cannot run here.
 foreach(contract IN ITEMS admin backup_admin message_admin peer_call preview site standby_admin)
   set(target warren_${contract}_proto)
   add_library(${target} STATIC ${contract}.proto)
@@ -28,7 +29,7 @@ foreach(contract IN ITEMS admin backup_admin message_admin peer_call preview sit
     TARGET ${target}
     LANGUAGE grpc
     OUT_VAR service
-    PLUGIN "protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>"
+    PLUGIN "protoc-gen-grpc=${WARREN_GRPC_PLUGIN}"
     GENERATE_EXTENSIONS .grpc.pb.h .grpc.pb.cc
     PROTOC_OUT_DIR "${PROJECT_BINARY_DIR}/proto")
   target_include_directories(${target} SYSTEM PUBLIC "${PROJECT_BINARY_DIR}")
