@@ -276,7 +276,10 @@ void LogReady(const Server& server, const base::Logger& logger) {
                                   "no user exists: create one with warrenctl add_user, then "
                                   "grant it permissions with warrenctl set_permissions"}});
   }
-  logger.Info("server.ready", {{"version", kVersion}, {"ports", server.Ports()}});
+  // Testcontainers and many scripts wait for these words of RabbitMQ's log.
+  logger.Info(
+      "server.ready",
+      {{"version", kVersion}, {"ports", server.Ports()}, {"note", "Server startup complete"}});
   // NOLINT: flushed, because other programs wait for this line.
   std::cout << "ready " << server.Ports() << std::endl;
 }

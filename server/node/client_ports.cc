@@ -144,10 +144,14 @@ absl::Status ClientPorts::Update(Part* part) {
   part->listeners.Start(sockets_, post, log_, std::move(services));
   part->state = Part::State::kListening;
   for (const net::ListenerReport& report : part->listeners.reports()) {
+    // Testcontainers for Go waits for these words of RabbitMQ's log if TLS is configured.
+    const std::string note =
+        absl::StrCat("started ", report.tls ? "TLS (SSL)" : "TCP", " listener on ", report.address);
     log_.Info("listener.started", {{"name", report.name},
                                    {"address", report.address},
                                    {"tls", report.tls},
-                                   {"protocol", part->protocol->listener}});
+                                   {"protocol", part->protocol->listener},
+                                   {"note", note}});
   }
   return status;
 }
