@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <mutex>
@@ -149,6 +150,11 @@ absl::Status Transfer::SetTls() {
     WARREN_RETURN_IF_ERROR(CheckTlsFile(tls.ca_file));
     Set(CURLOPT_CAINFO, tls.ca_file.c_str());
     Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  } else {
+    // OpenSSL reads these variables for all other clients. libcurl ignores them, and knows only the
+    // paths of the distribution that has built it.
+    if (const char* const file = std::getenv("SSL_CERT_FILE")) Set(CURLOPT_CAINFO, file);
+    if (const char* const folder = std::getenv("SSL_CERT_DIR")) Set(CURLOPT_CAPATH, folder);
   }
   if (tls.certificate_file.empty()) return absl::OkStatus();
   WARREN_RETURN_IF_ERROR(CheckTlsFile(tls.certificate_file));

@@ -1,6 +1,7 @@
 """The HTTP backend, and with it the parts that all backends share: chain, cache, diagnosis and owners of links."""
 
 import http.server
+import os
 import pathlib
 import re
 import signal
@@ -10,6 +11,7 @@ import tempfile
 import threading
 import unittest
 import urllib.parse
+from unittest import mock
 
 from tests.harness import certificates, http_client, programs, runner
 from tests.harness.amqp.player import Mismatch
@@ -137,6 +139,12 @@ class HttpBackendTest(BackendCase):
             self.assertEqual(self.node.rows("explain_access", "ann")[0]["answer"], "error")
             self.assertTrue(self.declares(self.node.client(), "q"))
         self.assert_refused(**ANN)
+
+    def test_authorities_of_the_system_are_those_of_openssl(self):
+        own = certificates.issue(self.enterContext(tempfile.TemporaryDirectory()))
+        with mock.patch.dict(os.environ, SSL_CERT_FILE=own.cacertfile):
+            self.start(certificate=own)
+        await_that(lambda: self.node.rows("explain_access", "ann")[0]["answer"] == "allowed", "the server is trusted")
 
     def test_certificate_of_the_server_is_verified(self):
         own, other = (certificates.issue(self.enterContext(tempfile.TemporaryDirectory())) for _ in range(2))
