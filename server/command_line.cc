@@ -21,7 +21,8 @@ Examples:
   warrend --bootstrap-admin alice < password.txt
       Create an administrator while the node is stopped
   warrend --dev --set data_dir=data
-      Start a node for development, with the user guest and the password guest
+      Start a node for development, with the user guest and the password guest. Without data_dir,
+      a user who cannot write to /var/lib/warren gets ~/.local/state/warren
   WARREN_HEARTBEAT=30 warrend --print-config
       Print the effective configuration and the source of each value
 

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <set>
 #include <span>
@@ -18,6 +19,7 @@
 
 #include "base/data_directory.h"
 #include "server/config/decoder.h"
+#include "server/config/environment.h"
 #include "server/config/key.h"
 #include "server/config/rabbitmq_environment.h"
 #include "server/config/rabbitmq_files.h"
@@ -38,11 +40,20 @@ bool IsForeign(const std::string& name) {
   return of_kubernetes || name == "WARREN_CONFIG";
 }
 
+// Returns whether this process can write to the folder, or can create it.
+bool CanWriteTo(std::filesystem::path folder) {
+  while (access(folder.c_str(), W_OK) != 0) {
+    if (errno != ENOENT || !folder.has_relative_path()) return false;
+    folder = folder.parent_path();
+  }
+  return true;
+}
+
 class Loader {
  public:
   Assembled Load(const ConfigSources& sources) {
-    if (sources.development) TakeDevelopment();
     TakeDataDirectory(sources.state_folder);
+    if (sources.development) TakeDevelopment(sources);
     const std::vector<std::string> variables =
         sources.only_files ? std::vector<std::string>() : sources.environment;
     RabbitMqEnvironment rabbitmq = ReadRabbitMqEnvironment(variables);
@@ -118,10 +129,14 @@ class Loader {
     settings_.push_back({.key = "data_dir", .value = directory, .origin = origin});
   }
 
-  void TakeDevelopment() {
+  void TakeDevelopment(const ConfigSources& sources) {
     const Origin origin{.kind = OriginKind::kFlag, .file = "--dev"};
     settings_.push_back({.key = "default_user", .value = "guest", .origin = origin});
     settings_.push_back({.key = "default_pass", .value = "guest", .origin = origin});
+    const std::string home = ValueOfVariable(sources.environment, "HOME");
+    if (home.empty() || CanWriteTo(base::DefaultDataDirectory(sources.state_folder))) return;
+    settings_.push_back(
+        {.key = "data_dir", .value = home + "/.local/state/warren", .origin = origin});
   }
 
   static bool IsThere(const std::string& path) { return access(path.c_str(), F_OK) == 0; }

@@ -215,5 +215,18 @@ TEST_F(ConfigLoadTest, DevelopmentModeCreatesGuestByDefault) {
   EXPECT_EQ(loaded.config.access.default_user, "a");
 }
 
+TEST_F(ConfigLoadTest, DevelopmentModeUsesTheHomeFolderIfTheDataDirectoryCannotBeCreated) {
+  ConfigSources sources = {
+      .default_files = {}, .state_folder = "/dev/null/lib", .environment = {"HOME=/ann"}};
+  EXPECT_EQ(LoadConfig(sources).config.node.data_dir, "/dev/null/lib/warren");
+  sources.development = true;
+  EXPECT_EQ(LoadConfig(sources).config.node.data_dir, "/ann/.local/state/warren");
+  sources.overrides = {"data_dir=/srv/data"};
+  EXPECT_EQ(LoadConfig(sources).config.node.data_dir, "/srv/data");
+  sources.overrides.clear();
+  sources.state_folder = "/tmp/not/yet/created";
+  EXPECT_EQ(LoadConfig(sources).config.node.data_dir, "/tmp/not/yet/created/warren");
+}
+
 }  // namespace
 }  // namespace warren::server
