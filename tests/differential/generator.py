@@ -15,6 +15,7 @@ TTL, EXPIRES = "TTL", "EXPIRES"  # Times that end during each step `wait`, and n
 HOUR = 3_600_000
 _ELEVEN_YEARS = 11 * 366 * 24 * HOUR
 PUBLISHER, CHANNELS = 1, (2, 3, 4)
+FIRST_MIXED_SEED = 5001  # Programs of lower seeds have one theme each. The others combine the themes.
 
 _MIRRORS = ({"ha-mode": "all"}, {"ha-mode": "all", "ha-sync-mode": "automatic"}, {"ha-mode": "exactly", "ha-params": 2},
             {"ha-mode": "exactly", "ha-params": 3, "ha-promote-on-shutdown": "always"})
@@ -56,6 +57,7 @@ class _Generator:
         self._is_quorum = self._kind == "quorum"
         self._messages = 0
         self._sources = ["a"]  # The queues that clients read.
+        self._exchange = ""  # It routes the key a to the queue a.
         self._reads = {}  # channel -> the queue that it reads
         self._speeds = {}  # channel -> how its consumers acknowledge
         self._in_transaction = set()
@@ -64,8 +66,11 @@ class _Generator:
         self._has_active_consumer = False
         if self._mirrors:
             self._add("policy", "mirrors", "", 0, self._mirrors)
-        self._pick(*[self._consumers] * 6, *[self._limits] * 4, *[self._policies] * 3, *[self._routing] * 2,
-                   *[self._arguments] * 2, *[self._ttl] * 2, self._expiry)()
+        if seed >= FIRST_MIXED_SEED:
+            self._mixture()
+        else:
+            self._pick(*[self._consumers] * 6, *[self._limits] * 4, *[self._policies] * 3, *[self._routing] * 2,
+                       *[self._arguments] * 2, *[self._ttl] * 2, self._expiry)()
 
     def _chance(self, share):
         return self._random() < share
@@ -207,6 +212,44 @@ class _Generator:
             self._add("clear", "policy", "p")
         self._add("wait")
 
+    def _mixture(self):
+        """Draws each feature independently of the others."""
+        has_ttl, has_changes = self._chance(0.15), self._chance(0.4)
+        dead_letters = self._dead_letters(may_return=not has_ttl) if self._chance(0.65) else {}
+
+        def settings():
+            drawn = (self._limit() if self._chance(0.65) else {}) | (dead_letters if self._chance(0.85) else {})
+            if self._is_quorum and self._chance(0.35):
+                drawn["delivery-limit"] = self._pick(0, 1, 2)
+            return drawn | ({"message-ttl": TTL} if has_ttl else {})
+
+        def change():
+            name, priority = self._pick(("p", 1), ("q", 2))
+            disputed = self._pick({}, {}, {"queue-leader-locator": "balanced"}, {"max-in-memory-length": 10})
+            if definition := settings() | disputed | (self._mirrors if self._chance(0.7) else {}):
+                self._add("policy", name, "a$", priority, definition)
+            else:
+                self._add("clear", "policy", name)
+
+        arguments = self._with_priorities(0.25)
+        if self._chance(0.6):
+            arguments["x-single-active-consumer"] = self._has_active_consumer = True
+        self._configure("a", {} if has_changes and self._chance(0.5) else settings(), arguments)
+        if self._chance(0.2):
+            self._exchange = "y"
+            self._add("exchange", "y", "topic", {})
+            self._queue("c", {}, is_quorum=False)
+            for queue in "ac":
+                self._add("bind", queue, "y", self._pick("#", "*"), {})
+        steps = [*self._traffic(), self._consume, self._leave, *[change] * (3 * has_changes),
+                 *[self._transaction] * self._pick(0, 0, 0, 3)]
+        self._mix(self._pick(0, 1, 2), self._consume)
+        self._publish()
+        self._mix(self._pick(5, 8), *steps)
+        if has_ttl:
+            self._add("wait")
+        self._mix(3, *steps)
+
     # Settings
 
     def _queue(self, name, arguments, flags=None, is_quorum=None):
@@ -254,13 +297,13 @@ class _Generator:
         return [*[self._publish] * 3, *[self._settle] * 5, self._consume, self._consume, self._get, self._leave,
                 self._rarity]
 
-    def _publish(self, exchange="", key="a", headers=None, count=None, channel=PUBLISHER):
+    def _publish(self, exchange=None, key="a", headers=None, count=None, channel=PUBLISHER):
         for _ in range(count or self._pick(1, 1, 2, 3, 4)):
             properties = {"priority": self._pick(*self._priorities), "expiration": self._pick(*self._expirations),
                           "delivery-mode": self._pick(2, 2, 2, None), "headers": headers or None,
                           "message-id": self._pick(None, None, None, "id")}
             self._messages += 1
-            self._add("publish", channel, exchange, key, self._messages,
+            self._add("publish", channel, self._exchange if exchange is None else exchange, key, self._messages,
                       {name: value for name, value in properties.items() if value is not None})
 
     def _reader(self, *channels):

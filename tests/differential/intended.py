@@ -153,6 +153,20 @@ def _(case):
             and left and served and min(served) < max(left))
 
 
+@_entry("Of waiting consumers with equal priority, the oldest becomes the single active one")
+def _(case):
+    """So it is in RabbitMQ 3.10. The quorum queues of 4.2 prefer the one with the larger prefetch."""
+    ours, theirs = arrivals(case.ours), arrivals(case.theirs)
+    if (case.version != "4.2" or not case.is_quorum("a") or not case.settings("a").get("single-active-consumer")
+            or len(ours) != 1 or len(theirs) != 1 or ours.keys() == theirs.keys()):
+        return False
+    consumers = [(step[1], step[4].get("x-priority", 0), step[4].get("prefetch") or float("inf"))
+                 for step in case.steps if step[0] == "consume" and step[2] == "a"]
+    return kept(case.ours) >= kept(case.theirs) and any(
+        older[0] in ours and newer[0] in theirs and older[1] == newer[1] and older[2] < newer[2]
+        for older, newer in itertools.combinations(consumers, 2))
+
+
 @_entry("Messages from `basic.get` do not count towards a prefetch limit")
 def _(case):
     """RabbitMQ counts those that a channel holds when it sets a global limit, and no later ones."""
@@ -321,6 +335,24 @@ def _(case):
     is_new = case.field == "x-acquired-count" or case.field.startswith("x-last-death-") and case.version == "3.10"
     return (is_new and case.theirs == UNCHANGED
             or (case.field, case.ours, case.theirs) == ("x-delivery-count", UNCHANGED, 0))
+
+
+@_entry("A requeued message expires before a length limit applies", "field")
+def _(case):
+    """RabbitMQ's classic queues apply the limit first, and name it as the reason."""
+    return (case.drops_head("a") and ["wait"] in case.steps
+            and str(case.ours).replace("expired", "maxlen") == str(case.theirs).replace("expired", "maxlen")
+            and str(case.ours).count("expired") > str(case.theirs).count("expired"))
+
+
+@_entry("A handover at a length limit can mark a message as redelivered", "field")
+def _(case):
+    """The leaving consumer holds its returned messages until the handover, so that the limit does not drop them. If one
+    has reached the delivery limit, it holds the next message instead."""
+    settings = case.settings("a")
+    return (case.is_quorum("a") and case.drops_head("a") and settings.get("single-active-consumer")
+            and "delivery-limit" in settings and any(step[0] == "close" for step in case.steps)
+            and (case.field, case.ours, case.theirs) == ("redelivered", True, UNCHANGED))
 
 
 @_entry("A dead letter is a new message for its queue", "field")

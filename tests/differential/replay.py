@@ -10,7 +10,7 @@ from tests.differential import comparison, generator, intended, judge
 from tests.harness import programs, runner
 
 _FILE = pathlib.Path(__file__).with_name("recorded.json.gz")
-_SEEDS = range(1, 301)
+_SEEDS = [*range(1, 301), *range(generator.FIRST_MIXED_SEED, generator.FIRST_MIXED_SEED + 50)]
 
 
 def record(pool, rabbitmqs):
