@@ -135,7 +135,7 @@ absl::StatusOr<bool> CloseHoldingQueue(const Context& context, const HoldingQueu
   // The condition of a deletion ignores leased messages. A delayed one may still be on its way.
   const auto stats = GetQueueStats(context.broker, *holder.queue);
   return stats.ok() && stats->counts.total() + stats->counts.delayed == 0 &&
-         context.broker.DeleteQueue(holder.queue, {.if_empty = true, .if_none_delayed = true}).ok();
+         context.broker.DeleteQueue(holder.queue, {.if_empty = true, .if_no_messages = true}).ok();
 }
 
 }  // namespace warren::operations

@@ -209,7 +209,7 @@ absl::Status NodeEvacuation::DeleteEmpty(const std::vector<Part>& parts) const {
   for (const Part& part : parts) {
     if (part.queue->is_movable()) continue;
     const auto deleted =
-        context_.broker.DeleteQueue(part.queue, {.if_empty = true, .if_none_delayed = true});
+        context_.broker.DeleteQueue(part.queue, {.if_empty = true, .if_no_messages = true});
     if (!deleted.ok() && !absl::IsNotFound(deleted.status())) return deleted.status();
   }
   return absl::OkStatus();

@@ -212,7 +212,8 @@ struct CancelDelayed {
 struct Remove {
   bool if_unused = false;
   bool if_empty = false;
-  bool if_none_delayed = false;  // Not in AMQP. Requires protocol version 9.
+  // Like `if_empty`, but messages in any state count. Not in AMQP. Requires protocol version 9.
+  bool if_no_messages = false;
   friend bool operator==(const Remove&, const Remove&) = default;
 };
 // The queue was redeclared, which counts as use (QueueConfig::expires).

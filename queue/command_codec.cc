@@ -77,7 +77,7 @@ void Fields(Io& io, For<Io, Purge>& command) {
 }
 template <typename Io>
 void Fields(Io& io, For<Io, Remove>& command) {
-  io.Flags(command.if_unused, command.if_empty, command.if_none_delayed);
+  io.Flags(command.if_unused, command.if_empty, command.if_no_messages);
 }
 template <typename Io>
 void Fields(Io& io, For<Io, Upgrade>& command) {

@@ -159,7 +159,7 @@ TEST(QueueCommandGoldenTest, TheQueueAsAWhole) {
   ExpectBytes(CancelDelayed{{DelayKey(5), DelayKey(3), DelayKey(3)}}, "01 0f 03 0a 03 00");
   ExpectBytes(Remove{.if_unused = true, .if_empty = false}, "01 10 01");
   ExpectBytes(Remove{.if_unused = false, .if_empty = true}, "01 10 02");
-  ExpectBytes(Remove{.if_empty = true, .if_none_delayed = true}, "01 10 06");
+  ExpectBytes(Remove{.if_empty = true, .if_no_messages = true}, "01 10 06");
   ExpectBytes(Touch(), "01 11");
   ExpectBytes(Tick(), "01 12");
   ExpectBytes(Upgrade{300}, "01 14 ac02");

@@ -95,7 +95,7 @@ TEST(MachineRemoveTest, IfEmptyFailsWithReadyMessages) {
 TEST(MachineRemoveTest, IfNoneDelayedFailsWithADelayedMessage) {
   MachineFixture queue;
   queue.Publish({{.delay = kSecond}});
-  queue.Apply(Remove{.if_empty = true, .if_none_delayed = true});
+  queue.Apply(Remove{.if_empty = true, .if_no_messages = true});
   EXPECT_EQ(queue.effects().remove, RemoveResult::kNotEmpty);
   EXPECT_EQ(queue.counts().delayed, 1u);
 }

@@ -64,7 +64,7 @@ void QueueState::On(const Remove& command) {
   }
   // A message that is not ready may become so: after its delay, or when it is returned.
   if ((command.if_empty && !ready_.empty()) ||
-      (command.if_none_delayed && GetCounts().total() + GetCounts().delayed > 0)) {
+      (command.if_no_messages && GetCounts().total() + GetCounts().delayed > 0)) {
     effects_->remove = RemoveResult::kNotEmpty;
     return;
   }

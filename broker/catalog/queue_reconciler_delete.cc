@@ -85,14 +85,14 @@ void QueueReconciler::DeleteBoth(const QueuePointer& queue, DeleteConditions con
   if (auto refusal = platform_.catalog->CannotDelete(*queue)) return done(*std::move(refusal));
   const bool is_conditional = conditions.if_unused || conditions.if_empty;
   // RabbitMQ refuses if-empty for quorum queues, and so keeps their unacknowledged messages.
-  const bool keeps_all = conditions.if_none_delayed ||
+  const bool keeps_all = conditions.if_no_messages ||
                          (conditions.if_empty && queue->type == cluster::QueueType::kQuorum);
   platform_.shard->Ask(
       queue->group, queue->members,
       queue::Remove{.if_unused = conditions.if_unused,
                     .if_empty = conditions.if_empty,
-                    .if_none_delayed = keeps_all && platform_.shard->protocol() >=
-                                                        replication::kProtocolMirroredQueues},
+                    .if_no_messages = keeps_all && platform_.shard->protocol() >=
+                                                       replication::kProtocolMirroredQueues},
       is_conditional ? kConditionalDeleteTimeout : kDeleteTimeout,
       [this, queue, is_conditional, acting_user, history = std::move(history),
        done = std::move(done)](const replication::Reply& reply) mutable {

@@ -45,7 +45,8 @@ struct Changed {
 struct DeleteConditions {
   bool if_unused = false;
   bool if_empty = false;
-  bool if_none_delayed = false;  // Only with `if_empty`, and only from protocol version 9 on.
+  // Messages in any state count. Only with `if_empty`, and only from protocol version 9 on.
+  bool if_no_messages = false;
 };
 
 // Called by connections on their shard. Each call is answered exactly once, later, on the same

@@ -329,7 +329,9 @@ void Model::Do(const queue::Remove& command) {
     effects_->remove = queue::RemoveResult::kInUse;
     return;
   }
-  if (command.if_empty && messages_.ready_count() > 0) {
+  const bool has_messages = !messages_.all().empty() || !messages_.delayed().empty();
+  if ((command.if_empty && messages_.ready_count() > 0) ||
+      (command.if_no_messages && has_messages)) {
     effects_->remove = queue::RemoveResult::kNotEmpty;
     return;
   }
