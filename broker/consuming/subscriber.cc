@@ -18,7 +18,9 @@ void BeginEnd(const Holder& holder) {
   holder.handle->Drain(holder.number, 0);
 }
 void FinishEnd(const Holder& holder) {
-  if (holder.handle->queue()->config.single_active_consumer) holder.handle->HandOver(holder.number);
+  if (!holder.handle->queue()->config.single_active_consumer) return;
+  holder.handle->HandOver(holder.number);
+  holder.handle->Abandon(holder.number);
 }
 
 // Between their return and the cancel, a length limit would drop messages that the next single
@@ -71,6 +73,7 @@ void Subscriber::PrepareHandOver(const Consumer& consumer) {
   SendSettlement();
   holder.handle->Drain(holder.number, 0);
   holder.handle->Settle(holder.number, queue::Verdict::kReturn, kAllKeys);
+  holder.handle->HandOver(holder.number);
 }
 
 // The first credit is granted immediately, so that a client that cancels the consumer right away

@@ -132,9 +132,9 @@ class QueueHandle {
   virtual void Cancel(replication::ConsumerNumber consumer) = 0;
   // Cancels the consumer without further calls. Use it before the consumer is destroyed.
   virtual void Abandon(replication::ConsumerNumber consumer) = 0;
-  // Like Abandon(), after the consumer's messages were settled. The queue takes back those that are
-  // on their way before it serves the next single active consumer.
-  virtual void HandOver(replication::ConsumerNumber consumer) { Abandon(consumer); }
+  // Call after the messages of a single active consumer were settled, and directly before Cancel()
+  // or Abandon(). The queue takes back those that are on their way before it serves the successor.
+  virtual void HandOver(replication::ConsumerNumber /*consumer*/) {}
   // For consumers without prefetch: permits `credit` more messages.
   virtual void Grant(replication::ConsumerNumber consumer, uint32_t credit) = 0;
   // Grants `credit`, lets the queue use all of the consumer's credit for the messages that it has

@@ -254,7 +254,6 @@ void SessionHandle::HandOver(ConsumerNumber consumer) {
   if (session_ != nullptr && consumers_.contains(consumer) &&
       context_->shard->protocol() >= replication::kProtocolMirroredQueues)
     session_->CancelConsumer(consumer, /*returns_leases=*/true);
-  Abandon(consumer);
 }
 
 void SessionHandle::Grant(ConsumerNumber consumer, uint32_t credit) {
@@ -267,14 +266,7 @@ void SessionHandle::Drain(ConsumerNumber consumer, uint32_t credit) {
 
 bool SessionHandle::Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys) {
   if (verdict == queue::Verdict::kSettle) traffic_->acknowledged += keys.size();
-  if (session_ == nullptr) return false;
-  const bool is_settled = session_->Settle(consumer, verdict, keys);
-  // A single active consumer returns all keys when it leaves. That includes the messages that are
-  // on their way to it, which only the cancel can take back.
-  if (keys.last == queue::OrderKey(UINT64_MAX) && queue()->config.single_active_consumer &&
-      context_->shard->protocol() >= replication::kProtocolMirroredQueues)
-    session_->CancelConsumer(consumer, /*returns_leases=*/true);
-  return is_settled;
+  return session_ != nullptr && session_->Settle(consumer, verdict, keys);
 }
 
 void SessionHandle::SendSettlements() {
