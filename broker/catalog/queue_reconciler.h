@@ -211,7 +211,7 @@ class QueueReconciler final : public CatalogListener {
   void CheckOwners();
   void DropTransientExchanges();
   void DropUnmovedQueues();
-  void DropIfUnmoved(replication::GroupId group);
+  void DropIfUnmoved(replication::GroupId group, std::vector<cluster::NodeId> without_replica);
   void FinishStart();
 
   base::Logger logger_;

@@ -17,7 +17,8 @@ using replication::ShardNo;
 
 namespace {
 
-constexpr absl::Duration kUnmovedTimeout = absl::Seconds(10);  // Enough for an election.
+// The members are then read again, and the probe is repeated. Its answer needs only a round trip.
+constexpr absl::Duration kProbeTimeout = absl::Seconds(10);
 
 bool IsBehind(const replication::Group& group) {
   if (group.core() == nullptr) return false;
@@ -72,29 +73,31 @@ void QueueReconciler::DropUnmovedQueues() {
         ended.push_back(queue->group);
     }
   }
-  for (const GroupId group : ended) DropIfUnmoved(group);
+  for (const GroupId group : ended) DropIfUnmoved(group, {platform_.shard->self()});
 }
 
-// A restored directory may be older than the move. Then other members have the group, and one of
-// them answers, or asks this node for its vote, after which WasRemoved() is false.
-void QueueReconciler::DropIfUnmoved(GroupId group) {
+// A restored directory may be older than the move, and then other members have the group. So the
+// queue is deleted only when each member has answered that it has no replica.
+void QueueReconciler::DropIfUnmoved(GroupId group, std::vector<cluster::NodeId> without_replica) {
   const QueuePointer* const found = platform_.catalog->catalog()->state().FindQueue(group);
   if (found == nullptr || !platform_.shard->WasRemoved(group)) return;
   const QueuePointer queue = *found;
-  std::vector<cluster::NodeId> others = queue->members;
-  if (std::erase(others, platform_.shard->self()) == 0) return;
-  const cluster::DeleteQueue drop{.vhost = queue->vhost, .name = queue->name, .group = group};
-  if (others.empty()) return platform_.catalog->SubmitHere(drop, nullptr);
-  const auto are_up = [this, others] {
-    return std::ranges::all_of(others, [this](auto node) { return platform_.shard->Hears(node); });
-  };
+  if (std::ranges::count(queue->members, platform_.shard->self()) == 0) return;
+  const auto next = std::ranges::find_if(queue->members, [&without_replica](cluster::NodeId node) {
+    return std::ranges::count(without_replica, node) == 0;
+  });
+  if (next == queue->members.end()) {
+    return platform_.catalog->SubmitHere(
+        cluster::DeleteQueue{.vhost = queue->vhost, .name = queue->name, .group = group}, nullptr);
+  }
+  const cluster::NodeId member = *next;
   platform_.shard->Ask(
-      group, others, replication::GetMembers(), kUnmovedTimeout * platform_.shard->timeout_factor(),
-      [this, drop, are_up, were_up = are_up()](const replication::Reply& reply) {
-        if (reply.code == absl::StatusCode::kOk || !platform_.shard->WasRemoved(drop.group)) return;
-        const bool is_gone = reply.code == absl::StatusCode::kNotFound || (were_up && are_up());
-        if (!is_gone) return DropIfUnmoved(drop.group);
-        platform_.catalog->SubmitHere(drop, nullptr);
+      group, {member}, replication::GetMembers{.is_probe = true},
+      kProbeTimeout * platform_.shard->timeout_factor(),
+      [this, group, member, without_replica](const replication::Reply& reply) mutable {
+        if (reply.code == absl::StatusCode::kOk) return;
+        if (reply.code == absl::StatusCode::kNotFound) without_replica.push_back(member);
+        DropIfUnmoved(group, std::move(without_replica));
       });
 }
 

@@ -308,6 +308,37 @@ TEST_F(LateRequestTest, LateCreationOnAFormerMemberCannotVote) {
   EXPECT_TRUE(At(4).Find(queue_->group)->core()->GetStatus().hard_state.amnesiac);
 }
 
+// n4 fails before it has moved the queue from its memory to the disk.
+TEST_F(LateRequestTest, UnmovedQueueStaysUntilEachMemberHasDeniedAReplica) {
+  cluster::DeclareQueue declare;
+  declare.vhost = "/";
+  declare.name = "unmoved";
+  declare.durable = false;
+  declare.members = {NodeId(4)};
+  declare.home_incarnation = At(4).incarnation();
+  ASSERT_TRUE(world_.Order(declare));
+  Use("unmoved");
+  ASSERT_TRUE(Await([this] { return At(4).Find(queue_->group) != nullptr; }));
+  world_.timeline().Run(Seconds(1));  // The record of the group reaches the disk.
+  At(4).Kill();
+  cluster::PutPolicy mirror;
+  mirror.policy.vhost = "/";
+  mirror.policy.name = "ha";
+  mirror.policy.pattern = "^unmoved$";
+  mirror.policy.definition = {{"ha-mode", "exactly"}, {"ha-params", 3}};
+  ASSERT_TRUE(world_.Order(mirror));
+  ASSERT_TRUE(world_.Order(
+      cluster::PlaceQueue{.group = queue_->group, .members = {NodeId(4), NodeId(2), NodeId(3)}}));
+  Stall(3, 4);  // Its heartbeats still arrive.
+  At(4).Start();
+  const auto is_deleted = [this] {
+    return world_.CatalogOf(At(1)).FindQueue("/", "unmoved") == nullptr;
+  };
+  EXPECT_FALSE(world_.timeline().Run(Seconds(25), is_deleted));
+  EndStall(3, 4);
+  EXPECT_TRUE(Await(is_deleted));
+}
+
 TEST(LateRequestSimTest, FindsARequestThatIsExecutedTwice) {
   BrokerSetup setup = CalmSetup();
   setup.chaos = Seconds(10);

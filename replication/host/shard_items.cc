@@ -225,6 +225,15 @@ void Shard::On(FromShard item) {
 }
 
 void Shard::OnToLeader(NodeId from, GroupId group, SessionMessage message) {
+  const auto* const request = std::get_if<Request>(&message);
+  const auto* const get = request == nullptr ? nullptr : std::get_if<GetMembers>(&request->what);
+  if (get != nullptr && get->is_probe) {
+    Reply reply;
+    reply.id = request->id;
+    reply.code = Find(group) != nullptr ? absl::StatusCode::kOk : absl::StatusCode::kNotFound;
+    SendToSession(from, request->shard, group, std::move(reply));
+    return;
+  }
   if (Group* const found = Find(group)) {
     // A client is waiting, so the group need not wait for the election rate limit.
     const NodeId leader = found->leader();
@@ -240,7 +249,7 @@ void Shard::OnToLeader(NodeId from, GroupId group, SessionMessage message) {
                                  .why = gone ? SessionRefusal::kGone : SessionRefusal::kNotLeader,
                                  .leader = {},
                                  .retry_after = {}});
-  } else if (const auto* request = std::get_if<Request>(&message)) {
+  } else if (request != nullptr) {
     SendToSession(from, request->shard, group,
                   Reply{.id = request->id,
                         .code = gone ? absl::StatusCode::kNotFound : absl::StatusCode::kUnavailable,

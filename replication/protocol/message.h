@@ -69,6 +69,9 @@ struct MachineCall {
 // Works for groups of any kind.
 struct GetMembers {
   bool voters_only = false;  // Requires kProtocolMirroredQueues.
+  // The receiver answers for itself, without members: OK if it has a replica, otherwise NOT_FOUND.
+  // Requires kProtocolMirroredQueues.
+  bool is_probe = false;
   friend bool operator==(const GetMembers&, const GetMembers&) = default;
 };
 // Requests a Ticket. Works for groups of any kind. Requires kProtocolUpgradingMachines.

@@ -123,8 +123,14 @@ enum class QuestionKind : uint8_t {
   kWithTicket,  // The ticket, then one of the other kinds.
   kHistory,
   kBecomeCopy,
-  kVoters
+  kVoters,
+  kProbe
 };
+
+QuestionKind KindOfMembers(const GetMembers& question) {
+  if (question.is_probe) return QuestionKind::kProbe;
+  return question.voters_only ? QuestionKind::kVoters : QuestionKind::kMembers;
+}
 
 template <typename Io>
 void Fields(Io& io, For<Io, PeekMessage>& peek) {
@@ -169,8 +175,7 @@ void Fields(MessageWriter& out, const Request& request) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kCall));
           out.Content(what.bytes);
         } else if constexpr (std::is_same_v<What, GetMembers>) {
-          out.Byte(static_cast<uint8_t>(what.voters_only ? QuestionKind::kVoters
-                                                         : QuestionKind::kMembers));
+          out.Byte(static_cast<uint8_t>(KindOfMembers(what)));
         } else if constexpr (std::is_same_v<What, GetHistory>) {
           out.Byte(static_cast<uint8_t>(QuestionKind::kHistory));
         } else if constexpr (std::is_same_v<What, BecomeCopy>) {
@@ -237,7 +242,9 @@ void Fields(MessageParser& in, Request& request) {
       return;
     case QuestionKind::kMembers:
     case QuestionKind::kVoters:
-      request.what = GetMembers{.voters_only = kind == QuestionKind::kVoters};
+    case QuestionKind::kProbe:
+      request.what = GetMembers{.voters_only = kind == QuestionKind::kVoters,
+                                .is_probe = kind == QuestionKind::kProbe};
       return;
     case QuestionKind::kHistory:
       request.what = GetHistory();

@@ -122,6 +122,7 @@ std::vector<SessionMessage> AllMessages() {
           ask(MachineCall{base::Bytes::Copy("anything")}),
           ask(GetMembers()),
           ask(GetMembers{.voters_only = true}),
+          ask(GetMembers{.is_probe = true}),
           ask(GetHistory()),
           ask(BecomeCopy{.version = 3, .note = base::Bytes::Copy("note")}),
           ask(GetTicket{.life_ms = 30'000, .version = 9}),
