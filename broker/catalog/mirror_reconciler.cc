@@ -13,8 +13,9 @@ using cluster::NodeId;
 
 namespace {
 
-// A queue that does not answer in time gets another turn in the next round.
+// A queue that does not answer in time gets another turn in the next round, with twice the time.
 constexpr absl::Duration kMirrorAskTimeout = absl::Seconds(30);
+constexpr uint32_t kMirrorAskDoublingsMax = 10;
 
 // No policy applies to a copy that was set aside, but it may have the only copy of its messages.
 bool FollowsMirroring(const cluster::Queue& queue) {
@@ -51,7 +52,9 @@ void MirrorReconciler::FindQueues() {
     }
   }
   is_idle_ = next_.empty();
-  if (is_idle_) reported_.clear();
+  if (!is_idle_) return;
+  reported_.clear();
+  timeouts_.clear();
 }
 
 // An operator's choice of members takes precedence over the nodes that the policy names.
@@ -114,10 +117,12 @@ void MirrorReconciler::Ask(GroupId group, replication::Question question, Answer
   const auto* const queue = state().FindQueue(group);
   if (queue == nullptr) return EndTurn(group);
   turns_.at(group).is_busy = true;
+  const int64_t factor = int64_t{1} << std::min(timeouts_[group], kMirrorAskDoublingsMax);
   platform_.shard->Ask(
       group, (*queue)->members, std::move(question),
-      kMirrorAskTimeout * platform_.shard->timeout_factor(),
+      kMirrorAskTimeout * factor * platform_.shard->timeout_factor(),
       [this, group, on_answer](const replication::Reply& reply) {
+        if (reply.code == absl::StatusCode::kDeadlineExceeded) ++timeouts_[group];
         const auto* const now = state().FindQueue(group);
         if (now == nullptr || !FollowsMirroring(**now) || !platform_.catalog->leads())
           return EndTurn(group);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 
 #include "base/logging.h"
@@ -84,6 +85,7 @@ class MirrorReconciler {
   std::vector<GroupId> next_;  // The queues that have not had their turn in this round.
   bool is_idle_ = true;
   absl::btree_map<GroupId, Turn> turns_;
+  absl::flat_hash_map<GroupId, uint32_t> timeouts_;  // Number of unanswered questions.
   absl::flat_hash_set<GroupId> reported_;  // The queues for which queue.mirror_waits was logged.
 };
 
