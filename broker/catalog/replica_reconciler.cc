@@ -1,10 +1,12 @@
 #include "broker/catalog/replica_reconciler.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <vector>
 
 #include "broker/catalog/catalog_host.h"
 #include "cluster/partitions/reach.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 
@@ -137,11 +139,18 @@ bool ReplicaReconciler::Reconcile(Group& group, const cluster::Queue& queue) {
     group.RemoveMember(*dead);
     return true;
   }
+  // Two voters would stop if either failed, so a single voter gets two more in one change. It
+  // does not wait for a node that is down, because confirms would stay on one replica.
+  const auto working = std::ranges::count_if(queue.members, [this](NodeId node) {
+    return shard_->Trusts(node) && !shard_->IsStalled(node);
+  });
+  const bool skips_two = now.voters.size() == 1 && working >= 3 &&
+                         shard_->protocol() >= replication::kProtocolMirroredQueues;
   bool has_learner = false;
   for (const NodeId node : queue.members) {
     if (now.IsVoter(node)) continue;
     const bool is_new = !now.IsLearner(node);
-    group.AddMember(node);
+    group.AddMember(node, /*voters_max=*/SIZE_MAX, /*voters_min=*/skips_two ? 3 : 0);
     if (is_new) return true;
     has_learner = true;  // It may wait long for its promotion, so further members are added.
   }

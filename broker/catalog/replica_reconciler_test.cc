@@ -215,6 +215,27 @@ TEST(ReplicaReconcilerTest, SeveralMembersAreAddedWhileAnotherIsDown) {
   }));
 }
 
+TEST(ReplicaReconcilerTest, OneVoterBecomesThreeWithoutPassingThroughTwo) {
+  TestCluster cluster(3);
+  const GroupId id(cluster::kFirstQueueGroup.value() + 1);
+  WARREN_ASSERT_OK(cluster.Declare(id.value(), {}, {kFirst}));
+  ASSERT_TRUE(cluster.MakeLeader(1, id.value()));
+  WantedQueues wanted;
+  wanted.Set(id, {kFirst, kSecond, kThird});
+  const auto tick = [&] {
+    size_t voters = 0;
+    cluster[1].Do(cluster[1].ShardOfGroup(id), [&](Shard& shard) {
+      ReplicaReconciler reconciler(&shard, wanted.Find(), [] { return replication::Matrix(); });
+      reconciler.Tick();
+      voters = shard.Find(id)->core()->membership().voters.size();
+    });
+    return voters;
+  };
+  size_t voters = 1;
+  ASSERT_TRUE(TestCluster::Await([&] { return (voters = tick()) > 1; }));
+  EXPECT_EQ(voters, 3U);
+}
+
 TEST(ReplicaReconcilerTest, AQueueMovesAwayFromItsOnlyMemberWhileThatIsDrained) {
   TestCluster cluster(2);
   const GroupId id(cluster::kFirstQueueGroup.value() + 1);

@@ -131,8 +131,9 @@ class Group final : public GroupHandle {
   raft::StepResult ChangeMembers(const raft::ConfigChange& change);
   // Adds a learner, and makes it a voter when it has almost caught up, provided that this member
   // still leads then, and that the group has fewer than `voters_max` voters. Repeating the call
-  // continues the operation. The limit of the last call applies to all learners.
-  raft::StepResult AddMember(NodeId node, size_t voters_max = SIZE_MAX);
+  // continues the operation. Learners wait until enough of them are ready to reach `voters_min` in
+  // one change. The limits of the last call apply to all learners.
+  raft::StepResult AddMember(NodeId node, size_t voters_max = SIZE_MAX, size_t voters_min = 0);
   raft::StepResult RemoveMember(NodeId node);
   // Moves the log of a group in memory to the disk, so that the group can get further members.
   // Call it repeatedly, until it returns true.
@@ -445,6 +446,7 @@ class Group final : public GroupHandle {
   raft::NodeSet reached_;
   raft::NodeSet to_promote_;  // Learners that will become voters.
   size_t voters_max_ = SIZE_MAX;
+  size_t voters_min_ = 0;
   struct SentSnapshot {
     NodeId peer;
     base::MonotonicTime at;

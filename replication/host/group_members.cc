@@ -48,9 +48,11 @@ raft::StepResult Group::ChangeMembers(const raft::ConfigChange& change) {
   return result;
 }
 
-raft::StepResult Group::AddMember(NodeId node, size_t voters_max) {
+raft::StepResult Group::AddMember(NodeId node, size_t voters_max, size_t voters_min) {
   if (!IsRunning() || !leading_) return {.outcome = raft::Outcome::kNotLeader, .first = {}};
   voters_max_ = voters_max;
+  if (voters_min < voters_min_) ports_->Touch(id_);
+  voters_min_ = voters_min;
   if (core_->membership().IsVoter(node)) return {};
   raft::StepResult result;
   if (!core_->membership().IsLearner(node)) {
@@ -78,18 +80,19 @@ raft::StepResult Group::RemoveMember(NodeId node) {
 void Group::MaybePromote() {
   if (to_promote_.empty()) return;
   if (!leading_) return to_promote_.Clear();
-  if (core_->membership().voters.size() >= voters_max_) return;
+  const size_t voters = core_->membership().voters.size();
+  if (voters >= voters_max_) return;
+  raft::ConfigChange change{.transition = raft::Transition::kAuto, .changes = {}, .context = {}};
   for (const raft::PeerStatus& peer : core_->GetStatus().peers) {
     // A learner that has never answered may not exist, even if the log is short.
     const bool answers = peer.progress.match > raft::Index();
     const bool near = answers && peer.progress.match + kPromoteWithin >= core_->commit();
     const bool may_vote = near && !peer.progress.amnesiac;
     if (!peer.progress.learner || !may_vote || !to_promote_.Contains(peer.node)) continue;
-    const raft::StepResult result =
-        ChangeMembers({.transition = raft::Transition::kAuto,
-                       .changes = {{.type = raft::MemberChangeType::kAddVoter, .node = peer.node}},
-                       .context = {}});
-    if (result.outcome == raft::Outcome::kDone) to_promote_.Erase(peer.node);
+    change.changes.push_back({.type = raft::MemberChangeType::kAddVoter, .node = peer.node});
+    if (voters + change.changes.size() < voters_min_) continue;
+    if (ChangeMembers(change).outcome != raft::Outcome::kDone) return;
+    for (const auto& promoted : change.changes) to_promote_.Erase(promoted.node);
     return;  // One change at a time.
   }
 }

@@ -246,6 +246,33 @@ class FailureTest(unittest.TestCase):
         (c if "group.left" in b.log() else b).kill()
         self.assertEqual(take_all(a, "q"), bodies(0, 10))
 
+    def test_a_queue_that_gets_mirrors_does_not_depend_on_the_first_one(self):
+        nodes = self.enterContext(Cluster())
+        a = nodes["a"]
+        declare(a, "q")
+        a.client().publish_confirmed("q", bodies(0, 10))
+        nodes.await_votes()
+        mirror(a, ALL)
+
+        def voters():
+            rows = json.loads(a.attempt("quorum_status", "q", "--formatter", "json").stdout or "[]")
+            return [row for row in rows if row["Membership"] == "voter"]
+
+        await_that(lambda: len(voters()) > 1, "a mirror votes", every=0.1)
+        self.assertEqual(len(voters()), 3)
+
+    def test_confirms_do_not_stay_on_one_replica_while_a_new_mirror_is_down(self):
+        nodes = self.enterContext(Cluster())
+        a, b, c = nodes.values()
+        declare(a, "q")
+        nodes.await_votes()
+        mirror(a, ALL)
+        await_that(lambda: any("queue.members_changed" in node.log() for node in nodes.values()), "q gets mirrors",
+                   every=0.01)
+        c.kill()
+        await_that(lambda: b.member in a.rows("list_queues", "synchronised_slave_nodes")[0]["synchronised_slave_nodes"],
+                   "b votes", every=0.3)
+
     def test_a_directory_from_before_the_move_to_the_disk_deletes_nothing(self):
         nodes = self.enterContext(Cluster())
         a, b, _ = nodes.values()
