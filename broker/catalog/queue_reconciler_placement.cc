@@ -1,6 +1,8 @@
 // QueueReconciler: chooses the nodes of new queues.
 #include <algorithm>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -16,6 +18,18 @@ using cluster::NodeId;
 
 namespace {
 
+// Returns nullopt if the table has no locator with this name.
+std::optional<bool> IsBalancing(const amqp::Table& table, std::string_view key) {
+  const amqp::Value* const value = table.Find(key);
+  const std::string* const name = value == nullptr ? nullptr : value->AsString();
+  if (name == nullptr) return std::nullopt;
+  if (*name == "client-local") return false;
+  for (const char* const each : {"balanced", "least-leaders", "min-masters", "random"}) {
+    if (*name == each) return true;
+  }
+  return std::nullopt;
+}
+
 // Returns whether the preferred leader should be the node with the fewest queues, instead of the
 // node where the queue is declared. As in RabbitMQ, a policy overrides the argument.
 std::optional<bool> WantsBalance(const cluster::DeclareQueue& command,
@@ -24,13 +38,15 @@ std::optional<bool> WantsBalance(const cluster::DeclareQueue& command,
   cluster::QueueType type = cluster::QueueType::kClassic;
   if (vhost == nullptr || cluster::ResolveQueueType(command, *vhost->vhost, {}, &type))
     return std::nullopt;
-  const cluster::Policy* const policy = cluster::MatchQueue(*vhost, cluster::PolicyKind::kUser,
-                                                            command.name, type, command.arguments);
-  const amqp::Value* value =
-      policy == nullptr ? nullptr : policy->definition.Find("queue-leader-locator");
-  if (value == nullptr) value = command.arguments.Find("x-queue-leader-locator");
-  const std::string* const name = value == nullptr ? nullptr : value->AsString();
-  return name == nullptr ? std::nullopt : std::optional(*name != "client-local");
+  const auto match = [&](cluster::PolicyKind kind) {
+    return cluster::MatchQueue(*vhost, kind, command.name, type, command.arguments);
+  };
+  const amqp::Table policy = cluster::EffectivePolicy(match(cluster::PolicyKind::kUser),
+                                                      match(cluster::PolicyKind::kOperator));
+  std::optional<bool> wanted = IsBalancing(policy, "queue-leader-locator");
+  if (!wanted) wanted = IsBalancing(policy, "queue-master-locator");
+  if (!wanted) wanted = IsBalancing(command.arguments, "x-queue-leader-locator");
+  return wanted ? wanted : IsBalancing(command.arguments, "x-queue-master-locator");
 }
 
 }  // namespace

@@ -10,8 +10,8 @@ namespace warren::cluster {
 namespace {
 
 // Without the prefix "x-" of arguments.
-constexpr std::string_view kNames[] = {"queue-mode", "queue-master-locator", "max-in-memory-length",
-                                       "max-in-memory-bytes", "shards-per-node"};
+constexpr std::string_view kNames[] = {"queue-mode", "max-in-memory-length", "max-in-memory-bytes",
+                                       "shards-per-node"};
 
 bool IsWithoutEffect(std::string_view name) {
   if (name.starts_with("ha-")) return name != "ha-mode" && name != "ha-params";

@@ -315,7 +315,7 @@ def _(case):
     return case.step[0] == "delete" and case.theirs.get("reply") == "refused 540, disconnected"
 
 
-@_entry("Arguments without an effect are not checked")
+@_entry("Some arguments are not checked")
 def _(case):
     """They choose how RabbitMQ stores or places a queue. RabbitMQ refuses some values, and a change."""
     if case.step[0] != "queue" or is_refused(case.ours) or not is_refused(case.theirs):

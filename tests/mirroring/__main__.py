@@ -127,6 +127,21 @@ class PolicyTest(unittest.TestCase):
         a.kill()
         self.assertEqual(take_all(c, "old"), bodies(0, 10))
 
+    def test_locators_of_policies_and_arguments_spread_the_leaders(self):
+        a = self.enterContext(Cluster())["a"]
+        mirror(a, {**ALL, "queue-master-locator": "min-masters"})
+        a.ctl("set_policy", "quorum", "^quorum", '{"queue-leader-locator": "balanced"}', "--priority", "1")
+        a.ctl("set_policy", "plain", "^(argument|local)", '{"max-length": 9}', "--priority", "1")
+        kinds = {"mirrored": {}, "quorum": {"x-queue-type": Value("S", b"quorum")},
+                 "argument": {"x-queue-master-locator": Value("S", b"min-masters")},
+                 "local": {"x-queue-master-locator": Value("S", b"client-local")}}
+        for kind, arguments in kinds.items():
+            for number in range(3):
+                declare(a, f"{kind}{number}", arguments=arguments)
+        rows = a.rows("list_queues", "name", "members")
+        homes = {kind: len({row["members"][0] for row in rows if row["name"].startswith(kind)}) for kind in kinds}
+        self.assertEqual(homes, {"mirrored": 3, "quorum": 3, "argument": 3, "local": 1})
+
     def test_a_policy_takes_effect_after_an_upgrade_where_disks_have_room(self):
         nodes = self.enterContext(Cluster(settings={"warren.cluster.protocol_max": 8}))
         a, _, c = nodes.values()
