@@ -47,6 +47,15 @@ std::optional<FirstDeclaration> AsFirstDeclaration(const amqp::Table& table) {
   return first;
 }
 
+// Returns whether the declaration relies on dead letters at least once, which the queue lacks.
+bool WouldLoseDeadLetters(const amqp::Table& received, const Queue& queue) {
+  const amqp::Value* const value = received.Find("x-dead-letter-strategy");
+  const std::string* const strategy = value == nullptr ? nullptr : value->AsString();
+  return strategy != nullptr && *strategy == "at-least-once" && queue.type == QueueType::kQuorum &&
+         queue.config.overflow == queue::Overflow::kRejectPublish &&
+         queue.config.dead_letter == queue::DeadLetterStrategy::kAtMostOnce;
+}
+
 Refusal CheckTypeChange(const Queue& queue, QueueType type, const State& state) {
   std::string_view why;
   if (queue.auto_delete) why = "it is auto-delete, which a quorum queue cannot be";
@@ -116,6 +125,11 @@ Refusal CompareWithChangedQueue(const amqp::Table& received, const Queue& queue,
   const std::optional<FirstDeclaration> first = FindFirstDeclaration(current);
   const std::optional<QueueType> type = ChangeableTypeIn(received);
   if (!first || !type) return CompareQueueArguments(queue.type, received, current, subject);
+  if (*type != first->type && WouldLoseDeadLetters(received, queue)) {
+    return PreconditionFailed(absl::StrCat(
+        "inequivalent arg 'x-dead-letter-strategy' for ", ToText(subject),
+        ": it was declared as a classic queue; set dead-letter-strategy with a policy"));
+  }
   return CompareQueueArguments(*type,
                                *type == first->type ? received : CommonArguments(received, *type),
                                ArgumentsAsType(current, *type), subject);

@@ -10,7 +10,7 @@ from tests.harness import runner
 from tests.harness.amqp.wire import Value
 from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
-from tests.harness.warren import Cluster
+from tests.harness.warren import Cluster, Node
 
 ALL = {"ha-mode": "all", "ha-sync-mode": "automatic"}
 
@@ -141,6 +141,17 @@ class PolicyTest(unittest.TestCase):
         rows = a.rows("list_queues", "name", "members")
         homes = {kind: len({row["members"][0] for row in rows if row["name"].startswith(kind)}) for kind in kinds}
         self.assertEqual(homes, {"mirrored": 3, "quorum": 3, "argument": 3, "local": 1})
+
+    def test_a_changed_queue_does_not_pretend_to_keep_dead_letters(self):
+        node = self.enterContext(Node())
+        common = {"x-dead-letter-exchange": Value("S", b"dead"), "x-overflow": Value("S", b"reject-publish")}
+        declare(node, "q", arguments=common)
+        await_that(lambda: node.attempt("change_queue_type", "q", "quorum").returncode == 0, "the type changes")
+        safe = {**common, "x-queue-type": Value("S", b"quorum"), "x-dead-letter-strategy": Value("S", b"at-least-once")}
+        answer = node.client().ask("queue.declare", {"queue": "q", "durable": True, "arguments": safe})
+        self.assertEqual(answer.fields.get("reply-code"), 406)
+        node.ctl("set_policy", "safe", "^q$", '{"dead-letter-strategy": "at-least-once"}')
+        declare(node, "q", arguments=safe)
 
     def test_a_policy_takes_effect_after_an_upgrade_where_disks_have_room(self):
         nodes = self.enterContext(Cluster(settings={"warren.cluster.protocol_max": 8}))
