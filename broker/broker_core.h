@@ -101,6 +101,9 @@ class BrokerCore final : public replication::DeadLetterSink, public replication:
     HomeOf(group).OnDeliveryLimit(group, messages);
   }
   void OnUnused(replication::GroupId group) override { HomeOf(group).OnUnused(group); }
+  replication::FailoverRules FailoverRulesOf(replication::GroupId group) const override {
+    return HomeOf(group).FailoverRulesOf(group);
+  }
 
  private:
   ShardBroker& HomeOf(replication::GroupId group) const;

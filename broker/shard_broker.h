@@ -46,6 +46,7 @@
 #include "broker/queues/session_handles.h"
 #include "broker/reply_consumers.h"
 #include "broker/totals.h"
+#include "replication/session/queue_events.h"
 #include "replication/sharded_node.h"
 
 namespace warren::broker {
@@ -175,6 +176,7 @@ class ShardBroker {
   void OnDeliveryLimit(replication::GroupId group, uint64_t messages);
   void OnUnused(replication::GroupId group);
   void OnExpired(replication::GroupId group);
+  replication::FailoverRules FailoverRulesOf(replication::GroupId group) const;
 
  private:
   class Replies;

@@ -41,6 +41,17 @@ void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
                    {"outcome", queue->dead_letter.enabled ? "dead-lettered" : "dropped"}});
 }
 
+// With pause_minority, a node that is suspected for long has lost its lease, and so its clients.
+// In the other modes its consumers may continue, as do those of RabbitMQ's quorum queues.
+replication::FailoverRules ShardBroker::FailoverRulesOf(GroupId group) const {
+  const auto queue = FindQueue(group);
+  if (queue == nullptr) return {};
+  replication::FailoverRules rules;
+  if (queue->is_mirrored() && !shared_->config->cluster.serves_in_minority)
+    rules.detach_after = TemporaryQueueRemover::kDelay * shard_->timeout_factor();
+  return rules;
+}
+
 // Before the broker serves clients, this event is about consumers of the previous process. An
 // auto-delete queue then waits for new consumers.
 void ShardBroker::OnUnused(GroupId group) {

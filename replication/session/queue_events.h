@@ -2,10 +2,20 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+
+#include "absl/time/time.h"
 
 #include "replication/protocol/types.h"
 
 namespace warren::replication {
+
+// What a queue does when the node of a consumer fails. It depends on the queue's definition.
+struct FailoverRules {
+  // The consumers of a node end when it has been suspected for this time, and their messages
+  // return. nullopt: only after QueueConfig::consumer_disconnected_timeout.
+  std::optional<absl::Duration> detach_after = std::nullopt;
+};
 
 // The application decides whether to delete a queue after these events, because the queue does not
 // know its definition. Called on the group's shard, only on the leader. Must
@@ -20,6 +30,7 @@ class QueueEvents {
   virtual void OnUnused(GroupId group) = 0;
   // Messages have left the queue because too many of their deliveries have failed.
   virtual void OnDeliveryLimit(GroupId /*group*/, uint64_t /*messages*/) {}
+  virtual FailoverRules FailoverRulesOf(GroupId /*group*/) const { return {}; }
 };
 
 }  // namespace warren::replication

@@ -283,7 +283,11 @@ void QueueLeader::OnRefused(raft::Outcome why, size_t from) {
 
 // ---- Time ---------------------------------------------------------------------------------------
 
-void QueueLeader::RetryAfter(absl::Duration delay) { retry_at_ = After(group_->Clock(), delay); }
+raft::LogTime QueueLeader::FromNow(absl::Duration delay) const {
+  return After(group_->Clock(), delay);
+}
+
+void QueueLeader::RetryAfter(absl::Duration delay) { retry_at_ = FromNow(delay); }
 
 std::optional<raft::LogTime> QueueLeader::NextDeadline() const {
   std::optional<raft::LogTime> next = retry_at_;
@@ -291,6 +295,7 @@ std::optional<raft::LogTime> QueueLeader::NextDeadline() const {
     if (time && (!next || *time < *next)) next = time;
   };
   consider(unclaimed_at_);
+  for (const auto& [node, at] : detach_at_) consider(at);
   if (const std::optional<queue::Time> due = machine_->NextDeadline(); due && !tick_under_way_) {
     consider(raft::LogTime(due->value()));
   }
@@ -308,6 +313,7 @@ void QueueLeader::OnDeadline() {
     unclaimed_at_.reset();
     SuspectUnclaimed();
   }
+  DetachFenced();
   const std::optional<queue::Time> due = machine_->NextDeadline();
   if (due && due->value() <= now.value() && !tick_under_way_) {
     tick_under_way_ = true;

@@ -19,6 +19,7 @@
 #include "replication/protocol/state_machine.h"
 #include "replication/session/content_reader.h"
 #include "replication/session/leader_sessions.h"
+#include "replication/session/queue_events.h"
 #include "replication/session/queue_replica.h"
 
 namespace warren::replication {
@@ -118,6 +119,8 @@ class QueueLeader {
   void OnRefused(raft::Outcome why, size_t from);
   void Housekeep(const queue::Command& command, Origin origin = {});
   void RetryAfter(absl::Duration delay);
+  raft::LogTime FromNow(absl::Duration delay) const;
+  FailoverRules Rules() const;
 
   // queue_leader_effects.cc: effects of applied commands.
   void NotifySession(const queue::SessionEvent& event, const queue::Command& command);
@@ -141,7 +144,9 @@ class QueueLeader {
   void DetachIfFormer(SessionId session, SessionEpoch epoch);
   void SuspectIfLate(SessionId session);
   void SuspectUnclaimed();
+  bool IsOfNode(SessionId id, NodeId node) const;
   bool IsOfSuspectedNode(SessionId id) const;
+  void DetachFenced();
   void DetachOvertaken(bool has_new_consumer);
   void DetachSuspectedRivals(SessionId own, const queue::AttachConsumer& attach);
 
@@ -153,6 +158,7 @@ class QueueLeader {
   LeaderSessions sessions_;
   absl::btree_map<NodeId, Incarnation> lives_;  // Known incarnations.
   absl::btree_set<NodeId> suspected_;
+  absl::btree_map<NodeId, raft::LogTime> detach_at_;  // See FailoverRules::detach_after.
   ContentReader reader_;
   std::vector<Proposal> batch_;  // Proposed at the end of this pass.
   // Proposed requests that expect an answer, and the proposed Tick. Ordered by index.

@@ -29,15 +29,35 @@ void QueueLeader::Suspect(NodeId node) {
   suspected_.insert(node);
   DetachOvertaken(/*has_new_consumer=*/false);
   for (const queue::SessionView& view : machine_->ListSessions()) {
-    const LeaderSession* session = sessions_.Find(view.session);
-    const bool its =
-        session != nullptr ? session->node == node : SessionIds::IsOf(view.session, node);
-    if (its) Housekeep(queue::SuspectSession{.session = view.session});
+    if (!IsOfNode(view.session, node)) continue;
+    Housekeep(queue::SuspectSession{.session = view.session});
+    if (const auto delay = Rules().detach_after) detach_at_.try_emplace(node, FromNow(*delay));
+  }
+}
+
+FailoverRules QueueLeader::Rules() const {
+  if (sinks_.events == nullptr) return {};
+  return sinks_.events->FailoverRulesOf(group_->group());
+}
+
+// Sessions without consumers or messages delay nobody, and may still continue.
+void QueueLeader::DetachFenced() {
+  for (auto at = detach_at_.begin(); at != detach_at_.end();) {
+    if (group_->Clock() < at->second) {
+      ++at;
+      continue;
+    }
+    for (const queue::SessionView& view : machine_->ListSessions()) {
+      if (IsOfNode(view.session, at->first) && !machine_->ListConsumers(view.session).empty())
+        Housekeep(queue::DetachSession{.session = view.session, .epoch = view.epoch});
+    }
+    at = detach_at_.erase(at);
   }
 }
 
 // Also applies to trusted sessions, for the same reason.
 void QueueLeader::Trust(NodeId node) {
+  detach_at_.erase(node);
   if (suspected_.erase(node) > 0) DetachOvertaken(/*has_new_consumer=*/false);
   for (const queue::SessionView& view : machine_->ListSessions()) {
     const LeaderSession* session = sessions_.FindAttached(view.session);
@@ -77,11 +97,13 @@ void QueueLeader::SuspectIfLate(SessionId session) {
   Housekeep(queue::SuspectSession{.session = session});
 }
 
-bool QueueLeader::IsOfSuspectedNode(SessionId id) const {
+bool QueueLeader::IsOfNode(SessionId id, NodeId node) const {
   const LeaderSession* session = sessions_.Find(id);
-  return std::ranges::any_of(suspected_, [&](NodeId node) {
-    return session != nullptr ? session->node == node : SessionIds::IsOf(id, node);
-  });
+  return session != nullptr ? session->node == node : SessionIds::IsOf(id, node);
+}
+
+bool QueueLeader::IsOfSuspectedNode(SessionId id) const {
+  return std::ranges::any_of(suspected_, [&](NodeId node) { return IsOfNode(id, node); });
 }
 
 // A mirrored classic queue keeps its order when its single active consumer fails: the messages of

@@ -208,9 +208,13 @@ class FailureTest(unittest.TestCase):
         await_that(lambda: {"name": "expiring"} not in b.rows("list_queues", "name"), "the queue expires", every=0.5)
 
     def test_the_successor_of_a_failed_single_active_consumer_gets_its_messages_first(self):
-        nodes = self.enterContext(Cluster())
+        nodes = self.enterContext(Cluster(settings={"consumer_disconnected_timeout": "1h"}))
         a, b, c = nodes.values()
         mirror(a, ALL)
+        declare(a, "shared")
+        a.client().publish_confirmed("shared", [b"held"])
+        holder = subscribe(b, "shared")
+        self.assertEqual(holder.next().body, b"held")
 
         def consume(node, name):
             client = node.client()
@@ -233,6 +237,7 @@ class FailureTest(unittest.TestCase):
             self.assertEqual([client.next().body for _ in range(2)], bodies(0, 2))
         late = consume(c, "late-successor")
         self.assertEqual([late.next().body for _ in range(2)], bodies(0, 2))
+        self.assertEqual(subscribe(c, "shared").next().body, b"held")  # Any consumer's messages return soon.
 
     def test_a_transient_queue_survives_restarts_an_empty_disk_and_the_loss_of_a_majority(self):
         nodes = self.enterContext(Cluster())
