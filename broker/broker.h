@@ -196,7 +196,8 @@ class Broker {
 
   // Disconnects all clients for which `which` returns true, with the given reason, and returns
   // their number. Calls `which` on the shards' threads.
-  uint64_t CloseConnections(absl::FunctionRef<bool(const Client&)> which, std::string_view reason);
+  uint64_t CloseConnections(absl::FunctionRef<bool(const Client&)> which, std::string_view reason,
+                            std::optional<Outage> outage = std::nullopt);
   // Cancels a consumer of this node, and requeues its messages. Returns false if there is none.
   bool EvictConsumer(uint64_t connection, uint16_t channel, std::string_view tag);
 

@@ -134,10 +134,10 @@ void Broker::ReadCatalog(absl::FunctionRef<void(const cluster::Catalog&)> look) 
 }
 
 uint64_t Broker::CloseConnections(absl::FunctionRef<bool(const Client&)> which,
-                                  std::string_view reason) {
+                                  std::string_view reason, std::optional<Outage> outage) {
   uint64_t closed = 0;
   for (ShardNo shard = 0; shard < shards(); ++shard) {
-    node_->Do(shard, [&](Shard&) { closed += on(shard).DisconnectIf(which, reason); });
+    node_->Do(shard, [&](Shard&) { closed += on(shard).DisconnectIf(which, reason, outage); });
   }
   return closed;
 }

@@ -264,7 +264,8 @@ void ShardBroker::CloseConnections() {
   stopping_ = true;
   client_config_.close_timeout = client_config_.stop_timeout;
   clients_.DisconnectIf([](const Client&) { return true; },
-                        "broker forced connection closure with reason 'shutdown'");
+                        "broker forced connection closure with reason 'shutdown'",
+                        Outage::kPlanned);
 }
 
 void ShardBroker::Tick() {
@@ -305,7 +306,8 @@ void ShardBroker::SendCountChanges() {
 void ShardBroker::BeginNodeTasks() {
   // With outdated bindings, the node would confirm messages that it routes wrongly.
   const auto disconnect = [](ShardBroker& each) {
-    each.clients_.DisconnectIf([](const Client&) { return true; }, CatalogHost::kWhyOutdated);
+    each.clients_.DisconnectIf([](const Client&) { return true; }, CatalogHost::kWhyOutdated,
+                               Outage::kUnplanned);
   };
   if (shared_->node->ShardOfGroup(kCatalogGroup) == number_) {
     shared_->catalog->WhenOutdated([this, disconnect] { OnAllShards(disconnect); });
@@ -405,7 +407,8 @@ void ShardBroker::OnChanges(const std::vector<cluster::Change>& changes) {
     handles_->confirms().RefuseIf([](GroupId) { return true; });
     clients_.DisconnectIf(
         [this](const Client& client) { return ConsumesFromStream(client, *topology_->Current()); },
-        "the cluster was recovered after the loss of its majority; streams may have lost messages");
+        "the cluster was recovered after the loss of its majority; streams may have lost messages",
+        Outage::kUnplanned);
   }
   for (const cluster::Change& change : changes) {
     if (const auto* put = std::get_if<cluster::QueuePut>(&change)) handles_->OnMoved(put->queue);

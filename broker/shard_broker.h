@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -158,8 +159,9 @@ class ShardBroker {
   void AddTo(std::vector<Row>* rows, Slice* slice) const {
     clients_.AddTo(rows, slice);
   }
-  uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason) {
-    return clients_.DisconnectIf(which, reason);
+  uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason,
+                        std::optional<Outage> outage = std::nullopt) {
+    return clients_.DisconnectIf(which, reason, outage);
   }
   Client* FindClient(uint64_t id) const { return clients_.Find(id); }  // Null: not on this shard.
   Directory& directory() { return *directory_; }

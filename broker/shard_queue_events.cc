@@ -13,6 +13,18 @@ namespace warren::broker {
 using replication::GroupId;
 using replication::Shard;
 
+namespace {
+
+bool ReachesMajority(const Shard& shard) {
+  int surplus = 0;
+  shard.ForEachNode([&](replication::NodeId node, replication::NodeNews, replication::Incarnation) {
+    if (!shard.IsRemoved(node)) surplus += shard.Trusts(node) ? 1 : -1;
+  });
+  return surplus > 0;
+}
+
+}  // namespace
+
 void ShardBroker::AnswerDeadLetters(GroupId group, queue::ConfirmDeadLetters answers) {
   replication::Group* const found = shard_->Find(group);
   if (found == nullptr) return;
@@ -46,7 +58,9 @@ void ShardBroker::OnDeliveryLimit(GroupId group, uint64_t messages) {
 replication::FailoverRules ShardBroker::FailoverRulesOf(GroupId group) const {
   const auto queue = FindQueue(group);
   if (queue == nullptr) return {};
-  replication::FailoverRules rules;
+  replication::FailoverRules rules{.awaits_consumers = queue->auto_delete && queue->is_mirrored(),
+                                   .keeps_messages = queue->is_durable(),
+                                   .is_cut_off = queue->auto_delete && !ReachesMajority(*shard_)};
   if (queue->is_mirrored() && !shared_->config->cluster.serves_in_minority)
     rules.detach_after = TemporaryQueueRemover::kDelay * shard_->timeout_factor();
   return rules;

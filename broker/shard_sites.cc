@@ -103,7 +103,7 @@ void ShardBroker::FollowSite() {
   if (serves_) flow_source_->lag().FollowSite(topology_->Current()->site(), shard_->Now());
   const std::string why = WhyNotActiveSite();
   if (std::exchange(is_active_site_, why.empty()) && !is_active_site_) {
-    clients_.DisconnectIf([](const Client&) { return true; }, why);
+    clients_.DisconnectIf([](const Client&) { return true; }, why, Outage::kUnplanned);
   }
 }
 

@@ -124,6 +124,9 @@ struct CancelConsumer {
   Stamp stamp;
   ConsumerNumber consumer;
   bool returns_leases = false;  // Returns these messages instead. Requires protocol version 9.
+  // The node has disconnected the client, which will probably return. The machine ignores this; the
+  // leader keeps an auto-delete queue. Requires protocol version 9.
+  bool is_interrupted = false;
   friend bool operator==(const CancelConsumer&, const CancelConsumer&) = default;
 };
 // Maximum number of bytes that a consumer with credit gets per GrantCredit; the last message may

@@ -52,11 +52,14 @@ void Fields(Io& io, For<Io, CancelConsumer>& command) {
   Fields(io, command.stamp);
   io.Name(command.consumer);
   // The flags are absent unless one is set.
-  if constexpr (Io::kReads) command.returns_leases = io.remaining() > 0;
-  if (!command.returns_leases) return;
-  io.Flags(command.returns_leases);
   if constexpr (Io::kReads) {
-    if (!command.returns_leases) io.Fail("followed by other bytes");
+    command.returns_leases = io.remaining() > 0;
+    command.is_interrupted = false;
+  }
+  if (!command.returns_leases && !command.is_interrupted) return;
+  io.Flags(command.returns_leases, command.is_interrupted);
+  if constexpr (Io::kReads) {
+    if (!command.returns_leases && !command.is_interrupted) io.Fail("followed by other bytes");
   }
 }
 template <typename Io>

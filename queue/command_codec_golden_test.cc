@@ -102,6 +102,8 @@ TEST(QueueCommandGoldenTest, Consumers) {
   ExpectBytes(Get{kStamp, true}, "01 09" + kStampHex + "01");
   ExpectBytes(Get{kStamp, false, true}, "01 09" + kStampHex + "02");
   ExpectBytes(CancelConsumer{kStamp, ConsumerNumber(6), true}, "01 07" + kStampHex + "06 01");
+  ExpectBytes(CancelConsumer{kStamp, ConsumerNumber(6), false, true},
+              "01 07" + kStampHex + "06 02");
 }
 
 TEST(QueueCommandGoldenTest, Settle) {

@@ -104,6 +104,9 @@ struct ConsumerEvent {
   ConsumerEventKind kind = ConsumerEventKind::kAttached;
   ConsumerId consumer;
   bool of_link = false;  // For kCancelled and kTimedOut: the consumer had a LinkClaim.
+  bool IsEnd() const {
+    return kind == ConsumerEventKind::kCancelled || kind == ConsumerEventKind::kTimedOut;
+  }
   friend bool operator==(const ConsumerEvent&, const ConsumerEvent&) = default;
 };
 // Reported when a session is attached again: messages that the session holds but that are no longer

@@ -108,6 +108,7 @@ class ClientChannel : public Publisher::Listener,
   void OnBindingsRemoved(const RemovedBindings& removed);
   // Cancels a running consumer, and requeues its messages. Returns false if there is none.
   bool Evict(std::string_view tag);
+  void OnOutage(Outage outage);  // See Client::OnOutage().
   void OnReply(const ReplyAddress& address, const base::Bytes& content);
   // Calls OnHeldTooLong() if a message from Get() is overdue. Returns when to call it again.
   std::optional<base::MonotonicTime> CheckDeadlines(base::MonotonicTime now);

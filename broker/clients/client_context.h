@@ -55,6 +55,7 @@ class ClientContext : public Client {
   void AddTo(std::vector<ChannelCountersRow>* rows) const final;
   void AddTo(Counters* counters) const final;
   void SetBlocked(std::string_view reason) final;
+  void OnOutage(Outage outage) final;
   void OnPermissionsChanged() final;
   void OnExclusiveQueue() final { has_exclusive_queues_ = true; }
   void OnReply(const ReplyAddress& address, const base::Bytes& content) final;

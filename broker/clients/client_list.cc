@@ -142,10 +142,11 @@ void ClientList::AddTo(ProtocolCounters* counters, Slice* slice) const {
 }
 
 uint64_t ClientList::DisconnectIf(absl::FunctionRef<bool(const Client&)> which,
-                                  std::string_view reason) {
+                                  std::string_view reason, std::optional<Outage> outage) {
   uint64_t closed = 0;
   ForEach([&](Client& client) {
     if (!which(client)) return;
+    if (outage) client.OnOutage(*outage);
     client.Disconnect(reason);
     ++closed;
   });
@@ -156,8 +157,10 @@ void ClientList::DisconnectClientsOf(const cluster::Queue& queue) {
   const std::string reason =
       fmt::format("queue '{}' was deleted while this node could not reach the cluster", queue.name);
   if (queue.owner) {
-    if (Client* const owner = Find(queue.owner->connection)) owner->Disconnect(reason);
-    return;
+    Client* const owner = Find(queue.owner->connection);
+    if (owner == nullptr) return;
+    owner->OnOutage(Outage::kUnplanned);
+    return owner->Disconnect(reason);
   }
   DisconnectIf(
       [&queue](const Client& client) {
@@ -165,7 +168,7 @@ void ClientList::DisconnectClientsOf(const cluster::Queue& queue) {
         if (client.vhost() == queue.vhost) client.AddTo(&consumers);
         return std::ranges::count(consumers, queue.name, &ConsumerRow::queue) > 0;
       },
-      reason);
+      reason, Outage::kUnplanned);
 }
 
 // ---- Limits -------------------------------------------------------------------------------------

@@ -56,7 +56,8 @@ class ClientList final : public ClientRegistry {
   // Disconnects the owner and the consumers of a queue that the cluster has deleted.
   void DisconnectClientsOf(const cluster::Queue& queue);
   // Disconnects the clients for which `which` returns true, and returns their number.
-  uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason);
+  uint64_t DisconnectIf(absl::FunctionRef<bool(const Client&)> which, std::string_view reason,
+                        std::optional<Outage> outage = std::nullopt);
   void AddTo(ProtocolCounters* counters, Slice* slice) const;
   void AddTo(std::vector<ConnectionRow>* rows, Slice* slice) const;
   template <typename Row>  // ChannelRow, ConsumerRow, ChannelCountersRow

@@ -1,4 +1,4 @@
-// ClientContext and ClientChannel: an operator cancels a consumer.
+// ClientContext and ClientChannel: an operator or an outage of the node ends consumers.
 #include "broker/clients/client_channel.h"
 #include "broker/clients/client_context.h"
 
@@ -17,6 +17,20 @@ bool ClientChannel::Evict(std::string_view tag) {
   ReportGone(*consumer);
   OnEvicted(consumer->tag());
   return true;
+}
+
+void ClientContext::OnOutage(Outage outage) {
+  for (const auto& [number, channel] : channels_) channel->OnOutage(outage);
+}
+
+// Before maintenance, a queue without mirrors is deleted as usual. Its client can then declare it
+// on a node that stays.
+void ClientChannel::OnOutage(Outage outage) {
+  for (const auto& [tag, consumer] : subscriber_.consumers()) {
+    const cluster::Queue& queue = *consumer->handle()->queue();
+    if (!consumer->MayDeleteQueue() || consumer->is_cancelled() || queue.owner) continue;
+    if (outage == Outage::kUnplanned || queue.is_mirrored()) consumer->Interrupt();
+  }
 }
 
 }  // namespace warren::broker

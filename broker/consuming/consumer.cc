@@ -49,6 +49,11 @@ void Consumer::Cancel() {
   holder_->handle->Cancel(holder_->number);
 }
 
+void Consumer::Interrupt() {
+  is_interrupted_ = true;
+  holder_->handle->Interrupt(holder_->number);
+}
+
 // Each grant is an entry in the queue's log. So a grant waits while the remaining credit is larger
 // than what could be added, and a client that acknowledges messages one by one causes few grants.
 // If no credit is left, any amount is granted. A queue that has stopped because of the size limit

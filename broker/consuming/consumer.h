@@ -51,6 +51,7 @@ class Consumer final : public QueueConsumer {
 
   void Start();
   void Cancel();
+  void Interrupt();  // The end of the consumer will not delete its queue at once.
   // Grants more credit, if the consumer needs it and the prefetch limits permit it.
   void GrantMore();
   void NoteGranted(uint32_t credit);  // Records credit that was sent to the queue.
@@ -91,7 +92,9 @@ class Consumer final : public QueueConsumer {
   bool started() const { return started_; }
   bool active() const { return active_; }  // May receive messages.
   // Returns whether the end of the consumer deletes its queue, if that has no other consumers.
-  bool MayDeleteQueue() const { return handle()->queue()->auto_delete && !options_.link; }
+  bool MayDeleteQueue() const {
+    return handle()->queue()->auto_delete && !options_.link && !is_interrupted_;
+  }
   bool is_cancelled() const { return is_cancelled_; }  // By Cancel().
   const std::shared_ptr<QueueHandle>& handle() const { return holder_->handle; }
   const std::shared_ptr<Holder>& holder() const { return holder_; }
@@ -119,6 +122,7 @@ class Consumer final : public QueueConsumer {
   bool active_;
   bool ended_ = false;
   bool is_cancelled_ = false;
+  bool is_interrupted_ = false;
   uint32_t window_ = 0;
   uint32_t outstanding_ = 0;     // Granted and not used yet.
   uint64_t received_bytes_ = 0;  // Since the last grant.

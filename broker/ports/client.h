@@ -21,6 +21,12 @@ struct Protocol {
   bool is_blocked_by_memory = true;  // Otherwise only a disk alarm blocks its publishers.
 };
 
+// Why a node disconnects clients that it can no longer serve.
+enum class Outage : uint8_t {
+  kPlanned,    // It is drained, or stops.
+  kUnplanned,  // For example, it has lost contact with the majority.
+};
+
 // ClientContext implements most of this interface. Thread safety: the client's shard only.
 class Client {
  public:
@@ -46,6 +52,8 @@ class Client {
   virtual void SetBlocked(std::string_view reason) = 0;
   // Sends the reason to the client and disconnects it.
   virtual void Disconnect(std::string_view reason) = 0;
+  // Call before Disconnect(). The client's auto-delete queues then wait for its return.
+  virtual void OnOutage(Outage /*outage*/) {}
   // Permissions have changed: the client must not use cached answers.
   virtual void OnPermissionsChanged() = 0;
   // Streams were deleted, possibly in another vhost.

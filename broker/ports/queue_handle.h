@@ -135,6 +135,8 @@ class QueueHandle {
   // Call after the messages of a single active consumer were settled, and directly before Cancel()
   // or Abandon(). The queue takes back those that are on their way before it serves the successor.
   virtual void HandOver(replication::ConsumerNumber /*consumer*/) {}
+  // Marks the end of the consumer as caused by its node; see queue::CancelConsumer::is_interrupted.
+  virtual void Interrupt(replication::ConsumerNumber /*consumer*/) {}
   // For consumers without prefetch: permits `credit` more messages.
   virtual void Grant(replication::ConsumerNumber consumer, uint32_t credit) = 0;
   // Grants `credit`, lets the queue use all of the consumer's credit for the messages that it has

@@ -235,7 +235,7 @@ void SessionHandle::Cancel(ConsumerNumber consumer) {
   const auto found = consumers_.find(consumer);
   if (found == consumers_.end() || session_ == nullptr) return;
   found->second.cancelled = true;
-  session_->CancelConsumer(consumer);
+  session_->CancelConsumer(consumer, {.is_interrupted = found->second.is_interrupted});
 }
 
 void SessionHandle::Abandon(ConsumerNumber consumer) {
@@ -247,13 +247,23 @@ void SessionHandle::Abandon(ConsumerNumber consumer) {
   if (found == consumers_.end()) return;
   found->second.user = nullptr;
   found->second.cancelled = true;
-  if (session_ != nullptr) session_->CancelConsumer(consumer);
+  if (session_ != nullptr)
+    session_->CancelConsumer(consumer, {.is_interrupted = found->second.is_interrupted});
 }
 
 void SessionHandle::HandOver(ConsumerNumber consumer) {
-  if (session_ != nullptr && consumers_.contains(consumer) &&
-      context_->shard->protocol() >= replication::kProtocolMirroredQueues)
-    session_->CancelConsumer(consumer, /*returns_leases=*/true);
+  const auto found = consumers_.find(consumer);
+  if (found == consumers_.end() || session_ == nullptr) return;
+  if (context_->shard->protocol() < replication::kProtocolMirroredQueues) return;
+  session_->CancelConsumer(
+      consumer, {.returns_leases = true, .is_interrupted = found->second.is_interrupted});
+}
+
+void SessionHandle::Interrupt(ConsumerNumber consumer) {
+  const auto found = consumers_.find(consumer);
+  if (found == consumers_.end()) return;
+  found->second.is_interrupted =
+      context_->shard->protocol() >= replication::kProtocolMirroredQueues;
 }
 
 void SessionHandle::Grant(ConsumerNumber consumer, uint32_t credit) {

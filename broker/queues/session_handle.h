@@ -56,6 +56,7 @@ class SessionHandle final : public ShardHandle, private replication::SessionList
   void Cancel(replication::ConsumerNumber consumer) override;
   void Abandon(replication::ConsumerNumber consumer) override;
   void HandOver(replication::ConsumerNumber consumer) override;
+  void Interrupt(replication::ConsumerNumber consumer) override;
   void Grant(replication::ConsumerNumber consumer, uint32_t credit) override;
   void Drain(replication::ConsumerNumber consumer, uint32_t credit) override;
   void Get(QueueGetter* getter, bool auto_settle) override;
@@ -82,6 +83,7 @@ class SessionHandle final : public ShardHandle, private replication::SessionList
     bool auto_settle = false;
     bool attached = false;
     bool cancelled = false;
+    bool is_interrupted = false;
   };
   struct PendingGet {
     replication::GetId id;

@@ -152,7 +152,7 @@ void BrokerProcess::SetFenced(bool is_fenced) {
   for (ShardNo shard = 0; is_fenced && shard < shards(); ++shard) {
     Post(shard, [this, shard](Shard&) {
       core_->on(shard).DisconnectIf([](const broker::Client&) { return true; },
-                                    "the node is fenced");
+                                    "the node is fenced", broker::Outage::kUnplanned);
     });
   }
 }

@@ -15,6 +15,12 @@ struct FailoverRules {
   // The consumers of a node end when it has been suspected for this time, and their messages
   // return. nullopt: only after QueueConfig::consumer_disconnected_timeout.
   std::optional<absl::Duration> detach_after = std::nullopt;
+  // OnUnused() waits for a consumer whose session has ended, or that a former leader has served.
+  bool awaits_consumers = false;
+  // After a change of the leader, that wait lasts as long as the queue has messages.
+  bool keeps_messages = false;
+  // This node reaches no majority, so no consumer can return. That time does not count as a wait.
+  bool is_cut_off = false;
 };
 
 // The application decides whether to delete a queue after these events, because the queue does not
@@ -27,6 +33,8 @@ class QueueEvents {
   virtual void OnQueueExpired(GroupId group) = 0;
   // The last consumer has left. Another one may have come since, so delete the queue with
   // queue::Remove and `if_unused`. Not called for a consumer that this leader has never served.
+  // Called later, and repeatedly, if the queue waits for the consumer: see FailoverRules, and
+  // queue::CancelConsumer::is_interrupted.
   virtual void OnUnused(GroupId group) = 0;
   // Messages have left the queue because too many of their deliveries have failed.
   virtual void OnDeliveryLimit(GroupId /*group*/, uint64_t /*messages*/) {}

@@ -295,6 +295,7 @@ std::optional<raft::LogTime> QueueLeader::NextDeadline() const {
     if (time && (!next || *time < *next)) next = time;
   };
   consider(unclaimed_at_);
+  if (vacancy_) consider(vacancy_->check_at);
   for (const auto& [node, at] : detach_at_) consider(at);
   if (const std::optional<queue::Time> due = machine_->NextDeadline(); due && !tick_under_way_) {
     consider(raft::LogTime(due->value()));
@@ -314,6 +315,7 @@ void QueueLeader::OnDeadline() {
     SuspectUnclaimed();
   }
   DetachFenced();
+  if (vacancy_ && vacancy_->check_at <= now) ReportIfAbandoned();
   const std::optional<queue::Time> due = machine_->NextDeadline();
   if (due && due->value() <= now.value() && !tick_under_way_) {
     tick_under_way_ = true;

@@ -55,6 +55,8 @@ class QueueLeader {
   void OnRead(uint64_t tag, const absl::StatusOr<std::vector<raft::Entry>>& entries);
   void OnNode(NodeId node, NodeNews news, Incarnation incarnation);
   void ConfirmDeadLetters(queue::ConfirmDeadLetters answers);
+  // Call on a new leader if the last consumer that has ended was not that of a link.
+  void ResumeWaitForConsumers();
 
   // Call when the machine has applied `entry`. `command` is a Tick if the entry could not be
   // decoded.
@@ -102,6 +104,11 @@ class QueueLeader {
     raft::EntryId id;
     Origin origin;
   };
+  struct Vacancy {  // The queue has lost its last consumer, which may return.
+    raft::LogTime check_at;
+    raft::LogTime keeps_messages_until;
+    bool was_cut_off = false;  // At the last check.
+  };
   struct Peek {
     Asker asker;
     queue::MessageView message;
@@ -129,7 +136,10 @@ class QueueLeader {
   void NotifyCommand(const queue::Stamp& stamp, const queue::Effects& effects);
   void SendDeliveries(const queue::Effects& effects);
   void PassOnDeadLetters(const queue::Effects& effects);
-  void ReportUse(const queue::Effects& effects) const;
+  void ReportUse(const queue::Command& command, const queue::Effects& effects);
+  absl::Duration ConsumerWait() const;
+  void WaitForConsumers(int periods);
+  void ReportIfAbandoned();
   void Settle(raft::EntryId id, const queue::Command& command, const queue::Effects& effects);
   void PumpDeadLetters();
 
@@ -169,6 +179,7 @@ class QueueLeader {
   std::optional<raft::LogTime> retry_at_;
   // When to suspect the sessions of the previous leader that have not attached to this one.
   std::optional<raft::LogTime> unclaimed_at_;
+  std::optional<Vacancy> vacancy_;
   base::Ring<queue::DeadLetter> dead_letters_;  // Not passed to the sink yet.
   // Number of the first ones whose contents were requested while the sink had room.
   size_t dead_letters_requested_ = 0;

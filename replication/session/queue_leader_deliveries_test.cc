@@ -234,6 +234,8 @@ class Ears final : public QueueEvents {
  public:
   void OnQueueExpired(GroupId) override { ++expired; }
   void OnUnused(GroupId) override { ++unused; }
+  FailoverRules FailoverRulesOf(GroupId) const override { return rules; }
+  FailoverRules rules;
   int expired = 0;
   int unused = 0;
 };
@@ -284,6 +286,61 @@ TEST(QueueLeaderEventsTest, AConsumerThatFailedWithTheFormerLeaderIsNotReported)
   group.Commit(replica);
   EXPECT_FALSE(replica.machine().HasConsumers());
   EXPECT_EQ(sinks.unused, 0);
+}
+
+TEST(QueueLeaderEventsTest, AnInterruptedConsumerIsReportedOnlyAfterAWhile) {
+  FakeGroup group;
+  Ears sinks;
+  QueueReplica replica(QueueReplicaConfig(), &group, {.events = &sinks});
+  ASSERT_TRUE(replica.Restore(QueueReplica::InitialState({})).ok());
+  replica.StartLeading(raft::Term(1));
+  replica.OnMessage(NodeId(2), NodeId(1), AttachOf(SessionId(77), 1));
+  group.Commit(replica);
+  replica.OnMessage(NodeId(2), NodeId(1), ConsumerOf(StampFor(SessionId(77), 1, 1), 1, 1));
+  group.Commit(replica);
+  const queue::CancelConsumer cancel{.stamp = StampFor(SessionId(77), 1, 2),
+                                     .consumer = ConsumerNumber(1),
+                                     .is_interrupted = true};
+  replica.OnMessage(NodeId(2), NodeId(1), CommandOf(cancel.stamp, PackCommand(cancel)));
+  group.Commit(replica);
+  EXPECT_EQ(sinks.unused, 0);
+  const auto wait = [&] {
+    group.now = group.now + replica.machine().config().consumer_disconnected_timeout;
+    replica.OnDeadline();
+    return sinks.unused;
+  };
+  sinks.rules.is_cut_off = true;
+  EXPECT_EQ(wait(), 0);
+  sinks.rules.is_cut_off = false;
+  EXPECT_EQ(wait(), 0);  // The node may have returned only now.
+  EXPECT_EQ(wait(), 1);
+}
+
+TEST(QueueLeaderEventsTest, OnlyADurableQueueKeepsItsMessagesForEverAfterAFailover) {
+  for (const bool is_durable : {false, true}) {
+    FakeGroup group;
+    Ears sinks;
+    sinks.rules = {.awaits_consumers = true, .keeps_messages = is_durable};
+    QueueReplica replica(QueueReplicaConfig(), &group, {.events = &sinks});
+    ASSERT_TRUE(replica.Restore(QueueReplica::InitialState({})).ok());
+    replica.StartLeading(raft::Term(1));
+    const SessionId session = SessionIds(NodeId(2), Incarnation(1)).Next();
+    replica.OnMessage(NodeId(2), NodeId(1), AttachOf(session, 1));
+    group.Commit(replica);
+    replica.OnMessage(NodeId(2), NodeId(1), ConsumerOf(StampFor(session, 1, 1), 1, 1));
+    replica.OnMessage(NodeId(2), NodeId(1), PublishOf(StampFor(session, 1, 2), {"x"}));
+    group.Commit(replica);
+    replica.StopLeading(NodeId());
+    replica.StartLeading(raft::Term(2));
+    replica.OnNode(NodeId(2), NodeNews::kRestarted, Incarnation(2));
+    group.Commit(replica);
+    for (int period = 1; period <= 30; ++period) {
+      EXPECT_EQ(sinks.unused, 0);
+      group.now = group.now + replica.machine().config().consumer_disconnected_timeout;
+      replica.OnDeadline();
+    }
+    EXPECT_EQ(sinks.unused, is_durable ? 0 : 1);
+  }
 }
 
 TEST(QueueLeaderEventsTest, ExpiryOfTheQueueIsReported) {

@@ -1,5 +1,6 @@
 // QueueLeader: sends the effects of applied entries to the sessions.
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "replication/session/queue_entry.h"
@@ -7,6 +8,10 @@
 
 namespace warren::replication {
 namespace {
+
+// RabbitMQ keeps an auto-delete queue whose consumer has failed together with its leader. So its
+// messages stay for this multiple of the usual time, or for ever: see FailoverRules.
+constexpr int kPeriodsAfterFailover = 30;
 
 // Returns the number of messages that the session received with Get before it attached, and does
 // not hold.
@@ -57,7 +62,7 @@ void QueueLeader::OnApplied(const raft::Entry& entry, const queue::Command& comm
   }
   for (const queue::SessionEvent& event : effects.sessions) NotifySession(event, command);
   PassOnDeadLetters(effects);
-  ReportUse(effects);
+  ReportUse(command, effects);
   Settle(entry.id, command, effects);
   sessions_.Pump(reader_);
   PumpDeadLetters();
@@ -201,20 +206,61 @@ void QueueLeader::PassOnDeadLetters(const queue::Effects& effects) {
   for (const queue::DeadLetter& letter : effects.dead_letters) dead_letters_.PushBack(letter);
 }
 
-void QueueLeader::ReportUse(const queue::Effects& effects) const {
+void QueueLeader::ReportUse(const queue::Command& command, const queue::Effects& effects) {
   if (sinks_.events == nullptr) return;
   if (effects.queue_expired) sinks_.events->OnQueueExpired(group_->group());
   if (effects.departures.delivery_limit > 0) {
     sinks_.events->OnDeliveryLimit(group_->group(), effects.departures.delivery_limit);
   }
-  // A consumer that has failed together with the former leader will return on another node.
-  const bool one_went =
-      std::any_of(effects.consumers.begin(), effects.consumers.end(), [this](const auto& event) {
-        return !event.of_link && sessions_.Find(event.consumer.session) != nullptr &&
-               (event.kind == queue::ConsumerEventKind::kCancelled ||
-                event.kind == queue::ConsumerEventKind::kTimedOut);
+  bool has_left = false;
+  bool was_served = false;  // Otherwise the consumer has failed together with the former leader.
+  for (const queue::ConsumerEvent& event : effects.consumers) {
+    if (!event.IsEnd()) continue;
+    vacancy_.reset();
+    has_left |= !event.of_link;
+    was_served |= !event.of_link && sessions_.Find(event.consumer.session) != nullptr;
+  }
+  if (!has_left || machine_->HasConsumers()) return;
+  const auto* const cancel = std::get_if<queue::CancelConsumer>(&command);
+  const bool has_failed =
+      !was_served || std::ranges::any_of(effects.sessions, [](const queue::SessionEvent& event) {
+        return event.kind == queue::SessionEventKind::kDetached ||
+               event.kind == queue::SessionEventKind::kTimedOut;
       });
-  if (one_went && !machine_->HasConsumers()) sinks_.events->OnUnused(group_->group());
+  if ((cancel != nullptr && cancel->is_interrupted) || (has_failed && Rules().awaits_consumers)) {
+    WaitForConsumers(!was_served || unclaimed_at_ ? kPeriodsAfterFailover : 1);
+  } else if (was_served) {
+    sinks_.events->OnUnused(group_->group());
+  }
+}
+
+// The time begins again, because clients may have been unable to use the queue.
+void QueueLeader::ResumeWaitForConsumers() {
+  if (!machine_->HasConsumers() && Rules().awaits_consumers)
+    WaitForConsumers(kPeriodsAfterFailover);
+}
+
+absl::Duration QueueLeader::ConsumerWait() const {
+  const auto timeout = static_cast<int64_t>(machine_->config().consumer_disconnected_timeout);
+  return std::max(absl::Microseconds(timeout), absl::Seconds(1));
+}
+
+void QueueLeader::WaitForConsumers(int periods) {
+  const bool is_endless = periods > 1 && Rules().keeps_messages;
+  const raft::LogTime keeps_until =
+      is_endless ? raft::LogTime(UINT64_MAX) : FromNow(ConsumerWait() * periods);
+  vacancy_ = Vacancy{.check_at = FromNow(ConsumerWait()), .keeps_messages_until = keeps_until};
+}
+
+// Repeats the report, because the queue may be impossible to delete at the moment.
+void QueueLeader::ReportIfAbandoned() {
+  if (is_removed_ || machine_->HasConsumers()) return vacancy_.reset();
+  vacancy_->check_at = FromNow(ConsumerWait());
+  const bool was_cut_off = std::exchange(vacancy_->was_cut_off, Rules().is_cut_off);
+  if (was_cut_off || vacancy_->was_cut_off) return;
+  const queue::Counts counts = machine_->GetCounts();
+  if (counts.total() + counts.delayed == 0 || vacancy_->keeps_messages_until <= group_->Clock())
+    sinks_.events->OnUnused(group_->group());
 }
 
 void QueueLeader::AddClaims(base::IntervalSet* claims) const {

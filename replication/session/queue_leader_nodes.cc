@@ -40,15 +40,19 @@ FailoverRules QueueLeader::Rules() const {
   return sinks_.events->FailoverRulesOf(group_->group());
 }
 
-// Sessions without consumers or messages delay nobody, and may still continue.
+// A session that only publishes delays nobody, and may still continue. The machine does not list
+// the sessions that hold messages from Get, so any session may be one of them.
 void QueueLeader::DetachFenced() {
   for (auto at = detach_at_.begin(); at != detach_at_.end();) {
     if (group_->Clock() < at->second) {
       ++at;
       continue;
     }
+    uint64_t from_get = machine_->GetCounts().leased;
+    for (const queue::ConsumerView& view : machine_->ListConsumers()) from_get -= view.unsettled;
     for (const queue::SessionView& view : machine_->ListSessions()) {
-      if (IsOfNode(view.session, at->first) && !machine_->ListConsumers(view.session).empty())
+      if (!IsOfNode(view.session, at->first)) continue;
+      if (from_get > 0 || !machine_->ListConsumers(view.session).empty())
         Housekeep(queue::DetachSession{.session = view.session, .epoch = view.epoch});
     }
     at = detach_at_.erase(at);

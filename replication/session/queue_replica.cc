@@ -57,6 +57,9 @@ void QueueReplica::Apply(const raft::Entry& entry) {
                                 .epoch = attach->epoch,
                                 .number = {}});
   }
+  for (const queue::ConsumerEvent& event : effects.consumers) {
+    if (event.IsEnd()) has_lost_consumer_ = !event.of_link;
+  }
   if (effects.remove == queue::RemoveResult::kRemoved && group_ != nullptr) group_->Removed();
   if (leader_) leader_->OnApplied(entry, command, effects);
 }
@@ -103,6 +106,7 @@ absl::Status QueueReplica::Restore(std::string_view state) {
   absl::StatusOr<queue::Machine> machine = queue::Machine::Restore(state);
   if (!machine.ok()) return machine.status();
   machine_ = *std::move(machine);
+  has_lost_consumer_ = false;
   return absl::OkStatus();
 }
 
@@ -110,6 +114,7 @@ absl::Status QueueReplica::Restore(std::string_view state) {
 
 void QueueReplica::StartLeading(raft::Term) {
   leader_ = std::make_unique<QueueLeader>(config_, group_, sinks_, &machine_);
+  if (has_lost_consumer_) leader_->ResumeWaitForConsumers();
   for (const Early& each : std::exchange(early_, {})) {
     SessionRefused invitation = each.refused;
     invitation.why = SessionRefusal::kAttachFirst;

@@ -117,6 +117,8 @@ class QueueReplica final : public StateMachine {
   std::unique_ptr<QueueLeader> leader_;  // Null while another member leads.
   std::vector<Early> early_;             // Notified when this member becomes leader.
   uint64_t entries_not_understood_ = 0;
+  // The last consumer that has ended was not that of a link. Snapshots do not contain this.
+  bool has_lost_consumer_ = false;
   const std::shared_ptr<QueueScratch> scratch_;  // Used only during a call.
 };
 

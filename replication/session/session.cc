@@ -158,7 +158,7 @@ void Session::Impl::AttachConsumer(ConsumerNumber consumer, const ConsumerOption
                                                    .link = options.link});
 }
 
-void Session::Impl::CancelConsumer(ConsumerNumber consumer, bool returns_leases) {
+void Session::Impl::CancelConsumer(ConsumerNumber consumer, CancelOptions options) {
   if (!TakesCommands()) return;
   BookedConsumer* booked = consumers_.Find(consumer);
   if (booked == nullptr || consumer.IsNone() || booked->cancelled) return;
@@ -168,9 +168,11 @@ void Session::Impl::CancelConsumer(ConsumerNumber consumer, bool returns_leases)
   const bool has_returns = std::ranges::any_of(settles_, [consumer](const queue::Settlement& each) {
     return each.consumer == consumer && each.verdict != queue::Verdict::kSettle;
   });
-  if (returns_leases || (booked->active && has_returns)) SealSettles();
-  booked->cancel = AddCommand(
-      queue::CancelConsumer{.stamp = {}, .consumer = consumer, .returns_leases = returns_leases});
+  if (options.returns_leases || (booked->active && has_returns)) SealSettles();
+  booked->cancel = AddCommand(queue::CancelConsumer{.stamp = {},
+                                                    .consumer = consumer,
+                                                    .returns_leases = options.returns_leases,
+                                                    .is_interrupted = options.is_interrupted});
 }
 
 void Session::Impl::GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain) {
@@ -397,9 +399,9 @@ void Session::AttachConsumer(ConsumerNumber consumer, const ConsumerOptions& opt
   Touch();
   impl_->AttachConsumer(consumer, options);
 }
-void Session::CancelConsumer(ConsumerNumber consumer, bool returns_leases) {
+void Session::CancelConsumer(ConsumerNumber consumer, CancelOptions options) {
   Touch();
-  impl_->CancelConsumer(consumer, returns_leases);
+  impl_->CancelConsumer(consumer, options);
 }
 void Session::GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain) {
   Touch();

@@ -121,6 +121,11 @@ struct ConsumerOptions {  // See queue::AttachConsumer.
   std::optional<queue::LinkClaim> link = std::nullopt;
 };
 
+struct CancelOptions {  // See queue::CancelConsumer.
+  bool returns_leases = false;
+  bool is_interrupted = false;
+};
+
 // Sends commands to the leader of a queue, and finds the new leader after a change. Keeps each
 // command until a leader has reported its execution, and repeats it to a new leader. Small commands
 // are combined: messages into batches with one log entry each, settlements into one command.
@@ -187,10 +192,9 @@ class Session {
   void EndBatch();
   // Requires: `consumer` is not 0 and was not used in this session before.
   void AttachConsumer(ConsumerNumber consumer, const ConsumerOptions& options);
-  // The optional flags are those of queue::CancelConsumer and queue::Get.
-  void CancelConsumer(ConsumerNumber consumer, bool returns_leases = false);
+  void CancelConsumer(ConsumerNumber consumer, CancelOptions options = {});
   void GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain);
-  GetId Get(bool auto_settle, bool ignores_consumers = false);
+  GetId Get(bool auto_settle, bool ignores_consumers = false);  // See queue::Get.
   // Returns false if some of the messages are no longer held; they are ignored.
   bool Settle(ConsumerNumber consumer, queue::Verdict verdict, queue::KeyRange keys,
               queue::Time not_before = {});

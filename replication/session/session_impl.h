@@ -40,7 +40,7 @@ class Session::Impl {
   bool BeginBatch();
   void EndBatch();
   void AttachConsumer(ConsumerNumber consumer, const ConsumerOptions& options);
-  void CancelConsumer(ConsumerNumber consumer, bool returns_leases);
+  void CancelConsumer(ConsumerNumber consumer, CancelOptions options);
   void GrantCredit(ConsumerNumber consumer, uint32_t credit, bool drain);
   GetId Get(bool auto_settle, bool ignores_consumers);
   bool Settle(const queue::Settlement& wanted);

@@ -273,8 +273,11 @@ void RunningServer::Suspend() {
 void RunningServer::DisconnectClients(const std::string& why) {
   ports_.SetAccepting(false).IgnoreError();
   links_->SetServing(false);  // Other nodes run them now.
+  const broker::Outage outage = client_gate_.IsShutFor(ClientGate::Reason::kDrained)
+                                    ? broker::Outage::kPlanned
+                                    : broker::Outage::kUnplanned;
   const uint64_t closed =
-      broker_->CloseConnections([](const broker::Client&) { return true; }, why);
+      broker_->CloseConnections([](const broker::Client&) { return true; }, why, outage);
   platform_.log.Warning("node.clients_refused", {{"why", why}, {"connections", closed}});
 }
 

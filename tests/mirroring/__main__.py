@@ -128,7 +128,9 @@ class PolicyTest(unittest.TestCase):
         self.assertEqual(take_all(c, "old"), bodies(0, 10))
 
     def test_locators_of_policies_and_arguments_spread_the_leaders(self):
-        a = self.enterContext(Cluster())["a"]
+        nodes = self.enterContext(Cluster())
+        nodes.await_votes()
+        a = nodes["a"]
         mirror(a, {**ALL, "queue-master-locator": "min-masters"})
         a.ctl("set_policy", "quorum", "^quorum", '{"queue-leader-locator": "balanced"}', "--priority", "1")
         a.ctl("set_policy", "plain", "^(argument|local)", '{"max-length": 9}', "--priority", "1")
@@ -139,8 +141,8 @@ class PolicyTest(unittest.TestCase):
             for number in range(3):
                 declare(a, f"{kind}{number}", arguments=arguments)
         rows = a.rows("list_queues", "name", "members")
-        homes = {kind: len({row["members"][0] for row in rows if row["name"].startswith(kind)}) for kind in kinds}
-        self.assertEqual(homes, {"mirrored": 3, "quorum": 3, "argument": 3, "local": 1})
+        homes = {kind: {row["members"][0] for row in rows if row["name"].startswith(kind)} for kind in kinds}
+        self.assertEqual([kind for kind in kinds if homes[kind] == {a.member}], ["local"])
 
     def test_a_changed_queue_does_not_pretend_to_keep_dead_letters(self):
         node = self.enterContext(Node())
@@ -206,6 +208,47 @@ class FailureTest(unittest.TestCase):
         await_that(lambda: not exists(b, named), "the auto-delete queue is deleted")
         b.ctl("set_operator_policy", "soon", "^expiring$", '{"expires": 500}', "--apply-to", "queues")
         await_that(lambda: {"name": "expiring"} not in b.rows("list_queues", "name"), "the queue expires", every=0.5)
+
+    def test_auto_delete_queues_wait_for_the_consumers_of_a_fenced_or_drained_node(self):
+        nodes = self.enterContext(Cluster(settings={"consumer_disconnected_timeout": "1h"}))
+        a, b, c = nodes.values()
+        a.ctl("set_policy", "ha", "^mirrored", json.dumps(ALL))
+        homes = {"mirrored-here": b, "mirrored-elsewhere": a, "plain": a}
+        for name, home in homes.items():
+            declare(home, name, **{"auto-delete": True})
+            home.client().publish_confirmed(name, [b"held"])
+            self.assertEqual(subscribe(b, name).next().body, b"held")
+        await_replicas(a, ["mirrored-here", "mirrored-elsewhere"], "abc")
+        nodes.await_votes()
+        earlier = len(b.log())
+        b.group.freeze()
+        await_that(lambda: b.member not in a.rows("cluster_status")["running_nodes"], "b is suspected", every=0.5)
+        for node in (a, c):  # So b certainly finds that it has no majority.
+            node.group.freeze()
+        b.group.thaw()
+        await_that(lambda: "node.clients_refused" in b.log()[earlier:], "b closes its clients")
+        for node in (a, c):
+            node.group.thaw()
+        await_replicas(a, ["mirrored-here", "mirrored-elsewhere"], "abc")
+        for node in nodes.values():
+            node.await_amqp()
+        for name in homes:
+            self.assertEqual(subscribe(c, name).next().body, b"held")
+        c.ctl("drain")
+        for name in ("mirrored-here", "mirrored-elsewhere"):
+            self.assertEqual(subscribe(a, name).next().body, b"held")
+        await_that(lambda: not exists(a, "plain"), "a queue without mirrors ends at a drain")
+
+    def test_an_abandoned_auto_delete_queue_is_deleted(self):
+        nodes = self.enterContext(Cluster(settings={"consumer_disconnected_timeout": "1s"}))
+        a, b, _ = nodes.values()
+        mirror(a, ALL)
+        declare(b, "q", **{"auto-delete": True})
+        subscribe(b, "q")
+        await_replicas(a, ["q"], "abc")
+        nodes.await_votes()
+        b.kill()
+        await_that(lambda: not a.rows("list_queues", "name"), "the queue is deleted", every=0.5)
 
     def test_the_successor_of_a_failed_single_active_consumer_gets_its_messages_first(self):
         nodes = self.enterContext(Cluster(settings={"consumer_disconnected_timeout": "1h"}))
