@@ -306,7 +306,9 @@ absl::Status Node::OpenLocal() {
     return absl::UnavailableError(absl::StrCat("the data directory ", where_.folder,
                                                " cannot be opened: ", std::strerror(errno)));
   }
-  const std::string path = absl::StrCat("/proc/self/fd/", folder_, "/", socket);
+  std::string path = absl::StrCat("/proc/self/fd/", folder_);
+  if (access(path.c_str(), F_OK) != 0) path = folder;  // A plain chroot has no /proc.
+  absl::StrAppend(&path, "/", socket);
   WARREN_ASSIGN_OR_RETURN(process_, ProbeSocket(path, where_.folder));
   channel_ = grpc::CreateCustomChannel("unix:" + path, grpc::InsecureChannelCredentials(),
                                        AdminArguments());

@@ -34,15 +34,15 @@ absl::StatusOr<PrivateSocket> PrivateSocket::Prepare(const std::string& folder, 
     return SocketFault(absl::StrCat(folder, "/", kHidden));
   }
   unlinkat(hidden.number(), name.c_str(), 0);
-  return PrivateSocket(std::move(outer), std::move(hidden), std::move(name));
+  std::string path = absl::StrCat("/proc/self/fd/", hidden.number());
+  if (access(path.c_str(), F_OK) != 0) path = absl::StrCat(folder, "/", kHidden);
+  PrivateSocket socket(std::move(outer), std::move(hidden), std::move(name));
+  socket.address_ = absl::StrCat("unix:", path, "/", socket.name_);
+  return socket;
 }
 
 PrivateSocket::~PrivateSocket() {
   if (is_published_ && folder_.is_open()) unlinkat(folder_.number(), name_.c_str(), 0);
-}
-
-std::string PrivateSocket::address() const {
-  return absl::StrCat("unix:/proc/self/fd/", hidden_.number(), "/", name_);
 }
 
 absl::Status PrivateSocket::Publish() {

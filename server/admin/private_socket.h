@@ -16,7 +16,8 @@ namespace warren::server {
 //     Prepare() --> bind to address() --> Publish() --> FOLDER/NAME, mode 0600
 //
 // Replaces the socket of an earlier process. The address is short regardless of the folder's path,
-// because the address of a Unix socket can have at most 107 bytes.
+// because the address of a Unix socket can have at most 107 bytes. Without /proc, as in a plain
+// chroot, it contains that path.
 //
 // Thread safety: a plain value. Destroy it after its listener.
 class PrivateSocket {
@@ -25,7 +26,7 @@ class PrivateSocket {
   PrivateSocket(PrivateSocket&&) = default;
   ~PrivateSocket();  // Deletes the socket.
 
-  std::string address() const;  // In gRPC's format: "unix:..."
+  const std::string& address() const { return address_; }  // In gRPC's format: "unix:..."
   absl::Status Publish();
 
  private:
@@ -35,6 +36,7 @@ class PrivateSocket {
   net::Descriptor folder_;
   net::Descriptor hidden_;
   std::string name_;
+  std::string address_;
   bool is_published_ = false;
 };
 

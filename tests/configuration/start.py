@@ -1,10 +1,11 @@
 """Tests of what containers and their tools expect from a node that starts."""
 
 import resource
+import subprocess
 import tempfile
 import unittest
 
-from tests.harness import certificates, runner
+from tests.harness import certificates, programs, runner
 from tests.harness.ports import free_port
 from tests.harness.warren import Node
 
@@ -25,6 +26,17 @@ class StartTest(unittest.TestCase):
         with node:
             soft, hard = resource.prlimit(node.group.process.pid, resource.RLIMIT_NOFILE)
         self.assertEqual(soft, hard)
+
+    def test_node_and_its_tool_work_without_proc(self):
+        hide = ["unshare", "--user", "--map-root-user", "--mount", "sh", "-c", 'mount -t tmpfs none /proc && exec "$@"', "sh"]
+        if subprocess.run([*hide, programs.path("warrend"), "--version"], capture_output=True, check=False).returncode:
+            self.skipTest("needs user namespaces, and programs without sanitizers")
+        node = Node()
+        node.command[:0] = hide
+        with node:
+            node.client().ask("queue.declare", {"queue": "orders", "durable": True})
+            node.client().publish_confirmed("orders", [b"one"])
+            self.assertIn(b"orders", subprocess.check_output([*hide, programs.path("warrenctl"), "-n", node.data, "list_queues"]))
 
 
 if __name__ == "__main__":
