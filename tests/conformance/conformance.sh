@@ -79,16 +79,9 @@ conformance() {
     if ((${#options[@]} == 0)); then clients+=("${with_own_nodes[@]}"); fi
   fi
 
-  local client package
-  local -a missing=()
-  for client in "${clients[@]}" server; do
-    for package in $(conformance_packages "$client"); do
-      if [[ $(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) != installed ]]; then
-        missing+=("$package")
-      fi
-    done
-  done
-  if ((${#missing[@]} > 0)); then install_packages "${missing[@]}"; fi
+  local client
+  # shellcheck disable=SC2046 # A word for each package.
+  ensure_installed $(for client in "${clients[@]}" server; do conformance_packages "$client"; done)
   for client in "${clients[@]}"; do
     if [[ -f $root/tests/conformance/$client/package.json ]]; then conformance_npm "$client"; fi
   done

@@ -1,17 +1,5 @@
 # ./dev package and ./dev deploy: Debian packages, the container image, and their tests. Sourced by ./dev.
 
-# ensure_installed PACKAGE...: installs Debian packages that only these commands need.
-ensure_installed() {
-  local package
-  local -a missing=()
-  for package in "$@"; do
-    if [[ $(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) != installed ]]; then
-      missing+=("$package")
-    fi
-  done
-  if ((${#missing[@]} > 0)); then install_packages "${missing[@]}"; fi
-}
-
 # The project's version with the number of commits, so that a later build is an upgrade.
 package_version() {
   local version

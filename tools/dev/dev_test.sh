@@ -59,10 +59,11 @@ cat >"$box/bin/dpkg-query" <<'FAKE'
 for package; do
   case $package in
     -* | *'${'*) ;;
-    ninja-build) [ -e "$BOX/installed" ] && echo "installed $package" ;;
-    mold) if [ -e "$BOX/installed" ]; then echo "installed $package"; else
-      echo "config-files $package"; fi ;;
-    *) echo "installed $package" ;;
+    ninja-build) [ -e "$BOX/installed" ] && echo "installed 1.11" ;;
+    mold) if [ -e "$BOX/installed" ]; then echo "installed 1.10"; else echo "config-files 1.10"; fi ;;
+    libboost-dev) echo "installed ${BOOST:-1.83.0.2}" ;;
+    libboost1.81-dev) ;;
+    *) echo "installed 1.83.0.2" ;;
   esac
 done
 exit 1
@@ -70,7 +71,7 @@ FAKE
 cat >"$box/bin/apt-get" <<'FAKE'
 #!/bin/sh
 echo "$DEBIAN_FRONTEND $*" >>"$BOX/apt.log"
-case " $* " in *" install "*) [ -e "$BOX/broken" ] && exit 100; touch "$BOX/installed" ;; esac
+case " $* " in *" satisfy "*) [ -e "$BOX/broken" ] && exit 100; touch "$BOX/installed" ;; esac
 exit 0
 FAKE
 printf '#!/bin/sh\necho "${FAKE_UID:-0}"\n' >"$box/bin/id"
@@ -82,13 +83,18 @@ forget() { rm -rf "$box/build" "$box/installed" "$box/apt.log" "$box/broken"; }
 
 run door setup
 expect "setup succeeds as root" test "$status" = 0
-expect "setup says what it installs" contains "$err" "installing 2 packages: mold ninja-build"
+expect "setup says what it installs" contains "$err" "installing 2 packages: mold, ninja-build"
 expect "apt-get never asks" contains "$(<"$box/apt.log")" "noninteractive -y"
-expect "apt-get gets what is missing" contains "$(<"$box/apt.log")" "recommends mold ninja-build"
+expect "apt-get gets what is missing" contains "$(<"$box/apt.log")" "recommends mold, ninja-build"
 
 rm "$box/apt.log"
 run door setup
 expect "a second setup starts no apt-get" test ! -e "$box/apt.log"
+
+rm "$box/build/.packages"
+BOOST=1.74.0.3 run door setup
+expect "a version that is too old is missing" contains "$(<"$box/apt.log")" \
+  "recommends libboost-dev (>= 1.81) | libboost1.81-dev"
 
 # A fake server that prints the ready line, and stops on SIGTERM.
 mkdir -p "$box/build/release/bin"
@@ -177,14 +183,15 @@ forget
 touch "$box/broken"
 run door setup
 expect "setup fails with apt-get" test "$status" = 1
-expect "setup names what could not be installed" contains "$err" "could not install: mold ninja"
+expect "setup names what could not be installed" contains "$err" "could not install: mold, ninja"
+expect "setup names a container in which the nodes stay up" contains "$err" "/warren debian:12 bash"
 run door setup
 expect "a failed setup is tried again" test "$status" = 1
 
 forget
 rm "$box/bin/sudo"
 # Only the tools that ./dev uses, without sudo.
-for tool in bash env cat sed sort comm grep mkdir touch dirname rm; do
+for tool in bash env cat sed dpkg grep mkdir touch dirname rm; do
   ln -sf "$(command -v $tool)" "$box/bin/$tool"
 done
 run env BOX="$box" FAKE_UID=1000 PATH="$box/bin" "$box/dev" setup
@@ -195,6 +202,7 @@ rm "$box/bin/dpkg-query" "$box/bin/apt-get"
 run env BOX="$box" PATH="$box/bin" "$box/dev" setup
 expect "without apt-get it names the tools" contains "$err" "missing: clang++ cmake ninja git python3"
 expect "without apt-get it names the packages" contains "$err" "libabsl-dev"
+expect "without apt-get it names the way to a container" contains "$err" "docker run"
 
 if ((failures > 0)); then exit 1; fi
 echo "dev: all checks passed"
