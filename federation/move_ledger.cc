@@ -51,22 +51,26 @@ std::shared_ptr<MoveTally> MoveLedger::Open(const std::string& vhost, const std:
   if (const boost::json::object* const fields = stored.if_object()) {
     record.in = ParseCounts(fields->if_contains("in"));
     record.out = ParseCounts(fields->if_contains("out"));
+    record.held = ParseCounts(fields->if_contains("held"));
     const boost::json::value* const state = fields->if_contains("state");
     record.has_gaps = state == nullptr || !state->is_string() || state->get_string() != "closed";
   }
   ++record.tallies;
   Counts& counts = move == cluster::Move::kIn ? record.in : record.out;
-  return std::make_shared<MoveTally>(shared_from_this(), &record,
-                                     &counts[base::EncodePercent(queue)]);
+  const std::string name = base::EncodePercent(queue);
+  return std::make_shared<MoveTally>(shared_from_this(), &record, &counts[name],
+                                     &record.held[name]);
 }
 
 void MoveLedger::Write(Record* record) {
   const bool is_open = record->tallies > 0;
   const char* const closed = record->has_gaps ? "incomplete" : "closed";
-  const boost::json::object value{{"vhost", base::EncodePercent(record->vhost)},
-                                  {"state", is_open ? "open" : closed},
-                                  {"in", CountsToJson(record->in)},
-                                  {"out", CountsToJson(record->out)}};
+  boost::json::object value{{"vhost", base::EncodePercent(record->vhost)},
+                            {"state", is_open ? "open" : closed},
+                            {"in", CountsToJson(record->in)},
+                            {"out", CountsToJson(record->out)}};
+  if (boost::json::object held = CountsToJson(record->held); !held.empty())
+    value["held"] = std::move(held);
   record->is_writing = true;
   record->has_news = false;
   if (!is_open) record->is_stored_as_open = false;
@@ -103,6 +107,13 @@ void MoveTally::Refresh(base::MonotonicTime now) {
 bool MoveTally::is_recorded() const {
   const absl::MutexLock lock(&ledger_->mutex_);
   return record_.is_stored_as_open;
+}
+
+void MoveTally::SetHolding(bool is_holding) {
+  if (std::exchange(is_holding_, is_holding) == is_holding) return;
+  const absl::MutexLock lock(&ledger_->mutex_);
+  held_ = is_holding ? held_ + 1 : held_ - 1;
+  record_.has_news = true;
 }
 
 void MoveTally::Add() {

@@ -46,6 +46,7 @@ class MoveLedger : public std::enable_shared_from_this<MoveLedger> {
     std::string vhost;
     Counts in;
     Counts out;
+    Counts held;  // The links that keep an auto-delete queue, or have failed while they did.
     bool has_gaps = false;  // An earlier run has left it open.
     uint64_t tallies = 0;
     bool is_stored_as_open = false;
@@ -68,8 +69,9 @@ class MoveLedger : public std::enable_shared_from_this<MoveLedger> {
 // Counts the messages of one link.
 class MoveTally {
  public:
-  MoveTally(std::shared_ptr<MoveLedger> ledger, MoveLedger::Record* record, uint64_t* count)
-      : ledger_(std::move(ledger)), record_(*record), count_(*count) {}
+  MoveTally(std::shared_ptr<MoveLedger> ledger, MoveLedger::Record* record, uint64_t* count,
+            uint64_t* held)
+      : ledger_(std::move(ledger)), record_(*record), count_(*count), held_(*held) {}
   ~MoveTally();
   MoveTally(const MoveTally&) = delete;
   MoveTally& operator=(const MoveTally&) = delete;
@@ -77,11 +79,15 @@ class MoveTally {
   void Refresh(base::MonotonicTime now);  // Writes the record if it is due. Call every second.
   bool is_recorded() const;               // No message may be moved before this is true.
   void Add();
+  // A tally that ends while this is set leaves a mark: the source may have deleted the queue.
+  void SetHolding(bool is_holding);
 
  private:
   const std::shared_ptr<MoveLedger> ledger_;
   MoveLedger::Record& record_;
   uint64_t& count_;
+  uint64_t& held_;
+  bool is_holding_ = false;
 };
 
 }  // namespace warren::federation

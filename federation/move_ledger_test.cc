@@ -55,6 +55,20 @@ TEST_F(MoveLedgerTest, ALostCountMarksTheRecordForEver) {
   EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"incomplete","in":{"q":2},"out":{}})");
 }
 
+TEST_F(MoveLedgerTest, OnlyAHoldThatWasNotReleasedLeavesAMark) {
+  for (const bool is_released : {true, false, true}) {
+    auto tally = StartLedger()->Open("/", "q", cluster::Move::kIn);
+    tally->SetHolding(true);
+    tally->SetHolding(true);
+    tally->Refresh({});
+    Answer(true);
+    if (is_released) tally->SetHolding(false);
+    tally = nullptr;
+    Answer(true);
+  }
+  EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"closed","in":{},"out":{},"held":{"q":1}})");
+}
+
 TEST_F(MoveLedgerTest, ALinkThatStartsWhileTheRecordClosesWaitsUntilItIsOpenAgain) {
   const auto ledger = StartLedger();
   auto tally = ledger->Open("/", "q", cluster::Move::kIn);

@@ -142,6 +142,7 @@ void MoveLink::OnWake() {
   tally_->Refresh(now);
   if (is_stopping_) return TakeRest();
   if (hold_) hold_->Tick();
+  if (hold_ && hold_->can_delete()) tally_->SetHolding(true);
   const bool is_recorded = tally_->is_recorded();
   const bool must_take = upstream().drains || holds_by_consuming_ || (hold_ && hold_->is_last());
   is_pulling_ = is_recorded && (must_take || LookForDemand());
@@ -166,7 +167,10 @@ void MoveLink::TakeRest() {
   const links::SourceConsumer& source = transfer_->source();
   const bool has_all = taken_at_end_ && source.taken() >= *taken_at_end_;
   transfer_->SetWanted(taken_at_end_ && !has_all);
-  if (has_all && source.IsIdle()) return std::exchange(may_stop_, nullptr)();
+  if (has_all && source.IsIdle()) {
+    tally_->SetHolding(false);
+    return std::exchange(may_stop_, nullptr)();
+  }
   run_->WakeAt(run_->Now() + kBusyLookInterval);
   if (has_all || remote_->is_busy()) return;
   remote_->FindQueue(source_queue(), [this](const absl::StatusOr<amqp::client::Reply>& queue) {

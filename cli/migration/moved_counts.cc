@@ -63,6 +63,7 @@ MovedCounts SumOf(const MoveRecords& records) {
     add(record, "in", &MovedCounts::Queue::in);
     add(record, "out", &MovedCounts::Queue::out);
     add(record, "had", &MovedCounts::Queue::had);
+    add(record, "held", &MovedCounts::Queue::held);
   }
   return sum;
 }

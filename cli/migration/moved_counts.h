@@ -16,9 +16,10 @@ namespace warren::cli {
 // A message that was sent again after a broken connection may count twice.
 struct MovedCounts {
   struct Queue {
-    uint64_t in = 0;   // To this cluster.
-    uint64_t out = 0;  // To the old one.
-    uint64_t had = 0;  // The most that both clusters together had at a `start` or `back`.
+    uint64_t in = 0;    // To this cluster.
+    uint64_t out = 0;   // To the old one.
+    uint64_t had = 0;   // The most that both clusters together had at a `start` or `back`.
+    uint64_t held = 0;  // The links that keep it in RabbitMQ, or have failed while they did.
   };
   std::map<std::pair<std::string, std::string>, Queue> queues;  // By vhost and name. Missing: 0.
   bool is_exact = true;  // False: more may have moved, because links run or a node has failed.

@@ -26,6 +26,10 @@ namespace {
 
 namespace api = admin::v1;
 
+constexpr char kLostHold[] =
+    "messages may be missing: its link failed while it kept this auto-delete queue. If it was the "
+    "last consumer, RabbitMQ deleted the queue with its messages";
+
 // Returns the users that this node only admits from its own machine.
 absl::StatusOr<std::set<std::string>> ReadLoopbackUsers(Node& node) {
   constexpr std::string_view kPrefix = "loopback_users.";
@@ -282,12 +286,14 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
     if (total.source) row.set_left(*total.source);
     const auto before = before_.find(key);
     if (before == before_.end()) continue;
-    row.set_note(Explain(before->second, total, counts.is_exact));
+    const bool has_lost_hold = counts.queues.contains(key) && counts.queues.at(key).held > 0;
+    row.set_note(has_lost_hold ? kLostHold : Explain(before->second, total, counts.is_exact));
     if (!row.note().empty()) {
       migration_->call().output().Warn(
           absl::StrCat(Describe("queue", key.first, key.second), ": ", row.note()));
     }
-    AddLosses(before->second, total, had_clients_ || has_clients, &row);
+    if (has_lost_hold) report->set_is_exact(false);
+    if (!has_lost_hold) AddLosses(before->second, total, had_clients_ || has_clients, &row);
   }
   return RequireNoneLeft(way_, *report);
 }

@@ -331,6 +331,22 @@ class RabbitMqTest(MoveTest):
         client = self.connect(self.new)
         await_that(lambda: self.length(client, "last") == 500, "the backlog is here")
 
+    def test_the_proof_names_an_auto_delete_queue_that_was_deleted_under_its_link(self):
+        def held():
+            records = [row["value"] for row in self.new.rows("list_global_parameters") if "-moved-" in row["name"]]
+            return {name for record in records for name in record.get("held", {})}
+
+        names = {"lost", "kept"}
+        self.api("POST", "definitions", {"queues": [queue(name, auto_delete=True) for name in names]})
+        for name in names:
+            self.consume(self.old, name)
+        self.migrate("start")
+        await_that(lambda: names <= held(), "both queues are kept")
+        self.api("DELETE", "queues/%2F/lost")
+        await_that(lambda: self.old.api("GET", "/queues/%2F/lost")[0] == 200, "the link has declared it again")
+        warnings = self.migrate("abort").stderr
+        self.assertEqual({name for name in names if f"'{name}' in vhost '/': messages may be missing" in warnings}, {"lost"})
+
     def test_quorum_queues_of_version_3_get_no_delivery_limit(self):
         if not self.api("GET", "overview")["rabbitmq_version"].startswith("3."):
             self.skipTest("RabbitMQ 4 has the same default")
