@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
+#include "cli/migration/compared_definitions.h"
 #include "cli/migration/json_fields.h"
 #include "proto/admin.grpc.pb.h"
 
@@ -64,6 +65,12 @@ Row& PolicyOf(Row& row) {
   return IsOperatorPolicy(row) ? row.at("value") : row;
 }
 
+bool HasDroppingKey(const json::value& row) {
+  return std::ranges::any_of(kDroppingKeys, [&](const char* key) {
+    return !FieldOf(FieldOf(PolicyOf(row), "definition"), key).is_null();
+  });
+}
+
 // Returns whether `other` could drop messages in the queues of `policy`, if that did not exist.
 bool CouldDropInstead(const json::value& other, const json::value& policy) {
   const auto priority = [](const json::value& row) {
@@ -72,9 +79,29 @@ bool CouldDropInstead(const json::value& other, const json::value& policy) {
   };
   if (TextOf(other, "vhost") != TextOf(policy, "vhost") || priority(other) > priority(policy))
     return false;
-  return std::ranges::any_of(kDroppingKeys, [&](const char* key) {
-    return !FieldOf(FieldOf(PolicyOf(other), "definition"), key).is_null();
-  });
+  return HasDroppingKey(other);
+}
+
+bool NeedsListedNames(const OldCluster& rabbit, const json::value& row) {
+  const std::string target = TextOf(PolicyOf(row), "apply-to");
+  return (target.ends_with("_queues") || target == "streams") && rabbit.IsOlderThan(3, 12);
+}
+
+// Returns false if no key is left.
+bool AdaptPolicyKeys(const OldCluster& rabbit, const std::string& subject, json::value& definition,
+                     Findings* findings) {
+  for (const NewerKey& key : kNewerQueueKeys) {
+    if (rabbit.IsOlderThan(key.major, key.minor) && EraseKey(definition, key.name))
+      AddLack(rabbit, subject, key.name, findings);
+  }
+  if (rabbit.IsOlderThan(4, 0)) {
+    if (IsNegative(FieldOf(definition, "delivery-limit"))) EraseKey(definition, "delivery-limit");
+  } else {
+    if (!FieldOf(definition, "ha-mode").is_null())
+      AddLack(rabbit, subject, "mirrored queues", findings);
+    for (const char* const key : kMirrorKeys) EraseKey(definition, key);
+  }
+  return definition.is_object() && !definition.get_object().empty();
 }
 
 class PolicyAdapter {
@@ -124,7 +151,7 @@ class PolicyAdapter {
       }
       const std::string subject = DescribeDefinition(row);
       json::value& definition = EditField(PolicyOf(row), "definition");
-      if (!AdaptKeys(subject, definition)) {
+      if (!AdaptPolicyKeys(rabbit_, subject, definition, &findings_)) {
         const auto drops = [&row](const json::value& other) {
           return CouldDropInstead(other, row);
         };
@@ -145,7 +172,7 @@ class PolicyAdapter {
   // With the old pattern and apply-to "queues", the policy would reach queues of other types.
   void AdaptTarget(json::value row, json::array* copied) {
     const std::string target = TextOf(PolicyOf(row), "apply-to");
-    if (!(target.ends_with("_queues") || target == "streams") || !rabbit_.IsOlderThan(3, 12)) {
+    if (!NeedsListedNames(rabbit_, row)) {
       copied->push_back(std::move(row));
       return;
     }
@@ -165,21 +192,6 @@ class PolicyAdapter {
       EditField(PolicyOf(row), "pattern") = ToJsonString(patterns[i]);
       copied->push_back(row);
     }
-  }
-
-  // Returns false if no key is left.
-  bool AdaptKeys(const std::string& subject, json::value& definition) {
-    for (const NewerKey& key : kNewerQueueKeys) {
-      if (rabbit_.IsOlderThan(key.major, key.minor) && EraseKey(definition, key.name))
-        Lacks(subject, key.name);
-    }
-    if (rabbit_.IsOlderThan(4, 0)) {
-      if (IsNegative(FieldOf(definition, "delivery-limit"))) EraseKey(definition, "delivery-limit");
-    } else {
-      if (!FieldOf(definition, "ha-mode").is_null()) Lacks(subject, "mirrored queues");
-      for (const char* const key : kMirrorKeys) EraseKey(definition, key);
-    }
-    return definition.is_object() && !definition.get_object().empty();
   }
 
   // A policy that the import does not replace would drop messages that this cluster keeps.
@@ -211,7 +223,88 @@ class PolicyAdapter {
   std::map<std::string, std::vector<std::string>> queues_of_;  // By the description of a policy.
 };
 
+class PolicyRestorer {
+ public:
+  PolicyRestorer(const Migration& migration, const json::value& own, json::value* definitions)
+      : migration_(migration), all_(*definitions) {
+    for (const char* const section : {"policies", "parameters"}) {
+      for (const json::value& row : ListOf(own, section)) own_[DescribeDefinition(row)] = &row;
+    }
+    std::set<std::string> known;
+    for (const json::value& row : ListOf(own, "queues")) known.insert(DescribeObject("queue", row));
+    for (const json::value& row : ListOf(all_, "queues")) {
+      if (known.contains(DescribeObject("queue", row))) continue;
+      const std::string type = TextOf(FieldOf(row, "arguments"), "x-queue-type");
+      new_targets_.emplace(TextOf(row, "vhost"), type == "stream" ? "streams" : type + "_queues");
+    }
+  }
+
+  void RestoreSection(const char* section) {
+    json::array after;
+    for (json::value row : ListOf(all_, section)) {
+      const bool is_policy = TextOf(row, "component").empty() ||
+                             (IsOperatorPolicy(row) && FieldOf(row, "value").is_object());
+      if (!is_policy || Restore(row)) after.push_back(std::move(row));
+    }
+    EditList(all_, section) = std::move(after);
+  }
+
+ private:
+  // Returns false for a further part of a policy that is whole again.
+  bool Restore(json::value& row) {
+    const bool is_part = !own_.contains(DescribeDefinition(row));
+    json::value first = row;
+    const std::string name = TextOf(row, "name");
+    if (is_part) EditField(first, "name") = ToJsonString(name.substr(0, name.rfind("-part-")));
+    const auto found = own_.find(DescribeDefinition(first));
+    if (found == own_.end()) return true;
+    const json::value& own = *found->second;
+    const bool is_whole = RestoreTarget(own, row);
+    if (is_part) return !is_whole;
+    json::value copied = FieldOf(PolicyOf(own), "definition");
+    Findings ignored;
+    if (!AdaptPolicyKeys(migration_.old(), "", copied, &ignored))
+      EditField(copied, "max-length-bytes") = kNoByteLimit;
+    json::value& definition = EditField(PolicyOf(row), "definition");
+    if (definition == copied) definition = FieldOf(PolicyOf(own), "definition");
+    return true;
+  }
+
+  bool RestoreTarget(const json::value& own, json::value& row) {
+    const std::string pattern = TextOf(PolicyOf(row), "pattern");
+    if (!NeedsListedNames(migration_.old(), own) || TextOf(PolicyOf(row), "apply-to") != "queues" ||
+        !pattern.starts_with("^(") || !pattern.ends_with(")$"))
+      return false;
+    const std::string target = TextOf(PolicyOf(own), "apply-to");
+    if ((HasDroppingKey(own) || HasDroppingKey(row)) &&
+        new_targets_.contains({TextOf(row, "vhost"), target})) {
+      migration_.call().output().Warn(absl::StrCat(
+          DescribeDefinition(row), " keeps its list of queues, because its limits could drop the ",
+          "messages of queues that are new in RabbitMQ. Before migrate back, it had apply-to ",
+          target, " and the pattern '", TextOf(PolicyOf(own), "pattern"), "'"));
+      return false;
+    }
+    for (const char* const field : {"pattern", "apply-to"})
+      EditField(PolicyOf(row), field) = FieldOf(PolicyOf(own), field);
+    return true;
+  }
+
+  const Migration& migration_;
+  json::value& all_;
+  std::map<std::string, const json::value*> own_;  // By their descriptions.
+  // The vhosts and the values of apply-to of the queues that exist only in RabbitMQ.
+  std::set<std::pair<std::string, std::string>> new_targets_;
+};
+
 }  // namespace
+
+absl::Status RestorePolicies(const Migration& migration, json::value* definitions) {
+  WARREN_ASSIGN_OR_RETURN(const json::value own, ReadOwnDefinitions(migration.call()));
+  PolicyRestorer restorer(migration, own, definitions);
+  restorer.RestoreSection("policies");
+  restorer.RestoreSection("parameters");
+  return absl::OkStatus();
+}
 
 void AddLack(const OldCluster& rabbit, const std::string& subject, const std::string& what,
              Findings* findings) {

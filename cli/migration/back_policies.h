@@ -28,7 +28,7 @@ inline constexpr NewerKey kNewerQueueKeys[] = {
 };
 // The keys of policies, or with the prefix "x-" the arguments, by which a queue drops messages.
 inline constexpr const char* kDroppingKeys[] = {"message-ttl", "expires", "max-length",
-                                                "max-length-bytes"};
+                                                "max-length-bytes", "max-age"};
 
 // Adds a row that says that this version of RabbitMQ does not have `what`.
 void AddLack(const OldCluster& rabbit, const std::string& subject, const std::string& what,
@@ -38,5 +38,9 @@ void AddLack(const OldCluster& rabbit, const std::string& subject, const std::st
 // the same one as this cluster. `theirs` are the definitions of RabbitMQ.
 absl::Status AdaptPolicies(const Migration& migration, const boost::json::value& theirs,
                            boost::json::value* definitions, Findings* findings);
+
+// The reverse for the `definitions` of RabbitMQ, so that an import does not replace the policies
+// of this cluster with their adapted copies. Requires: KeepSettings() has named the queues' types.
+absl::Status RestorePolicies(const Migration& migration, boost::json::value* definitions);
 
 }  // namespace warren::cli

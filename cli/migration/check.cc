@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "cli/definitions_upload.h"
 #include "cli/memory_unit.h"
+#include "cli/migration/back_policies.h"
 #include "cli/migration/compared_definitions.h"
 #include "cli/migration/findings.h"
 #include "cli/migration/json_fields.h"
@@ -82,6 +83,7 @@ absl::Status CheckUsers(Call& call, const json::value& definitions, Findings* fi
 absl::Status CheckImport(const Migration& migration, Findings* findings) {
   WARREN_ASSIGN_OR_RETURN(json::value all, migration.old().ReadDefinitions());
   WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &all));
+  WARREN_RETURN_IF_ERROR(RestorePolicies(migration, &all));
   WARREN_ASSIGN_OR_RETURN(const api::Imported checked,
                           TryImport(migration.call(), json::serialize(all)));
   for (const std::string& each : checked.faults()) AddImportError(all, each, findings);

@@ -5,6 +5,7 @@
 
 #include "base/status_macros.h"
 #include "cli/definitions_upload.h"
+#include "cli/migration/back_policies.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/kept_settings.h"
 #include "cli/migration/migration.h"
@@ -79,6 +80,7 @@ absl::Status StartMigration(Migration& migration) {
   WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
   WARREN_ASSIGN_OR_RETURN(json::value definitions, migration.old().ReadDefinitions());
   WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &definitions));
+  WARREN_RETURN_IF_ERROR(RestorePolicies(migration, &definitions));
   json::array upstreams;
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     const std::string vhost = TextOf(each, "name");

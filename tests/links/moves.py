@@ -261,6 +261,19 @@ class WarrenTest(MoveTest):
         self.assertEqual({row["name"]: row["policy"] or "" for row in self.old.rows("list_queues", "name", "policy")},
                          {"a.b": "short", "a-b": "", "exempt": "exempt"})
 
+    def test_start_after_back_keeps_the_original_policies(self):
+        self.proxy_port = self.enterContext(as_rabbitmq(self.old, "3.10.8"))
+        self.new.ctl("import_definitions", stdin=json.dumps({
+            "queues": [queue("q", "quorum"), *(queue(letter * 250) for letter in "abcde")],
+            "policies": [{**policy("many", {"max-length": 9, "standby": False}), "pattern": "", "apply-to": "classic_queues"},
+                         {**policy("few", {"max-length": 1}), "pattern": "", "apply-to": "quorum_queues"}]}))
+        before = {row["name"]: row for row in self.new.rows("list_policies")}
+        self.migrate("back")
+        self.api("POST", "definitions", {"queues": [queue("since", "quorum")]})
+        self.assertIn("policy 'few' in vhost '/' keeps its list", self.migrate("start").stderr)
+        after = {row["name"]: row for row in self.new.rows("list_policies")}
+        self.assertEqual((set(after), after["many"], after["few"]["pattern"]), ({"many", "few"}, before["many"], "^(q)$"))
+
     def test_finish_after_back_names_the_vhosts_that_it_has_not_moved(self):
         self.migrate("back")
         self.new.ctl("add_vhost", "since")
