@@ -113,6 +113,9 @@ class Assembler {
                      absl::StrCat("differs from ", other.key,
                                   ", but there is only one listener with TLS; remove one of them"));
       }
+      // As in RabbitMQ, the newer key wins in any order.
+      if (setting.key == "queue_master_locator" && other.key == "queue_leader_locator")
+        return Warning(setting, "has no effect here: queue_leader_locator is set");
       const Origin& origin = other.origin;
       const bool same_file = origin.kind == OriginKind::kFile && origin.file == setting.origin.file;
       if (same_file) Warning(setting, absl::StrCat("replaces the value in line ", origin.line));

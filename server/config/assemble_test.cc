@@ -199,6 +199,14 @@ TEST(ConfigAssembleTest, TheOlderManagementListenerDoesNotWeakenTheNewerOne) {
   EXPECT_THAT(Of(both + "management.listener.ssl = true\n").remarks.faults, SizeIs(1));
 }
 
+TEST(ConfigAssembleTest, TheMasterLocatorCountsUnlessThereIsALeaderLocator) {
+  const std::string master = "queue_master_locator = min-masters\n";
+  const std::string leader = "queue_leader_locator = client-local\n";
+  EXPECT_TRUE(Of(master).config.cluster.balances_homes);
+  EXPECT_FALSE(Of(master + leader).config.cluster.balances_homes);
+  EXPECT_FALSE(Of(leader + master).config.cluster.balances_homes);
+}
+
 TEST(ConfigAssembleTest, RevocationListsForLinksAreAnError) {
   EXPECT_THAT(Of("amqp_client.ssl_options.crl_check = true\n").remarks.faults, SizeIs(1));
 }

@@ -111,9 +111,15 @@ void AddPlacementKeys(Keys* keys) {
       ChoiceKey<decltype(Place{&Config::cluster, &ClusterSettings::balances_homes}), bool>(
           {"queue_leader_locator", kCluster,
            "Leader of a new queue, unless its declaration selects one. client-local: the node that "
-           "the client is connected to. balanced: the node that leads the fewest queues."},
+           "the client is connected to. balanced: the node that leads the fewest queues. "
+           "The other values mean balanced."},
           Place{&Config::cluster, &ClusterSettings::balances_homes},
-          {{"client-local", false}, {"balanced", true}}));
+          {{"client-local", false},
+           {"balanced", true},
+           {"least-leaders", true},
+           {"min-masters", true},
+           {"random", true}}));
+  keys->push_back(AliasKey("queue_master_locator", "queue_leader_locator"));
   keys->push_back(DurationKey({"warren.cluster.replace_after", kCluster,
                                "Time after which a quorum queue replaces the replica of an "
                                "unreachable node, if another node is available. On a standby, the "

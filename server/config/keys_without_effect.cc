@@ -108,7 +108,6 @@ const std::vector<KeyWithoutEffect>& AllKeysWithoutEffect() {
        "a node without data joins its cluster as a new node",
        {}},
       {"metadata_store.**", "there is one metadata store, a Raft group", {}},
-      {"queue_master_locator", "use queue_leader_locator", {}},
       {"delegate_count", kErlang, {}},
       {"mirroring_sync_batch_size", kMirrors, {}},
       {"mirroring_sync_max_throughput", kMirrors, {}},
