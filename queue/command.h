@@ -164,6 +164,9 @@ enum class Verdict : uint8_t {
   // Programs before protocol version 9 cannot decode them.
   kReturnWithCredit,
   kFailWithCredit,
+  // Like kFailWithCredit, but only messages that become ready bring credit. For a consumer that
+  // ends: it must not get a new message in place of a dead one.
+  kFailAtEnd,
 };
 // The outcome of messages that a consumer holds. Keys that it does not hold are ignored: it may
 // have lost them in the meantime.

@@ -46,6 +46,13 @@ void QueueState::Settled(const Settlement& settlement, Consumer& consumer) {
       case Verdict::kFailWithCredit:
         Return(keys, KindFor(consumer, ReturnKind::kFailed), settlement.not_before);
         break;
+      case Verdict::kFailAtEnd: {
+        const uint64_t ready_before = ready_tally_.messages;
+        Return(keys, KindFor(consumer, ReturnKind::kFailed), settlement.not_before);
+        if (ready_tally_.messages > ready_before)
+          consumer.Grant(ready_tally_.messages - ready_before);
+        break;
+      }
       case Verdict::kUndelivered:
         MakeReady(keys);
         for (OrderKey key = keys.first; key <= keys.last; key = key + 1) messages_.WatchExpiry(key);

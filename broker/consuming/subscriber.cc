@@ -34,7 +34,7 @@ void ReturnAtEnd(const Holder& holder, queue::Verdict verdict, queue::KeyRange k
                         config.overflow == queue::Overflow::kDropHead &&
                         (config.max_length || config.max_length_bytes);
   if (may_drop && !holder.number.IsNone() && listener.SupportsReturnsWithCredit())
-    verdict = verdict == Verdict::kFail ? Verdict::kFailWithCredit : Verdict::kReturnWithCredit;
+    verdict = verdict == Verdict::kFail ? Verdict::kFailAtEnd : Verdict::kReturnWithCredit;
   holder.handle->Settle(holder.number, verdict, keys);
 }
 

@@ -9,9 +9,9 @@
 namespace warren::queue_model {
 namespace {
 
-constexpr std::array<std::string_view, 7> kVerdicts = {
-    "settle",          "return", "fail", "dead-letter", "undelivered", "return with credit",
-    "fail with credit"};
+constexpr std::array<std::string_view, 8> kVerdicts = {
+    "settle",           "return",     "fail", "dead-letter", "undelivered", "return with credit",
+    "fail with credit", "fail at end"};
 
 std::string Say(const queue::Stamp& stamp) {
   return fmt::format("s{} epoch {} #{} answered #{}", stamp.session.value(), stamp.epoch.value(),

@@ -110,7 +110,7 @@ queue::Settlement Driver::DrawSettlement(SessionId session) {
                                .verdict = queue::Verdict::kSettle,
                                .keys = DrawStaleKeys(),
                                .not_before = DrawNotBefore()};
-  if (rng_.OneIn(2)) settlement.verdict = static_cast<queue::Verdict>(rng_.Below(7));
+  if (rng_.OneIn(2)) settlement.verdict = static_cast<queue::Verdict>(rng_.Below(8));
   const auto& all = model_->consumers().all();
   const auto found = all.find({.session = session, .number = settlement.consumer});
   const uint64_t how = rng_.Below(10);

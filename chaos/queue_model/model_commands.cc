@@ -253,12 +253,14 @@ void Model::Do(const queue::Settle& command) {
 }
 
 void Model::Pronounce(const queue::Settlement& settlement, Consumer& consumer, OrderKey key) {
-  const bool has_credit = settlement.verdict == Verdict::kReturnWithCredit ||
-                          settlement.verdict == Verdict::kFailWithCredit;
-  if (has_credit && !consumer.cancelled && consumer.prefetch == 0) {
+  const auto grant = [&consumer] {
+    if (consumer.cancelled || consumer.prefetch > 0) return;
     ++consumer.credit;
     consumer.sent_bytes = 0;
-  }
+  };
+  if (settlement.verdict == Verdict::kReturnWithCredit ||
+      settlement.verdict == Verdict::kFailWithCredit)
+    grant();
   switch (settlement.verdict) {
     case Verdict::kSettle:
       ++effects_->departures.settled;
@@ -269,6 +271,12 @@ void Model::Pronounce(const queue::Settlement& settlement, Consumer& consumer, O
     case Verdict::kFail:
     case Verdict::kFailWithCredit:
       return Return(key, consumer.link ? Back::kReturned : Back::kFailed, settlement.not_before);
+    case Verdict::kFailAtEnd: {
+      const uint64_t ready_before = messages_.ready_count();
+      Return(key, consumer.link ? Back::kReturned : Back::kFailed, settlement.not_before);
+      if (messages_.ready_count() > ready_before) grant();
+      return;
+    }
     case Verdict::kDeadLetter:
       return Die(key, DeathReason::kRejected);
     case Verdict::kUndelivered:

@@ -147,7 +147,7 @@ Settle AnySettle(base::Rng& rng) {
   Settlement settlement;
   for (uint64_t count = rng.Below(8); count > 0; --count) {
     if (rng.OneIn(2)) settlement.consumer = AnyIdentity<ConsumerNumber>(rng);
-    settlement.verdict = AnyChoice(rng, Verdict::kFailWithCredit);
+    settlement.verdict = AnyChoice(rng, Verdict::kFailAtEnd);
     settlement.keys = AnyRange(rng);
     settlement.not_before = rng.OneIn(3) ? AnyOrdinal<Time>(rng) : Time();
     settle.settlements.push_back(settlement);

@@ -176,6 +176,16 @@ class CompatibilityTest(WithNode):
         self.assertEqual(second.next().body, b"1")
         self.assertEqual(second.ask("basic.ack", {"delivery-tag": 1}).body, b"2")
 
+    def test_a_handover_at_a_length_limit_does_not_mark_the_successor_of_a_dead_message(self):
+        self.declare("spent", QUORUM | SINGLE | {"x-max-length": 1, "x-delivery-limit": 0}, [b"1"])
+        first = self.consumer("spent")
+        first.next()
+        second = self.consumer("spent")
+        self.node.client().publish_confirmed("spent", [b"2"])
+        first.ask("channel.close", {"reply-code": 200})
+        delivery = second.next()
+        self.assertEqual((delivery.body, delivery.fields["redelivered"]), (b"2", False))
+
     def test_a_message_that_is_returned_with_the_cancel_is_not_overtaken_by_the_next_active_consumer(self):
         self.declare("resigned", SINGLE, [b"1", b"2"])
         first = self.consumer("resigned")

@@ -345,16 +345,6 @@ def _(case):
             and str(case.ours).count("expired") > str(case.theirs).count("expired"))
 
 
-@_entry("A handover at a length limit can mark a message as redelivered", "field")
-def _(case):
-    """The leaving consumer holds its returned messages until the handover, so that the limit does not drop them. If one
-    has reached the delivery limit, it holds the next message instead."""
-    settings = case.settings("a")
-    return (case.is_quorum("a") and case.drops_head("a") and settings.get("single-active-consumer")
-            and "delivery-limit" in settings and any(step[0] == "close" for step in case.steps)
-            and (case.field, case.ours, case.theirs) == ("redelivered", True, UNCHANGED))
-
-
 @_entry("A dead letter is a new message for its queue", "field")
 def _(case):
     """Between quorum queues, RabbitMQ 4.2 shows the deliveries by the earlier queue, and 3.10 does not."""
