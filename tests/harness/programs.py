@@ -23,7 +23,9 @@ def use(folder):
     return _folder
 
 
-def path(name):
-    if not os.path.exists(_folder / name):
-        raise Missing(f"there is no {_folder / name}; run ./dev build, or name another folder with --bin")
-    return str(_folder / name)
+def path(name, folder=None):
+    """`folder` replaces that of --bin."""
+    program = (folder or _folder) / name
+    if not os.path.exists(program):
+        raise Missing(f"there is no {program}; run ./dev build, or name another folder with --bin")
+    return str(program)

@@ -15,6 +15,7 @@ class Node(Broker):
 
     def __init__(self, name="node", settings=None, definitions=None, *, metrics=False, peers=False, **choices):
         self.command = [programs.path("warrend")]  # Tests may add words before and after the program.
+        self.installed = None  # The folder of install().
         super().__init__(name, settings, definitions, **choices)
         self.metrics_port = free_port() if metrics else None
         self.peer_address = f"127.0.0.1:{free_port()}" if peers else None
@@ -39,6 +40,11 @@ class Node(Broker):
         """The node's name in the output of warrenctl."""
         return f"warren@{self.name}"
 
+    def install(self, folder):
+        """Uses the programs in this folder from now on; None: those of --bin. A running server is not restarted."""
+        self.command[self.command.index(programs.path("warrend", self.installed))] = programs.path("warrend", folder)
+        self.installed = folder
+
     def _run(self, configuration):
         (self.folder / "warren.conf").write_text(configuration)
         return Group([*self.command, "--config", self.folder / "warren.conf"], log=self._log)
@@ -54,8 +60,8 @@ class Node(Broker):
 
     def attempt(self, *words, stdin="", program=None, target=None):
         """`target` replaces the data directory as the value of -n."""
-        return subprocess.run([programs.path(program or "warrenctl"), "-n", target or self.data, *words], input=stdin,
-                              text=True, capture_output=True, timeout=5 * TIMEOUT, check=False)
+        return subprocess.run([programs.path(program or "warrenctl", self.installed), "-n", target or self.data, *words],
+                              input=stdin, text=True, capture_output=True, timeout=5 * TIMEOUT, check=False)
 
 
 class Cluster(dict):
