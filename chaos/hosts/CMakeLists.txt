@@ -29,6 +29,9 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
   add_test(NAME chaos.streams
     COMMAND Python3::Interpreter -m chaos.hosts.streams_test
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  add_test(NAME chaos.witness
+    COMMAND Python3::Interpreter -m chaos.hosts.witness_test --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   add_test(NAME chaos.hosts
     COMMAND Python3::Interpreter -m chaos.hosts.installed_test --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

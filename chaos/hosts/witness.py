@@ -14,10 +14,13 @@ _PACE = 0.002
 
 
 class Walker(threading.Thread):
-    """A thread with one connection. After an error, it connects to the next node."""
+    """A thread with one connection. After an error, it connects to the next node.
 
-    def __init__(self, nodes):
+    `heartbeat` is the timeout of the connection in seconds. Unless it is 0, work() must call keep_alive()."""
+
+    def __init__(self, nodes, heartbeat=0):
         super().__init__(daemon=True)
+        self._heartbeat, self._sent_at, self._heard_at = heartbeat, 0, 0
         self._nodes = itertools.cycle(nodes)
         self._stops = threading.Event()
 
@@ -25,7 +28,8 @@ class Walker(threading.Thread):
         while not self._stops.is_set():
             client = None
             try:
-                client = Client(next(self._nodes).server)
+                client = Client(next(self._nodes).server, heartbeat=self._heartbeat)
+                self._heard_at = time.monotonic()
                 self.work(client)
             except TROUBLE:
                 self._stops.wait(0.05)  # A pause before the next attempt.
@@ -39,6 +43,19 @@ class Walker(threading.Thread):
 
     def work(self, client):
         raise NotImplementedError
+
+    def keep_alive(self, client, frame):
+        """Exchanges heartbeats, and raises EOFError if the node is silent. `frame` is the result of client.next()."""
+        if not self._heartbeat:
+            return
+        now = time.monotonic()
+        if client.connection.inbox.pop("heartbeat", None) or frame is not None:
+            self._heard_at = now
+        if now - self._heard_at > 2 * self._heartbeat:
+            raise EOFError("missed heartbeats")
+        if now - self._sent_at > self._heartbeat / 2:
+            client.connection.send(wire.frame(wire.HEARTBEAT, 0, b""))
+            self._sent_at = now
 
 
 def ask(client, method, fields, answer):
@@ -98,10 +115,11 @@ class Publisher(Walker):
 
 
 class Consumer(Walker):
-    """Consumes all messages of the queue, and acknowledges each."""
+    """Consumes all messages of the queue, and acknowledges each. Without a `heartbeat`, it never leaves a host that has
+    failed without closing the connection: it sends nothing while it waits."""
 
-    def __init__(self, queue, nodes):
-        super().__init__(nodes)
+    def __init__(self, queue, nodes, heartbeat=0):
+        super().__init__(nodes, heartbeat)
         self._queue = queue
         self.received = set()
 
@@ -110,6 +128,7 @@ class Consumer(Walker):
         ask(client, "basic.consume", {"queue": self._queue}, "basic.consume-ok")
         while not self._stops.is_set():
             frame = client.next(0.2)
+            self.keep_alive(client, frame)
             if frame is None:
                 continue
             if frame.name != "basic.deliver":

@@ -159,8 +159,10 @@ def drain(release):
 
 
 def lose_host(release):
-    """The other pods serve the clients. The lost pod starts on another host, with its volume."""
-    pod = next(pod for pod in PODS if release.host_of(pod) != GATEWAY)
+    """The other pods serve the clients. The lost pod starts on another host, with its volume. A pod with a consumer is
+    preferred, because the consumer must then notice the loss by itself."""
+    consumers = str(release.ctl("warren-0", "list_consumers"))
+    pod = max((pod for pod in PODS if release.host_of(pod) != GATEWAY), key=lambda pod: f"warren@{pod}" in consumers)
     host = release.host_of(pod)
     give_up, take_back = documents.commands("kubernetes.md", "When a host is lost")
     release.kubernetes.switch(host, "off")

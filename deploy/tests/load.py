@@ -10,6 +10,7 @@ from tests.harness.amqp.player import Server
 
 _QUORUM = {"x-queue-type": wire.Value("S", "quorum")}
 _PAUSE = 0.02  # Between two messages. Also the resolution of gaps.
+_HEARTBEAT = 5  # Seconds.
 
 
 class _SteadyPublisher(Publisher):
@@ -37,7 +38,7 @@ class Load:
     def __init__(self, address, user):
         self.address, self._user = address, user
         self._publishers = {queue: _SteadyPublisher(queue, [self]) for queue in self.QUEUES}
-        self._consumers = {queue: Consumer(queue, [self]) for queue in self.QUEUES}
+        self._consumers = {queue: Consumer(queue, [self], _HEARTBEAT) for queue in self.QUEUES}
 
     @property
     def server(self):
