@@ -117,6 +117,24 @@ def misspelt_key(release):
     release.shell(f"{UPGRADE} --set extraConfiguration=")
 
 
+def change_secret(release):
+    """No pod restarts. Afterwards a new pod, which knows only the new secret, joins the others."""
+    def changes(pod):
+        # A change of the pod makes the kubelet refresh its volumes.
+        release.shell(f"kubectl annotate --overwrite pod {pod} refresh={time.time_ns()}")
+        return release.log(pod).count("cluster.secrets_changed")
+
+    before, secret = release.identities(), release.cluster_secret()
+    for line in documents.commands("kubernetes.md", "Change the cluster's secret"):
+        counts = {pod: changes(pod) for pod in PODS}
+        release.shell(line.replace("NEW", "the-next-secret-of-the-cluster").replace("OLD", secret))
+        for pod in PODS:
+            await_that(lambda: changes(pod) > counts[pod], f"{pod} has read the secrets", 180, every=3)
+    assert release.identities() == before, "pods were replaced"
+    assert release.cluster_secret() != secret
+    release.shell("kubectl delete pod warren-1")
+
+
 def scale(release):
     """From three pods to five and back. The first three are not restarted, and later upgrades work."""
     before = release.identities()
@@ -265,8 +283,8 @@ def chaos_job(release):
 
 # `scale` comes before steps that use `kubectl scale`, and `enlarge_volumes` before `restart`. The manual says why.
 STEPS = {step.__name__: step for step in (
-    addresses, look, upgrade, delete_pod, crash_pod, misspelt_key, scale, enlarge_volumes, restart, drain, lose_host,
-    lose_volumes, needed_pod, lose_volumes_while_down, reinstall, chaos_job)}
+    addresses, look, upgrade, delete_pod, crash_pod, misspelt_key, change_secret, scale, enlarge_volumes, restart, drain,
+    lose_host, lose_volumes, needed_pod, lose_volumes_while_down, reinstall, chaos_job)}
 
 
 def play(release, names, report):

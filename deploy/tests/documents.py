@@ -5,7 +5,6 @@ import re
 
 _DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
 _PAGES = ("install.md", "kubernetes.md", "operations.md")
-_read = set()  # (page, heading) whose commands were run.
 
 
 def _sections(page):
@@ -28,13 +27,15 @@ def _sections(page):
 
 
 def commands(page, heading):
-    _read.add((page, heading))
-    return _sections(page)[heading]
+    found = _sections(page)
+    assert heading in found, f"docs/{page} has no commands below the heading '{heading}'"
+    return found[heading]
 
 
 def unread():
-    """Returns the headings whose commands no test has run."""
-    return sorted({(page, heading) for page in _PAGES for heading in _sections(page)} - _read)
+    """Returns the headings with commands that no test names."""
+    tests = "".join(file.read_text(encoding="utf-8") for file in pathlib.Path(__file__).parent.glob("*.py"))
+    return [(page, heading) for page in _PAGES for heading in _sections(page) if f'"{heading}"' not in tests]
 
 
 def mentioned():

@@ -11,7 +11,8 @@ from tests.harness.waiting import await_that
 _ADMIN = "rabbitmqadmin --username alice --password secret"
 # Commands in the text of the manuals that need a cluster or further arguments. Their tests are in cluster.py and in
 # tests/warrenctl.
-_NEED_MORE = {"change_password", "evacuate", "forget_cluster_node", "peek", "prepare_to_stop", "recover_majority"}
+_NEED_MORE = {"change_password", "evacuate", "forget_cluster_node", "peek", "prepare_to_stop", "recover_majority",
+              "standby"}
 
 
 def _later(options, folder):
@@ -67,6 +68,23 @@ def _manage(machine):
     for line in documents.mentioned():
         name = line.split()[1]
         machine.shell(f"warrenctl help {name}" if name in _NEED_MORE else line)
+
+    admin("declare queue name=orders.dead")
+    admin("""declare queue name=orders arguments='{"x-dead-letter-exchange":"","x-dead-letter-routing-key":"orders.dead"}'""")
+    admin("publish routing_key=orders payload=rejected")
+    admin("get queue=orders ackmode=reject_requeue_false")
+    await_that(lambda: "orders.dead\t1" in machine.run("warrenctl", "list_queues"), "the message is dead-lettered")
+    for line in documents.commands("operations.md", "Return dead letters"):
+        machine.shell(line)
+    assert "rejected" in admin("get queue=orders")
+
+    machine.shell("warrenctl add_vhost shop && warrenctl set_permissions -p shop alice '.*' '.*' '.*'")
+    admin("--vhost shop declare queue name=wanted")
+    admin("""--vhost shop publish routing_key=wanted payload=x properties='{"message_id":"4711","headers":{"customer":17}}'""")
+    for line in documents.commands("operations.md", "Find a message"):
+        assert "wanted" in machine.shell(line)
+    list_them, cancel = documents.commands("operations.md", "Cancel a consumer")
+    machine.shell(f"{list_them} && {cancel} --dry-run")  # The consumer of the example does not exist.
 
 
 def _upgrade_in_a_cluster(machine, later):

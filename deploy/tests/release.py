@@ -21,6 +21,9 @@ class Release(Namespace):
     def secrets(self):
         return [self.get(f"secrets/{name}")["data"] for name in ("warren-default-user", "warren-cluster")]
 
+    def cluster_secret(self):
+        return base64.b64decode(self.get("secrets/warren-cluster")["data"]["rabbitmq-erlang-cookie"]).decode()
+
     def user(self):
         data = self.get("secrets/warren-default-user")["data"]
         return [base64.b64decode(data[key]).decode() for key in ("username", "password")]

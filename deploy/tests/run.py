@@ -48,6 +48,11 @@ def test_manifests(options):
     return {"deploy.checklist": min(passed.values())}
 
 
+def test_manuals(_):
+    assert not documents.unread(), f"no test runs the commands of {documents.unread()}"
+    return {}
+
+
 def test_rabbitmq(options):
     """A compose file that was written for RabbitMQ's image."""
     rabbitmq_files.play_compose(image.build(options))
@@ -61,7 +66,7 @@ def test_compose(options):
 
 
 PARTS = {"manifests": test_manifests, "packages": packages.test, "library": library.test, "image": image.test,
-         "rabbitmq": test_rabbitmq, "compose": test_compose, "kubernetes": on_kubernetes.test}
+         "rabbitmq": test_rabbitmq, "compose": test_compose, "kubernetes": on_kubernetes.test, "manuals": test_manuals}
 _WITH_HOSTS = {"image", "rabbitmq", "compose"}  # Parts that need a network of their own.
 
 
@@ -73,6 +78,7 @@ def _options():
     parser.add_argument("--kubernetes", type=pathlib.Path, required=True, help="the folder with the programs of Kubernetes")
     parser.add_argument("--steps", type=lambda text: text.split(","), metavar="STEP,...",
                         help=f"only these steps of the part kubernetes: {', '.join(on_kubernetes.STEPS)}")
+    parser.add_argument("--without", choices=PARTS, metavar="PART", help="leave out this part")
     parser.add_argument("--keep", action="store_true", help="leave Kubernetes running, for ./dev deploy run")
     parser.add_argument("--up", action="store_true", help="run no test, but start Kubernetes and install the chart")
     parser.add_argument("parts", nargs="*", metavar="PART", help=", ".join(PARTS))
@@ -84,6 +90,7 @@ def _options():
         parser.error(f"there is no step {', '.join(unknown)}; there are {', '.join(on_kubernetes.STEPS)}")
     if options.steps and not options.parts:
         options.parts = ["kubernetes"]
+    options.parts = [name for name in options.parts or PARTS if name != options.without]
     options.folder.mkdir(parents=True, exist_ok=True)
     for name in ("tools", "packages", "folder", "kubernetes"):  # Programs are started in other folders.
         setattr(options, name, getattr(options, name).resolve())
@@ -103,8 +110,8 @@ def main():
     if options.up:
         return _up(options)
     _enter_own_network(options)
-    failed = is_incomplete = False
-    for name in options.parts or PARTS:
+    failed = False
+    for name in options.parts:
         begun = time.monotonic()
         try:
             figures = PARTS[name](options)
@@ -112,22 +119,18 @@ def main():
             for figure, value in figures.items():
                 print(f"figure {figure} {value}", flush=True)
         except Skipped as reason:
-            is_incomplete = True
             print(f"{name}: skipped: {reason}", flush=True)
         except (AssertionError, subprocess.SubprocessError, OSError):
             failed = True
             traceback.print_exc()
             print(f"{name}: FAILED", flush=True)
-    if not options.parts and not failed and not is_incomplete and documents.unread():
-        print(f"manuals: FAILED: no test runs the commands of {documents.unread()}")
-        failed = True
     return 1 if failed else 0
 
 
 def _enter_own_network(options):
     """Enters a new network namespace, in which the hosts of pods are connected. It has no access to the internet, so
     this first builds the image, which needs packages from there."""
-    if os.geteuid() != 0 or not _WITH_HOSTS & set(options.parts or PARTS):
+    if os.geteuid() != 0 or not _WITH_HOSTS & set(options.parts):
         return
     try:
         image.build(options)

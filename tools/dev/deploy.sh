@@ -33,7 +33,7 @@ command_package() {
 
 deploy_help() {
   cat <<'HELP'
-usage: ./dev deploy test [PART...] [--steps STEP,...] [--keep]
+usage: ./dev deploy test [PART...] [--without PART] [--steps STEP,...] [--keep]
        ./dev deploy up | down | run COMMAND... | render
 
 test    tests all parts of deploy/ and runs the commands of its manuals. Or only these parts:
@@ -46,6 +46,7 @@ test    tests all parts of deploy/ and runs the commands of its manuals. Or only
           kubernetes  on a real Kubernetes: installs, upgrades and scales the chart under load and with faults, and
                       starts the overlays and manifests that were written for RabbitMQ.
                       --steps: only these steps, such as scale,drain. --keep: leave Kubernetes running
+          manuals     checks that a test runs each block of commands in the manuals
         Tests that this machine does not support are skipped with a message.
 up      starts a real Kubernetes with five hosts on this machine, and installs the chart. Needs root, micromamba, and
         cgroups of version 1
@@ -113,11 +114,11 @@ command_deploy() {
     "$root/deploy/kubernetes/render.py" "$folder/tools/bin/helm"
     return
   fi
-  if [[ $# == 0 || $* == *kubernetes* || $* == *--* ]]; then
+  if [[ ($# == 0 || $* == *kubernetes* || $* == *--*) && $* != *'--without kubernetes'* ]]; then
     ensure_installed containerd containernetworking-plugins iptables procps
     kubernetes_programs "$programs"
   fi
-  if [[ $* != manifests ]]; then
+  if [[ $* != manifests && $* != manuals ]]; then
     ensure_installed mmdebstrap podman runc catatonit iproute2 openssl
     command_package >/dev/null
   fi
