@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on the sources of a build, on all cores. Called by ./dev lint --tidy.
 
-usage: tidy.py --build BUILD_DIR [--without FOLDER]... [--for SECONDS] [--since COMMIT | FILE...]
+usage: tidy.py --build BUILD_DIR [--without FOLDER]... [--for SECONDS] [--part N OF] [--since COMMIT | FILE...]
 FILE is a path from the root. Default: all sources except tests and those in a FOLDER. --since selects
 the sources that changed after COMMIT, and for each changed header one source that includes it.
 --for starts no further check after that time, and reports how many sources were left out.
+--part 2 4 checks only the second of four parts of similar size.
 
 clang-tidy spends most of its time on headers that many sources include. So sources with the same
 flags are checked together, as one translation unit that includes them all: a *batch*. The compiler
@@ -160,6 +161,11 @@ class Tidy:
         return (done.stdout + done.stderr).strip() or f"{command[0]} exits {done.returncode}"
 
 
+def part(lists, number, count):
+    """Returns one of `count` parts of the lists from groups(). `number` starts at 1."""
+    return lists[number - 1 :: count]
+
+
 def until(seconds, check):
     """Returns a function that calls `check` for the next `seconds`, and later returns None."""
     deadline = time.monotonic() + seconds
@@ -172,8 +178,11 @@ def main():
     parser.add_argument("--without", action="append", default=[], metavar="FOLDER")
     parser.add_argument("--since", metavar="COMMIT")
     parser.add_argument("--for", dest="seconds", type=float, default=math.inf)
+    parser.add_argument("--part", type=int, nargs=2, default=(1, 1), metavar=("N", "OF"))
     parser.add_argument("files", nargs="*")
     arguments = parser.parse_args()
+    if not 1 <= arguments.part[0] <= arguments.part[1]:
+        parser.error("--part N OF requires 1 <= N <= OF")
 
     known = build_commands.read_commands(arguments.build)
     flags = {file: command.flags for file, command in known.items()}
@@ -192,15 +201,15 @@ def main():
         else:
             files = sources_to_check(changed, files)
 
+    chosen = part(groups({file: flags[file] for file in files}), *arguments.part)
+    files = [file for group in chosen for file in group]
+
     begun = time.monotonic()
     tidy = Tidy(arguments.build, flags)
     complaints = until(arguments.seconds, tidy.complaints)
     checked = failed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        running = {
-            pool.submit(complaints, group): group
-            for group in groups({file: flags[file] for file in files})
-        }
+        running = {pool.submit(complaints, group): group for group in chosen}
         for done in concurrent.futures.as_completed(running):
             if done.result() is None:
                 continue

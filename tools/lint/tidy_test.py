@@ -125,6 +125,11 @@ class TidyTest(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("no target builds room/c.cc", said)
 
+    def test_each_source_is_in_one_part(self):
+        files = {f"room/{name}.cc": f"int {name.upper()}();\n" for name in map("f{}".format, range(71))}
+        counts = [self.tidy(files, "--part", number, "3")[1].split()[1] for number in "123"]
+        self.assertEqual(counts, ["36", "35", "0"])
+
     def test_since_a_commit_only_changed_sources_are_checked(self):
         old = {"room/a.cc": "int badOld() { return 1; }\n", "room/b.cc": "int B();\n"}
         new = {**old, "room/b.cc": "int badNew() { return 1; }\n"}
