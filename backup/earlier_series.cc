@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -62,6 +63,6 @@ void EarlierSeries::Compare(const standby::Piece& piece) {
     lost_.insert(end.mapped().series);
 }
 
-absl::btree_set<uint64_t> EarlierSeries::TakeLost() { return std::exchange(lost_, {}); }
+std::set<uint64_t> EarlierSeries::TakeLost() { return std::exchange(lost_, {}); }
 
 }  // namespace warren::backup

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <set>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 
 #include "backup/archive.h"
@@ -27,7 +27,7 @@ class EarlierSeries {
   // Call for the items of the current series.
   void Compare(const standby::SourceState& state);
   void Compare(const standby::Piece& piece);
-  absl::btree_set<uint64_t> TakeLost();  // The numbers of series that must be kept.
+  std::set<uint64_t> TakeLost();  // The numbers of series that must be kept.
 
  private:
   struct End {
@@ -35,10 +35,10 @@ class EarlierSeries {
     standby::Position position{};
   };
 
-  absl::btree_map<raft::GroupId, End> ends_;  // From the last series that has the queue.
+  std::map<raft::GroupId, End> ends_;  // From the last series that has the queue.
   uint64_t last_ = 0;
   standby::History catalog_;  // Of `last_`, until it is compared.
-  absl::btree_set<uint64_t> lost_;
+  std::set<uint64_t> lost_;
 };
 
 }  // namespace warren::backup

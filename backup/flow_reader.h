@@ -4,12 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 
@@ -67,9 +67,9 @@ class FlowReader {
   size_t next_item_ = 0;
   uint64_t batches_ = 0;
 
-  absl::btree_map<raft::GroupId, std::vector<raft::Entry>> chunks_;  // Of `file_`.
-  absl::btree_set<raft::GroupId> begun_;  // The queues that have had a piece.
-  struct Reusing {                        // For the next item.
+  std::map<raft::GroupId, std::vector<raft::Entry>> chunks_;  // Of `file_`.
+  std::set<raft::GroupId> begun_;                             // The queues that have had a piece.
+  struct Reusing {                                            // For the next item.
     size_t folder = 0;
     uint64_t files = 0;
     standby::Position position{};

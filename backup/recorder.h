@@ -3,11 +3,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 
 #include "backup/archive.h"
@@ -114,7 +114,7 @@ class Recorder {
   bool is_complete_ = false;  // It has had a cut, and the last one names no queue.
   std::vector<raft::GroupId> incomplete_;
   // When each queue last had a piece, or was first named as incomplete.
-  absl::btree_map<raft::GroupId, raft::LogTime> moved_at_;
+  std::map<raft::GroupId, raft::LogTime> moved_at_;
 };
 
 // Accepts any bytes.

@@ -3,12 +3,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 
 #include "backup/flow_reader.h"
@@ -88,7 +88,7 @@ class Replay {
   standby::Receiver receiver_;
   cluster::Mirror mirror_;
   std::optional<cluster::Mirror> next_mirror_;  // Of a new connection, until it is complete.
-  absl::btree_map<raft::GroupId, Tracked> tracked_;
+  std::map<raft::GroupId, Tracked> tracked_;
   std::optional<raft::LogTime> previous_cut_;
   standby::Round standby_cut_{};  // See standby::Batch.
   uint64_t batches_ = 0;

@@ -1,6 +1,7 @@
 #include "backup/restore.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <variant>
 
@@ -411,7 +412,7 @@ absl::Status Restore::MakeFiller(Job& job) {
 }
 
 absl::Status Restore::SendContents(bool appends) {
-  absl::btree_map<raft::GroupId, Job*> filled;
+  std::map<raft::GroupId, Job*> filled;
   for (Job& job : jobs_) {
     if (job.filler != nullptr && job.appends == appends) filled[job.to.queue->source] = &job;
   }

@@ -1,6 +1,8 @@
 #include "backup/stream_sharer.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -34,7 +36,7 @@ StreamFolder* LastFolderOf(raft::GroupId stream, Manifest* manifest) {
   return found == manifest->streams.rend() ? nullptr : &*found;
 }
 
-using ChunkIndexes = absl::btree_map<raft::GroupId, base::IntervalSet>;
+using ChunkIndexes = std::map<raft::GroupId, base::IntervalSet>;
 
 void RemoveChunks(const ChunkIndexes& written, standby::Batch* batch) {
   for (standby::Item& item : batch->items) {
@@ -53,7 +55,7 @@ void RemoveChunks(const ChunkIndexes& written, standby::Batch* batch) {
 // The position is incomplete, so that the cluster sends a snapshot. Its branch is that of the end
 // of the earlier series, which proves all chunks before.
 void StreamSharer::Reuse(const Manifest& earlier, Manifest* manifest) {
-  absl::btree_set<raft::GroupId> ended;
+  std::set<raft::GroupId> ended;
   for (const StreamFolder& folder : earlier.streams) {
     const auto end = earlier.positions.find(folder.stream);
     if (folder.through == raft::Index() || end == earlier.positions.end() ||

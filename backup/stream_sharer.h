@@ -3,12 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 
 #include "backup/archive.h"
@@ -58,9 +58,9 @@ class StreamSharer {
   static absl::StatusOr<StreamFolder> WriteFile(raft::GroupId id, Stream* stream, Archive* archive,
                                                 Manifest* manifest);
 
-  absl::btree_map<raft::GroupId, bool> is_stream_;
-  absl::btree_map<raft::GroupId, Stream> streams_;
-  absl::btree_set<raft::GroupId> reused_;  // Until their first piece.
+  std::map<raft::GroupId, bool> is_stream_;
+  std::map<raft::GroupId, Stream> streams_;
+  std::set<raft::GroupId> reused_;  // Until their first piece.
   size_t added_bytes_ = 0;
   bool is_full_ = false;
 };

@@ -2,9 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
-
-#include "absl/container/btree_map.h"
 
 #include "base/bytes.h"
 #include "base/bytes_chain.h"
@@ -39,7 +38,7 @@ class CountExchange {
   replication::Shard* const shard_;
   ConnectionCounts* const counts_;
   // The nodes that have received all counts.
-  absl::btree_map<replication::NodeId, replication::Incarnation> informed_;
+  std::map<replication::NodeId, replication::Incarnation> informed_;
   uint64_t ticks_ = 0;
 };
 

@@ -2,9 +2,8 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <optional>
-
-#include "absl/container/btree_map.h"
 
 #include "raft/node_set.h"
 #include "replication/protocol/types.h"
@@ -40,7 +39,7 @@ class ApplyProgress {
     raft::Index applied;
     std::optional<raft::Index> given_up_at;
   };
-  absl::btree_map<replication::NodeId, Node> nodes_;
+  std::map<replication::NodeId, Node> nodes_;
 };
 
 }  // namespace warren::broker

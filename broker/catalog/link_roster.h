@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/time/time.h"
 
 #include "raft/node_set.h"
@@ -54,7 +54,7 @@ class LinkRoster {
 
  private:
   absl::Duration lease_ = kLease;
-  absl::btree_map<replication::NodeId, raft::LogTime> until_;
+  std::map<replication::NodeId, raft::LogTime> until_;
   raft::NodeSet assumed_;  // Members that have sent no request since Begin().
 };
 

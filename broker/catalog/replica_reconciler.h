@@ -4,11 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
@@ -98,7 +98,7 @@ class ReplicaReconciler {
   // Number of ticks for which each node could have led groups.
   absl::flat_hash_map<cluster::NodeId, uint32_t> steady_;
   // Groups led by this node, by their preferred leader.
-  absl::btree_map<cluster::NodeId, GroupIds> held_;
+  std::map<cluster::NodeId, GroupIds> held_;
 };
 
 }  // namespace warren::broker

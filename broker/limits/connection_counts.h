@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -89,7 +90,7 @@ class ConnectionCounts {
   mutable absl::Mutex mutex_;
   uint64_t sockets_ ABSL_GUARDED_BY(mutex_) = 0;
   Connections own_ ABSL_GUARDED_BY(mutex_);
-  absl::btree_map<replication::NodeId, Connections> others_ ABSL_GUARDED_BY(mutex_);
+  std::map<replication::NodeId, Connections> others_ ABSL_GUARDED_BY(mutex_);
   absl::btree_set<std::string> changed_vhosts_ ABSL_GUARDED_BY(mutex_);
   absl::btree_set<std::string> changed_users_ ABSL_GUARDED_BY(mutex_);
   Counts channels_of_user_ ABSL_GUARDED_BY(mutex_);

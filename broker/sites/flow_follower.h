@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -185,7 +186,7 @@ class FlowFollower {
   // Declared in a catalog that has gone backwards. No cut has had them since.
   absl::btree_set<GroupId> doubted_;
   // The copies that were set aside and wait for their successors, by their sources.
-  absl::btree_map<GroupId, cluster::Shared<cluster::Queue>> predecessors_;
+  std::map<GroupId, cluster::Shared<cluster::Queue>> predecessors_;
 
   absl::btree_set<GroupId> lacking_;  // Copies that are skipped, or were deleted before their cut.
   absl::btree_set<GroupId> unkept_;   // See standby::Progress.

@@ -1,12 +1,11 @@
 // FlowFollower: after a switchover, keeps the site's queues as the copies. See docs/decisions/0053.
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
-
-#include "absl/container/btree_map.h"
 
 #include "broker/sites/flow_follower.h"
 
@@ -58,7 +57,7 @@ void FlowFollower::OnSuccessors(const standby::SiteAnswer& answer) {
   if (answer.code != 0) return Fail("the active site does not list its queues: " + answer.why);
   const cluster::Site& site = context_.site();
   const standby::TakenLogs& list = answer.result.taken;
-  absl::btree_map<GroupId, const standby::TakenLog*> by_own_group;
+  std::map<GroupId, const standby::TakenLog*> by_own_group;
   if (list.from == site.id && list.epoch == site.epoch) {
     for (const standby::TakenLog& taken : list.queues) by_own_group[taken.source.group] = &taken;
   }

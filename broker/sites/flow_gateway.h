@@ -154,7 +154,7 @@ class FlowGateway {
   standby::HeadTable catalog_heads_;
 
   // The durable queues that the reader knows, or will know with `steps_`; true: it is copied.
-  absl::btree_map<std::pair<std::string, std::string>, bool> durable_;
+  std::map<std::pair<std::string, std::string>, bool> durable_;
   std::vector<cluster::Step> steps_;
   bool must_describe_ = true;  // Instead of `steps_`, the reader needs all definitions.
   bool has_sent_definitions_ = false;

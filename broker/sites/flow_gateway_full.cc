@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "absl/functional/function_ref.h"
 
 #include "broker/sites/flow_gateway.h"
@@ -81,7 +81,7 @@ class DeadLetterSearch {
 
   const cluster::VhostContent& vhost_;
   const absl::FunctionRef<bool(const cluster::Queue&)> matches_;
-  absl::btree_set<Route> seen_;
+  std::set<Route> seen_;
   std::vector<Route> open_;
 };
 

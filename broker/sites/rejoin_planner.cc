@@ -1,9 +1,8 @@
 #include "broker/sites/rejoin_planner.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
-
-#include "absl/container/btree_map.h"
 
 #include "broker/sites/request_server.h"
 #include "cluster/catalog/mirror.h"
@@ -107,7 +106,7 @@ void RejoinPlanner::Decide(Work& work) const {
   const bool is_here = work.is_source_here;
   // Otherwise the source's site may lack queues that it has had, or have some that it had deleted.
   const bool has_same_catalog = work.of_source.back().shared == work.taken.catalog.last();
-  absl::btree_map<cluster::GroupId, size_t> places;
+  std::map<cluster::GroupId, size_t> places;
   for (size_t i = 0; i < work.taken.queues.size(); ++i)
     places[(is_here ? work.taken.queues[i].source : work.taken.queues[i].own).group] = i;
   RejoinPlan plan = PlanWithDoubt("");

@@ -1,8 +1,8 @@
 // SiteHost: the tasks of the catalog's leader.
 #include <algorithm>
+#include <map>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
 
 #include "broker/messages/message_position.h"
@@ -40,7 +40,7 @@ struct SiteHost::TakingOver {
   bool is_complete = true;
   bool knows_taken = true;  // False if an earlier attempt has taken over some of the copies.
   std::vector<cluster::GroupId> done{};
-  absl::btree_map<cluster::GroupId, cluster::TakenQueue> taken{};  // By the group of the copy.
+  std::map<cluster::GroupId, cluster::TakenQueue> taken{};  // By the group of the copy.
 };
 
 void SiteHost::Lead() {

@@ -1,11 +1,10 @@
 #include "cluster/catalog/catalog.h"
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
-
-#include "absl/container/btree_set.h"
 
 #include "cluster/catalog/applying.h"
 #include "cluster/catalog/removing.h"
@@ -32,7 +31,7 @@ void DescribeVhost(const VhostContent& content, Work& work) {
   }
   content.bindings.ForEach(
       [&changes](const Shared<Binding>& binding) { changes.emplace_back(BindingAdded{binding}); });
-  absl::btree_set<std::string> users;
+  std::set<std::string> users;
   for (const auto& [user, permission] : content.permissions) users.insert(user);
   for (const auto& [key, topic] : content.topics) users.insert(key.first);
   for (const std::string& user : users) ReportPermissions(user, content.vhost->name, work);

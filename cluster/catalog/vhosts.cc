@@ -1,9 +1,9 @@
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
@@ -69,7 +69,7 @@ void RemoveTopology(const VhostContent& content, Work& work) {
 }
 
 void RemoveRights(const VhostContent& content, Work& work) {
-  absl::btree_set<std::string> users;
+  std::set<std::string> users;
   for (const Shared<Permission>& permission : ValuesOf(content.permissions)) {
     users.insert(permission->user);
     work.state.RemovePermission(permission->vhost, permission->user);

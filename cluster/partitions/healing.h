@@ -4,12 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <set>
 #include <span>
 #include <variant>
 #include <vector>
-
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 
 #include "cluster/catalog/change.h"
 #include "cluster/catalog/state.h"
@@ -63,15 +62,15 @@ class Healing {
   struct Idle {};
   struct Gathering {
     std::vector<Member> members;  // All members that must report.
-    absl::btree_map<NodeId, SideClaim> claims;
+    std::map<NodeId, SideClaim> claims;
   };
   struct Stopping {
     std::vector<NodeId> winners;
-    absl::btree_map<NodeId, Member> missing;  // Members whose overlay has not arrived.
-    std::vector<HandedOver> overlays;         // Sorted by name.
+    std::map<NodeId, Member> missing;  // Members whose overlay has not arrived.
+    std::vector<HandedOver> overlays;  // Sorted by name.
   };
   struct Settling {
-    absl::btree_set<NodeId> missing;  // Members that have not applied the decisions yet.
+    std::set<NodeId> missing;  // Members that have not applied the decisions yet.
   };
   using Phase = std::variant<Idle, Gathering, Stopping, Settling>;
 

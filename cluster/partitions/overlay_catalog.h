@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -10,8 +11,6 @@
 #include <string_view>
 #include <utility>
 #include <vector>
-
-#include "absl/container/btree_map.h"
 
 #include "cluster/catalog/binding_index.h"
 #include "cluster/catalog/catalog.h"
@@ -99,9 +98,9 @@ class OverlayCatalog {
   Outcome Remove(const Command& command, std::vector<Change>* changes);
 
   const NodeId self_;
-  absl::btree_map<Name, OwnQueue> queues_;
-  absl::btree_map<Name, DeclareExchange> exchanges_;
-  absl::btree_map<std::string, BindingIndex> bindings_;  // By vhost.
+  std::map<Name, OwnQueue> queues_;
+  std::map<Name, DeclareExchange> exchanges_;
+  std::map<std::string, BindingIndex> bindings_;  // By vhost.
   size_t bindings_count_ = 0;
   std::optional<Seal> seal_;
   uint64_t queues_made_ = 0;

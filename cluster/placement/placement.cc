@@ -1,9 +1,8 @@
 #include "cluster/placement/placement.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
-
-#include "absl/container/btree_map.h"
 
 #include "base/rng.h"
 
@@ -14,7 +13,7 @@ using replication::NodeId;
 std::vector<NodeId> PlaceMembers(NodeId home, size_t size, std::vector<Place> places,
                                  uint64_t seed) {
   std::vector<NodeId> members = {home};
-  absl::btree_map<std::string, size_t> in_zone;
+  std::map<std::string, size_t> in_zone;
   const auto take = [&](std::vector<Place>::iterator place) {
     if (!place->zone.empty()) ++in_zone[place->zone];
     places.erase(place);
@@ -98,7 +97,7 @@ NodeId LeastBusyHome(NodeId usual, const std::vector<Place>& places) {
 
 std::vector<Placement> EvenOutHomes(std::vector<Placement> queues,
                                     const std::vector<NodeId>& nodes) {
-  absl::btree_map<NodeId, uint64_t> homes;
+  std::map<NodeId, uint64_t> homes;
   for (const NodeId node : nodes) homes[node] = 0;
   for (const Placement& queue : queues) {
     const auto home = homes.find(queue.members.front());

@@ -4,12 +4,12 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/container/btree_set.h"
 #include "absl/synchronization/mutex.h"
 
 #include "base/logging.h"
@@ -68,7 +68,7 @@ class Dispatcher final : public TransportListener, public log::LogListener {
 
   absl::Mutex mutex_;
   // Shards that will be told that messages from the node were dropped.
-  absl::btree_set<std::pair<ShardNo, NodeId>> reported_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::pair<ShardNo, NodeId>> reported_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace warren::replication

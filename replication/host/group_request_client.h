@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -105,7 +106,7 @@ class GroupRequestClient {
   absl::btree_map<RequestId, RequestId> renumbered_;  // From Asked::sent_as to the key in asked_.
   // No request is due before this time. Thousands of them may wait, for the readers of streams.
   std::optional<base::MonotonicTime> asked_due_;
-  absl::btree_map<GroupId, Creating> creating_;
+  std::map<GroupId, Creating> creating_;
 };
 
 }  // namespace warren::replication
