@@ -7,7 +7,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "gtest/gtest.h"
 
-namespace warren::base {
+namespace warren::base::identity_test {
 namespace {
 
 using NodeId = Identity<struct NodeTag>;
@@ -55,4 +55,4 @@ TEST(IdentityTest, WorksAsKeyOfHashedAndOrderedContainers) {
 }
 
 }  // namespace
-}  // namespace warren::base
+}  // namespace warren::base::identity_test

@@ -13,7 +13,7 @@
 #include "base/interval_set.h"
 #include "base/rng.h"
 
-namespace warren::base {
+namespace warren::base::interval_set_model_test {
 namespace {
 
 constexpr uint64_t kChunk = 65536;
@@ -270,4 +270,4 @@ TEST(IntervalSetSparseModelTest, AgreesOverTheWholeUniverse) {
 }
 
 }  // namespace
-}  // namespace warren::base
+}  // namespace warren::base::interval_set_model_test

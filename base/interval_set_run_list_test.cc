@@ -4,7 +4,7 @@
 
 #include "gtest/gtest.h"
 
-namespace warren::base::interval_set_internal {
+namespace warren::base::interval_set_internal::interval_set_run_list_test {
 namespace {
 
 OffsetRun Range(uint32_t first, uint32_t last) {
@@ -104,4 +104,4 @@ TEST(RunListTest, MemoryIsFreedWhenRunsAreErased) {
 }
 
 }  // namespace
-}  // namespace warren::base::interval_set_internal
+}  // namespace warren::base::interval_set_internal::interval_set_run_list_test

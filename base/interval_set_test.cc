@@ -8,7 +8,7 @@
 
 #include "gtest/gtest.h"
 
-namespace warren::base {
+namespace warren::base::interval_set_test {
 namespace {
 
 constexpr uint64_t kChunk = 65536;
@@ -238,4 +238,4 @@ TEST(IntervalSetDeathTest, InvalidPositionsStopTheProcess) {
 }
 
 }  // namespace
-}  // namespace warren::base
+}  // namespace warren::base::interval_set_test

@@ -5,7 +5,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "gtest/gtest.h"
 
-namespace warren::base {
+namespace warren::base::ordinal_test {
 namespace {
 
 using Index = Ordinal<struct IndexTag>;
@@ -47,4 +47,4 @@ TEST(OrdinalTest, OrdersAndHashesByValue) {
 }
 
 }  // namespace
-}  // namespace warren::base
+}  // namespace warren::base::ordinal_test

@@ -37,7 +37,7 @@ extern "C" int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t
 }
 #endif
 
-namespace warren::base {
+namespace warren::base::timed_wait_test {
 namespace {
 
 class TimedWaitTest : public ::testing::Test {
@@ -69,4 +69,4 @@ TEST(NotificationTest, WaitsForAnotherThreadHoweverLongThatTakes) {
 }
 
 }  // namespace
-}  // namespace warren::base
+}  // namespace warren::base::timed_wait_test

@@ -11,7 +11,7 @@
 #include "queue/testing/random_command.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::queue {
+namespace warren::queue::command_codec_test {
 namespace {
 
 using testing::AnyCommand;
@@ -283,4 +283,4 @@ TEST(QueueCommandCodecDeathTest, EncodingAnInvalidCommandStopsTheProcess) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::queue::command_codec_test

@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace warren::queue {
+namespace warren::queue::delivery_counts_test {
 namespace {
 
 KeyRange Range(uint64_t first, uint64_t last) { return {OrderKey(first), OrderKey(last)}; }
@@ -77,4 +77,4 @@ TEST(DeliveryCountMapTest, CountsSaturate) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::queue::delivery_counts_test

@@ -16,7 +16,7 @@
 #include "base/rng.h"
 #include "queue/message_table.h"
 
-namespace warren::queue {
+namespace warren::queue::message_table_model_test {
 namespace {
 
 std::string BytesOf(const MessageTable& table) {
@@ -307,4 +307,4 @@ TEST(MessageTableModelTest, BehavesLikeAMap) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::queue::message_table_model_test

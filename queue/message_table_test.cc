@@ -11,7 +11,7 @@
 #include "base/interval_set.h"
 #include "base/rng.h"
 
-namespace warren::queue {
+namespace warren::queue::message_table_test {
 namespace {
 
 constexpr Time kStart = Time(1'000'000'000);
@@ -331,4 +331,4 @@ TEST(MessageTableMemoryTest, IrregularBatchesTakeLessThanAByte) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::queue::message_table_test

@@ -3,7 +3,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace warren::queue {
+namespace warren::queue::outbox_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -107,4 +107,4 @@ TEST(OutboxTest, IsEmptyAfterMoveTo) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::queue::outbox_test

@@ -12,7 +12,7 @@
 #include "base/rng.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::queue {
+namespace warren::queue::producer_table_test {
 namespace {
 
 using warren::testing::StatusIs;
@@ -482,4 +482,4 @@ TEST(ProducerTableTest, RandomHistoriesAgreeWithANaiveModel) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::queue::producer_table_test

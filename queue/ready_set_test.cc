@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace warren::queue {
+namespace warren::queue::ready_set_test {
 namespace {
 
 KeyRange Range(uint64_t first, uint64_t last) { return {OrderKey(first), OrderKey(last)}; }
@@ -84,4 +84,4 @@ TEST(ReadySetDeathTest, InsertingTwiceStopsTheProcess) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::queue::ready_set_test

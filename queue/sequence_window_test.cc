@@ -8,7 +8,7 @@
 #include "base/rng.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::queue {
+namespace warren::queue::sequence_window_test {
 namespace {
 
 using Standing = SequenceWindow::Standing;
@@ -152,4 +152,4 @@ TEST(SequenceWindowTest, AgreesWithASet) {
 }
 
 }  // namespace
-}  // namespace warren::queue
+}  // namespace warren::queue::sequence_window_test

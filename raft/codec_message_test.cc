@@ -34,7 +34,7 @@ size_t allocations = 0;  // Counts the allocations of this test program.
 [[gnu::noinline]] void operator delete(void* memory, size_t) noexcept { std::free(memory); }
 // NOLINTEND(misc-definitions-in-headers)
 
-namespace warren::raft {
+namespace warren::raft::codec_message_test {
 namespace {
 
 using codec_internal::kEntryFormat;
@@ -343,4 +343,4 @@ TEST(MessageCodecDeathTest, EncodingAnInvalidValueStopsTheProcess) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::codec_message_test

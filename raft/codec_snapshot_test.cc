@@ -17,7 +17,7 @@
 #include "raft/codec_test_values.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::raft {
+namespace warren::raft::codec_snapshot_test {
 namespace {
 
 using codec_internal::kSnapshotFormat;
@@ -253,4 +253,4 @@ TEST(SnapshotCodecDeathTest, EncodingAnInvalidValueStopsTheProcess) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::codec_snapshot_test

@@ -7,7 +7,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_amnesia_test {
 namespace {
 
 using testing::GroupConfig;
@@ -221,4 +221,4 @@ TEST(RaftAmnesiaTest, MergedAcknowledgementReportsTheAmnesia) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_amnesia_test

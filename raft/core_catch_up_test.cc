@@ -7,7 +7,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_catch_up_test {
 namespace {
 
 using testing::AddVoter;
@@ -249,4 +249,4 @@ TEST(RaftCatchUpTest, LiveEntriesKeepTheirTermsThroughASnapshot) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_catch_up_test

@@ -8,7 +8,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_liveness_test {
 namespace {
 
 using testing::Id;
@@ -207,4 +207,4 @@ TEST(RaftLivenessTest, ForgetLeaderIsRefusedWithLeaseReads) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_liveness_test

@@ -7,7 +7,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_membership_test {
 namespace {
 
 using testing::AddLearner;
@@ -260,4 +260,4 @@ TEST(RaftMembershipTest, PromotedVoterVotesBeforeItKnowsOfItsPromotion) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_membership_test

@@ -9,7 +9,7 @@
 #include "raft/testing/cluster.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::raft {
+namespace warren::raft::core_output_test {
 namespace {
 
 using testing::GroupConfig;
@@ -245,4 +245,4 @@ TEST(RaftOutputTest, StatusOfAFollowerHasNoPeers) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_output_test

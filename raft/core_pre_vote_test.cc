@@ -6,7 +6,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_pre_vote_test {
 namespace {
 
 using testing::GroupConfig;
@@ -236,4 +236,4 @@ TEST(RaftPreVoteTest, MemberWithAHigherTermRejoinsAfterAPartition) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_pre_vote_test

@@ -6,7 +6,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_read_test {
 namespace {
 
 using testing::GroupConfig;
@@ -244,4 +244,4 @@ TEST(RaftReadTest, ReadsOfDifferentMembersAreIndependent) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_read_test

@@ -8,7 +8,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_replication_test {
 namespace {
 
 using testing::GroupConfig;
@@ -314,4 +314,4 @@ TEST(RaftReplicationTest, MessagesInAnyOrderLeadToTheSameLogs) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_replication_test

@@ -8,7 +8,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_snapshot_test {
 namespace {
 
 using testing::GroupConfig;
@@ -239,4 +239,4 @@ TEST(RaftSnapshotTest, InactiveMemberGetsNoSnapshot) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_snapshot_test

@@ -9,7 +9,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_suspicion_test {
 namespace {
 
 using testing::Id;
@@ -203,4 +203,4 @@ TEST(RaftSuspicionTest, MemberDoesNotRelyOnALeaderThatWasRemovedBeforeItsElectio
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_suspicion_test

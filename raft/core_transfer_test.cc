@@ -7,7 +7,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_transfer_test {
 namespace {
 
 using testing::AddLearner;
@@ -234,4 +234,4 @@ TEST(RaftTransferTest, AutomaticLeaveOfAJointPhaseWaitsForTheTransfer) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_transfer_test

@@ -7,7 +7,7 @@
 #include "raft/core.h"
 #include "raft/testing/cluster.h"
 
-namespace warren::raft {
+namespace warren::raft::core_vote_test {
 namespace {
 
 using testing::GroupConfig;
@@ -265,4 +265,4 @@ TEST(RaftVoteTest, NewLeaderOverwritesALongerLogOfAnOlderTerm) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::core_vote_test

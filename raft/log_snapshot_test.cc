@@ -7,7 +7,7 @@
 #include "raft/log.h"
 #include "raft/testing/member.h"
 
-namespace warren::raft {
+namespace warren::raft::log_snapshot_test {
 namespace {
 
 using testing::Id;
@@ -257,4 +257,4 @@ TEST(RaftLogDeathTest, RestoringCommittedEntriesStopsTheProcess) {
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::log_snapshot_test

@@ -7,7 +7,7 @@
 
 #include "raft/testing/member.h"
 
-namespace warren::raft {
+namespace warren::raft::log_test {
 namespace {
 
 using testing::Id;
@@ -280,4 +280,4 @@ TEST(RaftLogDeathTest, CompletionOfEntriesThatWereNeverReturnedStopsTheProcess) 
 }
 
 }  // namespace
-}  // namespace warren::raft
+}  // namespace warren::raft::log_test

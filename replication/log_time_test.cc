@@ -8,7 +8,7 @@
 #include "replication/testing/test_cluster.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::replication {
+namespace warren::replication::log_time_test {
 namespace {
 
 using ::warren::testing::IsOk;
@@ -137,4 +137,4 @@ TEST_P(SteppedClockTest, ASuspensionCountsAsAge) {
 INSTANTIATE_TEST_SUITE_P(Nodes, SteppedClockTest, ::testing::Values(1, 3));
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::log_time_test

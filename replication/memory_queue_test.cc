@@ -10,7 +10,7 @@
 #include "replication/testing/test_cluster.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::replication {
+namespace warren::replication::memory_queue_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -158,4 +158,4 @@ TEST(NodeTest, MemoryQueueIsUsableFromAllNodes) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::memory_queue_test

@@ -14,7 +14,7 @@
 #include "replication/testing/test_cluster.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::replication {
+namespace warren::replication::node_waiting_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -178,4 +178,4 @@ TEST(NodeTest, EachShardNeedsAWaiter) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::node_waiting_test

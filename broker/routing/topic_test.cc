@@ -15,7 +15,7 @@
 #include "base/rng.h"
 #include "broker/routing/routing_test_support.h"
 
-namespace warren::broker {
+namespace warren::broker::topic_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -201,4 +201,4 @@ TEST(TopicRouterTest, ExchangeWithoutBindingsUsesNoMemory) {
 }
 
 }  // namespace
-}  // namespace warren::broker
+}  // namespace warren::broker::topic_test

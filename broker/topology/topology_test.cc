@@ -15,7 +15,7 @@
 #include "base/rng.h"
 #include "broker/topology/testing/changes.h"
 
-namespace warren::broker {
+namespace warren::broker::topology_test {
 namespace {
 
 using ::testing::IsEmpty;
@@ -317,4 +317,4 @@ TEST(TopologyTest, MatchesASimpleListOfBindings) {
 }
 
 }  // namespace
-}  // namespace warren::broker
+}  // namespace warren::broker::topology_test

@@ -15,7 +15,7 @@
 #include "chaos/crash/read_check.h"
 #include "fmt/format.h"
 
-namespace warren::crash {
+namespace warren::crash::memory_log_test {
 namespace {
 
 using base::IntervalSet;
@@ -246,4 +246,4 @@ TEST(MemoryLogModelTest, MemoryLogBehavesLikeTheDiskLog) {
 }
 
 }  // namespace
-}  // namespace warren::crash
+}  // namespace warren::crash::memory_log_test

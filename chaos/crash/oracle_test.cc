@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace warren::crash {
+namespace warren::crash::oracle_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -131,4 +131,4 @@ TEST_F(OracleTest, OnlyTheLossOfTheLastFrameMayBeUndetected) {
 }
 
 }  // namespace
-}  // namespace warren::crash
+}  // namespace warren::crash::oracle_test

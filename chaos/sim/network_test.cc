@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace warren::sim {
+namespace warren::sim::network_test {
 namespace {
 
 using raft::NodeId;
@@ -122,4 +122,4 @@ TEST_F(NetworkTest, NetworkWithoutFaultsDeliversAllMessages) {
 }
 
 }  // namespace
-}  // namespace warren::sim
+}  // namespace warren::sim::network_test

@@ -7,7 +7,7 @@
 #include "base/rng.h"
 #include "cluster/catalog/config_keys.h"
 
-namespace warren::cluster {
+namespace warren::cluster::effective_config_test {
 namespace {
 
 using amqp::Table;
@@ -170,4 +170,4 @@ TEST(EffectiveConfigTest, TheLargestGroupSizeApplies) {
 }
 
 }  // namespace
-}  // namespace warren::cluster
+}  // namespace warren::cluster::effective_config_test

@@ -8,7 +8,7 @@
 #include "base/coding.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::replication {
+namespace warren::replication::fetch_message_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -121,4 +121,4 @@ TEST(FetchMessageTest, EntriesAreInAscendingOrder) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::fetch_message_test

@@ -11,7 +11,7 @@
 #include "replication/session/testing/fake_session_host.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::replication {
+namespace warren::replication::group_request_client_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -462,4 +462,4 @@ TEST_F(GroupRequestClientTest, LateCreationAnswersAreIgnored) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::group_request_client_test

@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace warren::replication {
+namespace warren::replication::log_clock_test {
 namespace {
 
 using raft::LogTime;
@@ -42,4 +42,4 @@ TEST(LogClockTest, DoesNotDecreaseWithTheClustersClock) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::log_clock_test

@@ -9,7 +9,7 @@
 #include "replication/host/group_spec.h"
 #include "replication/protocol/versions.h"
 
-namespace warren::replication {
+namespace warren::replication::request_gate_test {
 namespace {
 
 using Verdict = RequestGate::Verdict;
@@ -173,4 +173,4 @@ TEST(TicketTest, EntryGivesBackItsTicketAndItsPayload) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::request_gate_test

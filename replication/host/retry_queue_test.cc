@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace warren::replication {
+namespace warren::replication::retry_queue_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -85,4 +85,4 @@ TEST_F(RetryQueueTest, RestartOfTheNodeDropsDelayedMessages) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::retry_queue_test

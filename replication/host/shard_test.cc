@@ -15,7 +15,7 @@
 #include "replication/protocol/message_codec.h"
 #include "replication/session/queue_replica.h"
 
-namespace warren::replication {
+namespace warren::replication::shard_test {
 namespace {
 
 class SentToShards final : public ShardPorts {
@@ -310,4 +310,4 @@ TEST_F(ShardTest, LowDiskSpaceBlocksOnlyPublishers) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::shard_test

@@ -9,7 +9,7 @@
 #include "replication/log/testing/log_fixture.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::replication {
+namespace warren::replication::write_queue_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -149,4 +149,4 @@ TEST_F(WriteQueueTest, RepeatedAnswersDoNotPileUpBehindAWrite) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::write_queue_test

@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace warren::replication {
+namespace warren::replication::liveness_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -361,4 +361,4 @@ TEST_F(LivenessTest, NoDeadlineForCompletedWork) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::liveness_test

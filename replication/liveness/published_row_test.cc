@@ -6,7 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace warren::replication {
+namespace warren::replication::published_row_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -88,4 +88,4 @@ TEST(LivenessPublishedRowTest, NewAndRemovedShardsDoNotAffectOthers) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::published_row_test

@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace warren::replication {
+namespace warren::replication::sent_beats_test {
 namespace {
 
 MonotonicTime At(int64_t milliseconds) { return MonotonicTime(absl::Milliseconds(milliseconds)); }
@@ -88,4 +88,4 @@ TEST(LivenessSentBeatsTest, GapsBetweenAnswersAreDelaysUnlessTheStreamBroke) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::sent_beats_test

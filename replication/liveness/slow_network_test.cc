@@ -9,7 +9,7 @@
 
 #include "replication/liveness/liveness.h"
 
-namespace warren::replication {
+namespace warren::replication::slow_network_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -155,4 +155,4 @@ TEST_F(LivenessNetworkTest, FailedNodeNeverGetsARoute) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::slow_network_test

@@ -5,7 +5,7 @@
 #include "replication/log/testing/log_fixture.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::log {
+namespace warren::log::engine_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -326,4 +326,4 @@ TEST_F(LogEngineTest, IdleLogSealsItsLastFrameOnce) {
 }
 
 }  // namespace
-}  // namespace warren::log
+}  // namespace warren::log::engine_test

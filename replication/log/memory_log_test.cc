@@ -11,7 +11,7 @@
 #include "replication/log/testing/log_fixture.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::log {
+namespace warren::log::memory_log_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -273,4 +273,4 @@ TEST(MemoryLogThreadsTest, GroupsAreNotifiedInTheOrderOfSubmission) {
 }
 
 }  // namespace
-}  // namespace warren::log
+}  // namespace warren::log::memory_log_test

@@ -5,7 +5,7 @@
 
 #include "gtest/gtest.h"
 
-namespace warren::replication {
+namespace warren::replication::session_id_test {
 namespace {
 
 constexpr NodeId kNode(0x1234567890abcdef);
@@ -106,4 +106,4 @@ TEST(SessionIdsTest, IdsMatchTheFormat) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::session_id_test

@@ -12,7 +12,7 @@
 #include "replication/protocol/session_id.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::replication {
+namespace warren::replication::queue_entry_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -277,4 +277,4 @@ TEST(QueueEntryTest, HeadIsReadWithoutContents) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::queue_entry_test

@@ -8,7 +8,7 @@
 
 #include "replication/session/testing/fake_group.h"
 
-namespace warren::replication {
+namespace warren::replication::session_send_queue_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -305,4 +305,4 @@ TEST_F(SessionSendQueueTest, LimitsApplyToEachOutcome) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::session_send_queue_test

@@ -4,7 +4,7 @@
 #include "replication/session/session.h"
 #include "replication/session/testing/session_fixture.h"
 
-namespace warren::replication {
+namespace warren::replication::session_settle_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -188,4 +188,4 @@ TEST_F(SessionSettleTest, GetWithoutAcknowledgementWaitsForItsMessage) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::session_settle_test

@@ -2,7 +2,7 @@
 
 #include "replication/session/testing/session_fixture.h"
 
-namespace warren::replication {
+namespace warren::replication::session_test {
 namespace {
 
 using SessionTest = SessionFixture;
@@ -490,4 +490,4 @@ TEST_F(SessionTest, GetWithoutAnAnswerIsUnknownOrRepeated) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::session_test

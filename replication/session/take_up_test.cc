@@ -4,7 +4,7 @@
 
 #include "replication/session/testing/fake_group.h"
 
-namespace warren::replication {
+namespace warren::replication::take_up_test {
 namespace {
 
 constexpr SessionId kSession{77};
@@ -86,4 +86,4 @@ TEST_F(TakeUpTest, AttachmentThatEndsItsSessionDoesNotCreateIt) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::take_up_test

@@ -7,7 +7,7 @@
 
 #include "replication/transport/frame.h"
 
-namespace warren::replication {
+namespace warren::replication::outbox_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -87,4 +87,4 @@ TEST(OutboxTest, ClearDropsEverything) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::outbox_test

@@ -111,7 +111,7 @@ void TryAsEachMethod(std::string_view fields, std::index_sequence<Indexes...>) {
 
 }  // namespace
 
-void FuzzOne(std::string_view input) {
+void FuzzFrames(std::string_view input) {
   // An exact copy, so that a sanitizer detects reads after its end.
   const base::Bytes bytes = base::Bytes::Copy(input);
   TryFrames(bytes.view());
@@ -121,6 +121,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::amqp
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::amqp::FuzzOne({reinterpret_cast<const char*>(data), size});
+  warren::amqp::FuzzFrames({reinterpret_cast<const char*>(data), size});
   return 0;
 }

@@ -356,7 +356,7 @@ void Session::CheckNothingLeft() {
 
 }  // namespace
 
-void FuzzOne(std::string_view input) {
+void FuzzSession(std::string_view input) {
   if (input.size() < 2) return;
   const auto piece = static_cast<uint8_t>(input[1]);
   Session session(SessionKind(static_cast<uint8_t>(input[0])), piece == 0 ? SIZE_MAX : piece);
@@ -367,6 +367,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::broker
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::broker::FuzzOne({reinterpret_cast<const char*>(data), size});
+  warren::broker::FuzzSession({reinterpret_cast<const char*>(data), size});
   return 0;
 }

@@ -63,7 +63,7 @@ void TryProperties(std::string_view bytes) {
 
 }  // namespace
 
-void FuzzOne(std::string_view input) {
+void FuzzTable(std::string_view input) {
   // An exact copy, so that a sanitizer detects reads after its end.
   const base::Bytes bytes = base::Bytes::Copy(input);
   TryTable(bytes.view());
@@ -73,6 +73,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::amqp
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::amqp::FuzzOne({reinterpret_cast<const char*>(data), size});
+  warren::amqp::FuzzTable({reinterpret_cast<const char*>(data), size});
   return 0;
 }

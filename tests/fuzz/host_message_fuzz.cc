@@ -132,7 +132,7 @@ class Sealer {
 
 }  // namespace
 
-void FuzzOne(const std::string& input) {
+void FuzzHostMessage(const std::string& input) {
   // Exact copies, so that a sanitizer detects reads after their end.
   const base::Bytes bytes = base::Bytes::Copy(input);
   TryFetchRequest(bytes);
@@ -147,6 +147,6 @@ void FuzzOne(const std::string& input) {
 }  // namespace warren::replication
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::replication::FuzzOne(std::string(reinterpret_cast<const char*>(data), size));
+  warren::replication::FuzzHostMessage(std::string(reinterpret_cast<const char*>(data), size));
   return 0;
 }

@@ -56,7 +56,7 @@ constexpr size_t kSegmentCrcAt = 80;
 
 }  // namespace
 
-void FuzzOne(const std::string& input) {
+void FuzzFrame(const std::string& input) {
   TryFrameHeader(input);
   TryItems(input);
   std::string block = input;
@@ -76,6 +76,6 @@ void FuzzOne(const std::string& input) {
 }  // namespace warren::log
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::log::FuzzOne(std::string(reinterpret_cast<const char*>(data), size));
+  warren::log::FuzzFrame(std::string(reinterpret_cast<const char*>(data), size));
   return 0;
 }

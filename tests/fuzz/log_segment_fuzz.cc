@@ -148,7 +148,7 @@ void FuzzDamage(std::string_view bytes, uint64_t watermark) {
 
 }  // namespace
 
-void FuzzOne(std::string_view input) {
+void FuzzSegment(std::string_view input) {
   if (input.size() < 2) return;
   const auto how = static_cast<uint8_t>(input[0]);
   const auto watermark = static_cast<uint8_t>(input[1]);
@@ -162,6 +162,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::log
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::log::FuzzOne(std::string_view(reinterpret_cast<const char*>(data), size));
+  warren::log::FuzzSegment(std::string_view(reinterpret_cast<const char*>(data), size));
   return 0;
 }

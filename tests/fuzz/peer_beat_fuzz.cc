@@ -11,7 +11,7 @@
 
 namespace warren::replication {
 
-void FuzzOne(std::string_view input) {
+void FuzzBeat(std::string_view input) {
   // An exact copy, so that a sanitizer detects reads after its end.
   const base::Bytes bytes = base::Bytes::Copy(input);
   const absl::StatusOr<Heartbeat> beat = DecodeBeat(bytes.view());
@@ -30,6 +30,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::replication
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::replication::FuzzOne({reinterpret_cast<const char*>(data), size});
+  warren::replication::FuzzBeat({reinterpret_cast<const char*>(data), size});
   return 0;
 }

@@ -51,7 +51,7 @@ void TryHandshake(std::string_view bytes) {
 
 }  // namespace
 
-void FuzzOne(std::string_view input) {
+void FuzzPeerFrame(std::string_view input) {
   // An exact copy, so that a sanitizer detects reads after its end.
   const base::Bytes bytes = base::Bytes::Copy(input);
   TryFrame(bytes);
@@ -61,6 +61,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::replication
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::replication::FuzzOne({reinterpret_cast<const char*>(data), size});
+  warren::replication::FuzzPeerFrame({reinterpret_cast<const char*>(data), size});
   return 0;
 }

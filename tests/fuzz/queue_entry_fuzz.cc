@@ -63,7 +63,7 @@ void PackAgain(const QueueEntry& entry, const base::Bytes& payload) {
 
 }  // namespace
 
-void FuzzOne(std::string_view input) {
+void FuzzEntry(std::string_view input) {
   // An exact copy, so that a sanitizer detects reads after its end.
   const base::Bytes bytes = base::Bytes::Copy(input);
   static const base::Bytes before =
@@ -87,6 +87,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::replication
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::replication::FuzzOne({reinterpret_cast<const char*>(data), size});
+  warren::replication::FuzzEntry({reinterpret_cast<const char*>(data), size});
   return 0;
 }

@@ -65,7 +65,7 @@ void CheckShared(const SessionMessage& message, const base::Bytes& bytes) {
 
 }  // namespace
 
-void FuzzOne(std::string_view input) {
+void FuzzSessionMessage(std::string_view input) {
   // An exact copy, so that a sanitizer detects reads after its end.
   const base::Bytes bytes = base::Bytes::Copy(input);
   const absl::StatusOr<SessionMessage> message = DecodeSessionMessage(bytes);
@@ -86,6 +86,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::replication
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::replication::FuzzOne({reinterpret_cast<const char*>(data), size});
+  warren::replication::FuzzSessionMessage({reinterpret_cast<const char*>(data), size});
   return 0;
 }

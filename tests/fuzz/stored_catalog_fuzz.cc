@@ -216,7 +216,7 @@ amqp::Properties PropertiesOf(Choices& choices) {
 
 }  // namespace
 
-void FuzzOne(std::string_view input) {
+void FuzzStoredCatalog(std::string_view input) {
   Choices choices(input);
   const std::string empty = cluster::EncodeSnapshot(cluster::Catalog().state());
   const std::unique_ptr<State> state = *cluster::DecodeSnapshot(empty);
@@ -239,6 +239,6 @@ void FuzzOne(std::string_view input) {
 }  // namespace warren::broker
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  warren::broker::FuzzOne({reinterpret_cast<const char*>(data), size});
+  warren::broker::FuzzStoredCatalog({reinterpret_cast<const char*>(data), size});
   return 0;
 }

@@ -5,7 +5,7 @@
 
 #include "tests/support/status_matchers.h"
 
-namespace warren::scenario_runner {
+namespace warren::scenario_runner::script_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -139,4 +139,4 @@ TEST(ScriptTest, SameAnswersGiveTheSameText) {
 }
 
 }  // namespace
-}  // namespace warren::scenario_runner
+}  // namespace warren::scenario_runner::script_test

@@ -4,7 +4,7 @@
 
 #include "tests/scenario_runner/appender.h"
 
-namespace warren::scenario_runner {
+namespace warren::scenario_runner::wire_message_test {
 namespace {
 
 raft::Message MessageOf(raft::MessageType type) {
@@ -93,4 +93,4 @@ TEST(WireMessageTest, ResponsesAreIndented) {
 TEST(WireMessageTest, NoAddressIsShownAsNone) { EXPECT_EQ(WireAddress(raft::NodeId()), "None"); }
 
 }  // namespace
-}  // namespace warren::scenario_runner
+}  // namespace warren::scenario_runner::wire_message_test

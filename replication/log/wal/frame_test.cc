@@ -4,7 +4,7 @@
 
 #include "tests/support/status_matchers.h"
 
-namespace warren::log {
+namespace warren::log::frame_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -104,4 +104,4 @@ TEST(SeededCrcTest, DependsOnNonceAndBytes) {
 }
 
 }  // namespace
-}  // namespace warren::log
+}  // namespace warren::log::frame_test

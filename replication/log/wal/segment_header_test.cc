@@ -7,7 +7,7 @@
 #include "base/rng.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::log {
+namespace warren::log::segment_header_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -67,4 +67,4 @@ TEST(SegmentHeaderTest, EachUseHasItsOwnNonceAndTag) {
 }
 
 }  // namespace
-}  // namespace warren::log
+}  // namespace warren::log::segment_header_test

@@ -11,7 +11,7 @@
 #include "replication/transport/grpc/testing/test_node.h"
 #include "replication/transport/testing/transport_contract.h"
 
-namespace warren::replication {
+namespace warren::replication::grpc_transport_test {
 namespace {
 
 // Nodes on the loopback interface.
@@ -181,4 +181,4 @@ TEST(GrpcTransportTest, LargeFramesArriveBetweenAllVersions) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::grpc_transport_test

@@ -14,7 +14,7 @@
 #include "replication/transport/grpc/testing/raw_client.h"
 #include "replication/transport/grpc/testing/test_node.h"
 
-namespace warren::replication {
+namespace warren::replication::peer_secret_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -217,4 +217,4 @@ TEST(PeerRateTest, ClientsWithTheSecretAreNotLimited) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::peer_secret_test

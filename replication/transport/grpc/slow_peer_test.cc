@@ -10,7 +10,7 @@
 #include "replication/transport/grpc/testing/slow_link.h"
 #include "replication/transport/grpc/testing/test_node.h"
 
-namespace warren::replication {
+namespace warren::replication::slow_peer_test {
 namespace {
 
 constexpr StreamClass kControl = StreamClass::kControl;
@@ -130,4 +130,4 @@ TEST_F(SlowPeerTest, UnknownNameIsReported) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::slow_peer_test

@@ -14,7 +14,7 @@
 #include "replication/transport/grpc/testing/test_node.h"
 #include "tests/support/status_matchers.h"
 
-namespace warren::replication {
+namespace warren::replication::tls_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -217,4 +217,4 @@ TEST_F(TlsTest, InvalidFilesPreventTheStart) {
 }
 
 }  // namespace
-}  // namespace warren::replication
+}  // namespace warren::replication::tls_test

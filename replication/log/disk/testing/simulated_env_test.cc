@@ -9,7 +9,7 @@
 #include "rocksdb/db.h"
 #include "rocksdb/sst_file_writer.h"
 
-namespace warren::log {
+namespace warren::log::simulated_env_test {
 namespace {
 
 constexpr uint64_t kSeeds = 25;
@@ -123,4 +123,4 @@ TEST(SimulatedEnvTest, OneDatabaseAtATime) {
 }
 
 }  // namespace
-}  // namespace warren::log
+}  // namespace warren::log::simulated_env_test
