@@ -40,7 +40,10 @@ else()
   warren_add_folders(chaos/hosts)  # Two libraries of it are for the package warren-chaos, and for nodes with sanitizers.
 endif()
 
-warren_link_libraries_before_tests()
+warren_link_optimised_first()
+if(WARREN_LEVEL STREQUAL "O2")
+  warren_check_link_order(warrend warrenctl)
+endif()
 warren_install(raft queue replication simple_machine transport_grpc)  # The last: a transport for replication.
 warren_check_planted_bugs(raft queue log log_wal session host partitions formation standby)
 warren_check_headers_alone()

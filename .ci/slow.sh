@@ -47,7 +47,7 @@ slow_kubernetes() {
 
 slow_gcc() {
   prepare ./dev build gcc && prepare ./dev build release warren-sim || return
-  stage "tests with g++" brief ./dev --preset gcc test
+  stage "tests with g++" brief ./dev --preset gcc test --all
   stage "same seed, same run" same_hashes
 }
 

@@ -73,9 +73,6 @@ warren_test(
     timed_wait_test.cc
     tsan_abseil_test.cc
     utf8_test.cc
-  APART
-    identity_test.cc interval_set_model_test.cc interval_set_run_list_test.cc interval_set_test.cc
-    ordinal_test.cc timed_wait_test.cc
   DEPS warren::base absl::flat_hash_set)
 
 # For command line programs.
@@ -93,6 +90,7 @@ warren_library(
 # A separate library, so that folders without I/O do not link packages that only hosts need.
 warren_library(
   NAME base_logging
+  EXCEPTIONS
   SOURCES
     log_field.cc
     log_limiter.cc

@@ -19,7 +19,7 @@ warren_library(
     warren::base warren::catalog warren::log warren::processes warren::queue warren::raft
     warren::session warren::topology_testing CLI11::CLI11 RocksDB::rocksdb-shared fmt::fmt)
 
-warren_program(NAME warren-bench SOURCES main.cc DEPS warren::bench)
+warren_program(NAME warren-bench BENCHMARK SOURCES main.cc DEPS warren::bench)
 add_dependencies(warren-bench warren-test-node)
 
 # Each benchmark also runs as a test, with --tiny. It must work, but its speed does not matter.
@@ -30,5 +30,7 @@ add_test(NAME bench.raft COMMAND warren-bench raft --tiny)
 add_test(NAME bench.replication COMMAND warren-bench replication --tiny)
 add_test(NAME bench.routing COMMAND warren-bench routing --tiny)
 add_test(NAME bench.session COMMAND warren-bench session --tiny)
+get_directory_property(tests TESTS)
+set_tests_properties(${tests} PROPERTIES LABELS bench)
 
 warren_add_folders(broker cluster librabbitmq links load standby streams)

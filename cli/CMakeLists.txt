@@ -1,6 +1,7 @@
 warren_library(
   NAME cli
   COLD
+  EXCEPTIONS
   SOURCES
     backup.cc
     backup_connection.cc
@@ -76,6 +77,11 @@ warren_library(
     status_json.cc
     status_text.cc
     table.cc
+  UNOPTIMISED .*
+  # These handle each message of a backup, a restore or a copied stream, or each row of a list.
+  EXCEPT
+    backup.* call.cc columns.cc erlang_term.cc output.cc commands/connection_commands.cc commands/queue_commands.cc
+    migration/blocking_clients.cc migration/stream_.*
   DEPS
     warren::admin_proto warren::message_admin_proto warren::preview_proto warren::standby_admin_proto
     warren::backup warren::backup_admin_proto warren::stream_codec

@@ -5,7 +5,7 @@ set(WARREN_SANITIZE "" CACHE STRING "Value of -fsanitize= for the whole build; e
 option(WARREN_FUZZ "Build the fuzz targets with libFuzzer (clang only)" OFF)
 option(WARREN_WERROR "Treat warnings as errors" ON)
 option(WARREN_TOGETHER "Compile the sources of a target in groups, which takes a third of the time" ON)
-set(WARREN_GROUP_SIZE 40 CACHE STRING "Sources in such a group. Large groups suit full builds, small ones frequent changes")
+set(WARREN_GROUP_SIZE 100 CACHE STRING "Sources in such a group. Large groups suit full builds, small ones frequent changes")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -83,8 +83,8 @@ endif()
 find_program(WARREN_CCACHE ccache)
 if(WARREN_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # With relative paths, all checkouts on a machine can use each other's results from the cache.
-  # With huge pages, the compiler is a tenth faster.
+  # With huge pages, the compiler is a tenth faster. CCACHE_DEPEND saves a run of the preprocessor for each unit.
   set(CMAKE_CXX_COMPILER_LAUNCHER
     env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=true
-    CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=true "${WARREN_CCACHE}")
+    CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=true CCACHE_DEPEND=true "${WARREN_CCACHE}")
 endif()

@@ -7,18 +7,12 @@
 
 option(WARREN_PRECOMPILED "Compile the headers in cmake/precompiled once for all targets (clang only)" OFF)
 
-# The optimisation of most libraries: O0, O1 or O2. WarrenTargets.cmake has the exceptions.
-string(TOUPPER "CMAKE_CXX_FLAGS_${CMAKE_BUILD_TYPE}" flags)
-set(WARREN_LEVEL O2)
-if(${flags} MATCHES "-(O[01])")
-  set(WARREN_LEVEL ${CMAKE_MATCH_1})
-endif()
+# The folders that use admin.h, broker.h and engine.h; the first match counts. All others use packages.h.
+set(WARREN_ADMIN_FOLDERS "operations|management|server$|server/(admin|cluster|monitoring|node)")
+set(WARREN_BROKER_FOLDERS "broker|auth|backup|cluster|protocols|links|federation|shovel|server|bench$|chaos/(broker|links|partitions|standby|streams)|tests/fuzz")
+set(WARREN_ENGINE_FOLDERS "raft|queue|replication|standby|chaos/(cluster|crash|cuts|nodes|processes|queue_model|sim)|tests/scenario_runner")
 
-# The folders that use engine.h and broker.h. All others use packages.h.
-set(WARREN_ENGINE_FOLDERS "raft|queue|replication|chaos/(cluster|crash|nodes|processes|queue_model|sim)|tests/scenario_runner")
-set(WARREN_BROKER_FOLDERS "broker|auth|cluster|protocols|links|operations|federation|shovel|management|server|bench$|chaos/(broker|links|partitions)|tests/fuzz")
-
-# Adds the targets precompiled_LAYER_LEVEL. Code with and without optimisation cannot share a precompiled header.
+# Adds the targets precompiled_LAYER_LEVEL. Those without optimisation also contain GoogleTest.
 function(_warren_add_precompiled level)
   get_directory_property(options COMPILE_OPTIONS)
   string(TOUPPER "CMAKE_CXX_FLAGS_${CMAKE_BUILD_TYPE}" flags)
@@ -27,14 +21,14 @@ function(_warren_add_precompiled level)
     list(APPEND options -DWARREN_PLANTED_BUGS)  # The compiler does not report a macro that is missing here.
   endif()
   set(previous "")
-  foreach(layer IN ITEMS packages engine broker)
+  foreach(layer IN ITEMS packages engine broker admin)
     set(name precompiled_${layer}_${level})
     list(TRANSFORM previous PREPEND "-include-pch;" OUTPUT_VARIABLE include_previous)
     add_custom_command(
       OUTPUT ${name}.pch
       COMMAND "${PROJECT_SOURCE_DIR}/cmake/precompile.sh" ${name}.pch "${PROJECT_SOURCE_DIR}"
         ${CMAKE_CXX_COMPILER} -pthread ${flags} ${options} -${level} -std=c++${CMAKE_CXX_STANDARD}
-        "-I${PROJECT_SOURCE_DIR}" -DFMT_SHARED -DBOOST_JSON_DYN_LINK -DGTEST_HAS_PTHREAD=1
+        "-I${PROJECT_SOURCE_DIR}" -isystem "${PROJECT_BINARY_DIR}" -DFMT_SHARED -DBOOST_JSON_DYN_LINK -DGTEST_HAS_PTHREAD=1
         -fpch-instantiate-templates -Xclang -fno-pch-timestamp ${include_previous}
         -x c++-header "${PROJECT_SOURCE_DIR}/cmake/precompiled/${layer}.h"
       DEPENDS ${previous} "${PROJECT_SOURCE_DIR}/cmake/precompile.sh"
@@ -44,6 +38,7 @@ function(_warren_add_precompiled level)
     add_custom_target(${name} DEPENDS ${name}.pch)
     set(previous ${name}.pch)
   endforeach()
+  add_dependencies(precompiled_admin_${level} proto_generated)
 endfunction()
 
 if(WARREN_PRECOMPILED)
@@ -54,21 +49,27 @@ if(WARREN_PRECOMPILED)
   _warren_add_precompiled(O1)
 endif()
 
-# Compiles the sources of `target` with the optimisation `level` (O0, O1 or O2), and with the precompiled headers
-# of its folder if the build has them.
-function(warren_compile_with target level)
-  target_compile_options(${target} PRIVATE -${level})
+# Compiles the sources of `target` with the precompiled headers of its folder, if the build has them. They come in
+# the variants O0 and O1; O2 selects O1.
+function(warren_use_precompiled target variant)
   if(NOT WARREN_PRECOMPILED)
     return()
   endif()
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY "${PROJECT_SOURCE_DIR}" OUTPUT_VARIABLE folder)
   set(layer packages)
-  if(folder MATCHES "^(${WARREN_ENGINE_FOLDERS})")
-    set(layer engine)
+  if(folder MATCHES "^(${WARREN_ADMIN_FOLDERS})")
+    set(layer admin)
   elseif(folder MATCHES "^(${WARREN_BROKER_FOLDERS})")
     set(layer broker)
+  elseif(folder MATCHES "^(${WARREN_ENGINE_FOLDERS})")
+    set(layer engine)
   endif()
-  string(REPLACE O2 O1 name precompiled_${layer}_${level})
+  string(REPLACE O2 O1 name precompiled_${layer}_${variant})
   add_dependencies(${target} ${name})
   target_compile_options(${target} PRIVATE -pthread "SHELL:-include-pch ${name}.pch")
+  if(WARREN_SHORT_BUILD)
+    # clang would refuse the headers because of -O0 or -fignore-exceptions, which change only the generation of code.
+    # Ninja keeps them up to date.
+    target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-validate-pch")
+  endif()
 endfunction()

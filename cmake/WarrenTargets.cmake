@@ -2,7 +2,9 @@
 # CMakeLists.txt; DEPS are the targets to link. The sources of tests are recorded, so that
 # WarrenSourceCensus.cmake can find a test that no target builds.
 include(GoogleTest)
-include(WarrenPrecompiled)
+include(WarrenOptimisation)
+
+add_custom_target(tested_programs)  # All programs except the benchmarks, for ./dev test.
 
 # warren_add_folders(base raft tests)
 #
@@ -22,43 +24,56 @@ function(warren_add_folders)
   endforeach()
 endfunction()
 
-# warren_library(NAME raft [OPTIMISED] [COLD] SOURCES log.cc node.cc DEPS warren::base absl::status [APART log.cc])
+# warren_library(NAME raft [OPTIMISED] [COLD] [EXCEPTIONS] SOURCES log.cc node.cc DEPS warren::base absl::status
+#                [APART log.cc] [UNOPTIMISED pattern...] [EXCEPT pattern...])
 #
 # Declares the target warren_raft with the alias warren::raft. Without SOURCES, it has only headers.
-#   APART      sources to compile separately, because they define the same local names as others. The other
-#              functions have this argument, too.
-#   OPTIMISED  uses -O1 in builds that otherwise use -O0: tests call this library millions of times.
-#   COLD       uses -O1 in releases: no message passes through this library.
+#   APART        sources to compile separately, because they define the same local names as others. The other
+#                functions have this argument, too.
+#   OPTIMISED    uses -O1 in builds that otherwise use -O0: tests call this library millions of times.
+#   COLD         uses -O1 in releases: no message passes through this library.
+#   EXCEPTIONS   the library catches exceptions, or uses code that does: Asio, std::async. Tests have this argument, too.
+#   UNOPTIMISED  regular expressions for the sources that use -O0 in a short build (WarrenOptimisation.cmake), unless
+#                they match one after EXCEPT. Only for code that runs once per command or start, and for tests.
 function(warren_library)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED;COLD" "NAME" "SOURCES;DEPS;APART")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED;COLD;EXCEPTIONS" "NAME" "SOURCES;DEPS;APART;UNOPTIMISED;EXCEPT")
   _warren_check_arguments(warren_library)
   _warren_compile_apart()
-  set(target warren_${arg_NAME})
-  if(arg_SOURCES)
-    add_library(${target} STATIC ${arg_SOURCES})
-    target_link_libraries(${target} PUBLIC ${arg_DEPS})
-    if((arg_OPTIMISED AND WARREN_LEVEL STREQUAL "O0") OR (arg_COLD AND WARREN_LEVEL STREQUAL "O2"))
-      warren_compile_with(${target} O1)
-    else()
-      warren_compile_with(${target} ${WARREN_LEVEL})
-    endif()
-  else()
-    add_library(${target} INTERFACE)
-    target_link_libraries(${target} INTERFACE ${arg_DEPS})
+  if(NOT arg_SOURCES)
+    add_library(warren_${arg_NAME} INTERFACE)
+    target_link_libraries(warren_${arg_NAME} INTERFACE ${arg_DEPS})
+    add_library(warren::${arg_NAME} ALIAS warren_${arg_NAME})
+    return()
   endif()
-  add_library(warren::${arg_NAME} ALIAS ${target})
-  set_property(GLOBAL APPEND PROPERTY WARREN_LIBRARIES ${target})
+  set(level ${WARREN_LEVEL})
+  if((arg_OPTIMISED AND level STREQUAL "O0") OR (arg_COLD AND level STREQUAL "O2"))
+    set(level O1)
+  endif()
+  _warren_split_sources(optimised unoptimised)
+  if(NOT unoptimised)
+    _warren_add_archive(${arg_NAME} ${level} ${optimised})
+  elseif(NOT optimised)
+    _warren_add_archive(${arg_NAME} O0 ${unoptimised})
+  else()
+    # Two archives that need each other, so that the linker can read the optimised one first.
+    _warren_add_archive(${arg_NAME} ${level} ${optimised})
+    _warren_add_archive(${arg_NAME}_unoptimised O0 ${unoptimised})
+    target_link_libraries(warren_${arg_NAME} INTERFACE warren::${arg_NAME}_unoptimised)
+    target_link_libraries(warren_${arg_NAME}_unoptimised INTERFACE warren::${arg_NAME})
+    target_compile_definitions(warren_${arg_NAME}_unoptimised PRIVATE
+      $<TARGET_PROPERTY:warren_${arg_NAME},COMPILE_DEFINITIONS>)
+  endif()
 endfunction()
 
-# warren_test(NAME raft_tests [OPTIMISED] SOURCES log_test.cc DEPS warren::raft [RUNS warren-sim] [TIMEOUT seconds]
-#             [APART log_test.cc])
+# warren_test(NAME raft_tests [OPTIMISED] [EXCEPTIONS] SOURCES log_test.cc DEPS warren::raft [RUNS warren-sim]
+#             [TIMEOUT seconds] [COST seconds] [APART log_test.cc])
 #
 # Declares a GoogleTest binary. ctest runs it in the repository's root, in two ways: each TEST under its own
 # name (label `single`), or all in one process under the name of the binary (label `whole`), which takes half
-# the time. RUNS lists the programs that the test starts; they are built with it. Builds without planted bugs
-# (WarrenPlantedBugs.cmake) have no tests.
+# the time. RUNS lists the programs that the test starts; they are built with it. COST is the duration of a
+# long program; ctest starts the longest first. Builds without planted bugs (WarrenPlantedBugs.cmake) have no tests.
 function(warren_test)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED" "NAME;TIMEOUT" "SOURCES;DEPS;RUNS;APART")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "OPTIMISED;EXCEPTIONS" "NAME;TIMEOUT;COST" "SOURCES;DEPS;RUNS;APART")
   _warren_check_arguments(warren_test)
   _warren_compile_apart()
   _warren_register(TEST)
@@ -68,11 +83,9 @@ function(warren_test)
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 120)
   endif()
-  add_executable(${arg_NAME} ${arg_SOURCES})
+  _warren_add_executable(${arg_NAME} ${arg_SOURCES})
   target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS} GTest::gmock GTest::gtest_main)
-  set_target_properties(${arg_NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 8)  # Larger groups have more conflicts of names.
-  _warren_compile_test()
-  set_property(GLOBAL APPEND PROPERTY WARREN_TESTS ${arg_NAME})
+  _warren_compile_test(${arg_NAME})
   if(arg_RUNS)
     add_dependencies(${arg_NAME} ${arg_RUNS})
   endif()
@@ -82,26 +95,36 @@ function(warren_test)
     PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS single)
   add_test(NAME ${arg_NAME} COMMAND ${arg_NAME} --gtest_brief=1 WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(${arg_NAME} PROPERTIES TIMEOUT 600 LABELS whole)
+  if(arg_COST)
+    set_tests_properties(${arg_NAME} PROPERTIES COST ${arg_COST})
+  endif()
 endfunction()
 
-# warren_program(NAME warren-sim SOURCES main.cc DEPS warren::sim [APART main.cc])
+# warren_program(NAME warren-sim [BENCHMARK] [UNOPTIMISED] SOURCES main.cc DEPS warren::sim [APART main.cc])
 #
-# Declares an executable, which is built in bin/ of the build folder.
+# Declares an executable, which is built in bin/ of the build folder. Its sources may catch exceptions.
+#   BENCHMARK    ./dev test does not build the program. Tests that run it need the label `bench`.
+#   UNOPTIMISED  its sources use -O0 in a short build.
 function(warren_program)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "SOURCES;DEPS;APART")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "BENCHMARK;UNOPTIMISED" "NAME" "SOURCES;DEPS;APART")
   _warren_check_arguments(warren_program)
   _warren_compile_apart()
-  add_executable(${arg_NAME} ${arg_SOURCES})
+  _warren_add_executable(${arg_NAME} ${arg_SOURCES})
   target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS})
-  warren_compile_with(${arg_NAME} ${WARREN_LEVEL})
+  if(arg_UNOPTIMISED AND WARREN_SHORT_BUILD)
+    warren_compile_with(${arg_NAME} O0 TRUE)
+  else()
+    warren_compile_with(${arg_NAME} ${WARREN_LEVEL} TRUE)
+  endif()
+  warren_use_precompiled(${arg_NAME} ${WARREN_LEVEL})
 endfunction()
 
 # warren_fuzz(NAME fuzz_raft_codec SOURCES raft_codec_fuzz.cc DEPS warren::raft
 #             CORPUS tests/fuzz/corpus/raft_codec)
 #
 # SOURCES must define LLVMFuzzerTestOneInput. With the preset `fuzz`, the target is a libFuzzer binary. Other
-# builds link it with a main() that replays files. In both, the test fuzz.NAME replays CORPUS, a folder with
-# at least one file, given as a path from the root.
+# builds have one program for all targets: warren_fuzz_replay(). In both, the test fuzz.NAME replays CORPUS, a
+# folder with at least one file, given as a path from the root.
 function(warren_fuzz)
   cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME;CORPUS" "SOURCES;DEPS")
   _warren_check_arguments(warren_fuzz)
@@ -116,41 +139,53 @@ function(warren_fuzz)
                         "Add at least one input; otherwise the test fuzz.${arg_NAME} would test nothing.")
   endif()
   set_property(GLOBAL APPEND_STRING PROPERTY WARREN_FUZZ_TARGETS "${arg_NAME} ${arg_CORPUS}\n")
-  add_executable(${arg_NAME} ${arg_SOURCES})
-  target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS})
-  _warren_compile_test()
-  if(NOT TARGET fuzz_targets)
-    add_custom_target(fuzz_targets)  # All fuzz targets, for ./dev fuzz.
-  endif()
-  add_dependencies(fuzz_targets ${arg_NAME})
   if(WARREN_FUZZ)
+    _warren_add_executable(${arg_NAME} ${arg_SOURCES})
+    target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS})
     target_link_options(${arg_NAME} PRIVATE -fsanitize=fuzzer)
+    _warren_compile_test(${arg_NAME})
+    if(NOT TARGET fuzz_targets)
+      add_custom_target(fuzz_targets)  # All fuzz targets, for ./dev fuzz.
+    endif()
+    add_dependencies(fuzz_targets ${arg_NAME})
     add_test(NAME fuzz.${arg_NAME} COMMAND ${arg_NAME} -runs=0 "${corpus}")
   else()
-    target_sources(${arg_NAME} PRIVATE "${PROJECT_SOURCE_DIR}/tests/support/fuzz_replay_main.cc")
-    add_test(NAME fuzz.${arg_NAME} COMMAND ${arg_NAME} "${corpus}")
+    set_property(DIRECTORY APPEND PROPERTY WARREN_REPLAYED ${arg_NAME})
+    set_property(DIRECTORY APPEND PROPERTY WARREN_REPLAYED_DEPS ${arg_DEPS})
+    set_property(DIRECTORY PROPERTY WARREN_REPLAYED_${arg_NAME} ${arg_SOURCES})
+    add_test(NAME fuzz.${arg_NAME} COMMAND fuzz_replay ${arg_NAME} "${corpus}")
   endif()
   set_tests_properties(fuzz.${arg_NAME} PROPERTIES
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" TIMEOUT 120 LABELS fuzz)
 endfunction()
 
-# Call it when all targets are declared. Of several copies of an inline function or a template, the linker takes the
-# first one. If that were the copy of an unoptimised test, the libraries would use it too, and be four times as slow.
-function(warren_link_libraries_before_tests)
-  get_property(tests GLOBAL PROPERTY WARREN_TESTS)
-  foreach(test IN LISTS tests)
-    get_target_property(links ${test} LINK_LIBRARIES)
-    string(REGEX MATCHALL "warren::[a-z0-9_]+" ours "${links}")
-    list(TRANSFORM ours REPLACE "^warren::" "")
-    _warren_closure(names ${ours})
-    list(FILTER names EXCLUDE REGEX "_proto$")
-    foreach(name IN LISTS names)
-      get_target_property(type warren_${name} TYPE)
-      if(type STREQUAL "STATIC_LIBRARY")
-        target_link_options(${test} PRIVATE "-Wl,--whole-archive,$<TARGET_FILE:warren_${name}>,--no-whole-archive")
-      endif()
-    endforeach()
+# Declares the program fuzz_replay, which contains the fuzz targets declared so far in this folder. The function
+# LLVMFuzzerTestOneInput of each target is renamed to the name of the target.
+function(warren_fuzz_replay)
+  get_directory_property(names WARREN_REPLAYED)
+  if(NOT names)
+    return()
+  endif()
+  set(sources "${PROJECT_SOURCE_DIR}/tests/support/fuzz_replay_main.cc" "${CMAKE_CURRENT_BINARY_DIR}/fuzz_targets.cc")
+  foreach(name IN LISTS names)
+    get_directory_property(files WARREN_REPLAYED_${name})
+    string(APPEND definitions "extern \"C\" int ${name}(const uint8_t* data, size_t size);\n")
+    string(APPEND rows "{\"${name}\", ${name}}, ")
+    if(WARREN_TOGETHER)
+      list(TRANSFORM files REPLACE "(.+)" "#include \"${CMAKE_CURRENT_SOURCE_DIR}/\\1\"\n")
+      string(APPEND definitions "#define LLVMFuzzerTestOneInput ${name}\n" ${files} "#undef LLVMFuzzerTestOneInput\n")
+    else()
+      set_source_files_properties(${files} PROPERTIES COMPILE_DEFINITIONS LLVMFuzzerTestOneInput=${name})
+      list(APPEND sources ${files})
+    endif()
   endforeach()
+  configure_file("${PROJECT_SOURCE_DIR}/tests/support/fuzz_targets.cc.in" fuzz_targets.cc @ONLY)
+  get_directory_property(deps WARREN_REPLAYED_DEPS)
+  list(REMOVE_DUPLICATES deps)
+  _warren_add_executable(fuzz_replay ${sources})
+  target_link_libraries(fuzz_replay PRIVATE ${deps})
+  set_target_properties(fuzz_replay PROPERTIES UNITY_BUILD OFF)
+  _warren_compile_test(fuzz_replay)
 endfunction()
 
 # Sets `result` to the given libraries and all libraries of this project that they link.
@@ -178,14 +213,62 @@ macro(_warren_check_arguments function)
   endif()
 endmacro()
 
-# The tested libraries keep their optimisation. The tests themselves compile in a third of the time without it.
-macro(_warren_compile_test)
-  if(arg_OPTIMISED OR WARREN_LEVEL STREQUAL "O1")
-    warren_compile_with(${arg_NAME} O1)
-  else()
-    warren_compile_with(${arg_NAME} O0)
+# Declares a static library with the caller's DEPS and EXCEPTIONS.
+function(_warren_add_archive name level)
+  add_library(warren_${name} STATIC ${ARGN})
+  add_library(warren::${name} ALIAS warren_${name})
+  target_link_libraries(warren_${name} PUBLIC ${arg_DEPS})
+  warren_compile_with(warren_${name} ${level} ${arg_EXCEPTIONS})
+  if(level STREQUAL "O0")
+    set(level ${WARREN_LEVEL})  # So ./dev up needs only one variant of the headers.
   endif()
-endmacro()
+  warren_use_precompiled(warren_${name} ${level})
+endfunction()
+
+function(_warren_add_executable name)
+  add_executable(${name} ${ARGN})
+  set_property(GLOBAL APPEND PROPERTY WARREN_EXECUTABLES ${name})
+  if(NOT arg_BENCHMARK)
+    add_dependencies(tested_programs ${name})
+  endif()
+endfunction()
+
+# Divides the caller's SOURCES by its arguments UNOPTIMISED and EXCEPT.
+function(_warren_split_sources optimised unoptimised)
+  foreach(pattern IN LISTS arg_UNOPTIMISED arg_EXCEPT)
+    set(matches ${arg_SOURCES})
+    list(FILTER matches INCLUDE REGEX "^${pattern}$")
+    if(NOT matches)
+      message(FATAL_ERROR "warren_library(${arg_NAME}): no source matches '${pattern}'")
+    endif()
+  endforeach()
+  list(JOIN arg_UNOPTIMISED "|" included)
+  list(JOIN arg_EXCEPT "|" excluded)
+  set(with "")
+  set(without "")
+  foreach(source IN LISTS arg_SOURCES)
+    if(WARREN_SHORT_BUILD AND source MATCHES "^(${included})$" AND NOT source MATCHES "^(${excluded})$")
+      list(APPEND without "${source}")
+    else()
+      list(APPEND with "${source}")
+    endif()
+  endforeach()
+  set(${optimised} "${with}" PARENT_SCOPE)
+  set(${unoptimised} "${without}" PARENT_SCOPE)
+endfunction()
+
+# The tested libraries keep their optimisation. The tests themselves compile in a third of the time without it.
+function(_warren_compile_test target)
+  set(level O0)
+  if(arg_OPTIMISED OR WARREN_LEVEL STREQUAL "O1")
+    set(level O1)
+  endif()
+  warren_compile_with(${target} ${level} "${arg_EXCEPTIONS}")
+  warren_use_precompiled(${target} ${level})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 8)  # g++ needs more memory.
+  endif()
+endfunction()
 
 # Excludes the sources in the caller's APART argument from unity builds.
 macro(_warren_compile_apart)

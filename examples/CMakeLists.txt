@@ -18,3 +18,4 @@ add_test(NAME examples.key_value COMMAND Python3::Interpreter -m examples.tests.
 add_test(NAME examples.headers COMMAND Python3::Interpreter -m examples.tests.headers ${package})
 set_tests_properties(examples.embed examples.key_value examples.headers
   PROPERTIES TIMEOUT 300 WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+set_tests_properties(examples.embed examples.key_value PROPERTIES COST 70)

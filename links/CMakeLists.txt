@@ -10,6 +10,7 @@ warren_library(
 
 warren_library(
   NAME links
+  EXCEPTIONS
   SOURCES http_poster.cc in_process_stream.cc link_access.cc link_supervisor.cc
   DEPS
     warren::links_core warren::broker warren::net_http warren::net_http_client absl::status absl::statusor absl::synchronization absl::time
@@ -19,11 +20,13 @@ if(NOT WARREN_FUZZ)
   warren_library(
     NAME links_testing
     SOURCES testing/test_run.cc
+    UNOPTIMISED .*
     DEPS warren::links_core warren::broker_testing)
 endif()
 
 warren_test(
   NAME links_tests
+  EXCEPTIONS
   SOURCES assignment_test.cc attempts_test.cc endpoint_test.cc http_poster_test.cc
     link_access_test.cc link_runner_test.cc rate_limit_test.cc throughput_test.cc transfer_test.cc
   DEPS warren::links warren::links_testing warren::test_support)

@@ -71,6 +71,7 @@ add_subdirectory(testing)
 
 warren_test(
   NAME management_tests
+  COST 150
   SOURCES
     access_test.cc
     api_test.cc

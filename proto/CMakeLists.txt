@@ -9,7 +9,8 @@ protobuf_generate(
 # No unity build, because the generated files define static objects with the same names.
 set_target_properties(warren_proto PROPERTIES UNITY_BUILD OFF)
 target_include_directories(warren_proto SYSTEM PUBLIC "${PROJECT_BINARY_DIR}")
-target_compile_options(warren_proto PRIVATE -w -O1 -g0)
+target_compile_options(warren_proto PRIVATE -w -g0)
+warren_compile_with(warren_proto O1 FALSE)
 target_link_libraries(warren_proto PUBLIC protobuf::libprotobuf)
 add_library(warren::proto ALIAS warren_proto)
 
@@ -34,14 +35,15 @@ foreach(contract IN ITEMS admin backup_admin message_admin peer_call preview sit
     PROTOC_OUT_DIR "${PROJECT_BINARY_DIR}/proto")
   target_include_directories(${target} SYSTEM PUBLIC "${PROJECT_BINARY_DIR}")
   # The speed of operators' calls does not matter, and optimizing the generated code takes 30 s.
-  target_compile_options(${target} PRIVATE -w -O0 -g0)
+  target_compile_options(${target} PRIVATE -w -g0)
+  warren_compile_with(${target} O0 TRUE)  # gRPC catches the exceptions of handlers.
   target_link_libraries(${target} PUBLIC protobuf::libprotobuf gRPC::grpc++)
   add_library(warren::${contract}_proto ALIAS ${target})
   list(APPEND generated_services ${messages} ${service})
 endforeach()
-target_link_libraries(warren_peer_call_proto PUBLIC warren_proto)  # For the files that it imports.
-target_link_libraries(warren_preview_proto PUBLIC warren_admin_proto)
-target_link_libraries(warren_standby_admin_proto PUBLIC warren_preview_proto)
+target_link_libraries(warren_peer_call_proto PUBLIC warren::proto)  # For the files that it imports.
+target_link_libraries(warren_preview_proto PUBLIC warren::admin_proto)
+target_link_libraries(warren_standby_admin_proto PUBLIC warren::preview_proto)
 
 # Optimized, because a report can have a row for each queue.
 add_library(warren_reports_proto STATIC reports.proto)
@@ -50,9 +52,10 @@ protobuf_generate(
   LANGUAGE cpp
   OUT_VAR generated_reports
   PROTOC_OUT_DIR "${PROJECT_BINARY_DIR}/proto")
-target_compile_options(warren_reports_proto PRIVATE -w -O1 -g0)
-target_link_libraries(warren_reports_proto PUBLIC warren_admin_proto)
+target_compile_options(warren_reports_proto PRIVATE -w -g0)
+warren_compile_with(warren_reports_proto O1 FALSE)
+target_link_libraries(warren_reports_proto PUBLIC warren::admin_proto)
 add_library(warren::reports_proto ALIAS warren_reports_proto)
 
-# Needed by clang-tidy.
+# Needed by clang-tidy and by cmake/precompiled/admin.h.
 add_custom_target(proto_generated DEPENDS ${generated} ${generated_services} ${generated_reports})

@@ -64,7 +64,6 @@ warren_test(
     deduplication_cache_test.cc
     producer_table_test.cc
     sequence_window_test.cc
-  APART command_codec_test.cc producer_table_test.cc sequence_window_test.cc
   DEPS warren::queue warren::queue_testing warren::test_support)
 
 warren_test(
@@ -74,7 +73,6 @@ warren_test(
     message_table_model_test.cc
     message_table_test.cc
     lazy_value_test.cc
-  APART message_table_model_test.cc message_table_test.cc
   DEPS warren::queue warren::test_support)
 
 warren_test(
@@ -104,5 +102,4 @@ warren_test(
     retry_schedule_test.cc
     sessions_test.cc
     delivery_counts_test.cc
-  APART ready_set_test.cc delivery_counts_test.cc
   DEPS warren::queue warren::queue_testing warren::test_support)

@@ -81,11 +81,6 @@ warren_test(
     term_runs_test.cc
     trace_test.cc
     vote_tally_test.cc
-  APART
-    core_amnesia_test.cc core_catch_up_test.cc core_liveness_test.cc core_membership_test.cc
-    core_output_test.cc core_pre_vote_test.cc core_read_test.cc core_replication_test.cc
-    core_snapshot_test.cc core_suspicion_test.cc core_transfer_test.cc core_vote_test.cc
-    log_snapshot_test.cc log_test.cc
   DEPS warren::raft warren::raft_testing warren::test_support)
 
 warren_test(
@@ -94,5 +89,4 @@ warren_test(
     codec_entry_test.cc
     codec_message_test.cc
     codec_snapshot_test.cc
-  APART codec_message_test.cc codec_snapshot_test.cc
   DEPS warren::raft warren::test_support)

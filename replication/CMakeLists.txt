@@ -20,6 +20,7 @@ warren_library(
 
 warren_test(
   NAME replication_tests
+  COST 100
   SOURCES
     damage_test.cc
     log_time_test.cc
@@ -27,5 +28,4 @@ warren_test(
     node_test.cc
     node_waiting_test.cc
     stream_repair_test.cc
-  APART log_time_test.cc memory_queue_test.cc node_waiting_test.cc
   DEPS warren::replication warren::replication_testing warren::test_support)

@@ -5,6 +5,7 @@ warren_add_folders(config discovery logging)
 warren_library(
   NAME server
   COLD
+  EXCEPTIONS
   SOURCES
     admin/admin_port.cc
     admin/admin_server.cc
@@ -83,6 +84,13 @@ warren_library(
     sites/site_service.cc
     sites/standby_mark.cc
     sites/stream_link.cc
+  UNOPTIMISED
+    admin/.* node/data_directory.cc node/preflight.cc node/translate.cc cluster/formation.cc cluster/join_.*
+    cluster/new_node.cc cluster/peers_file.cc cluster/pending_reset.cc cluster/recovery_files.cc cluster/seed.*
+  # These handle each message of a backup or a restore, or each row of a list.
+  EXCEPT
+    admin/admin_context.cc admin/backup_admin.cc admin/connection_admin.cc admin/json.cc admin/message_admin.cc
+    admin/queue_admin.cc admin/replica_admin.cc admin/report_admin.cc admin/routing_admin.cc admin/stream_admin.cc
   DEPS
     warren::admin_proto warren::auth warren::broker warren::catalog warren::definitions warren::federation
     warren::formation
@@ -99,7 +107,9 @@ warren_add_folders(admin cluster monitoring node)  # Their tests.
 warren_library(
   NAME server_command_line
   COLD
+  EXCEPTIONS
   SOURCES command_line.cc file_watch.cc process.cc service_notifier.cc
+  UNOPTIMISED .*
   DEPS warren::base absl::status absl::strings absl::synchronization absl::time CLI11::CLI11)
 
 warren_test(

@@ -1,5 +1,6 @@
 warren_library(
   NAME amqp_client
+  EXCEPTIONS
   SOURCES
     backoff.cc
     channel.cc
@@ -26,6 +27,7 @@ target_compile_options(warren_amqp_client PUBLIC $<$<CXX_COMPILER_ID:Clang>:-fno
 
 warren_test(
   NAME amqp_client_tests
+  EXCEPTIONS
   SOURCES
     channel_test.cc
     confirm_window_test.cc

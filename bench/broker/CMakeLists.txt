@@ -10,6 +10,6 @@ if(NOT WARREN_FUZZ)
     add_test(NAME bench.broker
       COMMAND Python3::Interpreter -m bench.broker.compare --bin $<TARGET_FILE_DIR:warrend> --tiny
       WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-    set_tests_properties(bench.broker PROPERTIES TIMEOUT 600)
+    set_tests_properties(bench.broker PROPERTIES TIMEOUT 600 LABELS bench)
   endif()
 endif()

@@ -3,5 +3,5 @@ if(NOT WARREN_FUZZ AND TARGET warrend)
   add_test(NAME bench.cluster
     COMMAND Python3::Interpreter -m bench.cluster.compare --bin $<TARGET_FILE_DIR:warrend> --tiny
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-  set_tests_properties(bench.cluster PROPERTIES TIMEOUT 600)
+  set_tests_properties(bench.cluster PROPERTIES TIMEOUT 600 LABELS bench)
 endif()

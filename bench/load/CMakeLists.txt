@@ -1,5 +1,6 @@
 warren_library(
   NAME load
+  EXCEPTIONS
   SOURCES
     amqp_clients.cc
     checker.cc
@@ -23,6 +24,7 @@ warren_library(
     topology.cc
     worker.cc
     worker_streams.cc
+  UNOPTIMISED command_line.cc html.cc interpret.cc plot.cc
   DEPS
     warren::amqp10 warren::amqp_client warren::base warren::stream warren::stream_codec
     absl::flat_hash_map absl::status absl::statusor absl::strings
@@ -32,6 +34,7 @@ warren_program(NAME warren-perf SOURCES main.cc DEPS warren::load)
 
 warren_test(
   NAME load_tests
+  EXCEPTIONS
   SOURCES
     checker_test.cc
     options_test.cc

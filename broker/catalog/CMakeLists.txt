@@ -11,10 +11,12 @@ warren_library(
 warren_library(
   NAME broker_catalog_testing
   SOURCES testing/catalog_node.cc
+  UNOPTIMISED .*
   DEPS warren::broker_catalog warren::log_disk_testing warren::transport GTest::gtest)
 
 warren_test(
   NAME broker_catalog_tests
+  COST 100
   SOURCES catalog_call_test.cc catalog_directory_test.cc cluster_test.cc replica_reconciler_test.cc member_replacer_test.cc overlay_host_test.cc queue_reconciler_test.cc queue_states_test.cc topology_publisher_test.cc
   DEPS
     warren::broker_catalog warren::broker_catalog_testing warren::broker_queues warren::replication_testing

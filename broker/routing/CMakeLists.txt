@@ -32,5 +32,4 @@ warren_test(
     route_scratch_test.cc
     router_test.cc
     topic_test.cc
-  APART topic_test.cc
   DEPS warren::routing)

@@ -19,5 +19,4 @@ warren_test(
   SOURCES
     route_test.cc
     topology_test.cc
-  APART topology_test.cc
   DEPS warren::topology_testing)

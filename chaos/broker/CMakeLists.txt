@@ -41,6 +41,7 @@ warren_program(
 
 warren_test(
   NAME broker_sim_tests
+  COST 300
   SOURCES message_ledger_test.cc requests_test.cc simulation_test.cc
   DEPS warren::broker_sim
   TIMEOUT 300)

@@ -36,6 +36,7 @@ warren_program(
 
 warren_test(
   NAME cluster_sim_tests
+  COST 150
   SOURCES
     message_book_test.cc
     simulation_test.cc

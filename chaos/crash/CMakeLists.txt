@@ -42,7 +42,6 @@ warren_test(
     memory_log_test.cc
     oracle_test.cc
     trial_test.cc
-  APART memory_log_test.cc oracle_test.cc
   DEPS warren::crash
   TIMEOUT 300)
 

@@ -1,5 +1,6 @@
 warren_library(
   NAME seed_runs
+  EXCEPTIONS
   SOURCES
     child_run.cc
     command_line.cc
@@ -10,6 +11,7 @@ warren_library(
     seed_program.cc
     tally.cc
     timeline.cc
+  UNOPTIMISED command_line.cc
   DEPS
     warren::base
     absl::any_invocable

@@ -75,6 +75,5 @@ warren_test(
     simulation_test.cc
     swarm_test.cc
     through_codec_test.cc
-  APART network_test.cc
   DEPS warren::sim
   TIMEOUT 300)

@@ -26,6 +26,7 @@ warren_program(
 
 warren_test(
   NAME standby_sim_tests
+  COST 300
   SOURCES deposit_book_test.cc simulation_test.cc
   DEPS warren::standby_sim
   TIMEOUT 300)

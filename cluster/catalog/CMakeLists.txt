@@ -64,7 +64,6 @@ warren_test(
     unfinished_restore_test.cc
     users_test.cc
     vhosts_test.cc
-  APART effective_config_test.cc
   DEPS warren::catalog warren::catalog_testing warren::test_support)
 
 warren_test(

@@ -2,6 +2,7 @@ warren_library(
   NAME formation
   COLD
   SOURCES cluster_finder.cc recovery_watch.cc retried_call.cc split_detector.cc
+  UNOPTIMISED .*
   DEPS warren::base warren::raft absl::status absl::statusor absl::strings absl::time)
 
 warren_test(

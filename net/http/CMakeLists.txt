@@ -1,5 +1,6 @@
 warren_library(
   NAME net_http
+  EXCEPTIONS
   SOURCES
     blocking_handler.cc
     http_conversation.cc

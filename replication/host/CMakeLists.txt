@@ -62,7 +62,4 @@ warren_test(
     liveness_monitor_test.cc
     work_list_test.cc
     write_queue_test.cc
-  APART
-    fetch_message_test.cc retry_queue_test.cc group_request_client_test.cc log_clock_test.cc shard_test.cc
-    request_gate_test.cc write_queue_test.cc
   DEPS warren::host warren::log_testing warren::test_support)

@@ -25,5 +25,4 @@ warren_test(
     published_row_test.cc
     sent_beats_test.cc
     slow_network_test.cc
-  APART slow_network_test.cc liveness_test.cc published_row_test.cc sent_beats_test.cc
   DEPS warren::liveness warren::liveness_testing warren::test_support)

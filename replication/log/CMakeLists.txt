@@ -41,6 +41,7 @@ warren_library(
 warren_library(
   NAME log_testing
   SOURCES testing/log_fixture.cc
+  UNOPTIMISED .*
   DEPS warren::log warren::log_disk_testing GTest::gtest RocksDB::rocksdb-shared)
 
 warren_test(
@@ -60,5 +61,4 @@ warren_test(
     recent_entries_test.cc
     split_log_test.cc
     threaded_log_test.cc
-  APART engine_test.cc memory_log_test.cc
   DEPS warren::log warren::log_testing warren::test_support)

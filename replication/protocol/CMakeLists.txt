@@ -7,5 +7,4 @@ warren_library(
 warren_test(
   NAME replication_protocol_tests
   SOURCES history_test.cc message_codec_test.cc session_id_test.cc
-  APART session_id_test.cc
   DEPS warren::replication_protocol warren::session warren::test_support)

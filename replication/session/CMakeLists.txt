@@ -49,6 +49,4 @@ warren_test(
     session_test.cc
     take_up_test.cc
     pending_commands_test.cc
-  APART
-    queue_entry_test.cc session_send_queue_test.cc session_settle_test.cc session_test.cc take_up_test.cc
   DEPS warren::session warren::session_testing warren::test_support)

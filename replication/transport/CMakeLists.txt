@@ -23,5 +23,5 @@ warren_test(
     in_process_test.cc
     outbox_test.cc
     testing/transport_contract_test.cc
-  APART outbox_test.cc testing/transport_contract_test.cc
+  APART testing/transport_contract_test.cc
   DEPS warren::transport warren::transport_testing warren::test_support)

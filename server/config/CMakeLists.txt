@@ -40,6 +40,8 @@ warren_library(
     text_file.cc
     value.cc
   APART keys_without_effect.cc
+  UNOPTIMISED .*
+  EXCEPT log_areas.cc protocols.cc  # They run for each log line and each connection.
   DEPS warren::amqp091 warren::auth warren::broker warren::net_http warren::stomp warren::stream_protocol
     warren::net warren::partitions warren::base warren::base_encryption warren::base_logging warren::catalog absl::status absl::statusor absl::strings
     absl::synchronization absl::time fmt::fmt)

@@ -2,6 +2,7 @@
 warren_library(
   NAME fuzz_clients
   SOURCES exercise.cc session_client.cc session_listener.cc
+  UNOPTIMISED .*
   DEPS
     warren::amqp warren::base warren::broker_events warren::amqp091 warren::broker_testing warren::catalog
     warren::topology absl::time)
@@ -34,3 +35,5 @@ warren_fuzz(NAME fuzz_stored_catalog SOURCES stored_catalog_fuzz.cc DEPS warren:
 warren_fuzz(NAME fuzz_stream_session SOURCES stream_session_fuzz.cc DEPS warren::stream_protocol warren::broker_testing CORPUS tests/fuzz/corpus/stream_session)
 warren_fuzz(NAME fuzz_stream_frame SOURCES stream_frame_fuzz.cc DEPS warren::stream_codec CORPUS tests/fuzz/corpus/stream_frame)
 warren_fuzz(NAME fuzz_token SOURCES token_fuzz.cc DEPS warren::auth_oauth CORPUS tests/fuzz/corpus/token)
+
+warren_fuzz_replay()  # After all targets.

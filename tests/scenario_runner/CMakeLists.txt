@@ -24,9 +24,11 @@ warren_library(NAME scenario_runner
     stored_log.cc
     transcript.cc
     wire_message.cc
+  UNOPTIMISED .*
   DEPS warren::raft warren::base absl::status absl::statusor fmt::fmt)
 
 warren_program(NAME warren-scenarios
+  UNOPTIMISED
   SOURCES main.cc
   DEPS warren::scenario_runner CLI11::CLI11)
 

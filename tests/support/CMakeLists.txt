@@ -1,4 +1,4 @@
-# Only headers. warren_fuzz() compiles fuzz_replay_main.cc into the fuzz targets.
+# Only headers. warren_fuzz_replay() compiles fuzz_replay_main.cc.
 warren_library(
   NAME test_support
   DEPS absl::status absl::statusor absl::strings GTest::gmock)

@@ -1,8 +1,8 @@
 // A main() for fuzz targets in builds without libFuzzer. With it, ordinary tests run the corpus
 // with every compiler and sanitizer.
 //
-// Usage: fuzz_NAME PATH...   Each path is a file, or a folder with input files.
-// Exit code: 2 if a path cannot be read or contains no input.
+// Usage: fuzz_replay TARGET PATH...   Each path is a file, or a folder with input files.
+// Exit code: 2 if the target is unknown, or a path cannot be read or contains no input.
 
 #include <algorithm>
 #include <cstddef>
@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
+#include "tests/support/fuzz_targets.h"
 
 namespace {
 
@@ -31,7 +31,7 @@ std::vector<fs::path> InputsAt(const fs::path& path) {
   return inputs;
 }
 
-bool Replay(const fs::path& input) {
+bool Replay(warren::FuzzTarget target, const fs::path& input) {
   std::ifstream file(input, std::ios::binary);
   if (!file) {
     std::fprintf(stderr, "cannot read %s\n", input.c_str());
@@ -39,17 +39,24 @@ bool Replay(const fs::path& input) {
   }
   const std::string bytes((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   std::fprintf(stderr, "replay %s (%zu bytes)\n", input.c_str(), bytes.size());
-  LLVMFuzzerTestOneInput(reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
+  target(reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
   return true;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
+  const auto targets = warren::AllFuzzTargets();
+  const auto target = targets.find(argc > 1 ? argv[1] : "");
+  if (target == targets.end()) {
+    std::fprintf(stderr, "usage: fuzz_replay TARGET PATH...\nThe targets are:\n");
+    for (const auto& known : targets) std::fprintf(stderr, "  %s\n", known.first.c_str());
+    return 2;
+  }
   size_t replayed = 0;
-  for (int i = 1; i < argc; ++i) {
+  for (int i = 2; i < argc; ++i) {
     for (const fs::path& input : InputsAt(argv[i])) {
-      if (!Replay(input)) return 2;
+      if (!Replay(target->second, input)) return 2;
       ++replayed;
     }
   }

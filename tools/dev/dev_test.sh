@@ -169,7 +169,9 @@ run door test
 expect "test fails if a test fails" test "$status" = 1
 expect "test ends with the totals of all programs" test "${out##*$'\n'}" = "116 passed, 7 failed"
 expect "test counts skipped tests" contains "$out" "4 skipped"
-expect "each program is one process" contains "$(<"$box/ctest.log")" '-LE ^single$'
+expect "each program is one process" contains "$(<"$box/ctest.log")" '-LE ^(single|bench)$'
+run door test --all
+expect "test --all includes the benchmarks" contains "$(<"$box/ctest.log")" '-LE ^single$'
 run door test LogTest
 expect "test selects by name" contains "$(<"$box/ctest.log")" '-R LogTest'
 rm "$box/bin/cmake" "$box/bin/ctest"

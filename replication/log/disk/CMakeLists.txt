@@ -27,5 +27,4 @@ warren_test(
     posix_file_system_test.cc
     testing/simulated_disk_test.cc
     testing/simulated_env_test.cc
-  APART testing/simulated_env_test.cc
   DEPS warren::log_disk warren::log_disk_testing warren::test_support)

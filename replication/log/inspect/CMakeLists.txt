@@ -3,7 +3,7 @@ warren_library(
   SOURCES inspector.cc
   DEPS warren::log absl::status absl::statusor absl::strings)
 
-warren_program(NAME warren-inspect SOURCES main.cc DEPS warren::log_inspect CLI11::CLI11)
+warren_program(NAME warren-inspect UNOPTIMISED SOURCES main.cc DEPS warren::log_inspect CLI11::CLI11)
 
 warren_test(
   NAME log_inspect_tests

@@ -38,5 +38,4 @@ warren_test(
     segment_files_test.cc
     segment_header_test.cc
     watermark_file_test.cc
-  APART frame_test.cc segment_header_test.cc
   DEPS warren::log_wal warren::log_wal_testing warren::log_disk_testing warren::test_support)

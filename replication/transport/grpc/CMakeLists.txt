@@ -1,5 +1,6 @@
 warren_library(
   NAME transport_grpc
+  EXCEPTIONS
   SOURCES
     byte_buffer.cc
     call_cipher.cc
@@ -27,6 +28,7 @@ warren_library(
 warren_library(
   NAME transport_grpc_testing
   SOURCES testing/certificates.cc testing/raw_client.cc testing/slow_link.cc testing/test_node.cc
+  UNOPTIMISED .*
   DEPS
     warren::base_logging warren::transport_grpc warren::transport_testing GTest::gtest OpenSSL::Crypto)
 
@@ -52,5 +54,4 @@ warren_test(
     slow_peer_test.cc
     tls_test.cc
     unauthenticated_connections_test.cc
-  APART grpc_transport_test.cc peer_secret_test.cc slow_peer_test.cc tls_test.cc
   DEPS warren::transport_grpc warren::transport_grpc_testing warren::test_support)
