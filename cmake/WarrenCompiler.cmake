@@ -3,7 +3,13 @@
 
 set(WARREN_SANITIZE "" CACHE STRING "Value of -fsanitize= for the whole build; empty for none")
 option(WARREN_FUZZ "Build the fuzz targets with libFuzzer (clang only)" OFF)
-option(WARREN_WERROR "Treat warnings as errors" ON)
+# A warning that only a newer compiler has must not stop a user's first build.
+if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(Clang 14|GNU 12)\\.")
+  set(is_reference_compiler ON)
+else()
+  set(is_reference_compiler OFF)
+endif()
+option(WARREN_WERROR "Treat warnings as errors" ${is_reference_compiler})
 option(WARREN_TOGETHER "Compile the sources of a target in groups, which takes a third of the time" ON)
 set(WARREN_GROUP_SIZE 100 CACHE STRING "Sources in such a group. Large groups suit full builds, small ones frequent changes")
 
@@ -25,7 +31,10 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 
 include_directories("${PROJECT_SOURCE_DIR}")  # Includes are paths from the root: "base/check.h".
-add_compile_options(-Wall -Wextra -Wshadow -Wconversion)
+add_compile_options(-Wall -Wextra -Wconversion)
+if(is_reference_compiler)
+  add_compile_options(-Wshadow)  # Newer ones report `[&x = x]`, which clang 14 needs for structured bindings.
+endif()
 if(WARREN_WERROR)
   add_compile_options(-Werror)
 endif()
