@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Makes the Debian packages from a finished build: build.sh BUILD VERSION FOLDER
-# BUILD is a build of the preset `package`; the packages are written to FOLDER.
-# Needs dpkg-dev, binutils and cmake.
+# Makes the Debian packages from a finished build: build.sh BUILD VERSION FOLDER [ARCHITECTURE SYSROOT]
+# BUILD is a build of the preset `package`, or a folder with only its programs; the packages are written to FOLDER.
+# Needs dpkg-dev, binutils and cmake. A cross build needs binutils for its architecture, and qemu-user.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 source_root=$(cd "$here/../.." && pwd)
@@ -10,7 +10,18 @@ mkdir -p "$3"
 output=$(cd "$3" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-architecture=$(dpkg --print-architecture)
+bin=$build
+if [[ -d $build/bin ]]; then bin=$build/bin; fi
+architecture=${4:-$(dpkg --print-architecture)} sysroot=${5:-/}
+triplet=$(dpkg-architecture --host-arch "$architecture" --query DEB_HOST_GNU_TYPE 2>/dev/null)
+emulator=() libraries=()
+if [[ $sysroot != / ]]; then
+  emulator=("qemu-${triplet%%-*}" -L "$sysroot")
+  # To dpkg-shlibdeps, the sysroot looks like one package that is being built.
+  mkdir -p "$sysroot/DEBIAN"
+  for kind in shlibs symbols; do cat "$sysroot"/var/lib/dpkg/info/*."$kind" >"$sysroot/DEBIAN/$kind"; done
+  libraries=("-S$sysroot")
+fi
 # The files in a package have the time of the commit, so the same commit always gives the same package.
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$source_root" log -1 --format=%ct 2>/dev/null || date +%s)}
 export SOURCE_DATE_EPOCH
@@ -25,8 +36,8 @@ put_compressed() {
 }
 
 put_program() {
-  put 755 "$build/bin/$1" "/usr/bin/$1"
-  strip --strip-unneeded "$work/$package/usr/bin/$1"
+  put 755 "$bin/$1" "/usr/bin/$1"
+  "$triplet-strip" --strip-unneeded "$work/$package/usr/bin/$1"
 }
 
 # put_names PROGRAM NAME...: adds links with RabbitMQ's names for a program. Their folder is not on the
@@ -41,7 +52,8 @@ put_names() {
 library_packages() {
   mkdir -p "$work/shlibs/debian"
   printf 'Source: warren\n\nPackage: warren\nArchitecture: any\n' >"$work/shlibs/debian/control"
-  (cd "$work/shlibs" && dpkg-shlibdeps -O "$work/$package"/usr/bin/* 2>"$work/shlibs/log") |
+  (cd "$work/shlibs" && DEB_HOST_ARCH=$architecture DEB_HOST_GNU_TYPE=$triplet \
+    dpkg-shlibdeps "${libraries[@]}" -O "$work/$package"/usr/bin/* 2>"$work/shlibs/log") |
     sed 's/^shlibs:Depends=//' || { cat "$work/shlibs/log" >&2 && return 1; }
 }
 
@@ -93,9 +105,9 @@ put_program warrenctl
 put_program warren-inspect
 put_names warrenctl rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues rabbitmq-streams rabbitmq-upgrade
 put 755 "$source_root/cli/rabbitmqadmin/rabbitmqadmin" /usr/lib/warren/rabbitmq/rabbitmqadmin
-"$build/bin/warrenctl" help --man >"$work/warrenctl.1"
+"${emulator[@]}" "$bin/warrenctl" help --man >"$work/warrenctl.1"
 put_compressed "$work/warrenctl.1" /usr/share/man/man1/warrenctl.1
-"$build/bin/warrenctl" completion >"$work/completion"
+"${emulator[@]}" "$bin/warrenctl" completion >"$work/completion"
 put 644 "$work/completion" /usr/share/bash-completion/completions/warrenctl
 finish net "$(library_packages)" 'command-line tools of the message broker Warren' <<'TEXT'
 warrenctl administers nodes on this and other machines. It accepts the commands of rabbitmqctl. Links with the
@@ -103,7 +115,7 @@ names of RabbitMQ's tools are in /usr/lib/warren/rabbitmq. warren-inspect reads 
 TEXT
 
 package=warren-chaos
-"$here/lay_out_chaos.sh" "$build/bin" "$work/$package"
+"$here/lay_out_chaos.sh" "$bin" "$work/$package"
 put 644 "$source_root/docs/chaos.md" /usr/share/doc/warren-chaos/chaos.md
 finish net "warren (= $version), python3 (>= 3.11), iproute2, util-linux, openssl, libc6, libstdc++6" \
   'tests of message brokers under faults' <<'TEXT'
@@ -112,8 +124,12 @@ power failures and other faults while clients publish and consume. At the end it
 TEXT
 
 package=libwarren-dev
+if [[ ! -e $build/cmake_install.cmake ]]; then
+  echo "$package is left out, because $build has only programs" >&2
+  exit
+fi
 DESTDIR="$work/$package" cmake --install "$build" --prefix /usr >/dev/null
-find "$work/$package" -name '*.a' -exec strip --strip-debug {} +
+find "$work/$package" -name '*.a' -exec "$triplet-strip" --strip-debug {} +
 put 644 "$source_root/docs/embedding.md" /usr/share/doc/libwarren-dev/embedding.md
 finish libdevel "libabsl-dev, libfmt-dev, libgrpc++-dev, libprotobuf-dev, librocksdb-dev, libspdlog-dev, libssl-dev, libzstd-dev" \
   'replicated queues as a library' <<'TEXT'

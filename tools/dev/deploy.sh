@@ -7,25 +7,30 @@ package_version() {
   echo "$version-$(git -C "$root" rev-list --count HEAD 2>/dev/null || echo 1)"
 }
 
-# ui/tools/bundle.sh writes an empty list if Node.js, npm or its registry are not available.
-lacks_web_ui() { grep -qs 'UiFiles() { return {}; }' "$root/build/package/ui/ui_files.cc"; }
+# lacks_web_ui PRESET: ui/tools/bundle.sh writes an empty list if Node.js, npm or its registry are not available.
+lacks_web_ui() { grep -qs 'UiFiles() { return {}; }' "$root/build/$1/ui/ui_files.cc"; }
+
+# build_for_packages PRESET
+build_for_packages() {
+  if ! command -v node >/dev/null || ! command -v npm >/dev/null; then ensure_installed nodejs npm; fi
+  if lacks_web_ui "$1"; then rm "$root/build/$1/ui/ui_files.cc"; fi # To try again.
+  # With the libraries of libwarren-dev, and the check that nothing contains planted bugs.
+  build "$1" warrend warrenctl warren-inspect warren_replication warren_simple_machine warren_transport_grpc \
+    planted_bugs
+}
 
 command_package() {
   (($# == 0)) || fail "package takes no arguments, not '$1'"
   local folder="$root/build/dist"
   ensure_installed dpkg-dev binutils
-  if ! command -v node >/dev/null || ! command -v npm >/dev/null; then ensure_installed nodejs npm; fi
-  if lacks_web_ui; then rm "$root/build/package/ui/ui_files.cc"; fi # To try again.
-  # With the libraries of libwarren-dev, and the check that nothing contains planted bugs.
-  build package warrend warrenctl warren-inspect warren_replication warren_simple_machine warren_transport_grpc \
-    planted_bugs
+  build_for_packages package
   mkdir -p "$folder"
   rm -f "$folder"/*.deb
   "$root/deploy/debian/build.sh" "$root/build/package" "$(package_version)" "$folder"
   cp "$root"/deploy/image/{Containerfile,pick-files} "$folder"
   say "to install: apt install ./build/dist/warren_*.deb ./build/dist/warren-tools_*.deb"
   say "to make the container image: podman build --tag warren build/dist"
-  if lacks_web_ui; then
+  if lacks_web_ui package; then
     say "WARNING: these packages are WITHOUT the web UI, because Node.js or npm packages could not be installed."
     say "         To try again: ./dev package"
   fi
