@@ -3,8 +3,8 @@
 # The function slow_NAME runs the stage NAME. A stage needs no other stage before it. It should take at most 30 minutes
 # on two cores, not counting its calls of `prepare`; split it otherwise.
 
-slow_stages=(upgrades asan-nodes tsan asan deploy kubernetes gcc fuzz rabbitmq-links rabbitmq-answers planted
-  simulations cases smoke diagnosis clients ui headers tidy-1 tidy-2 tidy-3 tidy-4)
+slow_stages=(upgrades asan-nodes tsan asan deploy kubernetes release gcc fuzz rabbitmq-links rabbitmq-answers
+  planted simulations cases smoke diagnosis clients ui headers tidy-1 tidy-2 tidy-3 tidy-4)
 record=.ci/passed.txt # For each stage that has passed, a line: name, time, commit, seconds.
 stage_seconds_max=1800
 
@@ -43,6 +43,11 @@ slow_deploy() {
 slow_kubernetes() {
   prepare ./dev package || return
   stage "the chart on Kubernetes" noting_skips ./dev deploy test kubernetes
+}
+
+slow_release() {
+  prepare ./dev release || return
+  stage "the files of a release" noting_skips ./dev release test
 }
 
 slow_gcc() {

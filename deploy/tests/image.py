@@ -7,7 +7,7 @@ import pathlib
 import shutil
 import subprocess
 
-from deploy.tests import documents
+from deploy.tests import documents, testcontainers
 from deploy.tests.machine import Skipped, debian, need, run
 from tests.harness import http_client
 from tests.harness.waiting import await_that
@@ -20,10 +20,10 @@ _ROOT = pathlib.Path(__file__).resolve().parents[2]
 _BUILD = ["--network", "none", "--layers=false", "--build-arg", f"DEBIAN={DEBIAN}"]
 
 
-def _prepare(options):
+def prepare(folder):
     need("podman", "runc", "mmdebstrap")
     # Some machines do not permit podman's default limits.
-    settings = pathlib.Path(options.folder, "containers.conf")
+    settings = pathlib.Path(folder, "containers.conf")
     settings.write_text('[containers]\ndefault_ulimits = ["nofile=20000:20000", "nproc=20000:20000"]\n'
                         '[engine]\nruntime = "runc"\n')
     os.environ["CONTAINERS_CONF"] = str(settings)
@@ -31,7 +31,7 @@ def _prepare(options):
 
 def build(options):
     """Builds the image if the packages have changed, and returns its name."""
-    _prepare(options)
+    prepare(options.folder)
     made_of = "".join(f"{file.name} {file.stat().st_mtime_ns}\n" for file in sorted(options.packages.iterdir()))
     known = pathlib.Path(options.folder, "image.made_of")
     is_there = subprocess.run(["podman", "image", "exists", NAME], check=False).returncode == 0
@@ -62,8 +62,8 @@ def _megabytes(options):
 
 
 class _Container:
-    def __init__(self, *words, command=()):
-        self.name = run("podman", "run", "--detach", "--network", "none", *words, NAME, *command).split()[-1]
+    def __init__(self, image, *words, command=()):
+        self.name = run("podman", "run", "--detach", "--network", "none", *words, image, *command).split()[-1]
 
     def __enter__(self):
         return self
@@ -84,7 +84,8 @@ def test(options):
     size = _megabytes(options)
     assert size < 60, f"{size} MB"
     try:
-        _like_rabbitmq(options)
+        like_rabbitmq(NAME, options.folder)
+        testcontainers.play(NAME, options.folder)
         _on_a_folder_of_the_host(options)
         _read_manual()
     except subprocess.TimeoutExpired as late:
@@ -92,18 +93,18 @@ def test(options):
     return {"deploy.image.mb": size}
 
 
-def _like_rabbitmq(options):
-    conf = pathlib.Path(options.folder, "rabbitmq.conf")
+def like_rabbitmq(image, folder):
+    conf = pathlib.Path(folder, "rabbitmq.conf")
     conf.write_text("heartbeat = 17\n")
     conf.chmod(0o644)
-    addition = pathlib.Path(options.folder, "20-limits.conf")
+    addition = pathlib.Path(folder, "20-limits.conf")
     addition.write_text("frame_max = 65536\n")
     addition.chmod(0o644)
     mounted = ["--read-only", "--memory", "300m", "--volume", f"{conf}:/etc/rabbitmq/rabbitmq.conf:ro",
                "--volume", f"{addition}:/etc/rabbitmq/conf.d/{addition.name}:ro"]
     variables = ["--env", "RABBITMQ_DEFAULT_USER=app", "--env", "RABBITMQ_DEFAULT_PASS=secret", "--env",
                  "RABBITMQ_DEFAULT_VHOST=shop", "--env", "RABBITMQ_NODENAME=rabbit@queue-1"]
-    with _Container(*mounted, *variables, command=["rabbitmq-server"]) as container:
+    with _Container(image, *mounted, *variables, command=["rabbitmq-server"]) as container:
         container.execute("rabbitmqctl", "await_startup")
         container.execute("rabbitmq-diagnostics", "-q", "ping")
         container.execute("rabbitmqctl", "authenticate_user", "app", "secret")
@@ -131,7 +132,7 @@ def _on_a_folder_of_the_host(options):
     folder = pathlib.Path(options.folder, "volume")
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir()
-    with _Container("--user", "root", "--read-only", "--volume", f"{folder}:/var/lib/rabbitmq") as container:
+    with _Container(NAME, "--user", "root", "--read-only", "--volume", f"{folder}:/var/lib/rabbitmq") as container:
         container.execute("rabbitmqctl", "await_startup")
         status = container.execute("grep", "^Uid:", "/proc/1/status")
         assert status.split()[1:] == ["999"] * 4, status
