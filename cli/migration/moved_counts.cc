@@ -113,13 +113,8 @@ absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& c
 absl::Status RemoveMovedCounts(const Migration& migration) {
   WARREN_RETURN_IF_ERROR(ResetStreamCounts(migration));
   WARREN_ASSIGN_OR_RETURN(const MoveRecords records, ReadMoveRecords(migration));
-  for (const auto& [name, record] : records) {
-    api::ClearGlobalParameterRequest request;
-    request.set_name(name);
-    api::Done done;
-    WARREN_RETURN_IF_ERROR(migration.call().node().Ask(
-        &api::ParameterAdmin::Stub::ClearGlobalParameter, request, &done));
-  }
+  for (const auto& [name, record] : records)
+    WARREN_RETURN_IF_ERROR(ClearGlobal(migration.call(), name));
   return absl::OkStatus();
 }
 

@@ -57,13 +57,6 @@ json::value PartOfRecord(const json::value& record, const std::set<std::string>&
   return part;
 }
 
-absl::Status ClearGlobal(Call& call, const std::string& name) {
-  api::ClearGlobalParameterRequest request;
-  request.set_name(name);
-  api::Done done;
-  return call.node().Ask(&api::ParameterAdmin::Stub::ClearGlobalParameter, request, &done);
-}
-
 }  // namespace
 
 absl::StatusOr<json::value> ReadState(Call& call) {
@@ -124,6 +117,13 @@ absl::Status StoreGlobal(Call& call, const json::value& parameter) {
   request.mutable_value()->set_text(json::serialize(FieldOf(parameter, "value")));
   api::Done done;
   return call.node().Ask(&api::ParameterAdmin::Stub::SetGlobalParameter, request, &done);
+}
+
+absl::Status ClearGlobal(Call& call, const std::string& name) {
+  api::ClearGlobalParameterRequest request;
+  request.set_name(name);
+  api::Done done;
+  return call.node().Ask(&api::ParameterAdmin::Stub::ClearGlobalParameter, request, &done);
 }
 
 absl::Status RemoveState(Call& call, const std::set<std::string>& vhosts) {

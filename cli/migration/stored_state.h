@@ -23,6 +23,7 @@ absl::StatusOr<boost::json::value> ReadState(Call& call);
 boost::json::array SplitState(const boost::json::value& state);
 
 absl::Status StoreGlobal(Call& call, const boost::json::value& parameter);
+absl::Status ClearGlobal(Call& call, const std::string& name);
 absl::Status RemoveState(Call& call, const std::set<std::string>& vhosts);
 
 }  // namespace warren::cli

@@ -4,6 +4,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <cstdlib>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -24,6 +25,7 @@ namespace api = admin::v1;
 namespace json = boost::json;
 
 constexpr char kStreamParameterPrefix[] = "warren-migration-stream ";
+constexpr char kGapsParameterPrefix[] = "warren-migration-gaps-";
 constexpr size_t kStreamNameBytesMax = 200;  // Within the name of the parameter.
 // Limits the changes of the catalog for idle streams. doctor allows several times as much.
 constexpr int64_t kCopiedAtStepSeconds = 60;
@@ -31,13 +33,18 @@ constexpr size_t kKeptRunsMax = 100'000;  // In memory. Each offset stored in Ra
 
 const char* KeyOfWay(StreamWay way) { return way == StreamWay::kIn ? "in" : "back"; }
 const char* KeyOfOtherWay(StreamWay way) { return way == StreamWay::kIn ? "back" : "in"; }
+std::string GapsPrefixOf(StreamWay way) {
+  return absl::StrCat(kGapsParameterPrefix, KeyOfWay(way), " ");
+}
 
 }  // namespace
 
 absl::StatusOr<StreamParameters> ReadStreamParameters(Node& node) {
   StreamParameters values;
   const auto add = [&values](const api::GlobalParameter& row) {
-    if (!row.name().starts_with(kStreamParameterPrefix)) return;
+    if (!row.name().starts_with(kStreamParameterPrefix) &&
+        !row.name().starts_with(kGapsParameterPrefix))
+      return;
     boost::system::error_code ignored;
     values[row.name()] = json::parse(row.value().text(), ignored);
   };
@@ -50,6 +57,10 @@ absl::Status ResetStreamCounts(const Migration& migration) {
   WARREN_ASSIGN_OR_RETURN(StreamParameters stored, ReadStreamParameters(migration.call().node()));
   for (auto& [name, value] : stored) {
     if (!migration.scope().vhosts.contains(TextOf(value, "vhost"))) continue;
+    if (name.starts_with(kGapsParameterPrefix)) {
+      WARREN_RETURN_IF_ERROR(ClearGlobal(migration.call(), name));
+      continue;
+    }
     for (const char* const way : {"in", "back"}) {
       StreamRecord record = StreamRecord::FromJson(FieldOf(value, way));
       record.counts = {};
@@ -68,39 +79,46 @@ StreamMove::StreamMove(const Migration* migration, api::Queue stream, StreamWay 
       way_(way),
       here_(OpenStreamHere(&migration->call().node(), stream_)) {}
 
-std::string StreamMove::ParameterName() const {
+std::string StreamMove::ParameterName(const std::string& prefix) const {
   const auto hash = [](const std::string& text) {
     return absl::StrCat(absl::Hex(base::Crc32c(text), absl::kZeroPad8));
   };
   const std::string& name = stream_.name();
   size_t end = std::min(name.size(), kStreamNameBytesMax);
   while (end > 0 && (static_cast<uint8_t>(name[end]) & 0xC0) == 0x80) --end;  // Within UTF-8.
-  return absl::StrCat(kStreamParameterPrefix, hash(migration_.old().name()), hash(stream_.vhost()),
-                      hash(name), " ", name.substr(0, end));
+  return absl::StrCat(prefix, hash(migration_.old().name()), hash(stream_.vhost()), hash(name), " ",
+                      name.substr(0, end));
 }
 
 void StreamMove::Load(const StreamParameters& stored) {
-  const auto found = stored.find(ParameterName());
+  const auto found = stored.find(ParameterName(kStreamParameterPrefix));
   const json::value value = found == stored.end() ? json::value() : found->second;
   // A consumer that lags needs more runs than are stored.
   boost::system::error_code ignored;
   if (value.is_object() && value == json::parse(saved_, ignored) &&
       record_.runs.size() <= kKeptRunsMax)
-    return;
-  const StreamRecord::Counts known = record_.counts;
+    return LoadGaps(stored);
   record_ = StreamRecord::FromJson(FieldOf(value, KeyOfWay(way_)));
   opposite_ = StreamRecord::FromJson(FieldOf(value, KeyOfOtherWay(way_)));
   copied_at_ = static_cast<int64_t>(CountOf(value, "copied_at").value_or(0));
   saved_ = Serialize();
-  // A second command may have replaced the record without having seen a gap.
-  if (StreamRecord::Counts& counts = record_.counts;
-      counts.source_checked && counts.skipped < known.skipped) {
-    counts.skipped = known.skipped;
-    counts.source_checked = std::max(counts.source_checked, known.source_checked);
-  }
+  LoadGaps(stored);
   const std::string names = migration_.call().Get("offsets", "");
   for (const absl::string_view name : absl::StrSplit(names, ',', absl::SkipEmpty()))
     record_.names.emplace(name);
+}
+
+// Any command may replace the record with one that is older than a gap. So the gaps also have a
+// parameter of their own, which only a command that finds one writes.
+void StreamMove::LoadGaps(const StreamParameters& stored) {
+  StreamRecord::Counts& counts = record_.counts;
+  const auto found = stored.find(ParameterName(GapsPrefixOf(way_)));
+  const json::value gaps = found == stored.end() ? json::value() : found->second;
+  if (const uint64_t skipped = CountOf(gaps, "skipped").value_or(0); skipped > counts.skipped) {
+    counts.skipped = skipped;
+    counts.source_checked = std::max(counts.source_checked, CountOf(gaps, "source_checked"));
+  }
+  saved_skipped_ = counts.skipped;
 }
 
 absl::StatusOr<StreamCopy> StreamMove::Open(MissingStream missing) {
@@ -209,23 +227,58 @@ absl::StatusOr<StoredOffsets> StreamMove::ReadOffsets() {
   return named;
 }
 
-// Moves and removes the offsets before `end`. A consumer that has moved keeps its later offset.
+// Finds the forgotten runs from `offset` on again. Their copies are just before the first known
+// run, unless the target has other entries between them.
+absl::Status StreamMove::RestoreRuns(uint64_t offset) {
+  const uint64_t end = record_.target_forgotten;
+  if (!target()->is_dense() || !record_.IsCopy(end)) return absl::OkStatus();
+  const uint64_t room = end - std::prev(record_.copies.upper_bound(end))->first;
+  StreamRecord found;
+  for (uint64_t next = offset; next < record_.source_forgotten && found.target_next <= room;) {
+    WARREN_ASSIGN_OR_RETURN(const StreamEntries entries, source()->Read(next));
+    if (entries.empty()) return absl::OkStatus();
+    for (const StreamEntry& each : entries) {
+      if (each.offset >= record_.source_forgotten || opposite_.IsCopy(each.offset)) continue;
+      found.AddCopy({each.offset, found.target_next, each.end - each.offset});
+    }
+    next = entries.back().end;
+  }
+  if (found.runs.empty() || found.target_next > room) return absl::OkStatus();
+  // Retention may have deleted messages between two reads.
+  WARREN_ASSIGN_OR_RETURN(const StreamEntries oldest, source()->Read(0));
+  if (oldest.empty() || oldest.front().offset > found.runs.front().source) return absl::OkStatus();
+  record_.source_forgotten = found.runs.front().source;
+  record_.target_forgotten = end - found.target_next;
+  for (StreamRecord::Run& run : found.runs) run.target += record_.target_forgotten;
+  record_.runs.insert(record_.runs.begin(), found.runs.begin(), found.runs.end());
+  return absl::OkStatus();
+}
+
+// A consumer that has moved keeps its later offset.
+absl::Status StreamMove::MoveOffset(const std::string& name, uint64_t offset) {
+  WARREN_ASSIGN_OR_RETURN(const std::optional<uint64_t> stored, target()->FindOffset(name));
+  if (offset < record_.source_forgotten) {
+    if (stored >= record_.target_forgotten) return absl::OkStatus();
+    WARREN_RETURN_IF_ERROR(RestoreRuns(offset));
+  }
+  const std::optional<uint64_t> translated = record_.Translate(offset, opposite_);
+  if (translated > stored) return target()->StoreOffset(name, translated.value_or(0));
+  const bool is_forgotten = offset < std::max(record_.source_forgotten, opposite_.target_forgotten);
+  if (translated || (stored && !is_forgotten)) return absl::OkStatus();
+  WarnOnce(name, absl::StrCat("the offset ", offset, " of '", name, "' has no translation: ",
+                              stored ? "that consumer may get messages again"
+                                     : "start that consumer at the first message"));
+  return absl::OkStatus();
+}
+
+// Moves and removes the offsets before `end`.
 absl::Status StreamMove::MoveOffsets(uint64_t end, StoredOffsets* offsets) {
   for (const auto& [name, offset] : *offsets) {
     if (offset >= end) continue;
     // Otherwise a consumer that has moved could not go back while its stream is followed.
     const std::pair<uint64_t, uint64_t> position(record_.generation, offset);
     if (translated_.contains(name) && translated_.at(name) == position) continue;
-    const std::optional<uint64_t> translated = record_.Translate(offset, opposite_);
-    WARREN_ASSIGN_OR_RETURN(const std::optional<uint64_t> stored, target()->FindOffset(name));
-    if (translated > stored) {
-      if (absl::Status status = target()->StoreOffset(name, translated.value_or(0)); !status.ok())
-        return status;
-    } else if (!stored) {
-      WarnOnce(name,
-               absl::StrCat("the offset ", offset, " of '", name,
-                            "' has no translation: start that consumer at the first message"));
-    }
+    WARREN_RETURN_IF_ERROR(MoveOffset(name, offset));
     if (offset < record_.source_next) translated_[name] = position;
   }
   std::erase_if(*offsets, [end](const auto& each) { return each.second < end; });
@@ -246,8 +299,17 @@ std::string StreamMove::Serialize() const {
 }
 
 absl::Status StreamMove::Save() {
+  if (const StreamRecord::Counts& counts = record_.counts; counts.skipped > saved_skipped_) {
+    const json::value gaps = json::object{
+        {"name", ParameterName(GapsPrefixOf(way_))},
+        {"value", json::object{{"vhost", stream_.vhost()},
+                               {"skipped", counts.skipped},
+                               {"source_checked", counts.source_checked.value_or(0)}}}};
+    WARREN_RETURN_IF_ERROR(StoreGlobal(migration_.call(), gaps));
+    saved_skipped_ = counts.skipped;
+  }
   api::GlobalParameter request;
-  request.set_name(ParameterName());
+  request.set_name(ParameterName(kStreamParameterPrefix));
   request.mutable_value()->set_text(Serialize());
   if (request.value().text() == saved_) return absl::OkStatus();
   api::Done done;

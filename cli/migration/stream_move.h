@@ -40,7 +40,8 @@ class StreamMove {
   StreamProgress RecordedProgress() const;  // Without the messages that are left.
 
  private:
-  std::string ParameterName() const;
+  std::string ParameterName(const std::string& prefix) const;
+  void LoadGaps(const StreamParameters& stored);
   // Connects if necessary, and brings the records up to date.
   absl::StatusOr<StreamCopy> Open(MissingStream missing);
   StreamEnd* source() const { return way_ == StreamWay::kIn ? there_.get() : here_.get(); }
@@ -48,6 +49,8 @@ class StreamMove {
   absl::Status CopyMessages(StreamExtent extent);
   absl::StatusOr<StreamProgress> CountMessages();
   absl::StatusOr<StoredOffsets> ReadOffsets();
+  absl::Status RestoreRuns(uint64_t offset);
+  absl::Status MoveOffset(const std::string& name, uint64_t offset);
   absl::Status MoveOffsets(uint64_t end, StoredOffsets* offsets);
   void WarnOnce(const std::string& topic, const std::string& text);
   std::string Serialize() const;
@@ -62,6 +65,7 @@ class StreamMove {
   StreamRecord opposite_;
   int64_t copied_at_ = 0;  // In seconds since 1970; 0 if the stream needs no copy.
   std::string saved_;
+  uint64_t saved_skipped_ = 0;
   // By name: the generation, and the offset in the source that was translated last.
   std::map<std::string, std::pair<uint64_t, uint64_t>> translated_;
   std::set<std::string> warned_;

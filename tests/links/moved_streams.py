@@ -67,6 +67,9 @@ class StreamsTest(migration.MigrationTest):
     def stream_of(self, broker):
         return next(row for row in broker.rows("list_queues", "name", "messages") if row["name"] == "log")
 
+    def record(self):
+        return next(row for row in self.new.rows("list_global_parameters") if "-stream " in row["name"])
+
     def await_no_clients(self):
         await_that(lambda: "still connected" not in self.migrate("status").stdout, "no clients")
 
@@ -119,6 +122,7 @@ class StreamsTest(migration.MigrationTest):
         self.api("POST", "definitions", {"queues": [migration.queue("log", "stream", stream_max_segment_size_bytes=1)]})
         self.publish(self.old, BODIES[:4])
         self.migrate("start")
+        before = self.record()
         self.publish(self.old, BODIES[4:9])
         self.publish(self.old, BODIES[9:10])
         self.old.ctl("set_policy", "brief", "^log$", '{"max-length-bytes": 1}')
@@ -127,6 +131,7 @@ class StreamsTest(migration.MigrationTest):
 
         self.assertNotIn("run migrate finish", self.migrate("status").stdout)
         self.assertIn("retention has deleted 5 messages", self.migrate("start").stderr)
+        self.new.ctl("set_global_parameter", before["name"], json.dumps(before["value"]))  # As by a slower command.
         self.assertIn("retention has deleted 5 messages", self.migrate("finish", code=69).stderr)
         follow = self.follow()
         report, counts = self.end("finish", "--accept-gaps")
@@ -134,11 +139,25 @@ class StreamsTest(migration.MigrationTest):
         self.assertEqual([(run["source"], run["target"], run["count"]) for run in report["offsets"]],
                          [(0, 0, 4), (9, 4, 1)])
         self.assertEqual(follow.wait(migration.TIMEOUT), 0)
+        self.assertNotIn("-gaps-", self.new.ctl("list_global_parameters"))
+
+    def test_an_offset_before_the_stored_translation_is_translated(self):
+        self.publish(self.old, BODIES)
+        self.migrate("start")
+        row = self.record()
+        row["value"]["in"] |= {"runs": [{"source": 9, "target": 9, "count": 3}],
+                               "source_forgotten": 9, "target_forgotten": 9}  # As after many offsets in RabbitMQ.
+        self.new.ctl("set_global_parameter", row["name"], json.dumps(row["value"]))
+        with StreamUser(self.old, "log") as user:
+            user.store("slow", 3)
+        self.migrate("start")
+        with StreamUser(self.new, "log") as user:
+            self.assertEqual(user.stored("slow"), 3)
 
     def test_doctor_names_a_stream_that_nobody_copies(self):
         self.publish(self.old, BODIES)
         self.migrate("start")
-        row = next(row for row in self.new.rows("list_global_parameters") if "-stream " in row["name"])
+        row = self.record()
         self.new.ctl("set_global_parameter", row["name"], json.dumps({**row["value"], "copied_at": 1000}))
         await_that(lambda: "migrate follow" in self.new.attempt("doctor").stdout, "the finding")
         self.migrate("start")
