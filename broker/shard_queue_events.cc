@@ -15,6 +15,15 @@ using replication::Shard;
 
 namespace {
 
+constexpr absl::Duration kTouchTimeout = absl::Seconds(30);
+
+bool MayHaveMessages(replication::Group* group) {
+  const QueueMachineType* const type = group == nullptr ? nullptr : FindTypeOf(*group);
+  if (type == nullptr) return true;
+  const queue::Counts counts = type->counts(*group->machine());
+  return counts.ready + counts.leased + counts.delayed + counts.retrying > 0;
+}
+
 bool ReachesMajority(const Shard& shard) {
   int surplus = 0;
   shard.ForEachNode([&](replication::NodeId node, replication::NodeNews, replication::Incarnation) {
@@ -71,13 +80,7 @@ replication::FailoverRules ShardBroker::FailoverRulesOf(GroupId group) const {
 void ShardBroker::OnUnused(GroupId group) {
   const auto queue = FindQueue(group);
   if (!serves_ || queue == nullptr || !queue->auto_delete) return;
-  if (IsMigrating(*topology_->Current(), *queue)) {
-    replication::Group* const found = shard_->Find(group);
-    const QueueMachineType* const type = found == nullptr ? nullptr : FindTypeOf(*found);
-    if (type == nullptr) return;
-    const queue::Counts counts = type->counts(*found->machine());
-    if (counts.ready + counts.leased + counts.delayed + counts.retrying > 0) return;
-  }
+  if (IsMigrating(*topology_->Current(), *queue) && MayHaveMessages(shard_->Find(group))) return;
   DeleteIfUnused(*queue);
 }
 
@@ -87,6 +90,12 @@ void ShardBroker::OnExpired(GroupId group) {
   const auto queue = FindQueue(group);
   if (!serves_ || queue == nullptr) return;
   const auto topology = topology_->Current();
+  // Its consumers may be in the other cluster.
+  if (IsMigrating(*topology, *queue) && MayHaveMessages(shard_->Find(group))) {
+    shard_->Ask(group, queue->members, queue::Touch{}, kTouchTimeout,
+                [](const replication::Reply&) {});
+    return;
+  }
   const StandbyLag& lag = flow_source_->lag();
   const bool is_copied = topology->site().HasStandby() && topology->site().WaitsForStandby() &&
                          queue->is_on_disk() &&

@@ -18,6 +18,7 @@ namespace {
 constexpr absl::Duration kBusyLookInterval = absl::Milliseconds(20);
 constexpr absl::Duration kIdleLookInterval = absl::Milliseconds(500);
 constexpr absl::Duration kFailedLookInterval = absl::Seconds(5);
+constexpr absl::Duration kRenewalInterval = absl::Seconds(1);
 // A message is acknowledged only when the destination has it on disk, so the rate is at most the
 // prefetch count for each such write. links::MemoryLimits bounds the bytes. On demand, so many
 // messages would be taken from the other consumers of the source.
@@ -43,6 +44,7 @@ void MoveLink::Begin(links::LinkRun* run) {
   }
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
   if (!is_inbound()) return OpenSource();
+  local_.emplace(run, links::End::kDestination);
   remote_->FindQueue(upstream().object, [this](const absl::StatusOr<amqp::client::Reply>& found) {
     if (absl::IsNotFound(found.status())) return DeclareRemoteQueue();
     found.ok() ? OpenSource() : run_->Fail(found.status());
@@ -144,7 +146,12 @@ void MoveLink::OnWake() {
   if (hold_) hold_->Tick();
   if (hold_ && hold_->can_delete()) tally_->SetHolding(true);
   const bool is_recorded = tally_->is_recorded();
-  const bool must_take = upstream().drains || holds_by_consuming_ || (hold_ && hold_->is_last());
+  const bool can_expire = is_inbound() && data_->queue->config.expires.has_value();
+  if (can_expire) PreventExpiry();
+  const bool would_expire = can_expire && !data_->queue->traits().declaring_renews_expiry &&
+                            is_source_unused_ && has_local_consumers_;
+  const bool must_take =
+      upstream().drains || holds_by_consuming_ || would_expire || (hold_ && hold_->is_last());
   is_pulling_ = is_recorded && (must_take || LookForDemand());
   transfer_->SetPrefetch(upstream().drains ? std::max(kDrainPrefetch, upstream().prefetch)
                                            : upstream().prefetch);
@@ -155,9 +162,29 @@ void MoveLink::OnWake() {
   run_->WakeAt(now + (now < busy_until_ ? kBusyLookInterval : kIdleLookInterval));
 }
 
+// The source does not see the consumers that have moved. Declaring a classic queue renews it. Only
+// a consumer keeps a quorum queue, so the link takes its messages even if nobody waits for them.
+void MoveLink::PreventExpiry() {
+  if (run_->Now() < next_renewal_ || remote_->is_busy() || local_->is_busy()) return;
+  next_renewal_ = run_->Now() + kRenewalInterval;
+  const uint32_t own = transfer_->source().is_consuming() ? 1 : 0;
+  remote_->FindQueue(source_queue(), [this, own](const absl::StatusOr<amqp::client::Reply>& queue) {
+    if (!queue.ok()) return run_->Fail(queue.status());
+    is_source_unused_ = queue->consumers <= own;
+    if (!hold_ && !is_released_) tally_->SetHolding(queue->messages > 0);
+  });
+  // A queue that nobody uses must still expire, first here, and then without its link there.
+  if (is_source_unused_ && data_->queue->traits().declaring_renews_expiry) return;
+  local_->FindQueue(data_->object, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
+    has_local_consumers_ = queue.ok() && queue->consumers > 0;
+  });
+}
+
 // RabbitMQ deletes the queue with a hold that is its last consumer. So a link that is paused,
 // reversed or handed to another node first moves the messages that are there now.
 void MoveLink::BeforeStop(base::Callback<void()> done) {
+  is_released_ = true;
+  if (!hold_ && tally_ != nullptr) tally_->SetHolding(false);
   if (!hold_ || !hold_->can_delete()) return done();
   may_stop_ = std::move(done);
   if (!std::exchange(is_stopping_, true)) TakeRest();

@@ -56,6 +56,7 @@ class MoveLink final : public links::LinkLogic {
   void StartTransfer(std::shared_ptr<amqp::client::Channel> channel);
   std::unique_ptr<links::MessageSink> MakeSink(links::MessageSink::Events events);
   void TakeRest();
+  void PreventExpiry();
   bool LookForDemand();
   void Prepare(const amqp::client::DeliveryView& delivery, amqp::client::Message* message);
 
@@ -69,6 +70,13 @@ class MoveLink final : public links::LinkLogic {
   bool holds_by_consuming_ = false;
   std::unique_ptr<links::Transfer> transfer_;
   bool is_reported_ = false;  // As running.
+
+  // See PreventExpiry().
+  std::optional<links::CommandChannel> local_;
+  base::MonotonicTime next_renewal_;
+  bool is_source_unused_ = false;
+  bool has_local_consumers_ = false;
+  bool is_released_ = false;
 
   std::unique_ptr<QueueDemand> local_demand_;
   bool has_remote_demand_ = false;

@@ -64,7 +64,8 @@ bool IsSame(const FederationLink& a, const FederationLink& b) {
     const auto& one = static_cast<const QueueLinkData&>(a);
     const auto& other = static_cast<const QueueLinkData&>(b);
     return one.queue->members == other.queue->members && one.bindings == other.bindings &&
-           a.upstream.drains == b.upstream.drains;
+           a.upstream.drains == b.upstream.drains &&
+           one.queue->config.expires == other.queue->config.expires;
   }
   return static_cast<const ExchangeLinkData&>(a).bindings ==
          static_cast<const ExchangeLinkData&>(b).bindings;

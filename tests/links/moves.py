@@ -132,6 +132,38 @@ class MoveTest(MigrationTest):
         self.migrate("start", "--accept-auto-delete")
         self.assertIn("'behind' in vhost '/' is an auto-delete queue with messages", self.migrate("status").stderr)
 
+    def check_expiring_queues_keep_their_backlog(self):
+        kinds = ("classic", "quorum")
+        self.api("POST", "definitions", {"queues": [queue(name, name) for name in kinds]})
+        first = [self.consume(self.old, name, prefetch=1) for name in kinds]
+        for name in kinds:
+            self.fill(self.old, name, [b"old"] * 3)
+        self.migrate("start")
+        second = []
+        for name in kinds:
+            self.fill(self.new, name, [b"new"] * 2)  # So no consumer waits for the link.
+            second.append(self.consume(self.new, name, prefetch=1))
+        expiry = {"policies": [{**policy("brief", {"expires": 6000}), "pattern": "^(classic|quorum)$"}]}
+        self.new.ctl("import_definitions", stdin=json.dumps(expiry))
+        self.api("POST", "definitions", expiry)
+        for client in first:
+            client.close()
+        self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue("full"), queue("abandoned")]}))
+        self.fill(self.new, "full", [b"1"])
+        self.new.ctl("set_policy", "short", "^(full|abandoned)$", '{"expires": 2000}')
+        self.api("POST", "definitions", {"queues": [queue("clock", expires=8000)]})
+        await_that(lambda: self.old.api("GET", "/queues/%2F/clock")[0] == 404, "an unused queue has expired")
+
+        await_that(lambda: "abandoned" not in self.new.ctl("list_queues", "name"), "an empty queue expires here")
+        self.assertIn("full", self.new.ctl("list_queues", "name"))
+        for client in second:
+            bodies = []
+            for _ in range(5):
+                frame = self.receive(client)
+                bodies.append(frame.body)
+                client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
+            self.assertEqual(sorted(bodies), [b"new"] * 2 + [b"old"] * 3)
+
     def check_no_delivery_limit(self, name):
         self.queue(self.connect(self.new), name, queue_type="quorum")
         self.fill(self.new, name, [b"1"])
@@ -185,6 +217,9 @@ class WarrenTest(MoveTest):
     def test_start_refuses_an_auto_delete_queue_with_a_backlog(self):
         self.proxy_port = self.enterContext(as_rabbitmq(self.old, "4.2.0"))
         self.check_start_refuses_an_auto_delete_queue_with_a_backlog()
+
+    def test_expiring_queues_keep_their_backlog(self):
+        self.check_expiring_queues_keep_their_backlog()
 
     def test_default_policies_do_not_reach_moved_queues(self):
         self.new = self.start_node("capped", {f"default_policies.operator.cap.{key}": value for key, value in (
@@ -329,6 +364,11 @@ class RabbitMqTest(MoveTest):
 
     def test_back_copies_definitions_and_moves_messages_on_demand(self):
         self.check_back()
+
+    def test_expiring_queues_keep_their_backlog(self):
+        for path in ("policies/%2F/brief", "queues/%2F/classic", "queues/%2F/quorum"):
+            self.addCleanup(self.old.api, "DELETE", f"/{path}")
+        self.check_expiring_queues_keep_their_backlog()
 
     def test_a_link_that_stops_empties_its_auto_delete_queue(self):
         self.api("POST", "definitions", {"queues": [queue("last", auto_delete=True)]})
