@@ -205,6 +205,8 @@ absl::Status Proof::ReadLengths(Totals* totals) const {
     Total& total = (*totals)[{queue.vhost, queue.name}];
     (is_in ? total.source : total.destination) = queue.ready;
     total.is_known = total.is_known && queue.ready.has_value();
+    // RabbitMQ's length of a stream is seconds old, and includes its stored offsets.
+    if (!is_in && queue.is_stream && !migration_->old().is_warren()) total.destination.reset();
   }
   return is_in ? absl::OkStatus() : read_here();
 }

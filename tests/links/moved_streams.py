@@ -12,6 +12,7 @@ from tests.harness.amqp.wire import Value
 from tests.harness.waiting import await_that
 from tests.interfaces.audit import Audit
 from tests.links import migration
+from tests.links.disguise import as_rabbitmq
 from tests.links.stream_user import StreamUser, at_time
 
 BODIES = [b"%d" % number for number in range(12)]
@@ -116,6 +117,11 @@ class StreamsTest(migration.MigrationTest):
             self.publish(self.new, bodies)
             await_that(lambda: not self.new.rows("list_connections"), "no clients")
             self.assertEqual(self.end("abort")[1], [len(bodies), 0, 0])
+
+    def test_the_proof_does_not_trust_the_length_of_a_stream_in_rabbitmq(self):
+        self.proxy_port = self.enterContext(as_rabbitmq(self.old, "4.2.0"))
+        self.migrate("start")
+        self.assertIsNone(self.end("abort")[0]["queues"][0].get("messages"))
 
     def test_finish_refuses_if_retention_has_deleted_messages_without_a_copy(self):
         self.api("DELETE", "queues/%2F/log")
