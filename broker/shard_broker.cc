@@ -1,6 +1,7 @@
 #include "broker/shard_broker.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "broker/cluster_name.h"
@@ -70,6 +71,18 @@ bool ConsumesFromStream(const Client& client, const Topology& topology) {
            return queue != nullptr && (*queue)->traits().is_stream;
          });
 }
+
+// Notices that a shard was suspended. Call it at least once a second.
+struct PauseWatch {
+  // Returns whether a pause has ended so recently that the shard may still read old input.
+  bool HasPaused(base::MonotonicTime now) {
+    if (last && now - *last > absl::Seconds(2)) resumed_at = now;
+    last = now;
+    return resumed_at && now - *resumed_at < absl::Seconds(3);
+  }
+  std::optional<base::MonotonicTime> last = {};
+  std::optional<base::MonotonicTime> resumed_at = {};
+};
 
 }  // namespace
 
@@ -207,6 +220,9 @@ void ShardBroker::BeginClients() {
   platform_.counters = [this](std::string_view protocol) { return &all_counters_[protocol]; };
   platform_.is_down = [this](const cluster::Queue& queue) { return IsDown(queue, *shard_); };
   platform_.is_reachable = [this](cluster::NodeId node) { return shard_->Trusts(node); };
+  platform_.has_paused = [this, watch = PauseWatch()]() mutable {
+    return watch.HasPaused(shard_->Now());
+  };
   platform_.now = [this] { return shard_->Now(); };
   platform_.random = shared_->random;
   platform_.node = shared_->node->identity().node;
@@ -269,6 +285,7 @@ void ShardBroker::CloseConnections() {
 }
 
 void ShardBroker::Tick() {
+  platform_.has_paused();  // See PauseWatch.
   handles_->Tick();
   handles_->ForgetDeleted([this](const cluster::Queue& queue) { return Exists(queue); });
   directory_->Tick();

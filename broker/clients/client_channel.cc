@@ -63,19 +63,6 @@ ClientChannel::~ClientChannel() {
   if (watches_exchanges_) platform_.exchange_watchers->Remove(this);
 }
 
-void ClientChannel::Release() {
-  lifetime_.End();
-  access_.Stop();
-  for (const auto& [tag, consumer] : subscriber_.consumers()) ReportGone(*consumer);
-  transactions_.Stop();  // Leaves its settled messages to the subscriber, which returns them.
-  subscriber_.Stop();
-  if (getter_ != nullptr) getter_->handle->Forget(static_cast<QueueGetter*>(this));
-  getter_.reset();
-  publisher_.Stop();
-  reply_tag_.clear();
-  deletions_ = 0;
-}
-
 void ClientChannel::ReportError(const amqp::ReplyError& error) const {
   platform_.registry->OnChannelError(client_, number_, error);
 }
@@ -185,35 +172,6 @@ void ClientChannel::OnStarted(const Consumer& consumer) {
 }
 
 // ---- Ending consumers ---------------------------------------------------------------------------
-
-void ClientChannel::Cancel(std::string_view tag, ResultFn<Changed> done) {
-  if (!reply_tag_.empty() && tag == reply_tag_) {
-    reply_tag_.clear();
-    publisher_.EndReplies();
-  }
-  Consumer* const consumer = subscriber_.Find(tag);
-  if (consumer == nullptr) return done(Changed());
-  consumer_changed_ = std::move(done);
-  cancelled_tag_ = std::string(tag);
-  BeginCancel(*consumer);
-}
-
-void ClientChannel::BeginCancel(Consumer& consumer) {
-  if (consumer.is_cancelled()) return;
-  if (consumer.MayDeleteQueue()) ++deletions_;
-  consumer.Cancel();
-}
-
-void ClientChannel::CancelTemporaryConsumers(Queues which) {
-  std::vector<Consumer*> leaving;
-  for (const auto& [tag, consumer] : subscriber_.consumers()) {
-    if (!consumer->MayDeleteQueue() || !consumer->started()) continue;
-    if (which != Queues::kAll && consumer->handle()->queue()->owner) continue;
-    subscriber_.PrepareHandOver(*consumer);
-    leaving.push_back(consumer.get());
-  }
-  for (Consumer* const consumer : leaving) BeginCancel(*consumer);
-}
 
 void ClientChannel::OnCancelled(const Consumer& consumer) {
   ResultFn<Changed> done;

@@ -1,8 +1,70 @@
-// ClientContext and ClientChannel: an operator or an outage of the node ends consumers.
+// ClientContext and ClientChannel: a client, an operator or an outage of the node ends consumers.
+#include <string>
+#include <utility>
+#include <vector>
+
 #include "broker/clients/client_channel.h"
 #include "broker/clients/client_context.h"
 
 namespace warren::broker {
+namespace {
+
+// Call when a consumer ends. If the node has just hung, the client has given up on it, and will
+// return on another one.
+void InterruptAfterPause(const ClientPlatform& platform, Consumer& consumer) {
+  if (!consumer.MayDeleteQueue() || consumer.is_cancelled()) return;
+  if (!consumer.handle()->queue()->is_mirrored() || platform.has_paused == nullptr) return;
+  if (platform.has_paused()) consumer.Interrupt();
+}
+
+}  // namespace
+
+void ClientChannel::Cancel(std::string_view tag, ResultFn<Changed> done) {
+  if (!reply_tag_.empty() && tag == reply_tag_) {
+    reply_tag_.clear();
+    publisher_.EndReplies();
+  }
+  Consumer* const consumer = subscriber_.Find(tag);
+  if (consumer == nullptr) return done(Changed());
+  consumer_changed_ = std::move(done);
+  cancelled_tag_ = std::string(tag);
+  InterruptAfterPause(platform_, *consumer);
+  BeginCancel(*consumer);
+}
+
+void ClientChannel::BeginCancel(Consumer& consumer) {
+  if (consumer.is_cancelled()) return;
+  if (consumer.MayDeleteQueue()) ++deletions_;
+  consumer.Cancel();
+}
+
+void ClientChannel::CancelTemporaryConsumers(Queues which) {
+  std::vector<Consumer*> leaving;
+  for (const auto& [tag, consumer] : subscriber_.consumers()) {
+    InterruptAfterPause(platform_, *consumer);
+    if (!consumer->MayDeleteQueue() || !consumer->started()) continue;
+    if (which != Queues::kAll && consumer->handle()->queue()->owner) continue;
+    subscriber_.PrepareHandOver(*consumer);
+    leaving.push_back(consumer.get());
+  }
+  for (Consumer* const consumer : leaving) BeginCancel(*consumer);
+}
+
+void ClientChannel::Release() {
+  lifetime_.End();
+  access_.Stop();
+  for (const auto& [tag, consumer] : subscriber_.consumers()) {
+    InterruptAfterPause(platform_, *consumer);
+    ReportGone(*consumer);
+  }
+  transactions_.Stop();  // Leaves its settled messages to the subscriber, which returns them.
+  subscriber_.Stop();
+  if (getter_ != nullptr) getter_->handle->Forget(static_cast<QueueGetter*>(this));
+  getter_.reset();
+  publisher_.Stop();
+  reply_tag_.clear();
+  deletions_ = 0;
+}
 
 bool ClientContext::EvictConsumer(uint16_t channel, std::string_view tag) {
   const auto found = channels_.find(channel);

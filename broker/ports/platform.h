@@ -113,6 +113,7 @@ struct ClientPlatform {
   // Returns whether the only node of the queue is down. Null: never.
   std::function<bool(const cluster::Queue&)> is_down;
   std::function<bool(const cluster::Queue&)> exceeds_standby_lag;  // Null: never.
+  std::function<bool()> has_paused;  // The shard has just been suspended. Null: never.
   std::function<bool(cluster::NodeId)> is_reachable;     // For other nodes. Null: all are.
   std::function<void(absl::AnyInvocable<void()>)> post;  // Runs a task on the shard, later.
   std::function<base::MonotonicTime()> now;

@@ -4,6 +4,7 @@ import concurrent.futures
 import json
 import shutil
 import threading
+import time
 import unittest
 
 from tests.harness import runner
@@ -238,6 +239,30 @@ class FailureTest(unittest.TestCase):
         for name in ("mirrored-here", "mirrored-elsewhere"):
             self.assertEqual(subscribe(a, name).next().body, b"held")
         await_that(lambda: not exists(a, "plain"), "a queue without mirrors ends at a drain")
+
+    def test_auto_delete_queues_wait_for_consumers_that_have_given_up_on_a_hung_node(self):
+        settings = {"consumer_disconnected_timeout": "1h", "cluster_partition_handling": "autoheal"}  # No fence.
+        nodes = self.enterContext(Cluster(settings=settings))
+        a, b, _ = nodes.values()
+        mirror(a, ALL)
+        clients = {}
+        for name in ("socket", "channel", "consumer"):
+            declare(a, name, **{"auto-delete": True})
+            a.client().publish_confirmed(name, [b"held"])
+            clients[name] = subscribe(b, name)
+            clients[name].next()
+        nodes.await_votes()
+        b.group.freeze()
+        time.sleep(2.5)  # The length of the hang. A longer one has the same effect.
+        clients["channel"].say("channel.close", {"reply-code": 200})
+        clients["consumer"].say("basic.cancel", {"consumer-tag": "consumer"})
+        clients["socket"].connection.close()
+        b.group.thaw()
+        self.assertEqual(clients["channel"].next().name, "channel.close-ok")
+        self.assertEqual(clients["consumer"].next().name, "basic.cancel-ok")
+        clients["consumer"].ask("channel.close", {"reply-code": 200})
+        for name in clients:
+            self.assertEqual(subscribe(a, name).next().body, b"held")
 
     def test_an_abandoned_auto_delete_queue_is_deleted(self):
         nodes = self.enterContext(Cluster(settings={"consumer_disconnected_timeout": "1s"}))
