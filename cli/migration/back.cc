@@ -119,10 +119,12 @@ absl::Status MigrateBack(Migration& migration) {
     migration.scope().vhosts.insert(TextOf(each, "name"));
   }
   if (!migration.is_started()) WARREN_RETURN_IF_ERROR(RemoveMovedCounts(migration));
+  // Messages that are already on their way would be counted in both clusters.
+  const bool was_returning = migration.direction() == Migration::Direction::kBack;
   migration.SetDirection(Migration::Direction::kBack);
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   WARREN_RETURN_IF_ERROR(migration.StoreStateAndLinks());
-  Proof::RecordTotals(migration, Proof::Way::kOut);
+  if (!was_returning) Proof::RecordTotals(migration, Proof::Way::kOut);
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(ReturnMessagesIfUnused(migration));
   WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kBack, StreamExtent::kToNow));

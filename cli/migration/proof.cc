@@ -178,6 +178,14 @@ absl::StatusOr<Proof> Proof::Begin(const Migration* migration, Way way) {
     proof.before_[key].moved = way == Way::kIn ? queue.in : queue.out;
   }
   WARREN_RETURN_IF_ERROR(proof.ReadLengths(&proof.before_));
+  // After an interrupted step, messages on their way are in both lengths, or in neither.
+  WARREN_ASSIGN_OR_RETURN(const std::set<Migration::Flow> flows, migration->ReadFlows());
+  if (flows.contains(Migration::Flow::kDrain)) {
+    for (auto& [key, total] : proof.before_) {
+      total.is_known = false;
+      if (way == Way::kOut) total.source.reset();
+    }
+  }
   WARREN_ASSIGN_OR_RETURN(proof.had_clients_, proof.ReadClients(&proof.before_));
   return proof;
 }

@@ -100,7 +100,7 @@ class ControlTest(migration.MigrationTest):
 
         def times_out_while_it_drains():
             self.new.attempt("migrate", "abort", "--timeout", "2")
-            return self.parameters()["warren-migration"]["all-queues"].startswith("move-out")
+            return self.parameters()["warren-migration"]["all-queues"] == "move-out-drain"
         await_that(times_out_while_it_drains, "the links are reversed")
 
         shown = self.migrate("status").stdout
@@ -108,7 +108,9 @@ class ControlTest(migration.MigrationTest):
         self.assertIn("the links lead back", shown)
         self.assertIn("migrate abort has not ended", self.migrate("finish", code=69).stderr)
         self.api("DELETE", "policies/%2F/q")
-        self.assertIn("the migration is aborted", self.migrate("abort").stdout)
+        shown = self.migrate("abort").stdout
+        self.assertIn("the migration is aborted", shown)
+        self.assertIn("drops are unknown for 1 queues", shown)
         self.assertEqual(self.drain(self.old, "q"), [b"1"])
         self.assert_cleaned_up()
 
