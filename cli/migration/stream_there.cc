@@ -40,16 +40,37 @@ absl::Status StatusOfCode(sp::Code code) {
                     : absl::UnavailableError(text);
 }
 
+// RabbitMQ 3 stores no cluster name until one is set. Each node then reports its own name instead,
+// with the full name of its machine.
+absl::Status RequireNodeOf(const OldCluster& old, const std::string& cluster, bool is_warren) {
+  if (cluster.empty() || cluster == old.name()) return absl::OkStatus();
+  const std::string other = absl::StrCat("this is the cluster '", cluster, "'");
+  if (is_warren || old.is_warren()) return absl::FailedPreconditionError(other);
+  WARREN_ASSIGN_OR_RETURN(const boost::json::array nodes, old.List("/api/nodes"));
+  const auto without_domain = [](const std::string& name) {
+    return name.substr(0, name.find('.', name.find('@')));
+  };
+  for (const boost::json::value& each : nodes) {
+    const std::string node = TextOf(each, "name");
+    if (node.ends_with("@localhost") ? cluster.starts_with(node.substr(0, node.find('@') + 1))
+                                     : without_domain(cluster) == without_domain(node))
+      return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat(other, "; if it is a node of the old one, run rabbitmqctl set_cluster_name '",
+                   old.name(), "' there"));
+}
+
 // Frames, and responses that are decoded from them, are valid until the next call.
 class StreamSocket {
  public:
   // Never returns NOT_FOUND, which would mean that there is no stream to copy.
-  absl::Status Open(const amqp::Uri& uri, const std::string& cluster, const std::string& vhost) {
-    const absl::Status status = LogIn(uri, cluster, vhost);
+  absl::Status Open(const amqp::Uri& uri, const OldCluster& old, const std::string& vhost) {
+    const absl::Status status = LogIn(uri, old, vhost);
     return absl::IsNotFound(status) ? absl::UnavailableError(status.message()) : status;
   }
 
-  absl::Status LogIn(const amqp::Uri& uri, const std::string& cluster, const std::string& vhost) {
+  absl::Status LogIn(const amqp::Uri& uri, const OldCluster& old, const std::string& vhost) {
     WARREN_ASSIGN_OR_RETURN(const auto options, amqp::client::ConnectionOptions::FromUri(uri));
     WARREN_ASSIGN_OR_RETURN(socket_, Await<std::shared_ptr<amqp::client::Stream>>([&](auto done) {
                               amqp::client::OpenStream(&context_, options, std::move(done));
@@ -60,8 +81,7 @@ class StreamSocket {
     for (const auto& [key, value] : peer.properties) properties_[std::string(key)] = value;
     // An advertised address such as localhost can lead to this cluster, which has the same user and
     // the same streams.
-    if (const std::string name = Property("cluster_name"); !name.empty() && name != cluster)
-      return absl::FailedPreconditionError(absl::StrCat("this is the cluster '", name, "'"));
+    WARREN_RETURN_IF_ERROR(RequireNodeOf(old, Property("cluster_name"), IsWarren()));
     WARREN_RETURN_IF_ERROR(Call<sp::SaslHandshakeResponse>(sp::SaslHandshake()));
     const std::string login = '\0' + options.username + '\0' + options.password.Reveal();
     WARREN_RETURN_IF_ERROR(Call<sp::SaslAuthenticateResponse>(
@@ -73,6 +93,7 @@ class StreamSocket {
   }
 
   std::string Property(const std::string& name) { return properties_[name]; }
+  bool IsWarren() { return absl::StrContains(Property("copyright"), "Warren"); }
 
   template <typename Command>
   absl::Status Send(const Command& command) {
@@ -165,7 +186,7 @@ class StreamThere final : public StreamEnd {
     absl::Status failure = absl::FailedPreconditionError("the stream protocol is not enabled");
     for (const amqp::Uri& uri : old_.stream_uris()) {
       socket_ = std::make_unique<StreamSocket>();
-      failure = base::Annotate(socket_->Open(uri, old_.name(), queue_.vhost()), uri.ToText());
+      failure = base::Annotate(socket_->Open(uri, old_, queue_.vhost()), uri.ToText());
       if (failure.ok()) return GoToLeader(uri, missing);
     }
     return failure;
@@ -249,9 +270,7 @@ class StreamThere final : public StreamEnd {
     return absl::UnavailableError(absl::StrCat("the offset of '", name, "' was not stored"));
   }
 
-  bool is_dense() const override {
-    return absl::StrContains(socket_->Property("copyright"), "Warren");
-  }
+  bool is_dense() const override { return socket_->IsWarren(); }
 
  private:
   absl::Status GoToLeader(amqp::Uri uri, MissingStream missing) {
@@ -272,7 +291,7 @@ class StreamThere final : public StreamEnd {
     uri.host = leader->host;
     uri.port = static_cast<uint16_t>(leader->port);
     auto direct = std::make_unique<StreamSocket>();
-    const absl::Status opened = direct->Open(uri, old_.name(), queue_.vhost());
+    const absl::Status opened = direct->Open(uri, old_, queue_.vhost());
     if (opened.ok()) socket_ = std::move(direct);
     // A node without the stream's only replica refuses a subscription, and Warren serves it
     // anywhere.

@@ -60,6 +60,7 @@ class Application:
 
     def __init__(self, has_mirrors):
         self.seen, self._has_mirrors, self._bulk = {}, has_mirrors, {}
+        self.bulk_deliveries = 0
 
     def begin(self, broker):
         policy = {"name": "ha", "pattern": r"^ha\.", "apply-to": "queues", "priority": 0,
@@ -98,6 +99,7 @@ class Application:
                     frame = client.next(TIMEOUT)
                     assert frame and frame.name == "basic.deliver", f"{frame} after {len(self._bulk)} messages"
                     self._bulk[int(frame.body)] = seen_of(frame)
+                    self.bulk_deliveries += 1
                     client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
             yield consume
 
@@ -235,7 +237,7 @@ class RabbitMqTest(unittest.TestCase):
         return application.seen
 
     def run_moved(self, step, rabbits, nodes):
-        """Clients use the first server of each side, and the last ones are killed."""
+        """Clients use the first server of each side. That of RabbitMQ has the masters of the queues, and is killed."""
         source, target = (rabbits[0], nodes["a"]) if step == "start" else (nodes["a"], rabbits[0])
 
         def link():
@@ -250,10 +252,12 @@ class RabbitMqTest(unittest.TestCase):
         nodes.await_votes()
         with application.bulk_consumer(target) as consume:
             consume(BULK // 3)
-            rabbits[-1].kill()
+            with contextlib.closing(source.client(vhost=VHOSTS[0])) as client:
+                waiting = client.ask("queue.declare", {"queue": "ha.bulk", "passive": True}).fields["message-count"]
+            rabbits[0].kill()
             nodes["c"].kill()
         nodes["c"].start()
-        rabbits[-1].start()
+        rabbits[0].start()
         self.await_rabbits(rabbits)
         ended = []
 
@@ -263,6 +267,9 @@ class RabbitMqTest(unittest.TestCase):
         await_that(finishes, lambda: ended[-1].stderr, TIMEOUT, every=2)
         self.assertEqual(ended[-1].returncode, 0, ended[-1].stdout + ended[-1].stderr)
         application.end(target)
+        arrived = len(application.seen["bulk"])
+        print(f"{step}: killed 1 of {len(rabbits)} RabbitMQ servers and 1 of 3 nodes while {waiting} of {BULK} messages "
+              f"waited in the source; {BULK - arrived} lost, {application.bulk_deliveries - arrived} repeated")
         self.delete_vhosts(source, target)
         return application.seen
 
