@@ -43,8 +43,8 @@ void MoveLink::Begin(links::LinkRun* run) {
         "only warrenctl migrate may move messages, and it has not set this upstream"));
   }
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
+  local_.emplace(run, is_inbound() ? links::End::kDestination : links::End::kSource);
   if (!is_inbound()) return OpenSource();
-  local_.emplace(run, links::End::kDestination);
   remote_->FindQueue(upstream().object, [this](const absl::StatusOr<amqp::client::Reply>& found) {
     if (absl::IsNotFound(found.status())) return DeclareRemoteQueue();
     found.ok() ? OpenSource() : run_->Fail(found.status());
@@ -66,7 +66,7 @@ void MoveLink::DeclareRemoteQueue() {
   });
 }
 
-// An auto-delete queue ends with the link that holds it, but its publishers may still be there.
+// An auto-delete or expiring queue ends without its link, but its publishers may still be there.
 void MoveLink::RestoreBindings(size_t first) {
   if (first >= data_->bindings.size()) return OpenSource();
   const cluster::Binding& binding = *data_->bindings[first];
@@ -168,6 +168,11 @@ void MoveLink::PreventExpiry() {
   if (run_->Now() < next_renewal_ || remote_->is_busy() || local_->is_busy()) return;
   next_renewal_ = run_->Now() + kRenewalInterval;
   const uint32_t own = transfer_->source().is_consuming() ? 1 : 0;
+  if (!is_inbound()) {  // This cluster keeps a backlog, but its publishers need an empty queue too.
+    return local_->FindQueue(source_queue(), [this, own](const auto& queue) {
+      is_source_unused_ = queue.ok() && queue->consumers <= own;
+    });
+  }
   remote_->FindQueue(source_queue(), [this, own](const absl::StatusOr<amqp::client::Reply>& queue) {
     if (!queue.ok()) return run_->Fail(queue.status());
     is_source_unused_ = queue->consumers <= own;
@@ -221,7 +226,10 @@ bool MoveLink::LookForDemand() {
   }
   if (remote_->is_busy() || run_->Now() < next_remote_look_) return has_remote_demand_;
   remote_->FindQueue(upstream().object, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
-    has_remote_demand_ = queue.ok() && queue->consumers > 0 && queue->messages == 0;
+    const bool is_consumed = queue.ok() && queue->consumers > 0;
+    const bool must_keep = is_consumed && data_->queue->config.expires.has_value();
+    if (must_keep) PreventExpiry();
+    has_remote_demand_ = (is_consumed && queue->messages == 0) || (must_keep && is_source_unused_);
     if (!queue.ok()) next_remote_look_ = run_->Now() + kFailedLookInterval;
   });
   return has_remote_demand_;

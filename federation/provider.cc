@@ -149,7 +149,8 @@ void FederationProvider::ListQueue(const std::shared_ptr<const cluster::Queue>& 
       link.open_tally = [ledger = platform_.ledger, queue, move = upstream.move] {
         return ledger->Open(queue->vhost, queue->name, move);
       };
-      if (queue->auto_delete && platform_.find_queue_bindings)  // Not needed for a mere list.
+      const bool can_vanish = queue->auto_delete || queue->config.expires.has_value();
+      if (can_vanish && platform_.find_queue_bindings)  // Not needed for a mere list.
         link.bindings = platform_.find_queue_bindings(*queue);
     }
     listing->Add(std::move(link), Kind::kQueue, queue->name, upstream);

@@ -164,6 +164,16 @@ class MoveTest(MigrationTest):
                 client.say("basic.ack", {"delivery-tag": frame.fields["delivery-tag"]})
             self.assertEqual(sorted(bodies), [b"new"] * 2 + [b"old"] * 3)
 
+    def check_an_expired_queue_gets_its_bindings_again(self):
+        self.api("POST", "definitions", {"exchanges": [exchange("feed")], "queues": [queue("session", expires=600000)],
+                                         "bindings": [binding("feed", "session")]})
+        self.migrate("start")
+        consumer = self.consume(self.new, "session")
+        self.api("DELETE", "queues/%2F/session")  # As if it had expired while its link was down.
+        await_that(lambda: self.api("GET", "exchanges/%2F/feed/bindings/source"), "the link has bound it again")
+        self.send(self.connect(self.old), "feed", "a.key", b"1")
+        self.assertEqual(self.receive(consumer).body, b"1")
+
     def check_no_delivery_limit(self, name):
         self.queue(self.connect(self.new), name, queue_type="quorum")
         self.fill(self.new, name, [b"1"])
@@ -220,6 +230,24 @@ class WarrenTest(MoveTest):
 
     def test_expiring_queues_keep_their_backlog(self):
         self.check_expiring_queues_keep_their_backlog()
+
+    def test_an_expired_queue_gets_its_bindings_again(self):
+        self.check_an_expired_queue_gets_its_bindings_again()
+
+    def test_back_keeps_an_empty_expiring_queue_whose_consumer_has_moved(self):
+        kinds = ("classic", "quorum")
+        self.new.ctl("import_definitions", stdin=json.dumps({"queues": [queue(name, name) for name in kinds]}))
+        first = [self.consume(self.new, name) for name in kinds]
+        self.migrate("back")
+        for name in kinds:
+            self.fill(self.old, name, [b"1", b"2"])  # So no consumer waits for the link.
+            self.consume(self.old, name, prefetch=1)
+        self.new.ctl("set_policy", "brief", "^(classic|quorum)$", '{"expires": 6000}')
+        for client in first:
+            client.close()
+        self.api("POST", "definitions", {"queues": [queue("clock", expires=8000)]})
+        await_that(lambda: self.old.api("GET", "/queues/%2F/clock")[0] == 404, "an unused queue has expired")
+        self.assertEqual({row["name"] for row in self.new.rows("list_queues", "name")}, set(kinds))
 
     def test_default_policies_do_not_reach_moved_queues(self):
         self.new = self.start_node("capped", {f"default_policies.operator.cap.{key}": value for key, value in (
@@ -370,6 +398,15 @@ class RabbitMqTest(MoveTest):
             self.addCleanup(self.old.api, "DELETE", f"/{path}")
         self.check_expiring_queues_keep_their_backlog()
 
+    def test_an_expired_queue_gets_its_bindings_again(self):
+        self.addCleanup(self.old.api, "DELETE", "/queues/%2F/session")
+        self.check_an_expired_queue_gets_its_bindings_again()
+
+    def test_back_names_the_plugin_that_a_policy_needs(self):
+        self.new.ctl("set_policy", "federated", "^q$", '{"federation-upstream-set": "all"}')
+        rows = json.loads(self.migrate("back", "--check", "--formatter", "json", code=69).stdout)
+        self.assertIn(("fails", "plugin rabbitmq_federation"), [(row["result"], row["subject"]) for row in rows])
+
     def test_a_link_that_stops_empties_its_auto_delete_queue(self):
         self.api("POST", "definitions", {"queues": [queue("last", auto_delete=True)]})
         self.fill(self.old, "last", [b"%d" % number for number in range(500)])
@@ -397,8 +434,11 @@ class RabbitMqTest(MoveTest):
         await_that(lambda: names <= held(), "both queues are kept")
         self.api("DELETE", "queues/%2F/lost")
         await_that(lambda: self.old.api("GET", "/queues/%2F/lost")[0] == 200, "the link has declared it again")
-        warnings = self.migrate("abort").stderr
-        self.assertEqual({name for name in names if f"'{name}' in vhost '/': messages may be missing" in warnings}, {"lost"})
+        ended = self.migrate("abort", "--formatter", "json")
+        self.assertIn("'lost' in vhost '/': messages may be missing", ended.stderr)
+        report = json.loads(ended.stdout)
+        noted = {row["name"] for row in report["queues"] if row["note"].startswith("messages may be missing")}
+        self.assertEqual((noted & names, report["is_exact"]), ({"lost"}, False))
 
     def test_quorum_queues_of_version_3_get_no_delivery_limit(self):
         if not self.api("GET", "overview")["rabbitmq_version"].startswith("3."):
