@@ -1,5 +1,6 @@
 // Broker: maintenance mode, transfer of leaders, and removal of nodes.
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 
@@ -58,6 +59,11 @@ bool AreConnectedMajority(const std::vector<NodeId>& working, size_t voters,
   });
 }
 
+// For a queue with one replica. It may wait for its turn or for disk space.
+bool AwaitsMirrors(const cluster::Queue& queue) {
+  return queue.is_mirrored() && queue.target_group_size > 1 && !queue.set_aside;
+}
+
 }  // namespace
 
 // Clients of this node continue to publish while other members take over, so queues that are led
@@ -96,24 +102,39 @@ std::vector<CriticalGroup> Broker::ListCritical(NodeId without) {
   }
   // A drained node has been told that it can stop.
   raft::NodeSet leaving = {without};
+  bool can_mirror = false;
   for (const MemberView& member : ListMembers()) {
     if (member.record.drained) leaving.Insert(member.record.node);
+    can_mirror = can_mirror || !leaving.Contains(member.record.node);
   }
   const replication::Matrix matrix = node_->Reachability();
   std::vector<replication::GroupId> led;
+  std::set<replication::GroupId> alone;
   for (ShardNo no = 0; no < shards(); ++no) {
     node_->Do(no, [&](Shard& shard) {
       on(no).AddTo(&critical, without);
       shard.ForEachGroup([&](const replication::Group& group) {
         if (!group.leads()) return;
-        const raft::NodeSet& voters = group.core()->membership().voters;
-        if (!voters.Contains(without) || voters.size() == 1) return;
+        const raft::Membership& members = group.core()->membership();
+        const raft::NodeSet& voters = members.voters;
+        // A queue with a single replica is meant to stop with its node, unless it is being copied.
+        const bool is_copied = group.group() != kCatalogGroup && !members.learners.empty();
+        if (!voters.Contains(without)) return;
+        if (voters.size() == 1 && !is_copied) {
+          if (can_mirror) alone.insert(group.group());
+          return;
+        }
         if (AreConnectedMajority(WorkingVoters(group, shard, leaving), voters.size(), matrix))
           return;
         led.push_back(group.group());
       });
     });
   }
+  topology()->ForEachVhost([&](const VhostView& vhost) {
+    vhost.ForEachQueue([&](const QueuePointer& queue) {
+      if (AwaitsMirrors(*queue) && alone.contains(queue->group)) led.push_back(queue->group);
+    });
+  });
   if (led.empty()) return critical;
   ReadCatalog([&](const cluster::Catalog& catalog) {
     for (const replication::GroupId group : led) {

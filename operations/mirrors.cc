@@ -103,7 +103,7 @@ std::vector<api::CriticalQueue> ListCriticalMirrored(const Context& context,
   std::erase_if(rows, [classic](const api::CriticalQueue& row) {
     return row.type() != classic && row.type() != "node";
   });
-  // ListCritical() ignores groups with one voter.
+  // ListCritical() ignores an only copy that is down, or that no node could mirror.
   const QueueFigures figures(context);
   std::set<std::pair<std::string, std::string>> listed;
   for (const api::CriticalQueue& row : rows) listed.emplace(row.vhost(), row.name());

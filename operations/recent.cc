@@ -278,8 +278,11 @@ reports::Flow::Rates RatesBetween(const Sample& from, const Sample& to, cluster:
 void PutSamples(const Samples& samples, Recent* recent) {
   const Window window = WindowOf(samples);
   if (!samples.empty()) {
-    for (const auto& [group, lengths] : samples.back()->queues)
-      recent->add_led_groups(group.value());
+    // The diagnosis asks for the voters of all queues that are not listed here.
+    if (samples.back()->totals.of_queues.short_of_members == 0) {
+      for (const auto& [group, lengths] : samples.back()->queues)
+        recent->add_led_groups(group.value());
+    }
     PutElections(samples, recent);
   }
   if (window.empty()) return;

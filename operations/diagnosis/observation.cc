@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
+#include <memory>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -72,6 +73,26 @@ void AssignByName(const Report& report, const broker::Topology& topology,
   }
 }
 
+// A member that is still copying its queue protects nothing, so the rules must not count it. The
+// leader reports only the number of voters, which is enough: rules name only members that are down.
+void LeaveOutLearners(const reports::QueueState& state, const MemberList& nodes,
+                      const replication::Connectivity& disks, ObservedQueue* queue) {
+  // A stalled disk has a rule of its own. A long copy is reported as a stall too, and is left out.
+  uint64_t left = state.voters();
+  for (const uint64_t member : state.stalled()) {
+    if (state.voters() > 1 && disks.IsStalled(cluster::NodeId(member))) ++left;
+  }
+  if (left == 0 || left >= queue->record->members.size()) return;
+  auto counted = std::make_shared<cluster::Queue>(*queue->record);
+  counted->members.clear();
+  for (const cluster::NodeId member : queue->record->members) {
+    if (nodes.IsUp(member) && left == 0) continue;
+    if (nodes.IsUp(member)) --left;
+    counted->members.push_back(member);
+  }
+  queue->record = std::move(counted);
+}
+
 // The samples lack new queues and new leaders. An election or a declaration may be in progress, so
 // a queue must lack its leader twice.
 void LookForLeaders(const Context& context, std::vector<ObservedQueue>* queues) {
@@ -79,8 +100,12 @@ void LookForLeaders(const Context& context, std::vector<ObservedQueue>* queues) 
     if (std::ranges::all_of(*queues, &ObservedQueue::has_leader)) return;
     absl::SleepFor(pause);
     const QueueFigures figures(context);
+    const MemberList nodes = context.Nodes();
+    const replication::Connectivity disks = context.broker.node().connectivity();
     for (ObservedQueue& queue : *queues) {
       if (queue.has_leader) continue;
+      if (const reports::QueueState* const state = figures.StateOf(*queue.record))
+        LeaveOutLearners(*state, nodes, disks, &queue);
       broker::QueuePointer now;
       queue.has_leader = figures.StateOf(*queue.record) != nullptr ||
                          figures.IsUnknown(*queue.record) ||

@@ -372,6 +372,36 @@ class FailureTest(unittest.TestCase):
         await_that(lambda: b.member in a.rows("list_queues", "synchronised_slave_nodes")[0]["synchronised_slave_nodes"],
                    "b votes", every=0.3)
 
+    def test_checks_do_not_count_mirrors_that_are_still_copying(self):
+        nodes = self.enterContext(Cluster(settings={"collect_statistics_interval": "infinity"}))
+        a = nodes["a"]
+        nodes.await_votes()
+        declare(a, "q")
+        a.client().publish_confirmed("q", bodies(0, 1500, 40000))
+        mirror(a, ALL)
+        await_that(lambda: len(json.loads(a.attempt("quorum_status", "q", "--formatter", "json").stdout or "[]")) > 1,
+                   "q is being copied", every=0.01)
+        check, doctor = a.attempt("check_if_node_is_quorum_critical"), a.attempt("doctor")
+        if a.rows("list_queues", "missing_members")[0]["missing_members"] == 2:  # Otherwise the copy was faster.
+            self.assertNotEqual(check.returncode, 0)
+            self.assertIn("1 of 3 replicas run", doctor.stdout)
+
+    def test_the_node_of_a_queue_that_waits_for_room_is_needed(self):
+        nodes = self.enterContext(Cluster())
+        a, b, c = nodes.values()
+        nodes.await_votes()
+        declare(a, "q")
+        a.client().publish_confirmed("q", bodies(0, 10))
+        for node in (b, c):
+            node.ctl("set_disk_free_limit", "1000PB")
+        await_that(lambda: all(node.member in a.attempt("check_alarms").stderr for node in (b, c)), "both disks are full")
+        mirror(a, ALL)
+        await_that(lambda: any("queue.mirror_waits" in node.log() for node in nodes.values()), "the queue waits")
+        self.assertIn("q in /", a.attempt("check_if_node_is_quorum_critical").stderr)
+        for node in (b, c):
+            node.ctl("set_disk_free_limit", "1MB")
+        a.ctl("await_online_quorum_plus_one", "--timeout", "60")
+
     def test_a_directory_from_before_the_move_to_the_disk_deletes_nothing(self):
         nodes = self.enterContext(Cluster())
         a, b, _ = nodes.values()
