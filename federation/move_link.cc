@@ -44,7 +44,8 @@ void MoveLink::Begin(links::LinkRun* run) {
   }
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
   local_.emplace(run, is_inbound() ? links::End::kDestination : links::End::kSource);
-  if (!is_inbound()) return OpenSource();
+  // The forwarder declares a missing destination too, but without its bindings.
+  if (!is_inbound() && !data_->queue->config.expires) return OpenSource();
   remote_->FindQueue(upstream().object, [this](const absl::StatusOr<amqp::client::Reply>& found) {
     if (absl::IsNotFound(found.status())) return DeclareRemoteQueue();
     found.ok() ? OpenSource() : run_->Fail(found.status());
@@ -61,6 +62,9 @@ amqp::client::QueueSpec MoveLink::RemoteQueue() const {
 
 void MoveLink::DeclareRemoteQueue() {
   has_declared_ = true;
+  // It may have expired since an orderly stop. This tally ends at once, and so leaves a mark.
+  if (is_inbound() && data_->queue->config.expires && !data_->queue->auto_delete)
+    data_->open_tally()->SetHolding(true);
   remote_->DeclareQueue(RemoteQueue(), [this](const absl::StatusOr<amqp::client::Reply>& reply) {
     reply.ok() ? RestoreBindings(0) : run_->Fail(reply.status());
   });
@@ -122,6 +126,10 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
   if (!is_inbound()) {
     options.queue = RemoteQueue();
     options.own_exchange = return_exchange_;
+    events.failed = [this, failed = std::move(events.failed)](const absl::Status& why) mutable {
+      const bool has_expired = absl::IsNotFound(why) && data_->queue->config.expires.has_value();
+      has_expired ? run_->Fail(why) : failed(why);  // See Begin().
+    };
   }
   options.prepare = [this](const amqp::client::DeliveryView& delivery,
                            amqp::client::Message* message) {
@@ -176,7 +184,7 @@ void MoveLink::PreventExpiry() {
   remote_->FindQueue(source_queue(), [this, own](const absl::StatusOr<amqp::client::Reply>& queue) {
     if (!queue.ok()) return run_->Fail(queue.status());
     is_source_unused_ = queue->consumers <= own;
-    if (!hold_ && !is_released_) tally_->SetHolding(queue->messages > 0);
+    if (!hold_ && !is_released_) tally_->SetHolding(true);  // Messages can arrive at any time.
   });
   // A queue that nobody uses must still expire, first here, and then without its link there.
   if (is_source_unused_ && data_->queue->traits().declaring_renews_expiry) return;
@@ -192,15 +200,22 @@ void MoveLink::BeforeStop(base::Callback<void()> done) {
   if (!hold_ && tally_ != nullptr) tally_->SetHolding(false);
   if (!hold_ || !hold_->can_delete()) return done();
   may_stop_ = std::move(done);
-  if (!std::exchange(is_stopping_, true)) TakeRest();
+  if (std::exchange(is_stopping_, true)) return;
+  if (hold_->is_last() && !local_->is_busy()) {
+    local_->FindQueue(data_->object, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
+      has_local_consumers_ = queue.ok() && queue->consumers > 0;
+    });
+  }
+  TakeRest();
 }
 
 void MoveLink::TakeRest() {
   const links::SourceConsumer& source = transfer_->source();
   const bool has_all = taken_at_end_ && source.taken() >= *taken_at_end_;
   transfer_->SetWanted(taken_at_end_ && !has_all);
-  if (has_all && source.IsIdle()) {
-    tally_->SetHolding(false);
+  if (has_all && source.IsIdle() && !local_->is_busy()) {
+    // The consumers here miss what is published there until the next link runs.
+    tally_->SetHolding(hold_->is_last() && has_local_consumers_ && !upstream().drains);
     return std::exchange(may_stop_, nullptr)();
   }
   run_->WakeAt(run_->Now() + kBusyLookInterval);
@@ -230,6 +245,8 @@ bool MoveLink::LookForDemand() {
     const bool must_keep = is_consumed && data_->queue->config.expires.has_value();
     if (must_keep) PreventExpiry();
     has_remote_demand_ = (is_consumed && queue->messages == 0) || (must_keep && is_source_unused_);
+    if (absl::IsNotFound(queue.status()) && data_->queue->config.expires)
+      return run_->Fail(queue.status());  // The next run declares and binds it.
     if (!queue.ok()) next_remote_look_ = run_->Now() + kFailedLookInterval;
   });
   return has_remote_demand_;

@@ -137,6 +137,12 @@ void CheckQueue(const json::value& queue, Findings* findings) {
         kDiffers, subject,
         "stays when its last consumer leaves the old cluster; its messages then move here at once");
   }
+  if (CountOf(FieldOf(queue, "arguments"), "x-expires") || CountOf(policy, "expires")) {
+    findings->Add(kDiffers, subject,
+                  "expires in the old cluster if its consumers have moved and its link is down for "
+                  "the whole period. Its messages, and those published until the link returns, are "
+                  "then lost: remove or raise the expiry meanwhile");
+  }
   if (TextOf(queue, "type") == "classic" && !FieldOf(policy, "ha-mode").is_null()) {
     findings->Add(kWorks, subject, "stays mirrored, but needs a majority of its replicas");
   }

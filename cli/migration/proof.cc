@@ -27,8 +27,8 @@ namespace {
 namespace api = admin::v1;
 
 constexpr char kLostHold[] =
-    "messages may be missing: its link failed while it kept this auto-delete or expiring queue. "
-    "If nobody else used the queue, RabbitMQ deleted it with its messages";
+    "messages may be missing: its link did not keep this auto-delete or expiring queue all the "
+    "time. If nobody else used the queue, RabbitMQ deleted it, and dropped its messages";
 
 // Returns the users that this node only admits from its own machine.
 absl::StatusOr<std::set<std::string>> ReadLoopbackUsers(Node& node) {

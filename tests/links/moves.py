@@ -56,6 +56,9 @@ class MoveTest(MigrationTest):
         records = [row["value"] for row in self.new.rows("list_global_parameters") if "-moved-" in row["name"]]
         return sum(record[direction].get(name, 0) for record in records)
 
+    def await_links(self, state):
+        await_that(lambda: {row["link"] for row in self.status().values()} == {state}, f"all links are {state}")
+
     def check_messages_stay_as_they_are(self):
         self.api("POST", "definitions", {
             "exchanges": [exchange("shop"), exchange("retry"), exchange("parked")],
@@ -233,6 +236,29 @@ class WarrenTest(MoveTest):
 
     def test_an_expired_queue_gets_its_bindings_again(self):
         self.check_an_expired_queue_gets_its_bindings_again()
+
+    def test_check_and_the_proof_name_a_queue_that_expired_while_its_link_was_stopped(self):
+        self.api("POST", "definitions", {"queues": [queue(name, expires=600000) for name in ("lost", "kept")]})
+        self.assertIn(("differs", "queue 'lost' in vhost '/'"), self.findings(0))
+        self.migrate("start")
+        self.await_links("running")
+        self.new.ctl("pause_upstream", "warren-migration")
+        self.await_links("paused")
+        self.api("DELETE", "queues/%2F/lost")
+        self.migrate("start")
+        self.await_links("running")
+        report = json.loads(self.migrate("abort", "--formatter", "json").stdout)
+        noted = {row["name"] for row in report["queues"] if row["note"].startswith("messages may be missing")}
+        self.assertEqual((noted, report["is_exact"]), ({"lost"}, False))
+
+    def test_back_binds_a_queue_again_that_has_expired_before_its_consumer_moved(self):
+        self.new.ctl("import_definitions", stdin=json.dumps({
+            "exchanges": [exchange("feed")], "queues": [queue("session", "quorum", expires=600000)],
+            "bindings": [binding("feed", "session")]}))
+        self.consume(self.new, "session")
+        self.migrate("back")
+        self.api("DELETE", "queues/%2F/session")
+        await_that(lambda: self.api("GET", "exchanges/%2F/feed/bindings/source"), "the link has bound it again")
 
     def test_back_keeps_an_empty_expiring_queue_whose_consumer_has_moved(self):
         kinds = ("classic", "quorum")
@@ -420,6 +446,20 @@ class RabbitMqTest(MoveTest):
         self.new.ctl("clear_parameter", "federation-upstream", "warren-migration")
         client = self.connect(self.new)
         await_that(lambda: self.length(client, "last") == 500, "the backlog is here")
+
+    def test_the_proof_names_an_auto_delete_queue_that_ended_with_its_paused_link(self):
+        self.api("POST", "definitions", {"queues": [queue("events", auto_delete=True)]})
+        first = self.consume(self.old, "events")
+        self.migrate("start")
+        second = self.consume(self.new, "events", prefetch=1)
+        self.fill(self.new, "events", [b"1", b"2"])  # So no consumer waits for the link.
+        first.close()
+        self.fill(self.old, "events", [b"3"])
+        await_that(lambda: self.moved("in", "events") == 1, "the link is the last consumer")
+        self.new.ctl("pause_upstream", "warren-migration")
+        await_that(lambda: self.old.api("GET", "/queues/%2F/events")[0] == 404, "RabbitMQ has deleted the queue")
+        second.close()
+        self.assertIn("'events' in vhost '/': messages may be missing", self.migrate("abort").stderr)
 
     def test_the_proof_names_an_auto_delete_queue_that_was_deleted_under_its_link(self):
         def held():
