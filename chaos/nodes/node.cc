@@ -57,7 +57,8 @@ Node::Node(NodeId id, const Ground& ground)
       clock_(DrawWall(rng_)),
       ear_(id, timeline_,
            [this](std::string_view event) {
-             const bool is_disk = event == "log.failed" && (disk_->is_off() || disk_fails_);
+             const bool is_disk = (event == "log.failed" && (disk_->is_off() || disk_fails_)) ||
+                                  (event == "catalog.outdated" && DiskHangs());
              return is_disk || (damaged_ && IsAboutDamage(event)) || owner_->Explains(*this, event);
            }),
       pipeline_(
