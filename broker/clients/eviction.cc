@@ -1,4 +1,6 @@
 // ClientContext and ClientChannel: a client, an operator or an outage of the node ends consumers.
+#include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,9 +46,11 @@ void ClientChannel::CancelTemporaryConsumers(Queues which) {
     InterruptAfterPause(platform_, *consumer);
     if (!consumer->MayDeleteQueue() || !consumer->started()) continue;
     if (which != Queues::kAll && consumer->handle()->queue()->owner) continue;
-    subscriber_.PrepareHandOver(*consumer);
     leaving.push_back(consumer.get());
   }
+  // The waiting ones go first, so that none of them becomes the successor of an active one.
+  std::stable_partition(leaving.begin(), leaving.end(), std::not_fn(&Consumer::active));
+  for (const Consumer* const consumer : leaving) subscriber_.PrepareHandOver(*consumer);
   for (Consumer* const consumer : leaving) BeginCancel(*consumer);
 }
 

@@ -222,6 +222,17 @@ class CompatibilityTest(WithNode):
                               + method_frame(1, "channel.close", {"reply-code": 200}))
         self.assertEqual([second.next().body for _ in bodies[1:]], bodies[1:])
 
+    def test_a_waiting_consumer_of_a_closing_channel_does_not_become_the_successor(self):
+        client = self.node.client()
+        client.ask("queue.declare", {"queue": "shared", "auto-delete": True, "arguments": table(SINGLE)})
+        client.publish_confirmed("shared", [b"1", b"2"])
+        closing = self.consumer("shared")
+        closing.next()
+        closing.ask("basic.consume", {"queue": "shared", "consumer-tag": "waiting", "no-ack": True})
+        staying = self.consumer("shared")
+        self.assertEqual(closing.ask("channel.close", {"reply-code": 200}).name, "channel.close-ok")
+        self.assertEqual(staying.next().body, b"1")
+
     def test_a_quorum_queue_with_an_unacknowledged_message_is_not_empty(self):
         self.declare("unacked", QUORUM, [b"1"])
         self.consumer("unacked").next()
