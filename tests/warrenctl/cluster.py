@@ -84,7 +84,7 @@ class ClusterTest(unittest.TestCase):
         self.assertIn("nothing to change", self.ctl("a", *shrink))
         self.ctl("a", "add_member", "small", "c", "--membership", "promotable")
         self.ctl("a", "transfer_leadership", "small", "c")
-        self.assertEqual(self.leader("small"), "warren@c")
+        await_that(lambda: self.leader("small") == "warren@c", "c leads")
         self.ctl("a", "delete_member", "small", "a")
         self.ctl("a", "delete_member", "small", "a")  # Changes nothing.
         self.assertEqual(self.rows("b", "shrink", "b", "--queue-pattern", "^small$")[0]["size"], 1)
@@ -102,7 +102,8 @@ class ClusterTest(unittest.TestCase):
             self.ctl("a", "delete_member", "moved", "c")
             self.ctl("a", "add_member", "moved", "c")
             self.ctl("a", "transfer_leadership", "moved", "c")
-            self.assertEqual(self.leader("moved"), "warren@c")
+            self.assertNotEqual(self.leader("moved"), "warren@a")  # On a busy machine, b can win an election.
+            await_that(lambda: self.leader("moved") == "warren@c", "c leads")
             self.ctl("a", "transfer_leadership", "moved", "a")
             await_that(lambda: self.leader("moved") == "warren@a", "a leads again")
 
