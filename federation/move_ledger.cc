@@ -87,7 +87,7 @@ void MoveLedger::OnWritten(Record* record, bool is_open, bool is_stored) {
   if (is_open && is_stored) record->is_stored_as_open = true;
   if (!is_stored) record->has_news = true;
   if (record->tallies > 0) return;
-  if (is_open && is_stored) return Write(record);
+  if (is_stored && (is_open || record->has_news)) return Write(record);
   records_.erase(std::string(record->vhost));
 }
 

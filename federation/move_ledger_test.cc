@@ -69,6 +69,14 @@ TEST_F(MoveLedgerTest, OnlyAHoldThatWasNotReleasedLeavesAMark) {
   EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"closed","in":{},"out":{},"held":{"q":1}})");
 }
 
+TEST_F(MoveLedgerTest, AMarkThatIsLeftWhileTheRecordClosesIsStored) {
+  const auto ledger = StartLedger();
+  ledger->Open("/", "q", cluster::Move::kIn);
+  ledger->Open("/", "q", cluster::Move::kIn)->SetHolding(true);
+  while (done_ != nullptr) Answer(true);
+  EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"closed","in":{},"out":{},"held":{"q":1}})");
+}
+
 TEST_F(MoveLedgerTest, ALinkThatStartsWhileTheRecordClosesWaitsUntilItIsOpenAgain) {
   const auto ledger = StartLedger();
   auto tally = ledger->Open("/", "q", cluster::Move::kIn);
