@@ -120,10 +120,9 @@ std::vector<CriticalGroup> Broker::ListCritical(NodeId without) {
         // A queue with a single replica is meant to stop with its node, unless it is being copied.
         const bool is_copied = group.group() != kCatalogGroup && !members.learners.empty();
         if (!voters.Contains(without)) return;
-        if (voters.size() == 1 && !is_copied) {
-          if (can_mirror) alone.insert(group.group());
-          return;
-        }
+        const bool is_alone = voters.size() == 1 && !is_copied;
+        if (is_alone && can_mirror) alone.insert(group.group());
+        if (is_alone) return;
         if (AreConnectedMajority(WorkingVoters(group, shard, leaving), voters.size(), matrix))
           return;
         led.push_back(group.group());
