@@ -58,7 +58,7 @@ absl::Status ResetStreamCounts(const Migration& migration) {
   for (auto& [name, value] : stored) {
     if (!migration.scope().vhosts.contains(TextOf(value, "vhost"))) continue;
     if (name.starts_with(kGapsParameterPrefix)) {
-      WARREN_RETURN_IF_ERROR(ClearGlobal(migration.call(), name));
+      if (absl::Status status = ClearGlobal(migration.call(), name); !status.ok()) return status;
       continue;
     }
     for (const char* const way : {"in", "back"}) {
