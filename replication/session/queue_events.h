@@ -10,7 +10,7 @@
 
 namespace warren::replication {
 
-// What a queue does when the node of a consumer fails. It depends on the queue's definition.
+// What a queue does when the node of a consumer fails. The queue's definition sets these rules.
 struct FailoverRules {
   // The consumers of a node end when it has been suspected for this time, and their messages
   // return. nullopt: only after QueueConfig::consumer_disconnected_timeout.
