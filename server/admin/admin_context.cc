@@ -8,8 +8,8 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 
+#include "base/clock.h"
 #include "operations/policy_notes.h"
 #include "proto/admin_metadata.h"
 
@@ -24,7 +24,8 @@ grpc::Status ToGrpc(const absl::Status& status) {
 operations::Context AdminContext::For(grpc::ServerContext& call) const {
   operations::Context context = context_;
   context.node_timeout = operations::kCommandTimeout;
-  context.time_left = absl::FromChrono(call.deadline()) - absl::Now();
+  // gRPC converts its deadline to the current wall clock of the machine.
+  context.time_left = absl::FromChrono(call.deadline()) - base::SystemClock().WallNow();
   context.is_cancelled = [&call] { return call.IsCancelled(); };
   context.note_missing = [&call, named = std::make_shared<operations::MissingNodes>()](
                              const operations::MissingNodes& missing) {

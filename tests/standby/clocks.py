@@ -80,6 +80,17 @@ class ClockTest(unittest.TestCase):
         sites.failover()
         self.expect_all_messages(sites.west)
 
+    def test_a_command_keeps_its_timeout_right_after_a_step(self):
+        sites = self.start(1, 3, paired=True)
+        sites.east.kill()
+        _set_clock(sites.west, _HOUR)
+        sites.west.node.await_log("node.clock_stepped")
+        for _ in range(2):  # After two readings, Abseil's clock would extrapolate the wrong time for two seconds.
+            sites.west.status()
+            time.sleep(0.6)
+        _set_clock(sites.west, 0)
+        sites.failover()
+
     def test_a_backup_has_the_corrected_times_and_a_restore_keeps_the_ages(self):
         sites = self.start(paired=False)
         target = sites.east.node.folder / "backup"

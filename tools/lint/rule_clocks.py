@@ -20,7 +20,6 @@ _MAY = (
     "base/clock",
     "base/tsan_abseil.cc",  # Annotates Abseil's functions for ThreadSanitizer.
     "replication/transport/grpc/event_loop",
-    "server/admin/admin_context.cc",  # gRPC returns deadlines as times of the wall clock.
 )
 
 
