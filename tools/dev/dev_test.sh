@@ -155,7 +155,10 @@ cat >"$2/tests.xml" <<'REPORT'
 [  SKIPPED ] 2 tests.</system-out></testcase>
 <testcase status="fail"><system-out>[  PASSED  ] 5 tests.
 [  FAILED  ] 2 tests, listed below:</system-out></testcase>
-<testcase status="fail"><system-out>100 passed, 3 failed, 1 skipped</system-out></testcase>
+<testcase name="suite" status="fail"><system-out>FAILED    1.0 s  OneTest.test_it
+======== FAILED OneTest.test_it
+AssertionError: the reason
+100 passed, 3 failed, 1 skipped</system-out></testcase>
 <testcase status="fail"><system-out>Segmentation fault</system-out></testcase>
 <testcase status="notrun"><skipped message="Unable to find executable"/></testcase>
 <testcase status="notrun"><skipped message="SKIP_RETURN_CODE=77"/></testcase>
@@ -168,6 +171,8 @@ chmod +x "$box/bin/ctest"
 run door test
 expect "test fails if a test fails" test "$status" = 1
 expect "test ends with the totals of all programs" test "${out##*$'\n'}" = "116 passed, 7 failed"
+expect "test repeats the names of failed tests" contains "$out" "suite has failed: OneTest.test_it"
+expect "test repeats why they failed" contains "$out" "AssertionError: the reason"
 expect "test counts skipped tests" contains "$out" "4 skipped"
 expect "each program is one process" contains "$(<"$box/ctest.log")" '-LE ^(single|bench)$'
 run door test --all
