@@ -13,6 +13,8 @@ from tests.harness.waiting import TIMEOUT, await_that
 class Node(Broker):
     """A warrend. See Broker for the arguments. `metrics` opens `metrics_port`, and `peers` the `peer_address`."""
 
+    timeout_factor = None  # For nodes with peers, unless their settings have one. The runner of tests sets it.
+
     def __init__(self, name="node", settings=None, definitions=None, *, metrics=False, peers=False, **choices):
         self.command = [programs.path("warrend")]  # Tests may add words before and after the program.
         self.installed = None  # The folder of install().
@@ -32,7 +34,8 @@ class Node(Broker):
             own |= {"warren.plugins.rabbitmq_stream": "true", "warren.plugins.rabbitmq_stream_management":
                     "true" if self.management_port else None}
         if peers:
-            own |= {"warren.cluster.listener": self.peer_address, "warren.cluster.secret": "test"}
+            own |= {"warren.cluster.listener": self.peer_address, "warren.cluster.secret": "test",
+                    "warren.cluster.timeout_factor": self.timeout_factor}
         self.settings = own | self.settings
 
     @property
