@@ -73,6 +73,11 @@ class MigrationTest(LinkTest):
         self.assertEqual([name for name in names if "migration" in name], [])
         self.assertIn("no migration is in progress", self.migrate("status", code=69).stderr)
 
+    def await_clients_gone(self):
+        """The new cluster lists a connection for a moment after its client has closed it."""
+        await_that(lambda: not any(row["port"] for row in self.new.rows("list_connections", "port")),
+                   "the clients have left")
+
     def fill(self, broker, name, bodies):
         with contextlib.closing(broker.client()) as client:
             client.publish_confirmed(name, bodies)
@@ -98,6 +103,7 @@ class MigrationTest(LinkTest):
             self.fill(self.new, name, [b"new"])
         self.assertIn("is still connected", self.migrate("abort", code=69).stderr)
         client.close()
+        self.await_clients_gone()
 
         self.assertIn("shovel 'relay' in vhost '/' is paused here and was deleted", self.migrate("abort").stderr)
 
@@ -205,6 +211,7 @@ class WarrenTest(MigrationTest):
         self.assertEqual((self.status()["log"]["link"], self.status()["log"]["messages"]), ("none", 0))
         await_that(lambda: "is a stream" in self.migrate("finish", code=69).stderr, "only the stream is an obstacle")
         self.fill(self.new, "log", [b"new"])
+        self.await_clients_gone()
         self.assertIn("stream 'log' in vhost '/' keeps its messages here", self.migrate("abort").stderr)
 
     def test_links_are_imported_as_paused(self):

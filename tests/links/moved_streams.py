@@ -197,6 +197,7 @@ class StreamsTest(migration.MigrationTest):
             self.fill(self.new, "jobs", [b"late"])
             await_that(lambda: {row["name"]: row["messages"] for row in self.new.rows("list_queues")}["jobs"] == 1,
                        "the message is counted")
+            self.await_clients_gone()
 
         self.api("POST", "definitions", {"queues": [migration.queue("jobs")]})
         self.migrate("start")

@@ -59,6 +59,11 @@ class MoveTest(MigrationTest):
     def await_links(self, state):
         await_that(lambda: {row["link"] for row in self.status().values()} == {state}, f"all links are {state}")
 
+    def await_links_of(self, *names):
+        """`start` and `back` return before the links run."""
+        await_that(lambda: set(names) <= {name for name, row in self.status().items() if row["link"] == "running"},
+                   f"the links of {names} run")
+
     def check_messages_stay_as_they_are(self):
         self.api("POST", "definitions", {
             "exchanges": [exchange("shop"), exchange("retry"), exchange("parked")],
@@ -146,6 +151,7 @@ class MoveTest(MigrationTest):
         for name in kinds:
             self.fill(self.new, name, [b"new"] * 2)  # So no consumer waits for the link.
             second.append(self.consume(self.new, name, prefetch=1))
+        self.await_links_of(*kinds)
         expiry = {"policies": [{**policy("brief", {"expires": 6000}), "pattern": "^(classic|quorum)$"}]}
         self.new.ctl("import_definitions", stdin=json.dumps(expiry))
         self.api("POST", "definitions", expiry)
@@ -203,6 +209,7 @@ class MoveTest(MigrationTest):
         self.assertEqual(self.api("GET", "policies/%2F/busy")["definition"], {"max-length": 9})
         self.assertIn("is still connected", self.migrate("finish", code=69).stderr)
         publisher.close()
+        self.await_clients_gone()
         self.migrate("finish")
 
         self.assertEqual(self.get(self.connect(self.old), "idle").fields["routing-key"], "a.key")
@@ -257,6 +264,7 @@ class WarrenTest(MoveTest):
             "bindings": [binding("feed", "session")]}))
         self.consume(self.new, "session")
         self.migrate("back")
+        self.await_links_of("session")
         self.api("DELETE", "queues/%2F/session")
         await_that(lambda: self.api("GET", "exchanges/%2F/feed/bindings/source"), "the link has bound it again")
 
@@ -268,6 +276,7 @@ class WarrenTest(MoveTest):
         for name in kinds:
             self.fill(self.old, name, [b"1", b"2"])  # So no consumer waits for the link.
             self.consume(self.old, name, prefetch=1)
+        self.await_links_of(*kinds)
         self.new.ctl("set_policy", "brief", "^(classic|quorum)$", '{"expires": 6000}')
         for client in first:
             client.close()
@@ -288,6 +297,7 @@ class WarrenTest(MoveTest):
         self.migrate("start")
         with contextlib.closing(self.new.client()) as client:
             self.send(client, "x", "a.key", b"1")
+        self.await_clients_gone()
         self.migrate("abort")
         self.assertEqual(self.get(self.connect(self.old)).fields["routing-key"], "a.key")
 
@@ -302,7 +312,7 @@ class WarrenTest(MoveTest):
                 self.receive(consumer)
             consumer.ask("basic.cancel", {"consumer-tag": "c"})
             consumer.close()
-        await_that(lambda: not any(row["port"] for row in self.new.rows("list_connections", "port")), "the clients have left")
+        self.await_clients_gone()
         self.migrate("abort")
         client = self.connect(self.old)
         self.assertEqual([self.length(client, name) for name in prefetches], [2, 2])
@@ -313,6 +323,7 @@ class WarrenTest(MoveTest):
         self.migrate("start")
         with contextlib.closing(self.new.client()) as client:
             self.send(client, "later", "a.key", b"1", headers={"x-delay": Value("I", 8000)})
+        self.await_clients_gone()
         self.migrate("abort")
         self.assertEqual(self.drain(self.old, "q"), [b"1"])
 

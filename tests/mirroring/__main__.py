@@ -125,6 +125,7 @@ class PolicyTest(unittest.TestCase):
         await_replicas(a, ["old"], "c")
         declare(a, "new")
         self.assertEqual(replicas(a, "new"), {"c": "leader"})
+        await_that(lambda: a.attempt("check_if_node_is_quorum_critical").returncode == 0, "b and c vote in the catalog")
         a.kill()
         self.assertEqual(take_all(c, "old"), bodies(0, 10))
 
@@ -206,7 +207,16 @@ class FailureTest(unittest.TestCase):
         staying.say("basic.ack", {"delivery-tag": 2, "multiple": True})
         self.assertEqual([staying.next().body for _ in range(2)], bodies(2, 4))
         staying.ask("basic.cancel", {"consumer-tag": named})
-        await_that(lambda: not exists(b, named), "the auto-delete queue is deleted")
+
+        def is_deleted():  # If b has just stalled, a cancel counts as its failure, and the queue waits for a consumer.
+            if not exists(b, named):
+                return True
+            client = b.client()
+            if client.ask("basic.consume", {"queue": named, "consumer-tag": "again"}).name == "basic.consume-ok":
+                client.ask("basic.cancel", {"consumer-tag": "again"})
+            return False
+
+        await_that(is_deleted, "the auto-delete queue is deleted")
         b.ctl("set_operator_policy", "soon", "^expiring$", '{"expires": 500}', "--apply-to", "queues")
         await_that(lambda: {"name": "expiring"} not in b.rows("list_queues", "name"), "the queue expires", every=0.5)
 
