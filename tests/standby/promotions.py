@@ -105,9 +105,12 @@ class SwitchoverTest(PairTest):
         sites.await_copy()
         last.kill()
         client = east.node.client()
-        failed = sites.west.node.attempt("standby", "switchover", "--timeout", "2")
-        self.assertNotEqual(failed.returncode, 0, failed.stdout)
-        self.assertEqual(client.next().fields["reply-code"], 320, "the switchover has begun")
+
+        def begins_and_fails():
+            failed = sites.west.node.attempt("standby", "switchover", "--timeout", "2")
+            self.assertNotEqual(failed.returncode, 0, failed.stdout)
+            return client.next(10)  # On a busy machine, the time can be over before the switchover begins.
+        self.assertEqual(await_that(begins_and_fails, "the switchover has begun").fields["reply-code"], 320)
         east.await_status(role="active")
         east.await_clients()
         publish(east, "q", [b"after"])

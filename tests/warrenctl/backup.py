@@ -149,7 +149,8 @@ class _Test(unittest.TestCase):
     def paused_append(self, node):
         """Yields the standard error of a restore that has planned. Its warning about a limit waits until it is read."""
         reading, writing = os.pipe()
-        os.write(writing, bytes(fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ)))
+        # If planning is slow, lines of progress precede the plan. Three of them fit, but not the warning's 80 bytes.
+        os.write(writing, bytes(fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ) - 72))
         command = [programs.path("warrenctl"), "-n", node.data, "restore", self.target, "--append"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=writing) as restore, open(reading) as errors:
             os.close(writing)
@@ -258,6 +259,8 @@ class BackupOfClusterTest(_Test):
         self.single.ctl("backup", self.target)
         a, b, c = self.nodes.values()
         self.assertIn("queue 'log' in vhost '/': 5 messages", a.ctl("restore", self.target))
+        await_that(lambda: {"name": "log", "state": "running"} in b.rows("list_queues", "name", "state"),
+                   "b knows the restored stream")
         self.assertEqual(chunks(b, "log", 3), original)
         self.assertEqual([row["tracking_value"] for row in b.rows("list_stream_tracking", "log", "--offset")], [2])
 

@@ -5,6 +5,8 @@ import unittest
 from tests.harness.amqp import wire
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
+from tests.warrenctl.queues import await_queue
+from tests.warrenctl.timeouts import assert_times_out
 
 
 class ClusterTest(unittest.TestCase):
@@ -31,7 +33,19 @@ class ClusterTest(unittest.TestCase):
         client.ask("queue.declare", {"queue": name, "durable": True, "arguments": {
             "x-queue-type": wire.Value("S", kind), **arguments}})
         self.addCleanup(self.ctl, node, "delete_queue", name)
+        await_queue([other for other in self.nodes.values() if other.name != node], name)
         return client
+
+    def await_placement(self, node, name, *members):
+        """Waits until the node knows of a change of members that another node has made."""
+        def known():
+            return next(sorted(row["members"]) for row in self.rows(node, "list_queues", "name", "members")
+                        if row["name"] == name)
+        await_that(lambda: known() == [f"warren@{each}" for each in members], lambda: f"{members} on {node}: {known()}")
+
+    def await_maintenance(self, *expected):
+        await_that(lambda: tuple(each["in_maintenance"] for each in self.rows("a", "cluster_status")["members"])
+                   == expected, f"a knows which nodes are in maintenance: {expected}")
 
     def members(self, name):
         return {row["Node Name"]: row["Raft State"] for row in self.rows("a", "quorum_status", name)}
@@ -87,8 +101,10 @@ class ClusterTest(unittest.TestCase):
         await_that(lambda: self.leader("small") == "warren@c", "c leads")
         self.ctl("a", "delete_member", "small", "a")
         self.ctl("a", "delete_member", "small", "a")  # Changes nothing.
+        self.await_placement("b", "small", "b", "c")
         self.assertEqual(self.rows("b", "shrink", "b", "--queue-pattern", "^small$")[0]["size"], 1)
-        self.assertEqual(list(self.members("small")), ["warren@c"])
+        self.await_placement("a", "small", "c")
+        await_that(lambda: list(self.members("small")) == ["warren@c"], lambda: self.members("small"))
         self.ctl("a", "delete_member", "small", "c", code=69)
         kept = self.rows("a", "shrink", "c", "--queue-pattern", "^small$", "--errors-only")
         self.assertEqual([(row["name"], row["size"]) for row in kept], [("small", 1)])
@@ -127,8 +143,7 @@ class ClusterTest(unittest.TestCase):
         await_that(lambda: not self.rows("a", "list_critical_queues", "--member", "c"), "no queue needs the node")
         with self.assertRaises(OSError):
             self.nodes["c"].client()
-        members = self.rows("a", "cluster_status")["members"]
-        self.assertEqual([each["in_maintenance"] for each in members], [False, False, True])
+        self.await_maintenance(False, False, True)
         self.ctl("c", "revive")
         self.ctl("c", "check_running")
         self.client("c")
@@ -141,7 +156,8 @@ class ClusterTest(unittest.TestCase):
         self.ctl("a", "await_online_synchronized_mirror")
         self.ctl("c", "drain")
         self.addCleanup(self.ctl, "c", "revive")
-        self.assertIn("would lose its majority", self.ctl("a", "prepare_to_stop", "--timeout", "3", code=75))
+        self.await_maintenance(False, False, True)
+        assert_times_out(self.nodes["a"], "prepare_to_stop", seconds=3, reason="would lose its majority")
         self.ctl("c", "revive")
         self.ctl("a", "prepare_to_stop")
         self.addCleanup(self.ctl, "a", "revive")
@@ -152,12 +168,11 @@ class ClusterTest(unittest.TestCase):
         self.declare("a", "shrinks")
         self.ctl("b", "evacuate")
         self.addCleanup(self.ctl, "b", "revive")
-        self.assertNotIn("warren@b", self.members("moves"))
+        await_that(lambda: "warren@b" not in self.members("moves"), lambda: self.members("moves"))
         # Its removed replicas hear from no leader, but must not keep it from stopping.
-        self.assertNotIn("warren@b", self.members("shrinks"))
+        await_that(lambda: "warren@b" not in self.members("shrinks"), lambda: self.members("shrinks"))
         self.ctl("b", "await_online_quorum_plus_one", "--timeout", "30")
-        members = self.rows("a", "cluster_status")["members"]
-        self.assertEqual([each["in_maintenance"] for each in members], [False, True, False])
+        self.await_maintenance(False, True, False)
 
     def test_there_was_no_partition(self):
         self.assertEqual(self.rows("a", "partition_history"), [])

@@ -3,13 +3,14 @@ plugins."""
 
 import os
 import pathlib
+import re
 import tempfile
 import unittest
 import unittest.mock
 
 from tests.harness import http_client
 from tests.harness.amqp import wire
-from tests.harness.waiting import TIMEOUT
+from tests.harness.waiting import TIMEOUT, await_that
 from tests.harness.warren import Node
 
 
@@ -94,9 +95,8 @@ class ControlTest(unittest.TestCase):
         self.ctl("set_log_level", "info")
         self.ctl("rotate_logs")
         self.ctl("add_user", "heard", "x")
-        lines = self.node.log()
-        self.assertIn("user=heard", lines)
-        self.assertNotIn("user=unheard", lines)
+        self.node.await_log("user=heard")
+        self.assertNotIn("user=unheard", self.node.log())
         self.ctl("set_log_level", "loud", code=65)
 
     def test_the_log_names_queues(self):
@@ -104,7 +104,7 @@ class ControlTest(unittest.TestCase):
         client.ask("queue.declare", {"queue": "labelled", "durable": True, "arguments": {
             "x-queue-type": wire.Value("S", "quorum")}})
         client.ask("basic.get", {"queue": "labelled"})  # Waits until the queue has a leader.
-        self.assertRegex(self.node.log(), "group.leads .*queue=labelled vhost=/")
+        await_that(lambda: re.search("group.leads .*queue=labelled vhost=/", self.node.log()), self.node.log)
 
     def test_a_node_on_this_machine_is_found_by_its_name(self):
         self.assertIn(f"{self.node.name} answers", self.ctl("ping", target=f"rabbit@{self.node.name}"))

@@ -10,6 +10,7 @@ from tests.harness.definitions import ADMIN
 from tests.harness.ports import free_port
 from tests.harness.waiting import TIMEOUT
 from tests.harness.warren import Node
+from tests.warrenctl.timeouts import assert_times_out
 
 
 class DiagnosticsTest(unittest.TestCase):
@@ -26,7 +27,7 @@ class DiagnosticsTest(unittest.TestCase):
         self.assertRegex(self.ctl("server_version"), r"^\d+\.\d+\.\d+\n$")
         self.assertIn("tlsv1.3", self.ctl("tls_versions"))
         self.ctl("await_online_nodes", "1")
-        self.ctl("await_online_nodes", "2", "--timeout", "1", code=75)
+        assert_times_out(self.node, "await_online_nodes", "2", seconds=1)
         self.assertIn("1 of 2 nodes", self.ctl("has_reached_target_cluster_size", code=69))
         self.assertEqual(self.ctl("eval", "rabbit_nodes:reached_target_cluster_size()."), "false\n")
         self.assertIn("does not run on Erlang", self.ctl("eval", "node().", code=65))
@@ -62,8 +63,8 @@ class DiagnosticsTest(unittest.TestCase):
         path = self.ctl("log_location").strip()
         self.assertTrue(path.endswith("examined.log"), path)
         self.assertIn(path, self.ctl("status"))
-        lines = pathlib.Path(path).read_text(encoding="utf-8").splitlines()
         shown = self.ctl("log_tail", "-N", "2").splitlines()
+        lines = pathlib.Path(path).read_text(encoding="utf-8").splitlines()
         self.assertEqual(len(shown), 2)
         self.assertIn(shown[0], lines)
 

@@ -10,6 +10,7 @@ from tests.harness.amqp import wire
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
 from tests.warrenctl.queues import QUORUM, messages, publish
+from tests.warrenctl.timeouts import assert_times_out
 
 
 class MembershipTest(unittest.TestCase):
@@ -27,9 +28,15 @@ class MembershipTest(unittest.TestCase):
         return {member["node"][-1]: member["running"]
                 for member in node.rows("cluster_status")["members"]}
 
+    def await_view(self, node, members, queues):
+        """A command of another node can end before this one has applied its changes, or has elected new leaders."""
+        def view():
+            return self.members(node), messages(node)
+        await_that(lambda: view() == (members, queues), lambda: f"{members} and {queues} on {node.name}: {view()}")
+
     def test_a_node_joins_and_leaves(self):
         self.b.ctl("join_cluster", f"rabbit@{self.a.peer_address}")
-        self.assertEqual(self.members(self.a), {"a": True, "b": True})
+        self.await_view(self.a, {"a": True, "b": True}, {})
         self.assertIn("already a member of this cluster",
                       self.b.ctl("join_cluster", self.a.peer_address, code=70))
         publish(self.b, "kept", b"one", b"two", **QUORUM)
@@ -44,7 +51,7 @@ class MembershipTest(unittest.TestCase):
         self.b.ctl("reset")
         self.assertEqual(self.b.group.process.pid, process)
         self.assertEqual((self.members(self.b), messages(self.b)), ({"b": True}, {}))
-        self.assertEqual((self.members(self.a), messages(self.a)), ({"a": True}, {"kept": 1}))
+        self.await_view(self.a, {"a": True}, {"kept": 1})
         publish(self.a, "more", b"one", **QUORUM)  # Requires a majority.
 
     def test_what_would_be_lost_is_named(self):
@@ -61,7 +68,7 @@ class MembershipTest(unittest.TestCase):
         self.assertEqual(messages(self.b), {"classic": 1, "empty": 0, "moves": 1})
         self.b.ctl("purge_queue", "classic")
         self.b.ctl("reset")
-        self.assertEqual(messages(self.a), {"moves": 1})
+        self.await_view(self.a, {"a": True}, {"moves": 1})
 
     def test_who_cannot_join_stays_as_it_is(self):
         publish(self.b, "kept", b"one")
@@ -86,8 +93,8 @@ class MembershipTest(unittest.TestCase):
         self.b.ctl("join_cluster", self.a.peer_address)
         publish(self.b, "stays", b"one", **QUORUM)
         self.b.ctl("join_cluster", other.peer_address)
-        self.assertEqual((self.members(self.a), messages(self.a)), ({"a": True}, {"stays": 1}))
-        self.assertEqual(self.members(other), {"b": True, "c": True})
+        self.await_view(self.a, {"a": True}, {"stays": 1})
+        self.await_view(other, {"b": True, "c": True}, {})
 
     def is_alone(self, node):
         try:
@@ -102,7 +109,7 @@ class MembershipTest(unittest.TestCase):
         self.assertIn("is running", self.a.ctl("forget_cluster_node", "b", code=69))
         self.b.ctl("stop_app")
         self.a.ctl("forget_cluster_node", "b")
-        self.assertEqual((self.members(self.a), messages(self.a)), ({"a": True}, {"moves": 1}))
+        self.await_view(self.a, {"a": True}, {"moves": 1})
         await_that(lambda: self.is_alone(self.b), "'b' is a cluster of its own")
         self.b.ctl("start_app")
         self.assertEqual(messages(self.b), {})
@@ -111,6 +118,7 @@ class MembershipTest(unittest.TestCase):
         lost = self.start("c")
         for node in (self.b, lost):
             node.ctl("join_cluster", self.a.peer_address)
+        await_that(lambda: self.a.attempt("check_if_node_is_quorum_critical").returncode == 0, "all three nodes vote")
         publish(lost, "only", b"one", **QUORUM,
                 **{"x-quorum-initial-group-size": wire.Value("I", 1)})
         publish(lost, "classic")
@@ -124,8 +132,7 @@ class MembershipTest(unittest.TestCase):
     def test_a_node_waits_until_others_can_do_without_it(self):
         self.b.ctl("join_cluster", self.a.peer_address)
         publish(self.b, "kept", b"one", **QUORUM)
-        self.assertIn("would lose its majority",
-                      self.b.ctl("prepare_to_stop", "--timeout", "2", code=75))
+        assert_times_out(self.b, "prepare_to_stop", seconds=2, reason="would lose its majority")
         self.assertIn("is not waiting", self.a.ctl("stop_waiting", code=69))
         with subprocess.Popen([programs.path("warrenctl"), "-n", self.b.data, "prepare_to_stop", "--timeout", "50"],
                               stdout=subprocess.DEVNULL) as hook:
@@ -153,7 +160,7 @@ class MembershipTest(unittest.TestCase):
         await_that(lambda: {row["type"]: row["why"] for row in self.b.rows("list_critical_queues")} ==
                    {"catalog": "has no majority on the node", "quorum": "has no leader"}, "b is critical")
         self.assertIn("stuck in / has no leader", self.b.ctl("check_if_node_is_quorum_critical", code=69))
-        self.assertIn("no majority", self.b.ctl("prepare_to_stop", "--timeout", "3", code=75))
+        assert_times_out(self.b, "prepare_to_stop", seconds=3, reason="no majority")
         self.b.kill()
 
     def test_a_node_without_a_majority_is_reset_by_force(self):

@@ -400,9 +400,12 @@ class RedriveCrashTest(MessageCase):
         self.expire("work", bodies)
         self.await_lengths(dead=len(bodies))
 
-        def total():
-            lengths = list(self.lengths().values())
-            return all(isinstance(each, int) for each in lengths) and sum(lengths)
+        def counts():
+            """A queue has no count during an election, also when its leadership returns to a restarted node."""
+            def known():
+                lengths = self.lengths()
+                return all(isinstance(each, int) for each in lengths.values()) and lengths
+            return await_that(known, "both queues have a leader")
 
         # Kills each node at least once, and continues until a crash has left letters in both queues.
         kills, in_both = 0, 0
@@ -410,19 +413,19 @@ class RedriveCrashTest(MessageCase):
             nodes.await_votes()
             victim, self.node = nodes["abc"[kills % 3]], nodes["bca"[kills % 3]]
             command = self.start_redrive(victim, "--rate", "1000")
-            before = self.lengths()["work"]
-            await_that(lambda: self.lengths()["work"] > before, "the redrive goes on")
+            before = counts()["work"]
+            await_that(lambda: counts()["work"] > before, "the redrive goes on")
             victim.kill()
             kills += 1
             self.assertIn("Repeat the command", command.communicate(timeout=TIMEOUT)[1])
-            in_both += await_that(total, "both queues have a leader") - len(bodies)
+            in_both += sum(counts().values()) - len(bodies)
             victim.start()
 
         # Another user completes it, with another interface.
         path = f"/queues/{self.vhost}/dead/redrive"
         while not (answer := self.node.api("POST", path, {})[1])["is_complete"]:
             self.assertEqual(answer["obstacles"], [])
-        self.assertEqual(self.lengths(), {"dead": 0, "work": len(bodies)})
+        self.assertEqual(counts(), {"dead": 0, "work": len(bodies)})
         client = self.client()
         client.ask("basic.consume", {"queue": "work", "no-ack": True})
         self.assertEqual([client.next().body for _ in bodies], bodies)

@@ -6,6 +6,7 @@ import unittest
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
 from tests.warrenctl.queues import publish
+from tests.warrenctl.timeouts import assert_times_out
 
 LISTS = ("slave_nodes", "synchronised_slave_nodes")
 PIDS = ("slave_pids", "synchronised_slave_pids", "mirror_pids", "synchronised_mirror_pids")
@@ -58,7 +59,7 @@ class MirrorsTest(unittest.TestCase):
         self.assertIn("mirrored in /", a.ctl(CHECK, code=69))
         status, answer = a.api("GET", "/health/checks/node-is-mirror-sync-critical")
         self.assertEqual((status, answer["queues"][0]["name"]), (503, "mirrored"))
-        a.ctl("await_online_synchronized_mirror", "--timeout", "3", code=75)
+        assert_times_out(a, "await_online_synchronized_mirror", seconds=3)
         publish(a, "mirrored", b"missed")
         c.start()
         a.ctl("await_online_synchronized_mirror")

@@ -190,7 +190,7 @@ class VhostTest(WithNode):
         ctl("set_parameter", "shovel", "s", json.dumps({
             "src-uri": "amqp://", "src-queue": "shovelled", "src-predeclared": True,
             "dest-uri": "amqp://", "dest-queue": "shovelled"}))
-        self.assertEqual([row["name"] for row in rows("shovel_status")], ["s"])
+        await_that(lambda: [row["name"] for row in rows("shovel_status")] == ["s"], "the shovel is listed")
         ctl("restart_shovel", "s")
         ctl("limit_shovel", "s", "100")
         ctl("pause_shovel", "s")

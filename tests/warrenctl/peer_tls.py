@@ -61,7 +61,8 @@ class PeerTlsTest(unittest.TestCase):
             node.settings |= self.tls_settings(node.name, mode)
             node.start()
             self.await_all_connected(nodes)
-        await_that(lambda: messages(nodes[0])["kept"] >= self.published, "the queue has all confirmed messages")
+        # The queue has no count while its leadership returns to a restarted node.
+        await_that(lambda: (messages(nodes[0])["kept"] or 0) >= self.published, "the queue has all confirmed messages")
 
     def test_tls_is_turned_on_node_by_node(self):
         nodes = self.start_cluster(None)

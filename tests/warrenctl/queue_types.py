@@ -40,13 +40,13 @@ class QueueTypeInClusterTest(_Test):
         nodes.await_votes()
         a, b = nodes["a"], nodes["b"]
         publish(a, "q", b"0", b"1")
+        self.await_upgrade(b, "q")  # Then b also knows the queue.
         publisher, consumer = self.client(b), self.client(b)
         publisher.ask("queue.bind", {"queue": "q", "exchange": "amq.fanout"})
         publisher.ask("confirm.select", {})
         consumer.ask("basic.qos", {"prefetch-count": 1})
         consumer.ask("basic.consume", {"queue": "q"})
         held = consumer.next()
-        self.await_upgrade(b, "q")
         self.assertIn("type: classic -> quorum", b.ctl("change_queue_type", "q", "quorum", "--dry-run"))
         self.assertEqual(self.type_of(b, "q"), "classic")
 

@@ -3,6 +3,7 @@
 import contextlib
 
 from tests.harness.amqp import wire
+from tests.harness.waiting import await_that
 
 QUORUM = {"x-queue-type": wire.Value("S", "quorum")}
 
@@ -16,3 +17,9 @@ def publish(node, queue, *bodies, **arguments):
 
 def messages(node):
     return {row["name"]: row["messages"] for row in node.rows("list_queues")}
+
+
+def await_queue(nodes, queue):
+    """Waits until these nodes know the queue. A declaration waits only for a second for a slow node."""
+    for node in nodes:
+        await_that(lambda: {"name": queue} in node.rows("list_queues", "name"), f"{node.name} knows {queue}")

@@ -77,7 +77,7 @@ class RemovedNodeTest(WithRecovery):
         c.ctl("backup", self.saved)
         a.restart()  # It asks its seeds before it serves.
         self.await_service(a)
-        self.b.ctl("check_running")
+        self.await_service(self.b)  # It has no majority while a restarts.
 
     def test_a_removed_node_that_was_recovered_while_cut_off_stops_nobody(self):
         a, b, c = self.a, self.b, self.c

@@ -24,7 +24,7 @@ class StalledReplicaTest(WithThreeSeeds):
         await_that(lambda: state() == (0, 3), "all replicas are complete")
         a.client().publish("", "q", bytes(3 << 20))
         await_that(lambda: state() == (2, 1), "both followers are missing")
-        self.assertIn("group.member_behind", a.log())
+        a.await_log("group.member_behind")
 
 
 class PausedMemberTest(unittest.TestCase):

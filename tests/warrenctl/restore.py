@@ -88,6 +88,8 @@ class RestoreTest(_Test):
         publish(a, "audit", **QUORUM)  # Its application is early, and does not bind it.
         with self.interrupted_restore(a):
             pass
+        await_that(lambda: {"name": "orders", "state": "restoring"} in b.rows("list_queues", "name", "state"),
+                   "b knows of the restore")
         routes = {("", "orders"): ["orders"], ("amq.direct", "key"): ["orders"], ("amq.topic", "any"): ["rest"],
                   ("shop", "order.new"): ["orders", "audit"], ("front", "order.new"): ["orders", "audit"]}
         clients = {route: _send(b, *route, repr(route).encode()) for route in routes}

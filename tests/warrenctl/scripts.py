@@ -85,7 +85,8 @@ class LostNodeTest(unittest.TestCase):
         client.say("queue.declare", {"queue": "exclusive", "exclusive": True})  # Waits for the deletion.
         self.assertEqual(client.next(TIMEOUT).name, "queue.declare-ok")
         client.publish_confirmed("exclusive", [b"x"])
-        self.assertEqual({row["name"] for row in nodes["b"].rows("list_queues", "name")}, {"exclusive", "durable"})
-        self.assertEqual(nodes["a"].log().count("queue.temporary_deleted"), 2)
+        await_that(lambda: {row["name"] for row in nodes["b"].rows("list_queues", "name")} == {"exclusive", "durable"},
+                   "b knows of both deletions")
+        await_that(lambda: nodes["a"].log().count("queue.temporary_deleted") == 2, nodes["a"].log)
         nodes["c"].start()
         self.assertEqual(len(client.take_all("exclusive")), 1)

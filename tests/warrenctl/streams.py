@@ -10,7 +10,7 @@ from tests.harness.amqp.wire import Value
 from tests.harness.stream_app import StreamApp, entry
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster, Node
-from tests.warrenctl.queues import publish
+from tests.warrenctl.queues import await_queue, publish
 
 STREAM = {"x-queue-type": Value("S", "stream")}
 
@@ -36,6 +36,7 @@ class StreamCommandsTest(unittest.TestCase):
     def declare(self, name, *bodies, **arguments):
         publish(self.nodes["a"], name, *bodies, **STREAM | arguments)
         self.addCleanup(self.ctl, "delete_queue", name)
+        await_queue([self.nodes["b"], self.nodes["c"]], name)
 
     def connect(self, node):
         return self.enterContext(contextlib.closing(StreamApp(self.nodes[node])))
@@ -96,8 +97,8 @@ class StreamCommandsTest(unittest.TestCase):
         self.await_rows(["list_stream_connections", "--verbose"], ["conn_name", "subscriptions"], [(first.name, 1), (second.name, 1)])
         self.assertEqual(values(self.rows("list_stream_publishers"), "node", "publisher_id"), [("warren@a", 3)])
         self.await_rows(["list_stream_consumers"], ["activity_status", "offset_lag"], [("single_active", 1), ("waiting", None)])
-        self.assertEqual(self.rows("list_stream_consumer_groups"),
-                         [{"stream": "shared", "reference": "billing", "partition_index": -1, "consumers": 2}])
+        groups = [{"stream": "shared", "reference": "billing", "partition_index": -1, "consumers": 2}]
+        await_that(lambda: self.rows("list_stream_consumer_groups") == groups, "the group has both consumers")
         group = ["--stream", "shared", "--reference", "billing"]
         self.assertEqual(values(self.rows("list_stream_group_consumers", *group), "connection_name", "state"),
                          [(first.name, "active (connected)"), (second.name, "waiting (connected)")])
@@ -136,6 +137,7 @@ class StreamCommandsTest(unittest.TestCase):
     def test_other_queues_are_refused(self):
         publish(self.nodes["a"], "classic")
         self.addCleanup(self.ctl, "delete_queue", "classic")
+        await_queue([self.nodes["b"]], "classic")
         self.assertIn("not a stream", self.ctl("stream_status", "classic", code=65))
 
 
