@@ -117,10 +117,9 @@ std::vector<CriticalGroup> Broker::ListCritical(NodeId without) {
         if (!group.leads()) return;
         const raft::Membership& members = group.core()->membership();
         const raft::NodeSet& voters = members.voters;
-        // A queue with a single replica is meant to stop with its node, unless it is being copied.
-        const bool is_copied = group.group() != kCatalogGroup && !members.learners.empty();
         if (!voters.Contains(without)) return;
-        const bool is_alone = voters.size() == 1 && !is_copied;
+        // A group with a single replica is meant to stop with its node, unless it is being copied.
+        const bool is_alone = voters.size() == 1 && members.learners.empty();
         if (is_alone && can_mirror) alone.insert(group.group());
         if (is_alone) return;
         if (AreConnectedMajority(WorkingVoters(group, shard, leaving), voters.size(), matrix))

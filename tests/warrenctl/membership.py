@@ -129,6 +129,14 @@ class MembershipTest(unittest.TestCase):
         self.assertEqual((self.members(self.a), messages(self.a)),
                          ({"a": True, "b": True}, {}))
 
+    def test_the_only_voter_is_critical_while_another_node_joins(self):
+        with subprocess.Popen([programs.path("warrenctl"), "-n", self.b.data, "join_cluster", self.a.peer_address],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as join:
+            await_that(lambda: "cluster.members nodes=2" in self.a.log(), self.a.log, every=0.001)
+            self.b.kill()
+            join.kill()
+        await_that(lambda: self.a.attempt("check_if_node_is_quorum_critical").returncode == 69, "a is critical", 20)
+
     def test_a_node_waits_until_others_can_do_without_it(self):
         self.b.ctl("join_cluster", self.a.peer_address)
         publish(self.b, "kept", b"one", **QUORUM)
