@@ -17,6 +17,7 @@ using replication::ShardNo;
 // An election among up-to-date members takes milliseconds. The leader cancels a transfer after an
 // election timeout.
 constexpr absl::Duration kTransferTimeout = absl::Seconds(5);
+constexpr uint32_t kTransferFactorMax = 8;  // The caller waits for a minute.
 // For one entry of the catalog.
 constexpr absl::Duration kRemovalTimeout = absl::Seconds(3);
 
@@ -146,8 +147,12 @@ std::vector<CriticalGroup> Broker::ListCritical(NodeId without) {
 
 absl::Status Broker::TransferLeadership(const cluster::Queue& queue, NodeId to) {
   raft::Outcome outcome = raft::Outcome::kNotLeader;
+  NodeId leader;
+  absl::Duration timeout;
   const auto ask = [&](Shard& shard) {
     replication::Group* const group = shard.Find(queue.group);
+    leader = group == nullptr || group->core() == nullptr ? NodeId() : group->core()->leader();
+    timeout = kTransferTimeout * std::min(shard.timeout_factor(), kTransferFactorMax);
     if (group == nullptr || !group->leads()) {
       outcome = raft::Outcome::kNotLeader;
     } else if (to == shard.self()) {
@@ -170,13 +175,14 @@ absl::Status Broker::TransferLeadership(const cluster::Queue& queue, NodeId to) 
   if (to == node_->identity().node) return absl::OkStatus();
   // A member that was just added ignores the request until it has applied its own promotion and may
   // vote. The leader then cancels the transfer, so it is requested again.
-  const bool is_over = AwaitUntil(kTransferTimeout, [&] {
+  // If a third member wins the election, it hands over to the first member of the queue.
+  const bool is_over = AwaitUntil(timeout, [&] {
     node_->Do(node_->ShardOfGroup(queue.group), ask);
-    return outcome == raft::Outcome::kNotLeader;
+    return leader == to;
   });
-  return is_over ? absl::OkStatus()
-                 : absl::UnavailableError(absl::StrCat("the new leader of queue '", queue.name,
-                                                       "' did not catch up in time"));
+  if (is_over) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("that member of queue '", queue.name,
+                                             "' did not catch up and take over in time"));
 }
 
 absl::Status Broker::RemoveLeavingNode(NodeId leaver) {

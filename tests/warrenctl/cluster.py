@@ -1,11 +1,12 @@
 """Tests of the commands for clusters."""
 
+import concurrent.futures
 import unittest
 
 from tests.harness.amqp import wire
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
-from tests.warrenctl.queues import await_queue
+from tests.warrenctl.queues import QUORUM, await_queue, publish
 from tests.warrenctl.timeouts import assert_times_out
 
 
@@ -199,3 +200,17 @@ class ClusterAlarmTest(unittest.TestCase):
         self.assertIn({"node": "warren@b", "resource": "memory"}, a.rows("alarms"))
         a.ctl("check_local_alarms")
         self.assertIn("warren@b is low on memory", a.ctl("check_alarms", code=69))
+
+
+class TransferTest(unittest.TestCase):
+    def test_a_transfer_fails_if_another_member_takes_over(self):
+        nodes = self.enterContext(Cluster("abc"))
+        a = nodes["a"]
+        publish(a, "q", b"one", **QUORUM)
+        nodes.await_votes()
+        nodes["c"].group.freeze()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            transfer = pool.submit(a.attempt, "transfer_leadership", "q", "c")
+            concurrent.futures.wait([transfer], 0.5)
+            a.attempt("transfer_leadership", "q", "b")
+            self.assertNotEqual(transfer.result().returncode, 0, "c cannot lead while it is frozen")
