@@ -148,6 +148,13 @@ void MirrorReconciler::OnVoters(const cluster::Queue& queue, const replication::
 void MirrorReconciler::OnStats(const cluster::Queue& queue, const replication::Reply& reply) {
   const auto* const stats = std::get_if<replication::QueueStats>(&reply.answer);
   if (stats == nullptr) return EndTurn(queue.group);
+  // The nodes report their room a moment after the first policy was set. All mirrors begin
+  // together.
+  const bool lacks_report = std::ranges::any_of(places_, [this](const cluster::Place& place) {
+    const auto member = state().members().find(place.node);
+    return member != state().members().end() && !member->second->disk_room;
+  });
+  if (lacks_report && cluster::HasMirroringPolicy(state())) return EndTurn(queue.group);
   const uint64_t bytes = stats->counts.total_bytes() + stats->counts.delayed_bytes;
   const auto large = static_cast<size_t>(std::ranges::count_if(
       turns_, [](const auto& each) { return each.second.bytes > kLargeBytes; }));
@@ -179,7 +186,6 @@ void MirrorReconciler::WaitForRoom(const cluster::Queue& queue, uint64_t bytes, 
   const auto found = state().members().find(node);
   if (found == state().members().end()) return;
   const cluster::MemberRecord& member = *found->second;
-  // A node reports its room a moment after the first policy was set.
   const bool lacks_room = member.disk_room && !cluster::HasRoomFor(member, bytes);
   if (!lacks_room || !reported_.insert(queue.group).second) return;
   platform_.logger.Warning(
