@@ -320,6 +320,11 @@ absl::Status Proof::AddStreams(api::MigrationReport* report) const {
     if (progress.left) row.set_left(*progress.left);
     if (progress.dropped) row.set_dropped(*progress.dropped);
     row.set_note(progress.DescribeGaps());
+    if (progress.skipped_opposite > 0) {
+      row.set_note(absl::StrCat(row.note(), row.note().empty() ? "" : "; ",
+                                "in the other direction, retention has deleted up to ",
+                                progress.skipped_opposite, " messages before they were copied"));
+    }
     if (!row.note().empty()) {
       migration_->call().output().Warn(
           absl::StrCat(Describe("stream", row.vhost(), row.name()), ": ", row.note()));

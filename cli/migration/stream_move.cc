@@ -111,14 +111,16 @@ void StreamMove::Load(const StreamParameters& stored) {
 // Any command may replace the record with one that is older than a gap. So the gaps also have a
 // parameter of their own, which only a command that finds one writes.
 void StreamMove::LoadGaps(const StreamParameters& stored) {
-  StreamRecord::Counts& counts = record_.counts;
-  const auto found = stored.find(ParameterName(GapsPrefixOf(way_)));
-  const json::value gaps = found == stored.end() ? json::value() : found->second;
-  if (const uint64_t skipped = CountOf(gaps, "skipped").value_or(0); skipped > counts.skipped) {
+  for (const StreamWay way : {StreamWay::kIn, StreamWay::kBack}) {
+    StreamRecord::Counts& counts = way == way_ ? record_.counts : opposite_.counts;
+    const auto found = stored.find(ParameterName(GapsPrefixOf(way)));
+    const json::value gaps = found == stored.end() ? json::value() : found->second;
+    const uint64_t skipped = CountOf(gaps, "skipped").value_or(0);
+    if (skipped <= counts.skipped) continue;
     counts.skipped = skipped;
     counts.source_checked = std::max(counts.source_checked, CountOf(gaps, "source_checked"));
   }
-  saved_skipped_ = counts.skipped;
+  saved_skipped_ = record_.counts.skipped;
 }
 
 absl::StatusOr<StreamCopy> StreamMove::Open(MissingStream missing) {
@@ -173,6 +175,7 @@ StreamProgress StreamMove::RecordedProgress() const {
   StreamProgress progress{.moved = counts.moved,
                           .is_exact = counts.is_exact,
                           .skipped = counts.skipped,
+                          .skipped_opposite = opposite_.counts.skipped,
                           .runs = record_.runs};
   if (there_ != nullptr && counts.is_exact && (counts.skipped == 0 || source()->is_dense()))
     progress.dropped = counts.skipped;

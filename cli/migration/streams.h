@@ -37,6 +37,7 @@ struct StreamProgress {
   std::optional<uint64_t> left{};     // Nullopt: unknown, or there is no source.
   bool has_more_left = false;         // `left` is a lower bound.
   uint64_t skipped = 0;               // See StreamRecord.
+  uint64_t skipped_opposite = 0;      // The same for the other direction of this migration.
   std::optional<uint64_t> dropped{};  // The messages at the skipped offsets.
   std::vector<StreamRecord::Run> runs{};
   absl::Status failure{};  // Why the streams could not be compared.

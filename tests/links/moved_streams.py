@@ -147,6 +147,19 @@ class StreamsTest(migration.MigrationTest):
         self.assertEqual(follow.wait(migration.TIMEOUT), 0)
         self.assertNotIn("-gaps-", self.new.ctl("list_global_parameters"))
 
+    def test_abort_repeats_the_gaps_of_the_way_in(self):
+        self.api("DELETE", "queues/%2F/log")
+        self.api("POST", "definitions", {"queues": [migration.queue("log", "stream", stream_max_segment_size_bytes=1)]})
+        self.publish(self.old, BODIES[:4])
+        self.migrate("start")
+        self.publish(self.old, BODIES[4:9])
+        self.publish(self.old, BODIES[9:10])
+        self.old.ctl("set_policy", "brief", "^log$", '{"max-length-bytes": 1}')
+        await_that(lambda: self.stream_of(self.old)["messages"] == 1, "retention has left one message")
+        self.migrate("start")
+        await_that(lambda: not any(row["port"] for row in self.new.rows("list_connections", "port")), "no clients")
+        self.assertIn("in the other direction, retention has deleted up to 5 messages", self.migrate("abort").stderr)
+
     def test_an_offset_before_the_stored_translation_is_translated(self):
         self.publish(self.old, BODIES)
         self.migrate("start")
