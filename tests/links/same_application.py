@@ -14,7 +14,7 @@ from tests.links.stream_user import StreamUser
 
 TIMEOUT = 300
 VHOSTS = ("shop", "depot")
-JOBS, BULK = 5, 1500
+JOBS, BULK = 5, 8000  # A link takes up to 1,000 messages at once.
 LOG = [b"entry %d" % number for number in range(30)]
 QUEUES = {
     "jobs": {"x-dead-letter-exchange": "retry"},
@@ -246,14 +246,23 @@ class RabbitMqTest(unittest.TestCase):
                            stdin=ADMIN[1])
         application = Application(self.has_mirrors)
         application.begin(source)
-        link()
+        with contextlib.closing(source.client(vhost=VHOSTS[0])):  # Without clients, `back` moves all at once.
+            link()
         application.go_on(source)
         save_queues(rabbits[0])
         nodes.await_votes()
-        with application.bulk_consumer(target) as consume:
-            consume(BULK // 3)
-            with contextlib.closing(source.client(vhost=VHOSTS[0])) as client:
-                waiting = client.ask("queue.declare", {"queue": "ha.bulk", "passive": True}).fields["message-count"]
+        with application.bulk_consumer(target) as consume, contextlib.closing(source.client(vhost=VHOSTS[0])) as client:
+            def backlog():
+                return client.ask("queue.declare", {"queue": "ha.bulk", "passive": True}).fields["message-count"]
+            consume(1)
+            lengths = [backlog()]
+            for count in range(20, BULK, 20):  # Until the link is seen to take more.
+                consume(count)
+                lengths.append(backlog())
+                if count >= 200 and lengths[-1] < lengths[-2]:
+                    break
+            waiting = lengths[-1]
+            self.assertTrue(0 < waiting < lengths[-2], f"{step}: the messages do not move at the kill: {set(lengths)}")
             rabbits[0].kill()
             nodes["c"].kill()
         nodes["c"].start()
