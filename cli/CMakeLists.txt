@@ -50,6 +50,7 @@ warren_library(
     migration/blocking_clients.cc
     migration/check.cc
     migration/compared_definitions.cc
+    migration/continuity.cc
     migration/findings.cc
     migration/finish.cc
     migration/follow.cc

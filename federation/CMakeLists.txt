@@ -12,6 +12,7 @@ warren_library(
     provider.cc
     queue_hold.cc
     queue_link.cc
+    remote_queue.cc
     upstream.cc
     upstream_objects.cc
   DEPS

@@ -36,7 +36,14 @@ struct QueueLinkData final : FederationLink {
   std::function<std::unique_ptr<QueueDemand>(const cluster::Queue& queue)> observe_demand;
   // Only for moves.
   std::function<std::shared_ptr<MoveTally>()> open_tally;
-  std::vector<std::shared_ptr<const cluster::Binding>> bindings;  // Of an auto-delete queue.
+  // Only if CanDeleteItself(). The exchanges are those that may end with these bindings.
+  std::vector<std::shared_ptr<const cluster::Binding>> bindings;
+  std::vector<std::shared_ptr<const cluster::Exchange>> auto_delete_sources;
 };
+
+// A queue that is not durable ends with its node.
+inline bool CanDeleteItself(const cluster::Queue& queue) {
+  return queue.auto_delete || !queue.durable || queue.config.expires.has_value();
+}
 
 }  // namespace warren::federation

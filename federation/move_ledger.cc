@@ -14,6 +14,7 @@ namespace warren::federation {
 namespace {
 
 constexpr absl::Duration kRecordInterval = absl::Seconds(2);
+constexpr size_t kDeclaredQueuesMax = 4096;
 
 std::map<std::string, uint64_t> ParseCounts(const boost::json::value* stored) {
   std::map<std::string, uint64_t> counts;
@@ -51,15 +52,14 @@ std::shared_ptr<MoveTally> MoveLedger::Open(const std::string& vhost, const std:
   if (const boost::json::object* const fields = stored.if_object()) {
     record.in = ParseCounts(fields->if_contains("in"));
     record.out = ParseCounts(fields->if_contains("out"));
-    record.held = ParseCounts(fields->if_contains("held"));
+    record.declared = ParseCounts(fields->if_contains("declared"));
     const boost::json::value* const state = fields->if_contains("state");
     record.has_gaps = state == nullptr || !state->is_string() || state->get_string() != "closed";
   }
   ++record.tallies;
   Counts& counts = move == cluster::Move::kIn ? record.in : record.out;
   const std::string name = base::EncodePercent(queue);
-  return std::make_shared<MoveTally>(shared_from_this(), &record, &counts[name],
-                                     &record.held[name]);
+  return std::make_shared<MoveTally>(shared_from_this(), &record, &counts[name], name);
 }
 
 void MoveLedger::Write(Record* record) {
@@ -69,8 +69,8 @@ void MoveLedger::Write(Record* record) {
                             {"state", is_open ? "open" : closed},
                             {"in", CountsToJson(record->in)},
                             {"out", CountsToJson(record->out)}};
-  if (boost::json::object held = CountsToJson(record->held); !held.empty())
-    value["held"] = std::move(held);
+  if (boost::json::object declared = CountsToJson(record->declared); !declared.empty())
+    value["declared"] = std::move(declared);
   record->is_writing = true;
   record->has_news = false;
   if (!is_open) record->is_stored_as_open = false;
@@ -109,11 +109,24 @@ bool MoveTally::is_recorded() const {
   return record_.is_stored_as_open;
 }
 
-void MoveTally::SetHolding(bool is_holding) {
-  if (std::exchange(is_holding_, is_holding) == is_holding) return;
+void MoveTally::AddDeclaration() {
   const absl::MutexLock lock(&ledger_->mutex_);
-  held_ = is_holding ? held_ + 1 : held_ - 1;
+  has_declared_ = record_.declared.size() < kDeclaredQueuesMax || record_.declared.contains(name_);
+  if (has_declared_) ++record_.declared[name_];
+  record_.has_gaps = record_.has_gaps || !has_declared_;
   record_.has_news = true;
+}
+
+void MoveTally::ForgetDeclaration() {
+  if (!std::exchange(has_declared_, false)) return;
+  const absl::MutexLock lock(&ledger_->mutex_);
+  if (--record_.declared[name_] == 0) record_.declared.erase(name_);
+  record_.has_news = true;
+}
+
+uint64_t MoveTally::CountLinks() const {
+  const absl::MutexLock lock(&ledger_->mutex_);
+  return record_.tallies;
 }
 
 void MoveTally::Add() {

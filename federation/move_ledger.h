@@ -46,8 +46,8 @@ class MoveLedger : public std::enable_shared_from_this<MoveLedger> {
     std::string vhost;
     Counts in;
     Counts out;
-    Counts held;  // The links that keep an auto-delete queue, or have failed while they did.
-    bool has_gaps = false;  // An earlier run has left it open.
+    Counts declared;        // How often links have declared the queue in the other cluster.
+    bool has_gaps = false;  // An earlier run has left it open, or `declared` was full.
     uint64_t tallies = 0;
     bool is_stored_as_open = false;
     bool has_news = false;
@@ -70,8 +70,8 @@ class MoveLedger : public std::enable_shared_from_this<MoveLedger> {
 class MoveTally {
  public:
   MoveTally(std::shared_ptr<MoveLedger> ledger, MoveLedger::Record* record, uint64_t* count,
-            uint64_t* held)
-      : ledger_(std::move(ledger)), record_(*record), count_(*count), held_(*held) {}
+            std::string name)
+      : ledger_(std::move(ledger)), record_(*record), count_(*count), name_(std::move(name)) {}
   ~MoveTally();
   MoveTally(const MoveTally&) = delete;
   MoveTally& operator=(const MoveTally&) = delete;
@@ -79,15 +79,17 @@ class MoveTally {
   void Refresh(base::MonotonicTime now);  // Writes the record if it is due. Call every second.
   bool is_recorded() const;               // No message may be moved before this is true.
   void Add();
-  // A tally that ends while this is set leaves a mark: the source may have deleted the queue.
-  void SetHolding(bool is_holding);
+  void AddDeclaration();
+  // Takes this tally's declaration back. Call if the queue ends in order in both clusters.
+  void ForgetDeclaration();
+  uint64_t CountLinks() const;  // Of this vhost on this node.
 
  private:
   const std::shared_ptr<MoveLedger> ledger_;
   MoveLedger::Record& record_;
   uint64_t& count_;
-  uint64_t& held_;
-  bool is_holding_ = false;
+  const std::string name_;  // Percent-encoded.
+  bool has_declared_ = false;
 };
 
 }  // namespace warren::federation

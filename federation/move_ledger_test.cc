@@ -55,26 +55,34 @@ TEST_F(MoveLedgerTest, ALostCountMarksTheRecordForEver) {
   EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"incomplete","in":{"q":2},"out":{}})");
 }
 
-TEST_F(MoveLedgerTest, OnlyAHoldThatWasNotReleasedLeavesAMark) {
-  for (const bool is_released : {true, false, true}) {
+TEST_F(MoveLedgerTest, ALinkTakesOnlyItsOwnDeclarationBack) {
+  for (const bool ends_in_order : {true, false, true}) {
     auto tally = StartLedger()->Open("/", "q", cluster::Move::kIn);
-    tally->SetHolding(true);
-    tally->SetHolding(true);
+    tally->ForgetDeclaration();
+    tally->AddDeclaration();
     tally->Refresh({});
     Answer(true);
-    if (is_released) tally->SetHolding(false);
+    if (ends_in_order) tally->ForgetDeclaration();
     tally = nullptr;
     Answer(true);
   }
-  EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"closed","in":{},"out":{},"held":{"q":1}})");
+  EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"closed","in":{},"out":{},"declared":{"q":1}})");
 }
 
-TEST_F(MoveLedgerTest, AMarkThatIsLeftWhileTheRecordClosesIsStored) {
+TEST_F(MoveLedgerTest, ADeclarationWhileTheRecordClosesIsStored) {
   const auto ledger = StartLedger();
   ledger->Open("/", "q", cluster::Move::kIn);
-  ledger->Open("/", "q", cluster::Move::kIn)->SetHolding(true);
+  ledger->Open("/", "q", cluster::Move::kIn)->AddDeclaration();
   while (done_ != nullptr) Answer(true);
-  EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"closed","in":{},"out":{},"held":{"q":1}})");
+  EXPECT_EQ(stored_, R"({"vhost":"%2F","state":"closed","in":{},"out":{},"declared":{"q":1}})");
+}
+
+TEST_F(MoveLedgerTest, TooManyDeclaredQueuesMakeTheRecordIncomplete) {
+  const auto ledger = StartLedger();
+  for (int i = 0; i < 5000; ++i)
+    ledger->Open("/", std::to_string(i), cluster::Move::kIn)->AddDeclaration();
+  while (done_ != nullptr) Answer(true);
+  EXPECT_TRUE(stored_.starts_with(R"({"vhost":"%2F","state":"incomplete")"));
 }
 
 TEST_F(MoveLedgerTest, ALinkThatStartsWhileTheRecordClosesWaitsUntilItIsOpenAgain) {

@@ -4,11 +4,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "absl/strings/str_cat.h"
-
 #include "amqp/properties.h"
 #include "broker/ports/link_extensions.h"
-#include "broker/routing/stable_hash.h"
 #include "cluster/parameters/migration.h"
 
 namespace warren::federation {
@@ -18,6 +15,9 @@ namespace {
 constexpr absl::Duration kBusyLookInterval = absl::Milliseconds(20);
 constexpr absl::Duration kIdleLookInterval = absl::Milliseconds(500);
 constexpr absl::Duration kFailedLookInterval = absl::Seconds(5);
+// All links of a vhost together ask so often for queues that have no consumers in the other
+// cluster.
+constexpr absl::Duration kSharedLookInterval = absl::Milliseconds(4);
 constexpr absl::Duration kRenewalInterval = absl::Seconds(1);
 // A message is acknowledged only when the destination has it on disk, so the rate is at most the
 // prefetch count for each such write. links::MemoryLimits bounds the bytes. On demand, so many
@@ -25,12 +25,6 @@ constexpr absl::Duration kRenewalInterval = absl::Seconds(1);
 constexpr uint16_t kDrainPrefetch = 16'000;
 
 }  // namespace
-
-std::string ReturnExchangeOf(const std::string& queue) {
-  std::string name = absl::StrCat("warren-migration.", queue);
-  if (name.size() <= UINT8_MAX) return name;
-  return absl::StrCat("warren-migration.", absl::Hex(broker::StableHash(queue)));
-}
 
 // ---- Set-up -------------------------------------------------------------------------------------
 
@@ -44,48 +38,26 @@ void MoveLink::Begin(links::LinkRun* run) {
   }
   remote_.emplace(run, is_inbound() ? links::End::kSource : links::End::kDestination);
   local_.emplace(run, is_inbound() ? links::End::kDestination : links::End::kSource);
-  // The forwarder declares a missing destination too, but without its bindings.
-  if (!is_inbound() && !data_->queue->config.expires) return OpenSource();
-  remote_->FindQueue(upstream().object, [this](const absl::StatusOr<amqp::client::Reply>& found) {
-    if (absl::IsNotFound(found.status())) return DeclareRemoteQueue();
-    found.ok() ? OpenSource() : run_->Fail(found.status());
+  remote_queue_.emplace(run, &*remote_, data_);
+  remote_queue_->Find([this](bool exists) {
+    tally_ = data_->open_tally();
+    exists ? OpenSource() : DeclareRemoteQueue();
   });
 }
 
-amqp::client::QueueSpec MoveLink::RemoteQueue() const {
-  amqp::client::QueueSpec spec(upstream().object);
-  spec.durable = data_->queue->durable;
-  spec.auto_delete = data_->queue->auto_delete;
-  spec.arguments = data_->queue->arguments.Unpack();
-  return spec;
-}
-
+// Waits until the record is open, so that a failure of this node cannot hide the declaration.
 void MoveLink::DeclareRemoteQueue() {
-  has_declared_ = true;
-  // It may have expired since an orderly stop. This tally ends at once, and so leaves a mark.
-  if (is_inbound() && data_->queue->config.expires && !data_->queue->auto_delete)
-    data_->open_tally()->SetHolding(true);
-  remote_->DeclareQueue(RemoteQueue(), [this](const absl::StatusOr<amqp::client::Reply>& reply) {
-    reply.ok() ? RestoreBindings(0) : run_->Fail(reply.status());
-  });
-}
-
-// An auto-delete or expiring queue ends without its link, but its publishers may still be there.
-void MoveLink::RestoreBindings(size_t first) {
-  if (first >= data_->bindings.size()) return OpenSource();
-  const cluster::Binding& binding = *data_->bindings[first];
-  amqp::client::BindingSpec spec(binding.source, upstream().object, binding.key);
-  spec.arguments = binding.arguments.Unpack();
-  remote_->Bind(std::move(spec), [this, first](const absl::StatusOr<amqp::client::Reply>& reply) {
-    const bool is_done = reply.ok() || absl::IsNotFound(reply.status());  // Without the exchange.
-    is_done ? RestoreBindings(first + 1) : run_->Fail(reply.status());
-  });
+  tally_->Refresh(run_->Now());
+  if (!tally_->is_recorded()) return run_->WakeAt(run_->Now() + kIdleLookInterval);
+  remote_queue_->Declare(tally_.get(), [this] { OpenSource(); });
 }
 
 void MoveLink::OpenSource() {
-  run_->OpenChannel(links::End::kSource, [this](const auto& channel) {
-    if (run_->IsOver()) return;
-    channel.ok() ? StartTransfer(*channel) : run_->Fail(channel.status());
+  remote_queue_->Bind(data_, [this] {
+    run_->OpenChannel(links::End::kSource, [this](const auto& channel) {
+      if (run_->IsOver()) return;
+      channel.ok() ? StartTransfer(*channel) : run_->Fail(channel.status());
+    });
   });
 }
 
@@ -95,10 +67,10 @@ void MoveLink::StartTransfer(std::shared_ptr<amqp::client::Channel> channel) {
   holds_by_consuming_ = queue.auto_delete && queue.config.single_active_consumer &&
                         run_->Supports(links::End::kSource, broker::kLinksCapability);
   if (queue.auto_delete && !holds_by_consuming_) {
+    using When = QueueHold::When;
     hold_.emplace(run_, source_queue(), upstream().consumer_tag,
-                  has_declared_ ? QueueHold::When::kAlways : QueueHold::When::kConsumed);
+                  remote_queue_->has_declared() ? When::kAlways : When::kConsumed);
   }
-  tally_ = data_->open_tally();
   if (is_inbound()) local_demand_ = data_->observe_demand(queue);
   links::Transfer::Options options;
   options.source.consumer.queue = source_queue();
@@ -124,11 +96,11 @@ std::unique_ptr<links::MessageSink> MoveLink::MakeSink(links::MessageSink::Event
   links::Forwarder::Options options;
   options.is_move = true;
   if (!is_inbound()) {
-    options.queue = RemoteQueue();
+    // The forwarder would declare a missing queue without its bindings. The next run adds them.
+    options.queue.emplace(upstream().object).passive = true;
     options.own_exchange = return_exchange_;
     events.failed = [this, failed = std::move(events.failed)](const absl::Status& why) mutable {
-      const bool has_expired = absl::IsNotFound(why) && data_->queue->config.expires.has_value();
-      has_expired ? run_->Fail(why) : failed(why);  // See Begin().
+      absl::IsNotFound(why) ? run_->Fail(why) : failed(why);
     };
   }
   options.prepare = [this](const amqp::client::DeliveryView& delivery,
@@ -147,12 +119,13 @@ void MoveLink::OnData(std::shared_ptr<const links::LinkData> data) {
 }
 
 void MoveLink::OnWake() {
+  if (transfer_ == nullptr) return DeclareRemoteQueue();
   const base::MonotonicTime now = run_->Now();
   if (std::exchange(has_moved_, false)) busy_until_ = now + kIdleLookInterval;
   tally_->Refresh(now);
   if (is_stopping_) return TakeRest();
   if (hold_) hold_->Tick();
-  if (hold_ && hold_->can_delete()) tally_->SetHolding(true);
+  if (!remote_->is_busy()) remote_queue_->Bind(data_, [] {});
   const bool is_recorded = tally_->is_recorded();
   const bool can_expire = is_inbound() && data_->queue->config.expires.has_value();
   if (can_expire) PreventExpiry();
@@ -184,7 +157,6 @@ void MoveLink::PreventExpiry() {
   remote_->FindQueue(source_queue(), [this, own](const absl::StatusOr<amqp::client::Reply>& queue) {
     if (!queue.ok()) return run_->Fail(queue.status());
     is_source_unused_ = queue->consumers <= own;
-    if (!hold_ && !is_released_) tally_->SetHolding(true);  // Messages can arrive at any time.
   });
   // A queue that nobody uses must still expire, first here, and then without its link there.
   if (is_source_unused_ && data_->queue->traits().declaring_renews_expiry) return;
@@ -196,14 +168,12 @@ void MoveLink::PreventExpiry() {
 // RabbitMQ deletes the queue with a hold that is its last consumer. So a link that is paused,
 // reversed or handed to another node first moves the messages that are there now.
 void MoveLink::BeforeStop(base::Callback<void()> done) {
-  is_released_ = true;
-  if (!hold_ && tally_ != nullptr) tally_->SetHolding(false);
   if (!hold_ || !hold_->can_delete()) return done();
   may_stop_ = std::move(done);
   if (std::exchange(is_stopping_, true)) return;
-  if (hold_->is_last() && !local_->is_busy()) {
+  if (!local_->is_busy()) {
     local_->FindQueue(data_->object, [this](const absl::StatusOr<amqp::client::Reply>& queue) {
-      has_local_consumers_ = queue.ok() && queue->consumers > 0;
+      has_ended_here_ = absl::IsNotFound(queue.status());
     });
   }
   TakeRest();
@@ -214,8 +184,7 @@ void MoveLink::TakeRest() {
   const bool has_all = taken_at_end_ && source.taken() >= *taken_at_end_;
   transfer_->SetWanted(taken_at_end_ && !has_all);
   if (has_all && source.IsIdle() && !local_->is_busy()) {
-    // The consumers here miss what is published there until the next link runs.
-    tally_->SetHolding(hold_->is_last() && has_local_consumers_ && !upstream().drains);
+    if (has_ended_here_) tally_->ForgetDeclaration();  // A temporary queue of an application.
     return std::exchange(may_stop_, nullptr)();
   }
   run_->WakeAt(run_->Now() + kBusyLookInterval);
@@ -245,9 +214,12 @@ bool MoveLink::LookForDemand() {
     const bool must_keep = is_consumed && data_->queue->config.expires.has_value();
     if (must_keep) PreventExpiry();
     has_remote_demand_ = (is_consumed && queue->messages == 0) || (must_keep && is_source_unused_);
-    if (absl::IsNotFound(queue.status()) && data_->queue->config.expires)
-      return run_->Fail(queue.status());  // The next run declares and binds it.
-    if (!queue.ok()) next_remote_look_ = run_->Now() + kFailedLookInterval;
+    if (absl::IsNotFound(queue.status())) return run_->Fail(queue.status());  // See Begin().
+    if (!queue.ok()) {
+      next_remote_look_ = run_->Now() + kFailedLookInterval;
+    } else if (!is_consumed && !CanDeleteItself(*data_->queue)) {
+      next_remote_look_ = run_->Now() + kSharedLookInterval * tally_->CountLinks();
+    }
   });
   return has_remote_demand_;
 }

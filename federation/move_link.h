@@ -1,7 +1,6 @@
 // MoveLink: moves the messages of one queue during a migration, and leaves them as they are.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -11,15 +10,13 @@
 #include "base/callback.h"
 #include "federation/link_data.h"
 #include "federation/queue_hold.h"
+#include "federation/remote_queue.h"
 #include "links/command_channel.h"
 #include "links/forwarder.h"
 #include "links/link_logic.h"
 #include "links/transfer.h"
 
 namespace warren::federation {
-
-// Returns the name of the exchange through which messages reach a queue of the other cluster.
-std::string ReturnExchangeOf(const std::string& queue);
 
 // Unlike a QueueLink, it adds no headers, and works in both directions:
 //
@@ -49,9 +46,7 @@ class MoveLink final : public links::LinkLogic {
   const std::string& source_queue() const {
     return is_inbound() ? upstream().object : data_->object;
   }
-  amqp::client::QueueSpec RemoteQueue() const;
   void DeclareRemoteQueue();
-  void RestoreBindings(size_t first);
   void OpenSource();
   void StartTransfer(std::shared_ptr<amqp::client::Channel> channel);
   std::unique_ptr<links::MessageSink> MakeSink(links::MessageSink::Events events);
@@ -64,7 +59,7 @@ class MoveLink final : public links::LinkLogic {
   const std::string return_exchange_;
   links::LinkRun* run_ = nullptr;
   std::optional<links::CommandChannel> remote_;
-  bool has_declared_ = false;  // The queue of the other cluster.
+  std::optional<RemoteQueue> remote_queue_;
   std::shared_ptr<MoveTally> tally_;
   std::optional<QueueHold> hold_;
   bool holds_by_consuming_ = false;
@@ -76,7 +71,6 @@ class MoveLink final : public links::LinkLogic {
   base::MonotonicTime next_renewal_;
   bool is_source_unused_ = false;
   bool has_local_consumers_ = false;
-  bool is_released_ = false;
 
   std::unique_ptr<QueueDemand> local_demand_;
   bool has_remote_demand_ = false;
@@ -86,6 +80,7 @@ class MoveLink final : public links::LinkLogic {
   base::MonotonicTime busy_until_;
   base::Callback<void()> may_stop_;
   bool is_stopping_ = false;
+  bool has_ended_here_ = false;           // While it stops: the queue of this cluster was deleted.
   std::optional<uint64_t> taken_at_end_;  // While it stops: when it has taken enough.
   std::string properties_;  // Of the message that is being forwarded, if they were changed.
 };

@@ -82,6 +82,20 @@ std::unique_ptr<links::LinkLogic> MakeLogic(const std::shared_ptr<const links::L
   return std::make_unique<QueueLink>(std::move(queue));
 }
 
+// Leaves out the types of plugins: a broker that lacks the type would close the connection.
+std::vector<std::shared_ptr<const cluster::Exchange>> AutoDeleteSourcesOf(
+    const broker::VhostView& vhost, const FederationProvider::Bindings& bindings) {
+  std::vector<std::shared_ptr<const cluster::Exchange>> sources;
+  std::set<std::string> seen;
+  for (const auto& binding : bindings) {
+    const broker::ExchangeView* const source = vhost.FindExchange(binding->source);
+    if (source == nullptr || !seen.insert(binding->source).second) continue;
+    if (source->record().auto_delete && !source->record().type.starts_with("x-"))
+      sources.push_back(source->record_pointer());
+  }
+  return sources;
+}
+
 // The name of an upstream queue contains the name of this cluster; the rest is in the link's id.
 void AddCleanups(const FederationLink& link, links::LinkSpec* spec) {
   spec->source_objects = link.cluster;
@@ -149,9 +163,9 @@ void FederationProvider::ListQueue(const std::shared_ptr<const cluster::Queue>& 
       link.open_tally = [ledger = platform_.ledger, queue, move = upstream.move] {
         return ledger->Open(queue->vhost, queue->name, move);
       };
-      const bool can_vanish = queue->auto_delete || queue->config.expires.has_value();
-      if (can_vanish && platform_.find_queue_bindings)  // Not needed for a mere list.
+      if (CanDeleteItself(*queue) && platform_.find_queue_bindings)  // Not needed for a mere list.
         link.bindings = platform_.find_queue_bindings(*queue);
+      link.auto_delete_sources = AutoDeleteSourcesOf(*listing->vhost, link.bindings);
     }
     listing->Add(std::move(link), Kind::kQueue, queue->name, upstream);
   }

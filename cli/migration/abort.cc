@@ -3,7 +3,6 @@
 
 #include "absl/strings/str_cat.h"
 
-#include "base/percent_encoding.h"
 #include "base/status_macros.h"
 #include "cli/migration/backlog.h"
 #include "cli/migration/json_fields.h"
@@ -64,23 +63,6 @@ absl::Status ReturnMessagesAndPause(const Migration& migration) {
     WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kPaused));
     WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeActiveLinks(migration); }));
     WARREN_ASSIGN_OR_RETURN(left, DescribeMessagesHere(migration));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status DeleteReturnExchanges(const Migration& migration) {
-  WARREN_ASSIGN_OR_RETURN(const json::array exchanges,
-                          migration.old().List("/api/exchanges?disable_stats=true"));
-  for (const json::value& each : exchanges) {
-    const std::string vhost = TextOf(each, "vhost");
-    const std::string name = TextOf(each, "name");
-    if (!name.starts_with(absl::StrCat(kMigrationName, ".")) ||
-        !migration.scope().vhosts.contains(vhost))
-      continue;
-    const absl::Status deleted =
-        migration.old().Send("DELETE", absl::StrCat("/api/exchanges/", base::EncodePercent(vhost),
-                                                    "/", base::EncodePercent(name)));
-    if (!deleted.ok()) migration.call().output().Warn(std::string(deleted.message()));
   }
   return absl::OkStatus();
 }
@@ -167,7 +149,7 @@ absl::Status AbortMigration(Migration& migration) {
   const bool is_in = migration.direction() == Migration::Direction::kIn;
   const bool is_back = !is_in && !migration.is_aborting();
   WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
-  WARREN_ASSIGN_OR_RETURN(const Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
+  WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   if (is_in) {
@@ -179,7 +161,6 @@ absl::Status AbortMigration(Migration& migration) {
     migration.SetFlow(Migration::Flow::kOnDemand).IgnoreError();  // A client may have come here.
     return returned;
   }
-  WARREN_RETURN_IF_ERROR(DeleteReturnExchanges(migration));
   WARREN_ASSIGN_OR_RETURN(const bool has_streams, ReturnStreams(migration));
   // The copy may have taken long.
   if (absl::Status unused = RequireNoClients(migration); !unused.ok()) {
@@ -188,6 +169,7 @@ absl::Status AbortMigration(Migration& migration) {
   }
   WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, StreamWay::kBack));
   WARREN_ASSIGN_OR_RETURN(const std::string others, DescribeOtherVhosts(migration));
+  WARREN_RETURN_IF_ERROR(proof.ReadContinuity());
   WARREN_RETURN_IF_ERROR(proof.Conclude());
   migration.call().output().Remark(absl::StrCat(
       "the migration is ", is_back ? "finished" : "aborted", ": all messages",

@@ -4,12 +4,14 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
 #include "base/status_macros.h"
 #include "cli/migration/back_definitions.h"
 #include "cli/migration/compared_definitions.h"
+#include "cli/migration/continuity.h"
 #include "cli/migration/findings.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/migration.h"
@@ -78,9 +80,18 @@ json::array TakeLinks(Migration& migration, json::value& definitions, Findings* 
   return links;
 }
 
-// Without clients, nobody here needs the messages.
+// Without clients, nobody here needs the messages. But only this cluster keeps a queue from
+// expiring.
 absl::Status ReturnMessagesIfUnused(const Migration& migration) {
   if (!RequireNoClients(migration).ok()) return absl::OkStatus();
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  for (const api::Queue& queue : queues) {
+    if (!CanExpire(queue) || (queue.has_messages() && queue.messages() == 0)) continue;
+    migration.call().output().Remark(
+        absl::StrCat("messages wait here for their consumers or for finish, because ",
+                     Describe("queue", queue.vhost(), queue.name()), " could expire there"));
+    return absl::OkStatus();
+  }
   const absl::Status returned = ReturnMessages(migration);
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kOnDemand));
   return absl::IsFailedPrecondition(returned) ? absl::OkStatus() : returned;  // A client has come.
@@ -113,12 +124,14 @@ absl::Status MigrateBack(Migration& migration) {
   WARREN_RETURN_IF_ERROR(findings.Print(call.output()));
   if (call.Has("check")) return absl::OkStatus();
 
+  WARREN_ASSIGN_OR_RETURN(const auto linked, Continuity::ReadLinked(migration));
   WARREN_RETURN_IF_ERROR(rabbit.Send("POST", "/api/definitions", json::serialize(definitions)));
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     WARREN_RETURN_IF_ERROR(rabbit.CheckAccess(TextOf(each, "name")));
     migration.scope().vhosts.insert(TextOf(each, "name"));
   }
   if (!migration.is_started()) WARREN_RETURN_IF_ERROR(RemoveMovedCounts(migration));
+  Continuity::Watch(migration, definitions, linked);
   // Messages that are already on their way would be counted in both clusters.
   const bool was_returning = migration.direction() == Migration::Direction::kBack;
   migration.SetDirection(Migration::Direction::kBack);

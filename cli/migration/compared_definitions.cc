@@ -89,11 +89,7 @@ std::map<std::string, Traits> IndexDefinitions(const json::value& definitions) {
       {"users", "user"}};
   std::map<std::string, Traits> objects;
   for (const auto& [section, kind] : kSections) {
-    for (const json::value& row : ListOf(definitions, section)) {
-      // The exchanges through which messages return end with the migration.
-      if ((TextOf(row, "name") + TextOf(row, "source")).starts_with(kMigrationName)) continue;
-      objects.insert(Identify(kind, row));
-    }
+    for (const json::value& row : ListOf(definitions, section)) objects.insert(Identify(kind, row));
   }
   return objects;
 }

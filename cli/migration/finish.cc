@@ -89,11 +89,13 @@ absl::StatusOr<std::string> DescribeDrain(const Migration& migration) {
   return DescribeRemaining(migration, Zeros::kTrusted);
 }
 
-absl::StatusOr<bool> DrainAndVerify(const Migration& migration) {
+absl::StatusOr<bool> DrainAndVerify(const Migration& migration, Proof* proof) {
   WARREN_RETURN_IF_ERROR(CheckFinish(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kDrain));
   WARREN_RETURN_IF_ERROR(migration.Await([&] { return DescribeDrain(migration); }));
+  // Now, because the empty auto-delete queues end with their links.
+  WARREN_RETURN_IF_ERROR(proof->ReadContinuity());
   WARREN_RETURN_IF_ERROR(migration.SetFlow(Migration::Flow::kPaused));
   absl::StatusOr<bool> is_empty = IsEmpty(migration);
   // A client may have returned to the old cluster, and consumers here need its messages.
@@ -124,9 +126,9 @@ absl::Status CheckFinish(const Migration& migration) {
 }
 
 absl::Status FinishMigration(Migration& migration) {
-  WARREN_ASSIGN_OR_RETURN(const Proof proof, Proof::Begin(&migration, Proof::Way::kIn));
+  WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kIn));
   for (bool is_empty = false; !is_empty;) {
-    WARREN_ASSIGN_OR_RETURN(is_empty, DrainAndVerify(migration));
+    WARREN_ASSIGN_OR_RETURN(is_empty, DrainAndVerify(migration, &proof));
   }
   absl::Status copied = CopyStreams(migration, StreamWay::kIn, StreamExtent::kToEnd);
   if (copied.ok()) copied = RequireUnused(migration.old());  // The copy may have taken long.

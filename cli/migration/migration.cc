@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
+#include "base/percent_encoding.h"
 #include "base/read_password.h"
 #include "base/status_macros.h"
 #include "cli/definitions_upload.h"
@@ -337,7 +338,26 @@ absl::Status Migration::Remove() const {
   WARREN_RETURN_IF_ERROR(RemoveShovels());
   WARREN_RETURN_IF_ERROR(RemoveOwn(kUpstreamComponent));
   WARREN_RETURN_IF_ERROR(RemoveState(*call_, scope_.vhosts));
-  return RemoveMovedCounts(*this);  // Last, because a repeated step would report 0 as exact.
+  // After the state, because a repeated step would report 0 as exact, and miss the marks of queues.
+  WARREN_RETURN_IF_ERROR(RemoveMovedCounts(*this));
+  RemoveOldExchanges();
+  return absl::OkStatus();
+}
+
+// Only warns: the step cannot be repeated now, and these exchanges do no harm.
+void Migration::RemoveOldExchanges() const {
+  const absl::StatusOr<json::array> exchanges = old_.List("/api/exchanges?disable_stats=true");
+  absl::Status deleted = exchanges.status();
+  for (const json::value& each : exchanges.value_or(json::array())) {
+    const std::string vhost = TextOf(each, "vhost");
+    const std::string name = TextOf(each, "name");
+    if (!IsMigrationExchange(name) || !scope_.vhosts.contains(vhost)) continue;
+    deleted.Update(old_.Send("DELETE", absl::StrCat("/api/exchanges/", base::EncodePercent(vhost),
+                                                    "/", base::EncodePercent(name))));
+  }
+  if (deleted.ok()) return;
+  call_->output().Warn(absl::StrCat("delete the exchanges ", kMigrationName,
+                                    "* in the other cluster: ", deleted.message()));
 }
 
 absl::Status Migration::Await(const std::function<absl::StatusOr<std::string>()>& pending) const {

@@ -69,7 +69,8 @@ class Migration {
   absl::Status RemoveShovels() const { return RemoveOwn("shovel"); }
   enum class Links : uint8_t { kResumed, kPaused };
   absl::Status SetImportedLinks(Links state) const;
-  // Removes the migration's shovels and upstreams, and then its state.
+  // Removes the migration's shovels and upstreams, then its state, and then its exchanges in the
+  // old cluster.
   absl::Status Remove() const;
 
   // Calls `pending` every second until it returns an empty text or an error. Prints each new text.
@@ -87,6 +88,7 @@ class Migration {
  private:
   Migration(Call* call, OldCluster old) : call_(call), old_(std::move(old)) {}
   absl::Status RemoveOwn(const std::string& component) const;
+  void RemoveOldExchanges() const;
 
   Call* call_;
   OldCluster old_;

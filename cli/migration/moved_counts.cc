@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <chrono>
+#include <set>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -63,9 +64,40 @@ MovedCounts SumOf(const MoveRecords& records) {
     add(record, "in", &MovedCounts::Queue::in);
     add(record, "out", &MovedCounts::Queue::out);
     add(record, "had", &MovedCounts::Queue::had);
-    add(record, "held", &MovedCounts::Queue::held);
+    add(record, "found", &MovedCounts::Queue::found);
+    add(record, "marked", &MovedCounts::Queue::marked);
+    add(record, "declared", &MovedCounts::Queue::declared);
   }
   return sum;
+}
+
+// Returns the counts of one vhost that are not 0. Clears `is_whole` if it leaves some out.
+json::object SelectCounts(const MovedCounts& counts, const std::string& vhost,
+                          uint64_t MovedCounts::Queue::*count, bool* is_whole) {
+  json::object selected;
+  size_t bytes = 0;
+  for (auto each = counts.queues.lower_bound({vhost, ""});
+       each != counts.queues.end() && each->first.first == vhost; ++each) {
+    if (each->second.*count == 0) continue;
+    if (bytes > kInitialCountsBytesMax) {
+      *is_whole = false;
+      break;
+    }
+    const std::string name = base::EncodePercent(each->first.second);
+    selected[name] = each->second.*count;
+    bytes += name.size() + kBytesPerCount;
+  }
+  return selected;
+}
+
+absl::Status StoreStepRecord(const Migration& migration, const char* kind, const std::string& vhost,
+                             json::object fields) {
+  fields["vhost"] = base::EncodePercent(vhost);
+  fields["in"] = json::object();
+  fields["out"] = json::object();
+  const std::string name =
+      absl::StrCat(kMigrationName, "-moved-", kind, "-", absl::Hex(base::Crc32c(vhost)));
+  return StoreGlobal(migration.call(), json::object{{"name", name}, {"value", std::move(fields)}});
 }
 
 }  // namespace
@@ -88,24 +120,29 @@ absl::StatusOr<MovedCounts> AwaitMovedCounts(const Migration& migration) {
 
 absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& counts) {
   for (const std::string& vhost : migration.scope().vhosts) {
-    json::object had;
-    size_t bytes = 0;
-    for (auto each = counts.queues.lower_bound({vhost, ""});
-         each != counts.queues.end() && each->first.first == vhost; ++each) {
-      if (each->second.had == 0 || bytes > kInitialCountsBytesMax) continue;
-      const std::string name = base::EncodePercent(each->first.second);
-      had[name] = each->second.had;
-      bytes += name.size() + kBytesPerCount;
-    }
+    bool is_whole = true;  // Otherwise the proof only lacks some notes.
+    const json::object had = SelectCounts(counts, vhost, &MovedCounts::Queue::had, &is_whole);
     if (had.empty()) continue;
-    const json::value parameter = json::object{
-        {"name", absl::StrCat(kMigrationName, "-moved-start-", absl::Hex(base::Crc32c(vhost)))},
-        {"value", json::object{{"vhost", base::EncodePercent(vhost)},
-                               {"state", "closed"},
-                               {"in", json::object()},
-                               {"out", json::object()},
-                               {"had", had}}}};
-    WARREN_RETURN_IF_ERROR(StoreGlobal(migration.call(), parameter));
+    WARREN_RETURN_IF_ERROR(
+        StoreStepRecord(migration, "start", vhost, {{"state", "closed"}, {"had", had}}));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& counts) {
+  WARREN_ASSIGN_OR_RETURN(const MoveRecords earlier, ReadMoveRecords(migration));
+  std::set<std::string> incomplete;
+  for (const auto& [name, record] : earlier) {
+    if (TextOf(record, "state") == "incomplete") incomplete.insert(VhostOfRecord(record));
+  }
+  for (const std::string& vhost : migration.scope().vhosts) {
+    bool is_whole = !incomplete.contains(vhost);
+    json::object fields{
+        {"found", SelectCounts(counts, vhost, &MovedCounts::Queue::found, &is_whole)},
+        {"marked", SelectCounts(counts, vhost, &MovedCounts::Queue::marked, &is_whole)}};
+    if (fields["found"].get_object().empty()) continue;
+    fields["state"] = is_whole ? "closed" : "incomplete";
+    WARREN_RETURN_IF_ERROR(StoreStepRecord(migration, "found", vhost, std::move(fields)));
   }
   return absl::OkStatus();
 }

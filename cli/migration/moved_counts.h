@@ -16,10 +16,13 @@ namespace warren::cli {
 // A message that was sent again after a broken connection may count twice.
 struct MovedCounts {
   struct Queue {
-    uint64_t in = 0;    // To this cluster.
-    uint64_t out = 0;   // To the old one.
-    uint64_t had = 0;   // The most that both clusters together had at a `start` or `back`.
-    uint64_t held = 0;  // The links that keep it in RabbitMQ, or have failed while they did.
+    uint64_t in = 0;   // To this cluster.
+    uint64_t out = 0;  // To the old one.
+    uint64_t had = 0;  // The most that both clusters together had at a `start` or `back`.
+    // See Continuity.
+    uint64_t found = 0;     // 1 if the old cluster had it when a step added it to the migration.
+    uint64_t marked = 0;    // If that step has marked it: a number for the queue here.
+    uint64_t declared = 0;  // How often links have declared it in the old cluster.
   };
   std::map<std::pair<std::string, std::string>, Queue> queues;  // By vhost and name. Missing: 0.
   bool is_exact = true;  // False: more may have moved, because links run or a node has failed.
@@ -31,6 +34,8 @@ absl::StatusOr<MovedCounts> ReadMovedCounts(const Migration& migration);
 absl::StatusOr<MovedCounts> AwaitMovedCounts(const Migration& migration);
 // Stores `had` of these queues, up to a limit in bytes, and replaces the earlier values.
 absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& counts);
+// The same for `found` and `marked`. Beyond the limit, the counts are no longer exact.
+absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& counts);
 absl::Status RemoveMovedCounts(const Migration& migration);
 
 }  // namespace warren::cli

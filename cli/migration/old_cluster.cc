@@ -80,6 +80,8 @@ json::value SelectDefinitions(json::value definitions,
       const std::string name = TextOf(row, "name");
       if (section.key() == "users") return is_needed.contains(name) && !is_needed[name];
       if (section.key().ends_with("parameters") && name.starts_with(kMigrationName)) return true;
+      if (section.key() == "exchanges" && IsMigrationExchange(name)) return true;
+      if (section.key() == "bindings" && IsMigrationExchange(TextOf(row, "source"))) return true;
       return IsOutside(vhosts, section.key() == "vhosts" ? name : TextOf(row, "vhost"));
     });
   }
@@ -88,6 +90,11 @@ json::value SelectDefinitions(json::value definitions,
 
 std::string Describe(const std::string& kind, const std::string& vhost, const std::string& name) {
   return absl::StrCat(kind, " '", name, "' in vhost '", vhost, "'");
+}
+
+bool IsMigrationExchange(const std::string& name) {
+  return name == kWatchExchange || name.starts_with(kDeclaredExchangePrefix) ||
+         name.starts_with(absl::StrCat(kMigrationName, "."));
 }
 
 bool IsLink(const json::value& parameter) {

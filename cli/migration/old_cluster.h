@@ -102,10 +102,15 @@ class OldCluster {
 };
 
 // Returns the definitions of `vhosts` (nullopt: of all), without the users that only have
-// permissions in other ones. Always leaves out parameters that claim to be the state of a
-// migration.
+// permissions in other ones. Always leaves out the exchanges of a migration, and parameters that
+// claim to be its state.
 boost::json::value SelectDefinitions(boost::json::value definitions,
                                      const std::optional<std::set<std::string>>& vhosts);
+
+// The exchanges that a migration declares in the old cluster: docs/formats/moved-counts.md.
+inline constexpr char kWatchExchange[] = "warren-migration-watch";
+inline constexpr char kDeclaredExchangePrefix[] = "warren-migration-declared.";
+bool IsMigrationExchange(const std::string& name);
 
 // Returns whether a runtime parameter defines a shovel or an upstream.
 bool IsLink(const boost::json::value& parameter);

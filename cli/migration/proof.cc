@@ -26,9 +26,9 @@ namespace {
 
 namespace api = admin::v1;
 
-constexpr char kLostHold[] =
-    "messages may be missing: its link did not keep this auto-delete or expiring queue all the "
-    "time. If nobody else used the queue, RabbitMQ deleted it, and dropped its messages";
+constexpr char kUnusedAutoDelete[] =
+    "is an auto-delete queue without consumers, so it stays and can grow: delete it unless a "
+    "consumer will use it";
 
 // Returns the users that this node only admits from its own machine.
 absl::StatusOr<std::set<std::string>> ReadLoopbackUsers(Node& node) {
@@ -202,6 +202,7 @@ absl::Status Proof::ReadLengths(Totals* totals) const {
       if (!is_in && total.source) total.source = std::max(*total.source, queue.messages_delayed());
       total.is_known = total.is_known && queue.has_messages();
       if (is_in) total.is_consumed = queue.consumers() > 0;
+      if (is_in) total.can_grow = queue.auto_delete() && !total.is_consumed;
       total.is_stream = queue.type() == "stream";
     }
     return absl::OkStatus();
@@ -213,6 +214,7 @@ absl::Status Proof::ReadLengths(Totals* totals) const {
     Total& total = (*totals)[{queue.vhost, queue.name}];
     (is_in ? total.source : total.destination) = queue.ready;
     total.is_known = total.is_known && queue.ready.has_value();
+    if (!is_in) total.can_grow = queue.is_auto_delete && queue.consumers == 0;
     // RabbitMQ's length of a stream is seconds old, and includes its stored offsets.
     if (!is_in && queue.is_stream && !migration_->old().is_warren()) total.destination.reset();
   }
@@ -269,6 +271,28 @@ void Proof::AddLosses(const Total& before, const Total& after, bool has_clients,
   if (remain < had || row->note().empty()) row->set_dropped(had - remain);
 }
 
+absl::Status Proof::ReadContinuity() {
+  WARREN_ASSIGN_OR_RETURN(continuity_, Continuity::Read(*migration_));
+  return absl::OkStatus();
+}
+
+// Keeps a note that `row` has already.
+void Proof::AddNotes(const Totals::value_type& after, bool is_exact, bool has_clients,
+                     api::MigrationReport::Queue* row) const {
+  const auto& [key, total] = after;
+  const auto warn = [this, name = Describe("queue", key.first, key.second)](const auto& text) {
+    migration_->call().output().Warn(absl::StrCat(name, ": ", text));
+  };
+  const auto before = before_.find(key);
+  const bool compares = row->note().empty() && before != before_.end();
+  if (compares) row->set_note(Explain(before->second, total, is_exact));
+  if (!row->note().empty()) warn(row->note());
+  if (compares) AddLosses(before->second, total, has_clients, row);
+  if (!total.can_grow) return;
+  warn(kUnusedAutoDelete);
+  if (row->note().empty()) row->set_note(kUnusedAutoDelete);
+}
+
 absl::Status Proof::AddQueues(api::MigrationReport* report) const {
   WARREN_ASSIGN_OR_RETURN(const MovedCounts counts, AwaitMovedCounts(*migration_));
   Totals after;
@@ -294,16 +318,14 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
       continue;
     }
     if (total.source) row.set_left(*total.source);
-    const auto before = before_.find(key);
-    if (before == before_.end()) continue;
-    const bool has_lost_hold = counts.queues.contains(key) && counts.queues.at(key).held > 0;
-    row.set_note(has_lost_hold ? kLostHold : Explain(before->second, total, counts.is_exact));
-    if (!row.note().empty()) {
-      migration_->call().output().Warn(
-          absl::StrCat(Describe("queue", key.first, key.second), ": ", row.note()));
+    const auto counted = counts.queues.find(key);
+    const std::string doubt = continuity_.Doubt(
+        key, counted == counts.queues.end() ? MovedCounts::Queue() : counted->second);
+    if (!doubt.empty()) {
+      row.set_note(absl::StrCat("messages may be missing: ", doubt));
+      report->set_is_exact(false);
     }
-    if (has_lost_hold) report->set_is_exact(false);
-    if (!has_lost_hold) AddLosses(before->second, total, had_clients_ || has_clients, &row);
+    AddNotes({key, total}, counts.is_exact, had_clients_ || has_clients, &row);
   }
   return RequireNoneLeft(way_, *report);
 }

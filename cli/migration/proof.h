@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 
+#include "cli/migration/continuity.h"
 #include "cli/migration/migration.h"
 #include "proto/admin.pb.h"
 
@@ -26,6 +27,8 @@ class Proof {
   // Call before the remaining messages move. Returns FAILED_PRECONDITION for gaps in streams.
   static absl::StatusOr<Proof> Begin(const Migration* migration, Way way);
 
+  // Call when the last messages have moved, and before Conclude().
+  absl::Status ReadContinuity();
   // Applies --delete-user and --report, removes the migration, and prints the report. After an
   // error, the step can be repeated. Requires: the links are paused.
   absl::Status Conclude() const;
@@ -39,6 +42,7 @@ class Proof {
     uint64_t expected = 0;     // At least so many have been in the queue during the migration.
     bool is_consumed = false;  // At the destination.
     bool is_stream = false;
+    bool can_grow = false;  // At the destination, it is an auto-delete queue without consumers.
   };
   using Totals = std::map<std::pair<std::string, std::string>, Total>;
 
@@ -47,6 +51,8 @@ class Proof {
   // Sets `is_consumed`, and returns whether the destination may have clients.
   absl::StatusOr<bool> ReadClients(Totals* totals) const;
   absl::Status AddQueues(admin::v1::MigrationReport* report) const;
+  void AddNotes(const Totals::value_type& after, bool is_exact, bool has_clients,
+                admin::v1::MigrationReport::Queue* row) const;
   absl::Status AddStreams(admin::v1::MigrationReport* report) const;
   static std::string Explain(const Total& before, const Total& after, bool is_exact);
   static void AddLosses(const Total& before, const Total& after, bool has_clients,
@@ -55,6 +61,7 @@ class Proof {
   const Migration* migration_;
   Way way_;
   Totals before_;
+  Continuity continuity_;
   bool had_clients_ = true;  // At the destination.
 };
 

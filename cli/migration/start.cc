@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "cli/definitions_upload.h"
 #include "cli/migration/back_policies.h"
+#include "cli/migration/continuity.h"
 #include "cli/migration/json_fields.h"
 #include "cli/migration/kept_settings.h"
 #include "cli/migration/migration.h"
@@ -81,6 +82,7 @@ absl::Status StartMigration(Migration& migration) {
   WARREN_ASSIGN_OR_RETURN(json::value definitions, migration.old().ReadDefinitions());
   WARREN_RETURN_IF_ERROR(KeepSettings(migration.old(), &definitions));
   WARREN_RETURN_IF_ERROR(RestorePolicies(migration, &definitions));
+  WARREN_ASSIGN_OR_RETURN(const auto linked, Continuity::ReadLinked(migration));
   json::array upstreams;
   for (const json::value& each : ListOf(definitions, "vhosts")) {
     const std::string vhost = TextOf(each, "name");
@@ -102,6 +104,7 @@ absl::Status StartMigration(Migration& migration) {
   Call& call = migration.call();
   WARREN_RETURN_IF_ERROR(ImportDefinitions(call, json::serialize(definitions), api::Piece()));
   WARREN_RETURN_IF_ERROR(ClearDefaultPolicies(call, definitions));
+  Continuity::Watch(migration, definitions, linked);
   Proof::RecordTotals(migration, Proof::Way::kIn);
   WARREN_RETURN_IF_ERROR(AwaitAutoDeleteQueues(migration));
   WARREN_RETURN_IF_ERROR(CopyStreams(migration, StreamWay::kIn, StreamExtent::kToNow));

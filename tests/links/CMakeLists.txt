@@ -14,6 +14,10 @@ if(WARREN_TOOLS AND NOT WARREN_FUZZ AND TARGET warrend AND TARGET warrenctl)
     COMMAND Python3::Interpreter -m tests.links.moves --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(moves PROPERTIES TIMEOUT 600 LABELS scenarios)
+  add_test(NAME vanishing_queues
+    COMMAND Python3::Interpreter -m tests.links.vanishing_queues --bin $<TARGET_FILE_DIR:warrend>
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(vanishing_queues PROPERTIES TIMEOUT 600 LABELS scenarios)
   add_test(NAME moved_streams
     COMMAND Python3::Interpreter -m tests.links.moved_streams --bin $<TARGET_FILE_DIR:warrend>
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

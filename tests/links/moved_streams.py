@@ -214,7 +214,7 @@ class StreamsTest(migration.MigrationTest):
 
         self.api("POST", "definitions", {"queues": [migration.queue("jobs")]})
         self.migrate("start")
-        self.assertIn("1 messages in this cluster meanwhile", self.refusal_after("abort", "/api/exchanges", publish))
+        self.assertIn("1 messages in this cluster meanwhile", self.refusal_after("abort", "/api/bindings", publish))
 
     def test_an_advertised_address_of_this_cluster_is_not_taken_for_the_old_one(self):
         advertised = {"stream.advertised_host": "127.0.0.1", "stream.advertised_port": self.new.stream_port}

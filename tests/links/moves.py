@@ -244,20 +244,6 @@ class WarrenTest(MoveTest):
     def test_an_expired_queue_gets_its_bindings_again(self):
         self.check_an_expired_queue_gets_its_bindings_again()
 
-    def test_check_and_the_proof_name_a_queue_that_expired_while_its_link_was_stopped(self):
-        self.api("POST", "definitions", {"queues": [queue(name, expires=600000) for name in ("lost", "kept")]})
-        self.assertIn(("differs", "queue 'lost' in vhost '/'"), self.findings(0))
-        self.migrate("start")
-        self.await_links("running")
-        self.new.ctl("pause_upstream", "warren-migration")
-        self.await_links("paused")
-        self.api("DELETE", "queues/%2F/lost")
-        self.migrate("start")
-        self.await_links("running")
-        report = json.loads(self.migrate("abort", "--formatter", "json").stdout)
-        noted = {row["name"] for row in report["queues"] if row["note"].startswith("messages may be missing")}
-        self.assertEqual((noted, report["is_exact"]), ({"lost"}, False))
-
     def test_back_binds_a_queue_again_that_has_expired_before_its_consumer_moved(self):
         self.new.ctl("import_definitions", stdin=json.dumps({
             "exchanges": [exchange("feed")], "queues": [queue("session", "quorum", expires=600000)],
@@ -457,39 +443,6 @@ class RabbitMqTest(MoveTest):
         self.new.ctl("clear_parameter", "federation-upstream", "warren-migration")
         client = self.connect(self.new)
         await_that(lambda: self.length(client, "last") == 500, "the backlog is here")
-
-    def test_the_proof_names_an_auto_delete_queue_that_ended_with_its_paused_link(self):
-        self.api("POST", "definitions", {"queues": [queue("events", auto_delete=True)]})
-        first = self.consume(self.old, "events")
-        self.migrate("start")
-        second = self.consume(self.new, "events", prefetch=1)
-        self.fill(self.new, "events", [b"1", b"2"])  # So no consumer waits for the link.
-        first.close()
-        self.fill(self.old, "events", [b"3"])
-        await_that(lambda: self.moved("in", "events") == 1, "the link is the last consumer")
-        self.new.ctl("pause_upstream", "warren-migration")
-        await_that(lambda: self.old.api("GET", "/queues/%2F/events")[0] == 404, "RabbitMQ has deleted the queue")
-        second.close()
-        self.assertIn("'events' in vhost '/': messages may be missing", self.migrate("abort").stderr)
-
-    def test_the_proof_names_an_auto_delete_queue_that_was_deleted_under_its_link(self):
-        def held():
-            records = [row["value"] for row in self.new.rows("list_global_parameters") if "-moved-" in row["name"]]
-            return {name for record in records for name in record.get("held", {})}
-
-        names = {"lost", "kept"}
-        self.api("POST", "definitions", {"queues": [queue(name, auto_delete=True) for name in names]})
-        for name in names:
-            self.consume(self.old, name)
-        self.migrate("start")
-        await_that(lambda: names <= held(), "both queues are kept")
-        self.api("DELETE", "queues/%2F/lost")
-        await_that(lambda: self.old.api("GET", "/queues/%2F/lost")[0] == 200, "the link has declared it again")
-        ended = self.migrate("abort", "--formatter", "json")
-        self.assertIn("'lost' in vhost '/': messages may be missing", ended.stderr)
-        report = json.loads(ended.stdout)
-        noted = {row["name"] for row in report["queues"] if row["note"].startswith("messages may be missing")}
-        self.assertEqual((noted & names, report["is_exact"]), ({"lost"}, False))
 
     def test_quorum_queues_of_version_3_get_no_delivery_limit(self):
         if not self.api("GET", "overview")["rabbitmq_version"].startswith("3."):

@@ -1,0 +1,176 @@
+#include "cli/migration/continuity.h"
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+#include "base/crc32c.h"
+#include "base/status_macros.h"
+#include "cli/migration/json_fields.h"
+
+namespace warren::cli {
+namespace {
+
+namespace api = admin::v1;
+namespace json = boost::json;
+
+// `queue` is a row of the management API's list.
+bool GetsALink(const json::value& queue) {
+  return !TextOf(queue, "name").starts_with("amq.") && !IsTrue(queue, "exclusive") &&
+         TextOf(queue, "type") != "stream" &&
+         FieldOf(FieldOf(queue, "arguments"), "x-internal-purpose").is_null();
+}
+
+Continuity::Key KeyOfRow(const json::value& queue) {
+  return {TextOf(queue, "vhost"), TextOf(queue, "name")};
+}
+
+// The pid has the form <LEADER.GROUP>, and the id of a group is never used again.
+uint64_t IdentityOf(const api::Queue& queue) {
+  return uint64_t{base::Crc32c(queue.pid().substr(queue.pid().rfind('.') + 1))} + 1;
+}
+
+json::value RowOfOwnQueue(const api::Queue& queue) {
+  boost::system::error_code ignored;
+  return json::object{{"vhost", queue.vhost()},
+                      {"name", queue.name()},
+                      {"type", queue.type()},
+                      {"durable", queue.durable()},
+                      {"auto_delete", queue.auto_delete()},
+                      {"arguments", json::parse(queue.arguments().text(), ignored)},
+                      {"effective_policy_definition",
+                       json::parse(queue.effective_policy_definition().text(), ignored)}};
+}
+
+bool RowExpires(const json::value& queue) {
+  return !FieldOf(FieldOf(queue, "arguments"), "x-expires").is_null() ||
+         !FieldOf(FieldOf(queue, "effective_policy_definition"), "expires").is_null();
+}
+
+// A queue that is not durable ends with its node.
+bool CanDeleteItself(const json::value& queue) {
+  return IsTrue(queue, "auto_delete") || !IsTrue(queue, "durable") || RowExpires(queue);
+}
+
+absl::Status BindToWatchExchange(const OldCluster& old, const std::set<Continuity::Key>& queues) {
+  if (queues.empty()) return absl::OkStatus();
+  json::array exchanges;
+  json::array bindings;
+  for (const auto& [vhost, name] : queues) {
+    if (exchanges.empty() || TextOf(exchanges.back(), "vhost") != vhost) {
+      exchanges.push_back(json::object{{"vhost", vhost},
+                                       {"name", kWatchExchange},
+                                       {"type", "fanout"},
+                                       {"durable", true},
+                                       {"auto_delete", false},
+                                       {"internal", true},
+                                       {"arguments", json::object()}});
+    }
+    bindings.push_back(json::object{{"vhost", vhost},
+                                    {"source", kWatchExchange},
+                                    {"destination", name},
+                                    {"destination_type", "queue"},
+                                    {"routing_key", ""},
+                                    {"arguments", json::object()}});
+  }
+  return old.Send("POST", "/api/definitions",
+                  json::serialize(json::object{{"exchanges", exchanges}, {"bindings", bindings}}));
+}
+
+}  // namespace
+
+bool CanExpire(const api::Queue& queue) { return RowExpires(RowOfOwnQueue(queue)); }
+
+absl::StatusOr<std::set<Continuity::Key>> Continuity::ReadLinked(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  std::set<Key> linked;
+  for (const api::Queue& queue : queues) linked.emplace(queue.vhost(), queue.name());
+  return linked;
+}
+
+// RabbitMQ reports the policy of a new queue late, so the queue here counts too.
+absl::Status Continuity::ReadQueues(const Migration& migration) {
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> own, migration.ReadQueues());
+  for (const api::Queue& queue : own) {
+    const json::value row = RowOfOwnQueue(queue);
+    if (!GetsALink(row)) continue;
+    here_[KeyOfRow(row)] = IdentityOf(queue);
+    if (CanDeleteItself(row)) can_delete_itself_.insert(KeyOfRow(row));
+  }
+  WARREN_ASSIGN_OR_RETURN(const json::array theirs, migration.old().List("/api/queues"));
+  for (const json::value& row : theirs) {
+    if (!GetsALink(row)) continue;
+    there_.insert(KeyOfRow(row));
+    if (CanDeleteItself(row)) can_delete_itself_.insert(KeyOfRow(row));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Continuity::Mark(const Migration& migration, const json::value& definitions,
+                              const std::set<Key>& linked) {
+  WARREN_RETURN_IF_ERROR(ReadQueues(migration));
+  WARREN_ASSIGN_OR_RETURN(MovedCounts counts, ReadMovedCounts(migration));
+  for (const json::value& each : ListOf(definitions, "queues")) {
+    const Key key = KeyOfRow(each);
+    if (linked.contains(key) || !here_.contains(key)) continue;
+    MovedCounts::Queue& queue = counts.queues[key];
+    if (queue.found > 0) continue;  // It has only ended in this cluster.
+    queue.found = 1;
+    if (!can_delete_itself_.contains(key)) continue;
+    queue.marked = here_.at(key);
+    if (there_.contains(key)) marked_by_step_.insert(key);
+  }
+  // In this order, a failure leaves a queue in doubt only if its mark may be missing.
+  const absl::Status bound = BindToWatchExchange(migration.old(), marked_by_step_);
+  if (!bound.ok()) {
+    for (const Key& key : marked_by_step_) counts.queues[key].marked = 0;
+  }
+  WARREN_RETURN_IF_ERROR(StoreFoundQueues(migration, counts));
+  return bound;
+}
+
+void Continuity::Watch(const Migration& migration, const json::value& definitions,
+                       const std::set<Key>& linked) {
+  const absl::Status marked = Continuity().Mark(migration, definitions, linked);
+  if (marked.ok()) return;
+  migration.call().output().Warn(absl::StrCat(
+      "the proof will not be exact for queues that can delete themselves: ", marked.message()));
+}
+
+absl::StatusOr<Continuity> Continuity::Read(const Migration& migration) {
+  Continuity continuity;
+  continuity.is_returning_ =
+      migration.direction() == Migration::Direction::kBack && !migration.is_aborting();
+  WARREN_RETURN_IF_ERROR(continuity.ReadQueues(migration));
+  WARREN_ASSIGN_OR_RETURN(const json::array bindings, migration.old().List("/api/bindings"));
+  for (const json::value& each : bindings) {
+    const std::string source = TextOf(each, "source");
+    const Key key(TextOf(each, "vhost"), TextOf(each, "destination"));
+    if (source == kWatchExchange) continuity.marked_by_step_.insert(key);
+    if (source.starts_with(kDeclaredExchangePrefix)) continuity.marked_by_link_.insert(key);
+  }
+  return continuity;
+}
+
+std::string Continuity::Doubt(const Key& key, const MovedCounts::Queue& counts) const {
+  const uint64_t lives = counts.found + counts.declared;
+  if (!there_.contains(key)) {
+    return lives == 0 ? "" : "the other cluster has deleted this queue, with any messages in it";
+  }
+  if (lives > 1 || (counts.marked > 0 && !marked_by_step_.contains(key))) {
+    return "the other cluster has deleted this queue, with any messages in it, and could not route "
+           "to it until it was declared again";
+  }
+  const auto here = here_.find(key);
+  // On the way back, its publishers are the last to leave this cluster.
+  if (is_returning_ && counts.marked > 0 && (here == here_.end() || here->second != counts.marked))
+    return "this cluster has deleted or replaced this queue, and could not route to it meanwhile";
+  if (here == here_.end()) return "";
+  const bool is_marked = counts.marked > 0 || (counts.found == 0 && marked_by_link_.contains(key));
+  if (is_marked || !can_delete_itself_.contains(key)) return "";
+  return "this queue can delete itself, and the migration has not watched it all the time";
+}
+
+}  // namespace warren::cli

@@ -1,0 +1,164 @@
+"""Queues that delete themselves during a migration. The tests delete a queue in place of its expiry."""
+
+import json
+
+from tests.harness import runner
+from tests.harness.waiting import await_that
+from tests.links import moves
+from tests.links.clusters import WITH_RABBITMQ, start_rabbitmq
+from tests.links.migration import policy, queue
+from tests.links.moves import binding, exchange
+
+LONG = 3_600_000
+
+
+class VanishingTest(moves.MoveTest):
+    expects_final_counts = False  # An overloaded node may store them later than the proof waits.
+
+    def define_here(self, **definitions):
+        self.new.ctl("import_definitions", stdin=json.dumps(definitions))
+
+    def exists(self, name):
+        return self.old.api("GET", f"/queues/%2F/{name}")[0] == 200
+
+    def await_bound(self, source):
+        def is_bound():
+            status, bindings = self.old.api("GET", f"/exchanges/%2F/{source}/bindings/source")
+            return status == 200 and bindings
+        await_that(is_bound, f"the link has bound its queue to {source}")
+
+    def pause(self):
+        self.new.ctl("pause_upstream", "warren-migration")
+        await_that(lambda: {row["status"] for row in self.new.rows("federation_status")} == {"paused"}, "paused links")
+
+    def end(self, step):
+        """Returns the queues in doubt, and all notes."""
+        await_that(lambda: not any(row["port"] for row in self.new.rows("list_connections", "port")), "no clients")
+        ended = self.migrate(step, "--formatter", "json")
+        report = json.loads(ended.stdout)
+        notes = {row["name"]: row["note"] for row in report["queues"]}
+        doubted = {name for name, note in notes.items() if note.startswith("messages may be missing")}
+        if doubted or self.expects_final_counts:
+            self.assertEqual(report["is_exact"], not doubted, notes)
+        for name in doubted:
+            self.assertIn(f"'{name}' in vhost '/': {notes[name]}", ended.stderr)
+        self.assertEqual([each["name"] for each in self.api("GET", "exchanges") if "migration" in each["name"]], [])
+        return doubted, notes
+
+    def check_queues_that_vanished_while_their_links_were_paused(self):
+        expiring = [queue(name, expires=LONG) for name in ("kept", "by-link", "by-application", "gone")]
+        self.api("POST", "definitions", {"queues": [*expiring, queue("by-policy"), queue("late"), queue("plain")],
+                                         "policies": [policy("by-policy", {"expires": LONG})]})
+        self.assertIn(("differs", "queue 'kept' in vhost '/'"), self.findings(0))
+        self.migrate("start")
+        self.pause()
+        for name in ("by-link", "by-application", "by-policy", "gone"):
+            self.api("DELETE", f"queues/%2F/{name}")
+        self.new.ctl("delete_queue", "gone")
+        self.api("POST", "definitions", {"queues": [queue("by-application", expires=LONG), queue("by-policy")],
+                                         "policies": [policy("late", {"expires": LONG})]})
+        self.migrate("start")
+        await_that(lambda: self.exists("by-link"), "the link has declared its queue")
+
+        doubted, notes = self.end("abort")
+
+        self.assertEqual(doubted, {"by-link", "by-application", "by-policy", "gone", "late"})
+        self.assertIn("has not watched it", notes["late"])
+
+    def check_queues_that_vanished_after_back(self):
+        self.define_here(queues=[queue("kept", "quorum", expires=LONG), queue("there", "quorum", expires=LONG),
+                                 queue("here", expires=LONG), queue("brief", auto_delete=True)],
+                         exchanges=[exchange("feed")], bindings=[binding("feed", "brief")])
+        self.fill(self.new, "kept", [b"1"])
+        await_that(lambda: not any(row["port"] for row in self.new.rows("list_connections", "port")), "no clients")
+        self.assertIn("'kept' in vhost '/' could expire there", self.migrate("back").stdout)
+        self.assertEqual(self.drain(self.old, "kept"), [])
+        self.new.ctl("delete_queue", "here")
+        self.define_here(queues=[queue("here", expires=LONG)])
+        for name in ("there", "brief"):
+            self.api("DELETE", f"queues/%2F/{name}")
+        self.await_bound("feed")
+
+        self.assertEqual(self.end("finish")[0], {"there", "here", "brief"})
+        self.assertEqual(self.drain(self.old, "kept"), [b"1"])
+
+    def check_queues_that_have_lasted(self):
+        self.api("POST", "definitions", {"queues": [queue("old", expires=LONG), queue("unused", auto_delete=True)]})
+        self.migrate("start")
+        self.define_here(queues=[queue("new", expires=LONG)])
+        self.await_bound("warren-migration-declared.new")
+        self.pause()
+        self.migrate("start")
+        self.await_links("running")
+
+        doubted, notes = self.end("finish")
+
+        self.assertEqual(doubted, set())
+        self.assertEqual([name for name, note in notes.items() if "can grow" in note], ["unused"])
+
+    def check_a_declared_queue_gets_its_bindings(self):
+        self.migrate("start")
+        self.define_here(queues=[queue("session", expires=LONG)])
+        await_that(lambda: self.exists("session"), "the link has declared its queue")
+        self.pause()  # So the queue is there without its binding, as after a failure between the two steps.
+        self.define_here(exchanges=[{**exchange(name), "auto_delete": True} for name in ("first", "second")],
+                         bindings=[binding("first", "session")])
+        self.migrate("start")
+        self.await_bound("first")
+        self.define_here(bindings=[binding("second", "session")])
+        self.await_bound("second")
+
+
+class WarrenTest(VanishingTest):
+    def setUp(self):
+        self.old = self.start_node("old", management=True)
+        self.new = self.start_node("new")
+
+    test_the_proof_names_queues_that_vanished_while_their_links_were_paused = \
+        VanishingTest.check_queues_that_vanished_while_their_links_were_paused
+    test_the_proof_names_queues_that_vanished_after_back = VanishingTest.check_queues_that_vanished_after_back
+    test_the_proof_is_exact_for_queues_that_have_lasted = VanishingTest.check_queues_that_have_lasted
+    test_a_declared_queue_gets_its_bindings = VanishingTest.check_a_declared_queue_gets_its_bindings
+
+
+class RabbitMqTest(WarrenTest):
+    """With one RabbitMQ for all tests, because it needs seconds to start."""
+
+    only_if_named = WITH_RABBITMQ
+    expects_final_counts = True
+
+    @classmethod
+    def setUpClass(cls):
+        cls.old = start_rabbitmq(cls.enterClassContext, lambda _: {}, [], management=True)
+
+    def setUp(self):
+        self.await_api()
+        for kind in ("queues", "policies", "exchanges"):  # Of the previous test.
+            for each in self.api("GET", f"{kind}/%2F"):
+                if each["name"] and not each["name"].startswith("amq."):
+                    self.old.api("DELETE", f"/{kind}/%2F/{each['name']}")
+        self.new = self.start_node("new")
+
+    def test_the_proof_names_an_auto_delete_queue_that_ended_with_its_paused_link(self):
+        self.api("POST", "definitions", {"queues": [queue("events", auto_delete=True)]})
+        first = self.consume(self.old, "events")
+        self.migrate("start")
+        first.close()
+        self.pause()
+        await_that(lambda: not self.exists("events"), "RabbitMQ has deleted the queue")
+        self.assertEqual(self.end("abort")[0], {"events"})
+
+    def test_auto_delete_queues_that_end_in_order_leave_the_proof_exact(self):
+        self.api("POST", "definitions", {"queues": [queue("events", auto_delete=True)]})
+        first = self.consume(self.old, "events")
+        self.migrate("start")
+        first.close()
+        self.define_here(queues=[queue("temporary", auto_delete=True)])
+        await_that(lambda: self.status().get("temporary", {}).get("link") == "running", "the link keeps its queue")
+        self.new.ctl("delete_queue", "temporary")
+        await_that(lambda: not self.exists("temporary"), "the queue has ended with its link")
+        self.assertEqual(self.end("finish")[0], set())
+
+
+if __name__ == "__main__":
+    runner.main()
