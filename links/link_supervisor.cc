@@ -5,10 +5,14 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <condition_variable>
+#include <deque>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <thread>
 #include <utility>
 
@@ -36,6 +40,8 @@ constexpr absl::Duration kUpdateTimeout = absl::Seconds(1);
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
 constexpr absl::Duration kStopAllTimeout = absl::Seconds(6);
 constexpr absl::Duration kCloseTimeout = absl::Seconds(1);
+constexpr size_t kHandshakesMax = 32;
+constexpr std::chrono::seconds kHandshakeTurn(2);
 
 class AsioTimer final : public Timer {
  public:
@@ -56,6 +62,52 @@ class AsioTimer final : public Timer {
  private:
   asio::steady_timer timer_;
   std::shared_ptr<base::Callback<void()>> task_;
+};
+
+// Limits the handshakes with each server. Thousands at once exceed the timeouts of both sides, and
+// so do their retries. A slow handshake gives up its turn, so a silent server delays links little.
+class HandshakeQueue {
+ public:
+  using Connection = amqp::client::Connection;
+  explicit HandshakeQueue(asio::io_context* context) : context_(context) {}
+
+  void Open(const amqp::client::ConnectionOptions& options, Connection::OnOpened opened) {
+    const Address address(options.host, options.port);
+    servers_[address].waiting.emplace_back(options, std::move(opened));
+    Advance(address);
+  }
+
+ private:
+  using Address = std::pair<std::string, uint16_t>;
+  struct Server {
+    size_t turns = 0;
+    std::deque<std::pair<amqp::client::ConnectionOptions, Connection::OnOpened>> waiting;
+  };
+
+  void Advance(const Address& address) {
+    Server& server = servers_[address];
+    if (server.turns == 0 && server.waiting.empty()) {
+      servers_.erase(address);
+      return;
+    }
+    if (server.turns == kHandshakesMax || server.waiting.empty()) return;
+    auto next = std::move(server.waiting.front());
+    server.waiting.pop_front();
+    ++server.turns;
+    const auto turn = std::make_shared<asio::steady_timer>(*context_, kHandshakeTurn);
+    turn->async_wait([this, address, turn](const boost::system::error_code&) {
+      --servers_[address].turns;
+      Advance(address);
+    });
+    Connection::Open(context_, next.first,
+                     [turn, opened = std::move(next.second)](auto connection) mutable {
+                       turn->cancel();
+                       opened(std::move(connection));
+                     });
+  }
+
+  asio::io_context* const context_;
+  std::map<Address, Server> servers_;
 };
 
 // Has two threads. The watcher reads the definitions from the catalog; it may wait for shards. The
@@ -150,8 +202,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
             },
             .connect =
                 [this](const Target& to, Connection::OnOpened opened) {
-                  if (!to.is_local)
-                    return Connection::Open(&context_, to.options, std::move(opened));
+                  if (!to.is_local) return handshakes_.Open(to.options, std::move(opened));
                   Connection::Open(&context_, to.options,
                                    OpenInProcess(&context_, platform_.broker, to.acts_for),
                                    std::move(opened));
@@ -300,6 +351,7 @@ class LinkSupervisorImpl final : public LinkSupervisor {
   AsioTimer beat_timer_{&context_};
   LinkLease lease_;
   LinkSet links_;
+  HandshakeQueue handshakes_{&context_};
   bool serves_ = false;
   std::set<std::string> disabled_components_;
   bool is_stopped_ = false;

@@ -3,6 +3,8 @@
 import collections
 import contextlib
 import json
+import socket
+import time
 
 from tests.harness import runner
 from tests.harness.definitions import ADMIN
@@ -128,6 +130,18 @@ class WarrenTest(MigrationTest):
         rows = json.loads(self.migrate("check", "--formatter", "json").stdout)
         self.assertEqual({row["subject"].split("'")[1] for row in rows if "order of each key" in str(row)},
                          {prefix + kind for kind in kinds[:2] for prefix in ("", "late-")})
+
+    def test_links_take_turns_to_connect(self):
+        with socket.create_server(("127.0.0.1", 0), backlog=128) as silent:
+            silent.settimeout(TIMEOUT)
+            upstream = {"uri": f"amqp://127.0.0.1:{silent.getsockname()[1]}", "all-queues": "on-demand"}
+            began = time.monotonic()
+            self.new.ctl("import_definitions", stdin=json.dumps({
+                "queues": [queue(f"q{number}") for number in range(40)],
+                "parameters": [{"vhost": "/", "component": "federation-upstream", "name": "all", "value": upstream}]}))
+            for _ in range(40):
+                self.enterContext(silent.accept()[0])
+            self.assertGreaterEqual(time.monotonic() - began, 2)  # A slower machine only makes it longer.
 
     def test_check_reports_and_changes_nothing(self):
         self.api("POST", "definitions", {"parameters": [SHOVEL], "queues": [
