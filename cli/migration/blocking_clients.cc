@@ -1,9 +1,12 @@
 #include "cli/migration/blocking_clients.h"
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/json/parse.hpp>
 #include <chrono>
+#include <functional>
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -24,6 +27,7 @@ using boost::asio::io_context;
 
 constexpr std::chrono::seconds kAnswerTimeout(120);  // A large cluster lists its queues slowly.
 constexpr size_t kBodyBytesMax = size_t{1} << 30;
+constexpr size_t kProbesAtOnce = 16;  // Each needs a channel, which operators may have limited.
 
 // Calls start(callback), and runs the event loop until the callback has received its result.
 template <typename Result, typename Start>
@@ -38,19 +42,50 @@ absl::StatusOr<Result> RunUntilAnswered(io_context* context, Start start) {
   return std::move(**result);
 }
 
-ProbedCounts Probe(io_context* context, client::Channel& channel, const QueueProbe& queue) {
+// `channel` is alive while it calls back.
+void Probe(client::Channel* channel, const QueueProbe& queue,
+           const std::function<void(const ProbedCounts&)>& done) {
   client::QueueSpec spec(queue.name);
   spec.passive = true;
-  const auto declared = RunUntilAnswered<client::Reply>(
-      context, [&](auto done) { channel.DeclareQueue(spec, std::move(done)); });
-  if (!declared.ok()) return {};
-  if (declared->messages > 0 || !queue.confirms_zero)
-    return {.ready = declared->messages, .consumers = declared->consumers};
-  const auto got = RunUntilAnswered<std::optional<client::Delivery>>(context, [&](auto done) {
-    channel.Get(queue.name, client::AckMode::kManual, std::move(done));
+  channel->DeclareQueue(spec, [=](const absl::StatusOr<client::Reply>& declared) {
+    if (!declared.ok()) return done({});
+    if (declared->messages > 0 || !queue.confirms_zero)
+      return done({.ready = declared->messages, .consumers = declared->consumers});
+    const auto answered = [done, consumers = declared->consumers](const auto& got) {
+      if (!got.ok()) return done({});
+      done({.ready = got->has_value() ? 1 : 0, .consumers = consumers});
+    };
+    channel->Get(queue.name, client::AckMode::kManual, answered);
   });
-  if (!got.ok()) return {};
-  return {.ready = got->has_value() ? 1 : 0, .consumers = declared->consumers};
+}
+
+// Asks as many of `queues` at once as it gets channels. Those without an answer stay unknown.
+std::vector<ProbedCounts> ProbeSome(io_context* context, client::Connection& connection,
+                                    std::span<const QueueProbe> queues,
+                                    std::vector<std::shared_ptr<client::Channel>>* channels) {
+  // The server closes a channel after each error.
+  std::erase_if(*channels, [](const auto& channel) { return !channel->is_open(); });
+  while (channels->size() < queues.size()) {
+    const auto opened = RunUntilAnswered<std::shared_ptr<client::Channel>>(
+        context, [&](auto done) { connection.OpenChannel(std::move(done)); });
+    if (!opened.ok()) break;
+    channels->push_back(*opened);
+  }
+  if (channels->empty()) return std::vector<ProbedCounts>(queues.size());
+  queues = queues.first(std::min(queues.size(), channels->size()));  // See channel_max.
+  const auto counts = std::make_shared<std::vector<ProbedCounts>>(queues.size());
+  const auto pending = std::make_shared<size_t>(queues.size());
+  const auto ask = [&](auto done) {
+    for (size_t i = 0; i < queues.size(); ++i) {
+      Probe((*channels)[i].get(), queues[i], [counts, pending, done, i](const ProbedCounts& found) {
+        (*counts)[i] = found;
+        if (--*pending == 0) done(true);
+      });
+    }
+  };
+  if (RunUntilAnswered<bool>(context, ask).ok()) return *counts;
+  for (const auto& channel : *channels) channel->Close(nullptr);  // Some still wait.
+  return *counts;
 }
 
 }  // namespace
@@ -109,13 +144,12 @@ absl::StatusOr<std::vector<ProbedCounts>> CountReadyMessages(
   WARREN_ASSIGN_OR_RETURN(const auto connection,
                           RunUntilAnswered<std::shared_ptr<client::Connection>>(&context, open));
   std::vector<ProbedCounts> counts;
-  absl::StatusOr<std::shared_ptr<client::Channel>> channel;
-  for (const QueueProbe& queue : queues) {
-    if (!channel.ok() || !(*channel)->is_open()) {  // The server closes it after each error.
-      channel = RunUntilAnswered<std::shared_ptr<client::Channel>>(
-          &context, [&](auto done) { connection->OpenChannel(std::move(done)); });
-    }
-    counts.push_back(channel.ok() ? Probe(&context, **channel, queue) : ProbedCounts());
+  std::vector<std::shared_ptr<client::Channel>> channels;
+  while (counts.size() < queues.size()) {
+    const auto next = std::span(queues).subspan(
+        counts.size(), std::min(kProbesAtOnce, queues.size() - counts.size()));
+    const std::vector<ProbedCounts> found = ProbeSome(&context, *connection, next, &channels);
+    counts.insert(counts.end(), found.begin(), found.end());
   }
   const auto close = [&](auto done) { connection->Close([done] { done(true); }); };
   WARREN_RETURN_IF_ERROR(RunUntilAnswered<bool>(&context, close).status());
