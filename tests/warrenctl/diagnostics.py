@@ -1,5 +1,6 @@
 """Tests of commands that scripts and courses for RabbitMQ use."""
 
+import os
 import pathlib
 import subprocess
 import tempfile
@@ -54,8 +55,10 @@ class DiagnosticsTest(unittest.TestCase):
         node = Node("detached")
         self.addCleanup(node.close)
         words = [word for key, value in node.settings.items() for word in ("--set", f"{key}={value}")]
-        subprocess.run([*node.command, "-detached", *words], check=True, capture_output=True, timeout=TIMEOUT)
-        node.ctl("await_startup")
+        # Without a file, the node would take the cookie of an installed RabbitMQ, and listen on its port for peers.
+        subprocess.run([*node.command, "-detached", "--config", os.devnull, *words], check=True, capture_output=True,
+                       timeout=TIMEOUT)
+        node.ctl("await_startup", "--timeout", str(TIMEOUT))
         node.ctl("stop")
         self.assertIn("server.ready", pathlib.Path(node.data, "log-files", "warren.log").read_text(encoding="utf-8"))
 
