@@ -254,6 +254,7 @@ class RabbitMqTest(MigrationTest):
         self.check_abort()
 
     def test_check_names_a_stream(self):
+        await_that(lambda: self.api("GET", "nodes")[0].get("enabled_plugins"), "RabbitMQ reports its plugins")
         self.new = self.start_node("new")
         self.api("POST", "definitions", {"queues": [queue("log", "stream")]})
         self.addCleanup(self.api, "DELETE", "queues/%2F/log")
