@@ -117,7 +117,7 @@ absl::Status Continuity::Mark(const Migration& migration, const json::value& def
     if (linked.contains(key) || !here_.contains(key)) continue;
     MovedCounts::Queue& queue = counts.queues[key];
     if (queue.found > 0) continue;  // It has only ended in this cluster.
-    queue.found = 1;
+    queue.found = here_.at(key);
     if (!can_delete_itself_.contains(key)) continue;
     queue.marked = here_.at(key);
     if (there_.contains(key)) marked_by_step_.insert(key);
@@ -155,7 +155,7 @@ absl::StatusOr<Continuity> Continuity::Read(const Migration& migration) {
 }
 
 std::string Continuity::Doubt(const Key& key, const MovedCounts::Queue& counts) const {
-  const uint64_t lives = counts.found + counts.declared;
+  const uint64_t lives = (counts.found > 0 ? 1 : 0) + counts.declared;
   if (!there_.contains(key)) {
     return lives == 0 ? "" : "the other cluster has deleted this queue, with any messages in it";
   }
@@ -167,6 +167,10 @@ std::string Continuity::Doubt(const Key& key, const MovedCounts::Queue& counts) 
   // On the way back, its publishers are the last to leave this cluster.
   if (is_returning_ && counts.marked > 0 && (here == here_.end() || here->second != counts.marked))
     return "this cluster has deleted or replaced this queue, and could not route to it meanwhile";
+  // A lost disk replaces its classic queues, and recover_majority deletes them.
+  const bool has_ended = here == here_.end() ? counts.marked == 0 : here->second != counts.found;
+  if (has_ended && counts.found > 0 && (is_returning_ || counts.in > 0))
+    return "this cluster has lost, deleted or replaced this queue, with any messages in it";
   if (here == here_.end()) return "";
   const bool is_marked = counts.marked > 0 || (counts.found == 0 && marked_by_link_.contains(key));
   if (is_marked || !can_delete_itself_.contains(key)) return "";

@@ -120,6 +120,24 @@ class WarrenTest(VanishingTest):
     test_the_proof_is_exact_for_queues_that_have_lasted = VanishingTest.check_queues_that_have_lasted
     test_a_declared_queue_gets_its_bindings = VanishingTest.check_a_declared_queue_gets_its_bindings
 
+    def test_the_proof_names_queues_that_were_lost_here_with_moved_messages(self):
+        """A lost disk replaces a classic queue, and recover_majority deletes it."""
+        names = ("kept", "replaced", "deleted")
+        self.api("POST", "definitions", {"queues": [queue(name) for name in (*names, "unused")]})
+        self.migrate("start")
+        for name in names:
+            self.fill(self.old, name, [b"1"])
+            consumer = self.consume(self.new, name)
+            self.receive(consumer)
+            consumer.close()
+        await_that(lambda: all(self.moved("in", name) for name in names), "the counts are stored")
+        self.pause()
+        for name in ("replaced", "deleted", "unused"):
+            self.new.ctl("delete_queue", name)
+        self.define_here(queues=[queue("replaced"), queue("unused")])
+
+        self.assertEqual(self.end("abort")[0], {"replaced", "deleted"})
+
 
 class RabbitMqTest(WarrenTest):
     """With one RabbitMQ for all tests, because it needs seconds to start."""
