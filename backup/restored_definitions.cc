@@ -1,5 +1,6 @@
 #include "backup/restored_definitions.h"
 
+#include <boost/json/serialize.hpp>
 #include <type_traits>
 #include <variant>
 
@@ -8,6 +9,7 @@
 #include "base/status_macros.h"
 #include "cluster/catalog/mirror.h"
 #include "cluster/parameters/component.h"
+#include "cluster/parameters/json_text.h"
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/shovel.h"
 #include "cluster/parameters/upstream.h"
@@ -49,6 +51,16 @@ absl::Status PauseLink(cluster::Step& step) {
   return absl::OkStatus();
 }
 
+// A migration may have moved messages after the backup: see docs/formats/moved-counts.md.
+void MarkMovedCountsIncomplete(cluster::Step& step) {
+  auto* const put = std::get_if<cluster::PutGlobalParameter>(&step);
+  if (put == nullptr || !put->parameter.name.starts_with("warren-migration-moved-")) return;
+  boost::json::value record = cluster::ParseStoredJson(put->parameter.value_json);
+  if (!record.is_object()) return;
+  record.get_object()["state"] = "incomplete";
+  put->parameter.value_json = boost::json::serialize(record);
+}
+
 }  // namespace
 
 absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
@@ -81,6 +93,7 @@ absl::StatusOr<cluster::Batch> ChooseDefinitions(const cluster::State& backup,
       continue;
     }
     WARREN_RETURN_IF_ERROR(PauseLink(step));
+    MarkMovedCountsIncomplete(step);
     batch.steps.push_back(std::move(step));
   }
   for (const std::string& name : vhosts) {  // It may have been deleted after the cut.

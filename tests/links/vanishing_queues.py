@@ -1,6 +1,7 @@
 """Queues that delete themselves during a migration. The tests delete a queue in place of its expiry."""
 
 import json
+import tempfile
 
 from tests.harness import runner
 from tests.harness.waiting import await_that
@@ -137,6 +138,21 @@ class WarrenTest(VanishingTest):
         self.define_here(queues=[queue("replaced"), queue("unused")])
 
         self.assertEqual(self.end("abort")[0], {"replaced", "deleted"})
+
+    def test_the_proof_is_not_exact_after_a_restore(self):
+        """The backup lacks what was moved after it."""
+        self.api("POST", "definitions", {"queues": [queue("orders")]})
+        self.migrate("start")
+        self.pause()
+        backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
+        self.new.ctl("backup", backup)
+        self.new = self.start_node("restored")
+        self.new.ctl("restore", backup)
+        self.await_clients_gone()
+
+        records = [row["value"] for row in self.new.rows("list_global_parameters") if "-moved-" in row["name"]]
+        self.assertEqual({record["state"] for record in records}, {"incomplete"})
+        self.assertFalse(json.loads(self.migrate("abort", "--formatter", "json").stdout)["is_exact"])
 
 
 class RabbitMqTest(WarrenTest):
