@@ -60,13 +60,12 @@ void RemoteQueue::Declare(MoveTally* tally, Next next) {
   queue.auto_delete = data_->queue->auto_delete;
   queue.arguments = data_->queue->arguments.Unpack();
   has_declared_ = true;
-  is_marked_ = CanDeleteItself(*data_->queue);
+  is_marked_ = true;
   auto declared = OrFail([this, tally, next = std::move(next)]() mutable {
     tally->AddDeclaration();
-    if (!is_marked_) return next();
-    commands_->Bind({MarkName(), data_->upstream.object, ""}, OrFail(std::move(next)));
+    commands_->Bind({MarkName(), data_->upstream.object, absl::StrCat(data_->queue->group.value())},
+                    OrFail(std::move(next)));
   });
-  if (!is_marked_) return commands_->DeclareQueue(std::move(queue), std::move(declared));
   amqp::client::ExchangeSpec mark(MarkName(), "fanout");
   mark.auto_delete = mark.internal = true;
   commands_->DeclareExchange(std::move(mark),

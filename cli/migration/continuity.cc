@@ -27,9 +27,13 @@ Continuity::Key KeyOfRow(const json::value& queue) {
   return {TextOf(queue, "vhost"), TextOf(queue, "name")};
 }
 
-// The pid has the form <LEADER.GROUP>, and the id of a group is never used again.
+// The id of a group is never used again.
+uint64_t IdentityOfGroup(const std::string& id) { return uint64_t{base::Crc32c(id + ">")} + 1; }
+
+// The pid has the form <LEADER.GROUP>.
 uint64_t IdentityOf(const api::Queue& queue) {
-  return uint64_t{base::Crc32c(queue.pid().substr(queue.pid().rfind('.') + 1))} + 1;
+  const std::string rest = queue.pid().substr(queue.pid().rfind('.') + 1);
+  return IdentityOfGroup(rest.substr(0, rest.find('>')));
 }
 
 json::value RowOfOwnQueue(const api::Queue& queue) {
@@ -118,8 +122,7 @@ absl::Status Continuity::Mark(const Migration& migration, const json::value& def
     MovedCounts::Queue& queue = counts.queues[key];
     if (queue.found > 0) continue;  // It has only ended in this cluster.
     queue.found = here_.at(key);
-    if (!can_delete_itself_.contains(key)) continue;
-    queue.marked = here_.at(key);
+    if (can_delete_itself_.contains(key)) queue.marked = queue.found;
     if (there_.contains(key)) marked_by_step_.insert(key);
   }
   // In this order, a failure leaves a queue in doubt only if its mark may be missing.
@@ -135,8 +138,7 @@ void Continuity::Watch(const Migration& migration, const json::value& definition
                        const std::set<Key>& linked) {
   const absl::Status marked = Continuity().Mark(migration, definitions, linked);
   if (marked.ok()) return;
-  migration.call().output().Warn(absl::StrCat(
-      "the proof will not be exact for queues that can delete themselves: ", marked.message()));
+  migration.call().output().Warn(absl::StrCat("the proof will not be exact: ", marked.message()));
 }
 
 absl::StatusOr<Continuity> Continuity::Read(const Migration& migration) {
@@ -149,7 +151,8 @@ absl::StatusOr<Continuity> Continuity::Read(const Migration& migration) {
     const std::string source = TextOf(each, "source");
     const Key key(TextOf(each, "vhost"), TextOf(each, "destination"));
     if (source == kWatchExchange) continuity.marked_by_step_.insert(key);
-    if (source.starts_with(kDeclaredExchangePrefix)) continuity.marked_by_link_.insert(key);
+    if (source.starts_with(kDeclaredExchangePrefix))
+      continuity.marked_by_link_[key] = IdentityOfGroup(TextOf(each, "routing_key"));
   }
   return continuity;
 }
@@ -168,13 +171,16 @@ std::string Continuity::Doubt(const Key& key, const MovedCounts::Queue& counts) 
   if (is_returning_ && counts.marked > 0 && (here == here_.end() || here->second != counts.marked))
     return "this cluster has deleted or replaced this queue, and could not route to it meanwhile";
   // A lost disk replaces its classic queues, and recover_majority deletes them.
-  const bool has_ended = here == here_.end() ? counts.marked == 0 : here->second != counts.found;
-  if (has_ended && counts.found > 0 && (is_returning_ || counts.in > 0))
+  const bool is_declared = counts.found == 0 && marked_by_link_.contains(key);
+  const uint64_t first =
+      is_declared && !can_delete_itself_.contains(key) ? marked_by_link_.at(key) : counts.found;
+  const bool has_ended = here == here_.end() ? counts.marked == 0 : here->second != first;
+  if (has_ended && first > 0 && (is_returning_ || counts.in > 0))
     return "this cluster has lost, deleted or replaced this queue, with any messages in it";
-  if (here == here_.end()) return "";
-  const bool is_marked = counts.marked > 0 || (counts.found == 0 && marked_by_link_.contains(key));
-  if (is_marked || !can_delete_itself_.contains(key)) return "";
-  return "this queue can delete itself, and the migration has not watched it all the time";
+  if (here == here_.end() && lives == 0) return "";  // It is no part of the migration.
+  if (is_declared || (counts.found > 0 && marked_by_step_.contains(key))) return "";
+  return "the other cluster may have replaced this queue: the migration has not watched it all the "
+         "time";
 }
 
 }  // namespace warren::cli

@@ -18,8 +18,8 @@ namespace warren::cli {
 
 // RabbitMQ does not tell a queue from an earlier one with the same name, and no link sees all that
 // happens there. But a binding ends with its queue, and no application restores a binding of the
-// migration. So each queue that can delete itself gets such a mark once: from the step that adds it
-// to the migration, or from the link that declares it. Without its mark, a queue is in doubt.
+// migration. A policy can let any queue expire, so each gets such a mark once: from the step that
+// adds it to the migration, or from the link that declares it. Without its mark, it is in doubt.
 //
 // Thread safety: a plain value.
 class Continuity {
@@ -28,8 +28,8 @@ class Continuity {
 
   // Returns the queues that are part of the migration. Call before a step extends it.
   static absl::StatusOr<std::set<Key>> ReadLinked(const Migration& migration);
-  // Records the queues of `definitions`, which both clusters have now, and marks those that can
-  // delete themselves. Leaves out those in `linked`: a new mark would hide their past. Only warns
+  // Records the queues of `definitions`, which both clusters have now, and marks them.
+  // Leaves out those in `linked`: a new mark would hide their past. Only warns
   // after a failure.
   static void Watch(const Migration& migration, const boost::json::value& definitions,
                     const std::set<Key>& linked);
@@ -49,7 +49,7 @@ class Continuity {
   std::set<Key> there_;
   std::set<Key> can_delete_itself_;
   std::set<Key> marked_by_step_;
-  std::set<Key> marked_by_link_;
+  std::map<Key, uint64_t> marked_by_link_;  // With the number that the queue here had then.
 };
 
 bool CanExpire(const admin::v1::Queue& queue);

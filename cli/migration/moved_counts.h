@@ -20,8 +20,8 @@ struct MovedCounts {
     uint64_t out = 0;  // To the old one.
     uint64_t had = 0;  // The most that both clusters together had at a `start` or `back`.
     // See Continuity.
-    uint64_t found = 0;     // 1 if the old cluster had it when a step added it to the migration.
-    uint64_t marked = 0;    // If that step has marked it: a number for the queue here.
+    uint64_t found = 0;     // If a step has added it to the migration: its identity here.
+    uint64_t marked = 0;    // The same, if it could delete itself then and has got its mark.
     uint64_t declared = 0;  // How often links have declared it in the old cluster.
   };
   std::map<std::pair<std::string, std::string>, Queue> queues;  // By vhost and name. Missing: 0.

@@ -32,6 +32,14 @@ class VanishingTest(moves.MoveTest):
         self.new.ctl("pause_upstream", "warren-migration")
         await_that(lambda: {row["status"] for row in self.new.rows("federation_status")} == {"paused"}, "paused links")
 
+    def move_one_into_each(self, names):
+        for name in names:
+            self.fill(self.old, name, [b"1"])
+            consumer = self.consume(self.new, name)
+            self.receive(consumer)
+            consumer.close()
+        await_that(lambda: all(self.moved("in", name) for name in names), "the counts are stored")
+
     def end(self, step):
         """Returns the queues in doubt, and all notes."""
         await_that(lambda: not any(row["port"] for row in self.new.rows("list_connections", "port")), "no clients")
@@ -48,23 +56,26 @@ class VanishingTest(moves.MoveTest):
 
     def check_queues_that_vanished_while_their_links_were_paused(self):
         expiring = [queue(name, expires=LONG) for name in ("kept", "by-link", "by-application", "gone")]
-        self.api("POST", "definitions", {"queues": [*expiring, queue("by-policy"), queue("late"), queue("plain")],
+        self.api("POST", "definitions", {"queues": [*expiring, queue("by-policy"), queue("late"), queue("plain"),
+                                                    queue("briefly")],
                                          "policies": [policy("by-policy", {"expires": LONG})]})
         self.assertIn(("differs", "queue 'kept' in vhost '/'"), self.findings(0))
         self.migrate("start")
         self.pause()
-        for name in ("by-link", "by-application", "by-policy", "gone"):
+        for name in ("by-link", "by-application", "by-policy", "gone", "briefly"):
             self.api("DELETE", f"queues/%2F/{name}")
         self.new.ctl("delete_queue", "gone")
-        self.api("POST", "definitions", {"queues": [queue("by-application", expires=LONG), queue("by-policy")],
+        self.api("POST", "definitions", {"queues": [queue("by-application", expires=LONG), queue("by-policy"),
+                                                    queue("briefly"), queue("in-both")],
                                          "policies": [policy("late", {"expires": LONG})]})
+        self.define_here(queues=[queue("in-both")])
         self.migrate("start")
         await_that(lambda: self.exists("by-link"), "the link has declared its queue")
 
         doubted, notes = self.end("abort")
 
-        self.assertEqual(doubted, {"by-link", "by-application", "by-policy", "gone", "late"})
-        self.assertIn("has not watched it", notes["late"])
+        self.assertEqual(doubted, {"by-link", "by-application", "by-policy", "gone", "briefly", "in-both"})
+        self.assertIn("has not watched it", notes["in-both"])
 
     def check_queues_that_vanished_after_back(self):
         self.define_here(queues=[queue("kept", "quorum", expires=LONG), queue("there", "quorum", expires=LONG),
@@ -126,16 +137,24 @@ class WarrenTest(VanishingTest):
         names = ("kept", "replaced", "deleted")
         self.api("POST", "definitions", {"queues": [queue(name) for name in (*names, "unused")]})
         self.migrate("start")
-        for name in names:
-            self.fill(self.old, name, [b"1"])
-            consumer = self.consume(self.new, name)
-            self.receive(consumer)
-            consumer.close()
-        await_that(lambda: all(self.moved("in", name) for name in names), "the counts are stored")
+        self.move_one_into_each(names)
         self.pause()
         for name in ("replaced", "deleted", "unused"):
             self.new.ctl("delete_queue", name)
         self.define_here(queues=[queue("replaced"), queue("unused")])
+
+        self.assertEqual(self.end("abort")[0], {"replaced", "deleted"})
+
+    def test_the_proof_names_later_queues_that_were_lost_here(self):
+        names = ("kept", "replaced", "deleted")
+        self.migrate("start")
+        self.define_here(queues=[queue(name) for name in names])
+        self.await_links_of(*names)
+        self.move_one_into_each(names)
+        self.pause()
+        for name in ("replaced", "deleted"):
+            self.new.ctl("delete_queue", name)
+        self.define_here(queues=[queue("replaced")])
 
         self.assertEqual(self.end("abort")[0], {"replaced", "deleted"})
 
