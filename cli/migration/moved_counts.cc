@@ -7,7 +7,9 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 
+#include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/percent_encoding.h"
 #include "base/status_macros.h"
@@ -100,6 +102,30 @@ absl::Status StoreStepRecord(const Migration& migration, const char* kind, const
   return StoreGlobal(migration.call(), json::object{{"name", name}, {"value", std::move(fields)}});
 }
 
+uint64_t MillisecondsSince1970() {
+  return static_cast<uint64_t>(absl::ToUnixMillis(base::SystemClock().WallNow()));
+}
+
+// Nothing in a data directory tells that it is an older copy. But all nodes stop for its restore.
+absl::StatusOr<MovedCounts> FinalSumOf(const Migration& migration, const MoveRecords& records) {
+  const uint64_t now = MillisecondsSince1970();
+  api::NodeStatus node;
+  WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::NodeAdmin::Stub::GetStatus,
+                                                     api::GetStatusRequest(), &node));
+  const uint64_t node_since = now - (node.runtime().uptime_seconds() + 1) * 1000;  // Or later.
+  MovedCounts sum = SumOf(records);
+  const auto is_older = [&](const auto& each) {
+    return CountOf(each.second, "since").value_or(node_since) < node_since;
+  };
+  if (std::ranges::none_of(records, is_older)) return sum;
+  sum.is_exact = false;
+  migration.call().output().Warn(absl::StrCat(
+      "the proof is not exact: ", node.runtime().node(),
+      " was started during the migration. If "
+      "its data directory was restored, the messages that were moved after the copy are missing"));
+  return sum;
+}
+
 }  // namespace
 
 absl::StatusOr<MovedCounts> ReadMovedCounts(const Migration& migration) {
@@ -113,7 +139,7 @@ absl::StatusOr<MovedCounts> AwaitMovedCounts(const Migration& migration) {
   while (true) {
     WARREN_ASSIGN_OR_RETURN(const MoveRecords records, ReadMoveRecords(migration));
     if (std::ranges::none_of(records, is_open) || std::chrono::steady_clock::now() > deadline)
-      return SumOf(records);
+      return FinalSumOf(migration, records);
     std::this_thread::sleep_for(kClosingLookInterval);
   }
 }
@@ -132,15 +158,17 @@ absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& c
 absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& counts) {
   WARREN_ASSIGN_OR_RETURN(const MoveRecords earlier, ReadMoveRecords(migration));
   std::set<std::string> incomplete;
+  std::map<std::string, uint64_t> since;
   for (const auto& [name, record] : earlier) {
     if (TextOf(record, "state") == "incomplete") incomplete.insert(VhostOfRecord(record));
+    if (const auto time = CountOf(record, "since")) since[VhostOfRecord(record)] = *time;
   }
   for (const std::string& vhost : migration.scope().vhosts) {
     bool is_whole = !incomplete.contains(vhost);
     json::object fields{
         {"found", SelectCounts(counts, vhost, &MovedCounts::Queue::found, &is_whole)},
         {"marked", SelectCounts(counts, vhost, &MovedCounts::Queue::marked, &is_whole)}};
-    if (fields["found"].get_object().empty()) continue;
+    fields["since"] = since.contains(vhost) ? since.at(vhost) : MillisecondsSince1970();
     fields["state"] = is_whole ? "closed" : "incomplete";
     WARREN_RETURN_IF_ERROR(StoreStepRecord(migration, "found", vhost, std::move(fields)));
   }

@@ -30,7 +30,8 @@ struct MovedCounts {
 
 // These functions concern the virtual hosts of the migration.
 absl::StatusOr<MovedCounts> ReadMovedCounts(const Migration& migration);
-// Waits some seconds for the final counts. Requires: the links are paused.
+// Waits some seconds for the final counts. Warns, and calls them not exact, if the node has started
+// after the migration. Requires: the links are paused.
 absl::StatusOr<MovedCounts> AwaitMovedCounts(const Migration& migration);
 // Stores `had` of these queues, up to a limit in bytes, and replaces the earlier values.
 absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& counts);

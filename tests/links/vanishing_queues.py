@@ -2,6 +2,7 @@
 
 import json
 import tempfile
+import time
 
 from tests.harness import runner
 from tests.harness.waiting import await_that
@@ -49,6 +50,7 @@ class VanishingTest(moves.MoveTest):
         doubted = {name for name, note in notes.items() if note.startswith("messages may be missing")}
         if doubted or self.expects_final_counts:
             self.assertEqual(report["is_exact"], not doubted, notes)
+        self.assertNotIn("was started during the migration", ended.stderr)
         for name in doubted:
             self.assertIn(f"'{name}' in vhost '/': {notes[name]}", ended.stderr)
         self.assertEqual([each["name"] for each in self.api("GET", "exchanges") if "migration" in each["name"]], [])
@@ -157,6 +159,21 @@ class WarrenTest(VanishingTest):
         self.define_here(queues=[queue("replaced")])
 
         self.assertEqual(self.end("abort")[0], {"replaced", "deleted"})
+
+    def test_the_proof_is_not_exact_after_a_restart(self):
+        """The node cannot tell its data directory from an older copy."""
+        self.api("POST", "definitions", {"queues": [queue("orders")]})
+        self.migrate("start")
+        self.pause()
+        self.new.stop()
+        time.sleep(2)  # The node reports its uptime in seconds.
+        self.new.start()
+        self.migrate("start")
+
+        ended = self.migrate("abort", "--formatter", "json")
+
+        self.assertFalse(json.loads(ended.stdout)["is_exact"])
+        self.assertIn("was started during the migration", ended.stderr)
 
     def test_the_proof_is_not_exact_after_a_restore(self):
         """The backup lacks what was moved after it."""
