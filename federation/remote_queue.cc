@@ -102,11 +102,17 @@ void RemoteQueue::AddBindings(size_t first, Next next) {
   const cluster::Binding& binding = *data_->bindings[first];
   amqp::client::BindingSpec spec(binding.source, data_->upstream.object, binding.key);
   spec.arguments = binding.arguments.Unpack();
-  commands_->Bind(
-      std::move(spec), [this, first, next = std::move(next)](const auto& reply) mutable {
-        const bool is_done = reply.ok() || absl::IsNotFound(reply.status());  // No such exchange.
-        is_done ? AddBindings(first + 1, std::move(next)) : Fail(reply.status());
-      });
+  // The mark remembers the copy, so that the last step can tell it from an application's binding.
+  amqp::client::BindingSpec note = spec;
+  note.source = MarkName();
+  note.arguments.Set("x-copied-from", binding.source);
+  auto bound = [this, first, next = std::move(next)](const auto& reply) mutable {
+    const bool is_done = reply.ok() || absl::IsNotFound(reply.status());  // No such exchange.
+    is_done ? AddBindings(first + 1, std::move(next)) : Fail(reply.status());
+  };
+  commands_->Bind(std::move(note), OrFail([this, spec, bound = std::move(bound)]() mutable {
+                    commands_->Bind(std::move(spec), std::move(bound));
+                  }));
 }
 
 }  // namespace warren::federation

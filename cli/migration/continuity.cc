@@ -5,9 +5,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 #include "base/crc32c.h"
+#include "base/percent_encoding.h"
 #include "base/status_macros.h"
+#include "cli/migration/compared_definitions.h"
 #include "cli/migration/json_fields.h"
 
 namespace warren::cli {
@@ -15,6 +18,8 @@ namespace {
 
 namespace api = admin::v1;
 namespace json = boost::json;
+
+constexpr char kCopiedFrom[] = "x-copied-from";
 
 // `queue` is a row of the management API's list.
 bool GetsALink(const json::value& queue) {
@@ -56,6 +61,34 @@ bool RowExpires(const json::value& queue) {
 // A queue that is not durable ends with its node.
 bool CanDeleteItself(const json::value& queue) {
   return IsTrue(queue, "auto_delete") || !IsTrue(queue, "durable") || RowExpires(queue);
+}
+
+// Returns a text that is equal for equal bindings of both clusters.
+std::string IdOfBinding(const json::value& binding) {
+  json::array id;
+  for (const char* const field :
+       {"vhost", "source", "destination_type", "destination", "routing_key"})
+    id.push_back(FieldOf(binding, field));
+  std::set<std::string> arguments;
+  if (const json::object* const table = FieldOf(binding, "arguments").if_object()) {
+    for (const auto& each : *table)
+      arguments.insert(absl::StrCat(each.key_c_str(), "=", json::serialize(each.value())));
+  }
+  return absl::StrCat(json::serialize(id), absl::StrJoin(arguments, ","));
+}
+
+// Returns the binding of which a link has made `note`.
+json::value CopyOf(json::value note) {
+  const std::string source = TextOf(FieldOf(note, "arguments"), kCopiedFrom);
+  EditField(note, "source") = ToJsonString(source);
+  EraseKey(EditField(note, "arguments"), kCopiedFrom);
+  return note;
+}
+
+absl::Status Unbind(const OldCluster& old, const json::value& binding) {
+  const auto part = [&](const char* field) { return base::EncodePercent(TextOf(binding, field)); };
+  return old.Send("DELETE", absl::StrCat("/api/bindings/", part("vhost"), "/e/", part("source"),
+                                         "/q/", part("destination"), "/", part("properties_key")));
 }
 
 absl::Status BindToWatchExchange(const OldCluster& old, const std::set<Continuity::Key>& queues) {
@@ -147,14 +180,47 @@ absl::StatusOr<Continuity> Continuity::Read(const Migration& migration) {
       migration.direction() == Migration::Direction::kBack && !migration.is_aborting();
   WARREN_RETURN_IF_ERROR(continuity.ReadQueues(migration));
   WARREN_ASSIGN_OR_RETURN(const json::array bindings, migration.old().List("/api/bindings"));
+  std::set<std::string> copied;
   for (const json::value& each : bindings) {
     const std::string source = TextOf(each, "source");
     const Key key(TextOf(each, "vhost"), TextOf(each, "destination"));
     if (source == kWatchExchange) continuity.marked_by_step_.insert(key);
-    if (source.starts_with(kDeclaredExchangePrefix))
+    if (!source.starts_with(kDeclaredExchangePrefix)) continue;
+    if (FieldOf(FieldOf(each, "arguments"), kCopiedFrom).is_null()) {
       continuity.marked_by_link_[key] = IdentityOfGroup(TextOf(each, "routing_key"));
+    } else {
+      copied.insert(IdOfBinding(CopyOf(each)));
+    }
+  }
+  for (const json::value& each : bindings) {
+    if (copied.contains(IdOfBinding(each))) continuity.copies_.push_back(each);
   }
   return continuity;
+}
+
+absl::Status Continuity::RemoveOutdatedCopies(const Migration& migration) const {
+  if (copies_.empty()) return absl::OkStatus();
+  WARREN_ASSIGN_OR_RETURN(const json::value own, ReadOwnDefinitions(migration.call()));
+  std::set<std::string> current;
+  for (const json::value& each : ListOf(own, "bindings")) current.insert(IdOfBinding(each));
+  // After the bindings: a queue that has ended here has lost them, but may be in use there.
+  WARREN_ASSIGN_OR_RETURN(const std::vector<api::Queue> queues, migration.ReadQueues());
+  std::set<Key> lasting;
+  for (const api::Queue& queue : queues) {
+    const auto mark = marked_by_link_.find({queue.vhost(), queue.name()});
+    if (mark != marked_by_link_.end() && mark->second == IdentityOf(queue))
+      lasting.insert(mark->first);
+  }
+  for (const json::value& each : copies_) {
+    const Key key(TextOf(each, "vhost"), TextOf(each, "destination"));
+    if (!lasting.contains(key) || current.contains(IdOfBinding(each))) continue;
+    WARREN_RETURN_IF_ERROR(Unbind(migration.old(), each));
+    migration.call().output().Warn(absl::StrCat(Describe("queue", key.first, key.second),
+                                                " was unbound here from '", TextOf(each, "source"),
+                                                "' with the key '", TextOf(each, "routing_key"),
+                                                "', and now in the other cluster too"));
+  }
+  return absl::OkStatus();
 }
 
 std::string Continuity::Doubt(const Key& key, const MovedCounts::Queue& counts) const {

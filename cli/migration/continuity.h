@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 
@@ -34,6 +35,9 @@ class Continuity {
   static void Watch(const Migration& migration, const boost::json::value& definitions,
                     const std::set<Key>& linked);
   static absl::StatusOr<Continuity> Read(const Migration& migration);
+  // Removes the bindings that links have copied to the other cluster, and that the same queue here
+  // no longer has. Requires: the links are paused.
+  absl::Status RemoveOutdatedCopies(const Migration& migration) const;
 
   // Returns why messages of the queue may have been dropped; empty if it is known to have lasted.
   std::string Doubt(const Key& key, const MovedCounts::Queue& counts) const;
@@ -50,6 +54,7 @@ class Continuity {
   std::set<Key> can_delete_itself_;
   std::set<Key> marked_by_step_;
   std::map<Key, uint64_t> marked_by_link_;  // With the number that the queue here had then.
+  std::vector<boost::json::value> copies_;  // Of bindings, as rows of the management API.
 };
 
 bool CanExpire(const admin::v1::Queue& queue);

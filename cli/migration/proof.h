@@ -29,6 +29,7 @@ class Proof {
 
   // Call when the last messages have moved, and before Conclude().
   absl::Status ReadContinuity();
+  const Continuity& continuity() const { return continuity_; }
   // Applies --delete-user and --report, removes the migration, and prints the report. After an
   // error, the step can be repeated. Requires: the links are paused.
   absl::Status Conclude() const;

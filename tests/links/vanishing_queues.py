@@ -147,6 +147,32 @@ class WarrenTest(VanishingTest):
 
         self.assertEqual(self.end("abort")[0], {"replaced", "deleted"})
 
+    def test_abort_removes_copied_bindings_that_have_ended_here(self):
+        sources = [exchange(name) for name in ("kept", "unbound", "theirs")]
+        self.api("POST", "definitions", {"exchanges": sources})
+        self.migrate("start")
+        self.define_here(queues=[queue(name, expires=LONG) for name in ("session", "replaced")],
+                         exchanges=[{**exchange("passing"), "durable": False}],
+                         bindings=[binding(source, name) for source in ("kept", "unbound") for name in ("session", "replaced")]
+                         + [binding("passing", "session")])
+        self.api("POST", "definitions", {"exchanges": [{**exchange("passing"), "durable": False}]})
+
+        def bound():
+            return {(row["source"], row["destination"]) for row in self.api("GET", "bindings") if row["source"]}
+        copies = {(source, name) for source in ("kept", "unbound") for name in ("session", "replaced")}
+        await_that(lambda: copies <= bound(), "the links have copied the bindings")
+        self.pause()
+        self.api("POST", "definitions", {"bindings": [binding("theirs", "session"), binding("passing", "session")]})
+        client = self.new.client()
+        client.ask("queue.unbind", {"queue": "session", "exchange": "unbound", "routing-key": "#"})
+        client.close()
+        self.new.ctl("delete_queue", "replaced")  # Its consumer may have moved, and need the same bindings there.
+        self.define_here(queues=[queue("replaced", expires=LONG)])
+
+        self.end("abort")
+
+        self.assertEqual(bound(), copies - {("unbound", "session")} | {("theirs", "session"), ("passing", "session")})
+
     def test_the_proof_names_later_queues_that_were_lost_here(self):
         names = ("kept", "replaced", "deleted")
         self.migrate("start")
