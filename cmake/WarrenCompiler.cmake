@@ -35,6 +35,10 @@ add_compile_options(-Wall -Wextra -Wconversion)
 if(is_reference_compiler)
   add_compile_options(-Wshadow)  # Newer ones report `[&x = x]`, which clang 14 needs for structured bindings.
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
+  # These versions give some templates other symbols than g++, which has built the system's Abseil.
+  add_compile_options(-fclang-abi-compat=17)
+endif()
 if(WARREN_WERROR)
   add_compile_options(-Werror)
 endif()
