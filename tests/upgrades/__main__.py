@@ -60,7 +60,13 @@ class SitesTest(UpgradeTest):
 
     def switch_over(self):
         self.sites.await_copy()
-        self.sites.switchover()
+        first = self.sites.standby.node.attempt("standby", "switchover")
+        if "has been upgraded, so the flow begins again" in first.stderr:  # Once, a moment after the version has risen.
+            self.sites.await_copy()
+            self.sites.standby.node.ctl("standby", "switchover")
+        else:
+            self.assertEqual(first.returncode, 0, first.stderr)
+        self.sites.exchange_roles()
         self.load.await_progress()
 
     def test_the_standby_is_upgraded_first(self):
