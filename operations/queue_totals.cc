@@ -32,24 +32,29 @@ class ClusterCensus {
     if (expected.value() < expected_) expected_rate_ = expected.rate();
     expected_ = std::min(expected_, expected.value());
     for (int i = 0; i < std::min(expected.times_size(), expected.samples_size()); ++i) {
-      int64_t& lowest = expected_at_.try_emplace(expected.times(i), INT64_MAX).first->second;
-      lowest = std::min(lowest, expected.samples(i));
+      Moment& moment = moments_[expected.times(i)];
+      moment.expected = std::min(moment.expected, expected.samples(i));
+      ++moment.nodes;
     }
+    ++nodes_;
   }
 
   void Mark(QueueTotals* totals) const {
     std::map<int64_t, bool> is_complete;
     // A sample does not expect new queues. If the next sample expects more and lacks some, this one
-    // may lack them too. The samples are ordered newest first.
-    auto expected_next = static_cast<int64_t>(expected_);
+    // may lack them too. The same holds if a node has lost this sample in a restart. The samples
+    // are ordered newest first.
+    Moment next{.expected = static_cast<int64_t>(expected_), .nodes = nodes_};
     bool next_has_all = counted_.value() >= expected_;
     for (int i = 0; i < counted_.times_size(); ++i) {
-      const auto expected = expected_at_.find(counted_.times(i));
-      if (expected == expected_at_.end()) continue;
-      const bool has_all = counted_.samples(i) >= expected->second;
+      const auto found = moments_.find(counted_.times(i));
+      if (found == moments_.end()) continue;
+      const Moment& moment = found->second;
+      const bool has_all = counted_.samples(i) >= moment.expected;
+      const bool has_new_ones = next_has_all && moment.nodes >= next.nodes;
       is_complete[counted_.times(i)] =
-          has_all && (next_has_all || expected_next <= expected->second);
-      expected_next = expected->second;
+          has_all && (has_new_ones || next.expected <= moment.expected);
+      next = moment;
       next_has_all = has_all;
     }
     for (Counter& length : totals->lengths) {
@@ -65,10 +70,16 @@ class ClusterCensus {
   }
 
  private:
+  struct Moment {
+    int64_t expected = INT64_MAX;
+    int nodes = 0;  // That have a sample of this time.
+  };
+
+  int nodes_ = 0;
   Counter counted_;
   uint64_t expected_ = UINT64_MAX;
   double expected_rate_ = 0;
-  std::map<int64_t, int64_t> expected_at_;  // By time.
+  std::map<int64_t, Moment> moments_;  // By time.
 };
 
 }  // namespace
