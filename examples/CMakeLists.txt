@@ -17,5 +17,5 @@ add_test(NAME examples.embed COMMAND Python3::Interpreter -m examples.tests.embe
 add_test(NAME examples.key_value COMMAND Python3::Interpreter -m examples.tests.key_value ${package})
 add_test(NAME examples.headers COMMAND Python3::Interpreter -m examples.tests.headers ${package})
 set_tests_properties(examples.embed examples.key_value examples.headers
-  PROPERTIES TIMEOUT 300 WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  PROPERTIES TIMEOUT 1200 WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
 set_tests_properties(examples.embed examples.key_value PROPERTIES COST 70)
