@@ -23,7 +23,7 @@ def issue(folder, name="localhost", days=30, key=EC):
     """Creates a certificate for this name of a host or node. Those of one folder have the same authority."""
     authority, own = pathlib.Path(folder, "authority"), pathlib.Path(folder, name)
     if not authority.with_suffix(".pem").exists():
-        _create(authority, 365, key)
+        _create(authority, 365, key, "-addext", "keyUsage=critical,keyCertSign,cRLSign")  # Python 3.13 requires it.
     names = f"DNS:{name}" + (",IP:127.0.0.1" if name == "localhost" else "")
     _create(own, days, key, "-CA", f"{authority}.pem", "-CAkey", f"{authority}.key",
             "-addext", f"subjectAltName={names}", "-addext", "basicConstraints=CA:FALSE")
