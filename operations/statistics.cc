@@ -95,8 +95,14 @@ void Statistics::TakeSample() {
   const std::shared_ptr<const broker::Topology> topology = broker_.topology();
   sample.census = TakeCensus(queues, *topology, CurrentlyExpected());
   sample.newest_queue = NewestQueue(*topology, NewestSampledQueue());
+  // From the rows of the census, which may have a leader that was elected after the totals.
+  broker::QueueSums& lengths = sample.totals.of_queues;
+  lengths.messages = lengths.ready = lengths.unacknowledged = 0;
   for (const broker::QueueRow& row : queues) {
     if (!row.serves) continue;
+    lengths.messages += row.counts.total();
+    lengths.ready += row.counts.ready;
+    lengths.unacknowledged += row.counts.leased;
     sample.queues[row.queue->group] = {.messages = row.counts.total(),
                                        .ready = row.counts.ready,
                                        .unacknowledged = row.counts.leased,
