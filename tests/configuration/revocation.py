@@ -40,6 +40,8 @@ class Authority:
     def _create(stem, issuer, constraints):
         signing = ("-CA", f"{issuer.stem}.pem", "-CAkey", f"{issuer.stem}.key",
                    "-addext", f"crlDistributionPoints=URI:{issuer.url}") if issuer else ()
+        if "CA:TRUE" in constraints:
+            signing += ("-addext", "keyUsage=critical,keyCertSign,cRLSign")
         openssl("req", "-x509", "-newkey", *certificates.EC, "-nodes", "-subj", f"/CN={stem.name}", "-keyout",
                 f"{stem}.key", "-out", f"{stem}.pem", "-addext", f"basicConstraints=critical,{constraints}", *signing)
 
