@@ -170,7 +170,7 @@ absl::Status AbortMigration(Migration& migration) {
   WARREN_RETURN_IF_ERROR(ShowStreamOffsets(migration, StreamWay::kBack));
   WARREN_ASSIGN_OR_RETURN(const std::string others, DescribeOtherVhosts(migration));
   WARREN_RETURN_IF_ERROR(proof.ReadContinuity());
-  WARREN_RETURN_IF_ERROR(proof.continuity().RemoveOutdatedCopies(migration));
+  WARREN_RETURN_IF_ERROR(proof.continuity().WarnOfOutdatedCopies(migration));
   WARREN_RETURN_IF_ERROR(proof.Conclude());
   migration.call().output().Remark(absl::StrCat(
       "the migration is ", is_back ? "finished" : "aborted", ": all messages",

@@ -8,7 +8,6 @@
 #include "absl/strings/str_join.h"
 
 #include "base/crc32c.h"
-#include "base/percent_encoding.h"
 #include "base/status_macros.h"
 #include "cli/migration/compared_definitions.h"
 #include "cli/migration/json_fields.h"
@@ -83,12 +82,6 @@ json::value CopyOf(json::value note) {
   EditField(note, "source") = ToJsonString(source);
   EraseKey(EditField(note, "arguments"), kCopiedFrom);
   return note;
-}
-
-absl::Status Unbind(const OldCluster& old, const json::value& binding) {
-  const auto part = [&](const char* field) { return base::EncodePercent(TextOf(binding, field)); };
-  return old.Send("DELETE", absl::StrCat("/api/bindings/", part("vhost"), "/e/", part("source"),
-                                         "/q/", part("destination"), "/", part("properties_key")));
 }
 
 absl::Status BindToWatchExchange(const OldCluster& old, const std::set<Continuity::Key>& queues) {
@@ -198,7 +191,7 @@ absl::StatusOr<Continuity> Continuity::Read(const Migration& migration) {
   return continuity;
 }
 
-absl::Status Continuity::RemoveOutdatedCopies(const Migration& migration) const {
+absl::Status Continuity::WarnOfOutdatedCopies(const Migration& migration) const {
   if (copies_.empty()) return absl::OkStatus();
   WARREN_ASSIGN_OR_RETURN(const json::value own, ReadOwnDefinitions(migration.call()));
   std::set<std::string> current;
@@ -214,11 +207,11 @@ absl::Status Continuity::RemoveOutdatedCopies(const Migration& migration) const 
   for (const json::value& each : copies_) {
     const Key key(TextOf(each, "vhost"), TextOf(each, "destination"));
     if (!lasting.contains(key) || current.contains(IdOfBinding(each))) continue;
-    WARREN_RETURN_IF_ERROR(Unbind(migration.old(), each));
     migration.call().output().Warn(absl::StrCat(Describe("queue", key.first, key.second),
                                                 " was unbound here from '", TextOf(each, "source"),
                                                 "' with the key '", TextOf(each, "routing_key"),
-                                                "', and now in the other cluster too"));
+                                                "', but not in the other cluster: unbind it there "
+                                                "unless an application needs the binding"));
   }
   return absl::OkStatus();
 }

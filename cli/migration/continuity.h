@@ -35,9 +35,10 @@ class Continuity {
   static void Watch(const Migration& migration, const boost::json::value& definitions,
                     const std::set<Key>& linked);
   static absl::StatusOr<Continuity> Read(const Migration& migration);
-  // Removes the bindings that links have copied to the other cluster, and that the same queue here
-  // no longer has. Requires: the links are paused.
-  absl::Status RemoveOutdatedCopies(const Migration& migration) const;
+  // Names the bindings that links have copied to the other cluster, and that the same queue here
+  // no longer has. They stay, because an application may have made the same one there.
+  // Requires: the links are paused.
+  absl::Status WarnOfOutdatedCopies(const Migration& migration) const;
 
   // Returns why messages of the queue may have been dropped; empty if it is known to have lasted.
   std::string Doubt(const Key& key, const MovedCounts::Queue& counts) const;

@@ -147,7 +147,7 @@ class WarrenTest(VanishingTest):
 
         self.assertEqual(self.end("abort")[0], {"replaced", "deleted"})
 
-    def test_abort_removes_copied_bindings_that_have_ended_here(self):
+    def test_abort_names_and_keeps_copied_bindings_that_have_ended_here(self):
         sources = [exchange(name) for name in ("kept", "unbound", "theirs")]
         self.api("POST", "definitions", {"exchanges": sources})
         self.migrate("start")
@@ -169,9 +169,12 @@ class WarrenTest(VanishingTest):
         self.new.ctl("delete_queue", "replaced")  # Its consumer may have moved, and need the same bindings there.
         self.define_here(queues=[queue("replaced", expires=LONG)])
 
-        self.end("abort")
+        self.await_clients_gone()
+        warnings = [line for line in self.migrate("abort").stderr.splitlines() if "was unbound here" in line]
 
-        self.assertEqual(bound(), copies - {("unbound", "session")} | {("theirs", "session"), ("passing", "session")})
+        self.assertEqual(len(warnings), 1, warnings)
+        self.assertIn("queue 'session' in vhost '/' was unbound here from 'unbound'", warnings[0])
+        self.assertEqual(bound(), copies | {("theirs", "session"), ("passing", "session")})
 
     def test_the_proof_names_later_queues_that_were_lost_here(self):
         names = ("kept", "replaced", "deleted")
