@@ -130,7 +130,9 @@ void Broker::WithSites(absl::FunctionRef<void(SiteHost&)> task) {
 }
 
 void Broker::ReadCatalog(absl::FunctionRef<void(const cluster::Catalog&)> look) {
-  node_->Do(core_->catalog().shard(), [&](Shard&) { look(*core_->catalog().catalog()); });
+  node_->Do(core_->catalog().shard(), [&](Shard&) {
+    if (core_->catalog().catalog() != nullptr) look(*core_->catalog().catalog());  // Has joined.
+  });
 }
 
 uint64_t Broker::CloseConnections(absl::FunctionRef<bool(const Client&)> which,

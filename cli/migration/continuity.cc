@@ -84,6 +84,15 @@ json::value CopyOf(json::value note) {
   return note;
 }
 
+MovedCounts::Queue CountsOf(const Continuity::Key& key, const MovedCounts& counts) {
+  return counts.queues.contains(key) ? counts.queues.at(key) : MovedCounts::Queue();
+}
+
+// How many queues of this name the other cluster is known to have had.
+uint64_t LivesOf(const MovedCounts::Queue& counts) {
+  return (counts.found > 0 ? 1 : 0) + counts.declared;
+}
+
 absl::Status BindToWatchExchange(const OldCluster& old, const std::set<Continuity::Key>& queues) {
   if (queues.empty()) return absl::OkStatus();
   json::array exchanges;
@@ -216,30 +225,51 @@ absl::Status Continuity::WarnOfOutdatedCopies(const Migration& migration) const 
   return absl::OkStatus();
 }
 
-std::string Continuity::Doubt(const Key& key, const MovedCounts::Queue& counts) const {
-  const uint64_t lives = (counts.found > 0 ? 1 : 0) + counts.declared;
-  if (!there_.contains(key)) {
-    return lives == 0 ? "" : "the other cluster has deleted this queue, with any messages in it";
-  }
-  if (lives > 1 || (counts.marked > 0 && !marked_by_step_.contains(key))) {
+std::string Continuity::Doubt(const Key& key, const MovedCounts& counts) const {
+  const MovedCounts::Queue queue = CountsOf(key, counts);
+  std::string doubt = DoubtThere(key, queue);
+  if (doubt.empty()) doubt = DoubtHere(key, queue, counts.has_lost_node);
+  if (!doubt.empty() || !there_.contains(key)) return doubt;
+  if (!here_.contains(key) && LivesOf(queue) == 0) return "";  // It is no part of the migration.
+  if (queue.found > 0 ? marked_by_step_.contains(key) : marked_by_link_.contains(key)) return "";
+  return "the other cluster may have replaced this queue: the migration has not watched it all the "
+         "time";
+}
+
+std::string Continuity::DoubtThere(const Key& key, const MovedCounts::Queue& counts) const {
+  if (!there_.contains(key) && LivesOf(counts) > 0)
+    return "the other cluster has deleted this queue, with any messages in it";
+  if (LivesOf(counts) > 1 || (counts.marked > 0 && !marked_by_step_.contains(key))) {
     return "the other cluster has deleted this queue, with any messages in it, and could not route "
            "to it until it was declared again";
   }
-  const auto here = here_.find(key);
+  return "";
+}
+
+// A lost disk replaces its classic queues, and the removal of a node deletes them.
+std::string Continuity::DoubtHere(const Key& key, const MovedCounts::Queue& counts,
+                                  bool has_lost_node) const {
+  const uint64_t now = here_.contains(key) ? here_.at(key) : 0;
   // On the way back, its publishers are the last to leave this cluster.
-  if (is_returning_ && counts.marked > 0 && (here == here_.end() || here->second != counts.marked))
+  if (is_returning_ && counts.marked > 0 && now != counts.marked)
     return "this cluster has deleted or replaced this queue, and could not route to it meanwhile";
-  // A lost disk replaces its classic queues, and recover_majority deletes them.
+  // The mark of a queue that can delete itself may only name the latest of several queues.
   const bool is_declared = counts.found == 0 && marked_by_link_.contains(key);
   const uint64_t first =
       is_declared && !can_delete_itself_.contains(key) ? marked_by_link_.at(key) : counts.found;
-  const bool has_ended = here == here_.end() ? counts.marked == 0 : here->second != first;
-  if (has_ended && first > 0 && (is_returning_ || counts.in > 0))
+  const bool had_messages = counts.in > 0 || (is_returning_ && (first > 0 || is_declared));
+  if (!had_messages || (first > 0 && now == first)) return "";
+  const bool may_have_ended_in_order = first == 0 || (now == 0 && counts.marked > 0);
+  if (!may_have_ended_in_order)
     return "this cluster has lost, deleted or replaced this queue, with any messages in it";
-  if (here == here_.end() && lives == 0) return "";  // It is no part of the migration.
-  if (is_declared || (counts.found > 0 && marked_by_step_.contains(key))) return "";
-  return "the other cluster may have replaced this queue: the migration has not watched it all the "
-         "time";
+  return has_lost_node ? "this cluster has lost or removed a node, and perhaps this queue with it"
+                       : "";
+}
+
+bool Continuity::HasEndedHere(const Key& key, const MovedCounts& counts) const {
+  if (CountsOf(key, counts).in == 0) return false;
+  if (!here_.contains(key)) return true;
+  return marked_by_link_.contains(key) && marked_by_link_.at(key) != here_.at(key);
 }
 
 }  // namespace warren::cli

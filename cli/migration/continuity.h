@@ -41,9 +41,13 @@ class Continuity {
   absl::Status WarnOfOutdatedCopies(const Migration& migration) const;
 
   // Returns why messages of the queue may have been dropped; empty if it is known to have lasted.
-  std::string Doubt(const Key& key, const MovedCounts::Queue& counts) const;
+  std::string Doubt(const Key& key, const MovedCounts& counts) const;
+  // Whether the queue has received moved messages, and has ended in this cluster.
+  bool HasEndedHere(const Key& key, const MovedCounts& counts) const;
 
  private:
+  std::string DoubtThere(const Key& key, const MovedCounts::Queue& counts) const;
+  std::string DoubtHere(const Key& key, const MovedCounts::Queue& counts, bool has_lost_node) const;
   absl::Status ReadQueues(const Migration& migration);
   absl::Status Mark(const Migration& migration, const boost::json::value& definitions,
                     const std::set<Key>& linked);

@@ -106,6 +106,13 @@ uint64_t MillisecondsSince1970() {
   return static_cast<uint64_t>(absl::ToUnixMillis(base::SystemClock().WallNow()));
 }
 
+absl::StatusOr<std::string> ReadLastRemoved(const Migration& migration) {
+  api::ClusterStatus cluster;
+  WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::NodeAdmin::Stub::GetClusterStatus,
+                                                     api::GetClusterStatusRequest(), &cluster));
+  return cluster.last_removed();
+}
+
 // Nothing in a data directory tells that it is an older copy. But all nodes stop for its restore.
 absl::StatusOr<MovedCounts> FinalSumOf(const Migration& migration, const MoveRecords& records) {
   const uint64_t now = MillisecondsSince1970();
@@ -114,6 +121,10 @@ absl::StatusOr<MovedCounts> FinalSumOf(const Migration& migration, const MoveRec
                                                      api::GetStatusRequest(), &node));
   const uint64_t node_since = now - (node.runtime().uptime_seconds() + 1) * 1000;  // Or later.
   MovedCounts sum = SumOf(records);
+  WARREN_ASSIGN_OR_RETURN(const std::string last_removed, ReadLastRemoved(migration));
+  sum.has_lost_node = std::ranges::any_of(records, [&](const auto& each) {
+    return CountOf(each.second, "since") && TextOf(each.second, "last_removed") != last_removed;
+  });
   const auto is_older = [&](const auto& each) {
     return CountOf(each.second, "since").value_or(node_since) < node_since;
   };
@@ -157,18 +168,22 @@ absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& c
 
 absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& counts) {
   WARREN_ASSIGN_OR_RETURN(const MoveRecords earlier, ReadMoveRecords(migration));
+  WARREN_ASSIGN_OR_RETURN(const std::string last_removed, ReadLastRemoved(migration));
   std::set<std::string> incomplete;
-  std::map<std::string, uint64_t> since;
+  MoveRecords first;  // By vhost.
   for (const auto& [name, record] : earlier) {
     if (TextOf(record, "state") == "incomplete") incomplete.insert(VhostOfRecord(record));
-    if (const auto time = CountOf(record, "since")) since[VhostOfRecord(record)] = *time;
+    if (CountOf(record, "since")) first[VhostOfRecord(record)] = record;
   }
+  const json::value now =
+      json::object{{"since", MillisecondsSince1970()}, {"last_removed", last_removed}};
   for (const std::string& vhost : migration.scope().vhosts) {
     bool is_whole = !incomplete.contains(vhost);
     json::object fields{
         {"found", SelectCounts(counts, vhost, &MovedCounts::Queue::found, &is_whole)},
         {"marked", SelectCounts(counts, vhost, &MovedCounts::Queue::marked, &is_whole)}};
-    fields["since"] = since.contains(vhost) ? since.at(vhost) : MillisecondsSince1970();
+    for (const char* const kept : {"since", "last_removed"})
+      fields[kept] = FieldOf(first.contains(vhost) ? first.at(vhost) : now, kept);
     fields["state"] = is_whole ? "closed" : "incomplete";
     WARREN_RETURN_IF_ERROR(StoreStepRecord(migration, "found", vhost, std::move(fields)));
   }

@@ -26,6 +26,8 @@ struct MovedCounts {
   };
   std::map<std::pair<std::string, std::string>, Queue> queues;  // By vhost and name. Missing: 0.
   bool is_exact = true;  // False: more may have moved, because links run or a node has failed.
+  // A node was removed or replaced during the migration. Only AwaitMovedCounts() sets this.
+  bool has_lost_node = false;
 };
 
 // These functions concern the virtual hosts of the migration.

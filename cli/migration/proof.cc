@@ -318,14 +318,14 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
       continue;
     }
     if (total.source) row.set_left(*total.source);
-    const auto counted = counts.queues.find(key);
-    const std::string doubt = continuity_.Doubt(
-        key, counted == counts.queues.end() ? MovedCounts::Queue() : counted->second);
+    const std::string doubt = continuity_.Doubt(key, counts);
     if (!doubt.empty()) {
       row.set_note(absl::StrCat("messages may be missing: ", doubt));
       report->set_is_exact(false);
     }
     AddNotes({key, total}, counts.is_exact, had_clients_ || has_clients, &row);
+    if (row.note().empty() && continuity_.HasEndedHere(key, counts))
+      row.set_note("it has ended in this cluster, with any messages that it still had");
   }
   return RequireNoneLeft(way_, *report);
 }

@@ -74,6 +74,10 @@ class NodeAdmin final : public api::NodeAdmin::Service {
                                 api::ClusterStatus* status) override {
     status->set_cluster_name(admin_.context().ClusterName());
     status->set_protocol(admin_.broker().topology()->settings().protocol);
+    admin_.broker().ReadCatalog([status](const cluster::Catalog& catalog) {
+      if (const auto& former = catalog.state().former_members(); !former.empty())
+        status->set_last_removed(absl::StrCat(absl::Hex(former.back()->node.value())));
+    });
     const MemberList member_list = admin_.context().Nodes();
     const replication::Matrix matrix = admin_.broker().node().Reachability();
     const replication::Connectivity disks = admin_.broker().node().connectivity();

@@ -6,6 +6,7 @@ import time
 
 from tests.harness import runner
 from tests.harness.waiting import await_that
+from tests.harness.warren import Cluster
 from tests.links import moves
 from tests.links.clusters import WITH_RABBITMQ, start_rabbitmq
 from tests.links.migration import policy, queue
@@ -188,6 +189,30 @@ class WarrenTest(VanishingTest):
         self.define_here(queues=[queue("replaced")])
 
         self.assertEqual(self.end("abort")[0], {"replaced", "deleted"})
+
+    def test_the_proof_tells_an_orderly_end_from_a_lost_node(self):
+        for loses_node in (False, True):
+            with self.subTest(loses_node=loses_node), Cluster(["a", "b"]) as cluster:
+                self.new = cluster["a"]
+                found, later = (f"{name}-{loses_node}" for name in ("found", "later"))
+                cluster["b"].ctl("import_definitions", stdin=json.dumps({"queues": [queue(found, expires=LONG)]}))
+                self.api("POST", "definitions", {"queues": [queue(found, expires=LONG)]})
+                self.migrate("start")
+                cluster["b"].ctl("import_definitions", stdin=json.dumps({"queues": [queue(later, expires=LONG)]}))
+                self.await_bound(f"warren-migration-declared.{later}")
+                self.move_one_into_each((found, later))
+                self.pause()
+                for name in (found, later):
+                    self.new.ctl("delete_queue", name)
+                if loses_node:
+                    cluster["b"].ctl("reset")
+
+                doubted, notes = self.end("abort")
+
+                self.assertEqual(doubted, {found, later} if loses_node else set())
+                for name in (found, later):
+                    self.assertIn("removed a node" if loses_node else "has ended in this cluster", notes[name])
+                    self.api("DELETE", f"queues/%2F/{name}")
 
     def test_the_proof_is_not_exact_after_a_restart(self):
         """The node cannot tell its data directory from an older copy."""
