@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
+#include "base/status_macros.h"
 #include "base/utf8.h"
 
 namespace warren::cluster {
@@ -26,6 +27,7 @@ constexpr uint64_t kInstructionsPerStep = 2;    // Of RE2, for one byte of the t
 constexpr size_t kBytesPerStep = 64;
 constexpr int kWordBytesMin = 2;
 constexpr size_t kRewritesMax = 128;
+constexpr bool kPropertiesIgnoreCase = PCRE2_MINOR >= 45;  // As in (?i)\p{Lu}
 
 template <auto kFree>
 struct Free {
@@ -54,10 +56,11 @@ bool HasCasePair(std::string_view pattern) {
 
 // Whether RE2 may accept the pattern, but answer differently from PCRE2. It has other meanings for
 // \v, \p, [[:<:]] and numbers with a leading zero. Debian 12's version also confuses alternatives
-// with bytes above 127, and those of which only some ignore the case.
+// with bytes above 127, and those of which only some ignore the case. It refuses (?<name>, which
+// later versions accept; all replicas must choose the same engine.
 bool IsRiskyForRe2(std::string_view pattern) {
-  static const RE2 risky(R"([\x80-\xff]|\\[vpPx0-9]|[{,]0\d|\[:[<>^]|.\(\?[a-zA-Z-]*i|i:)",
-                         RE2::Latin1);
+  static const RE2 risky(
+      R"([\x80-\xff]|\\[vpPx0-9]|[{,]0\d|\[:[<>^]|.\(\?[a-zA-Z-]*i|i:|\(\?<\w+>)", RE2::Latin1);
   return RE2::PartialMatch({pattern.data(), pattern.size()}, risky) ||
          (pattern.find('|') != std::string_view::npos && HasCasePair(pattern));
 }
@@ -145,7 +148,8 @@ Pattern::Result Backtrack(const pcre2_code& code, std::string_view text, Pattern
 // PCRE 1, which RabbitMQ uses, takes some characters literally that PCRE2 refuses. Rewrites the one
 // at which compiling has failed. Returns false if the error has another cause.
 bool MakeLiteral(int error, size_t offset, std::string* pattern) {
-  if (error == PCRE2_ERROR_CLASS_INVALID_RANGE) {  // The hyphen in [\w-.]
+  if (error == PCRE2_ERROR_CLASS_INVALID_RANGE) {               // The hyphen in [\w-.]
+    if (offset > 0 && (*pattern)[offset - 1] == '-') --offset;  // Since PCRE2 10.45.
     if (offset >= pattern->size() || (*pattern)[offset] != '-') return false;
     pattern->insert(offset, "\\");
     return true;
@@ -158,11 +162,56 @@ bool MakeLiteral(int error, size_t offset, std::string* pattern) {
   return true;
 }
 
+// Later versions of PCRE2 have more syntax, but all replicas must read a pattern in the same way:
+// as version 10.42 and RabbitMQ do. Rewrites what has got a new meaning, and refuses what is new.
+absl::StatusOr<std::string> InCommonSyntax(std::string_view pattern) {
+  constexpr char kEscape[] = R"(\\Q.*?(?:\\E|$)|\\[pPxo]\{[^}]*\}?|\\c.|\\x[[:xdigit:]]|\\.)";
+  constexpr char kCount[] = R"(\{\d+(?:,\d*)?\})";
+  static const RE2 in_class(absl::StrCat("(?s)(", kEscape, R"(|\[:\^?[a-z]+:\]|.))"), RE2::Latin1);
+  static const RE2 outside(
+      absl::StrCat(R"((?s)(\\[gk]\{[^}]*\}?|\\N)", kCount, R"(|\\N\{|)", kEscape,
+                   R"(|\(\?#[^)]*|\(\?\^?[a-zJU-]*\[?|\(\*\w+|\[\^?\]?|)", kCount, "|.)"),
+      RE2::Latin1);
+  static const RE2 is_new(R"((?s)\\[xogk]\{.*[ \t].*|\\N\{|\(\?(?:\[|[^#]*[ar].*)|)"
+                          R"(\(\*(?:scs|scan_substring|CASELESS_RESTRICT|TURKISH_CASING))",
+                          RE2::Latin1);
+  re2::StringPiece rest(pattern.data(), pattern.size());
+  std::string common;
+  const bool may_ignore_case = kPropertiesIgnoreCase && pattern.find("(?") != pattern.npos;
+  bool is_in_class = false;
+  for (std::string item; RE2::Consume(&rest, is_in_class ? in_class : outside, &item);) {
+    if (RE2::FullMatch(item, is_new)) {
+      return absl::InvalidArgumentError(absl::StrCat("unsupported syntax at offset ",
+                                                     pattern.size() - rest.size() - item.size()));
+    }
+    if (item == "{" && !is_in_class) item = "\\{";  // It begins no count, as in {,2}
+    if (item == "\\x") item = "\\x00";
+    if (may_ignore_case && !is_in_class && absl::StartsWithIgnoreCase(item, "\\p{"))
+      item = absl::StrCat("(?-i:", item, ")");
+    is_in_class = is_in_class ? item != "]" : item.starts_with('[');
+    common += item;
+  }
+  return common;
+}
+
+using CompiledPattern = std::unique_ptr<pcre2_code, Free<pcre2_code_free>>;
+
+CompiledPattern CompileWithPcre(const std::string& pattern, int* error, PCRE2_SIZE* offset) {
+  const std::unique_ptr<pcre2_compile_context, Free<pcre2_compile_context_free>> context(
+      pcre2_compile_context_create(nullptr));
+#if PCRE2_MINOR >= 43
+  if (context != nullptr) pcre2_set_max_varlookbehind(context.get(), 0);
+#endif
+  return CompiledPattern(pcre2_compile(reinterpret_cast<PCRE2_SPTR>(pattern.data()), pattern.size(),
+                                       PCRE2_NEVER_UTF | PCRE2_AUTO_CALLOUT, error, offset,
+                                       context.get()));
+}
+
 }  // namespace
 
 struct Pattern::Code {
   bool has_old_syntax = false;
-  std::unique_ptr<pcre2_code, Free<pcre2_code_free>> backtracking;
+  CompiledPattern backtracking;
   std::unique_ptr<const Linear> linear;  // May be null.
 };
 
@@ -182,11 +231,9 @@ absl::StatusOr<std::shared_ptr<const Pattern>> Pattern::Compile(std::string_view
   auto code = std::make_unique<Code>();
   int error = 0;
   PCRE2_SIZE offset = 0;
-  std::string rewritten(pattern);
+  WARREN_ASSIGN_OR_RETURN(std::string rewritten, InCommonSyntax(pattern));
   for (size_t rewrites = 0;; ++rewrites) {
-    code->backtracking.reset(pcre2_compile(reinterpret_cast<PCRE2_SPTR>(rewritten.data()),
-                                           rewritten.size(), PCRE2_NEVER_UTF | PCRE2_AUTO_CALLOUT,
-                                           &error, &offset, nullptr));
+    code->backtracking = CompileWithPcre(rewritten, &error, &offset);
     if (code->backtracking != nullptr) break;
     if (rewrites == kRewritesMax || !MakeLiteral(error, offset, &rewritten))
       return absl::InvalidArgumentError(absl::StrCat(ErrorText(error), " at offset ", offset));

@@ -41,6 +41,18 @@ TEST(PatternTest, ReportsTheErrorInAPattern) {
   EXPECT_FALSE(Pattern::Compile(std::string(1000, '(') + "a").ok());
 }
 
+TEST(PatternTest, TheSyntaxDoesNotDependOnTheVersionOfPcre2) {
+  EXPECT_TRUE(Matches("^(?!x)a{,2}$", "a{,2}"));
+  EXPECT_TRUE(Matches("^(?!x)a{1, 2}$", "a{1, 2}"));
+  EXPECT_TRUE(Matches(R"(^[{]\Q{\E\p{Ll}{2}$)", "{{aa"));
+  EXPECT_TRUE(Matches(R"(^[\w-.]+$)", "a-b.c"));
+  EXPECT_TRUE(Matches(R"(^\xg$)", std::string_view("\0g", 2)));
+  EXPECT_FALSE(Matches(R"((?i)\p{Lu})", "a"));
+  for (const char* const later :
+       {"(?<=a?)b", "(?ia)b", R"(\x{ 41})", R"(\N{,2})", "(*scs:(1)a)(a)"})
+    EXPECT_FALSE(Pattern::Compile(later).ok()) << later;
+}
+
 Pattern::Result CompareWithin(uint64_t steps, std::string_view pattern, std::string_view text) {
   PatternBudget budget(steps);
   return (*Pattern::Compile(pattern))->Compare(text, &budget);
