@@ -58,8 +58,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         with lock:
             reply = answer(self.command, urllib.parse.unquote(url.path), urllib.parse.parse_qs(url.query, True), body)
         self.send_response(404 if reply is None else 200)
+        data = reply if isinstance(reply, bytes) else json.dumps(reply).encode()
+        self.send_header("Content-Length", str(len(data)))  # Python closes TLS in a way that looks like a truncation.
         self.end_headers()
-        return self.wfile.write(reply if isinstance(reply, bytes) else json.dumps(reply).encode())
+        return self.wfile.write(data)
 
     do_GET = do_PUT = do_DELETE = handle_call
 
