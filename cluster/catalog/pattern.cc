@@ -27,6 +27,7 @@ constexpr uint64_t kInstructionsPerStep = 2;    // Of RE2, for one byte of the t
 constexpr size_t kBytesPerStep = 64;
 constexpr int kWordBytesMin = 2;
 constexpr size_t kRewritesMax = 128;
+constexpr bool kHasLaterSyntax = PCRE2_MINOR >= 43;
 constexpr bool kPropertiesIgnoreCase = PCRE2_MINOR >= 45;  // As in (?i)\p{Lu}
 
 template <auto kFree>
@@ -165,14 +166,16 @@ bool MakeLiteral(int error, size_t offset, std::string* pattern) {
 // Later versions of PCRE2 have more syntax, but all replicas must read a pattern in the same way:
 // as version 10.42 and RabbitMQ do. Rewrites what has got a new meaning, and refuses what is new.
 absl::StatusOr<std::string> InCommonSyntax(std::string_view pattern) {
+  if (!kHasLaterSyntax) return std::string(pattern);
   constexpr char kEscape[] = R"(\\Q.*?(?:\\E|$)|\\[pPxo]\{[^}]*\}?|\\c.|\\x[[:xdigit:]]|\\.)";
   constexpr char kCount[] = R"(\{\d+(?:,\d*)?\})";
   static const RE2 in_class(absl::StrCat("(?s)(", kEscape, R"(|\[:\^?[a-z]+:\]|.))"), RE2::Latin1);
   static const RE2 outside(
       absl::StrCat(R"((?s)(\\[gk]\{[^}]*\}?|\\N)", kCount, R"(|\\N\{|)", kEscape,
-                   R"(|\(\?#[^)]*|\(\?\^?[a-zJU-]*\[?|\(\*\w+|\[\^?\]?|)", kCount, "|.)"),
+                   R"(|\((?:\?[#C]|\*[A-Z]*:)[^)]*|\(\?\^?[a-zJU-]*\[?|\(\*\w+|\[\^?\]?|)", kCount,
+                   "|.)"),
       RE2::Latin1);
-  static const RE2 is_new(R"((?s)\\[xogk]\{.*[ \t].*|\\N\{|\(\?(?:\[|[^#]*[ar].*)|)"
+  static const RE2 is_new(R"((?s)\\[xogk]\{.*[ \t].*|\\N\{|\(\?(?:\[|[^#C]*[ar].*)|)"
                           R"(\(\*(?:scs|scan_substring|CASELESS_RESTRICT|TURKISH_CASING))",
                           RE2::Latin1);
   re2::StringPiece rest(pattern.data(), pattern.size());
