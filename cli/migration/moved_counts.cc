@@ -125,6 +125,13 @@ absl::StatusOr<MovedCounts> FinalSumOf(const Migration& migration, const MoveRec
   sum.has_lost_node = std::ranges::any_of(records, [&](const auto& each) {
     return CountOf(each.second, "since") && TextOf(each.second, "last_removed") != last_removed;
   });
+  if (sum.has_lost_node) {
+    sum.is_exact = false;
+    migration.call().output().Warn(
+        "the proof is not exact: a node of this cluster was removed or has lost its disk during "
+        "the "
+        "migration. Messages and counts that only it had are missing");
+  }
   const auto is_older = [&](const auto& each) {
     return CountOf(each.second, "since").value_or(node_since) < node_since;
   };

@@ -324,7 +324,7 @@ absl::Status Proof::AddQueues(api::MigrationReport* report) const {
       report->set_is_exact(false);
     }
     AddNotes({key, total}, counts.is_exact, had_clients_ || has_clients, &row);
-    if (row.note().empty() && continuity_.HasEndedHere(key, counts))
+    if (doubt.empty() && continuity_.HasEndedHere(key, counts))
       row.set_note("it has ended in this cluster, with any messages that it still had");
   }
   return RequireNoneLeft(way_, *report);

@@ -214,6 +214,18 @@ class WarrenTest(VanishingTest):
                     self.assertIn("removed a node" if loses_node else "has ended in this cluster", notes[name])
                     self.api("DELETE", f"queues/%2F/{name}")
 
+    def test_the_proof_is_not_exact_after_the_loss_of_a_node(self):
+        """After recover_majority, nothing may be left of what the lost nodes have moved."""
+        cluster = self.enterContext(Cluster(["a", "b"]))
+        self.new = cluster["a"]
+        self.migrate("start")
+        cluster["b"].ctl("reset")
+
+        ended = self.migrate("abort", "--formatter", "json")
+
+        self.assertFalse(json.loads(ended.stdout)["is_exact"])
+        self.assertIn("a node of this cluster was removed", ended.stderr)
+
     def test_the_proof_is_not_exact_after_a_restart(self):
         """The node cannot tell its data directory from an older copy."""
         self.api("POST", "definitions", {"queues": [queue("orders")]})
