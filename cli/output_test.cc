@@ -87,7 +87,7 @@ TEST(CliOutputTest, NestedFieldsAreIndented) {
   EXPECT_EQ(out.str(),
             "cluster_name: c\nmembers:\n  node: warren@a\n  running: false\n  has_majority: \n"
             "  reaches: []\n  in_maintenance: false\n  address: \n  zone: \n  disk_stalled: \n"
-            "alarms: none\nprotocol: 0\n");
+            "alarms: none\nprotocol: 0\nlast_removed: \n");
 }
 
 }  // namespace
