@@ -55,6 +55,16 @@ absl::StatusOr<std::string> DescribeDelayedMessages(const Migration& migration) 
   return text.empty() ? others : absl::StrCat(text, ", when their delay has passed");
 }
 
+// A queue that was declared during a partition is only known to its own node until the merge.
+absl::Status MergeOwnDefinitions(Node& node) {
+  api::ClusterStatus cluster;
+  WARREN_RETURN_IF_ERROR(
+      node.Ask(&api::NodeAdmin::Stub::GetClusterStatus, api::GetClusterStatusRequest(), &cluster));
+  if (cluster.members_size() <= 1) return absl::OkStatus();
+  api::Done done;
+  return node.Ask(&api::NodeAdmin::Stub::Heal, api::HealRequest(), &done);
+}
+
 // A link of the other direction may have brought messages until it was paused.
 absl::Status ReturnMessagesAndPause(const Migration& migration) {
   for (std::string left = "unknown"; !left.empty();) {
@@ -149,6 +159,7 @@ absl::Status AbortMigration(Migration& migration) {
   const bool is_in = migration.direction() == Migration::Direction::kIn;
   const bool is_back = !is_in && !migration.is_aborting();
   WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
+  WARREN_RETURN_IF_ERROR(MergeOwnDefinitions(migration.call().node()));
   WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());

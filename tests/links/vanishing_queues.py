@@ -1,5 +1,6 @@
 """Queues that delete themselves during a migration. The tests delete a queue in place of its expiry."""
 
+import contextlib
 import json
 import tempfile
 import time
@@ -225,6 +226,26 @@ class WarrenTest(VanishingTest):
 
         self.assertFalse(json.loads(ended.stdout)["is_exact"])
         self.assertIn("a node of this cluster was removed", ended.stderr)
+
+    def test_abort_returns_a_queue_that_was_declared_during_a_partition(self):
+        cluster = self.enterContext(Cluster(["a", "b", "c"], {"cluster_partition_handling": "ignore"}))
+        self.new = cluster["a"]
+        self.migrate("start")
+        for name in "ab":
+            cluster[name].kill()
+        await_that(lambda: not any(row["has_majority"] for row in cluster["c"].rows("cluster_status")["members"]), "c is alone")
+
+        def declare():
+            with contextlib.closing(cluster["c"].client()) as client:
+                return client.ask("queue.declare", {"queue": "orders", "durable": True}).name == "queue.declare-ok"
+        await_that(declare, "c accepts queues")
+        self.fill(cluster["c"], "orders", [b"1"])
+        for name in "ab":
+            cluster[name].launch()
+        await_that(lambda: self.new.attempt("migrate", "abort").returncode == 0, "abort succeeds")
+
+        self.assertEqual([row["name"] for row in self.new.rows("list_queues", "name")], ["orders"])
+        self.assertEqual(self.drain(self.old, "orders"), [b"1"])
 
     def test_the_proof_is_not_exact_after_a_restart(self):
         """The node cannot tell its data directory from an older copy."""
