@@ -17,6 +17,7 @@
 #include "cli/migration/stored_state.h"
 #include "cli/migration/streams.h"
 #include "proto/admin.grpc.pb.h"
+#include "proto/standby_admin.grpc.pb.h"
 
 namespace warren::cli {
 namespace {
@@ -106,11 +107,15 @@ uint64_t MillisecondsSince1970() {
   return static_cast<uint64_t>(absl::ToUnixMillis(base::SystemClock().WallNow()));
 }
 
-absl::StatusOr<std::string> ReadLastRemoved(const Migration& migration) {
+// Returns a text that changes when a node is removed or replaced, and when another site takes over.
+absl::StatusOr<std::string> ReadLastLoss(const Migration& migration) {
   api::ClusterStatus cluster;
   WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::NodeAdmin::Stub::GetClusterStatus,
                                                      api::GetClusterStatusRequest(), &cluster));
-  return cluster.last_removed();
+  api::StandbyStatus site;
+  WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::StandbyAdmin::Stub::GetStandby,
+                                                     api::StandbyRequest(), &site));
+  return absl::StrCat(cluster.last_removed(), "/", std::max<uint64_t>(site.epoch(), 1));
 }
 
 // Nothing in a data directory tells that it is an older copy. But all nodes stop for its restore.
@@ -121,16 +126,16 @@ absl::StatusOr<MovedCounts> FinalSumOf(const Migration& migration, const MoveRec
                                                      api::GetStatusRequest(), &node));
   const uint64_t node_since = now - (node.runtime().uptime_seconds() + 1) * 1000;  // Or later.
   MovedCounts sum = SumOf(records);
-  WARREN_ASSIGN_OR_RETURN(const std::string last_removed, ReadLastRemoved(migration));
+  WARREN_ASSIGN_OR_RETURN(const std::string last_loss, ReadLastLoss(migration));
   sum.has_lost_node = std::ranges::any_of(records, [&](const auto& each) {
-    return CountOf(each.second, "since") && TextOf(each.second, "last_removed") != last_removed;
+    return CountOf(each.second, "since") && TextOf(each.second, "last_loss") != last_loss;
   });
   if (sum.has_lost_node) {
     sum.is_exact = false;
     migration.call().output().Warn(
-        "the proof is not exact: a node of this cluster was removed or has lost its disk during "
-        "the "
-        "migration. Messages and counts that only it had are missing");
+        "the proof is not exact: a node of this cluster was removed or has lost its disk, or "
+        "another "
+        "site has taken over. Messages and counts that only the former nodes had are missing");
   }
   const auto is_older = [&](const auto& each) {
     return CountOf(each.second, "since").value_or(node_since) < node_since;
@@ -175,7 +180,7 @@ absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& c
 
 absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& counts) {
   WARREN_ASSIGN_OR_RETURN(const MoveRecords earlier, ReadMoveRecords(migration));
-  WARREN_ASSIGN_OR_RETURN(const std::string last_removed, ReadLastRemoved(migration));
+  WARREN_ASSIGN_OR_RETURN(const std::string last_loss, ReadLastLoss(migration));
   std::set<std::string> incomplete;
   MoveRecords first;  // By vhost.
   for (const auto& [name, record] : earlier) {
@@ -183,13 +188,13 @@ absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& cou
     if (CountOf(record, "since")) first[VhostOfRecord(record)] = record;
   }
   const json::value now =
-      json::object{{"since", MillisecondsSince1970()}, {"last_removed", last_removed}};
+      json::object{{"since", MillisecondsSince1970()}, {"last_loss", last_loss}};
   for (const std::string& vhost : migration.scope().vhosts) {
     bool is_whole = !incomplete.contains(vhost);
     json::object fields{
         {"found", SelectCounts(counts, vhost, &MovedCounts::Queue::found, &is_whole)},
         {"marked", SelectCounts(counts, vhost, &MovedCounts::Queue::marked, &is_whole)}};
-    for (const char* const kept : {"since", "last_removed"})
+    for (const char* const kept : {"since", "last_loss"})
       fields[kept] = FieldOf(first.contains(vhost) ? first.at(vhost) : now, kept);
     fields["state"] = is_whole ? "closed" : "incomplete";
     WARREN_RETURN_IF_ERROR(StoreStepRecord(migration, "found", vhost, std::move(fields)));

@@ -6,6 +6,7 @@ import tempfile
 import time
 
 from tests.harness import runner
+from tests.harness.sites import Sites
 from tests.harness.waiting import await_that
 from tests.harness.warren import Cluster
 from tests.links import moves
@@ -226,6 +227,17 @@ class WarrenTest(VanishingTest):
 
         self.assertFalse(json.loads(ended.stdout)["is_exact"])
         self.assertIn("a node of this cluster was removed", ended.stderr)
+
+    def test_the_proof_is_not_exact_after_a_failover(self):
+        sites = self.enterContext(Sites())
+        self.new = sites.east.node
+        self.migrate("start")
+        sites.await_copy()
+        sites.east.kill()
+        sites.failover()
+        self.new = sites.west.node
+
+        self.assertIn("another site has taken over", self.migrate("abort").stderr)
 
     def test_abort_returns_a_queue_that_was_declared_during_a_partition(self):
         cluster = self.enterContext(Cluster(["a", "b", "c"], {"cluster_partition_handling": "ignore"}))
