@@ -47,6 +47,7 @@ warren_library(
     diagnosis/rules/stuck_consumer.cc
     diagnosis/rules/uncopied_stream.cc
     diagnosis/rules/unfinished_restore.cc
+    diagnosis/rules/unmerged_definitions.cc
     diagnosis/rules/unroutable_messages.cc
     diagnosis/rules/unsafe_configuration.cc
     finding.cc

@@ -359,6 +359,7 @@ absl::Status ReportRecent(const Context& context, const Question& question, Repo
   recent.set_why_superseded(second.why_superseded);
   recent.set_stopped_lost_nodes(second.stopped_nodes);
   recent.set_serving_lost_nodes(second.serving_nodes);
+  recent.set_unmerged_definitions(context.broker.core().catalog().own_definitions().size);
   if (!context.host.HasStarted() || !why_stuck.empty()) return absl::OkStatus();
   PutPresent(context, &recent);
   PutLostMessages(context, &recent);

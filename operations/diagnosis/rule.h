@@ -28,6 +28,7 @@ RuleFn FindUnfinishedRestore;
 RuleFn FindOverdueBackup;
 RuleFn FindOutdatedPolicy;
 RuleFn FindSecondCluster;
+RuleFn FindUnmergedDefinitions;
 RuleFn FindHungDisk;
 RuleFn FindMirroredQueues;
 RuleFn FindCopySetAside;
@@ -42,6 +43,7 @@ inline constexpr auto kRules = std::to_array<Rule>({
     {"second_cluster", FindSecondCluster},
     {"no_majority", FindNoMajority},
     {"node_down", FindNodeDown},
+    {"unmerged_definitions", FindUnmergedDefinitions},
     {"hung_disk", FindHungDisk},
     {"missing_data", FindMissingData},
     {"replaced_site", FindReplacedSite},

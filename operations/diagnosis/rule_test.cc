@@ -159,6 +159,12 @@ TEST_F(RuleTest, BothSidesOfARecoveryReportTheOther) {
   EXPECT_THAT(First().next_step, HasSubstr("warrenctl backup"));
 }
 
+TEST_F(RuleTest, DefinitionsFromAPartitionAreReportedUntilTheMerge) {
+  Report('b', "unmerged_definitions: 2");
+  EXPECT_THAT(Found(), ElementsAre("warning unmerged_definitions b"));
+  EXPECT_THAT(First().next_step, HasSubstr("warrenctl heal"));
+}
+
 TEST_F(RuleTest, MaintenanceIsCriticalOnlyIfNoNodeIsLeft) {
   for (const char node : {'a', 'b'}) Report(node, "why_not_ready: 'maintenance' is_drained: true");
   EXPECT_THAT(Found(), ElementsAre("info node_down a", "info node_down b"));
