@@ -55,16 +55,6 @@ absl::StatusOr<std::string> DescribeDelayedMessages(const Migration& migration) 
   return text.empty() ? others : absl::StrCat(text, ", when their delay has passed");
 }
 
-// A queue that was declared during a partition is only known to its own node until the merge.
-absl::Status MergeOwnDefinitions(Node& node) {
-  api::ClusterStatus cluster;
-  WARREN_RETURN_IF_ERROR(
-      node.Ask(&api::NodeAdmin::Stub::GetClusterStatus, api::GetClusterStatusRequest(), &cluster));
-  if (cluster.members_size() <= 1) return absl::OkStatus();
-  api::Done done;
-  return node.Ask(&api::NodeAdmin::Stub::Heal, api::HealRequest(), &done);
-}
-
 // A link of the other direction may have brought messages until it was paused.
 absl::Status ReturnMessagesAndPause(const Migration& migration) {
   for (std::string left = "unknown"; !left.empty();) {
@@ -120,6 +110,21 @@ absl::StatusOr<std::string> DescribeOtherVhosts(const Migration& migration) {
 
 }  // namespace
 
+absl::Status RequireMerged(const Migration& migration) {
+  std::string obstacles;
+  const auto add = [&obstacles](const api::Finding& finding) {
+    if (finding.kind() != "unmerged_definitions") return;
+    absl::StrAppend(&obstacles, "\n  ", finding.name(), " has definitions from a partition. ",
+                    finding.next_step());
+  };
+  api::ListFindingsRequest request;
+  request.set_all(true);
+  WARREN_RETURN_IF_ERROR(
+      migration.call().node().Read(&api::NodeAdmin::Stub::ListFindings, request, add));
+  if (obstacles.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("this cluster is not ready:", obstacles));
+}
+
 absl::Status RequireNoClients(const Migration& migration) {
   Node& node = migration.call().node();
   std::string obstacles;
@@ -159,7 +164,7 @@ absl::Status AbortMigration(Migration& migration) {
   const bool is_in = migration.direction() == Migration::Direction::kIn;
   const bool is_back = !is_in && !migration.is_aborting();
   WARREN_RETURN_IF_ERROR(RequireNoClients(migration));
-  WARREN_RETURN_IF_ERROR(MergeOwnDefinitions(migration.call().node()));
+  WARREN_RETURN_IF_ERROR(RequireMerged(migration));
   WARREN_ASSIGN_OR_RETURN(Proof proof, Proof::Begin(&migration, Proof::Way::kOut));
   WARREN_RETURN_IF_ERROR(is_back ? CopyLinksBack(migration) : WarnOfDeletedLinks(migration));
   WARREN_RETURN_IF_ERROR(migration.RemoveShovels());
@@ -173,8 +178,9 @@ absl::Status AbortMigration(Migration& migration) {
     return returned;
   }
   WARREN_ASSIGN_OR_RETURN(const bool has_streams, ReturnStreams(migration));
-  // The copy may have taken long.
-  if (absl::Status unused = RequireNoClients(migration); !unused.ok()) {
+  absl::Status unused = RequireNoClients(migration);  // The copy may have taken long.
+  if (unused.ok()) unused = RequireMerged(migration);
+  if (!unused.ok()) {
     migration.SetFlow(Migration::Flow::kOnDemand).IgnoreError();
     return unused;
   }

@@ -103,6 +103,7 @@ absl::Status MigrateBack(Migration& migration) {
   Call& call = migration.call();
   const OldCluster& rabbit = migration.old();
   WARREN_RETURN_IF_ERROR(RequireAnotherCluster(migration));
+  WARREN_RETURN_IF_ERROR(RequireMerged(migration));
   WARREN_ASSIGN_OR_RETURN(json::value definitions, ExportOwnDefinitions(call));
   Findings findings;
   WARREN_RETURN_IF_ERROR(AdaptToRabbitMq(migration, &definitions, &findings));

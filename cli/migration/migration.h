@@ -113,6 +113,8 @@ absl::Status MigrateBack(Migration& migration);
 
 // Parts that several steps use.
 absl::Status RequireAnotherCluster(const Migration& migration);
+// Until a merge, only its own node knows a queue that was declared during a partition.
+absl::Status RequireMerged(const Migration& migration);
 absl::Status RequireNoClients(const Migration& migration);  // In this cluster.
 // Returns true if the old cluster deletes messages of the queue when its consumers have moved and
 // its link then fails.

@@ -117,6 +117,7 @@ absl::Status AdviseOnFinish(const Migration& migration, const StreamProgresses& 
   const Call& call = migration.call();
   const bool is_back = migration.direction() == Migration::Direction::kBack;
   absl::Status ready = is_back ? RequireNoClients(migration) : CheckFinish(migration);
+  if (is_back) ready.Update(RequireMerged(migration));
   ready.Update(CheckStreamsForFinish(call, streams));
   if (absl::IsFailedPrecondition(ready)) {
     call.output().Remark(absl::StrCat(step, " would refuse: ", ready.message()));

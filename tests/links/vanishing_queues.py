@@ -239,7 +239,7 @@ class WarrenTest(VanishingTest):
 
         self.assertIn("another site has taken over", self.migrate("abort").stderr)
 
-    def test_abort_returns_a_queue_that_was_declared_during_a_partition(self):
+    def test_abort_waits_for_the_merge_of_a_queue_from_a_partition(self):
         cluster = self.enterContext(Cluster(["a", "b", "c"], {"cluster_partition_handling": "ignore"}))
         self.new = cluster["a"]
         self.migrate("start")
@@ -254,9 +254,12 @@ class WarrenTest(VanishingTest):
         self.fill(cluster["c"], "orders", [b"1"])
         for name in "ab":
             cluster[name].launch()
+
+        await_that(lambda: "has definitions from a partition" in self.new.attempt("migrate", "abort").stderr, "abort refuses")
+        self.assertIn("warrenctl heal", self.migrate("back", code=69).stderr)
+        await_that(lambda: self.new.attempt("heal").returncode == 0, "the merge succeeds")
         await_that(lambda: self.new.attempt("migrate", "abort").returncode == 0, "abort succeeds")
 
-        self.assertEqual([row["name"] for row in self.new.rows("list_queues", "name")], ["orders"])
         self.assertEqual(self.drain(self.old, "orders"), [b"1"])
 
     def test_the_proof_is_not_exact_after_a_restart(self):
