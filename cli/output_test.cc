@@ -84,10 +84,11 @@ TEST(CliOutputTest, NestedFieldsAreIndented) {
   status.add_members()->set_node("warren@a");
   std::ostringstream out;
   Output({}, &out).Show(status);
-  EXPECT_EQ(out.str(),
-            "cluster_name: c\nmembers:\n  node: warren@a\n  running: false\n  has_majority: \n"
-            "  reaches: []\n  in_maintenance: false\n  address: \n  zone: \n  disk_stalled: \n"
-            "alarms: none\nprotocol: 0\nlast_removed: \n");
+  EXPECT_EQ(
+      out.str(),
+      "cluster_name: c\nmembers:\n  node: warren@a\n  running: false\n  has_majority: \n"
+      "  reaches: []\n  in_maintenance: false\n  address: \n  zone: \n  disk_stalled: \n  id: \n"
+      "alarms: none\nprotocol: 0\nlast_removed: \n");
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <set>
 #include <thread>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -107,15 +108,31 @@ uint64_t MillisecondsSince1970() {
   return static_cast<uint64_t>(absl::ToUnixMillis(base::SystemClock().WallNow()));
 }
 
-// Returns a text that changes when a node is removed or replaced, and when another site takes over.
-absl::StatusOr<std::string> ReadLastLoss(const Migration& migration) {
+// What tells whether the nodes that a step has seen still have all their data.
+struct NodeHistory {
+  std::string last_loss;  // Changes when a node is removed or replaced, and with each promotion.
+  // A site that is no longer paired forgets its promotions, but it has other members.
+  std::vector<std::string> members;
+
+  bool HasChangedSince(const json::value& record) const {
+    return TextOf(record, "last_loss") != last_loss ||
+           std::ranges::count(members, TextOf(record, "member")) == 0;
+  }
+};
+
+absl::StatusOr<NodeHistory> ReadNodeHistory(Node& node) {
   api::ClusterStatus cluster;
-  WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::NodeAdmin::Stub::GetClusterStatus,
-                                                     api::GetClusterStatusRequest(), &cluster));
+  WARREN_RETURN_IF_ERROR(
+      node.Ask(&api::NodeAdmin::Stub::GetClusterStatus, api::GetClusterStatusRequest(), &cluster));
   api::StandbyStatus site;
-  WARREN_RETURN_IF_ERROR(migration.call().node().Ask(&api::StandbyAdmin::Stub::GetStandby,
-                                                     api::StandbyRequest(), &site));
-  return absl::StrCat(cluster.last_removed(), "/", std::max<uint64_t>(site.epoch(), 1));
+  WARREN_RETURN_IF_ERROR(
+      node.Ask(&api::StandbyAdmin::Stub::GetStandby, api::StandbyRequest(), &site));
+  NodeHistory history;
+  history.last_loss =
+      absl::StrCat(cluster.last_removed(), "/", std::max<uint64_t>(site.epoch(), 1));
+  for (const auto& member : cluster.members()) history.members.push_back(member.id());
+  if (history.members.empty()) return absl::UnavailableError("the node has not joined a cluster");
+  return history;
 }
 
 // Nothing in a data directory tells that it is an older copy. But all nodes stop for its restore.
@@ -126,9 +143,9 @@ absl::StatusOr<MovedCounts> FinalSumOf(const Migration& migration, const MoveRec
                                                      api::GetStatusRequest(), &node));
   const uint64_t node_since = now - (node.runtime().uptime_seconds() + 1) * 1000;  // Or later.
   MovedCounts sum = SumOf(records);
-  WARREN_ASSIGN_OR_RETURN(const std::string last_loss, ReadLastLoss(migration));
+  WARREN_ASSIGN_OR_RETURN(const NodeHistory nodes, ReadNodeHistory(migration.call().node()));
   sum.has_lost_node = std::ranges::any_of(records, [&](const auto& each) {
-    return CountOf(each.second, "since") && TextOf(each.second, "last_loss") != last_loss;
+    return CountOf(each.second, "since") && nodes.HasChangedSince(each.second);
   });
   if (sum.has_lost_node) {
     sum.is_exact = false;
@@ -180,21 +197,22 @@ absl::Status StoreInitialCounts(const Migration& migration, const MovedCounts& c
 
 absl::Status StoreFoundQueues(const Migration& migration, const MovedCounts& counts) {
   WARREN_ASSIGN_OR_RETURN(const MoveRecords earlier, ReadMoveRecords(migration));
-  WARREN_ASSIGN_OR_RETURN(const std::string last_loss, ReadLastLoss(migration));
+  WARREN_ASSIGN_OR_RETURN(const NodeHistory nodes, ReadNodeHistory(migration.call().node()));
   std::set<std::string> incomplete;
   MoveRecords first;  // By vhost.
   for (const auto& [name, record] : earlier) {
     if (TextOf(record, "state") == "incomplete") incomplete.insert(VhostOfRecord(record));
     if (CountOf(record, "since")) first[VhostOfRecord(record)] = record;
   }
-  const json::value now =
-      json::object{{"since", MillisecondsSince1970()}, {"last_loss", last_loss}};
+  const json::value now = json::object{{"since", MillisecondsSince1970()},
+                                       {"last_loss", nodes.last_loss},
+                                       {"member", nodes.members.front()}};
   for (const std::string& vhost : migration.scope().vhosts) {
     bool is_whole = !incomplete.contains(vhost);
     json::object fields{
         {"found", SelectCounts(counts, vhost, &MovedCounts::Queue::found, &is_whole)},
         {"marked", SelectCounts(counts, vhost, &MovedCounts::Queue::marked, &is_whole)}};
-    for (const char* const kept : {"since", "last_loss"})
+    for (const char* const kept : {"since", "last_loss", "member"})
       fields[kept] = FieldOf(first.contains(vhost) ? first.at(vhost) : now, kept);
     fields["state"] = is_whole ? "closed" : "incomplete";
     WARREN_RETURN_IF_ERROR(StoreStepRecord(migration, "found", vhost, std::move(fields)));

@@ -86,6 +86,7 @@ class NodeAdmin final : public api::NodeAdmin::Service {
       const bool is_self = node.record.node == admin_.broker().node().identity().node;
       api::ClusterStatus::Member& member = *status->add_members();
       member.set_node(node.name);
+      member.set_id(absl::StrCat(absl::Hex(node.record.node.value())));
       member.set_running(node.is_up);
       member.set_in_maintenance(node.record.drained || (is_self && host().IsDrained()));
       member.set_address(node.record.address);

@@ -236,6 +236,7 @@ class WarrenTest(VanishingTest):
         sites.east.kill()
         sites.failover()
         self.new = sites.west.node
+        self.new.ctl("standby", "stop")  # The site forgets its epoch.
 
         self.assertIn("another site has taken over", self.migrate("abort").stderr)
 
