@@ -181,12 +181,19 @@ absl::StatusOr<std::string> InCommonSyntax(std::string_view pattern) {
   re2::StringPiece rest(pattern.data(), pattern.size());
   std::string common;
   const bool may_ignore_case = kPropertiesIgnoreCase && pattern.find("(?") != pattern.npos;
+  static const RE2 comment(R"(([^\n]*))", RE2::Latin1);
+  static const RE2 extends(R"(\(\?[^-#C]*x.*)", RE2::Latin1);
   bool is_in_class = false;
+  bool has_comments = false;
   for (std::string item; RE2::Consume(&rest, is_in_class ? in_class : outside, &item);) {
     if (RE2::FullMatch(item, is_new)) {
       return absl::InvalidArgumentError(absl::StrCat("unsupported syntax at offset ",
                                                      pattern.size() - rest.size() - item.size()));
     }
+    has_comments = has_comments || RE2::FullMatch(item, extends);
+    if (std::string text;
+        has_comments && !is_in_class && item == "#" && RE2::Consume(&rest, comment, &text))
+      item += text;
     if (item == "{" && !is_in_class) item = "\\{";  // It begins no count, as in {,2}
     if (item == "\\x") item = "\\x00";
     if (may_ignore_case && !is_in_class && absl::StartsWithIgnoreCase(item, "\\p{"))

@@ -49,6 +49,7 @@ TEST(PatternTest, TheSyntaxDoesNotDependOnTheVersionOfPcre2) {
   EXPECT_TRUE(Matches(R"(^\xg$)", std::string_view("\0g", 2)));
   EXPECT_FALSE(Matches(R"((?i)\p{Lu})", "a"));
   EXPECT_TRUE(Matches("(?C{x})(*MARK:(?a)^orders", "orders"));
+  EXPECT_TRUE(Matches("(?x) a # [ (?a", "a"));
   for (const char* const later :
        {"(?<=a?)b", "(?ia)b", R"(\x{ 41})", R"(\N{,2})", "(*scs:(1)a)(a)"})
     EXPECT_FALSE(Pattern::Compile(later).ok()) << later;
