@@ -121,7 +121,10 @@ absl::Status RequireMerged(const Migration& migration) {
   request.set_all(true);
   WARREN_RETURN_IF_ERROR(
       migration.call().node().Read(&api::NodeAdmin::Stub::ListFindings, request, add));
-  if (obstacles.empty()) return absl::OkStatus();
+  if (obstacles.empty()) {
+    return migration.call().node().CheckLastReply(Node::Missing::kSilent,
+                                                  "a node may have definitions from a partition");
+  }
   return absl::FailedPreconditionError(absl::StrCat("this cluster is not ready:", obstacles));
 }
 
