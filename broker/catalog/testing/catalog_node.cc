@@ -64,8 +64,17 @@ void CatalogNode::Join(CatalogNode& other) {
   const auto joined = other.Submit(cluster::PutMember{
       {.node = self.node, .name = self.name, .address = self.address, .zone = ""}});
   WARREN_CHECK(std::holds_alternative<Changed>(joined));
-  Open({.founds = false, .others = {other.address().node}}, {self, other.address()},
-       ReconcilerMode::kRunning);
+  // Any member may lead by now.
+  CatalogBeginning beginning{.founds = false, .others = {other.address().node}};
+  std::vector<replication::PeerAddress> peers = {self, other.address()};
+  other.node().Do(other.host().shard(), [&](Shard&) {
+    for (const auto& [node, member] : other.host().catalog()->state().members()) {
+      if (node == self.node || node == other.address().node) continue;
+      beginning.others.push_back(node);
+      peers.push_back({.node = node, .name = member->name, .address = member->address});
+    }
+  });
+  Open(std::move(beginning), std::move(peers), ReconcilerMode::kRunning);
 }
 
 void CatalogNode::Open(CatalogBeginning beginning, std::vector<replication::PeerAddress> peers,
