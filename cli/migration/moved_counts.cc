@@ -108,7 +108,8 @@ uint64_t MillisecondsSince1970() {
   return static_cast<uint64_t>(absl::ToUnixMillis(base::SystemClock().WallNow()));
 }
 
-// What tells whether the nodes that a step has seen still have all their data.
+// The proof compares this history with the one that `start` or `back` has stored. A difference
+// means that this cluster may have lost nodes, with their queues and counts.
 struct NodeHistory {
   std::string last_loss;  // Changes when a node is removed or replaced, and with each promotion.
   // A site that is no longer paired forgets its promotions, but it has other members.
