@@ -16,6 +16,8 @@
 #include "broker/cluster_name.h"
 #include "broker/events/system_exchanges.h"
 #include "broker/ports/reply_status.h"
+#include "cluster/catalog/limits.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 
@@ -75,6 +77,20 @@ struct CatalogWriter::Importing {
     import->paths = std::move(paths);
   }
 
+  // A node must start with its file of definitions, also in the middle of an upgrade.
+  void SkipUnsupportedQuotas(cluster::Import* import) const {
+    if (now.settings().protocol >= replication::kProtocolTenants) return;
+    for (size_t i = 0; i < import->paths.size(); ++i) {
+      auto* const set = std::get_if<cluster::SetVhostLimits>(&import->batch.steps[i]);
+      if (set == nullptr || set->limits == cluster::WithoutQuotas(set->limits)) continue;
+      set->limits = cluster::WithoutQuotas(set->limits);
+      import->left_out.push_back(
+          {import->paths[i],
+           absl::StrCat("the quotas of vhost '", set->vhost,
+                        "' are not imported: first upgrade all nodes and the standby")});
+    }
+  }
+
   bool HasEnds(const cluster::Binding& binding) const {
     return WillExist(cluster::DestinationKind::kExchange, binding.vhost, binding.source) &&
            WillExist(binding.kind, binding.vhost, binding.destination);
@@ -122,6 +138,7 @@ absl::Status CatalogWriter::AddFile(std::string_view source, std::string_view js
         absl::StrCat(std::string(source), ":\n", cluster::ToText(import.faults)));
   }
   to->SkipDanglingBindings(&import);
+  to->SkipUnsupportedQuotas(&import);
   for (const cluster::DefinitionFault& left_out : import.left_out) {
     platform_.logger.Warning(
         "definitions.skipped",

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <thread>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -19,8 +20,11 @@
 #include "broker/broker.h"
 #include "broker/events/audit.h"
 #include "broker/ports/reply_status.h"
+#include "cluster/catalog/limits.h"
+#include "cluster/catalog/refusals.h"
 #include "cluster/parameters/component.h"
 #include "cluster/parameters/json_text.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 namespace {
@@ -53,10 +57,34 @@ cluster::Salt NewSalt() {
   return salt;
 }
 
+// `variant` is a command or a step.
+template <typename Variant>
+bool SetsQuota(const Variant& variant) {
+  const auto* const set = std::get_if<cluster::SetVhostLimits>(&variant);
+  return set != nullptr && set->limits != cluster::WithoutQuotas(set->limits);
+}
+
+// Returns the number of the first step that sets a quota.
+std::optional<size_t> FindQuota(const cluster::Command& command) {
+  if (SetsQuota(command)) return 0;
+  const auto* const batch = std::get_if<cluster::Batch>(&command);
+  for (size_t i = 0; batch != nullptr && i < batch->steps.size(); ++i) {
+    if (SetsQuota(batch->steps[i])) return i;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 cluster::Outcome Broker::Ask(cluster::Command command, const Auditor* by) {
   cluster::Outcome outcome;
+  // The catalog cannot refuse the command, because its older replicas would accept it.
+  if (const std::optional<size_t> step = FindQuota(command);
+      step && topology()->settings().protocol < replication::kProtocolTenants) {
+    outcome.error = cluster::NeedsUpgrade("the quotas of a vhost");
+    outcome.step = *step;
+    return outcome;
+  }
   absl::Notification done;
   core_->catalog().Submit(
       0, std::move(command),

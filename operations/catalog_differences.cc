@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
+#include "cluster/catalog/limits.h"
 #include "cluster/definitions/table_json.h"
 
 namespace warren::operations {
@@ -89,8 +90,9 @@ void Describe(const cluster::Vhost& vhost, Properties* to) {
   to->Set("default-queue-type", vhost.default_queue_type);
   to->SetFlag("tracing", vhost.tracing);
   to->SetFlag("protected-from-deletion", vhost.protected_from_deletion);
-  to->SetNumber("max-connections", vhost.limits.max_connections);
-  to->SetNumber("max-queues", vhost.limits.max_queues);
+  cluster::VhostLimits limits = vhost.limits;
+  for (const cluster::Limit& limit : cluster::LimitsOf(&limits))
+    to->SetNumber(std::string(limit.name), *limit.value);
 }
 
 void Describe(const cluster::User& user, Properties* to) {

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "broker/access/claimed_name.h"
 #include "broker/ports/reply_status.h"
+#include "cluster/catalog/limits.h"
 
 namespace warren::broker {
 namespace {
@@ -76,8 +77,9 @@ struct StepDescriber {
   }
   Entry operator()(const cluster::SetVhostLimits& step) const {
     AuditEntry entry = In(step.vhost, "vhost.limited", absl::StrJoin(step.only, ", "));
-    AddLimit("max-connections", step.limits.max_connections, &entry);
-    AddLimit("max-queues", step.limits.max_queues, &entry);
+    cluster::VhostLimits limits = step.limits;
+    for (const cluster::Limit& limit : cluster::LimitsOf(&limits))
+      AddLimit(limit.name, *limit.value, &entry);
     return entry;
   }
 

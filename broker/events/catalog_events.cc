@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 
+#include "cluster/catalog/limits.h"
 #include "cluster/catalog/site.h"
 
 namespace warren::broker {
@@ -150,13 +151,13 @@ class EventBuilder {
                             {"default_queue_type", now.default_queue_type},
                             {"tracing", now.tracing}});
     }
-    const cluster::VhostLimits& limits = now.limits;
+    cluster::VhostLimits limits = now.limits;
     const cluster::VhostLimits old =
         view == nullptr ? cluster::VhostLimits() : view->record().limits;
     if (limits == old) return;
     amqp::Table table = {{"name", "limits"}, {"vhost", now.name}};
-    SetLimit("max-connections", limits.max_connections, &table);
-    SetLimit("max-queues", limits.max_queues, &table);
+    for (const cluster::Limit& limit : cluster::LimitsOf(&limits))
+      SetLimit(limit.name, *limit.value, &table);
     const bool are_gone = limits == cluster::VhostLimits();
     Add(are_gone ? "vhost.limits.cleared" : "vhost.limits.set", std::move(table));
   }

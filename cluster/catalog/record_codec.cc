@@ -76,6 +76,13 @@ void ToWire(const Binding& from, wire::Binding* to) {
 void ToWire(const VhostLimits& from, wire::VhostLimits* to) {
   if (from.max_connections) to->set_max_connections(*from.max_connections);
   if (from.max_queues) to->set_max_queues(*from.max_queues);
+  if (from.max_stored_bytes) to->set_max_stored_bytes(*from.max_stored_bytes);
+  if (from.max_definition_bytes) to->set_max_definition_bytes(*from.max_definition_bytes);
+  if (from.max_memory_bytes) to->set_max_memory_bytes(*from.max_memory_bytes);
+  if (from.max_message_rate) to->set_max_message_rate(*from.max_message_rate);
+  if (from.max_byte_rate) to->set_max_byte_rate(*from.max_byte_rate);
+  if (from.max_connection_rate) to->set_max_connection_rate(*from.max_connection_rate);
+  if (from.max_declaration_rate) to->set_max_declaration_rate(*from.max_declaration_rate);
 }
 
 void ToWire(const Vhost& from, wire::Vhost* to) {
@@ -271,6 +278,13 @@ VhostLimits WireReader::Read(const wire::VhostLimits& from) {
   VhostLimits limits;
   if (from.has_max_connections()) limits.max_connections = from.max_connections();
   if (from.has_max_queues()) limits.max_queues = from.max_queues();
+  if (from.has_max_stored_bytes()) limits.max_stored_bytes = from.max_stored_bytes();
+  if (from.has_max_definition_bytes()) limits.max_definition_bytes = from.max_definition_bytes();
+  if (from.has_max_memory_bytes()) limits.max_memory_bytes = from.max_memory_bytes();
+  if (from.has_max_message_rate()) limits.max_message_rate = from.max_message_rate();
+  if (from.has_max_byte_rate()) limits.max_byte_rate = from.max_byte_rate();
+  if (from.has_max_connection_rate()) limits.max_connection_rate = from.max_connection_rate();
+  if (from.has_max_declaration_rate()) limits.max_declaration_rate = from.max_declaration_rate();
   return limits;
 }
 

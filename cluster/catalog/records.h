@@ -222,6 +222,15 @@ inline std::optional<uint64_t> Enforced(LimitValue limit) {
 struct VhostLimits {
   LimitValue max_connections;
   LimitValue max_queues;
+  // The quotas. They require kProtocolTenants. Rates are per second. An unset quota for definitions
+  // or memory has a default, which a negative value turns off.
+  LimitValue max_stored_bytes{};
+  LimitValue max_definition_bytes{};
+  LimitValue max_memory_bytes{};
+  LimitValue max_message_rate{};
+  LimitValue max_byte_rate{};
+  LimitValue max_connection_rate{};
+  LimitValue max_declaration_rate{};
   friend bool operator==(const VhostLimits&, const VhostLimits&) = default;
 };
 

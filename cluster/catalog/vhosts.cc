@@ -10,6 +10,7 @@
 #include "cluster/catalog/limits.h"
 #include "cluster/catalog/policies.h"
 #include "cluster/catalog/removing.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::cluster {
 namespace {
@@ -156,6 +157,9 @@ Refusal Apply(const SetVhostLimits& command, Work& work) {
   if (content == nullptr) return NoSuchVhost(command.vhost);
   Vhost vhost = *content->vhost;
   vhost.limits = WithLimits(vhost.limits, command.limits, command.only);
+  // Older nodes ignore quotas, and all replicas must get the same result.
+  if (work.state.settings().protocol < replication::kProtocolTenants)
+    vhost.limits = WithoutQuotas(vhost.limits);
   Put(std::move(vhost), Shared<Vhost>(content->vhost), work);
   return std::nullopt;
 }

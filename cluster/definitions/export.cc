@@ -11,6 +11,7 @@
 
 #include "base/utf8.h"
 #include "cluster/access/password.h"
+#include "cluster/catalog/limits.h"
 #include "cluster/definitions/import.h"
 #include "cluster/definitions/table_json.h"
 #include "cluster/parameters/json_text.h"
@@ -29,8 +30,8 @@ json::array Words(const std::vector<std::string>& words) {
   return array;
 }
 
-void PutLimit(json::object* to, const char* name, LimitValue limit) {
-  if (limit) (*to)[name] = *limit;
+void PutLimit(json::object* to, std::string_view name, LimitValue limit) {
+  if (limit) (*to)[{name.data(), name.size()}] = *limit;
 }
 
 void PutArguments(const amqp::PackedTable& arguments, json::object* object) {
@@ -72,8 +73,8 @@ json::object ToJson(const User& user, PasswordHashes hashes) {
 
 json::object LimitsToJson(const Vhost& vhost) {
   json::object limits;
-  PutLimit(&limits, "max-connections", vhost.limits.max_connections);
-  PutLimit(&limits, "max-queues", vhost.limits.max_queues);
+  VhostLimits stored = vhost.limits;
+  for (const Limit& limit : LimitsOf(&stored)) PutLimit(&limits, limit.name, *limit.value);
   return limits;
 }
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
+#include "cluster/catalog/limits.h"
 #include "cluster/definitions/sections.h"
 
 namespace warren::cluster {
@@ -81,10 +82,7 @@ void ReadVhost(ObjectReader& from, const ImportOptions& options, Import* import)
   AddStep(from, std::move(vhost), import);
   if (from.Object("limits") == nullptr) return;
   ObjectReader limits(*from.Find("limits"), from.path() + ".limits", &import->faults);
-  SetVhostLimits set{.vhost = name, .limits = {}};
-  set.limits.max_connections = limits.Integer("max-connections");
-  set.limits.max_queues = limits.Integer("max-queues");
-  AddStep(limits, std::move(set), import);
+  ReadVhostLimits(limits, name, import);
 }
 
 void ReadUser(ObjectReader& from, const ImportOptions& options, Import* import) {
@@ -124,8 +122,7 @@ void ReadTopicPermission(ObjectReader& from, const ImportOptions& options, Impor
 // RabbitMQ stores the limits of vhosts as parameters, so import_settings.cc calls this function.
 void ReadVhostLimits(ObjectReader& value, std::string vhost, Import* import) {
   SetVhostLimits set{.vhost = std::move(vhost), .limits = {}};
-  set.limits.max_connections = value.Integer("max-connections");
-  set.limits.max_queues = value.Integer("max-queues");
+  for (const Limit& limit : LimitsOf(&set.limits)) *limit.value = value.Integer(limit.name);
   AddStep(value, std::move(set), import);
 }
 

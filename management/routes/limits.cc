@@ -206,7 +206,7 @@ void AddLimitRoutes(Routes* routes) {
        {"GET", "/api/vhost-limits/{vhost}", Access::kVhostVisible, ListVhostLimits,
         "Limits of a virtual host"},
        {"PUT", "/api/vhost-limits/{vhost}/{name}", Access::kAdministrator, PutVhostLimit,
-        "Sets max-connections or max-queues: value"},
+        "Sets a limit or quota, such as max-queues: value"},
        {"DELETE", "/api/vhost-limits/{vhost}/{name}", Access::kAdministrator, DeleteVhostLimit,
         "Removes a limit"},
        {"GET", kLimitsParameter, Access::kPolicymaker, GetLimitsParameter,

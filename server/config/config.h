@@ -132,6 +132,13 @@ struct VhostLimitSettings {
   std::string pattern = ".*";
   std::optional<int64_t> max_connections;
   std::optional<int64_t> max_queues;
+  std::optional<int64_t> max_stored_bytes;
+  std::optional<int64_t> max_definition_bytes;
+  std::optional<int64_t> max_memory_bytes;
+  std::optional<int64_t> max_message_rate;
+  std::optional<int64_t> max_byte_rate;
+  std::optional<int64_t> max_connection_rate;
+  std::optional<int64_t> max_declaration_rate;
 };
 struct OperatorPolicySettings {
   std::string vhost_pattern = ".*";

@@ -1,5 +1,6 @@
 // Keys: queues, and objects that are created at startup.
 #include <limits>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
@@ -36,6 +37,34 @@ void AddVhostLimitKeys(Keys* keys) {
   };
   limit("max_connections", "Maximum number of connections.", &VhostLimitSettings::max_connections);
   limit("max_queues", "Maximum number of queues.", &VhostLimitSettings::max_queues);
+  limit("max_message_rate", "Maximum number of messages that are published in a second.",
+        &VhostLimitSettings::max_message_rate);
+  limit("max_connection_rate", "Maximum number of connections that are opened in a second.",
+        &VhostLimitSettings::max_connection_rate);
+  limit("max_declaration_rate",
+        "Maximum number of queues, exchanges and bindings that are declared in a second.",
+        &VhostLimitSettings::max_declaration_rate);
+  const auto size = [keys](const char* name, std::string help,
+                           std::optional<int64_t> VhostLimitSettings::*field) {
+    keys->push_back(
+        CustomKey({absl::StrCat("default_limits.vhosts.$id.", name), kDefinitions, std::move(help)},
+                  "a size, such as 512MiB, or -1 for none",
+                  [field](const KeyNames& names, std::string_view value, Config* config) {
+                    const std::optional<uint64_t> bytes = ParseSize(value);
+                    if (value != "-1" && (!bytes || !std::in_range<int64_t>(*bytes))) return false;
+                    config->definitions.vhost_limits[names[0]].*field =
+                        bytes ? static_cast<int64_t>(*bytes) : -1;
+                    return true;
+                  }));
+  };
+  size("max_stored_bytes", "Maximum size of the messages in all queues and streams.",
+       &VhostLimitSettings::max_stored_bytes);
+  size("max_definition_bytes", "Maximum size of the definitions.",
+       &VhostLimitSettings::max_definition_bytes);
+  size("max_memory_bytes", "Maximum memory of connections, channels, consumers and subscriptions.",
+       &VhostLimitSettings::max_memory_bytes);
+  size("max_byte_rate", "Maximum size of the messages that are published in a second.",
+       &VhostLimitSettings::max_byte_rate);
 }
 
 enum class PolicyValue : uint8_t { kNumber, kSize, kDuration };

@@ -81,7 +81,15 @@ void AddDefaultUser(const AccessSettings& access, broker::BrokerConfig* config) 
 }
 
 cluster::VhostLimits LimitsOf(const VhostLimitSettings& settings) {
-  return {.max_connections = settings.max_connections, .max_queues = settings.max_queues};
+  return {.max_connections = settings.max_connections,
+          .max_queues = settings.max_queues,
+          .max_stored_bytes = settings.max_stored_bytes,
+          .max_definition_bytes = settings.max_definition_bytes,
+          .max_memory_bytes = settings.max_memory_bytes,
+          .max_message_rate = settings.max_message_rate,
+          .max_byte_rate = settings.max_byte_rate,
+          .max_connection_rate = settings.max_connection_rate,
+          .max_declaration_rate = settings.max_declaration_rate};
 }
 
 absl::StatusOr<broker::VhostDefaults> VhostDefaultsOf(const Config& config) {
