@@ -25,7 +25,9 @@ class GuardedBackend::RememberingPrincipal final
       : guard_(std::move(guard)), user_(std::move(user)), first_tick_(guard_->calls_.ticks()) {}
 
   const std::string& name() const override { return user_->name(); }
+  const std::string& login_name() const override { return user_->login_name(); }
   std::string_view backend() const override { return user_->backend(); }
+  broker::UserIdentity identity() const override { return user_->identity(); }
   std::vector<std::string> Tags(const broker::Topology& topology) const override {
     return user_->Tags(topology);
   }

@@ -19,8 +19,14 @@ class PairPrincipal final : public broker::Principal {
   PairPrincipal(std::string_view backend, PrincipalPointer authn, PrincipalPointer authz)
       : backend_(backend), authn_(std::move(authn)), authz_(std::move(authz)) {}
 
-  const std::string& name() const override { return authn_->name(); }
+  const std::string& name() const override { return Account().name(); }
+  const std::string& login_name() const override { return authn_->login_name(); }
   std::string_view backend() const override { return backend_; }
+  broker::UserIdentity identity() const override {
+    // The owner of a link is looked up only in the second backend.
+    const bool is_stored = authn_ == authz_ && authz_->backend() != broker::kInternalBackend;
+    return is_stored ? Principal::identity() : Account().identity();
+  }
   std::vector<std::string> Tags(const broker::Topology& topology) const override {
     std::vector<std::string> tags = authn_->Tags(topology);
     const std::optional<Kind> kind = FindKind(authz_->backend());
@@ -52,6 +58,11 @@ class PairPrincipal final : public broker::Principal {
   }
 
  private:
+  // A user who has the permissions of an internal user is that user, whoever checks the password.
+  const Principal& Account() const {
+    return authz_->backend() == broker::kInternalBackend ? *authz_ : *authn_;
+  }
+
   const std::string_view backend_;
   const PrincipalPointer authn_;
   const PrincipalPointer authz_;
@@ -82,7 +93,7 @@ class PairBackend final : public broker::AuthBackend {
  private:
   void Authorize(const PrincipalPointer& known, broker::Credentials credentials,
                  const broker::Peer& peer, broker::LoginFn done) {
-    if (known != nullptr) credentials.user = known->name();
+    if (known != nullptr) credentials.user = known->login_name();
     credentials.is_authenticated = true;
     authz_->LogIn(
         credentials, peer, [this, known, done = std::move(done)](broker::Login login) mutable {

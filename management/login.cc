@@ -133,6 +133,7 @@ Caller LoginCheck::LogIn(const broker::Credentials& credentials, const broker::P
     ++accepted_;
     return {.principal = login.principal,
             .user = login.principal->name(),
+            .identity = login.principal->identity().ToText(),
             .tags = login.principal->Tags(*broker_.topology())};
   }
   OnRefusal(login, credentials.user, peer);

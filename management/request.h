@@ -24,7 +24,8 @@ namespace reports = ::warren::reports::v1;
 
 struct Caller {
   broker::PrincipalPointer principal = nullptr;  // Null: not logged in.
-  std::string user = {};
+  std::string user = {};                         // For people.
+  std::string identity = {};                     // See broker::UserIdentity::ToText().
   std::vector<std::string> tags = {};
   bool is_undecided = false;  // The login has failed because a backend has.
 };

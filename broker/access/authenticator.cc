@@ -11,17 +11,14 @@
 namespace warren::broker {
 
 std::string OwnerName(const Principal& principal) {
-  const std::string& name = principal.name();
-  if (principal.backend() == kInternalBackend && name.find(':') == std::string::npos) return name;
-  return absl::StrCat(std::string(principal.backend()), ":", name);
+  return UserIdentity{std::string(principal.backend()), principal.login_name()}.ToText();
 }
 
 Credentials OwnerCredentials(std::string_view owner) {
-  const size_t colon = owner.find(':');
-  const bool is_internal = colon == std::string_view::npos;
+  UserIdentity user = UserIdentity::Parse(owner);
   return {.kind = Credentials::Kind::kStoredUser,
-          .user = std::string(is_internal ? owner : owner.substr(colon + 1)),
-          .backend = std::string(is_internal ? kInternalBackend : owner.substr(0, colon))};
+          .user = std::move(user.name),
+          .backend = std::move(user.backend)};
 }
 
 struct Authenticator::Attempt {

@@ -12,6 +12,7 @@
 
 #include "amqp/reply.h"
 #include "base/callback.h"
+#include "broker/ports/user_identity.h"
 #include "broker/topology/topology.h"
 #include "cluster/access/permissions.h"
 
@@ -45,8 +46,6 @@ struct Answer {
   std::string reason = {};  // For operators: the rule that decided, or the error. Has no secrets.
 };
 
-inline constexpr std::string_view kInternalBackend = "internal";
-
 // Each backend has its own kind of principal. Code outside this folder knows nothing else about the
 // rights of a client.
 //
@@ -55,10 +54,13 @@ class Principal {
  public:
   virtual ~Principal() = default;
 
-  virtual const std::string& name() const = 0;
-  // The name of the backend that has identified the user. Equal names of different backends may be
-  // different people.
+  virtual const std::string& name() const = 0;  // For people. Only identity() is unique.
+  // The spelling of the name with which the user has logged in, and can be looked up again.
+  virtual const std::string& login_name() const { return name(); }
+  // The name of the backend that has checked the credentials.
   virtual std::string_view backend() const { return kInternalBackend; }
+  // Equal for all logins of one user, and different for all other users.
+  virtual UserIdentity identity() const { return {std::string(backend()), name()}; }
   virtual std::vector<std::string> Tags(const Topology& topology) const = 0;
   bool HasTag(const Topology& topology, std::string_view tag) const;
   // The clients of the principal are disconnected at this time.

@@ -47,7 +47,9 @@ class ClientContext::RenewablePrincipal final : public Principal {
   }
 
   const std::string& name() const override { return current_->name(); }
+  const std::string& login_name() const override { return current_->login_name(); }
   std::string_view backend() const override { return current_->backend(); }
+  UserIdentity identity() const override { return current_->identity(); }
   std::vector<std::string> Tags(const Topology& topology) const override {
     return current_->Tags(topology);
   }
