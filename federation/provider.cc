@@ -45,7 +45,7 @@ std::string RevisionOf(const FederationLink& link) {
   absl::StrAppend(&all, static_cast<int>(upstream.queue_type), " ", upstream.uses_one_channel, " ",
                   upstream.keeps_resources, " ", upstream.delivery_limit, " ",
                   upstream.refused_queue, "\n");
-  for (const base::Secret& uri : upstream.uris) absl::StrAppend(&all, uri.Reveal(), "\n");
+  absl::StrAppend(&all, upstream.uris.hash(), "\n");
   if (const auto* const exchange = dynamic_cast<const ExchangeLinkData*>(&link)) {
     absl::StrAppend(&all, exchange->exchange->type, "\n",
                     std::string(exchange->exchange->arguments.bytes()));
@@ -181,24 +181,28 @@ void FederationProvider::ListVhost(const broker::VhostView& vhost, Listing* list
         ListQueue(queue, all, listing);
     });
   }
-  absl::flat_hash_map<std::string, std::vector<SelectedUpstream>> policies;
+  absl::flat_hash_map<std::string, const cluster::Policy*> policies;
   vhost.ForEachPolicy(cluster::PolicyKind::kUser, [&](const cluster::Policy& policy) {
-    if (!NamesUpstreams(policy.definition)) return;
-    Selection selection = SelectUpstreams(vhost, policy.definition);
-    if (!selection.is_complete) listing->unreadable.insert(vhost.record().name);
-    policies.emplace(policy.name, std::move(selection.upstreams));
+    if (NamesUpstreams(policy.definition)) policies.emplace(policy.name, &policy);
   });
   if (policies.empty())
     return;  // Most vhosts have no federation: avoids the loop over their queues.
+  // Only for policies that have objects: the vhost's quota counts only their links.
+  std::map<std::string, Selection> selections;
+  ParsedUpstreams parsed;
+  const auto upstreams_of = [&](const std::string& name) -> const std::vector<SelectedUpstream>& {
+    const auto [selection, is_new] = selections.try_emplace(name);
+    if (is_new) selection->second = SelectUpstreams(vhost, policies[name]->definition, &parsed);
+    if (!selection->second.is_complete) listing->unreadable.insert(vhost.record().name);
+    return selection->second.upstreams;
+  };
   vhost.ForEachExchange([&](const broker::ExchangeView& exchange) {
-    const auto policy = policies.find(exchange.record().policy);
-    if (policy != policies.end()) {
-      ListExchange(exchange.record_pointer(), policy->second, listing);
-    }
+    const std::string& policy = exchange.record().policy;
+    if (policies.contains(policy))
+      ListExchange(exchange.record_pointer(), upstreams_of(policy), listing);
   });
   vhost.ForEachQueue([&](const broker::QueuePointer& queue) {
-    const auto policy = policies.find(queue->policy);
-    if (policy != policies.end()) ListQueue(queue, policy->second, listing);
+    if (policies.contains(queue->policy)) ListQueue(queue, upstreams_of(queue->policy), listing);
   });
 }
 

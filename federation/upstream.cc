@@ -115,7 +115,8 @@ bool NamesUpstreams(const amqp::Table& policy) {
          TextOf(policy, kPattern) != nullptr;
 }
 
-Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& policy) {
+Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& policy,
+                          ParsedUpstreams* parsed) {
   Selection selection;
   absl::StatusOr<std::vector<UpstreamSetElement>> elements = ElementsOf(vhost, policy);
   if (!elements.ok()) return {.upstreams = {}, .is_complete = false};
@@ -123,14 +124,16 @@ Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& pol
     const cluster::Parameter* const parameter =
         vhost.FindParameter(cluster::kUpstreamComponent, element.upstream);
     if (parameter == nullptr) continue;
-    absl::StatusOr<UpstreamKeys> keys = cluster::ParseUpstream(*parameter);
+    const auto [known, is_new] = parsed->try_emplace(element.upstream);
+    if (is_new) known->second = cluster::ParseUpstream(*parameter);
+    const absl::StatusOr<UpstreamKeys>& keys = known->second;
     if (!keys.ok()) {
       selection.is_complete = false;
       continue;
     }
     if (keys->all_queues != cluster::AllQueues::kNo) continue;
     selection.upstreams.push_back(
-        {.element = std::move(element), .user = parameter->user, .keys = *std::move(keys)});
+        {.element = std::move(element), .user = parameter->user, .keys = *keys});
   }
   return selection;
 }

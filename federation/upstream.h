@@ -2,16 +2,18 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
 #include "amqp/table.h"
-#include "base/secret.h"
+#include "base/secret_list.h"
 #include "broker/topology/vhost_view.h"
 #include "cluster/catalog/records.h"
 #include "cluster/parameters/upstream.h"
@@ -25,7 +27,7 @@ struct Upstream {
   std::string name;
   // The user who set the upstream. A URI without a host (this cluster) uses its permissions.
   std::string user;
-  std::vector<base::Secret> uris;
+  base::SecretList uris;
   std::string object;  // The name of the upstream exchange or queue.
   std::string consumer_tag;
   uint16_t prefetch = 1000;
@@ -65,10 +67,12 @@ struct Selection {
   // set or a pattern.
   bool is_complete = true;
 };
+using ParsedUpstreams = std::map<std::string, absl::StatusOr<cluster::UpstreamKeys>>;  // By name.
 // Returns the upstreams that a policy selects. Leaves out upstreams that do not exist. An upstream
 // set can contain the same upstream several times, with different exchanges or queues. Parses JSON:
-// call it once per policy, not for each queue.
-Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& policy);
+// call it once per policy, not for each queue. Calls for the same vhost share `parsed`.
+Selection SelectUpstreams(const broker::VhostView& vhost, const amqp::Table& policy,
+                          ParsedUpstreams* parsed);
 
 // Returns the upstreams with the key all-queues. Policies never select these.
 std::vector<SelectedUpstream> UpstreamsOfAllQueues(const broker::VhostView& vhost);

@@ -12,7 +12,7 @@
 
 #include "absl/time/time.h"
 
-#include "base/secret.h"
+#include "base/secret_list.h"
 
 namespace warren::links {
 
@@ -54,7 +54,7 @@ enum class LinkBug : uint8_t {
 // TLS, even if they lead to this cluster.
 struct Endpoint {
   // Equivalent addresses. The first attempt uses a random one, and each further attempt the next.
-  std::vector<base::Secret> uris = {base::Secret("amqp://")};
+  base::SecretList uris = {base::Secret("amqp://")};
   std::string vhost = "/";  // For URIs without a vhost.
   // For URIs without host and user name: the user whose permissions apply. No password is needed.
   // Empty: the link has all permissions.

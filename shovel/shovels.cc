@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "broker/cluster_name.h"
+#include "broker/routing/stable_hash.h"
 #include "cluster/parameters/shovel.h"
 #include "shovel/shovel_logic.h"
 
@@ -12,9 +13,9 @@ namespace warren::shovel {
 namespace {
 
 // Returns LinkSpec::revision. The revision contains the user, because the shovel must restart with
-// other permissions if another user defines it.
+// other permissions if another user defines it. Each worker has a copy, so the value is hashed.
 std::string RevisionOf(const cluster::Parameter& parameter) {
-  return absl::StrCat(parameter.user, "\n", parameter.value_json);
+  return absl::StrCat(parameter.user, "\n", broker::StableHash(parameter.value_json));
 }
 
 decltype(links::LinkSpec::make_logic) MakerOf(ShovelLogic::Purpose purpose) {

@@ -39,7 +39,7 @@ void ReadProtocol(ParameterReader* reader, std::string_view key, ShovelEnd* end)
 ShovelEnd ReadSource(ParameterReader* reader) {
   ShovelEnd source;
   ReadProtocol(reader, "src-protocol", &source);
-  source.uris = reader->Uris("src-uri");
+  source.uris = base::SecretList(reader->Uris("src-uri"));
   source.exchange = reader->Name("src-exchange");
   source.exchange_key = reader->Name("src-exchange-key");
   source.queue = reader->Name("src-queue");
@@ -57,7 +57,8 @@ ShovelEnd ReadDestination(ParameterReader* reader) {
   ShovelEnd destination;
   ReadProtocol(reader, "dest-protocol", &destination);
   const bool is_http = destination.protocol == kHttpProtocol;
-  destination.uris = reader->Uris("dest-uri", is_http ? UriKind::kHttp : UriKind::kAmqp);
+  destination.uris =
+      base::SecretList(reader->Uris("dest-uri", is_http ? UriKind::kHttp : UriKind::kAmqp));
   destination.exchange = reader->Name("dest-exchange");
   destination.exchange_key = reader->Name("dest-exchange-key");
   destination.queue = reader->Name("dest-queue");

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "base/secret.h"
+#include "base/secret_list.h"
 #include "cluster/catalog/records.h"
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/parameter_reader.h"
@@ -38,7 +38,7 @@ inline constexpr char kHttpProtocol[] = "http";
 // One end of a shovel. A source has either a queue or an exchange. A destination may have one of
 // them or neither; an HTTP server has neither.
 struct ShovelEnd {
-  std::vector<base::Secret> uris;
+  base::SecretList uris;
   std::string protocol = "amqp091";
   std::optional<std::string> queue;
   boost::json::object queue_arguments;  // For its declaration, if it does not exist.

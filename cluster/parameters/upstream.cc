@@ -79,7 +79,7 @@ absl::Status ToStatus(const std::vector<std::string>& errors) {
 UpstreamKeys ReadUpstream(ParameterReader* reader) {
   std::vector<base::Secret> uris = reader->Uris("uri");
   UpstreamKeys keys = ReadSharedKeys(reader);
-  keys.uris = std::move(uris);
+  keys.uris = base::SecretList(std::move(uris));
   keys.is_paused = reader->Flag(kPausedKey).value_or(false);
   // Moves are values of this key, so that older versions refuse them instead of ignoring them.
   if (const auto mode = reader->OneOf(

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 
-#include "base/secret.h"
+#include "base/secret_list.h"
 #include "cluster/catalog/records.h"
 #include "cluster/parameters/link_control.h"
 #include "cluster/parameters/parameter_reader.h"
@@ -39,9 +39,9 @@ enum class Move : uint8_t {
 // upstream. Unset keys have defaults; federation/upstream.h has them.
 struct UpstreamKeys {
   // Not in sets.
-  std::vector<base::Secret> uris;  // Servers of one cluster.
-  bool is_paused = false;          // By an operator, until it is resumed.
-  uint32_t rate_limit = 0;         // In messages per second, for each link; 0: no limit.
+  base::SecretList uris;    // Servers of one cluster.
+  bool is_paused = false;   // By an operator, until it is resumed.
+  uint32_t rate_limit = 0;  // In messages per second, for each link; 0: no limit.
   AllQueues all_queues = AllQueues::kNo;
   Move move = Move::kNo;
   uint32_t delivery_limit = kAssumedDeliveryLimit;
