@@ -19,6 +19,12 @@ BrokerCore::BrokerCore(const BrokerConfig* config, ShardNo shards, CorePlatform 
       catalog_(&publisher_, {&members_, &queues_}, platform.logger) {
   catalog_.SetDisk(std::move(platform.disk));
   catalog_.SetPlantedBug(config->planted_bug);
+  // Operators lower the limit for a while to block publishers, which must not stop declarations.
+  catalog_.SetDefaultQuota([this] {
+    const Resources resources = shared_.alarms.Get().resources;
+    return std::max(DefaultDefinitionBytes(config_.alarms, resources),
+                    DefaultDefinitionBytes(shared_.alarms.Limits(config_.alarms), resources));
+  });
   shared_.config = config;
   shared_.publisher = &publisher_;
   shared_.catalog = &catalog_;

@@ -157,6 +157,18 @@ std::vector<cluster::Change> DescribeCatalog(const Context& context) {
   return description;
 }
 
+// A policy affects only its vhost, and users without access to the others can preview it.
+std::vector<cluster::Change> DescribeFor(const Context& context, const cluster::Command& command) {
+  const auto* const put = std::get_if<cluster::PutPolicy>(&command);
+  const auto* const deleted = std::get_if<cluster::DeletePolicy>(&command);
+  if (put == nullptr && deleted == nullptr) return DescribeCatalog(context);
+  std::vector<cluster::Change> description;
+  context.broker.ReadCatalog([&](const cluster::Catalog& catalog) {
+    catalog.DescribeOnly(put != nullptr ? put->policy.vhost : deleted->vhost, &description);
+  });
+  return description;
+}
+
 // `check` converts the command's outcome to the status of the real operation.
 absl::StatusOr<api::Preview> TryOnCatalog(
     const Context& context, const cluster::Command& command,
@@ -164,11 +176,13 @@ absl::StatusOr<api::Preview> TryOnCatalog(
   // The real command would fail, and this node's catalog may be out of date.
   if (!context.broker.node().HoldsLease())
     return broker::ToStatus(cluster::OverlayCatalog::NeedsMajority());
-  const std::vector<cluster::Change> description = DescribeCatalog(context);
+  const std::vector<cluster::Change> description = DescribeFor(context, command);
   const std::unique_ptr<const cluster::State> before = cluster::StateOf(description);
   cluster::Catalog copy(cluster::StateOf(description));
   std::vector<cluster::Change> changes;
-  WARREN_RETURN_IF_ERROR(check(copy.Apply(command, &changes)));
+  const std::optional<uint64_t> quota = context.broker.core().catalog().DefaultQuotaFor(command);
+  WARREN_RETURN_IF_ERROR(check(quota ? copy.ApplyWithinQuota(command, *quota, &changes)
+                                     : copy.Apply(command, &changes)));
   const MemberList nodes = context.Nodes();
   std::vector<Difference> differences = ListDifferences(*before, copy.state(), changes, nodes);
   const Losses losses = AskLeaders(context, differences);

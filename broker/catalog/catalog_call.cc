@@ -23,9 +23,10 @@ absl::Status Malformed() { return absl::InvalidArgumentError("invalid call of th
 
 }  // namespace
 
-base::Bytes EncodeProposal(const cluster::Command& command, std::string_view acting_user) {
+base::Bytes EncodeProposal(const cluster::Command& command, std::string_view acting_user,
+                           std::optional<uint64_t> default_quota) {
   return base::Bytes::Adopt(std::string(1, kProposal) +
-                            cluster::EncodeCommand(command, acting_user));
+                            cluster::EncodeCommand(command, acting_user, default_quota));
 }
 
 base::Bytes EncodeProposal(const cluster::HealingEntry& entry) {

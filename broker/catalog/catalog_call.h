@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <variant>
@@ -31,7 +32,8 @@ struct CatalogSeen {
 struct RosterRequest {};
 using CatalogCall = std::variant<CatalogProposal, CatalogSeen, RosterRequest>;
 
-base::Bytes EncodeProposal(const cluster::Command& command, std::string_view acting_user = {});
+base::Bytes EncodeProposal(const cluster::Command& command, std::string_view acting_user = {},
+                           std::optional<uint64_t> default_quota = {});
 base::Bytes EncodeProposal(const cluster::HealingEntry& entry);
 base::Bytes EncodeSeen(raft::Index index);
 base::Bytes EncodeRosterRequest();

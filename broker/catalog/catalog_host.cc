@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/refusals.h"
+#include "replication/protocol/versions.h"
 
 namespace warren::broker {
 
@@ -101,6 +102,13 @@ void CatalogHost::Submit(ShardNo asker, cluster::Command command, DoneFn done,
   });
 }
 
+// The nodes may differ in their memory, but all replicas must use the same limit.
+std::optional<uint64_t> CatalogHost::DefaultQuotaFor(const cluster::Command& command) const {
+  const bool is_limited = default_quota_ != nullptr && cluster::ChargedVhost(command) != nullptr &&
+                          publisher_->Get()->settings().protocol >= replication::kProtocolTenants;
+  return is_limited ? std::optional(default_quota_()) : std::nullopt;
+}
+
 void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done,
                              std::string_view acting_user) {
   const bool drops = std::holds_alternative<cluster::DropOwner>(command);
@@ -110,7 +118,7 @@ void CatalogHost::SubmitHere(const cluster::Command& command, DoneFn done,
     if (own_->own().Concerns(command)) return own_->Define(command, std::move(done));
     if (is_alone() && !can_wait) return AnswerAlone(command, std::move(done));
   }
-  replication::MachineCall call{EncodeProposal(command, acting_user)};
+  replication::MachineCall call{EncodeProposal(command, acting_user, DefaultQuotaFor(command))};
   if (can_wait) {
     owner_->AskOnce(
         kCatalogGroup, Members(), std::move(call), absl::FromChrono(own_timeout_.limit()),

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -59,6 +61,13 @@ class CatalogHost final : public CatalogListener {
   // Sets where the node stores its local definitions. Call before the node opens.
   void SetDisk(OverlayDisk disk) { disk_ = std::move(disk); }
   void SetPlantedBug(PlantedBug bug) { planted_bug_ = bug; }
+  // `bytes` returns max-definition-bytes for vhosts without that limit, on any thread. Without this
+  // call, no quota limits definitions.
+  void SetDefaultQuota(std::function<uint64_t()> bytes) { default_quota_ = std::move(bytes); }
+  uint64_t default_quota() const { return default_quota_ ? default_quota_() : UINT64_MAX; }
+  // Returns the default that the log entry of this command would carry; nullopt if no quota limits
+  // the command. Thread safety for both: any thread.
+  std::optional<uint64_t> DefaultQuotaFor(const cluster::Command& command) const;
   // For NodePlatform::machines.
   std::unique_ptr<replication::StateMachine> MakeMachine(replication::GroupKind kind,
                                                          replication::GroupHandle* group);
@@ -156,6 +165,7 @@ class CatalogHost final : public CatalogListener {
   absl::AnyInvocable<void()> when_outdated_;
   base::Logger logger_;
   OverlayDisk disk_;
+  std::function<uint64_t()> default_quota_;
   PlantedBug planted_bug_ = PlantedBug::kNone;
   // For the commands that this node repeats until they are answered, such as that of its start.
   base::GrowingTimeout own_timeout_{std::chrono::seconds(30), std::chrono::minutes(10)};

@@ -254,10 +254,12 @@ void CatalogMachine::Apply(const raft::Entry& entry) {
 
 cluster::Outcome CatalogMachine::ApplyCommand(const raft::Entry& entry) {
   cluster::ActingUser user;
-  const auto command = cluster::DecodeCommand(entry.payload.view(), &user.name);
+  std::optional<uint64_t> quota;
+  const auto command = cluster::DecodeCommand(entry.payload.view(), &user.name, &quota);
   if (!command.ok()) return NotUnderstood(entry, command.status());
   const size_t earlier = changes_.size();
-  cluster::Outcome outcome = catalog_->Apply(*command, &changes_);
+  cluster::Outcome outcome = quota ? catalog_->ApplyWithinQuota(*command, *quota, &changes_)
+                                   : catalog_->Apply(*command, &changes_);
   outcome.is_redundant = outcome.ok() && changes_.size() == earlier;
   if (changes_.size() > earlier && !user.name.empty()) {
     changes_.emplace(changes_.begin() + static_cast<ptrdiff_t>(earlier), std::move(user));

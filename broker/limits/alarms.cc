@@ -65,6 +65,12 @@ AlarmLimits LimitsOf(const AlarmConfig& config, const Resources& resources) {
   return limits;
 }
 
+uint64_t DefaultDefinitionBytes(const AlarmConfig& config, const Resources& resources) {
+  const uint64_t limit = LimitsOf(config, resources).memory_used_max;
+  const uint64_t available = config.memory_available.value_or(resources.memory_available);
+  return std::max(std::min(limit, available) / 5 * 2, uint64_t{64} << 20);
+}
+
 Alarms AlarmsOf(const AlarmConfig& config, const Resources& resources) {
   const AlarmLimits limits = LimitsOf(config, resources);
   return {.memory = resources.memory_used > limits.memory_used_max,

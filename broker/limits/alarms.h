@@ -53,6 +53,9 @@ struct AlarmLimits {
   uint64_t disk_free_min = 0;
 };
 AlarmLimits LimitsOf(const AlarmConfig& config, const Resources& resources);
+// Returns max-definition-bytes for vhosts without that limit: 40 % of the memory limit, or of all
+// memory if that is less. At least 64 MiB.
+uint64_t DefaultDefinitionBytes(const AlarmConfig& config, const Resources& resources);
 Alarms AlarmsOf(const AlarmConfig& config, const Resources& resources);
 
 }  // namespace warren::broker

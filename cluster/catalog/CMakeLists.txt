@@ -9,6 +9,7 @@ warren_library(
     command.cc
     command_decode.cc
     command_encode.cc
+    definition_use.cc
     effective_config.cc
     exchange_arguments.cc
     exchanges.cc
@@ -50,6 +51,7 @@ warren_test(
     bindings_test.cc
     catalog_test.cc
     codec_test.cc
+    definition_use_test.cc
     effective_config_test.cc
     exchanges_test.cc
     members_test.cc

@@ -1,10 +1,13 @@
 #include "cluster/catalog/catalog.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <set>
 #include <string>
 #include <utility>
 #include <variant>
+
+#include "absl/strings/str_cat.h"
 
 #include "cluster/catalog/applying.h"
 #include "cluster/catalog/removing.h"
@@ -37,7 +40,41 @@ void DescribeVhost(const VhostContent& content, Work& work) {
   for (const std::string& user : users) ReportPermissions(user, content.vhost->name, work);
 }
 
+void DescribeCluster(const State& state, std::vector<Change>* changes) {
+  changes->emplace_back(SettingsPut{state.settings()});
+  if (state.site()->version > 0) changes->emplace_back(SitePut{state.site()});
+  for (const auto& [node, member] : state.members()) changes->emplace_back(MemberPut{member});
+}
+
+// Queues copy parts of their policy before the quota is checked, and lists repeat it for each.
+Refusal CheckSizeOfPolicy(const Command& command) {
+  constexpr size_t kDefinitionBytesMax = 8 << 10;
+  const auto* const put = std::get_if<PutPolicy>(&command);
+  if (put == nullptr || amqp::EncodeTable(put->policy.definition).size() <= kDefinitionBytesMax)
+    return std::nullopt;
+  return PreconditionFailed(absl::StrCat("the definition of policy '", put->policy.name,
+                                         "' has more than ", kDefinitionBytesMax, " bytes"));
+}
+
 }  // namespace
+
+const std::string* ChargedVhost(const Command& command) {
+  if (const auto* const queue = std::get_if<DeclareQueue>(&command))
+    return queue->if_exists == IfExists::kCompare ? &queue->vhost : nullptr;
+  // The only batch of a client creates a super stream, and begins with its exchange.
+  const auto* const batch = std::get_if<Batch>(&command);
+  const auto* const exchange = batch != nullptr && !batch->steps.empty()
+                                   ? std::get_if<DeclareExchange>(&batch->steps.front())
+                                   : std::get_if<DeclareExchange>(&command);
+  if (exchange != nullptr)
+    return exchange->if_exists == IfExists::kCompare ? &exchange->vhost : nullptr;
+  if (const auto* const add = std::get_if<AddBinding>(&command)) return &add->binding.vhost;
+  if (const auto* const put = std::get_if<PutPolicy>(&command))
+    return put->kind == PolicyKind::kUser ? &put->policy.vhost : nullptr;
+  // A command with `expected_json` pauses a link, or limits its rate.
+  const auto* const put = std::get_if<PutParameter>(&command);
+  return put != nullptr && !put->expected_json ? &put->parameter.vhost : nullptr;
+}
 
 // Undoes all steps, and removes their changes from the result, if one is refused.
 Refusal Apply(const Batch& batch, Work& work) {
@@ -82,8 +119,36 @@ Outcome Catalog::Apply(const Command& command, std::vector<Change>* changes) {
   return outcome;
 }
 
+Outcome Catalog::ApplyWithinQuota(const Command& command, uint64_t default_bytes,
+                                  std::vector<Change>* changes) {
+  const std::string* const name = ChargedVhost(command);
+  const VhostContent* const vhost = name == nullptr ? nullptr : state_->FindVhost(*name);
+  const std::optional<uint64_t> quota =
+      vhost == nullptr ? std::nullopt : DefinitionQuota(*vhost->vhost, default_bytes);
+  if (!quota) return Apply(command, changes);
+  Outcome refused;
+  refused.error = CheckSizeOfPolicy(command);
+  if (refused.error) return refused;
+  const uint64_t before = vhost->DefinitionBytes();
+  const size_t told = changes->size();
+  state_->Begin();
+  Outcome outcome = Apply(command, changes);
+  const VhostContent* const changed = state_->FindVhost(*name);
+  const uint64_t after = changed == nullptr ? 0 : changed->DefinitionBytes();
+  if (after <= std::max(before, *quota)) {
+    state_->Commit();
+    return outcome;
+  }
+  state_->Rollback();
+  changes->erase(changes->begin() + static_cast<ptrdiff_t>(told), changes->end());
+  refused.error = PreconditionFailed(
+      absl::StrCat("max-definition-bytes (", *quota,
+                   ") is reached: delete definitions or raise the limit. Vhost '", *name, "' uses ",
+                   before, " bytes, and this change needs ", after - before, " more"));
+  return refused;
+}
+
 std::optional<Outcome> Catalog::Confirm(const Command& command) {
-  // A batch starts its own transaction.
   if (std::holds_alternative<Batch>(command)) return std::nullopt;
   std::vector<Change> changes;
   state_->Begin();
@@ -96,9 +161,7 @@ std::optional<Outcome> Catalog::Confirm(const Command& command) {
 void Catalog::Describe(std::vector<Change>* changes) const {
   Outcome none;
   Work work{.state = *state_, .changes = *changes, .outcome = none};
-  changes->emplace_back(SettingsPut{state_->settings()});
-  if (state_->site()->version > 0) changes->emplace_back(SitePut{state_->site()});
-  for (const auto& [node, member] : state_->members()) changes->emplace_back(MemberPut{member});
+  DescribeCluster(*state_, changes);
   for (const auto& [name, parameter] : state_->global_parameters()) {
     changes->emplace_back(GlobalParameterPut{parameter});
   }
@@ -107,6 +170,13 @@ void Catalog::Describe(std::vector<Change>* changes) const {
   for (const auto& [group, tombstone] : state_->groups_to_delete()) {
     changes->emplace_back(GroupToDelete{tombstone});
   }
+}
+
+void Catalog::DescribeOnly(const std::string& vhost, std::vector<Change>* changes) const {
+  Outcome none;
+  Work work{.state = *state_, .changes = *changes, .outcome = none};
+  DescribeCluster(*state_, changes);
+  if (const VhostContent* const content = state_->FindVhost(vhost)) DescribeVhost(*content, work);
 }
 
 }  // namespace warren::cluster

@@ -2,8 +2,10 @@
 // of the cluster, as a deterministic state machine.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "cluster/catalog/change.h"
@@ -42,6 +44,10 @@ class Catalog {
   // comes after the records that it refers to. Appends nothing if the command is refused or has no
   // effect.
   Outcome Apply(const Command& command, std::vector<Change>* changes);
+  // Like Apply(), but refuses a command after which the definitions of ChargedVhost() would be
+  // larger than before, and larger than DefinitionQuota().
+  Outcome ApplyWithinQuota(const Command& command, uint64_t default_bytes,
+                           std::vector<Change>* changes);
 
   // Returns the outcome of a command that would change nothing because its result already exists.
   // Returns nullopt if the command would change something or be refused, and for a Batch.
@@ -49,11 +55,17 @@ class Catalog {
 
   // Appends changes that create the current state from an empty one.
   void Describe(std::vector<Change>* changes) const;
+  // The same for one vhost, with the settings, the site and the members, but without users.
+  void DescribeOnly(const std::string& vhost, std::vector<Change>* changes) const;
 
   const State& state() const { return *state_; }
 
  private:
   std::unique_ptr<State> state_;
 };
+
+// Returns the vhost whose quota for definitions limits the command, or null. No quota limits
+// deletions, imports, restores and the definitions of another site.
+const std::string* ChargedVhost(const Command& command);
 
 }  // namespace warren::cluster

@@ -1,7 +1,9 @@
 // Encoding of commands and snapshots. The format is specified in docs/formats/catalog.md.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,12 +18,15 @@ namespace warren::cluster {
 inline constexpr char kCommandVersion = 1;
 inline constexpr char kSnapshotVersion = 1;
 
-// `acting_user` has asked for the command. Earlier versions ignore it.
-std::string EncodeCommand(const Command& command, std::string_view acting_user = {});
+// `acting_user` has asked for the command. Earlier versions ignore it. `default_quota` is for
+// Catalog::ApplyWithinQuota(), and requires kProtocolTenants.
+std::string EncodeCommand(const Command& command, std::string_view acting_user = {},
+                          std::optional<uint64_t> default_quota = {});
 
 // Returns UNIMPLEMENTED for a later version or an unknown command, and INVALID_ARGUMENT for damaged
 // bytes.
-absl::StatusOr<Command> DecodeCommand(std::string_view bytes, std::string* acting_user = nullptr);
+absl::StatusOr<Command> DecodeCommand(std::string_view bytes, std::string* acting_user = nullptr,
+                                      std::optional<uint64_t>* default_quota = nullptr);
 
 // Equal states produce equal bytes.
 std::string EncodeSnapshot(const State& state);

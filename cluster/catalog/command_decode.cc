@@ -249,7 +249,8 @@ Command ReadCommand(const wire::Command& from, WireReader* reader) {
 
 }  // namespace
 
-absl::StatusOr<Command> DecodeCommand(std::string_view bytes, std::string* acting_user) {
+absl::StatusOr<Command> DecodeCommand(std::string_view bytes, std::string* acting_user,
+                                      std::optional<uint64_t>* default_quota) {
   if (bytes.empty()) return absl::InvalidArgumentError("catalog command: empty");
   if (bytes.front() != kCommandVersion) {
     return absl::UnimplementedError(absl::StrCat("catalog command of version ", int{bytes.front()},
@@ -265,6 +266,8 @@ absl::StatusOr<Command> DecodeCommand(std::string_view bytes, std::string* actin
   Command command = ReadCommand(message, &reader);
   if (!reader.status().ok()) return reader.status();
   if (acting_user != nullptr) *acting_user = message.acting_user();
+  if (default_quota != nullptr && message.has_default_definition_bytes())
+    *default_quota = message.default_definition_bytes();
   return command;
 }
 

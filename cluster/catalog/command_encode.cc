@@ -233,9 +233,11 @@ void Write(const Batch& from, wire::Command* to) {
 
 }  // namespace
 
-std::string EncodeCommand(const Command& command, std::string_view acting_user) {
+std::string EncodeCommand(const Command& command, std::string_view acting_user,
+                          std::optional<uint64_t> default_quota) {
   wire::Command message;
   if (!acting_user.empty()) message.set_acting_user(std::string(acting_user));
+  if (default_quota) message.set_default_definition_bytes(*default_quota);
   std::visit([&message](const auto& each) { Write(each, &message); }, command);
   std::string bytes(1, kCommandVersion);
   message.AppendToString(&bytes);

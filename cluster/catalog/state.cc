@@ -8,6 +8,9 @@
 namespace warren::cluster {
 namespace {
 
+constexpr DefinitionUse::Sign kCounted = DefinitionUse::Sign::kAdded;
+constexpr DefinitionUse::Sign kUncounted = DefinitionUse::Sign::kRemoved;
+
 constexpr size_t Slot(PolicyKind kind) { return static_cast<size_t>(kind) - 1; }
 
 // Returns the value for `key`, or null.
@@ -125,47 +128,59 @@ void State::AddLastHistory(GroupId group, std::string history) {
 void State::PutQueue(const Shared<Queue>& queue) {
   groups_.insert_or_assign(queue->group, queue);
   if (queue->owner) owned_.insert({*queue->owner, queue->group});
-  const Shared<Queue> before = Replace(Content(queue->vhost).queues, queue->name, queue);
+  VhostContent& content = Content(queue->vhost);
+  const Shared<Queue> before = Replace(content.queues, queue->name, queue);
+  content.use.Count(kCounted, *queue);
   WARREN_CHECK(before == nullptr || before->group == queue->group);
   if (before == nullptr) {
     OnRollback([this, queue] { RemoveQueue(*queue); });
   } else {
+    content.use.Count(kUncounted, *before);
     OnRollback([this, before] { PutQueue(before); });
   }
 }
 
 void State::RemoveQueue(const Queue& queue) {
   const Shared<Queue> removed = Take(Content(queue.vhost).queues, queue.name);
+  Content(removed->vhost).use.Count(kUncounted, *removed);
   groups_.erase(removed->group);
   if (removed->owner) owned_.erase({*removed->owner, removed->group});
   OnRollback([this, removed] { PutQueue(removed); });
 }
 
 void State::PutExchange(const Shared<Exchange>& exchange) {
-  const Shared<Exchange> before =
-      Replace(Content(exchange->vhost).exchanges, exchange->name, exchange);
+  VhostContent& content = Content(exchange->vhost);
+  const Shared<Exchange> before = Replace(content.exchanges, exchange->name, exchange);
+  content.use.Count(kCounted, *exchange);
   if (before == nullptr) {
     if (!IsBuiltIn(*exchange)) ++exchanges_;
     OnRollback([this, exchange] { RemoveExchange(*exchange); });
   } else {
+    content.use.Count(kUncounted, *before);
     OnRollback([this, before] { PutExchange(before); });
   }
 }
 
 void State::RemoveExchange(const Exchange& exchange) {
-  const Shared<Exchange> removed = Take(Content(exchange.vhost).exchanges, exchange.name);
+  VhostContent& content = Content(exchange.vhost);
+  const Shared<Exchange> removed = Take(content.exchanges, exchange.name);
+  content.use.Count(kUncounted, *removed);
   if (!IsBuiltIn(*removed)) --exchanges_;
   OnRollback([this, removed] { PutExchange(removed); });
 }
 
 bool State::AddBinding(const Shared<Binding>& binding) {
-  if (!Content(binding->vhost).bindings.Add(binding)) return false;
+  VhostContent& content = Content(binding->vhost);
+  if (!content.bindings.Add(binding)) return false;
+  content.use.Count(kCounted, *binding);
   OnRollback([this, binding] { RemoveBinding(binding); });
   return true;
 }
 
 void State::RemoveBinding(const Shared<Binding>& binding) {
-  WARREN_CHECK(Content(binding->vhost).bindings.Remove(*binding));
+  VhostContent& content = Content(binding->vhost);
+  content.use.Count(kUncounted, *binding);
+  WARREN_CHECK(content.bindings.Remove(*binding));
   OnRollback([this, binding] { AddBinding(binding); });
 }
 
@@ -237,9 +252,13 @@ void State::RemoveTopic(const TopicPermission& permission) {
 void State::PutPolicy(PolicyKind kind, const Shared<Policy>& policy) {
   auto pattern = Pattern::Compile(policy->pattern);
   CompiledPolicy compiled{.policy = policy, .pattern = pattern.ok() ? *pattern : nullptr};
-  PolicyMap& policies = Content(policy->vhost).policies[Slot(kind)];
-  const auto [at, added] = policies.try_emplace(policy->name);
+  VhostContent& content = Content(policy->vhost);
+  const auto [at, added] = content.policies[Slot(kind)].try_emplace(policy->name);
   const CompiledPolicy before = std::exchange(at->second, std::move(compiled));
+  if (kind == PolicyKind::kUser) {
+    if (!added) content.use.Count(kUncounted, before, content);
+    content.use.Count(kCounted, at->second, content);
+  }
   if (added) {
     OnRollback([this, kind, policy] { RemovePolicy(kind, *policy); });
   } else {
@@ -248,7 +267,9 @@ void State::PutPolicy(PolicyKind kind, const Shared<Policy>& policy) {
 }
 
 void State::RemovePolicy(PolicyKind kind, const Policy& policy) {
-  const CompiledPolicy removed = Take(Content(policy.vhost).policies[Slot(kind)], policy.name);
+  VhostContent& content = Content(policy.vhost);
+  const CompiledPolicy removed = Take(content.policies[Slot(kind)], policy.name);
+  if (kind == PolicyKind::kUser) content.use.Count(kUncounted, removed, content);
   OnRollback([this, kind, removed] { PutPolicy(kind, removed.policy); });
 }
 
@@ -256,9 +277,12 @@ void State::PutParameter(const Shared<Parameter>& parameter) {
   const Shared<Parameter> before =
       Replace(Content(parameter->vhost).parameters,
               std::pair(parameter->component, parameter->name), parameter);
+  DefinitionUse& use = Content(parameter->vhost).use;
+  use.Count(kCounted, *parameter);
   if (before == nullptr) {
     OnRollback([this, parameter] { RemoveParameter(*parameter); });
   } else {
+    use.Count(kUncounted, *before);
     OnRollback([this, before] { PutParameter(before); });
   }
 }
@@ -266,6 +290,7 @@ void State::PutParameter(const Shared<Parameter>& parameter) {
 void State::RemoveParameter(const Parameter& parameter) {
   const Shared<Parameter> removed =
       Take(Content(parameter.vhost).parameters, std::pair(parameter.component, parameter.name));
+  Content(removed->vhost).use.Count(kUncounted, *removed);
   OnRollback([this, removed] { PutParameter(removed); });
 }
 
@@ -323,27 +348,26 @@ void State::SetSettings(ClusterSettings settings) {
 
 // ---- Transactions -----------------------------------------------------------------------------
 
-void State::Begin() {
-  WARREN_CHECK(!open_ && undo_.empty());
-  open_ = true;
-}
+void State::Begin() { marks_.push_back(undo_.size()); }
 
 void State::Commit() {
-  WARREN_CHECK(open_);
-  open_ = false;
-  undo_.clear();
+  WARREN_CHECK(!marks_.empty());
+  marks_.pop_back();
+  if (marks_.empty()) undo_.clear();
 }
 
 void State::Rollback() {
-  WARREN_CHECK(open_);
-  open_ = false;  // The undo functions must not be recorded again.
-  for (auto undo = undo_.rbegin(); undo != undo_.rend(); ++undo) (*undo)();
-  undo_.clear();
+  WARREN_CHECK(!marks_.empty());
+  // The undo functions must not be recorded again.
+  std::vector<size_t> marks = std::exchange(marks_, {});
+  for (; undo_.size() > marks.back(); undo_.pop_back()) undo_.back()();
+  marks.pop_back();
+  marks_ = std::move(marks);
 }
 
 template <typename Undo>
 void State::OnRollback(Undo undo) {
-  if (open_) undo_.push_back(std::move(undo));
+  if (!marks_.empty()) undo_.push_back(std::move(undo));
 }
 
 }  // namespace warren::cluster

@@ -17,6 +17,7 @@
 #include "absl/functional/function_ref.h"
 
 #include "cluster/catalog/binding_index.h"
+#include "cluster/catalog/definition_use.h"
 #include "cluster/catalog/pattern.h"
 #include "cluster/catalog/records.h"
 
@@ -47,7 +48,9 @@ struct VhostContent {
   ByTwoNames<TopicPermission> topics;  // By user and exchange.
   std::array<PolicyMap, 2> policies;   // By PolicyKind, see Policies().
   ByTwoNames<Parameter> parameters;    // By component and name.
+  DefinitionUse use;
 
+  uint64_t DefinitionBytes() const { return use.Bytes(*this); }
   const PolicyMap& Policies(PolicyKind kind) const {
     return policies[static_cast<size_t>(kind) - 1];
   }
@@ -143,7 +146,7 @@ class State {
   void AddLostGroup(GroupId group);
   void AddLastHistory(GroupId group, std::string history);  // Forgets the oldest one beyond 4,096.
 
-  // --- Transactions. Pointers into the state become invalid with a rollback.
+  // --- Transactions. They may be nested. Pointers into the state become invalid with a rollback.
   void Begin();
   void Commit();
   void Rollback();  // Restores the state at Begin(), except for the capacity of containers.
@@ -172,7 +175,7 @@ class State {
   absl::btree_set<std::pair<ExclusiveOwner, GroupId>> owned_;
   size_t exchanges_ = 0;
 
-  bool open_ = false;                        // A transaction is in progress.
+  std::vector<size_t> marks_;  // For each open transaction: the size of undo_ at its beginning.
   std::vector<std::function<void()>> undo_;  // Functions that undo the changes, newest last.
 };
 

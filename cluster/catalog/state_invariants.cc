@@ -37,7 +37,7 @@ void CheckNames(const VhostContent& content) {
 }  // namespace
 
 void State::CheckInvariants() const {
-  WARREN_CHECK(!open_);
+  WARREN_CHECK(marks_.empty());
   size_t queues = 0;
   size_t owned = 0;
   size_t exchanges = 0;
